@@ -1,6 +1,6 @@
 /** Maps an ADT message: the visit, with its allergies, diagnoses, procedures and observations. */
 import type { Hints } from '../conversion.ts'
-import { settleVisit } from '../updates/visits.ts'
+import { deriveVisit } from '../updates/visits.ts'
 import { addAllergies } from './allergies.ts'
 import { patientIdentifiers, type Chart, type Reference } from './chart.ts'
 import { concept, conceptKey, describedConcept, standardConcept, TERMINOLOGY } from './codes.ts'
@@ -38,7 +38,7 @@ const FACTS = Object.entries<Record<string, boolean>>({
  * time of the event that they update or cancel.
  */
 const MOVEMENTS = /^A(?:0[1-467]|2[12])$/
-/** The events whose PV1-45 holds a discharge that is undone or only planned. */
+/** The events whose PV1-45 holds a discharge that is undoneDischarge or only planned. */
 const NOT_DISCHARGED = /^A(?:05|13|14|16|25)$/
 const CLASS_CHANGES = /^A0[67]$/
 const verification = table({ provisional: 'A W', confirmed: 'F' })
@@ -54,12 +54,13 @@ const PARTICIPANTS = [
  * both.
  */
 export function isMove(chart: Chart): boolean {
+  // A43 to A45 always move data. The next events do so only if their MRG names another patient.
   if (/^A4[345]$/.test(chart.event)) return true
   if (!/^A(?:35|4[129]|5[01])$/.test(chart.event)) return false
-  const own = new Set(patientIdentifiers(chart.pid, [3, 2, 4], chart).map(identifierKey))
+  const patientKeys = new Set(patientIdentifiers(chart.pid, [3, 2, 4], chart).map(identifierKey))
   return named(chart.segments, 'MRG').some((mrg) => {
     const [number] = patientIdentifiers(mrg, [1, 4, 2], chart)
-    return number !== undefined && !own.has(identifierKey(number))
+    return number !== undefined && !patientKeys.has(identifierKey(number))
   })
 }
 
@@ -91,20 +92,24 @@ const factsOfEvent = (event: string): Record<string, boolean> | undefined =>
  * class N or with a class alone.
  */
 function describesVisit(chart: Chart, pv1: Segment): boolean {
-  const [, kind, ...details] = Array.from(pv1.values(), (one) => one.text())
+  const [, patientClass, ...details] = Array.from(pv1.values(), (one) => one.text())
   if (pv1.get(2) === 'N') return false
-  return details.some(Boolean) || Boolean(kind && (factsOfEvent(chart.event) ?? visitNumber(chart)))
+  if (details.some(Boolean)) return true
+  if (!patientClass) return false
+  // A class alone is a visit only if the event is about one, or the patient has an account number.
+  return factsOfEvent(chart.event) !== undefined || visitNumber(chart) !== undefined
 }
 
 /**
  * Reads the visit's former number from MRG-5, or from MRG-3 where the account number stands for the
- * visit. MRG often omits the authority.
+ * visit. MRG often omits the authority, so that of the current number is then used.
  */
 function formerNumber(chart: Chart, pv1: Segment): Identifier | undefined {
   const cx = named(chart.segments, 'MRG')[0]?.first(pv1.get(19) ? 5 : 3)
-  const own = visitNumber(chart)
-  if (!own || !cx?.(1) || cx(1) === own.value) return undefined
-  return cx(4, 1) || cx(4, 2) ? identifier(cx, chart.facility, 'VN') : { ...own, value: cx(1) }
+  const current = visitNumber(chart)
+  if (!current || !cx?.(1) || cx(1) === current.value) return undefined
+  const hasAuthority = cx(4, 1) !== '' || cx(4, 2) !== ''
+  return hasAuthority ? identifier(cx, chart.facility, 'VN') : { ...current, value: cx(1) }
 }
 
 /**
@@ -140,6 +145,7 @@ function readVisitFacts(
 ): Record<string, boolean> {
   const facts: Record<string, boolean> = {}
   if (start) facts[visitClass(pv1.get(2)) === 'PRENC' ? 'planned' : 'described'] = true
+  // An empty PV1-45 says that the visit goes on only if it is `""`, or if its sender omits nothing.
   const statesDischarge = end || pv1.cleared(45) || pv1.first(2).sender.snapshots
   if (statesDischarge) facts['ended'] = end !== undefined
   return { ...facts, ...factsOfEvent(event) }
@@ -153,6 +159,7 @@ function mapParticipants(pv1: Segment, facility: string): Element[] {
   })
 }
 
+/** Adds the Encounter that PV1 and PV2 describe. */
 function addVisit(chart: Chart, pv1: Segment, key: string): Reference {
   const { times, segments, event, facility } = chart
   const [pv2] = named(segments, 'PV2')
@@ -160,13 +167,13 @@ function addVisit(chart: Chart, pv1: Segment, key: string): Reference {
   const start = times.dateTime(pv1, 44)
   const end = NOT_DISCHARGED.test(event) ? undefined : times.dateTime(pv1, 45)
   const code = visitClass(pv1.get(2))
-  const undone = event === 'A13' ? CLEARED : undefined
+  const undoneDischarge = event === 'A13' ? CLEARED : undefined
   const facts = readVisitFacts(event, pv1, start, end)
   const former = event === 'A50' ? formerNumber(chart, pv1) : undefined
   const period = times.period(start, end, 'PV1-45')
   const visit = {
     identifier: [visitNumber(chart), former && { use: 'old', ...former }],
-    status: settleVisit({}, facts)['status'],
+    status: deriveVisit({}, facts)['status'],
     class: { system: `${TERMINOLOGY}/v3-${code ? 'ActCode' : 'NullFlavor'}`, code: code ?? 'UNK' },
     type: pv1.cleared(4) ?? [concept(pv1.first(4), 'HL70007')],
     serviceType: pv1.cleared(10) ?? concept(pv1.first(10), 'HL70069'),
@@ -174,24 +181,27 @@ function addVisit(chart: Chart, pv1: Segment, key: string): Reference {
     participant: mapParticipants(pv1, facility),
     period: {
       start: pv1.cleared(44) ?? period['start'],
-      end: undone ?? pv1.cleared(45) ?? period['end'],
+      end: undoneDischarge ?? pv1.cleared(45) ?? period['end'],
     },
     reasonCode: pv2?.cleared(3) ?? pv2?.all(3).map((reason) => concept(reason)),
     hospitalization: {
       admitSource: pv1.cleared(14) ?? concept(pv1.first(14), 'HL70023'),
-      dischargeDisposition: undone ?? pv1.cleared(36) ?? concept(pv1.first(36), 'HL70112'),
+      dischargeDisposition: undoneDischarge ?? pv1.cleared(36) ?? concept(pv1.first(36), 'HL70112'),
     },
     location: pv1.cleared(3) ?? [{ location: { display: placeName(pv1.first(3)) } }],
   }
-  const gone = PARTICIPANTS.flatMap(({ field, role }) =>
+  const clearedParticipants = PARTICIPANTS.flatMap(({ field, role }) =>
     pv1.cleared(field) ? `participant.${role}` : [],
   )
+  // A sender that admits, moves or renumbers owns the visit. Any other only describes it.
+  const isOwner = factsOfEvent(event) || former || pv1.first(2).sender.registration
+  // The message's digest is the key if the visit has neither a number nor a start.
+  const isUnidentified = key === chart.digest
   return chart.add('Encounter', [key], visit, [], {
     facts,
-    role:
-      factsOfEvent(event) || former || pv1.first(2).sender.registration ? 'action' : 'statement',
-    ...(key === chart.digest && { name: `visit without a number at ${facility}` }),
-    cleared: [...clearedPaths(visit), ...gone],
+    role: isOwner ? 'action' : 'statement',
+    ...(isUnidentified && { name: `visit without a number at ${facility}` }),
+    cleared: [...clearedPaths(visit), ...clearedParticipants],
     occurred: evn && MOVEMENTS.test(event) ? times.instant(evn, 6) : undefined,
   })
 }

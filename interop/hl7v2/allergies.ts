@@ -36,7 +36,7 @@ function readCode(
 ): string | undefined {
   const words = [segment.get(field), segment.get(field, 2)].filter(Boolean)
   const found = words.map(lookUp).find(Boolean)
-  // HL7's codes for "unknown" and "miscellaneous" have no counterpart in FHIR.
+  // HL7's codes for "unknown" and "miscellaneous" have no counterpart in FHIR, and need no warning.
   if (!found && words[0] && !/^(?:U|UNKNOWN|MA|MC)$/i.test(words[0]))
     chart.omit(
       `${segment.name}-${field}`,
@@ -57,7 +57,7 @@ function addAllergy(chart: Chart, segment: Segment, role: Role): void {
     .map((reaction) => ({ text: readWords(reaction) || 'unknown' }))
   const level = readCode(chart, segment, 4, severity)
   const hasReaction = manifestation.length > 0 || level !== undefined
-  const onset = iam ? 11 : 6
+  const onsetField = iam ? 11 : 6
   const reaction = {
     manifestation: manifestation.length > 0 ? manifestation : [UNKNOWN],
     severity: level,
@@ -67,7 +67,7 @@ function addAllergy(chart: Chart, segment: Segment, role: Role): void {
     category: segment.cleared(2) ?? [readCode(chart, segment, 2, category)],
     code,
     patient: chart.subject,
-    onsetDateTime: segment.cleared(onset) ?? chart.times.dateTime(segment, onset),
+    onsetDateTime: segment.cleared(onsetField) ?? chart.times.dateTime(segment, onsetField),
     reaction: hasReaction ? [reaction] : [],
     ...(iam && mapIamFields(chart, iam)),
   }
@@ -82,15 +82,20 @@ function addAllergy(chart: Chart, segment: Segment, role: Role): void {
 function readHints(segment: Segment, allergy: Element, role: Role): Hints {
   const iam = segment.name === 'IAM' ? segment : undefined
   const reaction = { severity: segment.cleared(4), manifestation: segment.cleared(5) }
-  const isGone = (field: number): boolean =>
-    Boolean(segment.cleared(field)) ||
-    (!iam && segment.first(3).sender.snapshots && segment.all(field).length === 0)
+  // A sender takes a value back with `""`, or by omitting it from an AL1 that is always complete.
+  const isTakenBack = (field: number): boolean => {
+    if (segment.cleared(field)) return true
+    return !iam && segment.first(3).sender.snapshots && segment.all(field).length === 0
+  }
+  // It adds, deletes, inactivates or updates the allergy, or calls it erroneous or inactive.
   const acts = iam && (/^[ADIU]$/i.test(iam.get(6)) || /^[EI]$/i.test(iam.get(17)))
+  // The action code X means "no change".
   const keepsStatus = iam && /^X$/i.test(iam.get(6)) && !iam.get(17)
+  // These override what the resource shows. An empty list takes a fact back, and none says nothing.
   const claims: Record<string, string[] | undefined> = {}
   if (keepsStatus) claims['status'] = undefined
-  if (isGone(4)) claims['severity'] = []
-  if (isGone(5)) claims['reaction'] = []
+  if (isTakenBack(4)) claims['severity'] = []
+  if (isTakenBack(5)) claims['reaction'] = []
   return {
     cleared: clearedPaths({ ...allergy, reaction }),
     isChange: /^U$/i.test(iam?.get(6) ?? ''),
@@ -102,15 +107,15 @@ function readHints(segment: Segment, allergy: Element, role: Role): Hints {
 }
 
 function mapIamFields({ times, facility }: Chart, iam: Segment): Element {
-  const verdict = /^D$/i.test(iam.get(6)) ? 'entered-in-error' : verification(iam.get(17))
+  const verificationCode = /^D$/i.test(iam.get(6)) ? 'entered-in-error' : verification(iam.get(17))
   const status = [6, 17].some((field) => /^I$/i.test(iam.get(field))) ? 'inactive' : 'active'
   return {
     identifier: [entityIdentifier(iam.first(7), facility, 'allergy')],
     clinicalStatus: standardConcept(
       'allergyintolerance-clinical',
-      verdict === 'entered-in-error' ? undefined : status,
+      verificationCode === 'entered-in-error' ? undefined : status,
     ),
-    verificationStatus: standardConcept('allergyintolerance-verification', verdict),
+    verificationStatus: standardConcept('allergyintolerance-verification', verificationCode),
     type: iam.cleared(9) ?? kind(iam.get(9)),
     recordedDate: times.dateTime(iam, 13),
     note: iam.cleared(8) ?? [{ text: iam.first(8).text() }],

@@ -1,4 +1,7 @@
-/** Maps an SIU message to an Appointment. */
+/**
+ * Maps an SIU message to an Appointment. Its parts are the segments for its services (AIS), devices
+ * (AIG), rooms (AIL) and people (AIP).
+ */
 import type { Chart } from './chart.ts'
 import { concept, describedConcept, standardConcept, readWords } from './codes.ts'
 import { RESTRICTED } from './confidentiality.ts'
@@ -41,10 +44,11 @@ const CHANGES_PART = /^S(?:1[89]|2[012])$/
 export function mapAppointment(chart: Chart): void {
   const { segments, facility, event } = chart
   const [sch] = named(segments, 'SCH')
-  // These two block and open slots of a schedule.
+  // These two block and open slots of a schedule, and so are about no appointment.
   if (sch === undefined || event === 'S23' || event === 'S24') return
   const placer = entityIdentifier(sch.first(1), facility, 'PLAC')
   const filler = entityIdentifier(sch.first(2), facility, 'FILL')
+  // An event that ends the whole appointment may mark every part, and the parts are then kept.
   const isRemoved = (part: Segment): boolean => !statusByEvent(event) && isMarkedRemoved(part)
   const listed = segments.filter(({ name }) => name in START_FIELDS)
   const parts = listed.filter((part) => !isRemoved(part))
@@ -61,7 +65,7 @@ export function mapAppointment(chart: Chart): void {
   const appointment = {
     identifier: [placer, filler],
     status,
-    cancelationReason: /cancelled|noshow/.test(status) ? concept(sch.first(6)) : stated && CLEARED,
+    cancelationReason: mapCancelationReason(sch, stated),
     serviceType: named(parts, 'AIS').map((ais) => concept(ais.first(3))),
     appointmentType: sch.cleared(8) ?? concept(sch.first(8)),
     reasonCode: sch.cleared(7) ?? [
@@ -75,16 +79,27 @@ export function mapAppointment(chart: Chart): void {
     ),
   }
   const isSecret = named(segments, 'DG1').some((dg1) => /^Y/i.test(dg1.get(18)))
+  // If the message removes all parts of a kind that it lists, the stored ones are cleared.
   const emptied = [...new Set(listed.map(({ name }) => name))]
     .filter((name) => named(parts, name).length === 0)
     .map((name) => (ROLES[name] ? `participant.${ROLES[name]}` : 'serviceType'))
   const key = identifierKey(filler ?? placer) ?? chart.digest
+  // A booking (S12) or a rescheduling (S13) implies `booked`. Otherwise that is only a default.
+  const statesStatus = stated !== undefined || event === 'S12' || event === 'S13'
   chart.add('Appointment', [key], appointment, isSecret ? [RESTRICTED] : [], {
     cleared: [...clearedPaths(appointment), ...emptied],
-    defaults: stated || event === 'S12' || event === 'S13' ? [] : ['status'],
+    defaults: statesStatus ? [] : ['status'],
     isPartial: !/^S1[234]$/.test(event),
   })
   addObservations(chart, segments, {})
+}
+
+/**
+ * SCH-6 is the reason for a cancellation or a no-show. Any other stated status clears the reason.
+ */
+function mapCancelationReason(sch: Segment, status: string | undefined): unknown {
+  if (status === undefined) return undefined
+  return status === 'cancelled' || status === 'noshow' ? concept(sch.first(6)) : CLEARED
 }
 
 /** Whether the action code or the status of a service or resource takes it off the appointment. */
@@ -128,11 +143,10 @@ function readTimes(chart: Chart, sch: Segment, parts: readonly Segment[]): Eleme
   const { times } = chart
   const [tq1] = named(chart.segments, 'TQ1')
   const part = parts.find((each) => each.get(START_FIELDS[each.name]!))
-  const at = START_FIELDS[part?.name ?? ''] ?? 0
   const sentStart =
     (tq1 && times.dateTime(tq1, 7)) ??
     times.dateTime(sch, 11, 4) ??
-    (part && times.dateTime(part, at))
+    (part && times.dateTime(part, START_FIELDS[part.name]!))
   const sentEnd = tq1?.get(7) ? times.dateTime(tq1, 8) : times.dateTime(sch, 11, 5)
   const { start, end } = times.period(sentStart, sentEnd, 'SCH-11') as {
     start?: string
@@ -146,14 +160,26 @@ function readTimes(chart: Chart, sch: Segment, parts: readonly Segment[]): Eleme
       end: times.convert(`${start}T23:59`, 'SCH-11'),
     }
   }
+  const seconds = readDuration(sch, tq1, part)
+  // FHIR allows no start without an end, so a missing end is computed from the duration.
+  return { start, end: end?.includes('T') ? end : addSeconds(start, seconds) }
+}
+
+/** Reads the length in seconds from TQ1-6, SCH-9, the part or SCH-11. It is 0 if none gives one. */
+function readDuration(sch: Segment, tq1: Segment | undefined, part: Segment | undefined): number {
+  // SCH-11.3 has a unit and a number, such as `M30`.
   const [, unit = '', length = ''] = /^([SMHD]?)(\d+)$/.exec(sch.get(11, 3)) ?? []
-  const seconds =
+  const ofPart = (): number => {
+    if (part === undefined) return 0
+    const lengthField = START_FIELDS[part.name]! + 3
+    return toSeconds(part.get(lengthField), part.get(lengthField + 1))
+  }
+  return (
     toSeconds(tq1?.get(6), tq1?.get(6, 2)) ||
     toSeconds(sch.get(9), sch.get(10)) ||
-    toSeconds(part?.get(at + 3), part?.get(at + 4)) ||
+    ofPart() ||
     toSeconds(length, unit)
-  // FHIR allows no start without an end.
-  return { start, end: end?.includes('T') ? end : addSeconds(start, seconds) }
+  )
 }
 
 /**

@@ -15,7 +15,10 @@ const COMPONENT_ELEMENTS = /^(?:code|value[A-Z]\w+|dataAbsentReason|interpretati
 export const loinc = (code: string): Element => ({ system: LOINC, code })
 const isVoid = (status: unknown): boolean => /^(?:cancelled|entered-in-error)$/.test(String(status))
 
-/** The status of a record whose parts have several. It is void only if all of them are. */
+/**
+ * Gives the status of a record whose lines or components have several. A correction comes first,
+ * and one preliminary part keeps it from being final. Without any of those, the first part decides.
+ */
 export function jointStatus(statuses: readonly string[]): string {
   const order = ['corrected', 'amended', 'preliminary', 'final']
   return order.find((each) => statuses.includes(each)) ?? statuses[0]!
@@ -45,6 +48,7 @@ export function pressureKind(code: string | undefined): Pairable['pressure'] {
 export function pairPressures<T extends Pairable>(results: readonly T[]): Map<T, T> {
   const partners = new Map<T, T>()
   for (const fields of PAIRING_FIELDS) {
+    // For each key, the pressures of one kind that still wait for one of the other kind.
     const waiting = new Map<string, T[]>()
     for (const each of results.filter((one) => one.pressure && !partners.has(one))) {
       const key = fields.map((field) => each.obx.raw(field)).join('|')
@@ -75,7 +79,9 @@ export function buildPressurePanel(
     Object.entries(observation).filter(([, value]) => value)
   const component = COMPONENT_CODES.map((code, at) => {
     const pressure = pressures[at]
-    if (pressure && (isVoid(status) || !isVoid(pressure['status'])))
+    // A pressure that is withdrawn while the panel stays valid must not show its value.
+    const isWithdrawnAlone = isVoid(pressure?.['status']) && !isVoid(status)
+    if (pressure && !isWithdrawnAlone)
       return Object.fromEntries(filled(pressure).filter(([name]) => COMPONENT_ELEMENTS.test(name)))
     const dataAbsentReason = standardConcept('data-absent-reason', pressure ? 'error' : 'unknown')
     return { code: { coding: [loinc(code)] }, dataAbsentReason }

@@ -43,6 +43,9 @@ const ALWAYS_VITAL: ReadonlySet<string> = new Set(
     ' ',
   ),
 )
+/**
+ * These match the words of an order. CPT's codes begin with 7 for radiology, and 8 for laboratory.
+ */
 const RADIOLOGY =
   /\b(?:CT(?![/-])|MRI?|C?XR|x-?ray|RIS|PACS|RAD)\b|ultraso|mammog|radiol|^7\d{4}\^/i
 const CARDIOLOGY = /\b(?:E[CK]G|EC|echo|holter)\b|cardiog|cardiol/i
@@ -61,6 +64,7 @@ const STUDIES = [
   { pattern: CARDIOLOGY, code: 'LP29708-2' },
 ] as const
 
+/** Finds a LOINC code in the sender's settings, in the code or in its translation, or gives ''. */
 function findLoincCode(name: Value): string {
   const at = [1, 4].find((each) => clinicalSystem(name(each + 2)) === LOINC)
   return mappedCodings(name).find(({ system }) => system === LOINC)?.code ?? (at ? name(at) : '')
@@ -84,7 +88,8 @@ function isLaboratory(obx: Segment): boolean {
 export function classifyOrder({ segments }: Chart, order: readonly Segment[]): Service {
   const obr = order[0]!
   const section = obr.get(24)
-  const stated = statedCategory(section) ?? (named(order, 'SPM')[0] && 'laboratory')
+  const hasSpecimen = named(order, 'SPM').length > 0
+  const stated = statedCategory(section) ?? (hasSpecimen ? 'laboratory' : undefined)
   const words = [obr.raw(4), section, segments[0]!.get(3)].join(' ')
   const isVital = VITAL_SIGNS.test(obr.raw(4))
   const isCulture = CULTURE.test(words)
@@ -94,17 +99,20 @@ export function classifyOrder({ segments }: Chart, order: readonly Segment[]): S
   const inferred = (): string | undefined => {
     if (isVital) return 'exam'
     if (study && !isCulture && !ASSAY.test(words)) return 'procedure'
-    const isNamed =
+    const hasLaboratoryName =
       LABORATORY.test(words) || ASSAY.test(words) || testOf(obr.first(4))?.category === 'laboratory'
-    return hasTests || isCulture || isPathology || isNamed || obr.get(15) ? 'laboratory' : undefined
+    if (hasTests || isCulture || isPathology || hasLaboratoryName) return 'laboratory'
+    const namesSpecimenSource = obr.get(15) !== ''
+    return namesSpecimenSource ? 'laboratory' : undefined
   }
   const category = stated ?? inferred()
-  const own = concept(obr.first(24), 'HL70074')
-  const general = usCoreCategory(category, study)
+  const sent = concept(obr.first(24), 'HL70074')
+  // US Core's category is added to the sender's, unless the sender's is already `LAB`.
+  const added = section === 'LAB' ? undefined : usCoreCategory(category, study)
   return {
     category,
     isStated: stated !== undefined,
-    reportCategories: section === 'LAB' || !general ? [own ?? UNKNOWN] : [own, general],
+    reportCategories: added ? [sent, added] : [sent ?? UNKNOWN],
     isStudy: isPathology || category === 'imaging' || category === 'procedure',
     isCulture,
   }
@@ -126,18 +134,27 @@ export interface ResultClass {
   readonly vitalCode?: string
 }
 
-/** Finds a result's test and category. `service` is its order, if it has one. */
+/**
+ * Finds a result's test and category. `service` is its order, if it has one. A vital sign that FHIR
+ * defines comes first, then the category that the order states, and then the result's own test.
+ */
 export function classifyResult(obx: Segment, service: Service | undefined): ResultClass {
   const name = obx.first(3)
   const loinc = findLoincCode(name)
-  const coded = testOfLoinc(loinc) ?? testOfLoinc(vitalSign(name(2).replaceAll(' ', '_')) ?? '')
-  const test = coded ?? testOfTerm(name(2))
-  if (ALWAYS_VITAL.has(loinc) && (loinc === name(1) || service?.category !== 'imaging'))
-    return { test, category: 'vital-signs', vitalCode: loinc }
+  const testByCode =
+    testOfLoinc(loinc) ?? testOfLoinc(vitalSign(name(2).replaceAll(' ', '_')) ?? '')
+  const test = testByCode ?? testOfTerm(name(2))
+  if (ALWAYS_VITAL.has(loinc)) {
+    // In an imaging order, a mere translation into LOINC does not take a result out of its class.
+    const staysImaging = loinc !== name(1) && service?.category === 'imaging'
+    if (!staysImaging) return { test, category: 'vital-signs', vitalCode: loinc }
+  }
   if (service?.isStated) return { test, category: service.category }
-  // In another order, a "Weight" may be a specimen's.
-  if (test?.category === 'vital-signs' && (coded || !service || service.category === 'exam'))
+
+  // In another order, a "Weight" may be a specimen's, so there a name alone makes no vital sign.
+  const isAboutPatient = !service || service.category === 'exam'
+  if (test?.category === 'vital-signs' && (testByCode || isAboutPatient))
     return { test, category: test.category, vitalCode: test.codes[0]! }
-  const own = coded?.category ?? (isLaboratory(obx) ? 'laboratory' : undefined)
-  return { test, category: own ?? service?.category }
+  const ofResult = testByCode?.category ?? (isLaboratory(obx) ? 'laboratory' : undefined)
+  return { test, category: ofResult ?? service?.category }
 }

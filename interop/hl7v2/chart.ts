@@ -124,8 +124,8 @@ export class Chart {
   }
 
   #push(resourceType: string, id: string, body: Element, security: readonly Element[]): void {
-    const { meta: own, ...elements } = body
-    const meta = { lastUpdated: this.times.sent, security, ...(own as Element | undefined) }
+    const { meta: givenMeta, ...elements } = body
+    const meta = { lastUpdated: this.times.sent, security, ...(givenMeta as Element | undefined) }
     const resource = { resourceType, id, meta, ...withSpellings(elements) }
     this.#entries.push(toJson({ fullUrl: `urn:uuid:${id}`, resource }, this.spend)!)
   }

@@ -98,35 +98,44 @@ export function concept(sent: Value, system = '', hasSuffix = false): Element | 
   // Versions and OIDs say nothing about the patient. Reading them keeps them out of the warnings.
   if (sent.parts.length > 6) for (const at of VERSIONS) value(at)
   const coding = CODE_POSITIONS.flatMap((at) => {
-    const name = value(at + 2).split('&')[0]!
+    const systemName = value(at + 2).split('&')[0]!
     const code = value(at).replace(/\s+/g, ' ')
     if (code === '') return []
-    const uri = systemUri(name || (at === 1 ? system : ''), code)
+    const defaultSystem = at === 1 ? system : ''
+    const uri = systemUri(systemName || defaultSystem, code)
     const words = value(at + 1)
-    const own = { system: uri, code, display: uri?.startsWith(TERMINOLOGY) ? '' : words }
-    const oid = shortOidUri(name)
+    // The sender's words become the display, except for a code in one of HL7's own systems.
+    const full = { system: uri, code, display: uri?.startsWith(TERMINOLOGY) ? '' : words }
     // Stored records and consents have a code such as `U&E` only up to its `&`, so both are written.
     const cut = code.includes('&') ? sent(at, 1).replace(/\s+/g, ' ') : code
-    const codes = cut && cut !== code ? [{ ...own, code: cut }, own] : [own]
+    const codes = cut && cut !== code ? [{ ...full, code: cut }, full] : [full]
+    // A system with a short OID has two URIs, so the code is written under both.
+    const oid = shortOidUri(systemName)
     return oid ? [{ ...codes[0]!, system: oid }, ...codes] : codes
   })
   for (const to of mappedCodings(sent, system)) {
     const isSent = coding.some((each) => each.system === to.system && each.code === to.code)
     if (!isSent) coding.push({ display: '', ...to })
   }
-  const text = value(9) || value(2) || value(5) || (sent(1, 1) === value(1) ? '' : value(1))
+  const wordsInCode = (): string => (sent(1, 1) === value(1) ? '' : value(1))
+  // The original text comes first, then the displays, and last a code with an `&`, such as `U&E`.
+  const text = value(9) || value(2) || value(5) || wordsInCode()
   return coding.length === 0 && text === '' ? undefined : { coding, text }
 }
 
-/** The last component of the text. It is the second, unless the third is plainly no code system. */
+/**
+ * Finds the last component of a coded value's text. Normally that is the second, but an unescaped
+ * `^` in the text, as in `10^9/L`, pushes the code system further back.
+ */
 function textEnd(parts: readonly string[]): number {
   const [code, text, third] = parts
   if (!text || !third || isSystemName(third)) return 2
-  const last = parts.findLastIndex(Boolean)
-  // A system in the sixth place is that of a translation.
-  if (parts[3] && last < 5 && isSystemName(parts[last]!)) return last
-  const isText = hasExponent(text, third) || (!code && !/^[A-Z\d_]{1,5}$/.test(third))
-  return isText ? 3 : 2
+  // The text runs up to a system in the fourth or fifth place. One in the sixth is a translation's.
+  const lastIndex = parts.findLastIndex(Boolean)
+  if (parts[3] && lastIndex < 5 && isSystemName(parts[lastIndex]!)) return lastIndex
+  // Without a code, the third is a system only if it looks like a short name.
+  const mayBeSystem = Boolean(code) || /^[A-Z\d_]{1,5}$/.test(third)
+  return hasExponent(text, third) || !mayBeSystem ? 3 : 2
 }
 
 function isSystemName(name: string): boolean {
@@ -136,16 +145,21 @@ function isSystemName(name: string): boolean {
 
 /** Whether the `^` between two components raises to a power, as in `10^9/L` or `kg/m^2`. */
 export function hasExponent(base: string, rest: string): boolean {
-  if (/(?<![\d.])10 ?$/.test(base)) return /^ ?[-+(]?\d\d?(?![\d*.])/.test(rest)
-  return /[a-z)]$/i.test(base) && /^(?:-\d|[2-5])(?![\w*]|\.\d+\.)/.test(rest)
+  // Ten takes any power of one or two digits. A unit takes a negative one, or one from 2 to 5.
+  const endsInTen = /(?<![\d.])10 ?$/.test(base)
+  if (endsInTen) return /^ ?[-+(]?\d\d?(?![\d*.])/.test(rest)
+  const endsInUnit = /[a-z)]$/i.test(base)
+  return endsInUnit && /^(?:-\d|[2-5])(?![\w*]|\.\d+\.)/.test(rest)
 }
 
 /** The words of a field that some senders code, and others fill with text. */
 export function readWords(value: Value): string {
   const [code = '', text = '', system = ''] = value.parts
   const isAbbreviation = text.toLowerCase().startsWith(code.slice(0, 3).toLowerCase())
-  const isCode =
-    isAbbreviation || isSystemName(system) || /^(?:[A-Z]{1,3}|[A-Z]*\d[\w.-]*)$/.test(code)
+  // A code has up to three capitals, or a digit after any capitals.
+  const looksLikeCode = /^(?:[A-Z]{1,3}|[A-Z]*\d[\w.-]*)$/.test(code)
+  const isCode = isAbbreviation || isSystemName(system) || looksLikeCode
+  // In free text, a `^` is one that the sender failed to escape, so all components are the words.
   if (!isCode || hasExponent(code, text))
     return value.whole(1, value.parts.findLastIndex(Boolean) + 1)
   const end = textEnd(value.parts)

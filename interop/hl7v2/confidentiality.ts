@@ -46,7 +46,7 @@ export function securityLabels(segments: readonly Segment[]): {
     if (name === 'ARV' && segment.get(2) !== 'D') {
       codes.push('R', ...segment.all(3).flatMap((value) => labelCode(value(1)) ?? []))
     }
-    // MSH-8 is free text, and often a password.
+    // MSH-8 is free text, and often a password, so only an exact R or V counts there.
     if (name === 'MSH' && /^[RV]$/.test(segment.get(8))) codes.push(segment.get(8))
     for (const code of codes.filter((each) => each !== 'none')) {
       message.add(code)
@@ -56,6 +56,7 @@ export function securityLabels(segments: readonly Segment[]): {
   return { message: [...message].map(label), patient: [...patient].map(label) }
 }
 
+/** A single letter is a level of confidentiality, and a longer code names a sensitive subject. */
 function label(code: string): Element {
   return { system: `${TERMINOLOGY}/v3-${code.length === 1 ? 'Confidentiality' : 'ActCode'}`, code }
 }

@@ -99,8 +99,8 @@ function convertSeveral(
     ...message.warnings,
     `the message is about several patients; each keeps only their own part${dropped}`,
   ]
-  return patients.map((own) => {
-    const part = [...envelope, ...own.flat()]
+  return patients.map((groups) => {
+    const part = [...envelope, ...groups.flat()]
     const original = Buffer.from(part.map((segment) => segment.source).join('\r'))
     return convertPatient({ ...message, warnings }, part, original, 'utf-8', asDocument)
   })
@@ -154,8 +154,9 @@ function convertPatient(
 ): Conversion {
   const { header, sender } = message
   const chart = new Chart(message, segments)
-  const moves = isMove(chart)
-  const map = moves || asDocument ? undefined : MAPPINGS.get(header.type)
+  const movesData = isMove(chart)
+  // A message that moves data from another patient is not mapped, so that nothing is charted twice.
+  const map = movesData || asDocument ? undefined : MAPPINGS.get(header.type)
   const patient = addPatient(chart, message)
   // Only ADT describes a visit in full. Other messages cite it, so that they do not replace it.
   if (map !== undefined && map !== mapAdmission)
@@ -165,7 +166,7 @@ function convertPatient(
   const visitMoves = readVisitMoves(chart)
   const isCharted =
     map === mapAdmission || visitMoves.length > 0 || chart.added.length > countBefore
-  if (moves && !isCharted)
+  if (movesData && !isCharted)
     chart.warnings.add(`an ${chart.event} is stored as a document, and nothing was moved`)
   else if (!isCharted)
     chart.warnings.add(`a message of type ${header.type} is stored as a document`)

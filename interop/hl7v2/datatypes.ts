@@ -135,14 +135,18 @@ export function numberedClinician(xcn: Value, facility: string): Element | undef
  * its OID.
  */
 export function placeName(pl: Value): string {
-  const names = [4, 1, 2, 3].map((at) =>
-    pl(at, 3) || /^\d/.test(pl(at, 2)) ? pl(at) : pl.whole(at),
-  )
+  // These are the facility, the ward, the room and the bed. PL-9 is a description.
+  const names = [4, 1, 2, 3].map((at) => {
+    const hasOid = pl(at, 3) !== '' || /^\d/.test(pl(at, 2))
+    return hasOid ? pl(at) : pl.whole(at)
+  })
   return names.filter(Boolean).join(', ') || pl.whole(9)
 }
 
 export function address(xad: Value): Element | undefined {
-  const parts = xad(1) === xad(1, 1) ? [xad(1), xad(1, 2), xad(1, 3)] : [xad(1)]
+  // XAD-1 has up to three subcomponents, unless its `&` is text, as in `Main St & 5th Ave`.
+  const isTextWithAmpersand = xad(1) !== xad(1, 1)
+  const parts = isTextWithAmpersand ? [xad(1)] : [xad(1), xad(1, 2), xad(1, 3)]
   const street = parts.filter(Boolean).join(' ')
   if (street + xad(3) + xad(4) + xad(5) + xad(6) === '') return undefined
   return {
@@ -159,6 +163,7 @@ export function address(xad: Value): Element | undefined {
 /** Maps an XTN, which may hold both a phone number and an e-mail address. */
 export function telecoms(xtn: Value, defaultUse: string): Element[] {
   const email = [xtn(4), xtn(1), xtn(12)].find((text) => text.includes('@'))
+  // XTN-5 to XTN-8 are the country code, the area code, the local number and the extension.
   const parts = [xtn(5) && `+${xtn(5).replace('+', '')}`, xtn(6), xtn(7), xtn(8) && `x${xtn(8)}`]
   const written = [xtn(1), xtn(12)].find((text) => text !== '' && !text.includes('@'))
   const number = xtn(7) ? parts.filter(Boolean).join(' ') : written
@@ -171,7 +176,8 @@ export function telecoms(xtn: Value, defaultUse: string): Element[] {
 
 /**
  * Reads a unit's name and UCUM code. `parts` are the unit's code, text and code system, if they are
- * not the components of `value`.
+ * not the components of `value`. A code that is no known unit takes its name from its text and its
+ * UCUM code from its translation. `sent` then keeps what the code alone says.
  */
 export function readUnit(value: Value, parts = unitParts(value)): Unit {
   const [id = '', text = '', system = '', otherId = '', otherText = '', otherSystem = ''] = parts
@@ -181,11 +187,13 @@ export function readUnit(value: Value, parts = unitParts(value)): Unit {
   const sent = { name, code: mappedUnit(value.sender, id || text) ?? (claimsUcum ? id : undefined) }
   if (isKnownUnit(id)) return sent
   const translation = otherSystem.toUpperCase() === 'UCUM' && isUcum(otherId) ? otherId : undefined
-  const words = [text, translation, otherText].find((each) => each && !/^[\d\s.,+-]+$/.test(each))
-  // What follows a word may be no name for it, as in `cells^L`.
+  const isOnlyNumber = (each: string): boolean => /^[\d\s.,+-]+$/.test(each)
+  const words = [text, translation, otherText].find((each) => each && !isOnlyNumber(each))
+  // What follows a word may be no name for it, as in `cells^L`, so a word stays the name.
   const isWord = /^[^\d_]+$/.test(id)
+  const keepsName = claimsUcum || isWord
   const unit = {
-    name: words && !claimsUcum && !isWord ? words : name,
+    name: keepsName ? name : (words ?? name),
     code: sent.code ?? translation,
   }
   const isAsSent = unit.name === name && unit.code === sent.code
@@ -195,6 +203,7 @@ export function readUnit(value: Value, parts = unitParts(value)): Unit {
 function isKnownUnit(id: string): boolean {
   // UCUM's syntax would read a serial number, such as `43` or `U001`, as a factor or a power.
   if (/^(?:[\d.]*|[a-z]+-?\d{2,})$/i.test(id)) return false
+  // Some spellings are units only of a temperature or of a count, so both are tried.
   return (['degrees', 'cells'] as const).some((scale) => ucumCode(id, { scale }) !== undefined)
 }
 

@@ -18,6 +18,9 @@ const completion = table({ final: 'AU LA', preliminary: 'DI DO IP IN PA' })
 const relation = table({ appends: 'T05 T06', replaces: 'T09 T10' })
 const DOCUMENT_TYPES: ReadonlySet<string> = new Set([...TEXT_TYPES, 'ED', 'RP'])
 
+/**
+ * Maps an MDM message: TXA describes the document, and the OBX segments have its text and files.
+ */
 export function mapDocument(chart: Chart): void {
   const { segments, facility, times, event } = chart
   const [txa] = named(segments, 'TXA')
@@ -33,6 +36,7 @@ export function mapDocument(chart: Chart): void {
   const parent = entityIdentifier(txa.first(13), facility, 'document')
   const isCancelled = event === 'T11' || txa.get(19) === 'CA'
   const status = txa.get(19) === 'OB' ? 'superseded' : 'current'
+  // A notice only announces a document, and has a key of its own.
   const isNotice = attachments.length === 0 && !isCancelled && status === 'current'
   const key = [identifierKey(number) ?? chart.digest, isNotice ? 'notice' : 'content']
   const hasContent = attachments.length > 0
@@ -54,17 +58,18 @@ export function mapDocument(chart: Chart): void {
     content: shown.map((attachment) => ({ attachment: withRtfType(attachment) })),
     context: { encounter: [chart.encounter], period: { start: times.dateTime(txa, 4) } },
   }
-  // An addendum under its parent's number must not replace the parent's text.
+  // An addendum under its parent's number must not replace the parent's text, so its content
+  // becomes its `subId`, which makes it a record of its own.
   const appends =
     relation(event) === 'appends' || (texts.length > 0 && isAddendum(texts.map((obx) => [obx])))
-  const isInParent = appends && identifierKey(parent ?? number) === identifierKey(number)
+  const sharesParentsNumber = appends && identifierKey(parent ?? number) === identifierKey(number)
   const defaults: string[] = []
   if (document.status === 'current') defaults.push('status')
   if (!hasContent) defaults.push('content')
   chart.add('DocumentReference', key, document, [], {
     defaults,
     isPartial: !hasContent,
-    subId: isInParent ? JSON.stringify(attachments) : '',
+    subId: sharesParentsNumber ? JSON.stringify(attachments) : '',
   })
   addOtherObservations(chart)
 }
@@ -162,7 +167,7 @@ function clinicalCodes({ segments }: Chart): Element[] {
         const code = system && value(at).replace(/\s+/g, ' ')
         if (code) found.set(`${system}|${code}`, { coding: [{ system, code }] })
       }
-      // A lone letter or small number is a flag or a set id.
+      // A lone letter or small number is a flag or a set id, so the settings do not translate it.
       const isCoded = value.sender.codes !== undefined && !/^(?:.|\d\d)$/.test(value.text())
       for (const { system, code } of isCoded ? mappedCodings(value) : [])
         found.set(`${system}|${code}`, { coding: [{ system, code }] })

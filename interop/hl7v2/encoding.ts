@@ -37,6 +37,7 @@ const CHARSETS: ReadonlyMap<string, string> = new Map([
 
 /** Reads MSH-1 and MSH-2. Undefined unless the text starts with MSH and distinct delimiters. */
 export function delimitersOf(text: string): Delimiters | undefined {
+  // A delimiter is any ASCII punctuation other than `_`.
   const field = /^MSH([!-/:-@[-^`{-~])/.exec(text)?.[1]
   const declared = field && text.slice(4, 11).split(field)[0]!
   if (!field || !declared || !/^[!-/:-@[-^`{-~]{2,5}$/.test(declared)) return undefined
@@ -74,6 +75,7 @@ export function detectCharset(
 export function createUnescape(delimiters: Delimiters, charset: string): (text: string) => string {
   const { escape } = delimiters
   if (escape === '') return (text) => text
+  // The sequences are a delimiter or a highlight, bytes in hexadecimal, or a formatting command.
   const body = String.raw`[FSRETHNP]|X(?:[\dA-Fa-f]{2}){1,999}|\.(?:br|sp|ce|fi|nf|in|ti|sk) ?[+-]?\d{0,3}`
   const pattern = new RegExp(`\\${escape}(${body})\\${escape}`, 'g')
   const decoder = new TextDecoder(charset)
@@ -89,7 +91,8 @@ export function createUnescape(delimiters: Delimiters, charset: string): (text: 
     if (code === 'P') return '#'
     return code.startsWith('.sk') ? ' ' : ''
   }
-  // `text.replace` would hold every match at once, in many times the memory of the text.
+  // `text.replace` would hold every match at once, in many times the memory of the text, so the
+  // result is built in batches.
   return (text) => {
     if (!text.includes(escape)) return text
     const pieces: string[] = []

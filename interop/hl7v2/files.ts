@@ -56,7 +56,8 @@ export function mapAttachments(
   for (const file of groupIntoFiles(pieces)) {
     const { obx, encoding, contentType = 'application/octet-stream' } = file[0]!
     const bytes = decode(encoding, file.map(({ data }) => data).join(''))
-    // Words such as "See report" would pass for base64.
+    // Words such as "See report" would pass for base64, so data without components needs a
+    // signature.
     const isFile =
       obx.first(5).parts.length > 1 ||
       SIGNATURE.test(bytes?.toString('latin1', 0, SIGNATURE_LENGTH) ?? '')
@@ -84,7 +85,7 @@ function signatureAt(pieces: readonly Piece[], at: number): string | undefined {
     .slice(at, at + SIGNATURE_LENGTH)
     .map(({ data }) => data.slice(0, SIGNATURE_LENGTH))
   const text = start.join('').slice(0, SIGNATURE_LENGTH)
-  // The padding at the end of one file is not the start of the next.
+  // The padding at the end of one file is not the start of the next, so it has no signature.
   if (/^.?=/.test(text)) return undefined
   const head = decode(pieces[at]!.encoding, text)
   return SIGNATURE.exec(head?.toString('latin1') ?? '')?.[0]
@@ -96,35 +97,54 @@ function groupIntoFiles(pieces: readonly Piece[]): Piece[][] {
   let signature: string | undefined
   for (const [at, piece] of pieces.entries()) {
     const file = files.at(-1)
-    const own = signatureAt(pieces, at)
-    // A PDF may hold a picture that happens to begin at a cut.
-    const starts =
-      own !== undefined &&
-      (own.endsWith('%PDF') || !signature?.endsWith('%PDF') || !piece.contentType)
+    const pieceSignature = signatureAt(pieces, at)
+    const starts = startsFile(piece, pieceSignature, signature)
     if (file && !starts && continues(file, piece, signature !== undefined)) file.push(piece)
     else {
       files.push([piece])
-      signature = own
+      signature = pieceSignature
     }
   }
   return files
 }
 
+/**
+ * Whether a piece's signature shows that it begins a new file. A PDF may hold a picture that
+ * happens to begin at a cut, so within a PDF another format's signature is ignored if the piece
+ * names a type.
+ */
+function startsFile(
+  piece: Piece,
+  pieceSignature: string | undefined,
+  fileSignature: string | undefined,
+): boolean {
+  if (pieceSignature === undefined) return false
+  const isInPdf = fileSignature?.endsWith('%PDF') === true
+  const mayBePicture = isInPdf && !pieceSignature.endsWith('%PDF')
+  return !mayBePicture || piece.contentType === undefined
+}
+
 /** Whether a piece is the next one of a file, by its name, type, encoding and length. */
 function continues(file: readonly Piece[], piece: Piece, hasSignature: boolean): boolean {
   const { obx, contentType, encoding, data } = file[0]!
-  if (piece.obx !== obx && piece.obx.raw(3) && piece.obx.get(3) !== obx.get(3)) return false
+  const hasOtherCode =
+    piece.obx !== obx && piece.obx.raw(3) !== '' && piece.obx.get(3) !== obx.get(3)
+  if (hasOtherCode) return false
   if ((piece.contentType ?? contentType) !== contentType) return false
   if (piece.encoding !== encoding) return piece.encoding === ''
   if (hasSignature) return true
   // Of another format, only the lengths tell: every piece but the last is full.
   const last = file.at(-1)!.data
+  // After padding, only the rest of the padding can follow.
   if (last.endsWith('=')) return piece.data === '='
-  const isBroken = encoding === 'BASE64' && data.length % 4 !== 0
+  const isIncompleteBase64 = encoding === 'BASE64' && data.length % 4 !== 0
   const isFull = last.length === data.length && piece.data.length <= data.length
-  return isBroken || (isFull && CUT_LENGTHS.some((length) => data.length % length === 0))
+  return isIncompleteBase64 || (isFull && CUT_LENGTHS.some((length) => data.length % length === 0))
 }
 
+/**
+ * Decodes text (`A`), hexadecimal or else base64. Undefined if the data is not in that encoding.
+ */
 function decode(encoding: string, data: string): Buffer | undefined {
   if (encoding === 'A') return Buffer.from(data)
   if (encoding === 'HEX')

@@ -38,7 +38,7 @@ function addImmunization(chart: Chart, rxa: Segment, order: readonly Segment[]):
   const [rxr] = named(order, 'RXR')
   const filler =
     orc && orc.get(3) !== NO_ORDER ? entityIdentifier(orc.first(3), facility, 'FILL') : undefined
-  // Some senders give the vaccines of one visit the same order number.
+  // Some senders give the vaccines of one visit the same order number, so the key has the vaccine.
   const key = JSON.stringify([identifierKey(filler) ?? rxa.get(3), conceptKey(rxa.first(5))])
   const given = times.dateTime(rxa, 3)
   const reason = concept(rxa.first(18))
@@ -50,6 +50,7 @@ function addImmunization(chart: Chart, rxa: Segment, order: readonly Segment[]):
   const status = isNotDone ? 'not-done' : 'completed'
   // RXA-9 is 00 for a dose that the sender gave, and 01 to 08 for one from another source.
   const isHistorical = /^0[1-8]$/.test(source)
+  const statesSource = isHistorical || source === '00'
   const performers = (values: Segment | undefined, field: number, role: string): unknown[] =>
     (values?.all(field) ?? [])
       .map(clinician)
@@ -63,7 +64,7 @@ function addImmunization(chart: Chart, rxa: Segment, order: readonly Segment[]):
     encounter: chart.encounter,
     ...(given ? { occurrenceDateTime: given } : { occurrenceString: 'unknown' }),
     recorded: times.dateTime(rxa, 22) ?? (orc && times.dateTime(orc, 9)),
-    primarySource: isHistorical || source === '00' ? !isHistorical : undefined,
+    primarySource: statesSource ? !isHistorical : undefined,
     reportOrigin: isHistorical ? concept(rxa.first(9), 'NIP001') : undefined,
     manufacturer: rxa.cleared(17) ?? { display: rxa.first(17).whole(2) || rxa.first(17).whole(1) },
     lotNumber: rxa.cleared(15) ?? rxa.get(15),

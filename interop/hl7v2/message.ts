@@ -68,6 +68,9 @@ const bitOf = (component: number): number => 1 << Math.min(component - 1, COMPON
 const bitsBetween = (from: number, to: number): number => 2 * bitOf(to) - bitOf(from)
 const hasContent = (part: string): boolean => /[^\s^&]/.test(part) && part.trim() !== '""'
 
+/**
+ * One segment. It notes what the mappings read, so that the rest can be reported as not charted.
+ */
 export class Segment {
   readonly name: string
   readonly source: string
@@ -161,6 +164,7 @@ export class Segment {
     const { component, subcomponent, unescape, sender } = this.#syntax
     const clean = (text = ''): string =>
       text.trim() === '""' ? '' : unescape(text).replace(CONTROL_CHARACTERS, ' ')
+    // Returns the text of some components, and notes them as read.
     const take = (from: number, to: number): string => {
       if (masks) masks[repetition] = (masks[repetition] ?? 0) | bitsBetween(from, to)
       return clean(from === to ? parts[from - 1] : parts.slice(from - 1, to).join(component))
@@ -175,8 +179,10 @@ export class Segment {
       const cut = subcomponent === '' ? -1 : part.indexOf(subcomponent)
       const position = sub ?? 1
       if (cut < 0) return part && position === 1 ? take(at, at).trim() : ''
-      if (sub === undefined && part[cut - 1] === ' ' && part[cut + 1] === ' ') return whole(at)
-      // Only a mapping that asks for a later subcomponent knows that there are several.
+      const isBetweenSpaces = part[cut - 1] === ' ' && part[cut + 1] === ' '
+      if (sub === undefined && isBetweenSpaces) return whole(at)
+      // Only a mapping that asks for a later subcomponent knows that there are several, so only
+      // then does the component count as read in full.
       if (position > 1) take(at, at)
       return clean(part.split(subcomponent, position)[position - 1]).trim()
     }

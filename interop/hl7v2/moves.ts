@@ -16,13 +16,14 @@ export function readVisitMoves(chart: Chart): VisitMove[] {
   const visits = named(segments, 'PV1')
   const count = Math.max(priors.length, visits.length)
   checkLimit('patientCountMax', count)
-  const own = patientIdentifiers(chart.pid, [3, 2, 4], chart).map(identifierKey)
+  const patientKeys = patientIdentifiers(chart.pid, [3, 2, 4], chart).map(identifierKey)
 
   const moves: VisitMove[] = []
   for (let at = 0; at < count; at++) {
+    // Further PV1 segments share the last MRG's patient, but not its visit number.
     const mrg = priors[at] ?? priors.at(-1)!
     const [number] = patientIdentifiers(mrg, [1, 4, 2], chart)
-    if (number === undefined || own.includes(identifierKey(number))) continue
+    if (number === undefined || patientKeys.includes(identifierKey(number))) continue
     const newNumber = visits[at] && identifier(visits[at]!.first(19), facility, 'VN')
     const oldNumber = priors[at] && identifier(mrg.first(5), facility, 'VN')
     moves.push({

@@ -27,26 +27,32 @@ export function textOf(segment: Segment, field: number): string {
 export function mapValues(chart: Chart, obx: Segment, unit: Unit): Element[] {
   const type = valueType(obx)
   if (!isFilled(obx.first(5))) return []
-  if (TEXT_TYPES.has(type)) {
-    // Many laboratories send their numbers as text, and only the unit shows it.
-    const text = textOf(obx, 5).trim()
-    const { name } = unit
-    if (!name || !/\d$/.test(text)) return [{ valueString: text }]
-    const [, comparator, number = text] = BOUND.exec(text) ?? []
-    const valueQuantity = quantity(number, unit, comparator)
-    return [valueQuantity ? { valueQuantity } : { valueString: `${text} ${name}` }]
-  }
+  if (TEXT_TYPES.has(type)) return [mapText(textOf(obx, 5).trim(), unit)]
   return repetitionsOf(obx).map((value) => {
     const typed = typedValue(chart, type, value, unit)
-    if (typed !== undefined && Object.values(typed)[0] !== undefined) return typed
+    const fitsType = typed !== undefined && Object.values(typed)[0] !== undefined
+    if (fitsType) return typed
     chart.warnings.add('an OBX-5 has no FHIR value of its type and was kept as text')
-    // In `>^10^5`, the third component is no separator but an exponent.
-    const isStructured = type === 'SN' && !/\d/.test(value(1) + value(3))
-    const text = isStructured
-      ? [1, 2, 3, 4].map((at) => value.whole(at)).join('')
-      : value.text().replace(/^([<>=]*)\^/, '$1')
-    return { valueString: `${text} ${unit.name}`.trim() }
+    return { valueString: `${toText(type, value)} ${unit.name}`.trim() }
   })
+}
+
+/** Maps a text. Many laboratories send their numbers as text, so one with a unit is a Quantity. */
+function mapText(text: string, unit: Unit): Element {
+  const endsInDigit = /\d$/.test(text)
+  if (!unit.name || !endsInDigit) return { valueString: text }
+  const [, comparator, number = text] = BOUND.exec(text) ?? []
+  const valueQuantity = quantity(number, unit, comparator)
+  return valueQuantity ? { valueQuantity } : { valueString: `${text} ${unit.name}` }
+}
+
+/** Writes a value as text. The components of an SN are joined, as in `2+` for `^2^+`. */
+function toText(type: string, value: Value): string {
+  // In `>^10^5`, the third component is no separator but an exponent, so that `^` must stay.
+  const isStructured = type === 'SN' && !/\d/.test(value(1) + value(3))
+  if (isStructured) return [1, 2, 3, 4].map((at) => value.whole(at)).join('')
+  // Only the `^` after a comparator is dropped.
+  return value.text().replace(/^([<>=]*)\^/, '$1')
 }
 
 export function repetitionsOf(obx: Segment): Value[] {
@@ -78,6 +84,7 @@ function typedValue(chart: Chart, type: string, value: Value, unit: Unit): Eleme
   return type === 'SN' ? structuredNumber(value, unit) : undefined
 }
 
+/** Maps an SN to a Quantity (`>^5`), a Range (`^1^-^5`) or a Ratio (`^1^:^128`). */
 function structuredNumber(sn: Value, unit: Unit): Element | undefined {
   const comparator = sn(1).replace(/^=$/, '')
   const first = sn(2)

@@ -45,7 +45,8 @@ export interface OrderContext {
   readonly isChild?: boolean
 }
 
-const status = table({
+/** From OBX-11 to the status in FHIR. */
+const resultStatus = table({
   final: 'F U V',
   corrected: 'C',
   amended: 'A B',
@@ -71,6 +72,7 @@ const sectionName = table({
   Recommendation: 'REC',
   "Technician's comment": 'TCM',
 })
+/** The name of a result that identifies an organism, and is neither its count nor a comment. */
 const ORGANISM_NAME = /^(?!.*(?:count|comment)).*(?:\borg\b|organism|isolate|identified)/i
 const FLAGS = new Set(
   'L H LL HH LU HU < > N A AA U D B W S R I POS NEG IND DET ND RR WR NR'.split(' '),
@@ -89,7 +91,9 @@ interface SentResult extends ResultLines, ResultClass {
   /** The part of a narrative report that it is, such as `IMP`, or ''. */
   readonly section: string
   /** Its FHIR status. */
-  readonly state: string
+  readonly status: string
+  /** OBX-11 is `U`, which makes a stored result final without sending its value again. */
+  readonly isStatusOnly: boolean
   readonly key: readonly string[]
   readonly hints: Hints
 }
@@ -116,6 +120,7 @@ export function addObservations(
   const partners = pairPressures(readings)
   const results: Reference[] = []
   const files: Element[] = []
+  // The organism to which a susceptibility belongs, unless it names one.
   let organism: Segment | undefined
   let followsOrganism = false
   for (const reading of readings) {
@@ -147,12 +152,13 @@ function readResults(
   context: OrderContext,
 ): { readings: SentResult[]; attachments: Map<Segment, Element[]> } {
   const all = named(segments, 'OBX')
-  const keepsSetIds = all.some((obx, at) => Number(obx.get(1)) > at + 1)
+  const keepsSetIds = skipsSetIds(all)
   const attachments = mapAttachments(chart, all)
-  const isPiece = (obx: Segment): boolean =>
+  // A file's attachment is listed under its first OBX, so one with data and no entry continues it.
+  const isLaterPiece = (obx: Segment): boolean =>
     isFile(obx) && !attachments.has(obx) && obx.all(5).length > 0
   const continuesFile = (next: ResultLines, last: ResultLines | undefined): boolean =>
-    last !== undefined && isFile(firstObx(last.lines)) && isPiece(firstObx(next.lines))
+    last !== undefined && isFile(firstObx(last.lines)) && isLaterPiece(firstObx(next.lines))
   const [, ...groups] = cutBefore(
     resultsIn(segments, context.service),
     (next, last) => !continuesFile(next, last),
@@ -164,9 +170,21 @@ function readResults(
   return { readings, attachments }
 }
 
+/**
+ * Whether some OBX-1 is higher than its segment's position. The sender has then left out earlier
+ * results without renumbering, so the update rules can identify a result by its set id.
+ */
+function skipsSetIds(segments: readonly Segment[]): boolean {
+  return segments.some((obx, index) => {
+    const position = index + 1
+    return Number(obx.get(1)) > position
+  })
+}
+
+/** Finds the NTE segments about the `main` segment with which the group begins. */
 function notesOf(group: readonly Segment[], main: string): Segment[] {
-  const [own] = cutBefore(group, ({ name }) => name !== main && TAKES_NOTES.test(name))
-  return named(own, 'NTE')
+  const [aboutMain] = cutBefore(group, ({ name }) => name !== main && TAKES_NOTES.test(name))
+  return named(aboutMain, 'NTE')
 }
 
 /** The text of the NTE segments that directly follow a segment. */
@@ -180,6 +198,7 @@ export function notesAfter(group: readonly Segment[], main: string): string {
 export const notesCleared = (group: readonly Segment[], main: string): symbol | undefined =>
   notesOf(group, main)[0]?.cleared(3)
 
+/** Reads what kind of result some lines make, its status, and what identifies it. */
 function readResult(
   chart: Chart,
   result: ResultLines,
@@ -192,21 +211,23 @@ function readResult(
   for (const [line] of lines.slice(1))
     for (const field of REPEATED_FIELDS)
       if (line.raw(field) === obx.raw(field)) line.markRead(field)
-  const section = text === 'addendum' ? 'ADT' : suffixOf(name)
+  const section = text === 'addendum' ? 'ADT' : sectionIn(name)
   const isStatusOnly = obx.get(11).toUpperCase() === 'U'
   const meaning = classifyResult(obx, context.service)
-  const states = lines.map(
-    ([line]) => chart.lookUp(line, 11, status) ?? context.status ?? 'unknown',
+  const statuses = lines.map(
+    ([line]) => chart.lookUp(line, 11, resultStatus) ?? context.status ?? 'unknown',
   )
-  const isSingle = lines.length === 1 && !obx.raw(5).includes('~') && !isFile(obx)
+  const hasOneValue = lines.length === 1 && !obx.raw(5).includes('~') && !isFile(obx)
   const isProse = /^(?:TX|FT)$/.test(valueType(obx)) || text !== undefined
   return {
     ...result,
     ...meaning,
     obx,
-    pressure: isSingle ? pressureKind(meaning.vitalCode) : undefined,
+    pressure: hasOneValue ? pressureKind(meaning.vitalCode) : undefined,
     section,
-    state: jointStatus(states),
+    status: jointStatus(statuses),
+    isStatusOnly,
+    // Outside an order, the time identifies a result, or else the message does.
     key: [context.key ?? (obx.get(14) || chart.digest), conceptKey(name), obx.get(4)],
     hints: {
       recorded: context.recorded,
@@ -221,18 +242,26 @@ function readResult(
   }
 }
 
-const suffixOf = (name: Value): string =>
-  !name(1) || sectionName(name(1, 2)) ? name(1, 2).toUpperCase() : ''
+/**
+ * Reads the section from a suffix of OBX-3, such as `IMP` in `71020&IMP`, or gives ''. After a code
+ * only HL7's own suffixes count, because `U&E` is one code. Without a code, any suffix does.
+ */
+function sectionIn(name: Value): string {
+  const hasCode = name(1) !== ''
+  const suffix = name(1, 2)
+  if (hasCode && sectionName(suffix) === undefined) return ''
+  return suffix.toUpperCase()
+}
 
 /** Adds a file as a DocumentReference. Returns the attachment by which its report cites it. */
 function addFile(chart: Chart, reading: SentResult, attachments: readonly Element[]): Element[] {
-  const { obx, lines, state, key, hints } = reading
-  const isError = state === 'entered-in-error'
+  const { obx, lines, status, key, hints } = reading
+  const isError = status === 'entered-in-error'
   const type = withStandardType(concept(obx.first(3)))
   if (attachments.length === 0 && !isError) return []
   const document = {
-    status: isError ? state : 'current',
-    docStatus: documentStatus(state),
+    status: isError ? status : 'current',
+    docStatus: documentStatus(status),
     type,
     category: [CLINICAL_NOTE],
     subject: chart.subject,
@@ -244,10 +273,9 @@ function addFile(chart: Chart, reading: SentResult, attachments: readonly Elemen
     context: { encounter: [chart.encounter] },
   }
   const { reference: url } = chart.add('DocumentReference', key, document, [], hints)
+  if (isError) return []
   // The report repeats no title, because a consent or an erasure may close the file alone.
-  return isError
-    ? []
-    : [{ extension: [OWN_DOCUMENT], contentType: attachments[0]!['contentType'], url }]
+  return [{ extension: [OWN_DOCUMENT], contentType: attachments[0]!['contentType'], url }]
 }
 
 /**
@@ -263,12 +291,14 @@ function addResult(
 ): Reference {
   const { obx, pressure, key, hints } = reading
   const { display, ...source } = describeParent(obx, context, organism)
-  const own = { ...mapObservation(chart, reading, context), derivedFrom: [{ display }] }
-  const other = partner && mapObservation(chart, partner, context)
-  let observation: Element = own
-  if (pressure === 'systolic') observation = buildPressurePanel(own, other)
-  if (pressure === 'diastolic') observation = buildPressurePanel(other, own)
-  const value = hints.isChange || reading.lines.length > 1 ? undefined : obx.cleared(5)
+  const mapped = { ...mapObservation(chart, reading, context), derivedFrom: [{ display }] }
+  const mappedPartner = partner && mapObservation(chart, partner, context)
+  let observation: Element = mapped
+  if (pressure === 'systolic') observation = buildPressurePanel(mapped, mappedPartner)
+  if (pressure === 'diastolic') observation = buildPressurePanel(mappedPartner, mapped)
+  // A `""` in OBX-5 deletes the value, unless only the status changes or it is one line of several.
+  const mayClearValue = !reading.isStatusOnly && reading.lines.length === 1
+  const value = mayClearValue ? obx.cleared(5) : undefined
   const cleared = clearedPaths({ ...observation, value, unit: obx.cleared(6) })
   // What the sender did not state must not replace a stored value.
   const defaults = ['derivedFrom']
@@ -300,17 +330,18 @@ function inferTime(
 
 function mapObservation(chart: Chart, reading: SentResult, context: OrderContext): Element {
   const { times, subject, encounter } = chart
-  const { obx, lines, state, category } = reading
+  const { obx, lines, status, category } = reading
   const group = lines.flat()
   const code = mapCode(reading)
   const unit = resultUnit(reading)
   const values = mapResultValues(chart, reading, unit)
   const text = notesAfter(group, 'OBX')
+  // Of several lines, the first with an abnormal flag gives the interpretation.
   const flagged = lines.find(([line]) => !/^N?$/.test(line.raw(8)))?.[0] ?? obx
   return {
     identifier: [entityIdentifier(obx.first(21), chart.facility, 'observation')],
     partOf: [context.partOf],
-    status: state,
+    status,
     category: [standardConcept('observation-category', category) ?? UNKNOWN],
     code,
     subject,
@@ -344,15 +375,22 @@ function mapResultValues(
   return lines.length > 1 ? [{ valueString: joinedText(lines) }] : mapValues(chart, obx, unit)
 }
 
+/**
+ * Reads OBX-6 and finds its UCUM code. Where the name or the code is not what the sender's own code
+ * gives, the unit also keeps that as `sent`, by which later messages recognize the value.
+ */
 function resultUnit({ obx, test }: SentResult): Unit {
   const given = readUnit(obx.first(6))
   const unit = withUcumCode(given, test)
   const sent = given.sent && withUcumCode(given.sent, test)
-  // Elsewhere, an ounce may be a fluid ounce.
+  // Elsewhere an ounce may be a fluid ounce, so only that of a weight gets a code.
   const isWeight = test?.category === 'vital-signs' || /weight|\bwt\b|\bmass\b/i.test(obx.raw(3))
-  if (!unit.code && isWeight && /^(?:ozs?\.?|ounces?)$/i.test(unit.name))
+  const isOunce = /^(?:ozs?\.?|ounces?)$/i.test(unit.name)
+  if (!unit.code && isWeight && isOunce)
     return { name: unit.name, code: '[oz_av]', sent: sent ?? unit }
-  return sent?.name === unit.name && sent.code === unit.code ? unit : { ...unit, sent }
+  if (sent === undefined) return unit
+  const isAsSent = sent.name === unit.name && sent.code === unit.code
+  return isAsSent ? unit : { ...unit, sent }
 }
 
 /**
@@ -360,29 +398,33 @@ function resultUnit({ obx, test }: SentResult): Unit {
  * such as `beats/min`.
  */
 function withUcumCode({ name, code }: Unit, test: ResultClass['test']): Unit {
-  if (name === '' || (code && (code !== name || isUcum(code)))) return { name, code }
+  if (name === '') return { name, code }
+  // Only a code that merely repeats the name is checked. Any other is kept.
+  if (code && (code !== name || isUcum(code))) return { name, code }
   return { name, code: ucumCode(name, test) }
 }
 
 /**
- * Maps OBX-3. The sender's codes come first, because the update rules know a result by its first
- * one.
+ * Maps OBX-3, and adds a coding for a section or the LOINC code of a vital sign. The sender's codes
+ * come first, because the update rules know a result by its first one.
  */
 function mapCode({ obx, section, vitalCode }: SentResult): Element {
   const name = obx.first(3)
-  const own = concept(name, '', suffixOf(name) !== '')
-  const coding = (own?.['coding'] ?? []) as Element[]
+  const sent = concept(name, '', sectionIn(name) !== '')
+  const coding = (sent?.['coding'] ?? []) as Element[]
   if (section) {
-    const text = [...new Set([own?.['text'], sectionName(section) ?? section])].filter(Boolean)
+    const text = [...new Set([sent?.['text'], sectionName(section) ?? section])].filter(Boolean)
     return { coding: [...coding, { system: SECTION_URI, code: section }], text: text.join(': ') }
   }
-  if (!vitalCode || coding.length === 0 || coding.some(({ code }) => code === vitalCode))
-    return own ?? UNKNOWN
-  return { ...own, coding: [...coding, loinc(vitalCode)] }
+  // Without any code the rules know a result by its text, so LOINC must not become its first code.
+  if (!vitalCode || coding.length === 0) return sent ?? UNKNOWN
+  const hasVitalCode = coding.some(({ code }) => code === vitalCode)
+  return hasVitalCode ? sent! : { ...sent, coding: [...coding, loinc(vitalCode)] }
 }
 
 const SUSCEPTIBILITY = /^(?:[SIR]|SDD|NS|susceptible|sensitive|intermediate|resistant)$/i
 
+/** Whether the flag, the value or the name of a result shows that it is a susceptibility. */
 const isSusceptibility = (obx: Segment): boolean =>
   [obx.get(8), obx.raw(5).split('^', 1)[0]!].some((each) => SUSCEPTIBILITY.test(each)) ||
   /suscept|\bMIC\b/i.test(obx.raw(3))
@@ -396,19 +438,35 @@ function describeParent(
   { parent, parentOrder: identifier, isChild }: OrderContext,
   organism: Segment | undefined,
 ): Pick<Hints, 'source'> & { display?: string } {
-  if (parent && (parent(1) || parent(2) || parent(3))) {
-    const words = parent(3) === parent(3, 1) ? parent(3, 2) || parent(3) : parent(3)
-    const display = words || `${parent(1, 2) || parent(1) || 'Isolate'} ${parent(2)}`.trim()
-    return { display, source: { identifier, code: parent(1), subId: parent(2) } }
-  }
-  if (!parent || !isSusceptibility(obx)) return {}
+  const isInReport = parent !== undefined
+  if (!isInReport) return {}
+  const namesParent = [1, 2, 3].some((component) => parent(component) !== '')
+  if (namesParent)
+    return {
+      display: parentInWords(parent),
+      source: { identifier, code: parent(1), subId: parent(2) },
+    }
+  if (!isSusceptibility(obx)) return {}
   const subId = obx.get(4).split('.')[0]
   if (subId) return { display: `Result group ${subId}`, source: { identifier, code: '', subId } }
+  // With no organism before it, a child order leaves the rules to find one in its parent order.
   if (!organism) return isChild ? { source: { identifier, code: '' } } : {}
   const setId = Number.parseInt(organism.get(1)) || undefined
   return { source: { identifier, code: organism.get(3), subId: organism.get(4), setId } }
 }
 
+/** Puts OBR-26 into words: the parent's value (OBR-26.3), or else its name and its OBX-4. */
+function parentInWords(parent: Value): string {
+  // The value is either `code&text`, or a text that may itself have an ` & `.
+  const isTextWithAmpersand = parent(3) !== parent(3, 1)
+  if (isTextWithAmpersand) return parent(3)
+  const value = parent(3, 2) || parent(3)
+  if (value !== '') return value
+  const name = parent(1, 2) || parent(1) || 'Isolate'
+  return `${name} ${parent(2)}`.trim()
+}
+
+/** Maps a flag of OBX-8, into FHIR's code system if it is one of HL7's. */
 function interpretation(flag: Value): Element | undefined {
   const sent = concept(flag, 'HL70078')
   const isStandard = FLAGS.has(flag.whole(1)) && /^(?:HL70078)?$/.test(flag(3))

@@ -1,4 +1,10 @@
-/** Maps order and pharmacy messages: a request for each order, in the state that ORC gives it. */
+/**
+ * Maps order and pharmacy messages: a request for each order, in the state that ORC gives it.
+ *
+ * ORC-1, the order control code, also tells the update rules in what role the sender speaks, and
+ * what it claims: that it placed the order, gives it a status, refuses one, or abandons its
+ * results.
+ */
 import type { Hints } from '../conversion.ts'
 import type { Role } from '../updates/state.ts'
 import { addAllergies } from './allergies.ts'
@@ -22,7 +28,9 @@ const statusByControl = table({
 })
 /** The status that each refusal denies. */
 const refusedBy = table({ cancelled: 'UC', stopped: 'UD UM', 'on-hold': 'UH', active: 'UR' })
+/** The control codes with which a placer asks to end, hold, release, replace or change an order. */
 const REQUESTS = /^(?:CA|DC|HD|RL|RP|XO)$/
+/** The control codes with which a filler reports a step of its own. */
 const NOTICES = /^(?:OC|OD|OH|OE|RU|UA|XX)$/
 /** How far a result may have got that the filler gives up with the order. */
 const abandonedBy = table({ registered: 'CR UA', preliminary: 'OC' })
@@ -34,11 +42,18 @@ const statusByState = table({
   stopped: 'DC RP',
   'on-hold': 'HD',
 })
+/** The control codes that begin an order, or accept a new one. */
 const NEW = /^(?:NW|SN|RO|CH|PA|OK)$/
 /** A prior result, a refused change, or a query or refill request, none of which orders anything. */
 const NO_ORDER = /^(?:PR|UX|DE|SS|RF|DF)$/
-const DETAILS = ['OBR', 'RXO', 'RXE', 'ODS', 'ODT', 'RQD']
+/** The control codes that change an order or report on it, and repeat all of it. */
+const RESTATES = /^(?:XO|XX|XR|RE|SC)$/
+/** The control codes with which a sender describes an order of its own. */
+const DESCRIBES = /^(?:NW|RO|PA|XX)$/
 
+/**
+ * Maps each order of a message. A prior result, a diet or a supply is only kept in the original.
+ */
 export function mapOrders(chart: Chart): void {
   const [head, ...orders] = cutOrders(chart.segments, 'OBR')
   const isPharmacy = /^(?:RDE|RRE|OMP|ORP)$/i.test(head[0]!.get(9))
@@ -47,18 +62,23 @@ export function mapOrders(chart: Chart): void {
   let orc: Segment | undefined
   for (const order of orders) {
     const start = order[0]!
-    if (start.name === 'ORC') orc = start
-    // An ORC is read again for each of its tests, which must not take quadratic time.
+    const hasOwnOrc = start.name === 'ORC'
+    if (hasOwnOrc) orc = start
+    // An ORC is read again for each of its tests. That is counted, so it cannot take quadratic
+    // time.
     else chart.spend(32 * (orc?.source.length ?? 0))
+
+    const has = (...names: string[]): boolean => order.some(({ name }) => names.includes(name))
+    const isDrug = has('RXO', 'RXE')
+    const isDietOrSupply = has('ODS', 'ODT', 'RQD') && !has('OBR') && !isDrug
     // Without an ORC of its own, an OBR is a further test of the order, or a prior result.
-    const isPrior = start !== orc && /^[FC]$/.test(start.get(25))
-    const details = DETAILS.filter((name) => named(order, name).length > 0).join()
-    if (isPrior || NO_ORDER.test(orc?.get(1) ?? '') || /^(?:OD|RQ)/.test(details)) {
+    const isPriorResult = !hasOwnOrc && /^[FC]$/.test(start.get(25))
+    if (isPriorResult || NO_ORDER.test(orc?.get(1) ?? '') || isDietOrSupply) {
       chart.warnings.add('an ORC or OBR that orders no test or drug is only in the original')
       continue
     }
-    const withOrc = orc && start !== orc ? [orc, ...order] : order
-    addOrder(chart, withOrc, isPharmacy || details.includes('RX'))
+    const withOrc = orc && !hasOwnOrc ? [orc, ...order] : order
+    addOrder(chart, withOrc, isPharmacy || isDrug)
   }
 }
 
@@ -99,19 +119,18 @@ export function addOrder(chart: Chart, order: readonly Segment[], isDrug: boolea
   const group = orc && (orc.cleared(4) ?? entityIdentifier(orc.first(4), chart.facility, 'group'))
   const reason = orc && concept(orc.first(16))
   const detail = isDrug ? mapPrescription(chart, order) : mapService(chart, order)
-  const key = [
-    identifierKey(identifier[0]) ?? chart.digest,
-    isDrug ? '' : obr && conceptKey(obr.first(4)),
-  ]
+  // One order number may cover several tests, so a test's code is part of its key.
+  const testCode = isDrug ? '' : obr && conceptKey(obr.first(4))
+  const key = [identifierKey(identifier[0]) ?? chart.digest, testCode]
   const note = mapNotes(order, detail['note'], isDrug)
   const orderer = (orc && clinician(orc.first(12))) ?? (obr && clinician(obr.first(16)))
   const prescriber = orderer ? undefined : findPrescriber(order)
-  const state = isDrug
+  const statusElements = isDrug
     ? { status, statusReason: reason, groupIdentifier: group }
     : { status: status.replace(/cancelled|stopped/, 'revoked'), requisition: group }
   const request = {
     identifier,
-    ...state,
+    ...statusElements,
     intent: 'order',
     subject: chart.subject,
     encounter: chart.encounter,
@@ -136,19 +155,20 @@ export function addOrder(chart: Chart, order: readonly Segment[], isDrug: boolea
 function mapNotes(order: readonly Segment[], scheduleNotes: unknown, isDrug: boolean): unknown {
   const [orc] = named(order, 'ORC')
   const [obr] = named(order, 'OBR')
-  const [own] = cutBefore(order, ({ name }) => name === 'OBX')
+  const [beforeResults] = cutBefore(order, ({ name }) => name === 'OBX')
+  const ntes = named(beforeResults, 'NTE')
+  // A drug has ORC-16 as its `statusReason`. A test has no such element, so it becomes a note.
+  const reasonSource = isDrug ? undefined : orc
   const notes = [
     obr?.first(13).text(),
-    named(own, 'NTE')
-      .map((nte) => textOf(nte, 3))
-      .join('\n'),
-    isDrug ? '' : orc?.get(16, 2) || orc?.get(16),
+    ntes.map((nte) => textOf(nte, 3)).join('\n'),
+    reasonSource?.get(16, 2) || reasonSource?.get(16),
   ]
   return orCleared(
     [scheduleNotes, notes.map((text) => ({ text }))].flat(),
     obr?.cleared(13),
-    named(own, 'NTE')[0]?.cleared(3),
-    isDrug ? undefined : orc?.cleared(16),
+    ntes[0]?.cleared(3),
+    reasonSource?.cleared(16),
   )
 }
 
@@ -157,7 +177,7 @@ function mapNotes(order: readonly Segment[], scheduleNotes: unknown, isDrug: boo
  * order.
  */
 function defaultsHint(control: string, hasOnlyPrescriber: boolean): Hints {
-  const statesWholeOrder = NEW.test(control) || /^(?:XO|XX|XR|RE|SC|)$/.test(control)
+  const statesWholeOrder = control === '' || NEW.test(control) || RESTATES.test(control)
   if (statesWholeOrder) return hasOnlyPrescriber ? { defaults: ['requester'] } : {}
   return {
     isPartial: true,
@@ -180,7 +200,8 @@ function findPrescriber(order: readonly Segment[]): Element | undefined {
  */
 function inferRole(control: string, isEncoded: boolean): Role {
   if (REQUESTS.test(control)) return isEncoded ? 'statement' : 'action'
-  if (control === '' || (!isEncoded && /^(?:NW|RO|PA|XX)$/.test(control))) return 'statement'
+  if (control === '') return 'statement'
+  if (DESCRIBES.test(control) && !isEncoded) return 'statement'
   return NOTICES.test(control) ? 'notice' : 'copy'
 }
 
@@ -194,7 +215,9 @@ function readClaims(
   const type = chart.segments[0]!.get(9)
   const isEncoded = /^RDE$/i.test(type) || named(order, 'RXE').length > 0
   const role = inferRole(control, isEncoded)
-  const status = stated ?? (NEW.test(control) && role === 'statement' ? 'active' : undefined)
+  // A new order implies the status `active` only if it is the placer's own, and not a copy.
+  const isPlacersNewOrder = NEW.test(control) && role === 'statement'
+  const status = stated ?? (isPlacersNewOrder ? 'active' : undefined)
   const abandoned = readAbandoned(chart, order, control)
   const refused = refusedBy(control)
   const claims: Record<string, string[]> = {}
@@ -215,27 +238,28 @@ function readAbandoned(
   control: string,
 ): string | undefined {
   const [obr] = named(order, 'OBR')
+  // The filler cancels the order, marks its report as cancelled, and names it by the filler's
+  // number.
   const isWithdrawn = control === 'OC' && obr?.get(25) === 'X' && obr.get(3) !== ''
   const reach = isWithdrawn
     ? `final ${chart.times.dateTime(obr, 7) ?? ''}`.trim()
     : abandonedBy(control)
-  // A report says itself which results it withdraws.
+  // A report says itself which results it withdraws, so its ORC gives up none.
   const isReport = obr !== undefined && /^(?:ORU|OUL)$/i.test(chart.segments[0]!.get(9))
   return isReport ? undefined : reach
 }
 
+/** Maps the part of a ServiceRequest that says which test is wanted, and when. */
 function mapService(chart: Chart, order: readonly Segment[]): Element {
   const [obr] = named(order, 'OBR')
   const [step, next] = readSchedules(chart, order)
   if (next !== undefined) chart.omit('TQ', "only the first schedule of a test's order was mapped")
   const start =
     step?.period['start'] ?? (obr && (chart.times.dateTime(obr, 6) ?? chart.times.dateTime(obr, 7)))
+  const clearedStart = scheduleCleared(order, 3, 7) ?? obr?.cleared(6) ?? obr?.cleared(7)
   const once = step?.period['end']
     ? { occurrencePeriod: step.period }
-    : {
-        occurrenceDateTime:
-          start ?? scheduleCleared(order, 3, 7) ?? obr?.cleared(6) ?? obr?.cleared(7),
-      }
+    : { occurrenceDateTime: start ?? clearedStart }
   return {
     category: obr?.cleared(24) ?? [obr && concept(obr.first(24), 'HL70074')],
     priority:

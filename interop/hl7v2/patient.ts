@@ -81,6 +81,7 @@ function findClearedFields({ pid, segments }: Chart): string[] {
   return cleared
 }
 
+/** Reads what the update rules and the patient index need to know beside the Patient. */
 function readFacts(
   chart: Chart,
   message: Message,
@@ -89,25 +90,27 @@ function readFacts(
 ): PatientFacts {
   const { pid, times, segments } = chart
   const cleared = findClearedFields(chart)
+  // An A37 unlinks two patients, and names the other one in a second PID or in an MRG.
   const unlinked = [...named(message.segments, 'PID').slice(0, 2), ...named(segments, 'MRG')]
   const others = chart.event === 'A37' ? unlinked.filter((each) => each !== pid) : merged
   checkLimit('patientCountMax', others.length)
   const [evn] = named(segments, 'EVN')
   const { sendingApplication, sendingFacility } = message.header
-  const stay = rawField(named(segments, 'PV1')[0] ?? pid, 19).split('^')[0]
+  const visitNumber = rawField(named(segments, 'PV1')[0] ?? pid, 19).split('^')[0]
   const omitsDeath = !diedAt && hasDied === undefined && !cleared.includes('deceased')
+  const deniesDeath = hasDied === false || (hasDied === undefined && cleared.includes('deceased'))
   return {
     sender: [sendingApplication, sendingFacility].join(),
-    registers: chart.event !== 'A08' || message.sender.registration === true,
-    discharges: chart.event === 'A03' ? stay : undefined,
-    readmits: chart.event === 'A13' && omitsDeath ? stay : undefined,
+    makesRegistrar: chart.event !== 'A08' || message.sender.registration === true,
+    discharges: chart.event === 'A03' ? visitNumber : undefined,
+    readmits: chart.event === 'A13' && omitsDeath ? visitNumber : undefined,
     leads: message.header.type === 'ADT' || message.sender.registration === true,
     time: (evn && times.instant(evn, 2)) ?? times.sent,
     announcesChange: chart.event === 'A08' || chart.event === 'A31',
     cleared,
     numbers: numbersIn(pid, chart),
     others: others.map((segment) => numbersIn(segment, chart)),
-    isAlive: !diedAt && (hasDied === false || (!hasDied && cleared.includes('deceased'))),
+    isAlive: !diedAt && deniesDeath,
     visit: rawField(named(segments, 'PV1')[0] ?? pid, 19) + rawField(pid, 18),
   }
 }
@@ -116,32 +119,40 @@ function readFacts(
 const rawField = ({ source }: Segment, field: number): string =>
   source.split(source[3] ?? '|', field + 1)[field] ?? ''
 
+/** Whether a field has a `""`, and no letter or digit. */
 const isCleared = (segment: Segment, field: number): boolean =>
   rawField(segment, field).includes('""') && !/[\p{L}\p{N}]/u.test(rawField(segment, field))
 
 /** Reads the patient numbers of a PID or an MRG, and how far each identifies her. */
 export function numbersIn(segment: Segment, chart: Chart): PatientNumbers {
   const fields = segment.name === 'PID' ? [3, 2, 4] : [1, 4, 2]
-  // Some senders repeat the account number, or the mother's number, among the patient's own.
+  // Some senders repeat the account number, or the mother's number, among the patient's own. Such a
+  // number counts as shared with others, provided that she has a record number besides.
   const borrowed = [18, 21].map((at) => /^[\w.-]+/.exec(rawField(segment, at))?.[0])
   const [accountNumber, mothersNumber] = borrowed
-  const hasOwn = segment
+  const hasRecordNumber = segment
     .all(fields[0]!)
     .some((cx) => !borrowed.includes(cx(1)) && roleOfType(cx(5) || 'MR') === 'record')
   const numbers = fields.flatMap((field, at) =>
     segment.all(field).flatMap((cx) => {
-      const found = identifier(cx, chart.facility, at === 0 ? 'MR' : `other-${at}`)
+      const isMainField = at === 0
+      const found = identifier(cx, chart.facility, isMainField ? 'MR' : `other-${at}`)
       if (found === undefined) return []
-      const typed = cx(5) || at > 0 ? roleOfType(cx(5).toUpperCase()) : undefined
-      const isBorrowed = cx(1) === mothersNumber || (cx(1) === accountNumber && typed !== 'record')
+      // The type (CX-5) gives the role. A number without one in the main field leaves it open.
+      const isUntyped = cx(5) === '' && isMainField
+      const statedRole = isUntyped ? undefined : roleOfType(cx(5).toUpperCase())
+      const isAccountNumber = cx(1) === accountNumber && statedRole !== 'record'
+      const isBorrowed = cx(1) === mothersNumber || isAccountNumber
+      const role = hasRecordNumber && isBorrowed ? 'shared' : statedRole
+
+      // A number may be spelled under a local system and under an OID. Release 0.2.0 may have
+      // enrolled a patient once under each, so only the local spelling, which is first, decides.
       const spellings = spellingsOf(found).reverse()
       const systems = spellings.map(({ system }) => system)
       const isListed = isListedIn(cx.sender.recordNumbers, cx(4, 1), cx(4, 2), ...systems)
-      const role = hasOwn && isBorrowed ? 'shared' : typed
-      // The local spelling decides: release 0.2.0 may have enrolled a patient once under each.
-      const lesser = { role: role === 'shared' ? role : 'secondary', isListed: false } as const
       const local = { role, isListed } as const
-      return spellings.map((each, i) => ({ identifier: each, ...(i === 0 ? local : lesser) }))
+      const underOid = { role: role === 'shared' ? role : 'secondary', isListed: false } as const
+      return spellings.map((each, i) => ({ identifier: each, ...(i === 0 ? local : underOid) }))
     }),
   )
   return { identifiers: numbers.map((each) => each.identifier), roles: rolesOf(numbers) }

@@ -29,10 +29,11 @@ export function mapPrescription(chart: Chart, order: readonly Segment[]): Elemen
   const rx = encoded?.[0] ?? named(asked, 'RXO')[0]
   if (rx === undefined) return { medicationCodeableConcept: UNKNOWN }
   const at = FIELDS[encoded ? 'RXE' : 'RXO']
-  const own = encoded ?? asked
-  const [rxr] = [...named(own, 'RXR'), ...named(asked, 'RXR')]
-  const ownSteps = readSchedules(chart, own)
-  const steps = ownSteps.length > 0 ? ownSteps : readSchedules(chart, asked)
+  const current = encoded ?? asked
+  // The route and the schedule that were asked for hold, unless the pharmacy gives others.
+  const [rxr] = [...named(current, 'RXR'), ...named(asked, 'RXR')]
+  const currentSteps = readSchedules(chart, current)
+  const steps = currentSteps.length > 0 ? currentSteps : readSchedules(chart, asked)
   const dosageInstruction = mapDosages(chart, rx, at, rxr, steps)
   const [rxo] = named(asked, 'RXO')
   // An order in free text has it in RXO-6.
@@ -40,15 +41,15 @@ export function mapPrescription(chart: Chart, order: readonly Segment[]): Elemen
     concept(rx.first(at.drug)) ?? (rxo && (concept(rxo.first(1)) ?? concept(rxo.first(6))))
   const refills = rx.get(at.refills)
   return {
-    ...mapMedication(drug, named(own, 'RXC')),
-    priority: steps[0]?.priority ?? scheduleCleared(own, 9),
+    ...mapMedication(drug, named(current, 'RXC')),
+    priority: steps[0]?.priority ?? scheduleCleared(current, 9),
     reasonCode: rx.cleared(at.reason) ?? rx.all(at.reason).map((reason) => concept(reason)),
     dosageInstruction,
     // Only for the update rules: none of these reaches the JSON.
     dosage: {
       route: rxr?.cleared(1),
       site: rxr?.cleared(2),
-      timing: scheduleCleared(own, 3),
+      timing: scheduleCleared(current, 3),
       dose: rx.cleared(at.drug + 1),
       text: at.instructions.map((field) => rx.cleared(field)).find(Boolean),
     },
@@ -56,9 +57,14 @@ export function mapPrescription(chart: Chart, order: readonly Segment[]): Elemen
       numberOfRepeatsAllowed: /^\d{1,4}$/.test(refills) ? Number(refills) : rx.cleared(at.refills),
       quantity: rx.cleared(at.dispense) ?? quantity(rx.get(at.dispense), rx.first(at.dispense + 1)),
     },
-    substitution:
-      rxo && /^[NGT]$/.test(rxo.get(9)) ? { allowedBoolean: rxo.get(9) !== 'N' } : rxo?.cleared(9),
+    substitution: rxo && mapSubstitution(rxo),
   }
+}
+
+/** Maps RXO-9, which forbids a substitute (N), or allows a generic (G) or a therapeutic one (T). */
+function mapSubstitution(rxo: Segment): unknown {
+  const code = rxo.get(9)
+  return /^[NGT]$/.test(code) ? { allowedBoolean: code !== 'N' } : rxo.cleared(9)
 }
 
 /** Maps a Dosage for each step of the schedule, or a single one if there is no schedule. */
@@ -73,12 +79,14 @@ function mapDosages(
   const dose = readDose(chart, rx, at.drug + 1)
   const route = mapRoute(rxr)
   const rateQuantity = quantity(rx.get(at.rate), rx.first(at.rate + 1))
+  // Without a stated rate, a dose that is given over a time is itself a rate.
   const rate = rateQuantity
     ? undefined
     : toRate(dose.value?.['doseQuantity'] as Element | undefined, rx.get(at.per))
 
   const mapStep = (step?: Schedule): Element => {
     const { amount, condition, isAsNeeded } = step ?? {}
+    // A step's quantity with a unit is the dose in a taper, or if the order has no dose of its own.
     const isDose = Boolean(amount?.['unit']) && (steps.length > 1 || rx.get(at.drug + 1) === '')
     const phrases = [
       dose.text,
@@ -136,7 +144,9 @@ function readDose(chart: Chart, rx: Segment, field: number): { value?: Element; 
   const low = quantity(least, unit)
   const high = quantity(most, unit)
   if (least + most === '') return {}
-  if (low && [0, Number(least)].includes(Number(most))) return { value: { doseQuantity: low } }
+  // A maximum that is empty, 0 or equal to the minimum makes no range.
+  const isSingleDose = Number(most) === 0 || Number(most) === Number(least)
+  if (low && isSingleDose) return { value: { doseQuantity: low } }
   if (high && Number(least) < Number(most)) return { value: { doseRange: { low, high } } }
   chart.warnings.add(`${rx.name}-${field} is not a number or a range and was kept as text`)
   return { text: `${[least, most].filter(Boolean).join('-')} ${readUnit(unit).name}`.trim() }
@@ -193,6 +203,7 @@ export function addAdministrations(
     const end = times.dateTime(rxa, 4)
     const status = readAdministrationStatus(chart, rxa)
     const reasons = rxa.all(18).map((reason) => concept(reason))
+    const isRefusedWithoutReason = reasons.length === 0 && /^RE(?:FUSED)?$/i.test(rxa.get(20))
     const key = [
       identifierKey(number),
       conceptKey(rxa.first(5)),
@@ -200,10 +211,7 @@ export function addAdministrations(
     ]
     chart.add('MedicationAdministration', key, {
       status,
-      statusReason:
-        reasons.length === 0 && /^RE(?:FUSED)?$/i.test(rxa.get(20))
-          ? [{ text: 'Refused' }]
-          : reasons,
+      statusReason: isRefusedWithoutReason ? [{ text: 'Refused' }] : reasons,
       ...mapMedication(concept(rxa.first(5)), named(group, 'RXC')),
       subject: chart.subject,
       context: chart.encounter,
@@ -245,6 +253,10 @@ function mapEffective(
   return { effectivePeriod: end ? times.period(start, end, 'RXA-4') : UNKNOWN }
 }
 
+/**
+ * Reads a dose's status from RXA-21 and RXA-20. Without a known one, a reason for refusal (RXA-18)
+ * shows that it was not given. So does an amount of zero, if RXA-20 is empty.
+ */
 function readAdministrationStatus(chart: Chart, rxa: Segment): string {
   if (rxa.get(21).toUpperCase() === 'D') return 'entered-in-error'
   const written = rxa.get(20).replaceAll(' ', '')
@@ -265,6 +277,6 @@ function givenDose(rxa: Segment, route: Element | undefined): Element | undefine
   if (rate) return { ...route, ...rate }
   const amountInWords = !dose && amount ? `${amount} ${unit}` : ''
   const text = [amountInWords, perTime(rxa.get(12))].filter(Boolean).join(' ')
-  // FHIR allows no dosage without a dose or a rate.
+  // FHIR allows no dosage without a dose or a rate, so a missing dose is marked as unknown.
   return { text, ...route, dose: dose ?? UNKNOWN }
 }

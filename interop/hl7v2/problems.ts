@@ -40,9 +40,10 @@ function addProblem(chart: Chart, group: readonly Segment[]): void {
   const action = prb.get(1).toUpperCase() || actionByEvent[event] || 'UP'
   const ended = times.dateTime(prb, 9)
   const stated = chart.lookUp(prb, 14, lifeCycle) ?? (ended ? 'resolved' : undefined)
-  const verdict = chart.lookUp(prb, 13, verification)
+  const verificationCode = chart.lookUp(prb, 13, verification)
   const isDeleted = action === 'DE' || stated === 'deleted'
   const status = stated ?? 'active'
+  const mayHaveAbated = !isDeleted && status !== 'active'
   const onset = times.dateTime(prb, 16)
   const onsetWords = prb.first(17).text()
   // FHIR has one onset, so words beside a date go into the note.
@@ -52,23 +53,26 @@ function addProblem(chart: Chart, group: readonly Segment[]): void {
     clinicalStatus: isDeleted ? undefined : standardConcept('condition-clinical', status),
     verificationStatus: standardConcept(
       'condition-ver-status',
-      isDeleted ? 'entered-in-error' : verdict,
+      isDeleted ? 'entered-in-error' : verificationCode,
     ),
     category: [standardConcept('condition-category', 'problem-list-item')],
     severity: prb.cleared(26) ?? concept(prb.first(26)),
     code,
     subject: chart.subject,
     ...(onset ? { onsetDateTime: onset } : { onsetString: onsetWords || prb.cleared(16) }),
-    abatementDateTime: isDeleted || status === 'active' ? prb.cleared(9) : ended,
+    abatementDateTime: mayHaveAbated ? ended : prb.cleared(9),
     recordedDate: times.dateTime(prb, 7) ?? (action === 'AD' ? times.dateTime(prb, 2) : undefined),
     note: text ? [{ text }] : notesCleared(group, 'PRB'),
   }
-  const unstated = stated || action === 'AD' ? [] : ['clinicalStatus']
+  // Only a new problem is active by implication. In a change, that default must replace no status.
+  const statesStatus = stated !== undefined || action === 'AD'
+  const unstated = statesStatus ? [] : ['clinicalStatus']
+  const onlyNamesProblem = /^(?:UC|LI|UN)$/.test(action)
   const key = ['problem', identifierKey(number) ?? conceptKey(prb.first(3))]
   chart.add('Condition', key, condition, [], {
     recorded: times.instant(prb, 2),
     isChange: action !== 'AD',
     isPartial: true,
-    defaults: /^(?:UC|LI|UN)$/.test(action) ? Object.keys(condition) : unstated,
+    defaults: onlyNamesProblem ? Object.keys(condition) : unstated,
   })
 }

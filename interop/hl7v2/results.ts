@@ -37,29 +37,45 @@ export function mapResults(chart: Chart): void {
 
 /**
  * Maps an OUL message. R22 and R23 have a specimen before its orders, R24 before an order's
- * results. ORC follows OBR.
+ * results, and ORC follows OBR. Each order is rearranged as an ORU would have it.
  */
 export function mapLabResults(chart: Chart): void {
   const { segments } = chart
   const firstOf = (...names: string[]): string | undefined =>
     segments.find(({ name }) => names.includes(name))?.name
-  const firstOrder = firstOf('ORC', 'OBR')
-  const ordersIn = (list: readonly Segment[]): [Segment[], ...Segment[][]] =>
-    firstOrder === 'ORC' ? cutOrders(list, 'OBR') : cutBefore(list, ({ name }) => name === 'OBR')
+  const isOrcFirst = firstOf('ORC', 'OBR') === 'ORC'
   const isBySpecimen = firstOf('SPM', 'OBR') === 'SPM'
   for (const group of cutBefore(segments, ({ name }) => isBySpecimen && name === 'SPM')) {
-    const [head, ...orders] = ordersIn(group)
-    let specimen = head[0]?.name === 'SPM' && named(group, 'OBR').length > 0 ? head : []
-    if (specimen.length === 0) addObservations(chart, head, {})
-    for (const order of orders) {
-      const own = order.filter(({ name }) => name !== 'ORC')
-      const at = own.findIndex(({ name }) => name === 'OBR')
-      addObservations(chart, at < 0 ? own : own.slice(0, at), {})
-      if (at < 0) continue
-      addReport(chart, [...withSpecimensLast(own, at), ...specimen], named(order, 'ORC')[0])
-      // The observations about a shared specimen go only with its first order.
-      specimen = specimen.slice(0, 1)
+    const [head, ...orders] = isOrcFirst
+      ? cutOrders(group, 'OBR')
+      : cutBefore(group, ({ name }) => name === 'OBR')
+    const isSharedSpecimen = head[0]?.name === 'SPM' && named(group, 'OBR').length > 0
+    if (!isSharedSpecimen) addObservations(chart, head, {})
+    addLabOrders(chart, orders, isSharedSpecimen ? head : [])
+  }
+}
+
+/**
+ * Adds a report for each order. `sharedSpecimen` is their SPM with the segments about it, if any.
+ */
+function addLabOrders(
+  chart: Chart,
+  orders: readonly Segment[][],
+  sharedSpecimen: readonly Segment[],
+): void {
+  let specimen = sharedSpecimen
+  for (const order of orders) {
+    const withoutOrc = order.filter(({ name }) => name !== 'ORC')
+    const obrAt = withoutOrc.findIndex(({ name }) => name === 'OBR')
+    if (obrAt < 0) {
+      addObservations(chart, withoutOrc, {})
+      continue
     }
+    addObservations(chart, withoutOrc.slice(0, obrAt), {})
+    const [orc] = named(order, 'ORC')
+    addReport(chart, [...withSpecimensLast(withoutOrc, obrAt), ...specimen], orc)
+    // The observations about a shared specimen go only with its first order.
+    specimen = specimen.slice(0, 1)
   }
 }
 
@@ -78,13 +94,14 @@ function identifyReport(
   orc: Segment | undefined,
 ): { placer: Identifier | undefined; filler: Identifier | undefined; key: string } {
   const number = (field: number, type: string): Identifier | undefined => {
-    const own = entityIdentifier(obr.first(field), chart.facility, type)
-    const common = orc && entityIdentifier(orc.first(field), chart.facility, type)
-    return own ?? common
+    const inObr = entityIdentifier(obr.first(field), chart.facility, type)
+    const inOrc = orc && entityIdentifier(orc.first(field), chart.facility, type)
+    return inObr ?? inOrc
   }
   const placer = number(2, 'PLAC')
   const filler = number(3, 'FILL')
-  // A standing order has one placer number for many results. OBR-26 tells child orders apart.
+  // A standing order has one placer number for many results, so that needs the time (OBR-7) beside
+  // it. With no number and no time, only the message is left. OBR-26 tells child orders apart.
   const order = identifierKey(filler) ?? [
     identifierKey(placer),
     obr.get(7) || (placer ? '' : chart.digest),
@@ -149,8 +166,9 @@ function addReport(chart: Chart, segments: readonly Segment[], orc: Segment | un
   const hints = { recorded, cancels, subId, isPartial, defaults: obr.get(24) ? [] : ['category'] }
   const reference = chart.add('DiagnosticReport', [key], report, [], hints)
   chart.setParent(reference, members)
-  // To give up one specimen does not end a standing order.
-  if (isAboutOrder(orc) && !(cancels && filler)) addOrder(chart, [orc!, obr], false)
+  // To give up one specimen does not end a standing order, so the order is then left as it is.
+  const cancelsOneSpecimen = cancels && filler !== undefined
+  if (isAboutOrder(orc) && !cancelsOneSpecimen) addOrder(chart, [orc!, obr], false)
 }
 
 /**
@@ -177,9 +195,13 @@ function orderingClinician(
  */
 function specimenSource(obr: Segment): string {
   const source = obr.first(15)
-  const words = source.parts.map(
-    (_, at) => (source(at + 1, 3) && source(at + 1, 2)) || source.whole(at + 1),
-  )
+  const words = source.parts.map((_, index) => {
+    const component = index + 1
+    // Only a code system shows `code&text&system`. Otherwise an `&` may be part of the words.
+    const isCoded = source(component, 3) !== ''
+    const text = isCoded ? source(component, 2) : ''
+    return text || source.whole(component)
+  })
   return words.filter(Boolean).join(', ')
 }
 

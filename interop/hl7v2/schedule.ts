@@ -92,6 +92,7 @@ export function perTime(written: string): string {
 export function toRate(amount: Element | undefined, per: string): Element | undefined {
   if (amount === undefined) return undefined
   if (/\/(?:h|hr|hour|min|minute)$/i.test(String(amount['unit']))) return { rateQuantity: amount }
+  // The length stands before or after its unit, as in `2 hr` or `H2`.
   const [, before, unit = '', after] = /^([1-9]\d{0,5})? ?([a-z]+)([1-9]\d{0,5})?$/i.exec(per) ?? []
   const code = timeUnit(unit)
   const denominator = {
@@ -127,22 +128,24 @@ function fromTq1(tq1: Segment): WrittenSchedule {
 function fromTq(tq: Value): WrittenSchedule {
   // The duration is a unit and a number, such as D7. With X, the number counts repetitions.
   const [, unit = '', number] = /^([A-Z])(\d+)$/.exec(tq(3)) ?? []
+  const countsRepetitions = unit === 'X'
   const length = number ?? tq(3).replace(/^INDEF$/i, '')
   return {
     amount: quantity(tq(1), readUnit(tq, [tq(1, 2)])),
     patterns: [tq(2)],
     clock: [tq(2, 2)],
-    duration: unit === 'X' ? undefined : { length, unit },
+    duration: countsRepetitions ? undefined : { length, unit },
     start: tq(4),
     end: tq(5),
     priorities: tq(6).split(' '),
     condition: tq.whole(7),
     text: tq.whole(8),
     conjunction: tq(9),
-    count: unit === 'X' ? length : tq(12),
+    count: countsRepetitions ? length : tq(12),
   }
 }
 
+/** Maps one step to a FHIR Timing. A duration that the Timing cannot hold is added to the text. */
 function mapSchedule({ times }: Chart, parts: WrittenSchedule): Schedule {
   const place = 'TQ'
   const period = times.period(
@@ -161,6 +164,8 @@ function mapSchedule({ times }: Chart, parts: WrittenSchedule): Schedule {
       ? { value: Number(length), unit: code, system: 'http://unitsofmeasure.org', code }
       : undefined
   const count = /^[1-9]\d{0,5}$/.test(parts.count) ? Number(parts.count) : repeat['count']
+  const hasPattern = pattern !== '' || timeOfDay.length > 0
+  // FHIR allows times of day or `when`, not both, so the times replace it.
   const clock = timeOfDay.length > 0 ? { timeOfDay, when: undefined } : {}
   const durationInWords = length && !boundsDuration ? `for ${length} ${code ?? unit}` : ''
   return {
@@ -169,12 +174,13 @@ function mapSchedule({ times }: Chart, parts: WrittenSchedule): Schedule {
       code: { text: pattern },
     },
     period,
-    isRepeated: count === undefined ? pattern !== '' || timeOfDay.length > 0 : count !== 1,
+    isRepeated: count === undefined ? hasPattern : count !== 1,
     amount: parts.amount,
     priority: parts.priorities.map(priority).find(Boolean),
     isAsNeeded: /PRN|as needed/i.test([pattern, parts.priorities, parts.condition].join()),
     condition: parts.condition,
     text: [parts.text, durationInWords].filter(Boolean).join('; '),
+    // With the conjunctions A (asynchronous) and C (actuation), the next step does not wait.
     isFollowed: !/^[AC]$/.test(parts.conjunction),
   }
 }
@@ -196,10 +202,14 @@ function parsePattern(pattern: string): Element {
   const parts = words.map((word) => parsePatternWord(alias(word) ?? word))
   const members = parts.flatMap((part) => Object.entries(part ?? {}).filter(([, value]) => value))
   const repeat = Object.fromEntries(members)
+  // Two words that set the same member, as "BID" and "QOD" do, cannot both be mapped.
   const hasConflict = Object.keys(repeat).length < members.length
   return parts.includes(undefined) || hasConflict ? {} : repeat
 }
 
+/**
+ * Maps one word, such as `BID`, `ACM` (before breakfast) or `Q4-6H`. Undefined if it is unknown.
+ */
 function parsePatternWord(word: string): Element | undefined {
   if (word === 'ONCE') return { count: 1 }
   const event = partOfDay(word) ?? /^[AP]C[MDV]?$/.exec(word)?.[0]

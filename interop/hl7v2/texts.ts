@@ -1,4 +1,7 @@
-/** Tells the lines of a text report, which are joined, from separate results that share a code. */
+/**
+ * Tells the lines of a text report, which are joined, from separate results that share a code. A
+ * run is a sequence of consecutive OBX segments that have text, and the same code and time.
+ */
 import type { Hints } from '../conversion.ts'
 import type { Service } from './categories.ts'
 import { cutBefore, type Segment } from './message.ts'
@@ -13,8 +16,10 @@ export interface ResultLines {
   readonly text?: Hints['text']
 }
 
+/** An OBX-3 that names a narrative, or has the suffix of a section. */
 const PROSE_NAME =
   /report|text|narrative|impression|finding|conclusion|interpret|descri|comment|note|&[A-Z]{3}\b/i
+/** An OBX-3 whose lines are usually separate findings. */
 const LIST_NAME = /\borg\b|organism|isolate|bacteri|fung|\bcult|identif|antibod|variant|allele/i
 const ORGANISM = /cocc|bacill|bacter|monas|\bcoli\b|klebsiella|proteus|candida|\bCFU\b/i
 /** A heading, the end of a sentence, or many words. */
@@ -52,9 +57,15 @@ export function resultsIn(
  * Whether a value is really text. Many laboratories send their numbers as text, and only the unit
  * shows it.
  */
-const isText = (obx: Segment): boolean =>
-  TEXT_TYPES.has(valueType(obx)) && !(obx.get(6) && /^[<>=\s]*-?[\d.]/.test(obx.raw(5)))
+function isText(obx: Segment): boolean {
+  if (!TEXT_TYPES.has(valueType(obx))) return false
+  const isNumberWithUnit = obx.get(6) !== '' && /^[<>=\s]*-?[\d.]/.test(obx.raw(5))
+  return !isNumberWithUnit
+}
 
+/**
+ * Whether two consecutive lines belong to one run. The second may omit the time, or OBX-3's end.
+ */
 function mayContinue([last]: ObxLine, [next]: ObxLine): boolean {
   const isSameTime = !next.raw(14) || !last.raw(14) || next.raw(14) === last.raw(14)
   // Some senders name the report only in its first line.
@@ -73,16 +84,18 @@ function joinTexts(
   kind: Hints['text'],
 ): ResultLines[] {
   if (!isReport(run, service)) {
+    // In a list, only TX or FT lines with the same type, OBX-4 and status make one result.
     const [, ...results] = cutBefore(run, (line, last) => {
       const isSame = [2, 4, 11].every((field) => line[0].raw(field) === last?.[0].raw(field))
       return !(isSame && isProse(line))
     })
     return results.map((lines) => ({ lines }))
   }
-  // A correction may repeat the lines that it deletes.
+  // A correction may repeat the lines that it deletes, so those are left out unless all are
+  // deleted.
   const kept = run.filter((line) => !/^[DW]$/.test(statusOf(line)))
   for (const [obx] of run.slice(1)) obx.markRead(3)
-  // The status B marks appended lines.
+  // The status B marks appended lines, so the text is cut where that status begins or ends.
   const [, ...parts] = cutBefore(
     kept.length > 0 ? kept : run,
     (line, last) => !last || (statusOf(line) === 'B') !== (statusOf(last) === 'B'),
@@ -103,7 +116,8 @@ function isReport(run: readonly ObxLine[], service: Service | undefined): boolea
   const name = firstObx(run).raw(3)
   const texts = run.map(([obx]) => openingOf(textOf(obx, 5)))
   if (ADDENDUM_NAME.test(name) || ADDENDUM_START.test(texts[0]!)) return true
-  if (texts.every((text) => /^[\d\s./<>+-]+$/.test(text))) return false
+  const hasOnlyNumbers = texts.every((text) => /^[\d\s./<>+-]+$/.test(text))
+  if (hasOnlyNumbers) return false
   // No list has a blank line in its middle, or a sentence that goes on in the next line.
   const isWrapped = /^[A-Z]/.test(texts[0]!) && texts.some((text) => /^[a-z]+\b.*\.$/.test(text))
   if (isWrapped || texts.slice(1, -1).includes('')) return true
@@ -113,6 +127,7 @@ function isReport(run: readonly ObxLine[], service: Service | undefined): boolea
   return texts.some((text) => PROSE_LINE.test(text))
 }
 
+/** Whether the status, the name or the opening words of a text mark it as an addendum. */
 export function isAddendum(lines: readonly ObxLine[]): boolean {
   const first = lines[0]!
   if (statusOf(first) === 'B' || ADDENDUM_NAME.test(first[0].raw(3))) return true

@@ -3,9 +3,12 @@ import { offsetIn } from '../time-zone.ts'
 import type { Element } from './json.ts'
 import type { Segment } from './message.ts'
 
+/** `YYYY[MM[DD[HH[MM[SS[.S]]]]]]`, with an optional offset from UTC. */
 const DTM =
   /^(\d{4})(?:(\d\d)(?:(\d\d)(?:(\d\d)(?:(\d\d)(?:(\d\d)(\.\d{1,9})?)?)?)?)?)?([+-]\d{4}|Z)?$/
 const ISO_DATE = /^\d{4}-\d\d-\d\d/
+/** FHIR allows an offset of up to 14 hours. */
+const FHIR_OFFSET = /^(?:Z|[+-](?:(?:0\d|1[0-3]):[0-5]\d|14:00))$/
 
 /** Reads the times of one message, and warns of each that is invalid. */
 export class Times {
@@ -74,6 +77,7 @@ export class Times {
 function parse(
   text: string,
 ): { date: string; time: string | undefined; zone: string | undefined } | undefined {
+  // Some senders write ISO 8601, which becomes a DTM once its separators are dropped.
   const compact = ISO_DATE.test(text)
     ? text.slice(0, 10).replaceAll('-', '') + text.slice(10).replace(/[T :]/g, '')
     : text
@@ -84,7 +88,7 @@ function parse(
   // A date that does not exist, such as 30 February, does not survive the round trip.
   if (new Date(`${whole}Z`).toJSON()?.slice(0, 19) !== whole) return undefined
   const zone = offset?.replace(/\d\d$/, ':$&')
-  if (!/^(?:Z|[+-](?:(?:0\d|1[0-3]):[0-5]\d|14:00))$/.test(zone ?? 'Z')) return undefined
+  if (zone !== undefined && !FHIR_OFFSET.test(zone)) return undefined
   const date = [year, month, day].filter((part) => part !== undefined).join('-')
   return { date, time: hour && `${hour}:${minute}:${second}${fraction}`, zone }
 }

@@ -69,6 +69,7 @@ export function unchartedIn(segments: readonly Segment[], type: string): string[
   return lists.reverse().flat()
 }
 
+/** Whether a field is empty or holds just one number. TQ1-2 has its unit in a second component. */
 function isAmount(segment: Segment, field: number): boolean {
   const [value, second] = segment.all(field)
   if (value === undefined) return true
@@ -76,6 +77,9 @@ function isAmount(segment: Segment, field: number): boolean {
   return !second && !hasMore && Decimal.parse(value.whole(1)) !== undefined
 }
 
+/**
+ * Whether a field has only a form or a strength that the drug's name repeats, so nothing is lost.
+ */
 function isInDrugName(segment: Segment, field: number): boolean {
   const fields = DRUG_FIELDS[segment.name]
   if (!fields?.repeated.includes(field)) return false

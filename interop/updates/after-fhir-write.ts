@@ -1,4 +1,9 @@
-/** Lets messages and documents continue a converted record that a FHIR write has replaced. */
+/**
+ * Lets messages and documents continue a converted record that a FHIR write has replaced.
+ *
+ * `converted` is the last version that the update rules made, and `written` is the FHIR write over
+ * it. A converted record has a state, which tells with a stamp who last wrote each field, and when.
+ */
 import { isDeepStrictEqual } from 'node:util'
 import { textAt, valuesAt } from '../../clinical/json.ts'
 import { citedIds, idOf, msOf, numberOf } from './elements.ts'
@@ -12,12 +17,14 @@ import { inferVisitFacts } from './visits.ts'
 
 /**
  * Stamps a FHIR write as coming just after the last message, since the gateway's clock is not the
- * sender's.
+ * sender's. Only a changed `issued` can make it later than that. The stamp names no sender.
  */
 export function stampAfter(converted: Resource, written: Resource): Stamp {
   const last = newest(inferState(converted).written?.map(([stamp]) => stamp) ?? []) ?? {}
-  const issued = written['issued'] === converted['issued'] ? 0 : msOf(textAt(written, 'issued'))
-  const recorded = Math.max(issued ?? 0, last.recorded ?? 0) || undefined
+  const changesIssued = written['issued'] !== converted['issued']
+  const issuedMs = changesIssued ? msOf(textAt(written, 'issued')) : undefined
+  // It stays undefined if neither time is known.
+  const recorded = Math.max(issuedMs ?? 0, last.recorded ?? 0) || undefined
   const { by: _by, role: _role, ...times } = last
   return { ...times, rank: rankOf(written), recorded, sent: last.sent && last.sent + 1 }
 }
@@ -52,8 +59,8 @@ export function citeAsBefore(
 }
 
 /**
- * Returns the content of a FHIR write, with the id, numbers and state of the last version that the
- * rules made. The write becomes the last writer of each field that it changed.
+ * Returns the content of a FHIR write, with the id, identifiers and state of the last version that
+ * the rules made. The write becomes the last writer of each field that it changed.
  */
 export function restoreUpdateState(written: Resource, converted: Resource): Resource {
   const numbers = [converted, written].flatMap((each) => valuesAt(each, 'identifier'))
@@ -61,35 +68,54 @@ export function restoreUpdateState(written: Resource, converted: Resource): Reso
   const resource = { ...written, id: idOf(converted), ...(numbers.length > 0 && { identifier }) }
   const state = stateOf(converted)
   if (state === undefined) {
+    // Without a state, only `lastUpdated` tells when the last message was sent, so it is kept.
     const lastUpdated = textAt(converted, 'meta.lastUpdated') || undefined
     return { ...resource, meta: { ...(written['meta'] as Resource), lastUpdated } }
   }
-  const facts =
-    state.facts && written['status'] !== converted['status']
-      ? inferVisitFacts(written)
-      : state.facts
-  const before = splitFields({ ...converted, facts: state.facts })
-  const after = splitFields({ ...resource, facts })
-  const changed = [...new Set([...before.keys(), ...after.keys()])].filter(
-    (name) => !isDeepStrictEqual(before.get(name), after.get(name)),
-  )
+
+  // A visit's status follows from its facts, so a written status replaces them.
+  const changesVisitStatus = state.facts !== undefined && written['status'] !== converted['status']
+  const facts = changesVisitStatus ? inferVisitFacts(written) : state.facts
   const stamp = stampAfter(converted, written)
-  // The new status vouches for the value too.
-  if (changed.includes('status') && stamp.rank !== RANK.void && after.has('value'))
-    changed.push('value')
-  const rest = (state.written ?? []).map(([at, names]): [Stamp, string[]] => [
+  const changed = findChangedFields(
+    { ...converted, facts: state.facts },
+    { ...resource, facts },
+    stamp,
+  )
+  const earlierWriters = (state.written ?? []).map(([at, names]): [Stamp, string[]] => [
     at,
     names.filter((name) => !changed.includes(name)),
   ])
-  // A test key identifies no record, so it need not be remembered.
-  const keys = [...keysOf(withState(resource, state)), ...testKeys(converted)]
-  const lost = keysOf(converted).filter((key) => !keys.includes(key))
+  const cancels = changed.includes('status') && stamp.rank === RANK.void
+  const lostKeys = findLostKeys(converted, withState(resource, state))
   return withState(resource, {
     ...state,
     facts,
     claims: changed.some((name) => DISPUTED.test(name)) ? undefined : state.claims,
-    written: [...rest, [stamp, changed]],
-    cancelled: changed.includes('status') && stamp.rank === RANK.void ? stamp : state.cancelled,
-    formerKeys: lost.map(digestOf).join() || state.formerKeys,
+    written: [...earlierWriters, [stamp, changed]],
+    cancelled: cancels ? stamp : state.cancelled,
+    formerKeys: lostKeys.length > 0 ? lostKeys.map(digestOf).join() : state.formerKeys,
   })
+}
+
+/**
+ * Lists the fields that a write changes. A new, valid status vouches for the value, so it counts.
+ */
+function findChangedFields(converted: Resource, written: Resource, stamp: Stamp): string[] {
+  const before = splitFields(converted)
+  const after = splitFields(written)
+  const changed = [...new Set([...before.keys(), ...after.keys()])].filter(
+    (name) => !isDeepStrictEqual(before.get(name), after.get(name)),
+  )
+  const vouchesForValue = changed.includes('status') && stamp.rank !== RANK.void
+  return vouchesForValue && after.has('value') ? [...changed, 'value'] : changed
+}
+
+/**
+ * Lists the lookup keys that the write takes from the record, and that later messages still use.
+ */
+function findLostKeys(converted: Resource, written: Resource): string[] {
+  // A test key identifies no record, so it need not be remembered.
+  const ignored = [...keysOf(written), ...testKeys(converted)]
+  return keysOf(converted).filter((key) => !ignored.includes(key))
 }

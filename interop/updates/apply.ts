@@ -5,7 +5,8 @@
  * A corrected result replaces the old one in three steps:
  *
  * 1. `matchToRecords` finds the stored report by its order number, and then the stored result in
- *    that report by its code, OBX-4 and time. The correction gets that record's id.
+ *    that report: first by its own identifier (OBX-21), and else by its code, OBX-4 and time. The
+ *    correction gets that record's id.
  * 2. `mergeVersion` compares the correction with the last writer of each field. The owner of the
  *    result wins (owners.ts), and between equals the newer version does (`compareStamps`).
  * 3. The merged resource is returned under the old id. The caller stores it as the record's next
@@ -13,6 +14,9 @@
  *
  * If the match is uncertain, or if neither version may replace the other, the chart keeps both
  * results and marks them as possible duplicates.
+ *
+ * An item is one incoming resource. Its `stored` is the record that it updates, and its `doubts`
+ * are the records of which it may be a duplicate.
  */
 import { valuesAt } from '../../clinical/json.ts'
 import { groupBy } from '../../primitives/collections/group-by.ts'
@@ -23,10 +27,10 @@ import { ChartDraft, isPossibleDuplicate } from './draft.ts'
 import { idOf, typeOf, valueOf } from './elements.ts'
 import { replaceItems, toItem, type Item } from './item.ts'
 import { isFixed } from './keys.ts'
-import { settleList } from './lists.ts'
+import { applyListRules } from './lists.ts'
 import { matchToRecords } from './match.ts'
 import { mergeVersion, lastWriterStamp } from './merge.ts'
-import { applyBareOrders, settleMembers, settleRequest } from './orders.ts'
+import { applyBareOrders, propagateToMembers, propagateFromRequest } from './orders.ts'
 import { linkParents, withdrawChildren } from './parents.ts'
 import { mergePatient } from './patient.ts'
 import { withTimelines } from './vital-sign-timelines.ts'
@@ -54,12 +58,12 @@ export async function applyUpdate(conversion: Conversion, view: ChartView): Prom
   const merged = matched.map((item) => mergeIntoRecord(draft, item))
 
   // The new versions may affect other records, as when a cancelled report takes its results along.
-  const items = isMessage ? await settleOrdersAndReports(draft, merged) : merged
+  const items = isMessage ? await propagateOrdersAndReports(draft, merged) : merged
   await linkParents(draft, items)
   await withdrawChildren(draft, items)
   for (const item of items) markPossibleDuplicates(draft, item)
   for (const list of groupBy(items, ({ resource }) => typeOf(resource)).values())
-    await settleList(draft, list)
+    await applyListRules(draft, list)
 
   await addUnversioned(
     draft,
@@ -100,18 +104,21 @@ function mergeIntoRecord(draft: ChartDraft, matched: Item): Item {
  * Carries changes between orders, reports and results. Returns the items with the doubts that
  * remain.
  */
-async function settleOrdersAndReports(draft: ChartDraft, items: readonly Item[]): Promise<Item[]> {
+async function propagateOrdersAndReports(
+  draft: ChartDraft,
+  items: readonly Item[],
+): Promise<Item[]> {
   const byGroup = groupBy(items, ({ state }) => state.group)
-  const settled: (readonly Item[])[] = []
+  const updated: (readonly Item[])[] = []
   for (const item of items) {
     const type = typeOf(item.resource)
-    if (type.endsWith('Request')) await settleRequest(draft, item.resource)
+    if (type.endsWith('Request')) await propagateFromRequest(draft, item.resource)
     if (type === 'DiagnosticReport' || type === 'Immunization') {
       const members = byGroup.get(digestOf(idOf(item.resource))) ?? []
-      settled.push(await settleMembers(draft, item, members))
+      updated.push(await propagateToMembers(draft, item, members))
     }
   }
-  return replaceItems(items, settled.flat())
+  return replaceItems(items, updated.flat())
 }
 
 function markPossibleDuplicates(draft: ChartDraft, { resource, doubts = [] }: Item): void {

@@ -1,13 +1,21 @@
 /**
  * What each sender has said about the facts of a record that departments may dispute. A message
  * changes only its own sender's claims, so the order in which senders arrive leaves no trace.
+ *
+ * A claim is one value that one sender gave for a fact, such as `severe` for an allergy's severity.
+ * It is dropped once that sender says otherwise. It carries its message's stamp: the times, the
+ * sender (`by`), and the role in which that spoke. A standing is a sender's authority over a
+ * record.
  */
 import { compare } from '../../clinical/json.ts'
 import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { Claim, Role, Stamp, Stated } from './state.ts'
 import { compareStamps } from './versions.ts'
 
+/** An owner's act, a description, a filler's report of its own step, and a repetition. */
 const STRONGEST_FIRST: readonly Role[] = ['action', 'statement', 'notice', 'copy']
+/** The value of a claim that only says that its sender has stated the fact, or has emptied it. */
+const NO_VALUE = ''
 
 /** Whether a version comes from a department that does not keep such records. */
 export const isSecondHand = ({ role }: Stamp): boolean => role === 'notice' || role === 'copy'
@@ -26,11 +34,11 @@ export function withClaims(before: readonly Claim[], stamp: Stamp, stated: State
   let claims = [...before]
   for (const [fact, values] of Object.entries(stated)) {
     if (values === undefined) continue
-    // An interface engine may give all departments one name.
-    const isOwn = (each: Claim): boolean =>
+    // An interface engine may give all departments one name, so second-hand claims are kept apart.
+    const isOfSender = (each: Claim): boolean =>
       each.fact === fact && each.by === stamp.by && isSecondHand(each) === isSecondHand(stamp)
-    const own = restateFact(claims.filter(isOwn), stamp, fact, values)
-    claims = [...claims.filter((each) => !isOwn(each)), ...own]
+    const restated = restateFact(claims.filter(isOfSender), stamp, fact, values)
+    claims = [...claims.filter((each) => !isOfSender(each)), ...restated]
   }
   const keyOf = (each: Claim): string => [each.fact, each.by, each.role, each.value].join()
   return claims.sort((a, b) => compare(keyOf(a), keyOf(b)))
@@ -40,19 +48,20 @@ export function withClaims(before: readonly Claim[], stamp: Stamp, stated: State
  * Adds values to one sender's claims about a fact. Only those of its newest message stay in force.
  */
 function restateFact(
-  own: readonly Claim[],
+  ofSender: readonly Claim[],
   stamp: Stamp,
   fact: string,
   values: readonly string[],
 ): Claim[] {
   const source = sourceStamp(stamp)
   const first = { firstMs: stamp.recorded ?? stamp.sent ?? 0, firstSentMs: stamp.sent ?? 0 }
-  const newer = own.filter((each) => compareStamps(each, source) > 0)
-  const said = new Set(values.length > 0 ? values : [''])
-  const inForce =
-    newer.length > 0 ? new Set(currentClaims(newer, fact).map(({ value }) => value)) : said
+  const newer = ofSender.filter((each) => compareStamps(each, source) > 0)
+  const said = new Set(values.length > 0 ? values : [NO_VALUE])
+  const isLate = newer.length > 0
+  const inForce = isLate ? new Set(currentClaims(newer, fact).map(({ value }) => value)) : said
   const added = [...said].map((value) => ({ fact, value, ...first, ...source }))
-  const repetitions = groupBy([...own, ...added], (each) => each.role + each.value)
+  // The repetitions of a value become one claim, with the last stamp and the first times.
+  const repetitions = groupBy([...ofSender, ...added], (each) => each.role + each.value)
   return [...repetitions.values()].map((same) => ({
     ...latestClaim(same)!,
     firstMs: Math.min(...same.map((each) => each.firstMs)),
@@ -67,6 +76,7 @@ export const claimsAbout = (claims: readonly Claim[], fact: string): Claim[] =>
 export const currentClaims = (claims: readonly Claim[], fact: string): Claim[] =>
   claimsAbout(claims, fact).filter((each) => !each.isDropped)
 
+/** Returns the newest claim. Between equally new ones, it prefers one that is not dropped. */
 export const latestClaim = (claims: readonly Claim[]): Claim | undefined =>
   claims
     .toSorted((a, b) => compareStamps(a, b) || Number(!a.isDropped) - Number(!b.isDropped))
@@ -74,9 +84,9 @@ export const latestClaim = (claims: readonly Claim[]): Claim | undefined =>
 
 /** The claim that the others repeat: the earliest in the strongest role. */
 export function originalClaim(claims: readonly Claim[]): Claim | undefined {
-  const place = ({ role }: Claim): number => STRONGEST_FIRST.indexOf(role!)
+  const weakness = ({ role }: Claim): number => STRONGEST_FIRST.indexOf(role!)
   return claims.toSorted(
-    (a, b) => place(a) - place(b) || a.firstMs - b.firstMs || a.firstSentMs - b.firstSentMs,
+    (a, b) => weakness(a) - weakness(b) || a.firstMs - b.firstMs || a.firstSentMs - b.firstSentMs,
   )[0]
 }
 
@@ -86,6 +96,7 @@ export function originalClaim(claims: readonly Claim[]): Claim | undefined {
  * and never by a copy or against another's action.
  */
 export function upheldValues(claims: readonly Claim[], fact: string): string[] {
+  // For each sender, the time of its first claim about any fact. The earliest entry is set last.
   const sinceMs = new Map(
     claims.toSorted((a, b) => b.firstMs - a.firstMs).map(({ by, firstMs }) => [by, firstMs]),
   )
@@ -93,7 +104,7 @@ export function upheldValues(claims: readonly Claim[], fact: string): string[] {
   return [...groupBy(all, ({ value }) => value)].flatMap(([value, same]) => {
     const deciding = [originalClaim(same)!, ...same.filter(({ role }) => role === 'action')]
     const holds = deciding.some((each) => !each.isDropped || isSecondHand(each))
-    return value && holds ? [value] : []
+    return value !== NO_VALUE && holds ? [value] : []
   })
 }
 

@@ -17,6 +17,7 @@ function buildNames(entry: Resource): string[] {
   if (type === 'Composition' || !('subject' in entry || 'patient' in entry)) return []
   const isEvent = EVENTS.test(type) || type === 'MedicationAdministration'
   const time = isEvent ? timeOf(entry) : textAt(entry, 'onsetDateTime', 'effectivePeriod.start')
+  // Nothing tells an undated event from another of its kind, so it gets no name.
   if (isEvent && time === '') return []
   return identifiersOf(entry['identifier'])
     .filter(({ system }) => system !== '')
@@ -28,5 +29,5 @@ function buildNames(entry: Resource): string[] {
 export function businessNames(entries: readonly Resource[]): string[][] {
   const names = entries.map((each) => [...new Set(buildNames(each))])
   const uses = groupBy(names.flat(), (name) => name)
-  return names.map((own) => own.filter((name) => uses.get(name)!.length === 1))
+  return names.map((ofEntry) => ofEntry.filter((name) => uses.get(name)!.length === 1))
 }

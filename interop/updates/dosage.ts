@@ -14,6 +14,7 @@ const GROUPS = {
   'dosage.timing': /^(?:timing|asNeeded\w+|text)$/,
   'dosage.dose': /^(?:doseAndRate|text)$/,
 }
+/** The parts that a sender can clear, each with the elements of a Dosage that it removes. */
 const PARTS = Object.entries({ ...GROUPS, 'dosage.site': /^site$/, 'dosage.text': /^text$/ })
 
 const dosagesIn = (fields: Fields): readonly Resource[] =>
@@ -44,18 +45,22 @@ export function shareDosage(versions: FieldVersions): FieldVersions {
   if (dosagesIn(stored).length !== 1 || dosagesIn(incoming).length !== 1) return versions
   const drug = stored.get('medication') ?? {}
   const otherDrug = incoming.get('medication') ?? {}
-  const isRecoded = codeOf(drug) && codeOf(otherDrug) && codeOf(drug) !== codeOf(otherDrug)
+  const bothHaveCodes = codeOf(drug) !== '' && codeOf(otherDrug) !== ''
+  const isRecoded = bothHaveCodes && codeOf(drug) !== codeOf(otherDrug)
   if (isRecoded || differsByName(drug, otherDrug)) return versions
   return { stored: completeDosage(stored, incoming), incoming: completeDosage(incoming, stored) }
 }
 
+/**
+ * Adds the elements of the source's dosage, except those of a group that `fields` states itself.
+ */
 function completeDosage(fields: Fields, source: Fields): Fields {
-  const own = dosagesIn(fields)[0]!
+  const incomplete = dosagesIn(fields)[0]!
   const other = dosagesIn(source)[0]!
   const stated = Object.values(GROUPS).filter((group) =>
-    Object.keys(own).some((name) => group.test(name)),
+    Object.keys(incomplete).some((name) => group.test(name)),
   )
   const rest = Object.entries(other).filter(([name]) => !stated.some((group) => group.test(name)))
-  const dosage = Object.fromEntries([...Object.entries(own), ...rest])
+  const dosage = Object.fromEntries([...Object.entries(incomplete), ...rest])
   return withDosages(fields, [dosage])
 }

@@ -36,7 +36,10 @@ export class ChartDraft {
   readonly cancelled = new Set<string>()
   /** The ids of the results that others have replaced. */
   readonly retired = new Set<string>()
+  /** The references that `relinkInPlace` has already changed. */
+  readonly #relinked = new WeakSet<object>()
   readonly #patientNumbers: readonly string[]
+  /** Each record's stored version, if it has one, and its drafted version. */
   readonly #changes = new Map<string, { before: Resource | undefined; after: Resource }>()
   readonly #lookups = new Map<string, Promise<readonly Resource[]>>()
 
@@ -87,9 +90,12 @@ export class ChartDraft {
   async reserveNewId(resource: Resource, keys?: readonly string[]): Promise<string> {
     let id = idOf(resource)
     let salt = timeOf(resource)
-    const isUsed = async (name: string): Promise<boolean> =>
-      Boolean((await this.view.get(name)) ?? (keys && this.view.isRetired?.(name, keys)))
+    const isUsed = async (name: string): Promise<boolean> => {
+      if (await this.view.get(name)) return true
+      return keys !== undefined && Boolean(this.view.isRetired?.(name, keys))
+    }
     while (this.#reserved.has(id) || (await isUsed(`${typeOf(resource)}/${id}`))) {
+      // The middle of the UUID stays, because its version digit tells which converter made it.
       const hex = sha256Hex(Buffer.from(id + salt))
       id = hex.slice(0, 8) + id.slice(8, 24) + hex.slice(8, 20)
       salt = JSON.stringify(resource)
@@ -131,10 +137,10 @@ export class ChartDraft {
   relinkInPlace(resource: Resource): void {
     const point = (target: object, key: string): void => {
       const id = this.#recordIds.get(textAt(target, key).slice('urn:uuid:'.length))
-      if (!id || Object.isFrozen(target)) return
-      Object.assign(target, { [key]: `urn:uuid:${id}` })
       // A record may have the id that the converter gave to another resource, so each changes once.
-      Object.freeze(target)
+      if (!id || this.#relinked.has(target)) return
+      Object.assign(target, { [key]: `urn:uuid:${id}` })
+      this.#relinked.add(target)
     }
     for (const { target } of linksOf(resource)) point(target, 'reference')
     for (const form of valuesAt(resource, 'presentedForm')) point(form as object, 'url')
@@ -147,7 +153,9 @@ export class ChartDraft {
 
   /** Drafts a version. Only the first call for a record sets `before`, its stored version. */
   put(after: Resource, before?: Resource): void {
-    this.#changes.set(nameOf(after), { before, ...this.#changes.get(nameOf(after)), after })
+    const name = nameOf(after)
+    const earlier = this.#changes.get(name)
+    this.#changes.set(name, { before: earlier ? earlier.before : before, after })
   }
 
   /** Sets some fields, unless they have a newer writer. */
@@ -157,8 +165,10 @@ export class ChartDraft {
 
   /** Gives records a cancelled or entered-in-error status, unless they have a newer one. */
   withdraw(members: readonly Resource[], status: string, at: Stamp): void {
+    // A known sender's withdrawal counts as a statement, whatever the role of its message.
     const stamp: Stamp = { ...at, rank: RANK.void, role: at.role && 'statement' }
     for (const member of members.filter((each) => typeOf(each) !== 'Specimen')) {
+      // A document has no status `cancelled`, and an error stays an error.
       const isError =
         typeOf(member) === 'DocumentReference' ||
         this.current(member)['status'] === 'entered-in-error'
@@ -175,9 +185,9 @@ export class ChartDraft {
   /** Adds or removes the tag and the note that warn of a possible duplicate. */
   markPossibleDuplicate(record: Resource, isDoubtful = true): void {
     const resource = this.current(record)
-    const list = (path: string, own: unknown): unknown[] | undefined => {
-      const others = valuesAt(resource, path).filter((each) => !isEqual(each, own))
-      if (isDoubtful) return [...others, own]
+    const list = (path: string, warning: unknown): unknown[] | undefined => {
+      const others = valuesAt(resource, path).filter((each) => !isEqual(each, warning))
+      if (isDoubtful) return [...others, warning]
       return others.length > 0 ? others : undefined
     }
     const meta = { ...asObject(resource['meta']), tag: list('meta.tag', DOUBT_TAG) }

@@ -10,6 +10,7 @@ const TIMES = ['effective', 'performed', 'occurrence'].flatMap((name) => [
   `${name}Period.start`,
 ])
 
+/** Matches the system and the code of a UCUM unit in a Quantity's JSON. */
 const UNIT_CODE = /,"system":"http:\/\/unitsofmeasure\.org","code":"[^"]*"/g
 
 export const typeOf = (resource: Resource): string => resource['resourceType'] as string
@@ -26,7 +27,7 @@ export function codeOf(resource: Resource): string {
   return textAt(concept, 'coding.code') || textAt(concept, 'text').toLowerCase()
 }
 
-/** The time that the source stated. */
+/** The time that the source stated, or '' if it stated none. */
 export const timeOf = (resource: Resource): string =>
   hasEventTime(resource) ? '' : textAt(resource, ...TIMES, 'period.start')
 
@@ -51,7 +52,8 @@ export function isSameTime(a: Resource, b: Resource): boolean {
 export function numberOf(identifier: unknown): string {
   const kind = /^(?:PLAC|FILL)$/.exec(textAt(identifier, 'type.coding.code'))?.[0] ?? ''
   const number = `${kind}${textAt(identifier, 'system')}|${textAt(identifier, 'value')}`
-  // Release 0.2.0 stored a C-CDA id under 2.25 without a system.
+  // Release 0.2.0 stored a C-CDA id under 2.25 without a system, so its OID becomes the system
+  // here.
   return number.replace(/^\|(2\.25\.[\d.]+):/, 'urn:oid:$1|')
 }
 
@@ -71,7 +73,10 @@ export function haveOtherNumbers(a: Resource, b: Resource, kind = ''): boolean {
 
 export const isValue = (name: string): boolean => /^(?:value[A-Z]|component$)/.test(name)
 
-/** An Observation's value, as text to compare. Earlier releases stored fewer units with their codes. */
+/**
+ * An Observation's value as text to compare, or '' if it has none. Earlier releases coded fewer
+ * units, so the text has each unit as it was sent, and no UCUM code.
+ */
 export function valueOf(resource: Resource): string {
   const parts = Object.entries(resource).filter(([name]) => isValue(name))
   return parts.length === 0 ? '' : JSON.stringify(withSentUnits(parts)).replaceAll(UNIT_CODE, '')
@@ -83,7 +88,7 @@ export const wordsOf = (resource: Resource): string =>
 
 export const SECTION_URI = 'urn:stele:hl7v2:section'
 
-/** The part of a narrative report that a result is, such as `IMP` for the impression. */
+/** The part of a narrative report that a result is, such as `IMP` (impression), or ''. */
 export function sectionOf(result: Resource): string {
   const last = valuesAt(result, 'code.coding').at(-1)
   return textAt(last, 'system') === SECTION_URI ? textAt(last, 'code') : ''

@@ -15,16 +15,24 @@ export interface FieldVersions {
   readonly incoming: Fields
 }
 
+/** A choice element, such as `onsetDateTime`. All types of one choice share a field. */
 const CHOICE = /^_?(effective|onset|performed|occurrence|medication|asNeeded)[A-Z]/
+/** The elements that change together with `status`. */
 const STATUS = /^(?:clinicalStatus|statusReason|abatement[A-Z]\w+)$/
 /** Matches the JSON of a field that holds nothing but a data-absent-reason extension. */
 const UNKNOWN =
   /^\{"\w+":[[{]*(?:"\w+":[[{]*)?"extension":\[\{"url":"[^"]*\/data-absent-reason"[^{]*$/
 
+/** The elements that identify a record, and are no fields. */
+const IDENTITY = /^(?:resourceType|id|meta|identifier)$/
+/** The elements whose members come from separate fields of a message. */
+const COMPOSITE = /^(?:period|hospitalization|facts|reaction|dispenseRequest)$/
+
 /** Names the field that an element belongs to. Elements that change together share a field. */
 export function fieldOf(name: string): string {
   if (isValue(name) || name === 'dataAbsentReason') return 'value'
   if (name === '_issued') return 'issued'
+  // These two hold the ingredients of a mixture.
   if (name === 'contained' || name === 'supportingInformation') return 'medication'
   return STATUS.test(name) ? 'status' : (CHOICE.exec(name)?.[1] ?? name)
 }
@@ -34,10 +42,9 @@ export function splitFields(resource: Resource): Fields {
   const fields = new Map<string, Resource>()
   const isMessage = originOf(resource) !== 'document'
   for (const [name, value] of Object.entries(resource)) {
-    if (value === undefined || /^(?:resourceType|id|meta|identifier)$/.test(name)) continue
+    if (value === undefined || IDENTITY.test(name)) continue
     const hasParts =
-      /^(?:period|hospitalization|facts|reaction|dispenseRequest)$/.test(name) ||
-      (name === 'context' && typeOf(resource) === 'DocumentReference')
+      COMPOSITE.test(name) || (name === 'context' && typeOf(resource) === 'DocumentReference')
     if (isMessage && name === 'participant') {
       for (const [role, list] of groupBy(asList(value), (each) => textAt(each, 'type.coding.code')))
         fields.set(`${name}.${role}`, { [name]: list })
@@ -49,6 +56,9 @@ export function splitFields(resource: Resource): Fields {
   return fields
 }
 
+/**
+ * Undoes `splitFields`. The parts of one element are concatenated if lists, and otherwise merged.
+ */
 export function joinFields(fields: Fields): Record<string, unknown> {
   const body: Record<string, unknown> = {}
   for (const [name, value] of [...fields.values()].flatMap((part) => Object.entries(part))) {

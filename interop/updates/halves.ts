@@ -34,8 +34,8 @@ const isPanel = (fields: Fields): boolean =>
 
 function completePanel(fields: Fields, source: Fields): Fields {
   const others = halvesOf(source.get('value'))
-  const component = halvesOf(fields.get('value')).map((own, at) =>
-    textAt(own, 'dataAbsentReason.coding.code') === 'unknown' ? others[at] : own,
+  const component = halvesOf(fields.get('value')).map((half, at) =>
+    textAt(half, 'dataAbsentReason.coding.code') === 'unknown' ? others[at] : half,
   )
   return new Map(fields).set('value', { component })
 }

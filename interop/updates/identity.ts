@@ -1,5 +1,9 @@
 /**
  * Finds the stored record that a report, an order, a visit or another independent resource updates.
+ *
+ * An item is one incoming resource, and a number is any of its identifiers. A match has `stored`,
+ * the record that the item updates, and `doubts`, the records to mark as its possible duplicates.
+ * An empty match makes the item a new record.
  */
 import { textAt } from '../../clinical/json.ts'
 import { CANDIDATES_MAX, distinctById, type ChartDraft } from './draft.ts'
@@ -79,14 +83,14 @@ async function matchMessageResource(
 ): Promise<Match> {
   const { resource } = item
   const type = typeOf(resource)
-  // Without a number, an admission begins a visit, and any other event continues the last one.
-  const begins =
-    item.hints.facts?.['cancelled'] === false && !resource['identifier'] && !timeOf(resource)
-  const fitting = candidates.filter(
-    (each) => fits(item, each) && (!begins || byId.some((one) => idOf(one) === idOf(each))),
-  )
+  // Any other event continues the last visit, but such an admission matches only its own resend.
+  const eligible = isAdmissionWithoutNumber(item)
+    ? candidates.filter((each) => byId.some((one) => idOf(one) === idOf(each)))
+    : candidates
+  const fitting = eligible.filter((each) => fits(item, each))
   const stored = chooseBestFit(resource, fitting) ?? (await findAllergyByName(draft, resource))
   if (!stored && /^(?:Condition|Procedure)$/.test(type)) {
+    // One local code under two unlike names may be one entry that was renamed.
     const doubts = candidates.filter(
       (each) => mayDifferByName(resource, each) && !differsByName(resource, each),
     )
@@ -96,6 +100,13 @@ async function matchMessageResource(
   // An order may be stored twice: with the placer's number alone, and with the filler's alone.
   const doubts = fitting.filter((each) => codeOf(each) && haveOtherNumbers(each, stored))
   return { stored, doubts }
+}
+
+/** Whether the item is an A01 or an A04 whose visit has neither a number nor a start. */
+function isAdmissionWithoutNumber({ resource, hints }: Item): boolean {
+  // Only those two events say that a visit is not cancelled.
+  const isAdmission = hints.facts?.['cancelled'] === false
+  return isAdmission && !resource['identifier'] && !timeOf(resource)
 }
 
 /** Prefers a document with content, then the same number and code, then the same number. */
@@ -110,6 +121,10 @@ function chooseBestFit(resource: Resource, fitting: readonly Resource[]): Resour
   return coded ?? numbered[0] ?? fallback
 }
 
+/**
+ * Chooses the record for a C-CDA entry: the only candidate, if the document uses the entry's id
+ * once, and otherwise the one with the same details.
+ */
 async function matchDocumentEntry(
   draft: ChartDraft,
   entry: Resource,
@@ -126,6 +141,14 @@ async function matchDocumentEntry(
 }
 
 /**
+ * Whether the item may return with another code: a lasting entry, an allergy, or a stated change.
+ */
+function mayBeRecoded({ resource, hints }: Item): boolean {
+  if (originOf(resource) === 'document') return !EVENTS.test(typeOf(resource))
+  return typeOf(resource) === 'AllergyIntolerance' || hints.isChange === true
+}
+
+/**
  * Finds the only record with the item's number and visit, whose code the sender may have changed.
  */
 async function findRecoded(
@@ -135,11 +158,7 @@ async function findRecoded(
 ): Promise<Resource | undefined> {
   const { resource } = item
   const type = typeOf(resource)
-  const mayBeRecoded =
-    originOf(resource) === 'document'
-      ? !EVENTS.test(type)
-      : type === 'AllergyIntolerance' || item.hints.isChange
-  if (!mayBeRecoded || numberKeys(resource).some(isReused)) return undefined
+  if (!mayBeRecoded(item) || numberKeys(resource).some(isReused)) return undefined
   const [only, second] = await draft.find(type, numberKeys(resource), 2)
   return only && !second && visitKey(only) === visitKey(resource) ? only : undefined
 }
@@ -170,7 +189,8 @@ function mayContinue(entry: Resource, other: Resource): boolean {
   const precedes = (a: Resource, b: Resource): boolean =>
     Date.parse(textAt(a, 'abatementDateTime', 'effectivePeriod.end')) <
     Date.parse(textAt(b, 'onsetDateTime', 'effectivePeriod.start'))
-  return !(valueOf(entry) && !timeOf(entry)) && !precedes(entry, other) && !precedes(other, entry)
+  const isUndatedResult = valueOf(entry) !== '' && timeOf(entry) === ''
+  return !isUndatedResult && !precedes(entry, other) && !precedes(other, entry)
 }
 
 /** What tells apart the entries that a vendor gave one id and one code. */
@@ -198,63 +218,86 @@ async function withDocumentTime(draft: ChartDraft, entry: Resource): Promise<Res
 }
 
 /** Whether a message's resource can be a version of a candidate, by the rule for its type. */
-function fits({ resource, hints, state }: Item, other: Resource): boolean {
-  const isSameCode = agree(codeOf(resource), codeOf(other)) && !differsByName(resource, other)
-  const hasSameNumber = sharesNumber(resource, other)
-  const isChange = hasSameNumber && hints.isChange === true
-  const agreeIn = (path: string): boolean =>
-    agree(textAt(resource, path).toLowerCase(), textAt(other, path).toLowerCase())
-  const isSameDay = agree(timeOf(resource).slice(0, 10), timeOf(other).slice(0, 10))
+function fits(item: Item, other: Resource): boolean {
+  const { resource, state } = item
   switch (typeOf(resource)) {
-    case 'AllergyIntolerance': {
-      if (hasSameNumber) return isChange || isSameCode
-      // A local code may mean another substance elsewhere, or stand for any free text.
-      const system = textAt(resource, 'code.coding.system').toLowerCase()
-      const otherSystem = textAt(other, 'code.coding.system').toLowerCase()
-      const isStandard = system === otherSystem && /^(?:http|urn:oid)/.test(system)
-      return (
-        isSameCode && !haveOtherNumbers(resource, other) && (isStandard || agreeIn('code.text'))
-      )
-    }
+    case 'AllergyIntolerance':
+      return isSameAllergy(item, other)
     case 'Condition':
-    case 'Procedure': {
-      if (visitKey(resource) !== visitKey(other) || haveOtherNumbers(resource, other)) return false
-      if (!agreeIn('category.coding.code')) return false
-      const hasTimes = timeOf(resource) !== '' && timeOf(other) !== ''
-      const isByNumber =
-        hasSameNumber || (!agree(codeOf(resource), codeOf(other)) && numbersOf(resource).length > 0)
-      const isAlike = isSameCode && !mayDifferByName(resource, other)
-      return isByNumber || (isAlike && (!hasTimes || isSameTime(resource, other)))
-    }
-    case 'Immunization': {
-      if (hasSameNumber) return isSameCode && (isChange || isSameDay)
-      const isSameSender = agree(state.sender ?? '', stateOf(other)?.sender ?? '')
-      const isSameKind =
-        hints.isChange === true || other['status'] === 'entered-in-error' || agreeIn('status')
-      const hasSameDay = timeOf(resource).slice(0, 10) === timeOf(other).slice(0, 10)
-      return (
-        isSameCode && isSameSender && isSameKind && hasSameDay && !haveOtherNumbers(resource, other)
-      )
-    }
+    case 'Procedure':
+      return isSameDiagnosisOrProcedure(resource, other)
+    case 'Immunization':
+      return isSameImmunization(item, other)
     case 'DocumentReference':
+      // An addendum under its parent's number has a sub-id, which keeps the two apart.
       return (state.subId ?? '') === (stateOf(other)?.subId ?? '')
     case 'ServiceRequest':
       return isSameOrder(resource, other)
     case 'MedicationAdministration':
-      return isSameCode
-    case 'MedicationRequest': {
-      // A change or an answer may spell the drug of its order in another way.
-      const isFurther =
-        hints.claims?.['placed'] &&
-        differsByName(resource, other) &&
-        stateOf(other)?.sender === state.sender
-      return !isFurther && !haveOtherNumbers(resource, other, 'FILL')
-    }
+      return codesAgree(resource, other)
+    case 'MedicationRequest':
+      return isSamePrescription(item, other)
     case 'Encounter':
+      // A visit that was joined into another has no further versions.
       return !stateOf(other)?.facts?.['joined']
     default:
       return !haveOtherNumbers(resource, other, 'FILL')
   }
+}
+
+const codesAgree = (a: Resource, b: Resource): boolean =>
+  agree(codeOf(a), codeOf(b)) && !differsByName(a, b)
+const agreeAt = (path: string, a: Resource, b: Resource): boolean =>
+  agree(textAt(a, path).toLowerCase(), textAt(b, path).toLowerCase())
+const dayOf = (resource: Resource): string => timeOf(resource).slice(0, 10)
+
+/** An allergy is known by its number, or else by its allergen. Only an update changes its code. */
+function isSameAllergy({ resource, hints }: Item, other: Resource): boolean {
+  if (sharesNumber(resource, other)) return hints.isChange === true || codesAgree(resource, other)
+  if (haveOtherNumbers(resource, other) || !codesAgree(resource, other)) return false
+  // A local code may mean another substance elsewhere, or any free text, so its name must agree
+  // too.
+  const system = textAt(resource, 'code.coding.system').toLowerCase()
+  const otherSystem = textAt(other, 'code.coding.system').toLowerCase()
+  const isStandardCode = system === otherSystem && /^(?:http|urn:oid)/.test(system)
+  return isStandardCode || agreeAt('code.text', resource, other)
+}
+
+/** Within one visit and category, an entry is known by its number, or else by its code and time. */
+function isSameDiagnosisOrProcedure(resource: Resource, other: Resource): boolean {
+  if (visitKey(resource) !== visitKey(other) || haveOtherNumbers(resource, other)) return false
+  if (!agreeAt('category.coding.code', resource, other)) return false
+  if (sharesNumber(resource, other)) return true
+  // A candidate with another code was found through the resource's number, if that has one.
+  if (!agree(codeOf(resource), codeOf(other))) return numbersOf(resource).length > 0
+  if (differsByName(resource, other) || mayDifferByName(resource, other)) return false
+  return timeOf(resource) === '' || timeOf(other) === '' || isSameTime(resource, other)
+}
+
+/**
+ * A dose is known by its vaccine and its number, and unless it is a change also by its day. Without
+ * a shared number, it needs the same day and sender.
+ */
+function isSameImmunization({ resource, hints, state }: Item, other: Resource): boolean {
+  if (!codesAgree(resource, other)) return false
+  const isChange = hints.isChange === true
+  if (sharesNumber(resource, other)) return isChange || agree(dayOf(resource), dayOf(other))
+  if (haveOtherNumbers(resource, other) || dayOf(resource) !== dayOf(other)) return false
+  if (!agree(state.sender ?? '', stateOf(other)?.sender ?? '')) return false
+  // A refusal and a given dose are two records, so only a change or a deletion bridges two
+  // statuses.
+  return isChange || other['status'] === 'entered-in-error' || agreeAt('status', resource, other)
+}
+
+/**
+ * A prescription is known by its numbers. A change or an answer may spell its drug in another way,
+ * so another name shows a further drug only in a new order from the same sender.
+ */
+function isSamePrescription({ resource, hints, state }: Item, other: Resource): boolean {
+  const isNewOrder = hints.claims?.['placed'] !== undefined
+  const isFurtherDrug =
+    isNewOrder && differsByName(resource, other) && stateOf(other)?.sender === state.sender
+  return !isFurtherDrug && !haveOtherNumbers(resource, other, 'FILL')
 }
 
 /** Finds a report by its order number, its test and its time, or else by the first two alone. */
@@ -263,14 +306,9 @@ async function matchReport(
   item: Item,
   candidates: readonly Resource[],
 ): Promise<Match> {
-  const { resource, state } = item
-  const isSameTest = (other: Resource): boolean => {
-    const known = stateOf(other)
-    const isSameParent = known
-      ? known.subId === state.subId && known.group === undefined
-      : !state.subId || draft.possibleIds(item).includes(idOf(other))
-    return isSameParent && isSameOrder(resource, other)
-  }
+  const { resource } = item
+  const isSameTest = (other: Resource): boolean =>
+    hasSameParentResult(draft, item, other) && isSameOrder(resource, other)
   const same = candidates.filter((each) => isSameTest(each) && isSameTime(resource, each))
   const [stored] = same
   if (stored) return { stored, doubts: same.filter((each) => haveOtherNumbers(each, stored)) }
@@ -278,21 +316,40 @@ async function matchReport(
   return matchReportOfOtherTime(draft, item, ofOrder.filter(isSameTest))
 }
 
-/** Decides whether a report's time has changed, or whether it is the next report of a series. */
+/** Whether two reports follow from the same result (OBR-26, kept as `subId`), or both from none. */
+function hasSameParentResult(draft: ChartDraft, item: Item, other: Resource): boolean {
+  const { subId } = item.state
+  const otherState = stateOf(other)
+  // An earlier release stored no state, so only the id of its report tells OBR-26.
+  if (!otherState) return !subId || draft.possibleIds(item).includes(idOf(other))
+  const isSplitOffPart = otherState.group !== undefined
+  return otherState.subId === subId && !isSplitOffPart
+}
+
+/** Whether the specimen is still to be taken, so that OBR-7 is absent or only a plan. */
+const isPlanned = (report: Resource): boolean =>
+  rankOf(report) === RANK.registered && !report['result']
+
+/**
+ * Decides whether a report's time has changed, or whether it is the next report of a series.
+ * `others` are the stored reports of its order and test. Only the time of a single one can change.
+ */
 function matchReportOfOtherTime(draft: ChartDraft, item: Item, others: readonly Resource[]): Match {
-  const { resource, stamp } = item
-  const [only] = others
-  if (only === undefined || draft.isReserved(only)) return {}
-  if (others.length > 1)
-    return !timeOf(resource) && stamp.rank === RANK.corrected ? { doubts: others } : {}
-  // Until the specimen is taken, OBR-7 is absent or only a plan.
-  const isPlan = (each: Resource): boolean => rankOf(each) === RANK.registered && !each['result']
+  const { resource, stamp, hints } = item
+  const [first] = others
+  if (first === undefined || draft.isReserved(first)) return {}
+  if (others.length > 1) {
+    const isUndatedCorrection = !timeOf(resource) && stamp.rank === RANK.corrected
+    return isUndatedCorrection ? { doubts: others } : {}
+  }
   // The placer's number alone calls off the rest of an order, and not a specimen that is finished.
-  const isOfOrder = item.hints.cancels && !hasFillerNumber(resource) && hasFillerNumber(only)
-  if (isOfOrder && isFinal(rankOf(only))) return {}
+  const callsOffOrder = hints.cancels && !hasFillerNumber(resource) && hasFillerNumber(first)
+  if (callsOffOrder && isFinal(rankOf(first))) return {}
+
   const time = timeOf(resource)
-  const otherTime = timeOf(only)
-  if (time.startsWith(otherTime) || otherTime.startsWith(time) || isPlan(only) || isPlan(resource))
-    return { stored: only }
-  return (stamp.rank ?? 0) >= RANK.corrected ? { doubts: others } : {}
+  const storedTime = timeOf(first)
+  const differsOnlyInPrecision = time.startsWith(storedTime) || storedTime.startsWith(time)
+  if (differsOnlyInPrecision || isPlanned(first) || isPlanned(resource)) return { stored: first }
+  const isCorrectionOrCancellation = stamp.rank !== undefined && stamp.rank >= RANK.corrected
+  return isCorrectionOrCancellation ? { doubts: others } : {}
 }

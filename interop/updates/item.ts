@@ -1,4 +1,8 @@
-/** An item is one incoming resource on its way through the update rules. */
+/**
+ * An item is one incoming resource on its way through the update rules. Beside the resource it has
+ * the converter's hints, a stamp (its status, times and sender, which order versions), and a state
+ * (what its record is to remember for later messages).
+ */
 import { textAt } from '../../clinical/json.ts'
 import type { Conversion, Hints } from '../conversion.ts'
 import { idOf, msOf, typeOf } from './elements.ts'
@@ -38,6 +42,7 @@ export function replaceItems(items: readonly Item[], updated: readonly Item[]): 
   return items.map((item) => byResource.get(item.resource) ?? item)
 }
 
+/** Stamps a resource. Only one with a role, which may have an owner, also names its sender. */
 function makeStamp(converted: Resource, hints: Hints, conversion: Conversion): Stamp {
   const isReported = hints.parent !== undefined || typeOf(converted) === 'DiagnosticReport'
   const role = hints.role ?? (isReported ? 'statement' : undefined)
@@ -57,11 +62,13 @@ function makeState(converted: Resource, hints: Hints, conversion: Conversion): S
   const { name, subId, setId, keepsSetIds, isProse, text } = hints
   const common: State = { subId: subId ? digestOf(subId) : undefined }
   if (typeOf(converted) === 'DiagnosticReport' && isFinal(rankOf(converted))) common.wasFinal = true
+  // Only a message's resources have a name. A member is looked up within its group, such as a
+  // report.
   const isMember = name !== undefined && (hints.parent || typeOf(converted) === 'Observation')
   if (!isMember)
     return { ...common, name: name && digestOf(name), sender: digestOf(conversion.sender.name) }
 
-  // Outside a report, results are compared with those that differ only in their ordinal.
+  // A name ends in an ordinal. Outside a report, the results that differ only in it form a group.
   const group = digestOf(name.replace(/\d+$/, ''))
   const member = { ...common, group, setId, keepsSetIds, isProse, text }
   return REPORTING_TYPES.test(conversion.type) ? member : { ...member, isQuote: true }

@@ -1,4 +1,10 @@
-/** The keys under which the rules look resources up. A view indexes each resource by `keysOf`. */
+/**
+ * The keys under which the rules look resources up. A view indexes each resource by `keysOf`.
+ *
+ * A number is any identifier. A group is a digest that stands for a result's report. A quote is a
+ * result that an order or an ADT message only repeats, and a rival is a version that was kept
+ * beside the result that it contradicts.
+ */
 import { textAt, valuesAt } from '../../clinical/json.ts'
 import { citedIds, codeOf, idOf, msOf, numberOf, numbersOf, timeOf, typeOf } from './elements.ts'
 import type { Coding } from '../fhir/codings.ts'
@@ -11,13 +17,17 @@ const CODINGS_MAX = 4
 export const EVENTS = /^(?:Observation|DiagnosticReport|Encounter|Procedure|Immunization)$/
 export const DOCUMENTS_KEY = 'documents'
 
+/** Captures the version of a converter's UUID: 5 for HL7 v2, and 8 for C-CDA. */
+const CONVERTER_UUID = /^[\da-f]{8}-[\da-f]{4}-([58])[\da-f]{3}-8/
+
 /** Tells which converter made a resource, by the UUID version of its id. Undefined if none did. */
 export function originOf(resource: Resource): 'message' | 'document' | undefined {
-  const version = /^[\da-f]{8}-[\da-f]{4}-([58])[\da-f]{3}-8/.exec(idOf(resource))?.[1]
+  const version = CONVERTER_UUID.exec(idOf(resource))?.[1]
+  if (version === undefined) return undefined
   if (version === '8') return 'document'
-  return version && (textAt(resource, 'meta.lastUpdated') || stateOf(resource))
-    ? 'message'
-    : undefined
+  // Other systems make version 5 UUIDs too, so a message's resource also needs a time or a state.
+  if (textAt(resource, 'meta.lastUpdated') || stateOf(resource)) return 'message'
+  return undefined
 }
 
 /**
@@ -25,6 +35,7 @@ export function originOf(resource: Resource): 'message' | 'document' | undefined
  * its author, are named by their content and have no versions.
  */
 export function isFixed(resource: Resource): boolean {
+  // An appointment names its patient only as a participant.
   if (typeOf(resource) === 'Appointment') return false
   if (!('subject' in resource || 'patient' in resource)) return true
   if (typeOf(resource) !== 'DocumentReference') return false
@@ -102,19 +113,28 @@ export function keysOf(resource: Resource): string[] {
   if (origin === 'document' && type === 'DocumentReference') return [DOCUMENTS_KEY]
   const tests = type === 'Observation' ? testKeys(resource) : []
   if (origin === undefined || isFixed(resource)) return tests
+
   const { group, name, rival, isQuote } = stateOf(resource) ?? {}
-  const isResult = type === 'Observation' && origin === 'message'
+  // By these keys, a quote and the result that it repeats find each other.
+  const isMessageResult = type === 'Observation' && origin === 'message'
   const readingKey = isQuote ? quoteKey : codingKey
-  const quotable = isResult ? [readingKey(resource), ...tests] : tests
+  const readingKeys = isMessageResult ? [readingKey(resource), ...tests] : tests
   if (group !== undefined) {
-    const instances = instanceKeys(group, resource)
-    const own = rival ? [rival] : [codeKey(group, resource), timeKey(group, resource), ...instances]
+    // A rival is found only through the result that it contradicts, and not by its own code.
+    const matchKeys = rival ? [rival] : keysInGroup(group, resource)
     const parents = citedIds(resource, 'derivedFrom').filter(Boolean)
-    return [group, ...own, ...quotable, ...parents.map(childrenKey)]
+    return [group, ...matchKeys, ...readingKeys, ...parents.map(childrenKey)]
   }
+
   const keys = name === undefined ? [] : [name]
-  keys.push(...quotable, ...numberKeys(resource), ...identityKeys(resource))
+  keys.push(...readingKeys, ...numberKeys(resource), ...identityKeys(resource))
   for (const key of replacedKeys(resource)) keys.push(`replaces ${key}`)
   if (/^(?:Condition|Procedure)$/.test(type) && origin === 'message') keys.push(visitKey(resource))
   return [...new Set(keys)]
 }
+
+const keysInGroup = (group: string, member: Resource): string[] => [
+  codeKey(group, member),
+  timeKey(group, member),
+  ...instanceKeys(group, member),
+]

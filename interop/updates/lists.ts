@@ -1,4 +1,8 @@
-/** Rules between records of one type: snapshots of lists, "no known allergy", replaced documents. */
+/**
+ * Rules between records of one type: complete lists, "no known allergy", renumbered visits and
+ * replaced documents. A snapshot comes from a sender that always sends its complete list, and a
+ * stamp has the times and the sender of a version.
+ */
 import { contradicts, deniedBy } from '../../clinical/denials.ts'
 import { textAt, valuesAt } from '../../clinical/json.ts'
 import type { Hints } from '../conversion.ts'
@@ -8,7 +12,7 @@ import { joinFields, splitFields } from './fields.ts'
 import type { Item } from './item.ts'
 import { numberKeys, replacedKeys, visitKey } from './keys.ts'
 import { ALL_FIELDS, inferState, lastWriterStamp } from './merge.ts'
-import { stateOf } from './state.ts'
+import { stateOf, type Stamp } from './state.ts'
 import { compareStamps, newest } from './versions.ts'
 import type { Resource } from './view.ts'
 
@@ -23,22 +27,25 @@ const UNLISTED = new Map<string, Resource>([
 /** Describes an allergy in the form that `deniedBy` and `contradicts` take. */
 export const describeAllergy = (json: Resource) => ({
   json,
-  // A sender may leave the code NKA beside the name of a real allergen.
+  // A sender may leave the code NKA beside a real allergen's name, so only numeric codes count.
   concept: {
     coding: valuesAt(json, 'code.coding').filter((each) => /^\d/.test(textAt(each, 'code'))),
   },
   title: textAt(json, 'code.text', 'code.coding.display', 'code.coding.code'),
 })
 
-export const isActive = (allergy: Resource): boolean =>
-  /^(?:active)?$/.test(textAt(allergy, 'clinicalStatus.coding.code')) &&
-  !/refuted|entered-in-error/.test(textAt(allergy, 'verificationStatus.coding.code'))
+/** Whether an allergy is active or has no status, and is neither refuted nor entered in error. */
+export function isActive(allergy: Resource): boolean {
+  const status = textAt(allergy, 'clinicalStatus.coding.code')
+  if (status !== 'active' && status !== '') return false
+  return !/refuted|entered-in-error/.test(textAt(allergy, 'verificationStatus.coding.code'))
+}
 
 /**
  * Applies the rules between the records of one type. `items` are the input's merged resources of
  * it.
  */
-export async function settleList(draft: ChartDraft, items: readonly Item[]): Promise<void> {
+export async function applyListRules(draft: ChartDraft, items: readonly Item[]): Promise<void> {
   const type = typeOf(items[0]!.resource)
   if (UNLISTED.has(type) && items.every(({ isSnapshot }) => isSnapshot))
     await dropUnlisted(draft, type, items)
@@ -59,26 +66,29 @@ async function dropUnlisted(
 ): Promise<void> {
   const { resource, state, stamp } = items[0]!
   const isAllergy = type === 'AllergyIntolerance'
-  const isListing = (each: Resource): boolean => !isAllergy || !deniedBy(describeAllergy(each))
-  if (!items.some((item) => isListing(item.resource))) return
+  // "No known allergy" is no entry of a list, and a list with nothing else ends no allergy.
+  const isEntry = (each: Resource): boolean => !isAllergy || !deniedBy(describeAllergy(each))
+  if (!items.some((item) => isEntry(item.resource))) return
+  // Allergies are listed for the patient, and diagnoses and procedures for one visit.
   const all = await (isAllergy ? draft.view.all(type) : draft.find(type, [visitKey(resource)]))
-  const own = all.filter(
-    (each) =>
-      stateOf(each)?.sender === state.sender &&
-      lastWriterStamp(each, ALL_FIELDS) &&
-      isListing(each),
+  const listedBefore = all.filter(
+    (each) => stateOf(each)?.sender === state.sender && lastListing(each) && isEntry(each),
   )
-  const last = newest([stamp, ...own.map((each) => lastWriterStamp(each, ALL_FIELDS))])!
-  for (const each of distinctById([...own, ...items.map((item) => item.resource)])) {
-    const now = draft.current(each)
+  const newestList = newest([stamp, ...listedBefore.map(lastListing)])!
+  const isLate = newestList !== stamp
+  for (const each of distinctById([...listedBefore, ...items.map((item) => item.resource)])) {
+    const current = draft.current(each)
     // If this list arrived late, the newest list is known by the stamps that it left.
-    const isListed =
-      last === stamp
-        ? draft.isReserved(each)
-        : compareStamps(lastWriterStamp(now, ALL_FIELDS)!, last) >= 0
-    if (!isListed && (!isAllergy || isActive(now))) draft.amend(each, UNLISTED.get(type)!, last)
+    const isInNewestList = isLate
+      ? compareStamps(lastListing(current)!, newestList) >= 0
+      : draft.isReserved(each)
+    const hasEnded = isAllergy && !isActive(current)
+    if (!isInNewestList && !hasEnded) draft.amend(each, UNLISTED.get(type)!, newestList)
   }
 }
+
+/** Returns the stamp of the last snapshot that listed an entry, if any did. */
+const lastListing = (entry: Resource): Stamp | undefined => lastWriterStamp(entry, ALL_FIELDS)
 
 /** Makes each "no known allergy" inactive that an active allergy contradicts. */
 export async function endDenials(draft: ChartDraft, items: readonly Item[]): Promise<void> {
@@ -108,6 +118,7 @@ async function joinVisits(draft: ChartDraft, { resource, stamp }: Item): Promise
     const { facts, written = [] } = inferState(other)
     if (!draft.isFree(other) || facts?.['joined']) continue
     const fields = [...splitFields({ ...other, facts })]
+    // Each field keeps its writer's stamp, so that the newer value of the two records wins.
     for (const [at, names] of written) {
       const part = joinFields(new Map(fields.filter(([name]) => names.includes(name))))
       draft.amend(resource, { ...part, id: idOf(other), meta: other['meta'] }, at, {
@@ -124,8 +135,10 @@ async function supersede(draft: ChartDraft, document: Resource): Promise<void> {
     (await draft.find('DocumentReference', keys)).filter((each) => idOf(each) !== idOf(document))
   // The addenda under a document's own number are cancelled with it.
   const family = [draft.current(document), ...(await others(numberKeys(document)))]
-  if (family.some((each) => !stateOf(each)?.subId && each['status'] === 'entered-in-error'))
-    for (const each of family) if (stateOf(each)?.subId) draft.retire(each)
+  const isAddendum = (each: Resource): boolean => Boolean(stateOf(each)?.subId)
+  if (family.some((each) => !isAddendum(each) && each['status'] === 'entered-in-error'))
+    for (const addendum of family.filter(isAddendum)) draft.retire(addendum)
+
   const successors = await others(numberKeys(document).map((key) => `replaces ${key}`))
   const replaced = await others(replacedKeys(document))
   if (successors.length > 0) replaced.push(document)

@@ -3,6 +3,7 @@
  *
  * An independent resource, such as a report, an order or a visit, is found by its own identifiers.
  * A member, such as a result or a specimen, is found within its group, which is usually its report.
+ * An item is one incoming resource, and its `stored` is the record that it was matched with.
  */
 import { groupBy } from '../../primitives/collections/group-by.ts'
 import { ChartDraft } from './draft.ts'
@@ -15,7 +16,7 @@ import { identityKeys, numberKeys } from './keys.ts'
 import { matchResults } from './results.ts'
 import { seriesKeys } from './series.ts'
 import { digestOf } from './state.ts'
-import { withoutPartlyClosed } from './texts.ts'
+import { withoutPartlyWithdrawn } from './texts.ts'
 import type { Resource } from './view.ts'
 
 /**
@@ -63,6 +64,7 @@ async function matchIndependent(
 function withContentName(item: Item): Item {
   const { resource, state } = item
   if (resource['identifier'] || state.name !== undefined) return item
+  // The id, `meta` and the patient differ between copies of one entry, so they are blanked.
   const content = { ...identityForm(resource), id: 0, meta: 0, subject: 0, patient: 0 }
   return { ...item, state: { ...state, name: digestOf(JSON.stringify(content)) } }
 }
@@ -81,7 +83,7 @@ async function matchMembers(
     const parent = parents.get(key)
     const parentId = parent && draft.recordIdFor(parent.resource)
     const grouped = parentId ? group.map((item) => withParentRecord(item, parentId)) : group
-    const storable = await withoutPartlyClosed(draft, grouped)
+    const storable = await withoutPartlyWithdrawn(draft, grouped)
     for (const result of await matchResults(draft, storable, parent)) {
       const item = await reconcileWithQuotes(draft, result, members)
       if (item === undefined) continue
@@ -94,6 +96,7 @@ async function matchMembers(
 
 function withParentRecord(item: Item, parentId: string): Item {
   const state = { ...item.state, group: digestOf(parentId) }
+  // A result that follows from another remembers its report, which may be withdrawn along with it.
   if (item.hints.source) state.report = parentId
   return { ...item, state }
 }

@@ -1,4 +1,10 @@
-/** Merges a version into a record, field by field. Each field keeps the stamp of its writer. */
+/**
+ * Merges a version into a record, field by field.
+ *
+ * A stamp has a version's status, times and sender. The record's state keeps, for each field, the
+ * stamp of the version that last wrote it. A standing is a sender's authority over the record. A
+ * snapshot is a version from a sender that always sends the whole record.
+ */
 import { textAt } from '../../clinical/json.ts'
 import { groupBy } from '../../primitives/collections/group-by.ts'
 import { asObject, valuesAt } from '../fhir/json.ts'
@@ -17,19 +23,19 @@ import {
 } from './fields.ts'
 import { sharePressures } from './halves.ts'
 import { originOf } from './keys.ts'
-import { decideOwnership, type Ruling } from './owners.ts'
+import { decideOwnership, type Ownership } from './owners.ts'
 import { stateOf, withState, type Stamp, type State } from './state.ts'
 import { compareStamps, newest, RANK, rankOf, type Version } from './versions.ts'
 import type { Resource } from './view.ts'
-import { inferVisitFacts, settleVisit } from './visits.ts'
+import { inferVisitFacts, deriveVisit } from './visits.ts'
 
 /** A snapshot writes this, which stands for every field that it does not name. */
 export const ALL_FIELDS = '*'
 
 /** The state of a record, or what can be told without one. `recorded` is its source's time. */
 export function inferState(resource: Resource, recorded = textAt(resource, 'issued')): State {
-  const known = stateOf(resource)
-  if (known !== undefined) return known
+  const state = stateOf(resource)
+  if (state !== undefined) return state
   const sent = msOf(textAt(resource, 'meta.lastUpdated'))
   const stamp = { rank: rankOf(resource), recorded: msOf(recorded), sent, isInferred: true }
   const isVisit = typeOf(resource) === 'Encounter' && originOf(resource) === 'message'
@@ -62,7 +68,7 @@ export function mergeVersion(stored: Resource | undefined, version: Version): Re
   const { resource, stamp, hints = {} } = version
   const before = stored ? inferState(stored) : {}
   const stamps = new Map(before.written?.flatMap(([at, names]) => names.map((name) => [name, at])))
-  const { claims, standing, settle } = decideOwnership(stored, before, version)
+  const { claims, standing, derive } = decideOwnership(stored, before, version)
   const { isLatest, wins } = rankAgainstWriters(stamp, stamps, standing)
   const merge: Merge = {
     stored: splitFields({ ...stored, facts: before.facts }),
@@ -76,15 +82,15 @@ export function mergeVersion(stored: Resource | undefined, version: Version): Re
   const chosen = chooseFields(consistent, version, cleared, wins)
 
   const { facts, ...body } = joinFields(chosen.fields)
-  const merged = settle({ ...mergeIdentity(stored, resource), ...body })
+  const merged = derive({ ...mergeIdentity(stored, resource), ...body })
   const cancellations = [
     before.cancelled,
     hints.cancels ? { ...stamp, rank: RANK.void } : undefined,
   ]
-  return withState(facts ? settleVisit(merged, facts as Resource) : merged, {
-    ...version.state,
-    ...before,
-    ...(isLatest && version.state),
+  // As with the fields, an outdated version only fills gaps in the state.
+  const state = isLatest ? { ...before, ...version.state } : { ...version.state, ...before }
+  return withState(facts ? deriveVisit(merged, facts as Resource) : merged, {
+    ...state,
     written: groupByWriter(chosen.stamps),
     facts: facts as State['facts'],
     claims,
@@ -98,29 +104,37 @@ export function mergeVersion(stored: Resource | undefined, version: Version): Re
 function rankAgainstWriters(
   stamp: Stamp,
   writers: Stamps,
-  standing: Ruling['standing'],
+  standing: Ownership['standing'],
 ): { isLatest: boolean; wins: Wins } {
   const lastStatus = writers.get('status')
   const lastSnapshot = writers.get(ALL_FIELDS)
-  const outranks = (other: Stamp): boolean =>
-    (standing(stamp) - standing(other) || compareStamps(stamp, other)) >= 0
+  const outranks = (other: Stamp): boolean => {
+    const byStanding = standing(stamp) - standing(other)
+    return byStanding === 0 ? compareStamps(stamp, other) >= 0 : byStanding > 0
+  }
   const isLatest = lastStatus === undefined || outranks(lastStatus)
+  // A version that is issued after a cancellation starts afresh, and so wins every field.
   const followsCancellation = isLatest && lastStatus?.rank === RANK.void
   const wins: Wins = (name, stamps) => {
-    const writer = stamps.get(name) ?? (name.startsWith('facts.') ? undefined : lastSnapshot)
+    // A snapshot has also written, as empty, each field that it omitted.
+    const writer = stamps.get(name) ?? (isVisitFact(name) ? undefined : lastSnapshot)
     return !writer || outranks(writer) || followsCancellation
   }
   return { isLatest, wins }
 }
+
+/** Whether a field says what has happened to a visit. No snapshot repeats or removes those. */
+const isVisitFact = (field: string): boolean => field.startsWith('facts.')
 
 /** Lists the fields that the version removes. A snapshot removes all that it omits. */
 function findClearedFields({ stored, incoming, stamps }: Merge, version: Version): Set<string> {
   const sentEmpty = (version.hints?.cleared ?? []).map(fieldOf)
   const cleared = new Set([...sentEmpty, ...impliedClearings(version)])
   if (!version.isSnapshot) return cleared
-  // A mark may add a note later, and a resend must then leave the same state.
+  // A possible duplicate gets a note later. A resend must leave the same state, so `note` is
+  // listed.
   for (const name of [ALL_FIELDS, 'note', ...stored.keys(), ...stamps.keys()])
-    if (!incoming.has(name) && !name.startsWith('facts.')) cleared.add(name)
+    if (!incoming.has(name) && !isVisitFact(name)) cleared.add(name)
   return cleared
 }
 
@@ -134,6 +148,8 @@ function completeVersions(
   const { stamps } = merge
   const withUnits = isSnapshot || cleared.has('unit') ? merge : shareUnit(merge)
   const { stored, incoming } = sharePressures(withUnits)
+  // A cleared part of a dosage is removed from the older version, so that sharing cannot restore
+  // it.
   const versions = {
     stored: clearDosage(stored, (part) => cleared.has(part) && wins('dosageInstruction', stamps)),
     incoming: clearDosage(incoming, (part) => stamps.has(part) && !wins(part, stamps)),
@@ -173,18 +189,24 @@ function chooseFields(
     const isDefault = defaults?.includes(name) || (field && isPlaceholder(field))
     if (field && isDefault && !cleared.has(name)) {
       // A default only fills a gap, and leaves no stamp.
-      const own = fields.get(name)
-      const isGap = !own || isPlaceholder(own) || replacesEventTime(field, own)
-      if (!stamps.has(name) && isGap) fields.set(name, field)
+      if (!stamps.has(name) && fillsGap(field, fields.get(name))) fields.set(name, field)
     } else if (wins(name, stamps)) {
+      // The winner sets or clears the field, but clearing never removes a certainty.
       if (field) fields.set(name, field)
-      else if (!isAffirmed(fields.get(name))) fields.delete(name)
+      else if (!statesCertainty(fields.get(name))) fields.delete(name)
       stamps.set(name, stamp)
-    } else if (field && isAffirmed(field) && !fields.has(name)) fields.set(name, field)
+    } else if (field && statesCertainty(field) && !fields.has(name)) {
+      // The winner would not have removed this certainty, so it is kept although it comes late.
+      fields.set(name, field)
+    }
   }
   return { fields, stamps }
 }
 
+const fillsGap = (field: Resource, stored: Resource | undefined): boolean =>
+  !stored || isPlaceholder(stored) || replacesEventTime(field, stored)
+
+/** Lists each distinct stamp with the fields that it wrote, which is how the state stores them. */
 function groupByWriter(stamps: Stamps): State['written'] {
   const byStamp = groupBy([...stamps.keys()].sort(), (name) => {
     const { rank, occurred, recorded, sent, by, role } = stamps.get(name)!
@@ -196,23 +218,26 @@ function groupByWriter(stamps: Stamps): State['written'] {
 /** Lists the fields that a version removes just by leaving them out. */
 function impliedClearings({ resource, stamp, hints }: Version): string[] {
   // A normal result has no flag, so a correction can remove one only by leaving it out.
-  if ((stamp.rank === RANK.corrected && valueOf(resource)) || hints?.cleared?.includes('value'))
-    return ['interpretation', 'note']
-  // FHIR allows no clinical status beside this one.
+  const correctsValue = stamp.rank === RANK.corrected && valueOf(resource) !== ''
+  if (correctsValue || hints?.cleared?.includes('value')) return ['interpretation', 'note']
+  // FHIR allows no clinical status beside this one, so that is removed.
   if (verificationCode(resource) === 'entered-in-error') return ['status']
   if (!/^(?:Condition|AllergyIntolerance)$/.test(typeOf(resource))) return []
   if (hints?.defaults?.includes('clinicalStatus')) return []
-  // To list it says that it is neither deleted nor refuted. Another verdict stays.
+  // To list an entry says that it is neither deleted nor refuted. `chooseFields` keeps a certainty.
   return ['verificationStatus']
 }
 
-const isAffirmed = (from: unknown): boolean => /confirmed|provisional/.test(verificationCode(from))
+/** Whether a field holds a `verificationStatus` of confirmed, unconfirmed or provisional. */
+const statesCertainty = (field: unknown): boolean =>
+  /confirmed|provisional/.test(verificationCode(field))
 
 /** The fields that describe one value, and must not be shown beside another. */
 function tiedToValue(stored: Fields, given: Fields): string[] {
   const a = stored.get('value') ?? {}
   const b = given.get('value') ?? {}
   if (!valueOf(a) || !valueOf(b) || valueOf(a) === valueOf(b)) return []
+  // A reference range stays valid as long as the value keeps its type and its unit.
   const scale = (of: Resource): string =>
     Object.keys(of).find(isValue) + textAt(of, 'valueQuantity.unit')
   return ['interpretation', 'note', ...(scale(a) === scale(b) ? [] : ['referenceRange'])]
@@ -227,11 +252,11 @@ function shareUnit({ stored, incoming }: FieldVersions): FieldVersions {
 }
 
 function withUnitFrom(fields: Fields, source: Fields): Fields {
-  const own = asObject(fields.get('value')?.['valueQuantity'])
+  const quantity = asObject(fields.get('value')?.['valueQuantity'])
   const { unit, system, code, extension } = asObject(source.get('value')?.['valueQuantity']) ?? {}
-  if (!unit || !own || own['unit']) return fields
+  if (!unit || !quantity || quantity['unit']) return fields
   const valueQuantity = {
-    ...own,
+    ...quantity,
     unit,
     ...(code !== undefined && { system, code }),
     ...(extension !== undefined && { extension }),

@@ -30,9 +30,10 @@ export function differsByName(a: Resource, b: Resource): boolean {
 function shortens(short: string, long: string): boolean {
   const words = new Set(long.split(' '))
   if (short.split(' ').every((word) => words.has(word))) return true
-  let at = 0
-  for (const letter of long) if (letter === short[at]) at++
-  return at === short.length && short[0] === long[0] && !/\d/.test(short)
+  // Otherwise it must begin alike, have no digit, and take its letters from the long name in order.
+  let foundCount = 0
+  for (const letter of long) if (letter === short[foundCount]) foundCount++
+  return foundCount === short.length && short[0] === long[0] && !/\d/.test(short)
 }
 
 /**

@@ -1,4 +1,11 @@
-/** Settles an order from what its placer has asked for, and what its filler has said. */
+/**
+ * Derives an order's status from what its placer has asked for, and what its filler has said.
+ *
+ * A claim is one value that one sender gave for a fact. An order's facts are `placed`, `status`,
+ * `dose`, `refused` (a status that the filler refuses) and `reported` (it has a final report). A
+ * claim is dropped once its sender says otherwise. A standing is a sender's authority over the
+ * order.
+ */
 import { textAt, valuesAt } from '../../clinical/json.ts'
 import {
   claimsAbout,
@@ -19,6 +26,7 @@ const CALLED_OFF = /^(?:cancelled|stopped)$/
 const STEPS_MAX = 16
 const DISPUTE = 'Check with the prescriber: '
 
+/** Whether a claim is no older than another, or there is no other. */
 const isSince = (claim: Claim, other: Claim | undefined): boolean =>
   other === undefined || compareStamps(claim, other) >= 0
 
@@ -26,6 +34,7 @@ const isSince = (claim: Claim, other: Claim | undefined): boolean =>
 export const isStandingOrder = (order: Resource): boolean =>
   Boolean(order['occurrenceTiming'] ?? order['occurrencePeriod'] ?? order['asNeededBoolean'])
 
+/** Lists an order's doses as text, such as `5 mg`. `Number` makes 5.0 and 5 the same dose. */
 export function doseClaims(order: Resource): Stated {
   const doses = valuesAt(order, 'dosageInstruction.doseAndRate.doseQuantity').map(
     (each) => `${Number(JSON.stringify((each as Resource)['value']))} ${textAt(each, 'unit')}`,
@@ -33,6 +42,7 @@ export function doseClaims(order: Resource): Stated {
   return doses.length > 0 ? { dose: doses.slice(0, STEPS_MAX) } : {}
 }
 
+/** Infers the claims of an order that was stored without any. */
 export function orderClaims(order: Resource): Stated {
   const status = textAt(order, 'status').replace('revoked', 'stopped')
   return { ...doseClaims(order), ...(status !== 'unknown' && { placed: [], status: [status] }) }
@@ -46,6 +56,7 @@ export function placerStanding({ by, role }: Stamp, claims: readonly Claim[]): n
   const placed = originalClaim(claimsAbout(claims, 'placed'))
   if (!role) return STANDING.owner
   if (placed && placed.by !== by) {
+    // Another sender's request counts as the placer's, unless that sender has spoken as the filler.
     const isFiller = claims.some((each) => each.by === by && isSecondHand(each))
     return role === 'action' && !isFiller ? STANDING.owner : STANDING.lowest
   }
@@ -53,76 +64,101 @@ export function placerStanding({ by, role }: Stamp, claims: readonly Claim[]): n
   return isSecondary ? STANDING.secondary : STANDING.owner
 }
 
-/** Whether the filler has refused a request since it was made. */
-const isRefused = (request: Claim, claims: readonly Claim[]): boolean =>
-  claimsAbout(claims, 'refused').some(
-    (each) =>
-      isSince(each, request) &&
-      (each.value === request.value ||
-        [each, request].every(({ value }) => CALLED_OFF.test(value))),
+/**
+ * Whether the filler has refused a request since it was made. To cancel and to stop count as one.
+ */
+function isRefused(request: Claim, claims: readonly Claim[]): boolean {
+  const isAboutRequest = ({ value }: Claim): boolean =>
+    value === request.value || (CALLED_OFF.test(value) && CALLED_OFF.test(request.value))
+  return claimsAbout(claims, 'refused').some(
+    (each) => isSince(each, request) && isAboutRequest(each),
   )
+}
 
 /**
- * Decides an order's status from the placer's last request, and what others have reported since.
+ * Whether a status is the placer's request. A filler that stands in for it has only its current
+ * one.
  */
-function decideStatus(order: Resource, claims: readonly Claim[]): string {
-  const isDrug = typeOf(order) === 'MedicationRequest'
-  const all = claimsAbout(claims, 'status')
-  const requests = all.filter(
-    (each) =>
-      placerStanding(each, claims) === STANDING.owner && !(isSecondHand(each) && each.isDropped),
-  )
-  // No refusal restarts a drug.
-  const lastRequest = latestClaim(
-    requests.filter((each) => (isDrug && each.value !== 'active') || !isRefused(each, claims)),
-  )
-  if (lastRequest && ENDED.test(lastRequest.value)) return lastRequest.value
+function isRequest(claim: Claim, claims: readonly Claim[]): boolean {
+  if (isSecondHand(claim) && claim.isDropped) return false
+  return placerStanding(claim, claims) === STANDING.owner
+}
+
+/**
+ * Lists the statuses that others have reported since the last request, without mere confirmations.
+ */
+function findLaterReports(
+  claims: readonly Claim[],
+  requests: readonly Claim[],
+  lastRequest: Claim | undefined,
+): Claim[] {
   // A late confirmation of a hold must not undo the release.
   const isEcho = (claim: Claim): boolean =>
     claim.role !== 'notice' && requests.some(({ value }) => value === claim.value)
-  const laterReports = all.filter(
+  return claimsAbout(claims, 'status').filter(
     (each) => !requests.includes(each) && !isEcho(each) && isSince(each, lastRequest),
   )
-  const end = latestClaim(
-    laterReports.filter((each) => ENDED.test(each.value) && (isDrug || !each.isDropped)),
-  )
-  if (end) return end.value
-  if (
-    [lastRequest, ...currentClaims(laterReports, 'status')].some(
-      (each) => each?.value === 'on-hold',
-    )
-  )
-    return 'on-hold'
-  const isOpen =
-    lastRequest || laterReports.length > 0 || claims.some(({ fact }) => /placed|refused/.test(fact))
-  if (!isOpen) return textAt(order, 'status')
-  const isDone =
-    !isStandingOrder(order) &&
-    claimsAbout(claims, 'reported').some((each) => isSince(each, lastRequest))
-  return isDone ? 'completed' : 'active'
 }
 
-/** What the pharmacy says against the prescriber, other than by repeating an earlier order. */
-function describeDisputes(order: Resource, claims: readonly Claim[], status: string): string[] {
-  const shown = doseClaims(order)['dose'] ?? []
+/**
+ * Decides an order's status from the placer's last request, and what others have reported since.
+ * An end comes first, then a hold, and then completion by a final report.
+ */
+function decideStatus(order: Resource, claims: readonly Claim[]): string {
+  const isDrug = typeOf(order) === 'MedicationRequest'
+  const requests = claimsAbout(claims, 'status').filter((each) => isRequest(each, claims))
+  // A refused request does not count, except that no refusal restarts a drug.
+  const isBinding = (request: Claim): boolean =>
+    (isDrug && request.value !== 'active') || !isRefused(request, claims)
+  const lastRequest = latestClaim(requests.filter(isBinding))
+  if (lastRequest && ENDED.test(lastRequest.value)) return lastRequest.value
+
+  const laterReports = findLaterReports(claims, requests, lastRequest)
+  const currentReports = currentClaims(laterReports, 'status')
+  // A filler may take back its end of a test, but it cannot restart a drug.
+  const bindingReports = isDrug ? laterReports : currentReports
+  const end = latestClaim(bindingReports.filter(({ value }) => ENDED.test(value)))
+  if (end) return end.value
+  if ([lastRequest, ...currentReports].some((each) => each?.value === 'on-hold')) return 'on-hold'
+
+  const isKnownToBeOpen =
+    lastRequest !== undefined ||
+    laterReports.length > 0 ||
+    claims.some(({ fact }) => /placed|refused/.test(fact))
+  if (!isKnownToBeOpen) return textAt(order, 'status')
+  const hasFinalReport = claimsAbout(claims, 'reported').some((each) => isSince(each, lastRequest))
+  return hasFinalReport && !isStandingOrder(order) ? 'completed' : 'active'
+}
+
+/**
+ * Lists the doses that another department has given since the prescriber's last one. It leaves out
+ * a dose that the prescriber once ordered, and one in another unit, which cannot be compared.
+ */
+function findDisputedDoses(order: Resource, claims: readonly Claim[]): string[] {
+  const charted = doseClaims(order)['dose'] ?? []
   const ordered = claimsAbout(claims, 'dose').filter(
     (each) => placerStanding(each, claims) === STANDING.owner,
   )
-  const known = [...shown, ...ordered.map(({ value }) => value)]
+  const undisputed = [...charted, ...ordered.map(({ value }) => value)]
   const unitOf = (dose: string): string => dose.slice(dose.indexOf(' '))
-  const doses = currentClaims(claims, 'dose')
-    .filter((each) => isSince(each, latestClaim(ordered)) && !known.includes(each.value))
-    .filter(({ value }) => shown.map(unitOf).includes(unitOf(value)))
-    .map(({ value }) => `another department gives the dose as ${value.trim()}.`)
+  return currentClaims(claims, 'dose')
+    .filter((each) => isSince(each, latestClaim(ordered)) && !undisputed.includes(each.value))
+    .filter(({ value }) => charted.map(unitOf).includes(unitOf(value)))
+    .map(({ value }) => value.trim())
+}
+
+/** Describes what the pharmacy says against the prescriber: another dose, or a refusal to stop. */
+function describeDisputes(order: Resource, claims: readonly Claim[], status: string): string[] {
+  const doses = new Set(findDisputedDoses(order, claims))
+  const disputes = [...doses].map((dose) => `another department gives the dose as ${dose}.`)
   const request = latestClaim(claimsAbout(claims, 'status').filter(({ value }) => value === status))
   const isUnheeded = request && status !== 'active' && isRefused(request, claims)
-  const disputes = [...new Set(doses)]
   if (isUnheeded) disputes.push('the pharmacy could not stop this drug.')
   return disputes
 }
 
 /** Returns the status that follows from the claims, and for a drug a note on each dispute. */
-export function settleOrder(merged: Resource, claims: Claim[], versions: Resource[]): Resource {
+export function deriveOrder(merged: Resource, claims: Claim[], versions: Resource[]): Resource {
   const status = decideStatus(merged, claims)
   if (typeOf(merged) === 'ServiceRequest') return { status: status.replace(CALLED_OFF, 'revoked') }
   const note = [

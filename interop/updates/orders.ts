@@ -1,4 +1,10 @@
-/** Carries a change from an order to its reports, and from a report to its results. */
+/**
+ * Carries a change from an order to its reports, and from a report to its results.
+ *
+ * A bare order is an ORC that names an order only by its numbers. A report's members are its
+ * results and attachments. A claim is what one sender has said about an order, and a stamp has the
+ * status, times and sender of a version.
+ */
 import { claimsAbout, sourceStamp } from './claims.ts'
 import { CANDIDATES_MAX, distinctById, type ChartDraft } from './draft.ts'
 import { codeOf, hasFillerNumber, idOf, isEqual, timeOf, typeOf } from './elements.ts'
@@ -11,9 +17,9 @@ import { inferClaims } from './owners.ts'
 import { dropPreliminaries } from './preliminaries.ts'
 import { unlistRetired, updateResultList } from './result-list.ts'
 import { findLegacyResults } from './results.ts'
-import { digestOf, stateOf, type Stamp } from './state.ts'
+import { digestOf, stateOf, type Claim, type Stamp } from './state.ts'
 import { dropOlderTexts } from './texts.ts'
-import { compareStamps, isFinal, RANK, rankOf } from './versions.ts'
+import { compareStamps, isFinal, isVoid, RANK, rankOf } from './versions.ts'
 import type { Resource } from './view.ts'
 
 /** The most reports that an order looks for among those that arrived before it. */
@@ -46,7 +52,7 @@ export async function applyBareOrders(draft: ChartDraft, items: readonly Item[])
     for (const request of requests) {
       draft.assignRecordId(item.resource, idOf(request))
       amendRequest(draft, request, item)
-      await settleRequest(draft, request)
+      await propagateFromRequest(draft, request)
     }
   }
   return remaining
@@ -71,7 +77,7 @@ function amendRequest(
 /**
  * Applies to a request the bare ORCs that arrived before it, and then cancels or links its reports.
  */
-export async function settleRequest(draft: ChartDraft, request: Resource): Promise<void> {
+export async function propagateFromRequest(draft: ChartDraft, request: Resource): Promise<void> {
   for (const resource of await findByOrder(draft, 'ServiceRequest', request, CANDIDATES_MAX)) {
     if (!isBareOrder(resource) || idOf(resource) === idOf(request)) continue
     for (const claim of inferClaims(resource, inferState(resource))) {
@@ -81,20 +87,25 @@ export async function settleRequest(draft: ChartDraft, request: Resource): Promi
   }
   const order = draft.current(request)
   if (typeOf(order) !== 'ServiceRequest') return
-  for (const claim of claimsAbout(stateOf(order)?.claims ?? [], 'abandoned'))
+  for (const claim of abandonmentsOf(order))
     await cancelReports(draft, order, sourceStamp(claim), claim.value)
   if (isBareOrder(order)) return
   for (const report of await findByOrder(draft, 'DiagnosticReport', order, EARLY_REPORTS_MAX))
     linkReportToOrder(draft, draft.current(order), draft.current(report))
 }
 
+/** Whether a cancelled report names no specimen, and so only calls off the rest of its order. */
+const onlyCallsOffOrder = (report: Resource): boolean =>
+  isVoid(report) && !hasFillerNumber(report) && !timeOf(report)
+
 /** Makes a report cite its order. A final report also counts towards completing the order. */
 function linkReportToOrder(draft: ChartDraft, order: Resource, report: Resource): void {
-  if (rankOf(report) === RANK.void && !hasFillerNumber(report) && !timeOf(report)) return
+  if (onlyCallsOffOrder(report)) return
   const issued = lastWriterStamp(report, 'status') ?? {}
   if (!report['basedOn'] && stateOf(report))
     draft.amend(report, { basedOn: [{ reference: `urn:uuid:${idOf(order)}` }] }, issued)
-  if (!isStandingOrder(order) && (stateOf(report)?.wasFinal || isFinal(rankOf(report))))
+  const hasBeenFinal = stateOf(report)?.wasFinal || isFinal(rankOf(report))
+  if (hasBeenFinal && !isStandingOrder(order))
     draft.amend(order, {}, { ...issued, role: 'notice' }, { claims: { reported: [] } })
 }
 
@@ -113,8 +124,9 @@ async function cancelReports(
 }
 
 /**
- * Cancels a report and its members, as far as they have got no further than the status in `reach`.
- * A time after that status names a specimen, and spares the finished ones that were taken before it.
+ * Cancels a report, which is the first of `records`, and its members. `reach` is the highest status
+ * that is cancelled: `registered`, `preliminary` or `final`. After `final` it may have a specimen's
+ * time, and of a report on an earlier specimen only what is still registered is then cancelled.
  */
 function cancelUpTo(
   draft: ChartDraft,
@@ -122,25 +134,31 @@ function cancelUpTo(
   at: Stamp,
   reach: string,
 ): void {
-  const [upTo, since = ''] = reach.split(' ')
-  const isEarlier = Date.parse(timeOf(records[0]!)) < Date.parse(since)
-  if (upTo === 'final' && !isEarlier) {
+  const report = records[0]!
+  const [upTo, specimenTime] = reach.split(' ')
+  const isEarlierSpecimen =
+    specimenTime !== undefined && Date.parse(timeOf(report)) < Date.parse(specimenTime)
+  if (upTo === 'final' && !isEarlierSpecimen) {
     draft.withdraw(records, 'cancelled', at)
-    draft.amend(records[0]!, {}, at, { cancels: true })
+    draft.amend(report, {}, at, { cancels: true })
     return
   }
   const rankMax = upTo === 'preliminary' ? RANK.preliminary : RANK.registered
   for (const record of records.filter((each) => typeOf(each) !== 'DocumentReference')) {
-    const own = lastWriterStamp(draft.current(record), 'status')
-    // It keeps its stamp, so that a final version still wins, however late.
-    if (
-      own?.rank !== undefined &&
-      own.rank <= rankMax &&
-      compareStamps({ ...own, rank: undefined }, at) <= 0
-    )
-      draft.amend(record, { status: 'cancelled' }, own)
+    const last = lastWriterStamp(draft.current(record), 'status')
+    const isWithinReach = last?.rank !== undefined && last.rank <= rankMax
+    if (!isWithinReach) continue
+    const precedesCancellation = compareStamps({ ...last, rank: undefined }, at) <= 0
+    // The record keeps its stamp, so that a final version still wins, however late.
+    if (precedesCancellation) draft.amend(record, { status: 'cancelled' }, last)
   }
 }
+
+/**
+ * Lists the claims in which the filler has given up an order's results. Each value is a `reach`.
+ */
+const abandonmentsOf = (order: Resource): Claim[] =>
+  claimsAbout(stateOf(order)?.claims ?? [], 'abandoned')
 
 /** Finds a report's stored results and attachments, and the parts that were split off it. */
 export async function findMembers(draft: ChartDraft, parent: Resource): Promise<Resource[]> {
@@ -155,7 +173,7 @@ export async function findMembers(draft: ChartDraft, parent: Resource): Promise<
  * Applies what a merged report or immunization means for its order and its results. `members` are
  * the results that came with it. Returns them with the doubts that remain.
  */
-export async function settleMembers(
+export async function propagateToMembers(
   draft: ChartDraft,
   item: Item,
   members: readonly Item[],
@@ -179,11 +197,10 @@ async function reconcileWithOrder(
   incoming: readonly Resource[],
 ): Promise<void> {
   const orders = await findByOrder(draft, 'ServiceRequest', draft.current(resource), CANDIDATES_MAX)
-  for (const claim of orders.flatMap((each) =>
-    claimsAbout(stateOf(each)?.claims ?? [], 'abandoned'),
-  ))
+  for (const claim of orders.flatMap(abandonmentsOf))
     cancelUpTo(draft, [resource, ...incoming], sourceStamp(claim), claim.value)
-  // The placer's number alone names the order, and none of the specimens that were measured.
+  // A cancellation without a time is for all reports of the order. The placer's number alone names
+  // none of the specimens that were measured, so it spares the final ones.
   const upTo = hasFillerNumber(resource) ? 'final' : 'preliminary'
   if (hints.cancels && !timeOf(resource)) await cancelReports(draft, resource, stamp, upTo)
   const [order, other] = orders.filter((each) => !isBareOrder(each))
@@ -201,11 +218,14 @@ async function withdrawIfCancelled(
   const cancelled = stateOf(draft.current(resource))?.cancelled
   if (!cancelled) return
   const isReport = typeOf(resource) === 'DiagnosticReport'
-  const isNews = stored && (hints.cancels || !isEqual(cancelled, inferState(stored).cancelled))
-  const charted = isNews ? await findMembers(draft, stored) : []
+  // An earlier cancellation has already withdrawn the stored members, so only a new one reads them.
+  const isNewCancellation =
+    stored && (hints.cancels || !isEqual(cancelled, inferState(stored).cancelled))
+  const charted = isNewCancellation ? await findMembers(draft, stored) : []
   const all = distinctById([...charted, ...incoming])
   draft.withdraw(all, isReport ? 'cancelled' : 'entered-in-error', cancelled)
-  // Another sender's copy of this cancellation may have arrived first, and become a rival.
-  for (const each of all.filter((one) => stateOf(one)?.rival && rankOf(one) === RANK.void))
+  // Another sender's copy of this cancellation may have arrived first, and been kept beside a
+  // result as its rival. That copy is now retired.
+  for (const each of all.filter((one) => stateOf(one)?.rival && isVoid(one)))
     if (lastWriterStamp(each, 'status')?.by !== cancelled.by) draft.retire(each)
 }

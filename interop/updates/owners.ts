@@ -1,12 +1,15 @@
 /**
- * The table of who decides each kind of fact. A version of higher standing wins a field, however
- * old it is, and time decides only between equals. A type without a row has no owner.
+ * The table of who decides each kind of fact. A type without a row has no owner.
+ *
+ * A claim is one value that one sender gave for a fact, such as `stopped` for an order's status.
+ * From a record's claims follows each sender's standing, which is its authority over the record. A
+ * version of higher standing wins a field, however old it is, and time decides only between equals.
  */
 import { textAt } from '../../clinical/json.ts'
 import { ownerStanding, STANDING, withClaims } from './claims.ts'
 import { typeOf } from './elements.ts'
-import { allergyClaims, diagnosisClaims, settleAllergy, settleDiagnosis } from './entries.ts'
-import { doseClaims, orderClaims, placerStanding, settleOrder } from './order-status.ts'
+import { allergyClaims, diagnosisClaims, deriveAllergy, deriveDiagnosis } from './entries.ts'
+import { doseClaims, orderClaims, placerStanding, deriveOrder } from './order-status.ts'
 import type { Claim, Stamp, State, Stated } from './state.ts'
 import { isFinal, newest, rankOf, type Version } from './versions.ts'
 import type { Resource } from './view.ts'
@@ -19,7 +22,7 @@ interface Rule {
   readonly inherited?: (resource: Resource) => Stated
   readonly standing: (stamp: Stamp, claims: readonly Claim[]) => number
   /** Gives the elements that follow from the claims. `versions` are the two that were merged. */
-  readonly settle?: (merged: Resource, claims: Claim[], versions: Resource[]) => Resource
+  readonly derive?: (merged: Resource, claims: Claim[], versions: Resource[]) => Resource
 }
 
 /** A result belongs to the first sender that finished it. */
@@ -32,25 +35,28 @@ const PLACER: Rule = {
   claims: doseClaims,
   inherited: orderClaims,
   standing: placerStanding,
-  settle: settleOrder,
+  derive: deriveOrder,
 }
-const CODER: Rule = { claims: diagnosisClaims, standing: ownerStanding, settle: settleDiagnosis }
+const CODER: Rule = { claims: diagnosisClaims, standing: ownerStanding, derive: deriveDiagnosis }
 
 const OWNERS: Readonly<Record<string, Rule>> = {
   Observation: LABORATORY,
   DiagnosticReport: LABORATORY,
   ServiceRequest: PLACER,
   MedicationRequest: PLACER,
-  AllergyIntolerance: { claims: allergyClaims, standing: ownerStanding, settle: settleAllergy },
+  AllergyIntolerance: { claims: allergyClaims, standing: ownerStanding, derive: deriveAllergy },
   Condition: CODER,
   Procedure: CODER,
   Encounter: { claims: () => ({ described: [] }), standing: ownerStanding },
 }
 
-export interface Ruling {
+/** Who decides what about one record. */
+export interface Ownership {
   readonly claims: Claim[] | undefined
+  /** The authority of the sender that wrote a version, as a value of `STANDING`. */
   readonly standing: (stamp: Stamp) => number
-  readonly settle: (merged: Resource) => Resource
+  /** Gives a merged version the elements that follow from the claims, such as its status. */
+  readonly derive: (merged: Resource) => Resource
 }
 
 /**
@@ -61,20 +67,21 @@ export function decideOwnership(
   stored: Resource | undefined,
   before: State,
   version: Version,
-): Ruling {
+): Ownership {
   const { resource, stamp, hints } = version
   const rule = OWNERS[typeOf(stored ?? resource)]
+  // A version without a role, such as a document's, makes no claim, and so only time decides.
   if (!rule || !stamp.role)
-    return { claims: before.claims, standing: () => STANDING.owner, settle: (merged) => merged }
-  const known = stored ? inferClaims(stored, before) : []
-  const attributed = known.map((each) =>
+    return { claims: before.claims, standing: () => STANDING.owner, derive: (merged) => merged }
+  const storedClaims = stored ? inferClaims(stored, before) : []
+  const attributed = storedClaims.map((each) =>
     isAuthor(version, each, before) ? { ...each, by: stamp.by } : each,
   )
   const claims = withClaims(attributed, stamp, { ...rule.claims(resource), ...hints?.claims })
   return {
     claims,
     standing: (each) => rule.standing(each, claims),
-    settle: (merged) => ({ ...merged, ...rule.settle?.(merged, claims, [resource, stored ?? {}]) }),
+    derive: (merged) => ({ ...merged, ...rule.derive?.(merged, claims, [resource, stored ?? {}]) }),
   }
 }
 
@@ -86,14 +93,19 @@ export function inferClaims(stored: Resource, { claims, written = [] }: State): 
   const rule = OWNERS[typeOf(stored)]
   if (claims || !rule) return claims ?? []
   const stated = (rule.inherited ?? rule.claims)(stored)
-  const isEnded = !/^(?:active)?$/.test(textAt(stated, 'status'))
+  const isEnded = !['', 'active'].includes(textAt(stated, 'status'))
+  // An order or an ended entry counts as an action, which is the strongest role.
   const role = isEnded || rule === PLACER ? 'action' : 'statement'
   const stamp = written.find(([, names]) => names.includes('status'))?.[0]
   const last = stamp ?? newest(written.map(([each]) => each))
   return withClaims([], { ...last, by: undefined, role }, stated)
 }
 
-/** Whether an inherited claim is this sender's. The last writer ended a record, and the first placed it. */
+/**
+ * Whether an inferred claim, which names no sender, is that of this version's sender. The record's
+ * creator placed it, and made all claims if its last sender is not known. Otherwise the last sender
+ * made them, and the creator may have made any that is no action.
+ */
 function isAuthor(
   { stamp, state, isCreator = false }: Version,
   claim: Claim,

@@ -1,13 +1,18 @@
-/** Points a susceptibility at its organism, and any other child result at its parent, whose fate it shares. */
+/**
+ * Points a child result at its parent, such as a susceptibility at its organism, and withdraws the
+ * child with the parent. A child's `hints.source` describes the parent, and a family is the
+ * children of one parent. A result's `group` is a digest of its report's id.
+ */
 import { textAt } from '../../clinical/json.ts'
 import { groupBy } from '../../primitives/collections/group-by.ts'
+import type { Hints } from '../conversion.ts'
 import { CANDIDATES_MAX, distinctById, type ChartDraft } from './draft.ts'
 import { citedIds, codeOf, idOf, isEqual, typeOf, wordsOf } from './elements.ts'
 import type { Item } from './item.ts'
 import { childrenKey, numberKeys } from './keys.ts'
 import { lastWriterStamp } from './merge.ts'
 import { digestOf, stateOf } from './state.ts'
-import { RANK, rankOf } from './versions.ts'
+import { isVoid, RANK } from './versions.ts'
 import type { Resource } from './view.ts'
 
 const REPORTS_MAX = 16
@@ -45,33 +50,42 @@ async function findParent(
 ): Promise<Resource | undefined> {
   const incoming = (type: string): Resource[] =>
     items.flatMap(({ resource }) => (typeOf(resource) === type ? [draft.current(resource)] : []))
-  const { identifier, code, subId, setId } = child.hints.source!
-  const keys = numberKeys({ ...child.resource, identifier })
+  const source = child.hints.source!
+  const keys = numberKeys({ ...child.resource, identifier: source.identifier })
   const stored = await draft.find('DiagnosticReport', keys, REPORTS_MAX)
   const sent = incoming('DiagnosticReport').filter((each) =>
     numberKeys(each).some((key) => keys.includes(key)),
   )
+  // The parent is in a report of the order that the child names, or in the child's own report.
   const groupsOf = (reports: Resource[]): string[] => reports.map((each) => digestOf(idOf(each)))
   const groups = new Set([...groupsOf([...stored, ...sent]), child.state.group])
-  // Organism 2, or 2.1, has the susceptibilities 2.2 and 2.3.
-  const subIds = (code ? [subId] : [subId, `${subId}.1`]).map((each) => each && digestOf(each))
-  const mayBeParent = (each: Resource): boolean => {
-    const isNamed = code ? codeOf(each) === code : namesOrganism(each)
-    if (each['derivedFrom'] || !isNamed) return false
-    const state = stateOf(each)
-    return (
-      groups.has(state?.group) &&
-      (setId === undefined || setId === state?.setId) &&
-      (subId === undefined || subIds.includes(state?.subId ?? '')) &&
-      each['status'] !== 'entered-in-error'
-    )
-  }
   const charted = await draft.find('Observation', groupsOf(stored), CANDIDATES_MAX)
-  const fitting = distinctById([...charted, ...incoming('Observation')]).filter(mayBeParent)
+  const fitting = distinctById([...charted, ...incoming('Observation')])
+    .filter(createParentTest(source))
+    .filter((each) => groups.has(stateOf(each)?.group))
   return fitting.length === 1 ? fitting[0] : undefined
 }
 
-const isVoid = (result: Resource): boolean => rankOf(result) === RANK.void
+/**
+ * Returns a test of whether a result has the code, OBX-1 and OBX-4 that a child names, as far as it
+ * names them. Without a code, the parent is an organism.
+ */
+function createParentTest({
+  code,
+  subId,
+  setId,
+}: NonNullable<Hints['source']>): (result: Resource) => boolean {
+  // Organism 2, or 2.1, has the susceptibilities 2.2 and 2.3. A state has OBX-4 as a digest.
+  const subIds = (code ? [subId] : [subId, `${subId}.1`]).map((each) => each && digestOf(each))
+  return (result) => {
+    if (result['derivedFrom'] || result['status'] === 'entered-in-error') return false
+    const isNamed = code ? codeOf(result) === code : namesOrganism(result)
+    if (!isNamed) return false
+    const state = stateOf(result)
+    if (setId !== undefined && setId !== state?.setId) return false
+    return subId === undefined || subIds.includes(state?.subId ?? '')
+  }
+}
 
 /** Withdraws what follows from a withdrawn result, and the child reports that have nothing else. */
 export async function withdrawChildren(draft: ChartDraft, items: readonly Item[]): Promise<void> {
@@ -88,16 +102,7 @@ export async function withdrawChildren(draft: ChartDraft, items: readonly Item[]
     if (stamp?.rank !== RANK.void) continue
     const family = families.get(idOf(parent)) ?? []
     draft.withdraw(family, textAt(parent, 'status'), stamp)
-    const ids = family.flatMap((each) => stateOf(draft.current(each))?.report ?? [])
-    const reports = [
-      ...(await draft.getCurrent('DiagnosticReport', ids)),
-      // The results of an earlier release do not name their report.
-      ...(await draft.find('DiagnosticReport', changed.flatMap(numberKeys), REPORTS_MAX)),
-    ]
-    const isChild = (report: Resource): boolean =>
-      Boolean(stateOf(report)?.subId) ||
-      (ids.includes(idOf(report)) && !citedIds(report, 'result').includes(idOf(parent)))
-    for (const report of distinctById(reports).filter(isChild)) {
+    for (const report of await findChildReports(draft, parent, family, changed)) {
       const results = await draft.getCurrent(
         'Observation',
         citedIds(draft.current(report), 'result'),
@@ -107,11 +112,34 @@ export async function withdrawChildren(draft: ChartDraft, items: readonly Item[]
   }
 }
 
+/**
+ * Finds the reports that follow from a parent result: those with an OBR-26, and those that have one
+ * of its children but not the parent itself. `changed` are the records with a new status.
+ */
+async function findChildReports(
+  draft: ChartDraft,
+  parent: Resource,
+  family: readonly Resource[],
+  changed: readonly Resource[],
+): Promise<Resource[]> {
+  const ids = family.flatMap((each) => stateOf(draft.current(each))?.report ?? [])
+  const reports = [
+    ...(await draft.getCurrent('DiagnosticReport', ids)),
+    // The results of an earlier release do not name their report, so it is found by order number.
+    ...(await draft.find('DiagnosticReport', changed.flatMap(numberKeys), REPORTS_MAX)),
+  ]
+  return distinctById(reports).filter((report) => {
+    if (stateOf(report)?.subId) return true
+    return ids.includes(idOf(report)) && !citedIds(report, 'result').includes(idOf(parent))
+  })
+}
+
+/** Makes a child cite its parent in `derivedFrom`, with the parent's value as the display. */
 function link(draft: ChartDraft, child: Resource, parent: Resource): void {
   // Merged accounts keep their own consents, so no name is copied from one to the other.
-  const isOwn = isEqual(citedIds(child, 'subject'), citedIds(parent, 'subject'))
+  const isSameAccount = isEqual(citedIds(child, 'subject'), citedIds(parent, 'subject'))
   const name = wordsOf(parent).slice(0, 200)
-  const display = isOwn && name !== '' ? name : undefined
+  const display = isSameAccount && name !== '' ? name : undefined
   const derivedFrom = [{ reference: `urn:uuid:${idOf(parent)}`, display }]
   draft.put({ ...draft.current(child), derivedFrom }, child)
 }

@@ -1,4 +1,7 @@
-/** Remembers who last set each field of a Patient, and which senders have registered her. */
+/**
+ * Remembers who last set each field of a Patient, and which senders are her registrars. A registrar
+ * has sent an ADT event about her that only patient registration sends, so not just an A08.
+ */
 import { isDeepStrictEqual as isEqual } from 'node:util'
 import { asObject, valuesAt, type JsonObject } from '../fhir/json.ts'
 import { personOf } from '../fhir/person.ts'
@@ -7,8 +10,8 @@ import { digestOf } from './state.ts'
 
 /** Who last set a field, and when. The stored Patient keeps these in `meta.extension`. */
 export interface FieldStamp {
-  /** The writer was the registration system. */
-  readonly leads: boolean
+  /** The writer had the authority of registration, which wins over other departments. */
+  readonly hasAuthority: boolean
   readonly atMs: number
   /** Digests of the sender, and of the last values that it has itself replaced. */
   readonly by?: string | undefined
@@ -28,13 +31,14 @@ const REPLACED_MAX = 4
 
 export const isDead = (field: JsonObject = {}): boolean => personOf(field).deceased === true
 
+/** Reads the stamps by field name. Each is one extension, whose words `writeStamps` lists. */
 export function readStamps(patient: JsonObject | undefined): Map<string, FieldStamp> {
   const stamps = new Map<string, FieldStamp>()
   for (const each of valuesAt(patient, 'meta.extension').map(asObject)) {
     if (each?.['url'] !== STAMP_URI) continue
     const [name, source, atMs, by, replaced, visit] = String(each['valueString']).split(' ')
     stamps.set(name!, {
-      leads: source === 'registration',
+      hasAuthority: source === 'registration',
       atMs: Number(atMs) || 0,
       by,
       replaced: replaced ? replaced.split(',') : [],
@@ -45,8 +49,8 @@ export function readStamps(patient: JsonObject | undefined): Map<string, FieldSt
 }
 
 export function writeStamps(stamps: FieldStamps): JsonObject[] {
-  return [...stamps].map(([name, { leads, atMs, by, replaced, visit }]) => {
-    const words = [name, leads ? 'registration' : 'other', atMs, by, replaced, visit]
+  return [...stamps].map(([name, { hasAuthority, atMs, by, replaced, visit }]) => {
+    const words = [name, hasAuthority ? 'registration' : 'other', atMs, by, replaced, visit]
     return { url: STAMP_URI, valueString: words.join(' ').trim() }
   })
 }
@@ -57,9 +61,9 @@ export function writeStamps(stamps: FieldStamps): JsonObject[] {
  */
 export function isFromNonRegistrar(
   patient: JsonObject | undefined,
-  { sender, registers }: PatientSource,
+  { sender, makesRegistrar }: PatientSource,
 ): boolean {
-  if (sender === undefined || registers) return false
+  if (sender === undefined || makesRegistrar) return false
   const registrars = [...readStamps(patient).keys()].filter((name) => name.startsWith(REGISTRAR))
   return registrars.length > 0 && !registrars.includes(REGISTRAR + digestOf(sender))
 }
@@ -73,9 +77,10 @@ export function withRegistrar(
   by: string | undefined,
 ): Map<string, FieldStamp> {
   const stamps = new Map(before)
-  stamps.set(REGISTRAR + by, { leads: true, atMs: 0 })
+  stamps.set(REGISTRAR + by, { hasAuthority: true, atMs: 0 })
   for (const [name, stamp] of stamps)
-    if (stamp.by && !isRegistrar(stamps, stamp.by)) stamps.set(name, { ...stamp, leads: false })
+    if (stamp.by && !isRegistrar(stamps, stamp.by))
+      stamps.set(name, { ...stamp, hasAuthority: false })
   return stamps
 }
 
@@ -96,9 +101,11 @@ export function trackReplaced(
   old?: JsonObject,
   value?: JsonObject,
 ): Partial<FieldStamp> {
-  if (stamp?.by && stamp.by !== by && !isDead(old)) return { by }
-  const gone = old && !isEqual(value, old) ? [valueKey(old)] : []
-  return { by, replaced: [...(stamp?.replaced ?? []), ...gone].slice(-REPLACED_MAX) }
+  // Another sender starts a history of its own. A death is remembered whoever takes it back.
+  const isOtherSender = Boolean(stamp?.by) && stamp?.by !== by
+  if (isOtherSender && !isDead(old)) return { by }
+  const replacedNow = old && !isEqual(value, old) ? [valueKey(old)] : []
+  return { by, replaced: [...(stamp?.replaced ?? []), ...replacedNow].slice(-REPLACED_MAX) }
 }
 
 /** Gives the `visit` for the stamp of a death. `old` and `stamp` are the field's stored ones. */
@@ -111,11 +118,17 @@ export function visitOfDeath(
   return isDead(old) ? stamp?.visit : NO_VISIT
 }
 
-/** Whether her death, if she has one, came with the discharge from this visit, as far as is known. */
+/**
+ * Whether cancelling the discharge from this visit also takes back her death: it does if the death
+ * came with that discharge. If the stamp does not tell, any death from registration counts. If she
+ * is not dead, the discharge may still arrive, so it is true unless the chart says that she is
+ * alive.
+ */
 export function diedIn(patient: JsonObject | undefined, visit: string): boolean {
-  const stamp = readStamps(patient).get('deceased')
   if (!isDead(patient)) return patient?.['deceasedBoolean'] !== false
-  return stamp?.visit ? stamp.visit === digestOf(visit) : stamp?.leads === true
+  const stamp = readStamps(patient).get('deceased')
+  if (stamp?.visit) return stamp.visit === digestOf(visit)
+  return stamp?.hasAuthority === true
 }
 
 /** Whether registration has taken back her death. Other departments may go on repeating it. */
@@ -128,5 +141,5 @@ export const wasRevived = (patient: JsonObject | undefined): boolean =>
 /** When registration last stated a field, by its own clock. 0 if it never has. */
 export function registeredMs(patient: JsonObject | undefined, field: string): number {
   const stamp = readStamps(patient).get(field)
-  return stamp?.leads ? stamp.atMs : 0
+  return stamp?.hasAuthority ? stamp.atMs : 0
 }

@@ -1,7 +1,13 @@
 /**
- * Merges what a source says about a patient into the stored Patient, field by field. The
- * registration system leads: its values win over those of other departments. Between equals, the
- * newer value wins.
+ * Merges what a source says about a patient into the stored Patient, field by field. A value with
+ * the authority of patient registration wins over one without it. Between equals, the newer wins.
+ *
+ * FHIR updates, senders with the setting `registration`, and ADT messages have that authority. The
+ * exception is the A08, which any department may send. A sender becomes a registrar of the patient
+ * by that setting or by another ADT event. Once she has a registrar, an A08 from a sender that is
+ * none has no authority.
+ *
+ * A field's stamp tells who last set the field, and when.
  */
 import { isDeepStrictEqual as isEqual } from 'node:util'
 import { groupBy } from '../../primitives/collections/group-by.ts'
@@ -28,7 +34,7 @@ import {
 import { digestOf } from './state.ts'
 
 export interface PatientSource {
-  /** The source is the registration system. */
+  /** The source speaks for registration: it is an ADT message, or its sender's settings say so. */
   readonly leads?: boolean
   /** When the source recorded these details. The default is `meta.lastUpdated`. */
   readonly time?: string | undefined
@@ -39,14 +45,14 @@ export interface PatientSource {
   readonly announcesChange?: boolean
   /** Tells the senders of ADT apart. */
   readonly sender?: string
-  /** Only registration sends such an event. Any department may send an A08. */
-  readonly registers?: boolean
+  /** If the source has authority, its sender becomes a registrar. False for an ordinary A08. */
+  readonly makesRegistrar?: boolean
   /** The number of the visit that it ends, and of the one whose discharge it cancels. */
   readonly discharges?: string | undefined
   readonly readmits?: string | undefined
   /** The fields that were sent as `""`. */
   readonly cleared?: readonly string[]
-  /** An update leads, and drops the fields that it omits unless a message or document set them. */
+  /** Set for a FHIR write. An update drops what it omits, unless a message or document set it. */
   readonly fhir?: 'create' | 'update'
 }
 
@@ -55,14 +61,24 @@ interface Merge {
   readonly stored: JsonObject | undefined
   readonly source: PatientSource
   /** The source has the authority of registration for this patient. */
-  readonly leads: boolean
+  readonly hasAuthority: boolean
   /** A digest of the sender. */
   readonly by: string | undefined
-  /** When the source recorded the details, or 0 if that is unknown. */
+  /** When the source recorded the details, or `UNKNOWN_TIME`. */
   readonly atMs: number
   readonly before: Fields
   readonly sent: Fields
   readonly cleared: readonly string[]
+}
+
+/** A value that the source gives for one field. A cleared or absent value is undefined. */
+interface Proposal {
+  readonly name: string
+  readonly value: JsonObject | undefined
+  readonly old: JsonObject | undefined
+  readonly isRepeat: boolean
+  /** The stamp of `old`. */
+  readonly stamp: FieldStamp | undefined
 }
 
 interface MergedField {
@@ -71,6 +87,11 @@ interface MergedField {
   /** This field alone is a reason to store a new version. */
   readonly isChanged: boolean
 }
+
+/** As a time, this is earlier than any real one. */
+const UNKNOWN_TIME = 0
+/** The start of a version 5 UUID, which the HL7 v2 converter gives as an id. */
+const MESSAGE_ID = /^.{8}-.{4}-5.{3}-8/
 
 /** Returns the next version of the Patient, or `stored` itself if nothing changes. */
 export function mergePatient(
@@ -84,13 +105,14 @@ export function mergePatient(
   const isFhirUpdate = source.fhir === 'update'
   const oldMeta = asObject(stored?.['meta'])
   const newMeta = asObject(incoming['meta'])
-  const labels =
-    isFhirUpdate && stamps.size === 0
-      ? asList(newMeta?.['security'])
-      : unite(oldMeta?.['security'], newMeta?.['security'])
-  const isCurrent = merge.leads && (source.fhir !== undefined || merge.atMs >= updatedMs(stored))
+  // Security labels accumulate. Only a Patient that no message or document has set can lose one.
+  const replacesLabels = isFhirUpdate && stamps.size === 0
+  const labels = replacesLabels
+    ? asList(newMeta?.['security'])
+    : unite(oldMeta?.['security'], newMeta?.['security'])
+  const isNewest = source.fhir !== undefined || merge.atMs >= updatedMs(stored)
   const lists = {
-    identifier: mergeIdentifiers(stored, incoming, isCurrent),
+    identifier: mergeIdentifiers(stored, incoming, merge.hasAuthority && isNewest),
     link: unite(isFhirUpdate ? [] : stored?.['link'], incoming['link']),
   }
   const changesLabels = !isEqual(labels, asList(oldMeta?.['security']))
@@ -102,6 +124,7 @@ export function mergePatient(
   if (stored && !isChanged && !changesLabels && !changesLists && !changesTags) return stored
 
   const meta = mergeMeta(merge, incoming, labels, stamps)
+  // Joins a list that was split into fields. If all are as sent, it keeps the sender's order.
   const joinList = (element: string, names: readonly string[]): unknown =>
     names.every((name) => isEqual(fields.get(name), merge.sent.get(name)))
       ? incoming[element]
@@ -126,10 +149,11 @@ function prepareMerge(
 ): Merge {
   const { fhir, readmits, cleared = [] } = source
   const revives = readmits !== undefined && diedIn(stored, readmits)
+  const speaksForRegistration = source.leads ?? fhir === 'update'
   return {
     stored,
     source,
-    leads: (source.leads ?? fhir === 'update') && !isFromNonRegistrar(stored, source),
+    hasAuthority: speaksForRegistration && !isFromNonRegistrar(stored, source),
     by: source.sender && digestOf(source.sender),
     atMs: Date.parse(source.time ?? '') || updatedMs(incoming),
     before: splitPatient(stored),
@@ -139,10 +163,11 @@ function prepareMerge(
 }
 
 function mergeFields(merge: Merge): { fields: Fields; stamps: FieldStamps; isChanged: boolean } {
-  const { source, leads, by, before, sent, cleared } = merge
-  const known = inferStamps(merge)
-  const isNewRegistrar = leads && source.registers === true && !isRegistrar(known, by)
-  const stamps = isNewRegistrar ? withRegistrar(known, by) : known
+  const { source, hasAuthority, by, before, sent, cleared } = merge
+  const oldStamps = inferStamps(merge)
+  const isNewRegistrar =
+    hasAuthority && source.makesRegistrar === true && !isRegistrar(oldStamps, by)
+  const stamps = isNewRegistrar ? withRegistrar(oldStamps, by) : oldStamps
   const fields = new Map(before)
   let isChanged = isNewRegistrar
   for (const name of new Set([...sent.keys(), ...cleared, ...before.keys()])) {
@@ -155,64 +180,109 @@ function mergeFields(merge: Merge): { fields: Fields; stamps: FieldStamps; isCha
   return { fields, stamps, isChanged: isChanged || fields.size !== before.size }
 }
 
+/**
+ * Reads the stored stamps. Earlier releases stored a message's Patient whole and without stamps, so
+ * each of its fields counts as set by registration at the time of that message.
+ */
 function inferStamps({ stored, before, source: { fhir } }: Merge): Map<string, FieldStamp> {
   const stamps = readStamps(stored)
-  // Earlier releases stored a message's Patient whole, under a UUID and with the message's time.
-  if (!fhir && stamps.size === 0 && /^.{8}-.{4}-5.{3}-8/.test(String(stored?.['id'])))
-    for (const name of before.keys()) stamps.set(name, { leads: true, atMs: updatedMs(stored) })
+  const isFromEarlierRelease = stamps.size === 0 && MESSAGE_ID.test(String(stored?.['id']))
+  if (fhir || !isFromEarlierRelease) return stamps
+  for (const name of before.keys())
+    stamps.set(name, { hasAuthority: true, atMs: updatedMs(stored) })
   return stamps
 }
 
-/** Decides one field. `stamp` tells who last set it. */
+/** Decides whether one field keeps its stored value or takes the source's. */
 function mergeField(merge: Merge, name: string, stamp: FieldStamp | undefined): MergedField {
-  const { stored, source, leads, by, atMs, before, sent, cleared } = merge
-  const { fhir } = source
+  const { source, hasAuthority, by, atMs, before, sent, cleared } = merge
   const old = before.get(name)
   const kept = { value: old, stamp, isChanged: false }
   if (!sent.has(name) && !cleared.includes(name)) {
-    const isDropped = fhir === 'update' && !stamp && name !== 'deceased'
+    // An omitted field stays. A FHIR update drops one that has no stamp, unless it is the death.
+    const isDropped = source.fhir === 'update' && !stamp && name !== 'deceased'
     return isDropped ? { ...kept, value: undefined } : kept
   }
-  const value = name === 'name' ? withFormerNames(sent.get(name), old) : sent.get(name)
-  const isRepeat = isEqual(value, old)
-  if (stamp?.leads && leads && stamp.by && by && by !== stamp.by && name !== 'deceased') {
-    // A detail is the first sender's that stated it. Another's copy neither renews nor restores it.
-    if (isRepeat && atMs < stamp.atMs)
-      return { value: old, stamp: { leads, atMs, by }, isChanged: true }
-    if (isRepeat || stamp.replaced?.includes(valueKey(value))) return kept
-  }
-  if (!leads && isDead(value) && wasRevived(stored)) return kept
-  // A FHIR write leaves no stamp, and may have come from the registration system.
-  const last = stamp ?? (old && { leads: !fhir, atMs: 0 })
-  if (last && fhir !== 'update' && !mayOverwrite(merge, name, value, last)) return kept
 
-  const lastMs = last?.atMs ?? 0
-  const gainsAuthority = !fhir && leads && !last?.leads
-  const isAnnounced = leads && source.announcesChange === true && atMs > lastMs
+  const value = name === 'name' ? withFormerNames(sent.get(name), old) : sent.get(name)
+  const proposal = { name, value, old, isRepeat: isEqual(value, old), stamp }
+  if (wasFirstToState(merge, proposal))
+    return { value: old, stamp: { hasAuthority, atMs, by }, isChanged: true }
+  if (copiesOtherRegistrar(merge, proposal) || repeatsRetractedDeath(merge, proposal)) return kept
+  return mayOverwrite(merge, proposal) ? overwrite(merge, proposal) : kept
+}
+
+/**
+ * Whether the source and the field's last writer are two senders that both have authority. The
+ * field then belongs to the one that stated its value first. A death belongs to neither.
+ */
+function isSecondRegistrar({ hasAuthority, by }: Merge, { name, stamp }: Proposal): boolean {
+  if (name === 'deceased' || !hasAuthority || !stamp?.hasAuthority) return false
+  return Boolean(by) && Boolean(stamp.by) && by !== stamp.by
+}
+
+/** Whether a second registrar stated the stored value earlier, and only its message is late. */
+function wasFirstToState(merge: Merge, proposal: Proposal): boolean {
+  if (!isSecondRegistrar(merge, proposal)) return false
+  return proposal.isRepeat && merge.atMs < proposal.stamp!.atMs
+}
+
+/** Whether a second registrar repeats the first one's value, or one that the first has replaced. */
+function copiesOtherRegistrar(merge: Merge, proposal: Proposal): boolean {
+  if (!isSecondRegistrar(merge, proposal)) return false
+  const { value, isRepeat, stamp } = proposal
+  return isRepeat || (stamp?.replaced ?? []).includes(valueKey(value))
+}
+
+const repeatsRetractedDeath = ({ stored, hasAuthority }: Merge, { value }: Proposal): boolean =>
+  !hasAuthority && isDead(value) && wasRevived(stored)
+
+/**
+ * Tells who set the stored value, if there is one. A FHIR write leaves no stamp and may have come
+ * from registration, so a message or document must treat its value as one with authority.
+ */
+function lastWriter({ source }: Merge, { old, stamp }: Proposal): FieldStamp | undefined {
+  if (stamp) return stamp
+  return old && { hasAuthority: !source.fhir, atMs: UNKNOWN_TIME }
+}
+
+/** Whether the value replaces the stored one: by authority, and between equals by time. */
+function mayOverwrite(merge: Merge, proposal: Proposal): boolean {
+  const { source, hasAuthority, atMs } = merge
+  const { name, value, old, isRepeat } = proposal
+  const last = lastWriter(merge, proposal)
+  if (!last || source.fhir === 'update') return true
+  if (saysLess(value, old)) return false
+  const retractsDeath = isDead(old) && !isDead(value)
+  if (retractsDeath && !hasAuthority) return false
+
+  const isNewer = atMs === UNKNOWN_TIME || atMs >= last.atMs
+  // Any department may report a death whose date the chart lacks, so only time decides that.
+  const reportsDeath = name === 'deceased' && isDead(value) && !isRepeat
+  if (reportsDeath && !old?.['deceasedDateTime']) return isNewer
+  if (hasAuthority !== last.hasAuthority) return hasAuthority
+  return isNewer
+}
+
+/** Gives a field the source's value and stamp. A FHIR write only sets an old stamp's authority. */
+function overwrite(merge: Merge, proposal: Proposal): MergedField {
+  const { source, hasAuthority, by, atMs } = merge
+  const { value, old, isRepeat, stamp } = proposal
+  const last = lastWriter(merge, proposal)
+  const lastMs = last?.atMs ?? UNKNOWN_TIME
+  const gainsAuthority = !source.fhir && hasAuthority && !last?.hasAuthority
+  const isAnnounced = hasAuthority && source.announcesChange === true && atMs > lastMs
   // A field that is only repeated gets its new time if another field makes a version.
   const isChanged = !last || !isRepeat || gainsAuthority || isAnnounced
-  if (fhir) return { value, stamp: stamp && { ...stamp, leads }, isChanged }
+  if (source.fhir) return { value, stamp: stamp && { ...stamp, hasAuthority }, isChanged }
+
   const history = trackReplaced(stamp, by, old, value)
   const visit = isDead(value) ? visitOfDeath(source, old, stamp) : undefined
-  return { value, stamp: { leads, atMs: atMs || lastMs, ...history, visit }, isChanged }
+  const statedMs = atMs === UNKNOWN_TIME ? lastMs : atMs
+  return { value, stamp: { hasAuthority, atMs: statedMs, ...history, visit }, isChanged }
 }
 
-/** Whether a value replaces the one that `last` wrote. Any department may report a death. */
-function mayOverwrite(
-  { leads, atMs, before }: Merge,
-  name: string,
-  value: JsonObject | undefined,
-  last: FieldStamp,
-): boolean {
-  const old = before.get(name)
-  if (saysLess(value, old)) return false
-  if (!leads && isDead(old) && !isDead(value)) return false
-  const isNewer = atMs === 0 || atMs >= last.atMs
-  const isDeath =
-    name === 'deceased' && isDead(value) && !isEqual(value, old) && !old?.['deceasedDateTime']
-  return leads === last.leads || isDeath ? isNewer : leads
-}
-
+/** Merges `meta`, and writes the stamps into it. A late message does not turn back its time. */
 function mergeMeta(
   { stored, source: { fhir } }: Merge,
   incoming: JsonObject,
@@ -259,7 +329,7 @@ function splitPatient(patient: JsonObject = {}): Map<string, JsonObject> {
 }
 
 const updatedMs = (patient: JsonObject | undefined): number =>
-  Date.parse(String(valuesAt(patient, 'meta.lastUpdated')[0])) || 0
+  Date.parse(String(valuesAt(patient, 'meta.lastUpdated')[0])) || UNKNOWN_TIME
 
 /**
  * Whether a value is vaguer than the old one: a death without its date, a year for a full birth
@@ -273,6 +343,9 @@ function saysLess(value: JsonObject = {}, old: JsonObject = {}): boolean {
   )
 }
 
+/**
+ * Adds the stored names that were not sent. They become `old`, except maiden names and nicknames.
+ */
 function withFormerNames(
   sent: JsonObject | undefined,
   old: JsonObject | undefined,
@@ -290,33 +363,36 @@ function withFormerNames(
 }
 
 /**
- * Merges the identifiers. A retired number stays retired, unless the newest word of registration
- * puts it in use again.
+ * Merges the identifiers, and lists the retired ones (`use: old`) last. Any source may add or
+ * retire a number. Only the newest source with authority changes one in use, and it puts a retired
+ * one in use again only while it retires another.
  */
 function mergeIdentifiers(
   stored: JsonObject | undefined,
   incoming: JsonObject,
-  isCurrent: boolean,
+  isNewestAuthority: boolean,
 ): readonly unknown[] {
   if (stored === undefined) return asList(incoming['identifier'])
   const keyOf = (each: unknown): string =>
     identifiersOf(each).map(identifierKey)[0] ?? JSON.stringify(each)
-  const isOld = (each: unknown): boolean => asObject(each)?.['use'] === 'old'
+  const isRetired = (each: unknown): boolean => asObject(each)?.['use'] === 'old'
   const sent = new Map(asList(incoming['identifier']).map((each) => [keyOf(each), each]))
-  const renumbers = isCurrent && [...sent.values()].some(isOld)
+  const renumbers = isNewestAuthority && [...sent.values()].some(isRetired)
   const kept = asList(stored['identifier']).map((old) => {
     const update = asObject(sent.get(keyOf(old)))
     if (update === undefined) return old
-    if (isOld(old)) return renumbers ? update : old
-    return isCurrent || isOld(update) ? { ...asObject(old), ...update } : old
+    if (isRetired(old)) return renumbers ? update : old
+    const mayChange = isNewestAuthority || isRetired(update)
+    return mayChange ? { ...asObject(old), ...update } : old
   })
   for (const each of kept) sent.delete(keyOf(each))
   const all = [...kept, ...sent.values()]
-  return isEqual(all, stored['identifier'])
-    ? all
-    : all.sort((a, b) => Number(isOld(a)) - Number(isOld(b)))
+  // An unchanged list keeps its order, so that sorting alone makes no new version.
+  if (isEqual(all, stored['identifier'])) return all
+  return all.sort((a, b) => Number(isRetired(a)) - Number(isRetired(b)))
 }
 
+/** Joins two lists, without repetitions. */
 function unite(old: unknown, added: unknown): unknown[] {
   return [
     ...new Map(

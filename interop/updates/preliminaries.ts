@@ -1,4 +1,7 @@
-/** Withdraws the preliminary text that a final report has replaced, whichever arrives first. */
+/**
+ * Withdraws the preliminary text that a final report has replaced, whichever arrives first. A stamp
+ * has the status (`rank`) and the times of the message that wrote a result.
+ */
 import { groupBy } from '../../primitives/collections/group-by.ts'
 import { distinctById, type ChartDraft } from './draft.ts'
 import { citedIds, codeOf, msOf, sectionOf, timeOf, wordsOf } from './elements.ts'
@@ -28,7 +31,8 @@ export async function dropPreliminaries(
     ...(await findLegacyResults(draft, stored)),
     ...members.map(({ resource }) => resource),
   ]).map((each) => draft.current(each))
-  // A report in stages, such as a culture's, gives each stage another time.
+  // A report in stages, such as a culture's, gives each stage another time, so its times are
+  // ignored.
   const kindOf = (each: Resource): string => {
     const time = reportsInStages(report) ? undefined : msOf(timeOf(each))
     return [codeOf(each), sectionOf(each), time].join()
@@ -59,5 +63,7 @@ function replaces(final: Resource, text: Resource, textStamp: Stamp): boolean {
   const state = stateOf(final)
   // Another OBX-4 is another organism, but in prose it counts the lines.
   const isSamePart = !subId || isProse === true || subId === state?.subId
-  return isSamePart && !keepsSetIds && !state?.keepsSetIds
+  // A gap in the set ids shows that a message had only some results, so what it omits stays.
+  const isPartialMessage = keepsSetIds || state?.keepsSetIds
+  return isSamePart && !isPartialMessage
 }

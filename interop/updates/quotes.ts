@@ -1,6 +1,9 @@
 /**
  * Handles quotes: results that an order or an ADT message repeats from a laboratory or a device. A
  * quoted result is charted once, and gives way to the report that has it.
+ *
+ * An item is one incoming result, and its `stored` is the record that it updates. A result that was
+ * sent without a time has an event time, which is that of its message's event.
  */
 import { textAt, valuesAt } from '../../clinical/json.ts'
 import { CANDIDATES_MAX, type ChartDraft } from './draft.ts'
@@ -29,10 +32,11 @@ const normalizeValue = (result: Resource): string =>
  * Whether two results are one measurement. A day or no time at all may have several readings, which
  * only their values tell apart.
  */
-const isSameReading = (a: Resource, b: Resource): boolean =>
-  isSameTime(a, b) &&
-  !differsByName(a, b) &&
-  (timeOf(a).includes('T') || normalizeValue(a) === normalizeValue(b))
+function isSameReading(a: Resource, b: Resource): boolean {
+  if (!isSameTime(a, b) || differsByName(a, b)) return false
+  const hasTimeOfDay = timeOf(a).includes('T')
+  return hasTimeOfDay || normalizeValue(a) === normalizeValue(b)
+}
 
 /**
  * Compares a result with the charted quotes and readings of its test. Returns the item to merge, or
@@ -60,11 +64,11 @@ async function findQuoted(draft: ChartDraft, item: Item): Promise<Resource | und
   if (!state.isQuote || stored) return undefined
   const keys = [quoteKey(resource), codingKey(resource)]
   const recent = await draft.find('Observation', keys, RECENT_MAX)
-  const equals = recent.filter(
-    (each) =>
-      isSameReading(resource, each) &&
-      (!stateOf(each)?.isQuote || normalizeValue(each) === normalizeValue(resource)),
-  )
+  const equals = recent.filter((each) => {
+    if (!isSameReading(resource, each)) return false
+    // A reported result may have been corrected since, but another quote must have the same value.
+    return !stateOf(each)?.isQuote || normalizeValue(each) === normalizeValue(resource)
+  })
   const others = recent.filter(
     (each) => !equals.includes(each) && valueOf(each) && !differsByName(resource, each),
   )
@@ -97,7 +101,7 @@ async function mayRepeatOlder(
   const figures = sortedFigures(resource)
   const isRepeated = (each: Resource): boolean =>
     Date.parse(timeOf(each)) < event && sortedFigures(each) === figures
-  // A full list may have left the repeated value out.
+  // A full list may have left the repeated value out, so it counts as having it.
   return charted.length >= CANDIDATES_MAX || [...charted, ...beside].some(isRepeated)
 }
 

@@ -1,4 +1,10 @@
-/** Keeps a stored report's lists of results, specimens and attachments up to date. */
+/**
+ * Keeps a stored report's lists of results, specimens and attachments up to date.
+ *
+ * `item` is the incoming report, and its `members` are the results that came with it. A long report
+ * moves its earlier results to a further DiagnosticReport, which is called a part. A snapshot comes
+ * from a sender that always sends the whole report.
+ */
 import { textAt, valuesAt } from '../../clinical/json.ts'
 import { groupBy } from '../../primitives/collections/group-by.ts'
 import { ChartDraft } from './draft.ts'
@@ -26,12 +32,14 @@ export async function updateResultList(
   const group = digestOf(idOf(stored))
   const hasParts = (await draft.find('DiagnosticReport', [group], 1)).length > 0
   const newIds = new Set(members.filter((each) => !each.stored).map((each) => idOf(each.resource)))
-  // A known result that the report does not list may be in a part that was split off.
+  // A stored result that the report does not list may be in a part, so then only new ones are
+  // added.
   const added = hasParts ? given.filter((id) => newIds.has(id)) : given
   const omitted = await withdrawOmitted(draft, item, stored, members)
   let ids = [...new Set([...before, ...added])].filter((id) => !omitted.has(id))
 
   const report = draft.current(stored)
+  // A report that is itself sent with so many results is not split.
   const isFull = before.length >= RESULTS_MAX && given.length < RESULTS_MAX
   if (isFull && ids.some((id) => newIds.has(id))) {
     const earlierIds = ids.filter((id) => !newIds.has(id))
@@ -81,7 +89,7 @@ async function withdrawOmitted(
   const ids = new Set(newer.map(idOf))
   const times = new Set(newer.map(timeOf))
   const codes = new Set(newer.map(codeOf))
-  // A reading of another time belongs to a series, which no message repeats.
+  // A reading of another time belongs to a series, which no message repeats, so it stays.
   const isInSeries = (each: Resource): boolean =>
     !times.has(timeOf(each)) && (codes.has(codeOf(each)) || isVitalSign(each))
   const omitted = older.filter(

@@ -1,6 +1,9 @@
 /**
- * Finds the stored records that the results, attachments and specimens of one report update. A
- * legacy result is one that an earlier release stored without a state, so that no key finds it.
+ * Finds the stored records that the results, attachments and specimens of one report update.
+ *
+ * An item is one incoming result. Matching gives it `stored`, the record that it updates, or
+ * `doubts`, the records of which it may be a duplicate. A record's state is what it remembers of
+ * its messages. A legacy result was stored by an earlier release without one, so no key finds it.
  */
 import { textAt } from '../../clinical/json.ts'
 import { groupBy } from '../../primitives/collections/group-by.ts'
@@ -22,12 +25,28 @@ import { inferState, lastWriterStamp } from './merge.ts'
 import { nameKey, differsByName } from './names.ts'
 import { mergeSplitBloodPressure } from './split-blood-pressure.ts'
 import { EQUALS_MAX, pairEquals, pairSections, pairWith } from './result-pairs.ts'
-import { separateRival } from './rivals.ts'
+import { findRivals, separateRival, withdrawReplacedRivals } from './rivals.ts'
 import { hasOwnTime, isChange, relate } from './series.ts'
 import { digestOf, stateOf, withState } from './state.ts'
 import { matchTexts } from './texts.ts'
 import { RANK, rankOf, reopens } from './versions.ts'
 import type { Resource } from './view.ts'
+
+/** The records that an incoming result may update, and those to mark if it updates none. */
+interface Candidates {
+  readonly candidates: Resource[]
+  readonly doubts: Resource[]
+}
+
+/** One search for the records of the incoming results that agree in code, OBX-4 and time. */
+interface Search {
+  readonly draft: ChartDraft
+  /** The first of those results, which stands for all. */
+  readonly item: Item
+  readonly itemCount: number
+  /** The legacy results that have their code and OBX-4. */
+  readonly legacy: readonly Resource[]
+}
 
 /** Finds the legacy results that a report lists, and gives each the state that it would have. */
 export async function findLegacyResults(
@@ -35,6 +54,7 @@ export async function findLegacyResults(
   report: Resource | undefined,
 ): Promise<Resource[]> {
   if (!report || !inferState(report).isInherited) return []
+  // Once a message has updated the report, its `issued` no longer dates the legacy results.
   const issued = stateOf(report) ? '' : textAt(report, 'issued')
   const group = digestOf(idOf(report))
   return (await draft.get('Observation', citedIds(report, 'result'))).flatMap((each, at) =>
@@ -42,7 +62,10 @@ export async function findLegacyResults(
   )
 }
 
-/** Returns the items of one group, each with its match. The strongest evidence is tried first. */
+/**
+ * Returns the results of one report, each with its match. The strongest evidence is tried first.
+ * `parent` is the report or immunization, if they have one.
+ */
 export async function matchResults(
   draft: ChartDraft,
   sent: readonly Item[],
@@ -59,7 +82,10 @@ export async function matchResults(
   for (const item of items) {
     const stored = item.stored ?? (await mergeSplitBloodPressure(draft, item, legacy))
     const doubts = stored ? [] : (item.doubts ?? []).filter((each) => draft.isFree(each))
-    matched.push(await separateRival(draft, { ...item, stored, doubts }))
+    const withRecord = { ...item, stored, doubts }
+    const rivals = await findRivals(draft, withRecord)
+    withdrawReplacedRivals(draft, withRecord, rivals)
+    matched.push(separateRival(withRecord, rivals))
   }
   return matched
 }
@@ -99,10 +125,15 @@ async function matchByCodeAndTime(
     const byTime = groupBy(kind, ({ resource }) => timeOf(resource))
     const listed = legacyByCode.get(codeOf(kind[0]!.resource)) ?? []
     // Several times in one message are a series, so none of them is a changed time.
-    const report = byTime.size > 1 ? undefined : parent?.resource
+    const isSeries = byTime.size > 1
     for (const equals of byTime.values()) {
-      const old = await findLegacyCandidates(draft, equals, parent, listed)
-      const { candidates, doubts } = await findCandidates(draft, equals, old, report)
+      const search = {
+        draft,
+        item: equals[0]!,
+        itemCount: equals.length,
+        legacy: await findLegacyCandidates(draft, equals, parent, listed),
+      }
+      const { candidates, doubts } = await findCandidates(search, parent?.resource, isSeries)
       const doubted = equals.map((item) => ({ ...item, doubts }))
       matched.push(pairEquals(draft, doubted, candidates, setIds))
     }
@@ -111,55 +142,87 @@ async function matchByCodeAndTime(
 }
 
 /**
- * Finds the records that `equals`, which agree in code, OBX-4 and time, may update. These are the
- * records of the same time. If there are none and `report` is given, the time may have changed.
+ * Finds the records that a result may update. Normally these have the same time. If there are none,
+ * the sender may have changed the time, unless the result has no report or was sent in a series.
  */
 async function findCandidates(
-  draft: ChartDraft,
-  equals: readonly Item[],
-  old: readonly Resource[],
+  search: Search,
   report: Resource | undefined,
-): Promise<{ candidates: Resource[]; doubts: Resource[] }> {
-  const item = equals[0]!
-  const { resource, state } = item
-  const type = typeOf(resource)
-  const group = state.group!
-  const isEligible = (each: Resource): boolean =>
-    draft.isFree(each) &&
-    !haveOtherNumbers(resource, each) &&
-    !differsByName(resource, each) &&
-    (old.includes(each) || stateOf(each)?.subId === state.subId)
-  const found = await draft.find(type, [timeKey(group, resource)], CANDIDATES_MAX + equals.length)
-  const sameTime = [...old.filter((each) => isSameTime(resource, each)), ...found].filter(
-    isEligible,
-  )
-  if (!timeOf(resource) && isVitalSign(resource) && !isChange(item)) {
-    // Only MSH-7 tells undated readings apart.
-    const candidates = sameTime.filter(
-      (each) => lastWriterStamp(each, 'code')?.sent === item.stamp.sent,
-    )
-    return { candidates, doubts: [] }
+  isSentInSeries: boolean,
+): Promise<Candidates> {
+  const { item } = search
+  const sameTime = await findAtSameTime(search)
+  const isUndatedVitalSign = !timeOf(item.resource) && isVitalSign(item.resource)
+  if (isUndatedVitalSign && !isChange(item)) {
+    // Only MSH-7 tells undated readings apart, so only a resend updates one.
+    const isResent = (each: Resource): boolean =>
+      lastWriterStamp(each, 'code')?.sent === item.stamp.sent
+    return { candidates: sameTime.filter(isResent), doubts: [] }
   }
-  if (sameTime.length > 0 || !report) return { candidates: sameTime, doubts: [] }
+  if (sameTime.length > 0 || !report || isSentInSeries) return { candidates: sameTime, doubts: [] }
+  return findAtOtherTimes(search, report)
+}
 
-  const ofCode = [...old, ...(await draft.find(type, [codeKey(group, resource)], EQUALS_MAX))]
-  const others = ofCode.filter(isEligible)
-  const isSeries = new Set(others.map(timeOf)).size > 1
-  const relation = (each: Resource): string => relate(item, each, report)
-  const doubts = ofCode.filter((each) => {
-    if (differsByName(resource, each) || sectionOf(resource) !== sectionOf(each)) return false
-    const isAdvance = isChange(item) || (item.stamp.rank ?? 0) > (rankOf(each) ?? RANK.final)
-    if (!isEligible(each)) {
-      const isNews = isAdvance || reopens(item.stamp, lastWriterStamp(each, 'status'))
-      const onlyOneHasSubId = Boolean(state.subId) !== Boolean(stateOf(each)?.subId)
-      return isNews && isSameTime(resource, each) && onlyOneHasSubId
-    }
-    if (!isSeries) return relation(each) !== 'series'
-    if (!hasOwnTime(item)) return isAdvance
-    return isPossibleDuplicate(each) && isChange(item) && relation(each) !== 'series'
+/** Whether no other result has taken the record, and it agrees in OBX-21, name and OBX-4. */
+function isEligible({ draft, item, legacy }: Search, record: Resource): boolean {
+  if (!draft.isFree(record)) return false
+  if (haveOtherNumbers(item.resource, record) || differsByName(item.resource, record)) return false
+  return legacy.includes(record) || stateOf(record)?.subId === item.state.subId
+}
+
+async function findAtSameTime(search: Search): Promise<Resource[]> {
+  const { draft, item, itemCount, legacy } = search
+  const { resource, state } = item
+  const key = timeKey(state.group!, resource)
+  const found = await draft.find(typeOf(resource), [key], CANDIDATES_MAX + itemCount)
+  const legacyOfTime = legacy.filter((each) => isSameTime(resource, each))
+  return [...legacyOfTime, ...found].filter((each) => isEligible(search, each))
+}
+
+/**
+ * Finds the report's records of this code whose time the result may have changed. Records that
+ * already form a series never change their time, so they can only be possible duplicates.
+ */
+async function findAtOtherTimes(search: Search, report: Resource): Promise<Candidates> {
+  const { draft, item, legacy } = search
+  const { resource, state } = item
+  const found = await draft.find(typeOf(resource), [codeKey(state.group!, resource)], EQUALS_MAX)
+  const ofCode = [...legacy, ...found]
+  const eligible = ofCode.filter((each) => isEligible(search, each))
+  const isStoredSeries = new Set(eligible.map(timeOf)).size > 1
+
+  const doubts = ofCode.filter((record) => {
+    if (differsByName(resource, record) || sectionOf(resource) !== sectionOf(record)) return false
+    if (!eligible.includes(record)) return mayHaveGainedOrLostSubId(item, record)
+    if (isStoredSeries) return mayUpdateOneOfSeries(item, record, report)
+    return relate(item, record, report) !== 'series'
   })
-  const candidates = isSeries ? [] : others.filter((each) => relation(each) === 'versions')
+  if (isStoredSeries) return { candidates: [], doubts }
+  const candidates = eligible.filter((each) => relate(item, each, report) === 'versions')
   return { candidates, doubts }
+}
+
+/** Whether the result is sent as a change, or has a higher status than the record. */
+function advances(item: Item, record: Resource): boolean {
+  return isChange(item) || (item.stamp.rank ?? RANK.registered) > (rankOf(record) ?? RANK.final)
+}
+
+/** Whether the result looks like the record's next version, except that only one has an OBX-4. */
+function mayHaveGainedOrLostSubId(item: Item, record: Resource): boolean {
+  const isNextVersion =
+    advances(item, record) || reopens(item.stamp, lastWriterStamp(record, 'status'))
+  const onlyOneHasSubId = Boolean(item.state.subId) !== Boolean(stateOf(record)?.subId)
+  return isNextVersion && isSameTime(item.resource, record) && onlyOneHasSubId
+}
+
+/**
+ * Whether the result may be meant for this reading of a series. Without a time in OBX-14, it may be
+ * meant for any that it advances. With one, only a change can be, and only for a reading that is
+ * already a possible duplicate.
+ */
+function mayUpdateOneOfSeries(item: Item, record: Resource, report: Resource): boolean {
+  if (!hasOwnTime(item)) return advances(item, record)
+  return isPossibleDuplicate(record) && isChange(item) && relate(item, record, report) !== 'series'
 }
 
 /**
@@ -191,19 +254,22 @@ async function findLegacyCandidates(
   listed: readonly Resource[],
 ): Promise<Resource[]> {
   const { resource, state } = equals[0]!
+  // `matchLegacySections` matches the sections of a report.
   if (parent && sectionOf(resource)) return []
   const ids = equals.flatMap((item) => draft.possibleIds(item))
-  const tellsIds = !parent?.stored || draft.possibleIds(parent).includes(idOf(parent.stored))
-  const own = listed.filter(
-    (each) =>
-      typeOf(each) === typeOf(resource) && (!state.subId || !tellsIds || ids.includes(idOf(each))),
+  // If the report was stored under another key, its results' ids cannot be derived and tell
+  // nothing.
+  const canDeriveIds = !parent?.stored || draft.possibleIds(parent).includes(idOf(parent.stored))
+  const mustMatchId = Boolean(state.subId) && canDeriveIds
+  const fitting = listed.filter(
+    (each) => typeOf(each) === typeOf(resource) && (!mustMatchId || ids.includes(idOf(each))),
   )
-  const listedIds = new Set(own.map(idOf))
+  const listedIds = new Set(fitting.map(idOf))
   const unlisted = await draft.get(
     typeOf(resource),
     ids.filter((id) => !listedIds.has(id)),
   )
-  return [...own, ...unlisted.filter((each) => !stateOf(each) && isSameTime(resource, each))]
+  return [...fitting, ...unlisted.filter((each) => !stateOf(each) && isSameTime(resource, each))]
 }
 
 /**
@@ -227,6 +293,7 @@ function matchLegacySections(
  */
 function legacySectionCode({ resource }: Item): string {
   if (codeOf(resource) !== sectionOf(resource)) return codeOf(resource)
+  // The section's name is the whole text, or follows its last colon.
   return textAt(resource, 'code.text')
     .replace(/(?:^|: )[^:]*$/, '')
     .toLowerCase()

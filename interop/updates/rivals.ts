@@ -1,6 +1,9 @@
 /**
  * Keeps two versions of a result side by side if neither may replace the other. The second version
  * becomes a record of its own, called a rival, and both are marked as possible duplicates.
+ *
+ * A version's stamp has its status, its times and its sender. The owner of a result is the first
+ * sender that reported it as final.
  */
 import { STANDING } from './claims.ts'
 import { CANDIDATES_MAX, type ChartDraft } from './draft.ts'
@@ -10,29 +13,66 @@ import type { Item } from './item.ts'
 import { ALL_FIELDS, inferState, lastWriterStamp } from './merge.ts'
 import { decideOwnership } from './owners.ts'
 import { digestOf, stateOf, type Stamp } from './state.ts'
-import { compareStamps, RANK, rankOf, reopens } from './versions.ts'
+import { compareStamps, isVoid, RANK, reopens } from './versions.ts'
 import type { Resource } from './view.ts'
 
+/** What one version says about the result's value. */
+type Value =
+  | { readonly kind: 'stated'; readonly text: string }
+  | { readonly kind: 'cleared' }
+  | { readonly kind: 'omitted' }
+
+/** One version of a result. */
 interface Reading {
   readonly stamp: Stamp
-  /** Empty if it was cleared, and undefined if nothing was said of it. */
-  readonly value: string | undefined
+  readonly value: Value
+}
+
+/** How an incoming version compares with the record that it was matched with. */
+interface Comparison {
+  readonly item: Item
+  readonly record: Resource
+  readonly incoming: Reading
+  readonly isFromOwner: boolean
+  /** Its sender has more authority than the one that last wrote the record. */
+  readonly outranksWriter: boolean
+  /** It is newer than the record's value. */
+  readonly isNewer: boolean
+  /** Neither status nor time tells which of the two is newer. */
+  readonly isUnordered: boolean
+  /** Both state a value, and the values disagree. */
+  readonly valuesDiffer: boolean
 }
 
 const valueWithoutUnit = (result: Resource): string => valueOf(result).replace(/,"unit":[^}]*/g, '')
 
-function storedReading(record: Resource): Reading {
-  const stamp = lastWriterStamp(record, 'status') ?? lastWriterStamp(record, 'value') ?? {}
-  const value = valueWithoutUnit(record)
-  const isStated =
-    value !== '' || lastWriterStamp(record, 'value') || lastWriterStamp(record, ALL_FIELDS)
-  return { stamp, value: isStated ? value : undefined }
+/** Reads a version's value. `clears` tells whether the lack of one is deliberate. */
+function readValue(result: Resource, clears: () => boolean): Value {
+  const text = valueWithoutUnit(result)
+  if (text !== '') return { kind: 'stated', text }
+  return { kind: clears() ? 'cleared' : 'omitted' }
 }
 
-function incomingReading({ resource, stamp, hints, isSnapshot }: Item): Reading {
-  const value = valueWithoutUnit(resource)
-  const clears = isSnapshot || hints.cleared?.includes('value') || stamp.rank === RANK.void
-  return { stamp, value: value !== '' || clears ? value : undefined }
+function storedReading(record: Resource): Reading {
+  const stamp = lastWriterStamp(record, 'status') ?? lastWriterStamp(record, 'value') ?? {}
+  const wasWritten = (): boolean =>
+    ['value', ALL_FIELDS].some((field) => lastWriterStamp(record, field) !== undefined)
+  return { stamp, value: readValue(record, wasWritten) }
+}
+
+function incomingReading({ resource, stamp, hints, isSnapshot = false }: Item): Reading {
+  const clears = (): boolean =>
+    isSnapshot || hints.cleared?.includes('value') === true || stamp.rank === RANK.void
+  return { stamp, value: readValue(resource, clears) }
+}
+
+const stateOtherValues = ({ value: a }: Reading, { value: b }: Reading): boolean =>
+  a.kind === 'stated' && b.kind === 'stated' && a.text !== b.text
+
+/** Whether a record has the value that a reading states, or lacks the one that it clears. */
+function hasValueOf({ value }: Reading, record: Resource): boolean {
+  if (value.kind === 'omitted') return false
+  return valueWithoutUnit(record) === (value.kind === 'stated' ? value.text : '')
 }
 
 /**
@@ -40,92 +80,119 @@ function incomingReading({ resource, stamp, hints, isSnapshot }: Item): Reading 
  * final one does. So does a correction without a value, which may withdraw the old one or only
  * change its comment.
  */
-function questions(a: Reading, b: Reading): boolean {
-  if (!b.value || a.value === b.value || b.stamp.rank === RANK.void) return false
-  if (a.value !== undefined) return a.value !== '' && reopens(a.stamp, b.stamp)
-  return a.stamp.rank === RANK.corrected && compareStamps(a.stamp, b.stamp) >= 0
+function putsInDoubt(a: Reading, b: Reading): boolean {
+  if (b.value.kind !== 'stated' || b.stamp.rank === RANK.void) return false
+  if (a.value.kind === 'omitted')
+    return a.stamp.rank === RANK.corrected && compareStamps(a.stamp, b.stamp) >= 0
+  return stateOtherValues(a, b) && reopens(a.stamp, b.stamp)
 }
 
-function conflicts(reading: Reading, record: Resource): boolean {
+function eitherIsInDoubt(reading: Reading, record: Resource): boolean {
   const other = storedReading(record)
-  return questions(reading, other) || questions(other, reading)
+  return putsInDoubt(reading, other) || putsInDoubt(other, reading)
+}
+
+/** The key under which the rivals of a record are found. */
+const rivalKey = (record: Resource): string => digestOf(`rival ${idOf(record)}`)
+
+/** Finds the rivals of the record that the item was matched with. */
+export async function findRivals(draft: ChartDraft, { stored }: Item): Promise<Resource[]> {
+  if (!stored || typeOf(stored) !== 'Observation') return []
+  return draft.find('Observation', [rivalKey(stored)], CANDIDATES_MAX)
 }
 
 /**
  * Returns the item unchanged if it may be merged into its record, and otherwise as that record's
- * rival. A version that is newer than the record and its rivals replaces them all.
+ * rival. It then continues one of the earlier `rivals`, if one fits, so that a resend adds no more.
  */
-export async function separateRival(draft: ChartDraft, item: Item): Promise<Item> {
+export function separateRival(item: Item, rivals: readonly Resource[]): Item {
   const { stored } = item
   if (!stored || typeOf(stored) !== 'Observation') return item
-  const own = incomingReading(item)
-  const rival = digestOf(`rival ${idOf(stored)}`)
-  const rivals = await draft.find('Observation', [rival], CANDIDATES_MAX)
+  const comparison = compareWithRecord(item, stored)
+  const { incoming, isFromOwner, outranksWriter } = comparison
+  if (outranksWriter) return item
   const asRival = (earlierRival: Resource | undefined): Item => ({
     ...item,
-    state: { ...item.state, rival },
+    state: { ...item.state, rival: rivalKey(stored) },
     stored: earlierRival,
     doubts: [stored],
   })
 
-  const relation = compareWithRecord(item, own, stored)
-  if (relation === 'contradicts')
-    return asRival(rivals.find((each) => valueWithoutUnit(each) === own.value))
-  if (relation === 'questions')
-    return asRival(rivals.find((each) => rankOf(each) !== RANK.void && !conflicts(own, each)))
-  if (relation === 'supersedes' && rivals.length > 0) withdrawRivals(draft, own, stored, rivals)
+  if (isTie(comparison) || isChangeByNonOwner(comparison))
+    return asRival(rivals.find((each) => hasValueOf(incoming, each)))
+  if (isFromOwner && eitherIsInDoubt(incoming, stored))
+    return asRival(rivals.find((each) => !isVoid(each) && !eitherIsInDoubt(incoming, each)))
   return item
 }
 
-function compareWithRecord(
-  item: Item,
-  own: Reading,
-  stored: Resource,
-): 'contradicts' | 'questions' | 'supersedes' | 'merges' {
-  const { resource, stamp, hints } = item
-  const other = storedReading(stored)
-  const { standing } = decideOwnership(stored, inferState(stored), item)
-  if (standing(stamp) > standing(other.stamp)) return 'merges'
-
-  const order = compareStamps(stamp, lastWriterStamp(stored, 'value') ?? other.stamp)
-  const differs =
-    own.value && other.value && own.value !== other.value && !pressuresAgree(resource, stored)
-  // An earlier release stored the first line of this text by itself.
-  const isLine =
-    hints.text && !stateOf(stored)?.text && wordsOf(resource).startsWith(wordsOf(stored))
-  const isTie = differs && !isLine && order === 0 && stamp.rank !== RANK.void
-  if (isTie) return 'contradicts'
-
-  if (standing(stamp) < STANDING.owner) {
-    // Another sender's correction may be a stale copy, or come from the laboratory under a new name.
-    const isWithdrawal = stamp.rank === RANK.void && rankOf(stored) !== RANK.void
-    const isCorrection = differs && stamp.rank === RANK.corrected
-    return order > 0 && (isWithdrawal || isCorrection) ? 'contradicts' : 'merges'
+function compareWithRecord(item: Item, record: Resource): Comparison {
+  const { resource, stamp } = item
+  const incoming = incomingReading(item)
+  const charted = storedReading(record)
+  const { standing } = decideOwnership(record, inferState(record), item)
+  const order = compareStamps(stamp, lastWriterStamp(record, 'value') ?? charted.stamp)
+  return {
+    item,
+    record,
+    incoming,
+    isFromOwner: standing(stamp) === STANDING.owner,
+    outranksWriter: standing(stamp) > standing(charted.stamp),
+    isNewer: order > 0,
+    isUnordered: order === 0,
+    valuesDiffer: stateOtherValues(incoming, charted) && !pressuresAgree(resource, record),
   }
-  if (conflicts(own, stored)) return 'questions'
-  return order > 0 && own.value !== undefined ? 'supersedes' : 'merges'
+}
+
+/** Whether the two versions have different values, and nothing tells which is newer. */
+function isTie({ item, record, isUnordered, valuesDiffer }: Comparison): boolean {
+  if (!valuesDiffer || !isUnordered || item.stamp.rank === RANK.void) return false
+  // An earlier release stored a text's first line by itself, and the whole text may replace that.
+  const isWholeTextForLine = item.hints.text !== undefined && !stateOf(record)?.text
+  return !(isWholeTextForLine && wordsOf(item.resource).startsWith(wordsOf(record)))
 }
 
 /**
- * Withdraws the rivals that a newer reading replaces. If none remains, the record loses its mark.
+ * Whether a sender that does not own the result sends a newer correction or withdrawal. That may be
+ * a stale copy, or come from the laboratory under a new name, so it is neither applied nor dropped.
  */
-function withdrawRivals(
+function isChangeByNonOwner(comparison: Comparison): boolean {
+  const { incoming, record, isFromOwner, isNewer, valuesDiffer } = comparison
+  if (isFromOwner || !isNewer) return false
+  const isWithdrawal = incoming.stamp.rank === RANK.void && !isVoid(record)
+  const isCorrection = incoming.stamp.rank === RANK.corrected && valuesDiffer
+  return isWithdrawal || isCorrection
+}
+
+/** Whether the owner states or clears the value in a newer version, which leaves no doubt. */
+function endsRivalry(comparison: Comparison): boolean {
+  const { incoming, record, isFromOwner, outranksWriter, isNewer } = comparison
+  if (outranksWriter || !isFromOwner || !isNewer) return false
+  return incoming.value.kind !== 'omitted' && !eitherIsInDoubt(incoming, record)
+}
+
+/**
+ * Withdraws the rivals that the item replaces along with its record. If no valid one remains, the
+ * record is no longer marked as a possible duplicate.
+ */
+export function withdrawReplacedRivals(
   draft: ChartDraft,
-  own: Reading,
-  stored: Resource,
+  item: Item,
   rivals: readonly Resource[],
 ): void {
-  const { stamp, value } = own
-  const valid = rivals.filter((each) => rankOf(each) !== RANK.void)
-  for (const each of rivals.filter((one) => !conflicts(own, one))) {
-    // Another sender has forwarded this correction, and its copy arrived first.
-    const isForwarded =
-      storedReading(each).stamp.by !== stamp.by &&
-      (valueWithoutUnit(each) === value || !valid.includes(each))
-    if (isForwarded) draft.retire(each)
-    else if (valid.includes(each))
-      draft.amend(each, { status: 'entered-in-error' }, { ...stamp, role: undefined })
+  const { stored, stamp } = item
+  if (!stored || rivals.length === 0) return
+  const comparison = compareWithRecord(item, stored)
+  if (!endsRivalry(comparison)) return
+
+  const { incoming } = comparison
+  for (const rival of rivals.filter((each) => !eitherIsInDoubt(incoming, each))) {
+    // Another sender's copy of this change may have arrived first. It leaves the report's list too.
+    const isFromOtherSender = storedReading(rival).stamp.by !== stamp.by
+    const isCopy = isFromOtherSender && (hasValueOf(incoming, rival) || isVoid(rival))
+    if (isCopy) draft.retire(rival)
+    else if (!isVoid(rival))
+      draft.amend(rival, { status: 'entered-in-error' }, { ...stamp, role: undefined })
   }
-  if (valid.every((each) => rankOf(draft.current(each)) === RANK.void))
+  if (rivals.every((each) => isVoid(each) || isVoid(draft.current(each))))
     draft.markPossibleDuplicate(stored, false)
 }

@@ -1,4 +1,8 @@
-/** Tells whether results of one report and code, but of two times, are versions or a series. */
+/**
+ * Tells whether results of one report and code, but of two times, are versions of one reading or a
+ * series of readings. A rank is a status as a number that grows as a result advances, and a stamp
+ * tells when a version was recorded and sent.
+ */
 import { textAt } from '../../clinical/json.ts'
 import { isSameTime, isVitalSign, msOf, timeOf, typeOf, valueOf } from './elements.ts'
 import type { Item } from './item.ts'
@@ -28,6 +32,7 @@ export const isCorrected = (result: Resource): boolean => (rankOf(result) ?? 0) 
 /** Whether a result has a time in OBX-14, rather than that of its report or message. */
 export const hasOwnTime = ({ hints }: Item): boolean =>
   !hints.defaults?.includes('effectiveDateTime')
+/** Whether the sender says that the item changes something that it sent before. */
 export const isChange = ({ hints, resource }: Item): boolean =>
   hints.isChange || isCorrected(resource)
 
@@ -37,7 +42,7 @@ export const isChange = ({ hints, resource }: Item): boolean =>
  */
 export function seriesKeys(item: Item): string[] | undefined {
   const { resource, state } = item
-  // A change may be of a closed result, whatever its time.
+  // A change may be meant for a withdrawn or erased result of any time, so its time proves nothing.
   if (isChange(item)) return undefined
   if (!timeOf(resource)) return isVitalSign(resource) ? [] : undefined
   if (state.group)
@@ -57,23 +62,31 @@ function toReading(resource: Resource, stamp: Stamp = {}): Reading {
 
 /** Decides whether an incoming and a stored result are versions of one reading, or two readings. */
 export function relate(item: Item, stored: Resource, report: Resource): Relation {
-  const own = toReading(item.resource, item.stamp)
-  const other = toReading(
-    stored,
-    lastWriterStamp(stored, 'effective') ?? lastWriterStamp(stored, 'status'),
-  )
-  const first = own.atMs > other.atMs ? other : own
-  const second = first === own ? other : own
-  if (!hasOwnTime(item) || !lastWriterStamp(stored, 'effective')) {
-    const wasFinal = first.rank >= RANK.final && second.atMs > (reportedMs(first) ?? Infinity)
-    const isRepeat = own.rank !== other.rank || valueOf(own.resource) === valueOf(stored)
-    const isNext = wasFinal && second.rank < RANK.corrected
-    return isChange(item) || (isRepeat && !isNext) ? 'versions' : 'series'
-  }
+  const timeStamp = lastWriterStamp(stored, 'effective')
+  const incoming = toReading(item.resource, item.stamp)
+  const charted = toReading(stored, timeStamp ?? lastWriterStamp(stored, 'status'))
+  const [earlier, later] = incoming.atMs > charted.atMs ? [charted, incoming] : [incoming, charted]
+  const bothHaveOwnTimes = hasOwnTime(item) && timeStamp !== undefined
+  if (!bothHaveOwnTimes)
+    return isChange(item) || looksLikeOneReading(earlier, later) ? 'versions' : 'series'
+
   const mayChangeTime =
-    !isVitalSign(stored) && !stateOf(stored)?.keepsTime && second.resource['status'] !== 'cancelled'
-  if (mayChangeTime && continues(first, second, report)) return 'versions'
-  return isChange(item) || (mayChangeTime && second.rank > first.rank) ? 'unknown' : 'series'
+    !isVitalSign(stored) && !stateOf(stored)?.keepsTime && later.resource['status'] !== 'cancelled'
+  if (mayChangeTime && continues(earlier, later, report)) return 'versions'
+  const mayBeNextVersion = mayChangeTime && later.rank > earlier.rank
+  return isChange(item) || mayBeNextVersion ? 'unknown' : 'series'
+}
+
+/**
+ * Judges two results of which one has no time in OBX-14. Another status or the same value shows one
+ * reading, unless the later is no correction and was taken after the earlier was reported as final.
+ */
+function looksLikeOneReading(earlier: Reading, later: Reading): boolean {
+  const earlierReportedMs = reportedMs(earlier)
+  const isTakenAfterFinal =
+    earlier.rank >= RANK.final && earlierReportedMs !== undefined && later.atMs > earlierReportedMs
+  if (isTakenAfterFinal && later.rank < RANK.corrected) return false
+  return earlier.rank !== later.rank || valueOf(earlier.resource) === valueOf(later.resource)
 }
 
 const reportedMs = ({ stamp }: Reading): number | undefined => stamp.recorded ?? stamp.sent
@@ -82,25 +95,40 @@ const reportedMs = ({ stamp }: Reading): number | undefined => stamp.recorded ??
  * Whether the later reading is the next version of the earlier one. A higher status alone shows
  * nothing: the next reading of a series may have one too.
  */
-function continues(first: Reading, second: Reading, report: Resource): boolean {
-  const before = valueOf(first.resource)
-  const after = valueOf(second.resource)
-  if (first.rank === RANK.registered && !before) return true
-  const isCorrection = second.rank >= RANK.corrected
-  const isAdvance = second.rank > first.rank
-  const isStage = first.rank < RANK.final && !first.resource['valueQuantity']
-  if (second.rank < first.rank || !(isAdvance || isCorrection || isStage)) return false
-  const confirmsValue = after ? after === before : !isCorrection
-  if (isAdvance && confirmsValue) return true
+function continues(earlier: Reading, later: Reading, report: Resource): boolean {
+  const wasPending = earlier.rank === RANK.registered && !valueOf(earlier.resource)
+  if (wasPending) return true
+  if (!mayFollowInStatus(earlier, later)) return false
+  return confirmsValue(earlier, later) || haveTimesOfReporting(earlier, later, report)
+}
+
+/** Whether the status advances, or stays that of a correction or of an unfinished text or code. */
+function mayFollowInStatus(earlier: Reading, later: Reading): boolean {
+  if (later.rank !== earlier.rank) return later.rank > earlier.rank
+  const isUnfinishedText = earlier.rank < RANK.final && !earlier.resource['valueQuantity']
+  return later.rank >= RANK.corrected || isUnfinishedText
+}
+
+/** Whether the later reading raises the status, and repeats the value or leaves it standing. */
+function confirmsValue(earlier: Reading, later: Reading): boolean {
+  if (later.rank <= earlier.rank) return false
+  const value = valueOf(later.resource)
+  if (value === '') return later.rank < RANK.corrected
+  return value === valueOf(earlier.resource)
+}
+
+/** Whether OBX-14 tells when the two were reported, rather than when they were measured. */
+function haveTimesOfReporting(earlier: Reading, later: Reading, report: Resource): boolean {
   // A series usually begins at OBR-7, and a time of reporting comes after it.
-  if (timeOf(report) === '' || isSameTime(first.resource, report)) return false
-  // A meter sends a reading at once, but not its correction, so MSH-7 counts only for that.
+  if (timeOf(report) === '' || isSameTime(earlier.resource, report)) return false
+  const isCorrection = later.rank >= RANK.corrected
   const isTimeOfReporting = (each: Reading): boolean => {
     const issuedMs = msOf(textAt(each.resource, 'issued'))
+    // A meter sends a reading at once, but not its correction, so MSH-7 counts only for that.
     const stampMs = isCorrection ? reportedMs(each) : each.stamp.recorded
     return [issuedMs, stampMs].some(
       (ms) => ms !== undefined && Math.abs(ms - each.atMs) < MINUTE_MS,
     )
   }
-  return reportsInStages(report) || [first, second].every(isTimeOfReporting)
+  return reportsInStages(report) || [earlier, later].every(isTimeOfReporting)
 }

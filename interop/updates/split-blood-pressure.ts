@@ -16,7 +16,8 @@ export function splitPressureKeys({ resource, state }: Item): string[] {
 
 /**
  * Joins the separate systolic and diastolic records of an unmatched panel. The one with the higher
- * status becomes a panel, which is returned, and the other is withdrawn.
+ * status becomes a panel, which is returned, and the other is withdrawn. `legacy` are the report's
+ * results that no key finds.
  */
 export async function mergeSplitBloodPressure(
   draft: ChartDraft,
@@ -33,23 +34,23 @@ export async function mergeSplitBloodPressure(
   const records = components.map((sent) =>
     candidates.find((each) => textsAt(sent, 'code.coding.code').includes(codeOf(each))),
   )
-  const [newer, older] = records
+  const [kept, replaced] = records
     .filter((each) => each !== undefined)
     .sort((a, b) => (rankOf(b) ?? 0) - (rankOf(a) ?? 0))
-  if (newer === undefined) return undefined
+  if (kept === undefined) return undefined
 
   const component = components.map((sent, at) => {
     const { valueQuantity, interpretation, referenceRange } = records[at] ?? {}
     if (!valueQuantity) return sent
     return { code: sent['code'], valueQuantity, interpretation, referenceRange }
   })
-  const { valueQuantity: _value, interpretation: _flag, referenceRange: _range, ...rest } = newer
+  const { valueQuantity: _value, interpretation: _flag, referenceRange: _range, ...rest } = kept
   const panel = { ...rest, code: resource['code'], component }
-  draft.put(panel, newer)
-  draft.reserve(newer)
-  if (older) {
-    draft.reserve(older)
-    draft.retire(older)
+  draft.put(panel, kept)
+  draft.reserve(kept)
+  if (replaced) {
+    draft.reserve(replaced)
+    draft.retire(replaced)
   }
   return panel
 }

@@ -24,12 +24,15 @@ export type Role = 'action' | 'statement' | 'notice' | 'copy'
  */
 export type Stated = Readonly<Record<string, readonly string[] | undefined>>
 
-/** The status of a version, and its times in milliseconds. */
+/** What orders the versions of a record: a version's status, sender, and times in milliseconds. */
 export type Stamp = Optional<{
   /** The status, as a value of `RANK`. */
   rank: number
+  /** When the patient moved (EVN-6). */
   occurred: number
+  /** When the source made the version, such as OBR-22. */
   recorded: number
+  /** When the message was sent (MSH-7). */
   sent: number
   /** Read from a record that has no state, and may not show when it was recorded. */
   isInferred: boolean
@@ -58,20 +61,27 @@ export type State = Optional<{
   claims: Claim[]
   /** The last cancellation of a report or an immunization. */
   cancelled: Stamp
-  /** These five are digests. `group` stands for a result's report, `rival` for one it contradicts. */
+  /** A digest of the name of its last sender. */
   sender: string
+  /** A digest of the name that is the same in all of its sender's messages about it. */
   name: string
+  /** A digest of a result's OBX-4, or of a report's OBR-26. */
   subId: string
+  /** A digest that stands for a result's report. */
   group: string
+  /** A digest that stands for the result that this one contradicts, and is kept beside. */
   rival: string
   /** Digests of the keys that it lost when a FHIR write changed its code or time. */
   formerKeys: string
   /** The time of the FHIR document that it is an entry of. */
   documentMs: number
-  /** These four repeat the converter's `Hints`. */
+  /** OBX-1. */
   setId: number
+  /** Its message left out earlier OBX segments, and kept the numbering. */
   keepsSetIds: boolean
+  /** Its value is running text. */
   isProse: boolean
+  /** For a report's text: `whole`, `excerpt` or `addendum`. */
   text: string
   /** It came in an order or an ADT message, and no report has it. */
   isQuote: boolean
@@ -132,8 +142,8 @@ function parseState(text: string): State | undefined {
 
 export function withState(resource: Resource, state: State): Resource {
   const others = valuesAt(resource, 'meta.extension').filter((each) => !isState(each))
-  const own = { url: UPDATE_URI, valueString: canonical(state) }
-  return { ...resource, meta: { ...asObject(resource['meta']), extension: [...others, own] } }
+  const extension = { url: UPDATE_URI, valueString: canonical(state) }
+  return { ...resource, meta: { ...asObject(resource['meta']), extension: [...others, extension] } }
 }
 
 /** Hashes text into decimal digits, in which the labeller can find no sensitive word. */

@@ -1,6 +1,11 @@
 /**
  * Matches the texts of narrative reports. The newest text replaces all earlier ones, however their
  * lines were split.
+ *
+ * A text is sent `whole`, as an `excerpt` of some later lines, or as an `addendum`. An item is one
+ * incoming text, with `stored`, the record that it updates, and `doubts`, the records of which it
+ * may be a duplicate. A stamp has a message's status, times and sender (`by`). `legacy` are the
+ * lines that an earlier release stored, each as a result of its own and without a sender.
  */
 import { groupBy } from '../../primitives/collections/group-by.ts'
 import { distinctById, isPossibleDuplicate, type ChartDraft } from './draft.ts'
@@ -12,30 +17,34 @@ import { mayDifferByName, nameKey, differsByName } from './names.ts'
 import { splitPressureKeys } from './split-blood-pressure.ts'
 import { restates } from './restatement.ts'
 import { stateOf, type Stamp } from './state.ts'
-import { compareStamps, isFinal, newest, RANK, rankOf } from './versions.ts'
+import { compareStamps, isFinal, isVoid, newest, RANK, rankOf } from './versions.ts'
 import type { Resource } from './view.ts'
 
 /** Returns the stamp of the message that issued or withdrew a text. */
 const issueStamp = (text: Resource): Stamp =>
-  lastWriterStamp(text, rankOf(text) === RANK.void ? 'status' : 'value') ??
-  lastWriterStamp(text, 'status') ??
-  {}
+  lastWriterStamp(text, isVoid(text) ? 'status' : 'value') ?? lastWriterStamp(text, 'status') ?? {}
 
-/** The signed texts that the incoming one may only add to, or that may only add to it. */
+/**
+ * Finds the signed texts that must stay beside a signed, whole text, because the newer of the two
+ * does not restate the older and so only adds to it. A snapshot replaces everything.
+ */
 function textsBeside(sent: readonly Item[], stored: readonly Resource[]): Resource[] {
   const { resource, state, stamp, isSnapshot } = sent[0]!
-  const own = sent.map((each) => wordsOf(each.resource)).join('\n')
+  const incoming = sent.map((each) => wordsOf(each.resource)).join('\n')
+  const isResent = stored.some((each) => wordsOf(each) === incoming)
+  const countsAsSigned = isFinal(stamp.rank) || isResent
+  if (state.text !== 'whole' || isSnapshot || !countsAsSigned) return []
+
+  const isSection = sectionOf(resource) !== ''
   const signed = stored.filter((each) => isFinal(rankOf(each)) && stateOf(each)?.text !== 'excerpt')
-  const isSigned = isFinal(stamp.rank) || stored.some((each) => wordsOf(each) === own)
-  if (state.text !== 'whole' || isSnapshot || !isSigned) return []
-  const issues = groupBy(signed, (each) => issueStamp(each).sent)
-  return [...issues.values()].flatMap((lines) => {
-    const other = lines.map(wordsOf).join('\n')
+  // The lines that one message issued make one text.
+  const byMessage = groupBy(signed, (each) => issueStamp(each).sent)
+  return [...byMessage.values()].flatMap((lines) => {
     const order = compareStamps(stamp, issueStamp(lines[0]!))
     if (order === 0) return []
-    const isSection = sectionOf(resource) !== ''
-    const isVersion = order > 0 ? restates(own, other, isSection) : restates(other, own, isSection)
-    return isVersion ? [] : lines
+    const charted = lines.map(wordsOf).join('\n')
+    const [newer, older] = order > 0 ? [incoming, charted] : [charted, incoming]
+    return restates(newer, older, isSection) ? [] : lines
   })
 }
 
@@ -49,6 +58,7 @@ interface TextGroup {
   readonly addenda: Resource[]
 }
 
+/** Groups the incoming texts other than addenda, and finds the stored texts of each group. */
 async function groupTexts(
   draft: ChartDraft,
   items: readonly Item[],
@@ -61,6 +71,7 @@ async function groupTexts(
   const found: TextGroup[] = []
   for (const sent of kinds.values()) {
     const { resource, stored = resource, state } = sent[0]!
+    // The text may have changed its time, so the time of its record is searched too.
     const keys = [resource, stored].map((each) => timeKey(state.group!, each))
     const old = legacy.filter(
       (each) => codeOf(each) === codeOf(resource) && isSameTime(each, stored),
@@ -122,39 +133,45 @@ export async function dropOlderTexts(
   items: readonly Item[],
   legacy: readonly Resource[],
 ): Promise<void> {
-  for (const { sent, texts, addenda } of await groupTexts(draft, items, legacy)) {
-    const all = distinctById([...texts, ...sent.map(({ resource }) => resource)]).map((each) =>
-      draft.current(each),
-    )
-    // A late text leaves the line of an earlier release as it is, with a stamp that names no sender.
-    const wholes = all.filter((each) => stateOf(each)?.text === 'whole' && issueStamp(each).by)
-    const last = newest(wholes.map(issueStamp))
-    if (last === undefined) continue
-    const kept = wholes.filter(
-      (each) => compareStamps({ ...issueStamp(each), rank: last.rank }, last) === 0,
-    )
-    const isRepeated = (part: Resource): boolean =>
-      kept.some((text) => wordsOf(text).includes(wordsOf(part)))
-    for (const each of addenda) if (draft.isFree(each) && isRepeated(each)) draft.retire(each)
-    for (const each of all.filter((one) => !kept.includes(one) && rankOf(one) !== RANK.void)) {
-      if (compareStamps(issueStamp(each), last) > 0) continue
-      // A late version does not settle a doubt between two others.
-      if (isPossibleDuplicate(each) && compareStamps(sent[0]!.stamp, last) < 0) continue
-      // What came by itself may be about another specimen.
-      const isOwnPart = stateOf(each)?.text === 'excerpt' && rankOf(each) !== RANK.corrected
-      if (!isOwnPart || isRepeated(each)) draft.retire(each)
-      else if (last.rank === RANK.corrected)
-        for (const one of [each, ...kept]) draft.markPossibleDuplicate(one)
-    }
+  for (const group of await groupTexts(draft, items, legacy)) dropOlderInGroup(draft, group)
+}
+
+function dropOlderInGroup(draft: ChartDraft, { sent, texts, addenda }: TextGroup): void {
+  const all = distinctById([...texts, ...sent.map(({ resource }) => resource)]).map((each) =>
+    draft.current(each),
+  )
+  // A legacy line that a late text was merged into still holds only that line, so it is no whole.
+  const wholes = all.filter((each) => stateOf(each)?.text === 'whole' && issueStamp(each).by)
+  const last = newest(wholes.map(issueStamp))
+  if (last === undefined) return
+  // One message may issue several texts with different statuses, so only the times are compared.
+  const newestTexts = wholes.filter(
+    (each) => compareStamps({ ...issueStamp(each), rank: last.rank }, last) === 0,
+  )
+  const isRepeated = (part: Resource): boolean =>
+    newestTexts.some((text) => wordsOf(text).includes(wordsOf(part)))
+  for (const each of addenda) if (draft.isFree(each) && isRepeated(each)) draft.retire(each)
+
+  const isLate = compareStamps(sent[0]!.stamp, last) < 0
+  for (const text of all.filter((each) => !newestTexts.includes(each) && !isVoid(each))) {
+    const isNewerThanWhole = compareStamps(issueStamp(text), last) > 0
+    if (isNewerThanWhole) continue
+    // A late version does not decide between two others that are possible duplicates.
+    if (isLate && isPossibleDuplicate(text)) continue
+    // An excerpt that corrected nothing may be about another specimen, so it stays unless repeated.
+    const isSeparateExcerpt = stateOf(text)?.text === 'excerpt' && rankOf(text) !== RANK.corrected
+    if (!isSeparateExcerpt || isRepeated(text)) draft.retire(text)
+    else if (last.rank === RANK.corrected)
+      for (const each of [text, ...newestTexts]) draft.markPossibleDuplicate(each)
   }
 }
 
 /**
  * Leaves out each text or blood pressure that an earlier release stored in parts, of which only
  * some were withdrawn or erased. The whole would bring those back. A correction marks the other
- * parts.
+ * parts as possible duplicates.
  */
-export async function withoutPartlyClosed(
+export async function withoutPartlyWithdrawn(
   draft: ChartDraft,
   items: readonly Item[],
 ): Promise<Item[]> {
@@ -172,11 +189,14 @@ export async function withoutPartlyClosed(
   return storable
 }
 
+/**
+ * Finds the valid legacy parts of a text or a blood pressure that has lost another of its parts.
+ */
 async function findSurvivingParts(draft: ChartDraft, item: Item): Promise<Resource[]> {
   const { resource, state } = item
   const keys = state.text === 'whole' ? [timeKey(state.group!, resource)] : splitPressureKeys(item)
   if (!keys.some((key) => draft.view.hasClosed?.('Observation', key))) return []
   return (await draft.find('Observation', keys)).filter(
-    (each) => !issueStamp(each).by && rankOf(each) !== RANK.void,
+    (each) => !issueStamp(each).by && !isVoid(each),
   )
 }

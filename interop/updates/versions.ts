@@ -1,10 +1,14 @@
-/** Decides which of two versions is newer, by status and by the source's own times. */
+/**
+ * Decides which of two versions is newer, by status and by the source's own times. A version's
+ * stamp holds those, and its rank is its status as a number that grows as a result advances.
+ */
 import { textAt } from '../../clinical/json.ts'
 import type { Hints } from '../conversion.ts'
 import { msOf, typeOf } from './elements.ts'
 import { stateOf, type Stamp, type State } from './state.ts'
 import type { Resource } from './view.ts'
 
+/** What one message, document or FHIR write says about a record. */
 export interface Version {
   readonly resource: Resource
   readonly stamp: Stamp
@@ -37,6 +41,11 @@ export function rankOf(resource: Resource): number | undefined {
   return RANKS.get(textAt(resource, 'status')) ?? RANKS.get(textAt(resource, 'docStatus'))
 }
 
+/** Whether a result, a report or a document is cancelled or entered in error. */
+export const isVoid = (resource: Resource): boolean => rankOf(resource) === RANK.void
+
+const isUnfinished = (rank: number | undefined): boolean => rank !== undefined && rank < RANK.final
+
 /** Subtracts two numbers, and gives 0 if either is unknown. */
 const difference = (a: number | undefined, b: number | undefined): number =>
   a === undefined || b === undefined ? 0 : a - b
@@ -48,14 +57,23 @@ const difference = (a: number | undefined, b: number | undefined): number =>
  */
 export function compareStamps(a: Stamp, b: Stamp): number {
   const byRank = difference(a.rank, b.rank)
-  const bySource = difference(a.occurred, b.occurred) || difference(a.recorded, b.recorded)
-  const byAnyTime =
-    a.isInferred || b.isInferred ? 0 : difference(a.recorded ?? a.sent, b.recorded ?? b.sent)
-  const byTime = byAnyTime || difference(a.sent, b.sent)
-  // What was cancelled can be issued again, in any status.
-  if (a.rank === RANK.void || b.rank === RANK.void) return bySource || byTime || byRank
-  if (byRank !== 0 && Math.min(a.rank!, b.rank!) < RANK.final) return byRank
-  return bySource || byRank || byTime
+  const bySourceTime = difference(a.occurred, b.occurred) || difference(a.recorded, b.recorded)
+  const bySendingTime = compareSendingTimes(a, b)
+  // What was cancelled can be issued again in any status, so time comes before status.
+  if (a.rank === RANK.void || b.rank === RANK.void) return bySourceTime || bySendingTime || byRank
+  if (byRank !== 0 && isUnfinished(Math.min(a.rank!, b.rank!))) return byRank
+  return bySourceTime || byRank || bySendingTime
+}
+
+/**
+ * Orders versions that the source's own times do not tell apart. If only one has a time of
+ * recording, that is compared with the other's time of sending. An inferred stamp may have lost its
+ * time of recording, so then only the times of sending count.
+ */
+function compareSendingTimes(a: Stamp, b: Stamp): number {
+  const bySent = difference(a.sent, b.sent)
+  if (a.isInferred || b.isInferred) return bySent
+  return difference(a.recorded ?? a.sent, b.recorded ?? b.sent) || bySent
 }
 
 export const isFinal = (rank: number | undefined): boolean =>
@@ -72,17 +90,19 @@ export function newest(stamps: readonly (Stamp | undefined)[]): Stamp | undefine
   return found
 }
 
-/** Whether a FHIR write is an outdated version of a result, a report or a document's entry. */
+/**
+ * Whether a FHIR write is an outdated version of a result, a report or a document's entry. An entry
+ * is outdated if its document is older. Otherwise a cancellation never is. If either version is
+ * unfinished the status decides, and else `issued` does.
+ */
 export function isStale(incoming: Resource, stored: Resource): boolean {
   if (difference(stateOf(incoming)?.documentMs, stateOf(stored)?.documentMs) < 0) return true
   const rank = rankOf(incoming)
   const storedRank = rankOf(stored)
-  if (typeOf(incoming) === 'DocumentReference' || rank === RANK.void) return false
-  const isEarly = (each: number | undefined): boolean => difference(each, RANK.final) < 0
+  if (typeOf(incoming) === 'DocumentReference') return false
+  if (rank === undefined || rank === RANK.void) return false
+  // What was cancelled can be issued again in any status, so its status decides nothing.
   const byStatus = storedRank === RANK.void ? 0 : difference(rank, storedRank)
-  if (byStatus !== 0 && (isEarly(rank) || isEarly(storedRank))) return byStatus < 0
-  return (
-    rank !== undefined &&
-    difference(msOf(textAt(incoming, 'issued')), msOf(textAt(stored, 'issued'))) < 0
-  )
+  if (byStatus !== 0 && (isUnfinished(rank) || isUnfinished(storedRank))) return byStatus < 0
+  return difference(msOf(textAt(incoming, 'issued')), msOf(textAt(stored, 'issued'))) < 0
 }

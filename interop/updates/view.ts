@@ -8,7 +8,7 @@ export type Resource = JsonObject
 export interface ChartView {
   /** Gets a resource by `Type/id`, with the id that the stored resource has. */
   get(reference: string): Promise<Resource | undefined>
-  /** Finds the resources for which `lookupKeys` gives the key. A limit keeps only the newest. */
+  /** Finds the resources for which `keysOf` gives the key. A limit keeps only the newest. */
   find(type: string, key: string, limit?: number): Promise<readonly Resource[]>
   /** Whether a withdrawn or erased record has this `Type/id`, and is known to have none of the keys. */
   isRetired?(reference: string, keys: readonly string[]): boolean

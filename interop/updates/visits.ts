@@ -4,7 +4,10 @@ import { asObject } from '../fhir/json.ts'
 import { msOf } from './elements.ts'
 import type { Resource } from './view.ts'
 
-/** The first fact that holds gives the status. */
+/**
+ * The first fact that holds gives the status. A visit is `joined` if another record has taken it
+ * over, `succeeded` after a change of class, and `described` if a message has given its start.
+ */
 const STATUSES = [
   { fact: 'deleted', status: 'entered-in-error' },
   { fact: 'joined', status: 'entered-in-error' },
@@ -25,19 +28,35 @@ export function inferVisitFacts({ status }: Resource): Record<string, boolean> {
   return status === 'in-progress' ? { [fact]: true, ended: false } : { [fact]: true }
 }
 
+/**
+ * Returns the vaguer of two times if it contains the other. FHIR cannot order a day and a time
+ * within that day, so such a period begins and ends with the day.
+ */
+function findCommonDay(start: string, end: string): string | undefined {
+  if (start === '' || end === '') return undefined
+  if (end.startsWith(start)) return start
+  return start.startsWith(end) ? end : undefined
+}
+
+function isAfter(time: string, other: string): boolean {
+  const ms = msOf(time)
+  const otherMs = msOf(other)
+  return ms !== undefined && otherMs !== undefined && ms > otherMs
+}
+
 /** Returns the visit with the status and the period that follow from its facts. */
-export function settleVisit(visit: Resource, facts: Resource): Resource {
+export function deriveVisit(visit: Resource, facts: Resource): Resource {
   const start = textAt(visit, 'period.start')
   const end = textAt(visit, 'period.end')
-  // FHIR cannot order a day and a time within that day.
-  const day = [start, end].find((each) => each && start.startsWith(each) && end.startsWith(each))
-  const isReadmitted = !day && (msOf(start) ?? -Infinity) > (msOf(end) ?? Infinity)
+  const day = findCommonDay(start, end)
+  // An admission after the end reopens the visit.
+  const isReadmitted = day === undefined && isAfter(start, end)
   const holds = (fact: string): boolean =>
     facts[fact] === true && !(fact === 'ended' && isReadmitted)
   const status = STATUSES.find(({ fact }) => holds(fact))?.status ?? 'unknown'
   if (day) return { ...visit, status, period: { start: day, end: day } }
 
-  // The visit got its end from a change of class that has been undone.
+  // A visit that got its end from a change of class loses it when that change is undone.
   const isResumed = facts['succeeded'] === false && !facts['ended']
   if (isReadmitted || isResumed) return { ...visit, status, period: start ? { start } : undefined }
   return { ...visit, status, period: asObject(visit['period']) }

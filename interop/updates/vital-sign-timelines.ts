@@ -3,6 +3,7 @@
  *
  * Another sender, or a message about another visit, may carry a stale value, and a resend may have a
  * new MSH-7. So only what one sender says about one visit, at the times in EVN, shows a return.
+ * A `timeline` is a digest of that sender and that visit.
  */
 import { textAt } from '../../clinical/json.ts'
 import { groupBy } from '../../primitives/collections/group-by.ts'
@@ -40,15 +41,17 @@ export function findRepeated(
   others: readonly Resource[],
 ): Resource | undefined {
   if (!hasEventTime(resource)) return equals[0]
-  const ownMs = eventMs(resource)
+  const sentEventMs = eventMs(resource)
   const changeTimes = others
     .filter((each) => state.timeline !== undefined && stateOf(each)?.timeline === state.timeline)
     .map(eventMs)
   const isSeparated = (ms: number): boolean =>
-    changeTimes.some((change) => Math.min(ms, ownMs) < change && change < Math.max(ms, ownMs))
+    changeTimes.some(
+      (change) => Math.min(ms, sentEventMs) < change && change < Math.max(ms, sentEventMs),
+    )
   const adjacent = equals
     .filter((each) => hasEventTime(each) && !isSeparated(eventMs(each)))
     .sort((a, b) => eventMs(a) - eventMs(b))
-  const nearest = adjacent.findLast((each) => eventMs(each) <= ownMs) ?? adjacent[0]
+  const nearest = adjacent.findLast((each) => eventMs(each) <= sentEventMs) ?? adjacent[0]
   return nearest ?? equals.find((each) => !hasEventTime(each))
 }

@@ -8,7 +8,7 @@ import { mergeVersion } from './merge.ts'
 import { findByOrder, findMembers } from './orders.ts'
 import { stampAfter } from './after-fhir-write.ts'
 import { stateOf } from './state.ts'
-import { RANK, rankOf } from './versions.ts'
+import { isVoid } from './versions.ts'
 import type { ChartView, Resource, Update } from './view.ts'
 
 export const AFFECTING_TYPES: ReadonlySet<string> = new Set([
@@ -17,9 +17,16 @@ export const AFFECTING_TYPES: ReadonlySet<string> = new Set([
   'ServiceRequest',
 ])
 
-const isVoid = (resource: Resource): boolean => rankOf(resource) === RANK.void
+/** A record that may have to be withdrawn, and the written order or report that is the cause. */
+interface Dependent {
+  readonly record: Resource
+  readonly cause: Resource
+}
+
+const isReport = ({ record }: Dependent): boolean => typeOf(record) === 'DiagnosticReport'
 const nameOf = (resource: Resource): string => `${typeOf(resource)}/${idOf(resource)}`
 
+/** Whether the resource is an active allergy, a withdrawn report, or an order made in error. */
 export function mayAffectOthers(resource: Resource): boolean {
   // A revoked order may only be discontinued, which leaves its results valid.
   if (typeOf(resource) === 'ServiceRequest') return resource['status'] === 'entered-in-error'
@@ -48,63 +55,143 @@ export async function settleWritten(
   return { resources: [...resources, ...cancelled], unchanged: [], warnings }
 }
 
-/** Returns the withdrawn versions of the reports and results under these orders and reports. */
+/**
+ * Returns the withdrawn versions of what depends on these orders and reports: the orders' reports,
+ * the members of all those reports, and the results that they list.
+ */
 async function cancelDependents(
   draft: ChartDraft,
   orders: readonly Resource[] = [],
   reports: readonly Resource[] = [],
 ): Promise<Resource[]> {
   if (orders.length + reports.length === 0) return []
-  const all = await draft.view.all('DiagnosticReport')
-  const changed = new Map<string, Resource>()
-  // Each withdrawn report, with the written resource that caused it. The loops below extend it.
-  const causes = new Map(reports.map((each) => [each, each]))
-  const withdraw = (each: Resource, cause: Resource): void => {
-    if (changed.has(nameOf(each)) || isVoid(each) || isIssuedAfter(each, cause)) return
-    if (typeOf(each) === 'DiagnosticReport') causes.set(each, cause)
-    const isError = typeOf(each) === 'DocumentReference'
-    changed.set(nameOf(each), withStatus(each, isError ? 'entered-in-error' : cause['status']))
-  }
-  for (const order of orders) {
-    for (const each of await findByOrder(draft, 'DiagnosticReport', order)) withdraw(each, order)
-    for (const each of all) {
-      const [only, other] = await draft.get('ServiceRequest', citedIds(each, 'basedOn'))
-      if (only && !other && idOf(only) === idOf(order)) withdraw(each, order)
-    }
-  }
-  const listed: { result: Resource; cause: Resource }[] = []
-  for (const [report, cause] of causes) {
-    for (const each of await findMembers(draft, report)) withdraw(each, cause)
-    // A cancellation often leaves the list out.
-    const listing = report['result'] ? report : await draft.view.previous?.(nameOf(report))
-    for (const each of await draft.get('Observation', citedIds(listing ?? {}, 'result')))
-      listed.push({ result: each, cause })
-  }
-  // A report that replaces a wrong one may list the same results.
-  const valid = all.filter((each) => !isVoid(each) && !changed.has(nameOf(each)))
-  const settled = new Set(valid.flatMap((each) => citedIds(each, 'result')))
-  for (const { result, cause } of listed) {
-    if (settled.has(idOf(result))) continue
-    settled.add(idOf(result))
-    withdraw(result, cause)
-    for (const each of await draft.get('Observation', citedIds(result, 'hasMember')))
-      listed.push({ result: each, cause })
-  }
-  return [...changed.values()]
+  const allReports = await draft.view.all('DiagnosticReport')
+  const ofOrders = selectWithdrawable(await findReportsOfOrders(draft, orders, allReports), [])
+  const cancelled = [...reports.map((report) => ({ record: report, cause: report })), ...ofOrders]
+  const { members, listed } = await findContents(draft, cancelled, ofOrders)
+  const withdrawn = [...ofOrders, ...members]
+
+  // A report that replaces a wrong one may list the same results, so those are spared.
+  const withdrawnNames = new Set(withdrawn.map(({ record }) => nameOf(record)))
+  const sparedIds = allReports
+    .filter((report) => !isVoid(report) && !withdrawnNames.has(nameOf(report)))
+    .flatMap((report) => citedIds(report, 'result'))
+  const results = selectWithdrawable(await expandPanels(draft, listed, sparedIds), withdrawn)
+  return [...withdrawn, ...results].map(withdrawnVersion)
 }
 
 /**
- * Whether a record is newer than the cancellation, which then spares it. The `issued` of a
- * cancelled report is often still that of its first version.
+ * Picks each record once, unless it is withdrawn, is among `earlier`, or is newer than its cause.
  */
-function isIssuedAfter(dependent: Resource, cause: Resource): boolean {
-  const timeOf = (each: Resource): number => msOf(textAt(each, 'meta.lastUpdated', 'issued')) ?? NaN
-  const issued = (each: Resource): number => msOf(textAt(each, 'issued')) ?? NaN
-  if (typeOf(cause) === 'DiagnosticReport' && issued(dependent) <= issued(cause)) return false
-  return timeOf(dependent) > timeOf(cause)
+function selectWithdrawable(
+  dependents: readonly Dependent[],
+  earlier: readonly Dependent[],
+): Dependent[] {
+  const pickedNames = new Set(earlier.map(({ record }) => nameOf(record)))
+  const picked: Dependent[] = []
+  for (const { record, cause } of dependents) {
+    if (pickedNames.has(nameOf(record)) || isVoid(record) || isIssuedAfter(record, cause)) continue
+    pickedNames.add(nameOf(record))
+    picked.push({ record, cause })
+  }
+  return picked
 }
 
-function withStatus(record: Resource, status: unknown): Resource {
+/** Finds the reports that have an order's number, or that are based on that order alone. */
+async function findReportsOfOrders(
+  draft: ChartDraft,
+  orders: readonly Resource[],
+  allReports: readonly Resource[],
+): Promise<Dependent[]> {
+  const found: Dependent[] = []
+  for (const order of orders) {
+    for (const report of await findByOrder(draft, 'DiagnosticReport', order))
+      found.push({ record: report, cause: order })
+    for (const report of allReports) {
+      const basedOn = await draft.get('ServiceRequest', citedIds(report, 'basedOn'))
+      if (basedOn.length === 1 && idOf(basedOn[0]!) === idOf(order))
+        found.push({ record: report, cause: order })
+    }
+  }
+  return found
+}
+
+/**
+ * Finds the withdrawable `members` of cancelled reports, which are the records that messages stored
+ * under them, and the results that they have `listed`. A member that is a report was split off a
+ * long one, so its contents are added too.
+ */
+async function findContents(
+  draft: ChartDraft,
+  reports: readonly Dependent[],
+  earlier: readonly Dependent[],
+): Promise<{ members: Dependent[]; listed: Dependent[] }> {
+  if (reports.length === 0) return { members: [], listed: [] }
+  const allMembers: Dependent[] = []
+  const listed: Dependent[] = []
+  for (const { record: report, cause } of reports) {
+    for (const record of await findMembers(draft, report)) allMembers.push({ record, cause })
+    for (const record of await findListedResults(draft, report)) listed.push({ record, cause })
+  }
+  const members = selectWithdrawable(allMembers, earlier)
+  const nested = await findContents(draft, members.filter(isReport), [...earlier, ...members])
+  return { members: [...members, ...nested.members], listed: [...listed, ...nested.listed] }
+}
+
+/**
+ * Gets a report's results. A cancellation often omits the list, so the last version's then counts.
+ */
+async function findListedResults(draft: ChartDraft, report: Resource): Promise<Resource[]> {
+  const listing = report['result'] ? report : await draft.view.previous?.(nameOf(report))
+  return draft.get('Observation', citedIds(listing ?? {}, 'result'))
+}
+
+/**
+ * Lists each result once, with those under its `hasMember` at any depth. It enters no spared one.
+ */
+async function expandPanels(
+  draft: ChartDraft,
+  results: readonly Dependent[],
+  sparedIds: readonly string[],
+): Promise<Dependent[]> {
+  const skippedIds = new Set(sparedIds)
+  const found: Dependent[] = []
+  let level = results
+  while (level.length > 0) {
+    const nextLevel: Dependent[] = []
+    for (const { record, cause } of level) {
+      if (skippedIds.has(idOf(record))) continue
+      skippedIds.add(idOf(record))
+      found.push({ record, cause })
+      for (const member of await draft.get('Observation', citedIds(record, 'hasMember')))
+        nextLevel.push({ record: member, cause })
+    }
+    level = nextLevel
+  }
+  return found
+}
+
+/**
+ * Whether a record is known to be newer than the cancellation, which then spares it. The `issued`
+ * of a cancelled report is often still that of its first version, so it can only rule that out.
+ */
+function isIssuedAfter(dependent: Resource, cause: Resource): boolean {
+  const isLaterBy = (...paths: string[]): boolean | 'unknown' => {
+    const dependentMs = msOf(textAt(dependent, ...paths))
+    const causeMs = msOf(textAt(cause, ...paths))
+    if (dependentMs === undefined || causeMs === undefined) return 'unknown'
+    return dependentMs > causeMs
+  }
+  if (typeOf(cause) === 'DiagnosticReport' && isLaterBy('issued') === false) return false
+  return isLaterBy('meta.lastUpdated', 'issued') === true
+}
+
+/**
+ * Gives a record the status of its cause. A document has no status `cancelled`. A record that
+ * messages have written also notes the change, so that an older message does not undo it.
+ */
+function withdrawnVersion({ record, cause }: Dependent): Resource {
+  const status = typeOf(record) === 'DocumentReference' ? 'entered-in-error' : cause['status']
   const next = { ...record, status }
   if (!stateOf(record)?.written) return next
   return mergeVersion(record, { resource: { status }, stamp: stampAfter(record, next) })
