@@ -56,7 +56,7 @@ function readTranslations(page: string): Map<string, Buffer> {
 type Send = (request: FastifyRequest, reply: FastifyReply) => FastifyReply
 
 function securityHeaders(context: GatewayContext, name: string): Record<string, string> {
-  // A browser refuses a sandboxed page that has an opener policy.
+  // A browser refuses a sandboxed page that has an opener policy, so the viewer gets none.
   if (name === 'viewer.html')
     return { 'content-security-policy': viewerPolicy(context.config.portal!.url) }
   return {
@@ -73,9 +73,9 @@ function loadFile(context: GatewayContext, name: string, type: string): Send {
   let compressed: Buffer | undefined
   return (request, reply) => {
     reply.type(type).headers(securityHeaders(context, name))
-    // To the sandboxed viewer, its own scripts are of another origin.
+    // To the sandboxed viewer, its own scripts are of another origin, so any origin may load them.
     if (isAsset) reply.header('access-control-allow-origin', '*')
-    // The names of assets hold a hash of their content.
+    // The names of assets hold a hash of their content, so they can be cached for good.
     reply.header('cache-control', isAsset ? 'max-age=31536000, immutable' : 'no-cache')
     reply.header('vary', 'accept-encoding')
     if (translations !== undefined) {
@@ -93,7 +93,8 @@ function loadFile(context: GatewayContext, name: string, type: string): Send {
 export function servePages(app: FastifyInstance, context: GatewayContext): void {
   if (!existsSync(join(PORTAL_FOLDER, 'index.html')))
     throw invalidConfig('portal', 'needs the built portal; run `npm run build`')
-  // There are hundreds of assets, and Fastify compiles a function for each route that it adds.
+  // There are hundreds of assets, and Fastify compiles a function for each route that it adds, so
+  // they share one route.
   const assets = new Map<string, Send>()
   app.get<{ Params: { '*': string } }>('/assets/*', (request, reply) => {
     const send = assets.get(`assets/${request.params['*']}`)

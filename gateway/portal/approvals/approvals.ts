@@ -1,6 +1,10 @@
 /**
  * Keeps the requests that wait for approval, and completes their petitions after the delay.
  * The approvals themselves are on the ledger, under each approver's own key.
+ *
+ * A request is the gateway's row for a change to a patient's account, such as a recovery. A
+ * petition is the ledger's row that collects the approvals for it. A request is in the state `code`
+ * until staff have typed the code that the requesting device shows.
  */
 import { getFamily, type PetitionView } from '../../../client/actions/family/get-family.ts'
 import { stopPetition } from '../../../client/actions/family/petitions.ts'
@@ -174,6 +178,7 @@ export class Approvals {
     })
   }
 
+  /** Completes the first of the request's ready petitions that the ledger accepts. */
   async #complete(request: StoredRequest): Promise<void> {
     if (request.ended !== undefined) return
     const { institution, signal } = this.#context
@@ -192,15 +197,17 @@ export class Approvals {
     await this.#syncWithLedger(request)
   }
 
+  /** Works out the request's progress from the ledger, and stores its end if it has ended. */
   async #syncWithLedger(request: StoredRequest): Promise<ApprovalProgress> {
     if (request.ended !== undefined) return { state: request.ended.state, approvals: [] }
-    // This copy of the store may be older than the decision.
+    // A restored store may be older than a decision to decline, so we ask the network.
     if (await this.#context.service(NetworkMarks).has(declinedMark(request.id)))
       return this.#end(request, 'declined')
     if (this.#kindOf(request).needsOnlyCode && request.confirmedBy !== undefined)
       return this.#end(request, 'completed')
     let petitions = await this.#petitions(request)
-    // A petition that completes between its proof and that of the family looks void, once.
+    // A petition that completes between its proof and that of the family looks void, so we read a
+    // void one a second time.
     if (petitions.some(({ state }) => state === 'void')) petitions = await this.#petitions(request)
     const progress = measureProgress(request, petitions, Date.now())
     const isFirstPetition = petitions.length > 0 && !request.hadPetition
@@ -221,6 +228,7 @@ export class Approvals {
     for (const petition of await this.#petitions(request)) {
       if (!petition.open) continue
       const isStopped = petition.by === 'officers' && (await this.#stop(petition))
+      // It has all its approvals and was not stopped, so anyone can complete it after the delay.
       if (!isStopped && petition.readyMs !== null) return false
     }
     await this.#context.service(NetworkMarks).add(declinedMark(request.id))

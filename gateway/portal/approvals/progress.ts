@@ -1,4 +1,8 @@
-/** Tells where a request stands, from its petitions on the ledger. */
+/**
+ * Tells where a request stands, from its petitions on the ledger.
+ *
+ * A petition is the ledger's row that collects the approvals for a request.
+ */
 import type { PetitionView } from '../../../client/actions/family/get-family.ts'
 import type { ApprovalProgress } from '../../../client/portal/approvals.ts'
 import { toHex } from '../../../primitives/bytes.ts'
@@ -28,6 +32,7 @@ export function measureProgress(
   nowMs: number,
 ): ApprovalProgress {
   const rank = ({ state }: PetitionView): number => FURTHEST_FIRST.indexOf(state)
+  // Of two in the same state, the one whose delay ends first counts.
   const [furthest] = petitions.toSorted(
     (a, b) => rank(a) - rank(b) || (a.readyMs ?? 0) - (b.readyMs ?? 0),
   )
@@ -44,8 +49,10 @@ export function measureProgress(
 }
 
 function stateWithoutPetition(request: StoredRequest, nowMs: number): ApprovalProgress['state'] {
-  // Nodes list only the last few closed petitions.
+  // Nodes list only the last few closed petitions, so one that has vanished counts as stopped.
   if (request.hadPetition) return 'stopped'
   if (nowMs >= request.createdMs + FIRST_APPROVAL_MS) return 'expired'
-  return request.confirmedBy === undefined && request.sentBy === undefined ? 'code' : 'collecting'
+  // Staff must first type the device's code, unless another hospital has sent the request.
+  const awaitsCode = request.confirmedBy === undefined && request.sentBy === undefined
+  return awaitsCode ? 'code' : 'collecting'
 }

@@ -1,4 +1,9 @@
-/** The methods with which staff see requests, confirm their codes, and decline them. */
+/**
+ * The methods with which staff see requests, confirm their codes, and decline them.
+ *
+ * A request asks for a change to a patient's account, and a petition collects its approvals on the
+ * ledger. Its state is `code` until staff have typed the code that the requesting device shows.
+ */
 import { Type } from 'typebox'
 import type { ApprovalRequest } from '../../../client/portal/approvals.ts'
 import { isUnclaimed } from '../../../institution/enrolment/unclaimed.ts'

@@ -97,7 +97,7 @@ async function findStored(
     if (entry === undefined) continue
     if (entry.state !== 'live')
       throw new Refusal(410, 'DOCUMENT_REMOVED', 'this document was withdrawn or erased')
-    // The attempt that stored it may have ended before this step.
+    // The attempt that stored it may have ended before the backup, so we repeat that.
     await context.institution.door.backUp(chart.subject)
     return { subject, record: toHex(recordIdOf(log.chart, entry)) }
   }
@@ -113,12 +113,15 @@ export async function storeDocument(
   const named = await openChart(context, document.patient)
   if (named === undefined) throw noChart()
   const { merged = [document.patient], home = merged[0]! } = named.stored.log
-  // What a patient adds stays hers if a merge is undone.
+  // A document goes to `home`, the one of her merged accounts that takes new records. What a
+  // patient adds herself goes to her own account instead, so that it stays hers if the merge is
+  // undone.
   const patient = document.kind === 'own' ? document.patient : home
   const by = { writer: await findWriterName(context, signer), writerAccount: toHex(signer.account) }
   const json = documentReference({ ...document, patient }, by, Date.now())
   const planned = await planDocument(context, json, document.kind === 'own')
-  // The stored level may be higher, but would tell the writer about the rest of the chart.
+  // The stored level may be higher, but would tell the writer about the rest of the chart, so we
+  // report the level of the document alone.
   const isSensitive = !isWithinConfidentiality(planned.confidentiality, 'N')
   return context.locks.run(chartLock(patient), async () => {
     let address = await findStored(context, merged, document.id)
@@ -135,7 +138,7 @@ export async function storeDocument(
         address = { subject: patient, record: toHex(record) }
       },
     }).catch(rethrowAsRefusal)
-    // The importer does not report a pack whose receipt it lost.
+    // The importer does not report a pack whose receipt it lost, so we look in the chart.
     address ??= await findStored(context, [patient], document.id)
     if (address !== undefined) return { ...address, isSensitive }
     const message = 'the patient has forbidden the collection of such a record; nothing was stored'

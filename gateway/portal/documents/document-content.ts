@@ -50,6 +50,12 @@ const TYPES = {
   own: { text: 'Document from the patient' },
 }
 
+/** Matches a control character other than white space, which shows that a file is not text. */
+const BINARY_CHARACTER = /[^\P{Cc}\s]/u
+/** Matches the start of a CDA document, or an XML declaration. */
+const XML_START = /^<[^]*\bClinicalDocument\b|^<\?xml/
+
+/** Finds a file's media type from its content. Throws unless it is a known format or text. */
 export function detectContentType(file: Uint8Array): string {
   const start = Buffer.from(file.subarray(0, 8192))
   const hex = start.toString('hex', 0, 64)
@@ -58,9 +64,9 @@ export function detectContentType(file: Uint8Array): string {
   const charset = BYTE_ORDERS[hex.slice(0, 4)] ?? (isUtf8(file) ? 'utf-8' : 'windows-1252')
   // Old Windows programs end a text file with Ctrl-Z.
   const text = new TextDecoder(charset).decode(start).replace('\x1a', '').trim()
-  if (text === '' || /[^\P{Cc}\s]/u.test(text))
+  if (text === '' || BINARY_CHARACTER.test(text))
     throw new Refusal(415, 'DOCUMENT_TYPE_REFUSED', 'a file must be a PDF, a picture or text')
-  if (/^<[^]*\bClinicalDocument\b|^<\?xml/.test(text)) return `application/xml; charset=${charset}`
+  if (XML_START.test(text)) return `application/xml; charset=${charset}`
   const isHtml = text.startsWith('<') && /<(?:!doctype html|html|body|div|p)\b/i.test(text)
   return `text/${isHtml ? 'html' : 'plain'}; charset=${charset}`
 }
@@ -97,7 +103,7 @@ export function readDocument(body: Buffer, nowMs: number): NewDocument {
   const isTyped = rest.kind === 'note' || rest.kind === 'letter'
   if (hasText && !isTyped) throw badRequest('only a note or a letter has text')
   if (rest.date && isTyped) throw badRequest('a note or a letter is dated by the gateway')
-  // It may be tomorrow already where the sender is.
+  // It may be tomorrow already where the sender is, so one more day is allowed.
   if (rest.date !== undefined && Date.parse(rest.date) > nowMs + DAY_MS)
     throw badRequest('date must not be in the future')
   return { ...rest, title, files, ...(hasText && { text }) }

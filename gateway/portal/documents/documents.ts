@@ -115,7 +115,8 @@ async function findPatients(
     isOffice && birthDate ? await custodian.searchPatients(`${wanted} born ${birthDate}`) : []
   const matches = byName.length > 0 ? byName : await custodian.searchPatients(wanted)
   for (const { account, ...person } of matches) {
-    // The chart may know only the year, or nothing.
+    // The chart may know only the year, so a prefix is enough. If it has no date, none may be
+    // given.
     const hasBirthDate = person.birthDate
       ? birthDate.startsWith(person.birthDate)
       : birthDate === ''

@@ -32,7 +32,8 @@ export class ReportStore {
     if (report === undefined) throw notFound('the patient has no such record here')
     await this.#change(patient, (all) => {
       if (all.some(({ id, answer }) => id === report.id && answer)) return all
-      // She may have changed her words, or who may read them, before she tried again.
+      // She may have changed her words, or who may read them, before she tried again, so the new
+      // report replaces the old.
       const others = all.filter(({ id }) => id !== report.id)
       const open = others.filter(({ answer }) => !answer)
       if (open.length >= LIMITS.openMax || others.length >= LIMITS.keptMax)
@@ -90,7 +91,8 @@ export class ReportStore {
     for (const report of all) {
       if ([patient, report.subject].some(ended.hasPatient) || ended.hasTime(expiryOf(report)))
         continue
-      // The report may be about a version that came after the erasure.
+      // The report may be about a version that came after the erasure, so the record's present
+      // state decides.
       const wasErased = ended.erasedAtMs(report.subject, report.record) > 0
       if (!wasErased || (await this.#readRecordState(patient, report)) !== 'erased')
         left.push(report)

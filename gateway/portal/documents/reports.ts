@@ -51,10 +51,12 @@ async function readRecordState(
     [...new Set([subject, patient])].map((each) => readStoredChart(institution, fromHex(each))),
   )
   if (charts.some(({ log }) => log.head.erased)) return 'erased'
-  const isWaiting = charts[0]!.log.chart.waiting.has(bytesToText(fromHex(record)))
-  const { packed, original } = charts[0]!.byId(fromHex(record))
+  const recordChart = charts[0]!
+  const awaitsErasure = recordChart.log.chart.waiting.has(bytesToText(fromHex(record)))
+  // A record is stored in packs, or else in the original format, which has its own `versions`.
+  const { packed, original } = recordChart.byId(fromHex(record))
   const newest = packed.at(-1) ?? original
-  if (!newest || isWaiting || charts.some(({ log }) => log.chart.isClosed)) return 'hidden'
+  if (!newest || awaitsErasure || charts.some(({ log }) => log.chart.isClosed)) return 'hidden'
   if (newest.state === 'erased') return 'erased'
   const level = 'versions' in newest ? newest.versions.at(-1)!.confidentiality : levelOf(newest)
   return isWithinConfidentiality(level, 'N') ? 'normal' : 'sensitive'

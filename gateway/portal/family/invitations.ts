@@ -1,6 +1,9 @@
 /**
  * Carries a patient's invitation to a helper, and his answer back. It gives nobody any right: the
  * patient names him on the ledger herself, after she has typed the code from his phone (ADR 0158).
+ *
+ * The patient creates an invitation, and the helper answers it with his account or with new keys.
+ * She then admits him, which gives him an account if he needs one, and closes the invitation.
  */
 import { Type } from 'typebox'
 import { HELPER_LIMITS, HELPER_ROLES, keysInAnswer } from '../../../client/portal/family/terms.ts'
@@ -147,6 +150,10 @@ export class HelperInvitations {
     })
   }
 
+  /**
+   * Runs `step` on an invitation under its lock. Throws if it is not `owner`'s, where one is given,
+   * or if it expired before the helper was admitted.
+   */
   async #withInvitation<T>(
     id: string,
     owner: string | undefined,

@@ -62,6 +62,7 @@ async function listNames(
   const relation = await findRelationToPatient(context, signer, subject)
   if (relation === 'none') await requireSteward(context, signer)
   if ((await closedAmong(context, [subject])).size > 0) return { helpers: {} }
+  // A contact, or a representative whom one of her refusals names, learns nothing of her helpers.
   const isLimited = relation === 'contact' || relation === 'restricted'
   const helpers = isLimited ? {} : await context.service(HelperNames).of(subject)
   const handedOverBy = isLimited ? [] : await findHandoverStaff(context, subject)

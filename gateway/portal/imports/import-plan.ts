@@ -27,11 +27,11 @@ const LOCATION_DETAILS = ['line', 'entry', 'segment', 'path', 'rule']
 
 /** Passes on an error that is about the caller's own file. */
 export function asRefusal({ code, message, details }: SteleError): Refusal {
-  const places = LOCATION_DETAILS.filter((key) =>
+  const stated = LOCATION_DETAILS.filter((key) =>
     ['string', 'number'].includes(typeof details[key]),
   )
-  const place = places.map((key) => `${key}: ${String(details[key])}`).join(', ')
-  return new Refusal(422, code, place === '' ? message : `${message} (${place})`)
+  const location = stated.map((key) => `${key}: ${String(details[key])}`).join(', ')
+  return new Refusal(422, code, location === '' ? message : `${message} (${location})`)
 }
 
 /**
@@ -84,10 +84,10 @@ export async function matchPatients(
   { door: custodian }: Institution,
   plan: ImportPlan,
 ): Promise<Matched[]> {
-  // An ADT message may correct a patient's details, so a difference is left for the import to
-  // judge.
+  // An ADT message may correct a patient's details, so for its patient a difference is no mismatch
+  // here, and is left for the import to judge.
   const admissions = plan.conversions.filter((each) => each.read().type === 'ADT')
-  const registered = new Set(admissions.map((each) => plan.patientOf(each)))
+  const inAdmissions = new Set(admissions.map((each) => plan.patientOf(each)))
   const matched: Matched[] = []
   await forEachBounded(plan.patients, PATIENTS_AT_ONCE, async (patient) => {
     const identity = identityOf(patient, IMPORTER.value)
@@ -96,7 +96,7 @@ export async function matchPatients(
     else {
       const { account } = found
       const fits =
-        registered.has(patient) ||
+        inAdmissions.has(patient) ||
         (await wouldAccept(custodian, account, withoutAccountId(identity, account)))
       matched[patient.index] = { patient, identity, account, match: fits ? 'found' : 'mismatch' }
     }

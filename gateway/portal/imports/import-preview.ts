@@ -1,6 +1,9 @@
 /**
  * Previews the import of an uploaded file, as `stele record check` does. It also shows which
  * patients have an account, and why records would be labelled sensitive.
+ *
+ * A record is closed if it is labelled sensitive. A cause is one reason for that, with the number
+ * of records that share it.
  */
 import type { ImportPreview, OwnPatient, Upload } from '../../../client/portal/imports.ts'
 import { previewRefusals } from '../../../institution/ingest/fhir-import.ts'
@@ -33,13 +36,13 @@ export function previewFile(context: GatewayContext, file: Upload): Promise<Impo
       records: plan.countOf(patient),
       match: match === 'found' ? await readJoinedState(institution, account!) : match,
     }))
-    const isRoutable = countOf('found') > 0 && countOf('mismatch') === 0
+    const canBeImported = countOf('found') > 0 && countOf('mismatch') === 0
     return {
       patients: await Promise.all(patients),
       patientCount: matched.length,
       withoutAccount: countOf('none'),
       candidates: await suggestAccounts(institution, matched),
-      refused: isRoutable
+      refused: canBeImported
         ? (await previewRefusals(institution, plan, { source: IMPORTER })).refused
         : 0,
       ...summarizeRecords(plan),
@@ -67,6 +70,7 @@ async function suggestAccounts(
   return namesakes.filter(({ birthDate }) => only!.identity.birthDates.includes(birthDate))
 }
 
+/** Counts the records by type and level, and lists the commonest reasons why some are sensitive. */
 function summarizeRecords(
   plan: ImportPlan,
 ): Pick<ImportPreview, 'records' | 'counts' | 'closed' | 'causes' | 'warnings'> {
@@ -83,7 +87,7 @@ function summarizeRecords(
     const cause = describeWhySensitive(resource)
     const key = JSON.stringify(cause)
     const count = (causes.get(key)?.count ?? 0) + 1
-    if (count > 1 || causes.size < CAUSES_MAX) causes.set(key, { ...cause, count })
+    if (causes.has(key) || causes.size < CAUSES_MAX) causes.set(key, { ...cause, count })
   }
   const counts = [...tally.counts].map(([type, levels]) => [type, Object.fromEntries(levels)])
   return {

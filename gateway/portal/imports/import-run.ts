@@ -63,6 +63,10 @@ async function findAuthorship(
   return { writer: directory?.staff[0]?.name ?? 'Records office', writerAccount: account }
 }
 
+/**
+ * Stores the planned records, in `account` if one was chosen and otherwise in each patient's own.
+ * Throws if a patient differs from her account, or if no patient has one.
+ */
 async function storePlan(
   { institution: own, locks }: GatewayContext,
   plan: ImportPlan,
@@ -104,7 +108,8 @@ async function storePlan(
   })
   const { counts, unrouted, warnings } = result
   report({ stored: counts.stored })
-  if (unrouted.length > 0 && unrouted.length === plan.patients.length)
+  const hasSkippedAll = unrouted.length > 0 && unrouted.length === plan.patients.length
+  if (hasSkippedAll)
     throw new Refusal(
       422,
       'PATIENT_NO_ACCOUNT',

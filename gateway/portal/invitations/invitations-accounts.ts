@@ -1,4 +1,9 @@
-/** Finds, claims and enrols the ledger accounts of invited people. Every step is safe to repeat. */
+/**
+ * Finds, claims and enrols the ledger accounts of invited people. Every step is safe to repeat.
+ *
+ * An account is unclaimed while the hospital holds it for a patient who has not joined. She claims
+ * it by putting her own keys on it.
+ */
 import { certifyAttribute } from '../../../client/actions/identity.ts'
 import { mergedAccounts } from '../../../client/actions/merges.ts'
 import { publishDirectory } from '../../../client/actions/staff/publish-directory.ts'
@@ -55,7 +60,7 @@ export async function findOrEnrolInvitedPatient(
     await claimIdentity(institution.door, fromHex(named), identity, 'check')
     return fromHex(named)
   }
-  // A queued message may be about to give this number to an existing account.
+  // A queued message may be about to give this number to an existing account, so we wait for it.
   if (named === undefined)
     await context.service(FeedOrder).awaitQueued(() => ({ identities: [identity] }))
   const account = await withLocks(locks, enrolmentLocks(identity), find).catch((error: unknown) => {
@@ -99,8 +104,8 @@ async function requireOwnPatient(
   { client, door: custodian }: Institution,
   account: Uint8Array,
 ): Promise<void> {
-  const isOwn = equalBytes(account, client.signer().id)
-  if (isOwn || (await custodian.tagKey(account)) === undefined) throw notPatient()
+  const isInstitution = equalBytes(account, client.signer().id)
+  if (isInstitution || (await custodian.tagKey(account)) === undefined) throw notPatient()
 }
 
 /** Puts the patient's own keys on her unclaimed account. */
@@ -126,7 +131,7 @@ export async function enrolStaff(
   // The custodian keeps tag keys only for patients, so this one is a placeholder.
   const card = { ...keys, tagKey: new Uint8Array(32) }
   const { account } = await enrol(institution, KINDS[role] ?? 'clinician', card, () => {
-    // Without the custodian's memory, a repeat would make a second account.
+    // Without the custodian's memory, a repeat would make a second account, so we refuse.
     throw new Refusal(503, 'GATEWAY_UNAVAILABLE', 'the custodian is not available; try again')
   })
   // Link before certifying a role, so that refusals of the person bind the account from its first

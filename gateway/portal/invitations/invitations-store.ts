@@ -3,6 +3,9 @@
  *
  * An invitation is orphaned, and then revoked, when its author may no longer invite. A revocation
  * is also recorded on the network, so that restoring a backup does not revive the link.
+ *
+ * A revocation on the network is a network mark: a permanent fact that is found by its name (see
+ * rollback/network-marks.ts).
  */
 import type {
   Invitation,
@@ -77,13 +80,15 @@ const locked = (): Refusal =>
 export class Invitations {
   readonly #context: GatewayContext
   readonly #store: Store<Stored>
-  /** The invitations from before a rollback that were compared with the ledger, by id. */
-  readonly #compared = new Set<string>()
+  /**
+   * The ids of invitations from before a rollback whose patient the ledger showed as not joined.
+   */
+  readonly #unclaimedSinceRollback = new Set<string>()
   /** The invitations that can end with their author's role, by id. */
-  readonly #watched = new Map<string, Stored>()
-  readonly #watchStored = once(async (): Promise<void> => {
+  readonly #mayBecomeOrphaned = new Map<string, Stored>()
+  readonly #loadOrphanCandidates = once(async (): Promise<void> => {
     for (const [id, stored] of await this.#all())
-      if (stored.author !== undefined && !stored.hasJoined) this.#watched.set(id, stored)
+      if (stored.author !== undefined && !stored.hasJoined) this.#mayBecomeOrphaned.set(id, stored)
   })
 
   private constructor(context: GatewayContext, store: Store<Stored>) {
@@ -127,20 +132,22 @@ export class Invitations {
       await this.#context.service(NetworkMarks).confirm()
       const token = newLinkToken()
       await this.#store.put(hashToken(token), stored)
-      this.#watched.set(hashToken(token), stored)
+      this.#mayBecomeOrphaned.set(hashToken(token), stored)
       return { token, invitation: describe(hashToken(token), stored) }
     })
   }
 
+  /** Lists the invitations that have neither ended nor expired, newest first. */
   async list(): Promise<Invitation[]> {
     await this.#deleteErased(await this.#all())
     await this.endOrphaned()
     const current = []
     for (const [id, stored] of await this.#all()) {
-      const now = (await this.#hasEnded(id, stored))
+      // One that seems to have ended is read again under its lock, which deletes it if it has.
+      const remaining = (await this.#hasEnded(id, stored))
         ? await this.#withLockedInvitation(id, async (it) => it)
         : stored
-      if (now !== undefined) current.push(describe(id, now))
+      if (remaining !== undefined) current.push(describe(id, remaining))
     }
     return current
       .filter(({ expiresMs }) => Date.now() < expiresMs)
@@ -158,6 +165,10 @@ export class Invitations {
     await this.#context.service(NetworkMarks).confirm()
   }
 
+  /**
+   * Describes an invitation to the holder of its link. If it has a birth date, names are shown only
+   * once that is given.
+   */
   preview({ token, birthDate }: InvitationSecret): Promise<InvitationPreview> {
     const id = hashToken(token)
     return this.#withLockedInvitation(id, async (found) => {
@@ -194,7 +205,8 @@ export class Invitations {
         await this.#store.put(id, { ...stored, keys })
       }
       const { invitee, author, account: patient } = stored
-      // The ledger shows that a patient has joined, but anyone else could join a second time.
+      // After a rollback, the ledger itself shows that a patient has joined. Anyone else could join
+      // a second time, so we revoke the link on the network first.
       if (invitee.kind !== 'patient' || representative !== undefined)
         await this.#publishRevocation(id)
       const redemption = { invitee, author, patient, keys: publicKeys, representative }
@@ -202,7 +214,7 @@ export class Invitations {
       const joinedAs = joined === undefined ? null : toHex(joined)
       const account = patient ?? joinedAs!
       await this.#store.put(id, { ...stored, keys, account, joinedAs, hasJoined: true })
-      this.#watched.delete(id)
+      this.#mayBecomeOrphaned.delete(id)
       return joinedAs
     })
   }
@@ -237,9 +249,9 @@ export class Invitations {
 
   /** Deletes the invitations of authors who may no longer invite, so that no later act revives them. */
   async endOrphaned(): Promise<void> {
-    await this.#watchStored()
+    await this.#loadOrphanCandidates()
     // Invitations with the same author and kind share one check, unless it depends on the invitee.
-    const byAuthor = Map.groupBy(this.#watched, ([, { author, invitee }]) =>
+    const byAuthor = Map.groupBy(this.#mayBecomeOrphaned, ([, { author, invitee }]) =>
       JSON.stringify([author, invitee.kind, INVITATION_KINDS[invitee.kind].hasLapsed && invitee]),
     )
     await forEachBounded([...byAuthor.values()], AUTHORS_AT_ONCE, async (group) => {
@@ -249,7 +261,7 @@ export class Invitations {
         await this.#withLockedInvitation(id, async (stored) => {
           if (stored && !stored.hasJoined) await this.#revokeAndLog(id, stored)
         })
-        this.#watched.delete(id)
+        this.#mayBecomeOrphaned.delete(id)
       }
     })
   }
@@ -297,16 +309,19 @@ export class Invitations {
     if (hasJoined || wrongTries >= TRIES_MAX) return false
     if (await context.service(NetworkMarks).has(revocationKey(id, keys))) return true
     if (stored.invitee.kind !== 'patient') return false
-    const isOlder = createdMs < (context.service(Position).wentBackMs ?? 0)
-    if (!isOlder || !account || keys !== undefined || this.#compared.has(id)) return false
+    // A patient's redemption leaves no mark, so after a rollback we ask the ledger, once.
+    const predatesRollback = createdMs < (context.service(Position).wentBackMs ?? 0)
+    if (!predatesRollback || !account) return false
+    const isBeingRedeemed = keys !== undefined
+    if (isBeingRedeemed || this.#unclaimedSinceRollback.has(id)) return false
     if (!(await isUnclaimed(context.institution.client, fromHex(account)))) return true
-    this.#compared.add(id)
+    this.#unclaimedSinceRollback.add(id)
     return false
   }
 
   async #removeFromStore(id: string): Promise<void> {
     await this.#store.delete(id)
-    this.#watched.delete(id)
+    this.#mayBecomeOrphaned.delete(id)
   }
 
   async #checkBirthDate(id: string, stored: Stored, birthDate: string | undefined): Promise<void> {
@@ -347,6 +362,7 @@ export class Invitations {
   }
 }
 
+/** Throws if the invitation has ended, is locked, or is being redeemed with other keys. */
 function requireUsable(stored: Stored | undefined, keys: string | undefined): Stored {
   if (stored === undefined || isOver(stored)) throw unknownInvitation()
   if (stored.keys !== undefined && stored.keys !== keys) throw alreadyUsed()

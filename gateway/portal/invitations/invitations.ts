@@ -61,6 +61,7 @@ export async function serveInvitations(api: PortalApi, context: GatewayContext):
   api.signed('listInvitations', nothing, async (_, signer) => {
     requireRole(signer, RECORDS_OFFICE)
     const all = await invitations.list()
+    // A clerk does not see the invitations of staff.
     const items = all.filter(({ kind }) => kind !== 'staff' || signer.role !== 'clerk')
     return { items: await withAuthorNames(context, items) }
   })
@@ -101,7 +102,8 @@ async function withAuthorNames(
   items: readonly Invitation[],
 ): Promise<readonly Invitation[]> {
   const authors = new Set(items.flatMap(({ author }) => author?.account ?? []))
-  // A network without a block can prove no directory, and only the institution has invited then.
+  // A network without a block can prove no directory. Only the institution has invited then, so we
+  // read the directory only if there is another author.
   const own = toHex(client.signer().id)
   const names = new Map([[own, 'the operator']])
   if ([...authors].some((account) => account !== own)) {
@@ -128,7 +130,7 @@ function checkedPerson<P extends { name: string; birthDate?: string }>(invitee: 
       `name must be one line of at most ${DIRECTORY_LIMITS.charactersMax} characters`,
     )
   if (invitee.birthDate !== undefined) {
-    // It may be tomorrow already where the patient was born.
+    // It may be tomorrow already where the patient was born, so one more day is allowed.
     const isPast = Date.parse(invitee.birthDate) < Date.now() + DAY_MS
     if (!isDate(invitee.birthDate) || !isPast)
       throw badRequest('birthDate must be a day in the past')

@@ -30,7 +30,8 @@ export const recoveryInvitation: InvitationKind<Extract<Invitee, { kind: 'recove
   personKey: ({ account }) => account,
   async redeem(context, { invitee: { account: patient, birthDate }, keys }) {
     await requestRecovery(context, { patient, keys: hexKeys(keys) }, { birthDate })
-    // The holder of the link must not learn her account before staff have compared the code.
+    // The holder of the link must not learn her account before staff have compared the code, so
+    // none is returned.
     return undefined
   },
 }

@@ -1,4 +1,9 @@
-/** The invitation of a parent or legal representative. Redeeming it only makes a request. */
+/**
+ * The invitation of a parent or legal representative. Redeeming it only makes a request.
+ *
+ * The ward is the patient who is to be represented. The grounds are the relationship, its proof,
+ * and the highest confidentiality that the representative may read.
+ */
 import { Type } from 'typebox'
 import { mergedAccounts } from '../../../client/actions/merges.ts'
 import type { Invitee } from '../../../client/portal/invitations.ts'
@@ -58,6 +63,8 @@ export const representativeInvitation: InvitationKind<Representative> = {
     const { name, birthDate, patient: ward } = invitee
     const typed = await attributeGrounds(context, invitee, author!.account)
     const { lowerAtMs } = await findAgeLimits(context, patient!, { patient: ward, grounds: typed })
+    // A child may have reached the age limit since the invitation, which lowers the level to
+    // normal.
     const grounds = { ...typed, level: Date.now() < lowerAtMs ? typed.level : 'N' }
     return requestAppointment(context, patient!, keys, { name, birthDate, patient: ward, grounds })
   },
@@ -80,7 +87,7 @@ async function findWard(
         'a patient with this name and date of birth is on file; find that patient first, or give a record number',
       )
   }
-  // The executor of an estate is appointed in the same way.
+  // The executor of an estate is appointed in the same way, so the patient may be dead.
   const account = await findOrEnrolInvitedPatient(context, ward, { mayBeDead: true })
   const { accounts, survivor } = await mergedAccounts(institution.client, account)
   for (const id of accounts) if (!(await isUnclaimed(institution.client, id))) return id

@@ -1,4 +1,9 @@
-/** The invitation with which a member of staff gets an account. */
+/**
+ * The invitation with which a member of staff gets an account.
+ *
+ * With `replaces`, the new account takes the place of one whose keys are lost. With `sameAs`, it is
+ * linked to the same person's sign-in, which is the account that the gateway made for her tokens.
+ */
 import { Type } from 'typebox'
 import { getLinkedAccounts } from '../../../client/actions/staff/staff-links.ts'
 import { sendAndWait } from '../../../client/actions/wait-for-receipt.ts'
@@ -42,7 +47,8 @@ export const staffInvitation: InvitationKind<Extract<Invitee, { kind: 'staff' }>
   },
   // New staff have no account yet, so their name and role must do.
   personKey: ({ role, name, replaces }) => replaces ?? `${role} ${name}`,
-  // The invited person may have left since.
+  // The invitation lapses if the person has left since, or her lost account no longer needs
+  // replacing.
   async hasLapsed({ institution }, { sameAs, replaces }) {
     if (replaces !== undefined) return !(await needsReplacement(institution, replaces))
     if (sameAs === undefined) return false

@@ -102,8 +102,9 @@ export async function serveWalletCopies(api: PortalApi, context: GatewayContext)
     put,
     async ({ version, ...copy }, signer) => {
       const account = await requireUnerasedAccount(signer)
-      await copies.replace(account, async (held) => {
-        if (version !== (held?.version ?? 0) || (await isOfNewerKey(context, signer, held?.key)))
+      await copies.replace(account, async (stored) => {
+        const isOutdated = version !== (stored?.version ?? 0)
+        if (isOutdated || (await isOfNewerKey(context, signer, stored?.key)))
           throw new Refusal(409, 'WALLET_COPY_CHANGED', 'another device has changed the copy')
         return {
           ...copy,
@@ -130,15 +131,15 @@ export async function serveWalletCopies(api: PortalApi, context: GatewayContext)
     async ({ id }) => {
       const owners = await copies.ownersOf(id)
       for (const account of owners) {
-        const held = await copies.get(account)
-        if (held?.id !== id) continue
-        if (held.isPatient) {
+        const stored = await copies.get(account)
+        if (stored?.id !== id) continue
+        if (stored.isPatient) {
           const isErased = await dropIfErased(account)
           if (isErased) continue
         }
-        if (await isOfLostKey(context, account, held.key)) continue
+        if (await isOfLostKey(context, account, stored.key)) continue
         await tellOfNewDevice(context, owners)
-        return { copy: held.copy }
+        return { copy: stored.copy }
       }
       throw unknownCopy()
     },
@@ -185,8 +186,8 @@ function serveOffers(api: PortalApi, context: GatewayContext): void {
       if (await isOfLostKey(context, account, offered.key)) throw unknownCopy()
       // The offer may be signed by a staff account, whose wallet also has a patient's.
       const copies = context.service(WalletCopyStore)
-      const held = await copies.get(account)
-      await tellOfNewDevice(context, held ? await copies.ownersOf(held.id) : [account])
+      const stored = await copies.get(account)
+      await tellOfNewDevice(context, stored ? await copies.ownersOf(stored.id) : [account])
       return { copy: offered.copy }
     },
     READ_LIMITS,

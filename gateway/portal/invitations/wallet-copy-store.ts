@@ -39,6 +39,7 @@ export interface Copy {
   readonly isUnconfirmed?: boolean
 }
 
+/** Names the network mark that says that this copy's recovery code was replaced. */
 const replacementKey = (account: string, { id, since = 0 }: Copy): string =>
   `recovery code ${account} ${id} ${since}`
 
@@ -79,14 +80,19 @@ export class WalletCopyStore {
   }
 
   /** Replaces the copy with the result of `next`, which gets the present one and may throw. */
-  async replace(account: string, next: (held: Copy | undefined) => Promise<Copy>): Promise<void> {
+  async replace(
+    account: string,
+    next: (present: Copy | undefined) => Promise<Copy>,
+  ): Promise<void> {
     const copies = await this.store()
     const key = await copies.exclusive(account, async () => {
-      const held = await this.#readNewest(account)
-      const given = await next(held)
-      const hasNewCode = held !== undefined && held.id !== given.id
-      const copy = hasNewCode ? await this.#revokeCode(account, held, given) : { ...held, ...given }
-      await this.#write(account, held, copy)
+      const present = await this.#readNewest(account)
+      const given = await next(present)
+      const hasNewCode = present !== undefined && present.id !== given.id
+      const copy = hasNewCode
+        ? await this.#revokeOldCode(account, present, given)
+        : { ...present, ...given }
+      await this.#write(account, present, copy)
       return copy.key
     })
     await this.confirm(account, key)
@@ -118,18 +124,24 @@ export class WalletCopyStore {
    * stop. Its mark may then hold no copy, and need not be confirmed, because the old copy ends with
    * the old key.
    */
-  async #revokeCode(account: string, held: Copy, given: Copy): Promise<Copy> {
-    const hasNewKey = held.key !== given.key
-    const recent = (held.codeTimesMs ?? []).filter((ms) => Math.abs(Date.now() - ms) < DAY_MS)
+  async #revokeOldCode(account: string, present: Copy, given: Copy): Promise<Copy> {
+    const hasNewKey = present.key !== given.key
+    const recent = (present.codeTimesMs ?? []).filter((ms) => Math.abs(Date.now() - ms) < DAY_MS)
     const codeTimesMs = [...recent, Date.now()].slice(-CODES_PER_DAY_MAX)
     const copy = { ...given, since: given.version, codeTimesMs }
-    let key: Uint8Array | undefined
-    if (recent.length < CODES_PER_DAY_MAX) {
-      const asking = this.#sealingKey(account, held)
-      key = await (hasNewKey ? this.#unlessCustodianIsDown(asking) : asking)
-    } else if (!hasNewKey)
+    const isWithinLimit = recent.length < CODES_PER_DAY_MAX
+    if (!isWithinLimit && !hasNewKey)
       throw new Refusal(429, 'GATEWAY_RATE_LIMITED', 'too many new recovery codes; try tomorrow')
-    await this.#marks.add(replacementKey(account, held), key && seal(key, fromHex(account), copy))
+    // Without a sealing key, the mark ends the old code but holds no copy.
+    let key: Uint8Array | undefined
+    if (isWithinLimit) {
+      const asking = this.#sealingKey(account, present)
+      key = await (hasNewKey ? this.#unlessCustodianIsDown(asking) : asking)
+    }
+    await this.#marks.add(
+      replacementKey(account, present),
+      key && seal(key, fromHex(account), copy),
+    )
     return { ...copy, isUnconfirmed: !hasNewKey }
   }
 

@@ -1,6 +1,9 @@
 /**
  * Describes a patient's consents and refusals for the officer who records her choices on paper. On
  * the ledger, rules name opaque tags. Here they are decoded, so the portal can put them in words.
+ *
+ * A directive is one consent or refusal on the ledger. A sharing is a directive that permits. A
+ * choice is what one paper form adds and ends, with one part for each of her accounts.
  */
 import { granteeOf } from '../../../client/directives/targets.ts'
 import { emergencyRuleOf } from '../../../client/emergency/rules.ts'

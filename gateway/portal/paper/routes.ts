@@ -1,6 +1,10 @@
 /**
  * Drafts and describes choices on paper for officers, who must not hold a patient's tag key. The
  * gateway stores nothing and records no choice: each officer sends the call with her own key.
+ *
+ * A wish is what the patient asks for on the form. It is compiled to a choice, which is the
+ * ledger's form of it. A proposal is a choice that waits for a second officer. A fault is the
+ * contract's code for why it would refuse a call.
  */
 import { Type } from 'typebox'
 import { sendPatientNote } from '../../../client/actions/send-patient-note.ts'
@@ -150,8 +154,9 @@ async function listWaiting(request: OfficerRequest, only?: AccountTags): Promise
   for (const { id, proposal } of queued) {
     if (proposal === undefined) continue
     const accounts = proposal.choice.parts.map(({ patient }) => patient)
-    if (only?.has(toHex(accounts[0]!)) === false) continue
-    if (await read((sources) => officerFault(sources, officer, accounts[0]!))) continue
+    if (only !== undefined && !only.has(toHex(accounts[0]!))) continue
+    const mayNotActForHer = await read((sources) => officerFault(sources, officer, accounts[0]!))
+    if (mayNotActForHer) continue
     const fault = await read((sources) =>
       isVoid(sources, proposal) ? 'PAPER_PROPOSAL_VOID' : approverFault(sources, officer, proposal),
     )
@@ -199,8 +204,8 @@ async function draft(
 }
 
 /**
- * Sends the note by which each grantee finds her by name. She has no key, so her institution signs
- * it.
+ * Sends the patient's name to the grantee of each consent in force that officers have recorded, so
+ * that the grantee can find her. She has no key, so her institution signs the note.
  */
 async function sendNameToGrantees(request: OfficerRequest, patient: string): Promise<object> {
   const accounts = await requireAccounts(request, patient)

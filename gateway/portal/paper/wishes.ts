@@ -1,6 +1,10 @@
 /**
  * Compiles a wish, which is what a patient asks for on a paper form, to the ledger's `PaperChoice`.
  * A choice has one part for each of her accounts, since each account has its own tags.
+ *
+ * A sharing is a consent that lets somebody read. The wishes `R` and `V` share records of that
+ * confidentiality in an emergency. `closeCurrent` and `openCurrent` change a setting for
+ * emergencies, and add no directive.
  */
 import { Type } from 'typebox'
 import { emergencyRuleOf, emergencyTerms } from '../../../client/emergency/rules.ts'
@@ -134,12 +138,13 @@ function compileEnd(
   const patients = [...accounts.keys()].map(fromHex)
   const all = patients.flatMap((patient) => liveDirectives(sources.reader, patient))
   const named = all.filter(({ id }) => consents.includes(toHex(id)))
+  // If all are sharings in force, they are stopped. Otherwise just the named ones are lifted.
   const isStop = named.every((each) => isSharing(each.terms) && !isStopped(each))
-  const alike = all.filter(
+  const withSameGrantee = all.filter(
     (each) =>
       !isStopped(each) && named.some(({ terms }) => haveSameGrantee(sources, terms, each.terms)),
   )
-  const ended = isStop ? [...new Set([...named, ...alike])] : named
+  const ended = isStop ? [...new Set([...named, ...withSameGrantee])] : named
   const parts = patients.map((patient) => {
     const ends = ended.filter((each) => equalBytes(each.patient, patient)).map(({ id }) => id)
     return { patient, terms: null, ends }
@@ -153,7 +158,11 @@ function kindOf({ to }: PaperWish): PaperKind {
 }
 
 /** Throws if an earlier emergency choice would make the words of this one's form untrue. */
-function requireEffect(sources: FamilySources, patient: Uint8Array, { to }: PaperWish): void {
+function requireNoEmergencyConflict(
+  sources: FamilySources,
+  patient: Uint8Array,
+  { to }: PaperWish,
+): void {
   const made = liveDirectives(sources.reader, patient)
     .filter((each) => !isStopped(each))
     .map(({ terms }) => emergencyRuleOf(terms))
@@ -180,7 +189,7 @@ export function compileWish(
   if (wish.to === 'end') return compileEnd(sources, accounts, wish.consents)
   const parts = [...accounts].map(([account, tags]) => {
     const patient = fromHex(account)
-    requireEffect(sources, patient, wish)
+    requireNoEmergencyConflict(sources, patient, wish)
     const terms = compileTerms(wish, tags, Number(sources.timeMs))
     const replaced = liveDirectives(sources.reader, patient).filter(
       (each) =>

@@ -61,7 +61,7 @@ export class OnwardRecoveries {
   readonly #outgoing: Store<Outgoing>
   readonly #received: Store<Received>
   /** The keys of the two stores that have work left, so that an idle pass reads nothing. */
-  readonly #waiting = new Set<string>()
+  readonly #withUnsentKeys = new Set<string>()
   readonly #unmatched = new Set<string>()
   /** When each member's recent recoveries arrived. */
   readonly #arrivalsMs = new Map<number, number[]>()
@@ -90,7 +90,7 @@ export class OnwardRecoveries {
     const onward = new OnwardRecoveries(context, outgoing, received)
     context.spawn('reading the recoveries that wait', async () => {
       for await (const [id, { unsent }] of outgoing.entries())
-        if (unsent.length > 0) onward.#waiting.add(id)
+        if (unsent.length > 0) onward.#withUnsentKeys.add(id)
       for await (const [key] of received.entries()) onward.#unmatched.add(key)
     })
     return onward
@@ -118,7 +118,7 @@ export class OnwardRecoveries {
       if (reusesKey)
         throw badRequest('each hospital needs its own keys, or the ledger would link the accounts')
       await this.#outgoing.put(id, { patient, createdMs, sent, unsent: [...unsent, onward] })
-      this.#waiting.add(id)
+      this.#withUnsentKeys.add(id)
     })
   }
 
@@ -128,11 +128,14 @@ export class OnwardRecoveries {
       .service(Approvals)
       .where(
         (request) =>
-          this.#waiting.has(request.id) && request.confirmedBy !== undefined && maySendOn(request),
+          this.#withUnsentKeys.has(request.id) &&
+          request.confirmedBy !== undefined &&
+          maySendOn(request),
       )
     await Promise.all(due.map((request) => this.#sendAll(request)))
   }
 
+  /** Sends each hospital her names, birth date and the keys for it, and notes which accepted. */
   async #sendAll({ id, patient, terms }: StoredRequest): Promise<void> {
     const context = this.#context
     const { unsent = [] } = (await this.#outgoing.get(id)) ?? {}
@@ -161,7 +164,7 @@ export class OnwardRecoveries {
       const unsent = before.unsent.filter((each) => each.member !== member)
       const sent = [...before.sent, { member, untilMs: Date.now() + FIRST_APPROVAL_MS }]
       await this.#outgoing.swap(id, before, { ...before, unsent, sent })
-      if (unsent.length === 0) this.#waiting.delete(id)
+      if (unsent.length === 0) this.#withUnsentKeys.delete(id)
     })
   }
 

@@ -40,7 +40,8 @@ export const recoveryApproval: ApprovalKind = {
    * the account must have only the key whose code this institution's own staff have compared.
    */
   async finish(context, { id, patient, keys, confirmedBy }) {
-    // Restored data must not lift a later suspension.
+    // Restored data must not lift a later suspension, so a permanent mark on the network records
+    // that this step has run.
     const marks = context.service(NetworkMarks)
     const mark = `finished recovery ${id}`
     if (confirmedBy === undefined || (await marks.has(mark))) return

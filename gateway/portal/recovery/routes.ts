@@ -55,7 +55,8 @@ export async function serveRecovery(api: PortalApi, context: GatewayContext): Pr
       ...progress
     } = await approvals.progress(request)
     const sending = { onward: await onward.list(request), maySendOn: maySendOn(request) }
-    // Somebody who only holds the link learns nothing of the account.
+    // Until staff have confirmed the code or somebody has approved, the caller may only hold the
+    // link, so we tell nothing of the account.
     if (request.confirmedBy === undefined && !request.hadPetition)
       return { ...progress, ...sending }
     const { onlyContacts, isLocked } = await readAccess(context, request.patient)
@@ -90,6 +91,7 @@ export async function serveRecovery(api: PortalApi, context: GatewayContext): Pr
     return {}
   })
 
+  // Gives a patient's contact the new keys of her open recoveries, so that he can approve one.
   api.signed('recovery_keys', byPatient, async ({ patient }, { account }) => {
     if (!(await isContact(context, patient, account)))
       throw forbidden("only the patient's contacts may ask")
@@ -132,6 +134,8 @@ async function findOwnRequest(
   const signed = recoveryBytes(context.institution.member, keys.sealKey, onward)
   if (publicKey === undefined || !verify(publicKey, signed, fromHex(signature)))
     throw unauthenticated('the new key has not signed this request')
+  const isVisible = ({ sentBy, hadPetition }: StoredRequest): boolean =>
+    sentBy === undefined || hadPetition === true
   const own = await context
     .service(Approvals)
     .where(
@@ -139,8 +143,9 @@ async function findOwnRequest(
         each.kind === 'recovery' &&
         each.keys.signKey === keys.signKey &&
         each.keys.sealKey === keys.sealKey &&
-        (each.sentBy === undefined || each.hadPetition === true),
+        isVisible(each),
     )
+  // A completed request counts first, then an open one, and then the newest.
   return (
     own.find(({ ended }) => ended?.state === 'completed') ??
     own.find(({ ended }) => !ended) ??

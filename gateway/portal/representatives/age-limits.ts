@@ -1,5 +1,6 @@
 /**
- * Decides when an appointment for a child falls to level N, and when a parent's ends (ADR 0157).
+ * Decides when an appointment for a child falls to normal confidentiality, and when a parent's ends
+ * (ADR 0157).
  *
  * Every member sees the time of both changes, so each comes at a secret moment before the birthday.
  * The moments follow from the gateway's key, the account and the birth date, and are never stored.
@@ -35,14 +36,17 @@ export function ageLimits(secret: Uint8Array, limitAge: number, facts: AgeFacts)
   const { patient, birthDates, relationship, invitedMs } = facts
   const reachesAgeMs = (age: number): number =>
     Math.min(...birthDates.map((date) => birthdayMs(date, age)))
-  const leadMs = (label: string, windowMs: number): number => {
+  /** How long before the birthday a change comes: the margin, and a secret part of the window. */
+  const secretAdvanceMs = (label: string, windowMs: number): number => {
     const digest = Buffer.from(hmacSha256(secret, utf8Bytes(`${label} ${patient}`)))
     return MARGIN_MS + Number(digest.readBigUInt64BE() % BigInt(windowMs))
   }
   const isParent = relationship === 'parent'
   const isForChild = isParent || invitedMs < reachesAgeMs(ADULT_AGE)
   return {
-    lowerAtMs: isForChild ? reachesAgeMs(limitAge) - leadMs('fall', FALL_WINDOW_MS) : Infinity,
-    endMs: isParent ? reachesAgeMs(ADULT_AGE) - leadMs('end', END_WINDOW_MS) : Infinity,
+    lowerAtMs: isForChild
+      ? reachesAgeMs(limitAge) - secretAdvanceMs('fall', FALL_WINDOW_MS)
+      : Infinity,
+    endMs: isParent ? reachesAgeMs(ADULT_AGE) - secretAdvanceMs('end', END_WINDOW_MS) : Infinity,
   }
 }

@@ -1,6 +1,8 @@
 /**
  * Lowers and ends appointments as children grow up. Each check compares the ledger with the present
  * birth date, so a missed day, a restart and a corrected date need no handling of their own.
+ *
+ * To lower an appointment is to limit it to records of normal confidentiality (`N`).
  */
 import { mergedAccounts } from '../../../client/actions/merges.ts'
 import {
@@ -75,8 +77,8 @@ export class AgeWatch {
     for (const entry of this.#unchecked.splice(0, CHECKS_PER_PASS)) {
       context.signal.throwIfAborted()
       await applyAgeLimits(context, entry).catch((error: unknown) => failures.push(error))
-      // Completing a request does this too, but a gateway with restored data may have lost that
-      // request.
+      // Completing a request also ends the appointment that it replaces, but a gateway with
+      // restored data may have lost that request, so we repeat it here.
       const person = { name: entry.name, birthDate: entry.terms.birthDate }
       await endReplaced(context, entry.patient, person).catch((error: unknown) =>
         failures.push(error),

@@ -4,6 +4,9 @@
  * Entries are numbered and never change. Each is first left as a mark on the network, so a gateway
  * with older data finds the missing ones by counting. Marks are never removed, so the entry in one
  * is sealed with the patient's tag key, which her erasure destroys.
+ *
+ * A mark is a permanent note on the network that is found by its name (see
+ * rollback/network-marks.ts).
  */
 import type { HexKeys } from '../../../client/portal/approvals.ts'
 import type { AppointmentTerms } from '../../../client/portal/representatives.ts'

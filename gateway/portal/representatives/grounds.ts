@@ -1,6 +1,9 @@
 /**
  * Checks the grounds for appointing a representative: the relationship, proof and level of access
  * that staff record. Each step of an appointment checks again, because the facts can change.
+ *
+ * The level is the highest confidentiality that the representative may read: normal (`N`),
+ * restricted (`R`) or very restricted (`V`).
  */
 import { Type } from 'typebox'
 import { getDirectories } from '../../../client/actions/staff/get-directories.ts'

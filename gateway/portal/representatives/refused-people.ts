@@ -35,6 +35,7 @@ export function mayBeSamePerson(known: KnownPerson, { name, birthDate }: NamedPe
   )
 }
 
+/** Lists the holders of the accounts that the patient's refusals name, inherited ones too. */
 export async function findRefusedPeople(
   context: GatewayContext,
   patient: string,

@@ -106,7 +106,10 @@ async function hasChoicesOnPaper(context: GatewayContext, patient: string): Prom
   )
 }
 
-/** Throws `INVITATION_WAITING` while these keys need an officer's approval to claim the account. */
+/**
+ * Throws `INVITATION_WAITING` while these keys need an officer's approval to claim the account.
+ * They need it if the account is unclaimed, and has had a representative or has choices on paper.
+ */
 export async function requireTakeoverApproval(
   context: GatewayContext,
   patient: string,

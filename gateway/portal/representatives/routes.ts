@@ -91,7 +91,8 @@ export function serveRepresentatives(api: PortalApi, context: GatewayContext): v
       )
     if (open.length === 0) return { names: [] }
     await requireUnrefused(context, fromHex(patient), signer.account)
-    // An inviter can invent a request, so his own counts only once the patient can see it.
+    // An inviter can invent a request, so his own counts only once it has a petition on the ledger,
+    // which the patient can see.
     const hasRequestToJudge = await readLedger(context, (sources) =>
       open.some((request) => {
         if (request.hadPetition) return true
@@ -107,6 +108,7 @@ export function serveRepresentatives(api: PortalApi, context: GatewayContext): v
     appointment: await describeOwn(context, toHex(signer.account)),
   }))
 
+  // Records the grounds (relationship, proof and level) of a request that has none yet.
   api.signed('representative_check', checking, async ({ id, ...typed }, signer) => {
     await requireOfficerOrClerk(context, signer)
     requirePerson(signer)

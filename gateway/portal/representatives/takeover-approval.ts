@@ -32,6 +32,8 @@ export const takeoverApproval: ApprovalKind = {
   async begin(context, { patient, terms, confirmedBy }) {
     const { invitedBy } = terms as TakeoverTerms
     const officer = fromHex(confirmedBy!)
+    // The approver must be an officer, must not be the inviter under any of her accounts, and must
+    // not be refused by the patient.
     const mayConfirm = await readLedger(
       context,
       (sources) =>

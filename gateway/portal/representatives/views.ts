@@ -102,10 +102,11 @@ async function describeAppointed(
   if (found === undefined || (await closedAmong(context, [patient])).size > 0) return undefined
   const patientName = terms.patient.name
   if (found.isActing) {
-    if (!found.byStaff || found.level === terms.grounds.level)
-      return { patientName, state: 'completed' }
+    const isLowered = found.byStaff && found.level !== terms.grounds.level
+    if (!isLowered) return { patientName, state: 'completed' }
     return { patientName, state: 'completed', isLowered: true, changedMs: Number(found.sinceMs) }
   }
+  // It has ended: by a handover of the account, by the patient's age, or for another reason.
   const change = await readLedger(context, ({ reader }) => reader.get(keyChanges, fromHex(patient)))
   if (change?.cause === 'handover' && change.representatives.map(toHex).includes(terms.account))
     return { patientName, state: 'takenOver', changedMs: Number(change.timeMs) }

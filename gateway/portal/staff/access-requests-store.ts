@@ -38,6 +38,7 @@ export class AccessRequestStore {
   /** Counts and queues a request without looking at whom it is for. */
   accept(asker: string, request: SignedAccessRequest): Promise<void> {
     return this.#change('sent', asker, (items, nowMs) => {
+      // The limit counts today's requests, and older ones that are still queued.
       const counted = items.filter((each) => each.request || dayOf(each.timeMs) === dayOf(nowMs))
       if (counted.length >= LIMITS.perClinicianMax) {
         const message = `a clinician may send a hospital ${LIMITS.perClinicianMax} requests a day`
@@ -104,16 +105,25 @@ export class AccessRequestStore {
   }: AccessRequestTerms['identifier']): Promise<string | undefined> {
     const { door: custodian } = this.#context.institution
     const wanted = toIdentity({ identifiers: [{ system: system ?? '', value }] })
-    const accounts = system === undefined ? [] : await custodian.findAccounts(wanted)
-    if (system === undefined) {
-      const text = wanted.identifiers[0]!.value.toLowerCase()
-      // This search also matches names and account ids, which must not reach anybody.
-      for (const { account } of await custodian.searchPatients(text)) {
-        const { identifiers } = await custodian.identity(account)
-        if (identifiers.some((each) => each.value.toLowerCase() === text)) accounts.push(account)
-      }
-    }
+    const accounts =
+      system === undefined
+        ? await this.#findInAnySystem(wanted.identifiers[0]!.value)
+        : await custodian.findAccounts(wanted)
     return accounts.length === 1 ? toHex(accounts[0]!) : undefined
+  }
+
+  /** Finds the accounts that have an identifier with this value, in whatever case. */
+  async #findInAnySystem(value: string): Promise<Uint8Array[]> {
+    const { door: custodian } = this.#context.institution
+    const text = value.toLowerCase()
+    const accounts: Uint8Array[] = []
+    // The search also matches names and account ids, which must not reach anybody, so each match
+    // is checked against its identifiers.
+    for (const { account } of await custodian.searchPatients(text)) {
+      const { identifiers } = await custodian.identity(account)
+      if (identifiers.some((each) => each.value.toLowerCase() === text)) accounts.push(account)
+    }
+    return accounts
   }
 
   #nowMs(): number {

@@ -67,15 +67,22 @@ function checkKeys(source: NonNullable<FhirClientSettings['keys']>): void {
   if (new Set(names).size < names.length) throw badRequest('keys must each have their own kid')
 }
 
+const isShortTrimmedLine = (text: string): boolean =>
+  text === printable(text).trim().toWellFormed().slice(0, DIRECTORY_LIMITS.charactersMax)
+
+/** Whether Stele understands a scope. One that it does not understand grants not even itself. */
+const isSupportedScope = (scope: string): boolean =>
+  new ApplicationScopes(scope).narrow(scope) !== ''
+
 /** Throws `GATEWAY_BAD_REQUEST` for the first setting that is invalid. */
 export function checkSettings(settings: FhirClientSettings): void {
   const { name, scopes, keys, readBack, redirectUris = [], endpoints = [] } = settings
   const fault = settingsFault(settings)
   if (fault) throw badRequest(`${fault.field} ${fault.rule}`)
-  if (name !== printable(name).trim().toWellFormed().slice(0, DIRECTORY_LIMITS.charactersMax))
+  if (!isShortTrimmedLine(name))
     throw badRequest('name must be one short line of text, without spaces around it')
   for (const scope of scopes.trim().split(/\s+/)) {
-    if (new ApplicationScopes(scope).narrow(scope) === '')
+    if (!isSupportedScope(scope))
       throw badRequest(`scopes must be SMART scopes such as system/Patient.rs, not "${scope}"`)
   }
   if (keys !== undefined) checkKeys(keys)

@@ -1,4 +1,9 @@
-/** Lets an administrator add, list, change and remove the clients of the FHIR API. */
+/**
+ * Lets an administrator add, list, change and remove the clients of the FHIR API.
+ *
+ * A client is either in the configuration file, or registered through these methods. Read-back is a
+ * client's right to read every chart of this institution.
+ */
 import { isDeepStrictEqual } from 'node:util'
 import { Type, type Static } from 'typebox'
 import { withdrawReadBack } from '../../../client/actions/staff/read-back.ts'
@@ -49,6 +54,7 @@ export function serveClients(api: PortalApi, context: GatewayContext): void {
     ...entry,
     account: await findClientAccount(context, entry.settings.id),
   })
+  /** Runs a change of a registered client under the lock. A configured client is refused. */
   async function change(
     id: string,
     signer: Signer,
@@ -58,7 +64,8 @@ export function serveClients(api: PortalApi, context: GatewayContext): void {
     if (context.config.clients.some((each) => each.id === id))
       throw conflict(`the client ${id} is in the configuration file, and can be changed only there`)
     const entry = await context.locks.run('registering clients', task)
-    // Other changes must not fail once they are in force, or a new secret would never be shown.
+    // Only a removal waits for the network. Other changes must not fail once they are in force, or
+    // a new secret would never be shown.
     if (entry.state === 'removed') await context.service(NetworkMarks).confirm()
     return withAccount(entry)
   }
@@ -131,9 +138,10 @@ async function requireAllowedChange(
   checkSettings(settings)
   if (context.config.clients.some((each) => each.name.toLowerCase() === name.toLowerCase()))
     throw conflict('a client of the configuration file has this name')
-  if (before?.state !== 'registered') await requireUnused(context, id)
-  // Otherwise tokens and subscriptions from before the signature would get read-back.
-  else if (readBack !== before.settings.readBack)
+  const isRegistered = before?.state === 'registered'
+  if (!isRegistered) await requireUnused(context, id)
+  // Tokens and subscriptions from before the signature would get read-back, so it cannot change.
+  if (isRegistered && readBack !== before.settings.readBack)
     throw badRequest('readBack cannot be changed; add a client with another id')
   if (readBack) await requireApproval(context, params)
   // Notifications go into the institution's own network, so their addresses are the operator's.
@@ -142,6 +150,7 @@ async function requireAllowedChange(
     throw forbidden('only the operator may add endpoints, with `stele client change`')
 }
 
+/** Removes a client, and ends its read-back. Its entry stays, so that its id is never reused. */
 async function remove(context: GatewayContext, id: string, signer: Signer): Promise<FhirClient> {
   const clients = context.service(Clients)
   let entry = clients.registrations.get(id)
@@ -164,7 +173,7 @@ async function remove(context: GatewayContext, id: string, signer: Signer): Prom
  */
 async function endReadBack(context: GatewayContext, account: Uint8Array): Promise<void> {
   await withdrawReadBack(context.institution.client, { account }).catch((error: unknown) => {
-    // Protocol 2 has only the group.
+    // Protocol 2 has no approval to withdraw, only the group membership that is ended below.
     if (errorCode(error) !== 'UPGRADE_VOTE_MISSING') throw error
   })
   const { held } = await readStanding(context, account)

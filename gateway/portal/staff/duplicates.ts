@@ -32,7 +32,7 @@ export async function listDuplicates(
   const found = await Promise.all(
     pairs.slice(skip, skip + PAGE).map((pair) => describe(context, pair)),
   )
-  // A chart whose erasure waits shows no details.
+  // A chart whose erasure waits shows no identifiers, so a pair without them is left out.
   const items = found.filter(
     ({ state, from, into }) =>
       state !== 'merged' && from.identifiers.length > 0 && into.identifiers.length > 0,

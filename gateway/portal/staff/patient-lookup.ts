@@ -41,6 +41,7 @@ export async function matchingAccounts(
   const [, name = text, day] = /^(.+) born (\d{4}-\d\d-\d\d)$/.exec(text) ?? []
   const words = wordsOf(name)
   const born = day === undefined ? [] : [[{ from: day, to: day }]]
+  // A stored birth date may be only a year or a month, so a prefix of the day is enough.
   const exact = (await custodian.searchPatients(name)).filter(
     ({ birthDate }) => day?.startsWith(birthDate) ?? true,
   )

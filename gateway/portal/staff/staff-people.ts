@@ -73,6 +73,8 @@ export function serveStaffPeople(api: PortalApi, context: GatewayContext): void 
     return {}
   })
 
+  // Records that a sign-in, the account that the gateway made for a token, is its holder's only
+  // one.
   define('markOnlyStaffAccount', one, async ({ account }, signer) => {
     addToLog(signer, { staff: account })
     const person = await requireColleague(context, signer, account)

@@ -35,7 +35,9 @@ export class StaffRenewals {
   renewByMs(account: string, certified: Certifications): number | undefined {
     const nowMs = this.#context.institution.client.nowMs()
     const ends = STAFF_ATTRIBUTES.flatMap((name) => {
-      const { value: word = '', untilMs = 0 } = certified[name] ?? {}
+      const certification = certified[name]
+      if (certification === undefined) return []
+      const { value: word, untilMs } = certification
       if (untilMs <= nowMs || untilMs > nowMs + WARNING_MS) return []
       if (name === 'specialty') return [untilMs]
       const key = this.#context.secret(`certifications ${account}`)
@@ -62,6 +64,9 @@ export class StaffRenewals {
     })
   }
 
+  /**
+   * Finds the staff accounts that need a renewal, without those that have left or are suspended.
+   */
   async #scan(): Promise<Set<string>> {
     const { institution, signal } = this.#context
     const { client, member } = institution

@@ -72,22 +72,23 @@ async function listStaff(
     .filter(({ name }) => name.toLowerCase().includes(wanted))
     .filter(({ account }) => only === undefined || toHex(account) === only)
     .sort((a, b) => a.name.localeCompare(b.name))
-  const isDue = (account: Uint8Array): number => Number(renewals.due.has(toHex(account)))
-  if (search === '') matches.sort((a, b) => isDue(b.account) - isDue(a.account))
+  // An empty search puts those first whose certifications need a renewal.
+  const urgency = (account: Uint8Array): number => (renewals.due.has(toHex(account)) ? 1 : 0)
+  if (search === '') matches.sort((a, b) => urgency(b.account) - urgency(a.account))
   // A search is cut short, because each entry costs five state proofs.
   const entries = search === undefined ? matches : matches.slice(0, MATCHES_MAX)
   const shown = entries.map(({ account }) => account)
   const accountsOf = await provenPeople(client, shown)
-  const listed = new Map(directory?.staff.map((entry) => [toHex(entry.account), entry]))
+  const entryById = new Map(directory?.staff.map((entry) => [toHex(entry.account), entry]))
   const shownAndLinked = new Set([...shown, ...withLinked(accountsOf, shown)].map(toHex))
-  const ids = [...shownAndLinked].filter((id) => listed.has(id))
+  const ids = [...shownAndLinked].filter((id) => entryById.has(id))
   const certifiedOf = await readCertified(context.institution, ids.map(fromHex))
   const lenders = await readLenders(
     context,
     ids.filter((id) => accountsOf(fromHex(id)).length > 1),
   )
   const staff = ids.flatMap((id): StaffMember[] => {
-    const { account, name, left } = listed.get(id)!
+    const { account, name, left } = entryById.get(id)!
     const person = accountsOf(account)
     const own = person.find((each) => equalBytes(each.account, account))
     if (own === undefined || !isStaffOf(member, own)) return []
@@ -117,8 +118,10 @@ export function serveStaff(api: PortalApi, context: GatewayContext): void {
     const ids = attribute === 'licence' ? person.map(({ account }) => account) : [fromHex(id)]
     if (certified === null) {
       const certifiedOf = await readCertified(context.institution, ids)
-      const held = ids.filter((account) => attribute in certifiedOf(account))
-      await Promise.all(held.map((account) => decertifyAttribute(client, { account, attribute })))
+      const certifiedIds = ids.filter((account) => attribute in certifiedOf(account))
+      await Promise.all(
+        certifiedIds.map((account) => decertifyAttribute(client, { account, attribute })),
+      )
       return {}
     }
     const words = Object.keys(attributeValues(attribute)!)

@@ -29,7 +29,8 @@ export function serveUpkeep(api: PortalApi, context: GatewayContext): void {
 
 async function gatherUpkeep(context: GatewayContext): Promise<Upkeep> {
   const { config, institution, logger, signal } = context
-  // `OwnNode.ask` would turn the read cache off after a failure, which a status page must not cause.
+  // We call the node directly, because `OwnNode.ask` would turn the read cache off after a failure,
+  // which a status page must not cause.
   const node = context.service(OwnNode).client
   const options = { signal, timeoutMs: TIMEOUT_MS, retries: 0 }
   const asUnknown = (error: unknown): undefined => {

@@ -81,6 +81,7 @@ const describeUpgrade = (upgrade: PolicyUpgrade | undefined): PolicyUpgradeRevie
   proposal: upgrade?.proposal ? toHex(upgrade.proposal.id) : null,
 })
 
+/** Proposes the upgrade of the network's policy, unless none is due or it is proposed already. */
 async function proposeUpgrade({ client, member }: Institution): Promise<PolicyUpgradeReview> {
   const upgrade = await findPolicyUpgrade(client)
   if (upgrade === undefined || upgrade.proposal !== undefined) return describeUpgrade(upgrade)
@@ -113,6 +114,7 @@ async function yesBallotText(
   })
 }
 
+/** Works out what a change of membership does to the key shares that nodes hold for records. */
 async function shareEffects(
   client: Client,
   proposal: RpcProposal,
@@ -127,6 +129,7 @@ async function shareEffects(
   })
 }
 
+/** Tells what a proposal would lose or risk, and which text a yes ballot must carry. */
 async function review(institution: Institution, id: string): Promise<ProposalReview> {
   const membership = await institution.client.call('cluster_membership', {})
   const found = membership.proposals.find(({ proposal }) => proposal === id)
@@ -141,6 +144,7 @@ async function review(institution: Institution, id: string): Promise<ProposalRev
   }
 }
 
+/** Checks that the institution's governance key signed the ballot, and casts it. Safe to repeat. */
 export async function castSignedBallot(
   institution: Institution,
   params: Static<typeof ballotParams>,
@@ -159,8 +163,8 @@ export async function castSignedBallot(
   else await voteOnChange(institution, { ballot, signature }, membership)
 }
 
-/** Whether this vote was cast before, which makes it a retry. Throws if the other one was. */
-function isCast(earlier: string | undefined, { vote }: BallotContent): boolean {
+/** Whether the institution has already cast this vote. Throws if it has cast the opposite one. */
+function isRepeatedVote(earlier: string | undefined, { vote }: BallotContent): boolean {
   if (earlier === undefined) return false
   if (earlier === vote) return true
   throw refuse('this institution has already voted, and a vote cannot be changed')
@@ -172,7 +176,7 @@ async function voteOnPolicy({ client, member }: Institution, signed: SignedBallo
     ({ id }) => toHex(id) === toHex(ballot.proposal),
   )
   const earlier = (['yes', 'no'] as const).find((vote) => found?.[vote].includes(member))
-  if (isCast(earlier, ballot)) return
+  if (isRepeatedVote(earlier, ballot)) return
   if (found?.state !== 'open') throw refuse('the proposal is not open')
   if (ballot.vote === 'yes') await requireValid(found.source)
   const args = { proposer: found.member, ...signed }
@@ -200,7 +204,7 @@ async function voteOnChange(
 ): Promise<void> {
   const { ballot } = signed
   const found = membership.proposals.find(({ proposal }) => proposal === toHex(ballot.proposal))
-  if (isCast(found?.ballots.find((each) => each.member === member)?.vote, ballot)) return
+  if (isRepeatedVote(found?.ballots.find((each) => each.member === member)?.vote, ballot)) return
   if (found?.state !== 'open') throw refuse('the proposal is not open')
   if (ballot.vote === 'yes') await requireSafe(client, found, membership)
   await sendAndWait(client, { contract: 'membership', call: 'vote', args: signed })
