@@ -1,6 +1,8 @@
 /**
  * Assembles a gateway that shares a database with others. Its listeners relay every request to the
  * gateway that has the lease, which may be this one.
+ *
+ * A term is one unbroken time with the lease. Each gets a new context and new services.
  */
 import type { HealthCheck } from '../institution/core/health-checks.ts'
 import { loadValidator } from '../interop/validation/validate.ts'

@@ -1,6 +1,9 @@
 /**
  * Implements `--start-afresh`, which accepts the loss of a gateway's data (see clients/mark.ts). It
  * starts no gateway, so that the flag cannot be left in a service unit.
+ *
+ * The store `mark` says whether the data is known to be the institution's. Setting its state to
+ * `own` declares that it is, so the next start no longer refuses the empty data as lost.
  */
 import { join } from 'node:path'
 import { takeLock } from '../host/lock.ts'
@@ -13,11 +16,12 @@ import { databaseStorage, folderStorage, type Storage } from './database/storage
 export async function startAfresh(config: GatewayConfig, passphrase: string): Promise<void> {
   const key = deriveSecret(await gatewayKeyOf(config, passphrase), 'store mark')
   const folder = config.file(config.dataDir)
-  const accept = async (storage: Storage): Promise<void> => {
+  const declareDataOwn = async (storage: Storage): Promise<void> => {
     const store = await Store.open({ directory: 'mark', storage }, key)
     await store.put('state', 'own')
   }
-  if (config.database) return withDatabase(config, ({ pool }) => accept(databaseStorage(pool)))
+  if (config.database)
+    return withDatabase(config, ({ pool }) => declareDataOwn(databaseStorage(pool)))
   const unlock = await takeLock(join(folder, 'lock'))
-  await accept(folderStorage(folder)).finally(unlock)
+  await declareDataOwn(folderStorage(folder)).finally(unlock)
 }

@@ -46,22 +46,23 @@ interface Sources extends PolicySources {
 export function upheldCharts(sources: Sources, approval: Approval): ApprovedChart[] | undefined {
   const { owner, reader, charts, untilMs } = approval
   // No check is skipped, so that one round of proofs fetches the rows of all.
-  const held = charts.filter((chart) =>
+  const validCharts = charts.filter((chart) =>
     [
       isUnerased(sources, chart),
       !('key' in chart) || stillSigns(sources, chart, approval),
       !('consent' in chart) || hasConsent(sources, chart, reader.account),
     ].every(Boolean),
   )
-  const holds = [
+  const conditions = [
     sources.timeMs < untilMs,
-    held[0] === charts[0],
+    // The first chart must be among the valid ones.
+    validCharts[0] === charts[0],
     stillSigns(sources, owner, approval),
     reader.profile.kind === 'clinician'
-      ? isValidProxy(sources, approval)
+      ? isValidStandIn(sources, approval)
       : isUnerased(sources, owner),
   ]
-  return holds.every(Boolean) ? held : undefined
+  return conditions.every(Boolean) ? validCharts : undefined
 }
 
 function isUnerased({ reader, protocol }: Sources, { account }: ApprovedChart): boolean {
@@ -97,17 +98,19 @@ function hasConsent(
 }
 
 /** Whether the linked account has the clinician's consents, refusals and role, and no more rights. */
-function isValidProxy(sources: Sources, approval: Approval): boolean {
+function isValidStandIn(sources: Sources, approval: Approval): boolean {
   const { reader, timeMs } = sources
   const own = fromHex(approval.owner.account)
   const linked = fromHex(approval.reader.account)
   const clinician = personRowOf(sources, own)
-  const proxy = personRowOf(sources, linked)
-  const refusing = new Set([linked, ...proxy.links.map(({ account }) => account)].map(toHex))
+  const standIn = personRowOf(sources, linked)
+  const refusing = new Set([linked, ...standIn.links.map(({ account }) => account)].map(toHex))
   const { member } = reader.get(accounts, own)!
   const roles = [own, linked].map((id) => certifiedValue(reader, id, 'role', member, timeMs))
   return (
-    lendersTo(sources, linked, proxy).some((each) => equalBytes(each, own)) &&
+    // In order: it uses her consents, it is linked to all her other accounts and so bound by their
+    // refusals, both have the approved role, and the policy allows it no more.
+    lendersTo(sources, linked, standIn).some((each) => equalBytes(each, own)) &&
     clinician.links.every(({ account }) => refusing.has(toHex(account))) &&
     roles.every((role) => role === ROLES[approval.reader.profile.role!]) &&
     isWithinPolicyOf(sources, own, linked)
@@ -123,12 +126,12 @@ function isWithinPolicyOf(sources: Sources, own: Uint8Array, linked: Uint8Array)
     (['query', 'read'] as const).map((action) => ({ custodian, action, emergency: false })),
   )
   return uses.every((use) => {
-    const [clinician, proxy] = [own, linked].map((requester) =>
+    const [clinician, standIn] = [own, linked].map((requester) =>
       policyJudge(sources, { ...use, requester, purpose: 'TREAT' }),
     )
     return COARSE_CLASSES.every((coarse) =>
       CONFIDENTIALITIES.every(
-        (level) => clinician!.on(coarse, level).allowed || !proxy!.on(coarse, level).allowed,
+        (level) => clinician!.on(coarse, level).allowed || !standIn!.on(coarse, level).allowed,
       ),
     )
   })

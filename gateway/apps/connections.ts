@@ -1,6 +1,9 @@
 /**
  * Stores connections, each of which is one person's approval of one SMART application. The ledger
  * is asked before each use, so a revoked consent or a lost key ends a connection at once.
+ *
+ * Each person's connections are stored as one list, under a pseudonym of her account. The owner is
+ * the person who approved, and the reader is the account under which the application reads.
  */
 import { randomUUID } from 'node:crypto'
 import { resumptionsOf } from '../../contracts/identity/resumptions.ts'
@@ -25,11 +28,12 @@ interface Connection extends Approval {
   readonly id: string
 }
 
-/** One person's limit. A further connection ends that application's oldest, or else her oldest. */
+/** The most connections that one person can have. */
 const CONNECTIONS_MAX = 64
 const LIST_BYTES_MAX = CONNECTIONS_MAX * 32 * 1024
 
 const listOf = (id: string): string => id.split('.', 1)[0]!
+/** Whether a patient approved. Only then does the application read under a service account. */
 const isOfPatient = ({ reader }: Approval): boolean => reader.profile.kind === 'service'
 
 /**
@@ -50,6 +54,13 @@ function supersedes(approval: Approval, earlier: Approval): boolean {
     .split(' ')
     .filter((word) => word === 'offline_access' || parseScope(word))
   return chosen.some((word) => approved.narrow(word) !== word)
+}
+
+/** Drops one connection from a full list: the same application's oldest, or else the oldest. */
+function withRoomFor({ client }: Approval, list: Connection[]): Connection[] {
+  if (list.length < CONNECTIONS_MAX) return list
+  const oldest = list.find((each) => each.client === client) ?? list[0]
+  return list.filter((each) => each !== oldest)
 }
 
 const accountsIn = ({ owner, charts }: Approval): string[] =>
@@ -86,9 +97,7 @@ export class Connections {
     const id = `${this.#pseudonym(approval.owner.account)}.${randomUUID()}`
     await this.#change(listOf(id), (before) => {
       const list = before.filter((each) => !supersedes(approval, each))
-      const oldest = list.find(({ client }) => client === approval.client) ?? list[0]
-      const kept = list.filter((each) => list.length < CONNECTIONS_MAX || each !== oldest)
-      return [...kept, { ...approval, id }]
+      return [...withRoomFor(approval, list), { ...approval, id }]
     })
     return id
   }
@@ -102,6 +111,8 @@ export class Connections {
     const client = found && this.#context.service(Clients).get(found.client)
     if (found === undefined || client === undefined) return undefined
     const isPatient = isOfPatient(found)
+    // The scope is what was asked for, cut down to the approval, then to the client's registration,
+    // and then to the writes that the gateway allows.
     const approved = new ApplicationScopes(client.scopes).narrow(
       new ApplicationScopes(found.scope).narrow(asked),
     )
@@ -134,10 +145,12 @@ export class Connections {
       author,
     }
     if (!isPatient) return { ...grant, purpose: 'TREAT', isForAnyPatient: isForAnyPatient(found) }
+    // A patient's `fhirUser` is her Patient resource, so these scopes must let it be read.
     const namesUser = scope.split(' ').some((each) => each === 'fhirUser' || each === 'profile')
     return { ...grant, scope: namesUser ? `${scope} patient/Patient.r` : scope, purpose: 'PATRQT' }
   }
 
+  /** Returns SMART's launch context. `sub` is a pseudonym that differs for each application. */
   async contextOf(
     id: string,
   ): Promise<{ sub: string; patient?: string; fhirUser: string } | undefined> {
@@ -199,6 +212,7 @@ export class Connections {
     )
   }
 
+  /** Asks the ledger for which charts the approval still holds. Undefined if it has ended. */
   async #findValidCharts(approval: Approval): Promise<ApprovedChart[] | undefined> {
     const { institution, signal } = this.#context
     const { genesis, periods } = institution.client.chain

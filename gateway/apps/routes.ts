@@ -28,6 +28,8 @@ const LAUNCHES = { max: 10_000, ttl: 600_000 }
 /** The longest life of a connection. A patient's also ends with her consent. */
 const LIFETIME_MS = { patient: 367 * DAY_MS, clinician: DAY_MS / 2 }
 const CHARTS = { maxItems: 32, uniqueItems: true }
+/** The limit of write scopes that allows none. */
+const NO_WRITES = ''
 const KNOWN_TYPES = new Set(['*', ...RESOURCE_TYPES])
 
 const name = Type.String({ maxLength: 256 })
@@ -59,6 +61,7 @@ function requirePerson(signer: Signer): void {
   if (!signer.isOwn || signer.kind !== 'patient') requireClinician(signer)
 }
 
+/** Whether the scopes include `launch/patient` or any `patient/` scope. */
 const needsPatient = (scope: string): boolean => /(?:^| )(?:launch\/patient|patient\/)/.test(scope)
 
 const describeScopes = (scope: string): AppRead[] =>
@@ -86,9 +89,10 @@ export function serveApps(api: PortalApi, context: GatewayContext): void {
         throw notFound('this launch has ended, or is of another person or application')
       if (spendsLaunch) launches.delete(launch)
     }
-    // Before protocol 3 a chart has a fixed size, which a patient's application could use up.
+    // `limit` is the scopes that may write. Before protocol 3 there are none, because a chart then
+    // has a fixed size, which a patient's application could use up.
     const limit = connections.isForPatientsOnly
-      ? ''
+      ? NO_WRITES
       : widestWriteScopes(context.config, signer.kind === 'patient')
     return { client, scope, limit, launched, redirectUri }
   }
@@ -121,7 +125,7 @@ export function serveApps(api: PortalApi, context: GatewayContext): void {
       name: client.name,
       returnsTo: protocol.startsWith('http') ? host : protocol.slice(0, -1),
       context: words.filter((word) => parseScope(word) === undefined),
-      reads: describeScopes(withinLimit('', scope)),
+      reads: describeScopes(withinLimit(NO_WRITES, scope)),
       writes: describeScopes(new ApplicationScopes(limit).narrow(scope)).map((each) => ({
         ...each,
         permissions: parseScope(each.scope)!.permissions.join(''),
@@ -134,8 +138,10 @@ export function serveApps(api: PortalApi, context: GatewayContext): void {
     const { client } = checkRequest(request, signer)
     const { account } = await readerFor(context, signer, client)
     if (signer.kind === 'patient') return { account, mustConfirm: false }
+    // A clinician's applications read under a stand-in account, which she must confirm as hers.
     const isConfirmed = await linkStandIn(context, signer, account)
-    // A new confirmation must not bring back what she ended by withdrawing the last.
+    // A new confirmation must not bring back the connections that she ended by withdrawing the last
+    // one, so they are deleted now.
     if (!isConfirmed) await connections.endAllOf(toHex(signer.account))
     return { account, mustConfirm: !isConfirmed }
   })
@@ -149,6 +155,7 @@ export function serveApps(api: PortalApi, context: GatewayContext): void {
     } = checkRequest(params.request, signer, { spendsLaunch: true })
     const scope = new ApplicationScopes(withinLimit(limit, asked)).narrow(params.scope)
     const isPatient = signer.kind === 'patient'
+    // A patient proves each account as hers. A clinician's come from the launch, or her choice.
     const charts = isPatient
       ? await verifyCharts(params, signer)
       : (launched?.accounts ?? params.accounts ?? []).map((account) => ({ account }))

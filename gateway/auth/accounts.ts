@@ -1,6 +1,10 @@
 /**
  * Gives each system and member of staff a ledger account of its own, so the trail names them, and
  * admits a caller only while the ledger does.
+ *
+ * A profile is what the configuration or a token states about a caller. The gateway certifies it on
+ * the ledger: role, licence and read-back, which is the right to read the institution's own charts.
+ * `held` is what the account has there now, and a plan lists the changes that are due.
  */
 import { publishDirectory } from '../../client/actions/staff/publish-directory.ts'
 import type { Client } from '../../client/create-client.ts'
@@ -45,8 +49,8 @@ interface CachedCaller {
   enrolled: Enrolled
   /** The newest token's profile, so that two valid tokens cannot switch a role back and forth. */
   newest: Profile
-  /** The ledger knows that the account is a sign-in. */
-  isMarked?: boolean
+  /** The ledger knows that the account is a member of staff's sign-in. */
+  isDeclaredSignIn?: boolean
 }
 
 export class CallerAccounts {
@@ -69,42 +73,48 @@ export class CallerAccounts {
   async admit(asked: Profile): Promise<Admitted> {
     const clients = this.#context.service(Clients)
     if (clients.wasRemoved(asked)) throw unauthenticated('the client is no longer registered')
-    // Work that began before a client was changed must not certify its former role again.
+    // Work that began before a client was changed must not certify its former role again, so a
+    // registered client's present settings replace those asked for.
     const system = clients.ofProfile(asked)
     await this.#context.service(GatewayMark).require(system?.isRegistered)
     const stated = system?.isRegistered
       ? { ...asked, name: system.name, role: system.role, readBack: system.readBack }
       : asked
     const { id, accountOf } = stated
+    // A profile without an account of its own is admitted as the one whose account it uses.
     if (accountOf !== undefined) {
       const shared = await this.admit({ ...stated, id: accountOf, accountOf: undefined })
       return { ...shared, profile: { ...shared.profile, id, accountOf } }
     }
     const caller = this.#callers.get(stated.id) ?? (await this.#load(stated))
-    if ((stated.issuedAtS ?? Infinity) >= (caller.newest.issuedAtS ?? 0)) caller.newest = stated
+    if (isAtLeastAsNew(stated, caller.newest)) caller.newest = stated
     const approving = stated.readBack
       ? this.#context.service(ReadBackApprovals).require(caller.client.signer().id)
       : undefined
-    // Asked together to save round trips. A missing approval is thrown below, after the name is published.
-    const [checked] = await Promise.all([this.#check(caller), Promise.allSettled([approving])])
-    // Mark it before certifying a role, so that it never reads without its colleagues' refusals.
-    if (stated.kind === 'clinician' && !stated.isStandIn && !caller.isMarked)
-      await this.#markSignIn(caller)
+    // Both are asked together to save round trips. A missing approval is thrown below, after the
+    // name is published.
+    const [checked] = await Promise.all([
+      this.#readAndPlan(caller),
+      Promise.allSettled([approving]),
+    ])
+    // Declare the sign-in before certifying a role, so that the account never reads without the
+    // refusals that name its colleagues.
+    if (stated.kind === 'clinician' && !stated.isStandIn && !caller.isDeclaredSignIn)
+      await this.#declareSignIn(caller)
     if (hasNewName(caller)) await this.#publishName(caller)
     await approving
-    const isUnchanged = isCurrent(caller, checked.plan)
+    const isUnchanged = needsNoChange(caller, checked.plan)
     const held = isUnchanged ? checked.held : await this.#certify(caller)
     if (stated.kind === 'clinician') await this.#refreshName(caller)
     const nowMs = Date.now()
+    const hasReadBack = nowMs < (held.readBack?.untilMs ?? 0)
     // An administrator alone can replace this client's keys, so its account must not read back.
-    if (system?.isRegistered && !system.readBack && nowMs < (held.readBack?.untilMs ?? 0))
-      throw forbidden(UNSIGNED_READ_BACK)
-    const roleValue = held.role && nowMs < held.role.untilMs ? held.role.value : undefined
+    if (system?.isRegistered && !system.readBack && hasReadBack) throw forbidden(UNSIGNED_READ_BACK)
     const profile = {
       ...stated,
       name: caller.enrolled.name,
-      role: (Object.keys(ROLES) as Role[]).find((role) => ROLES[role] === roleValue),
-      readBack: stated.readBack && nowMs < (held.readBack?.untilMs ?? 0),
+      role: roleInForce(held, nowMs),
+      readBack: stated.readBack && hasReadBack,
     }
     return { client: caller.client, profile, height: isUnchanged ? checked.height : undefined }
   }
@@ -124,7 +134,7 @@ export class CallerAccounts {
   }
 
   /** Reads what the account holds, and plans the changes. Throws if the caller is shut out. */
-  async #check({
+  async #readAndPlan({
     enrolled,
     newest,
   }: CachedCaller): Promise<{ held: Held; plan: Plan; height: number | undefined }> {
@@ -141,9 +151,9 @@ export class CallerAccounts {
     return { held, plan, height }
   }
 
-  #markSignIn(caller: CachedCaller): Promise<void> {
+  #declareSignIn(caller: CachedCaller): Promise<void> {
     return this.#exclusive(caller.enrolled.id, async () => {
-      caller.isMarked ||= await markSignIn(this.#context, fromHex(caller.enrolled.account))
+      caller.isDeclaredSignIn ||= await markSignIn(this.#context, fromHex(caller.enrolled.account))
     })
   }
 
@@ -153,12 +163,14 @@ export class CallerAccounts {
     const account = fromHex(caller.enrolled.account)
     return this.#exclusive(caller.enrolled.id, async () => {
       // Read again just before writing, because the ledger cannot make a write conditional.
-      const { held, plan } = await this.#check(caller)
+      const { held, plan } = await this.#readAndPlan(caller)
       const writes = await Promise.allSettled(
         plan.changes.map(([fact, change]) => writeFact(context, account, fact, change)),
       )
       const failed = plan.changes.filter((_, at) => writes[at]!.status === 'rejected')
       const before = historyOf(caller.enrolled).granted
+      // A fact that is granted but missing counts as withdrawn, so one whose first write failed
+      // must not be remembered as granted.
       const granted = plan.granted.filter(
         (fact) => before.includes(fact) || !failed.some(([each]) => each === fact),
       )
@@ -221,5 +233,14 @@ export class CallerAccounts {
 const hasNewName = ({ enrolled, newest }: CachedCaller): boolean =>
   enrolled.isUnlisted === true || (newest.kind === 'service' && newest.name !== enrolled.name)
 
-const isCurrent = ({ enrolled }: CachedCaller, { changes, granted }: Plan): boolean =>
+/** Compares the times of two profiles' tokens. A profile without a token always counts as new. */
+const isAtLeastAsNew = (profile: Profile, other: Profile): boolean =>
+  (profile.issuedAtS ?? Infinity) >= (other.issuedAtS ?? 0)
+
+function roleInForce({ role }: Held, nowMs: number): Role | undefined {
+  const value = role && nowMs < role.untilMs ? role.value : undefined
+  return (Object.keys(ROLES) as Role[]).find((name) => ROLES[name] === value)
+}
+
+const needsNoChange = ({ enrolled }: CachedCaller, { changes, granted }: Plan): boolean =>
   changes.length === 0 && granted.join() === historyOf(enrolled).granted.join()

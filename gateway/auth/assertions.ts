@@ -27,6 +27,7 @@ export class Assertions {
     this.used = () => context.store('assertions', { ...NO_PATIENTS, expiresAt: (endMs) => endMs })
   }
 
+  /** Checks the form's assertion, uses it up, and returns its client. Throws unless it is valid. */
   async verify(
     form: URLSearchParams,
     audience: string | string[],

@@ -95,6 +95,7 @@ export async function callerOf(
   }
 }
 
+/** Returns the scopes for `Caller.scopes`. An application gets only those that write. */
 function parseGrantScopes({ connection, author, scope }: Grant): Caller['scopes'] {
   if (connection === undefined) return new Scopes(scope)
   return new WriteScopes(author ? scope : '')

@@ -28,7 +28,9 @@ const CERTIFIED_MS = 30 * DAY_MS
  */
 const MARK_RANGE_MS = 2 ** 20
 
+/** What is certified for an account on the ledger now, expired or not. */
 export type Held = Readonly<Partial<Record<Fact, Certification | undefined>>>
+/** The value that each fact should have, or undefined if the caller should not have it. */
 export type Wanted = Readonly<Record<Fact, number | undefined>>
 
 export const wantedFor = (role: Role | undefined, readBack: boolean): Wanted => ({
@@ -62,15 +64,26 @@ export function planCertifications(
   { held, wanted, history }: { held: Held; wanted: Wanted; history: History },
   nowMs: number,
 ): Plan {
-  const isOwn = (fact: Fact, { value, untilMs }: Certification): boolean =>
+  const isByGateway = (fact: Fact, { value, untilMs }: Certification): boolean =>
     isMarked(key, fact, { value, untilMs }) ||
     (untilMs === history.unmarked.untilMs && value === history.unmarked.values[fact])
+  /** Whether an administrator lapsed the licence, or withdrew a wanted fact or let it expire. */
   const hasEnded = (fact: Fact): boolean => {
     const row = held[fact]
     if (fact === 'licence' && row?.value === LICENCES.lapsed) return true
     if (wanted[fact] === undefined) return false
     if (row === undefined) return history.granted.includes(fact)
-    return row.untilMs <= nowMs && !isOwn(fact, row)
+    return row.untilMs <= nowMs && !isByGateway(fact, row)
+  }
+  /**
+   * Whether a wanted fact must be written. A missing one is written unless it was withdrawn. The
+   * gateway's own is written again if its value differs, or half of its time is over.
+   */
+  const isDue = (fact: Fact, value: number): boolean => {
+    const row = held[fact]
+    if (row === undefined) return !history.granted.includes(fact)
+    if (!isByGateway(fact, row)) return false
+    return row.value !== value || row.untilMs - nowMs < CERTIFIED_MS / 2
   }
   const ended = (['role', 'licence'] as const).find(hasEnded)
   if (ended !== undefined) return { ended, changes: [], granted: history.granted }
@@ -83,17 +96,13 @@ export function planCertifications(
     if (value === undefined) {
       // Turning `readBack` off must also end a membership that an administrator has restored.
       const isTurnedOff = fact === 'readBack' && granted.has(fact)
-      if (row === undefined || !(isOwn(fact, row) || isTurnedOff)) continue
+      if (row === undefined || !(isByGateway(fact, row) || isTurnedOff)) continue
       changes.push([fact, undefined])
       granted.delete(fact)
       continue
     }
-    const isDue =
-      row === undefined
-        ? !granted.has(fact)
-        : isOwn(fact, row) && (row.value !== value || row.untilMs - nowMs < CERTIFIED_MS / 2)
     const untilMs = markedTime(key, fact, value, nowMs + CERTIFIED_MS - MARK_RANGE_MS)
-    if (isDue) changes.push([fact, { value, untilMs }])
+    if (isDue(fact, value)) changes.push([fact, { value, untilMs }])
     granted.add(fact)
   }
   return { changes, granted: FACTS.filter((fact) => granted.has(fact)) }

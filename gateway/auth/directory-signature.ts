@@ -27,7 +27,7 @@ export class DirectorySignature {
       const { main } = await readOwnDirectory(node, member, [], { timeoutMs: PROBE_MS, retries: 0 })
       this.#signedBy = main?.key
     } catch (error) {
-      // Other checks report a node that does not answer.
+      // Other checks report a node that does not answer, so this one keeps its last result.
       if (!(error instanceof SteleError)) throw error
     }
     if (this.#signedBy === undefined || isCurrent(this.#signedBy)) return undefined

@@ -1,4 +1,9 @@
-/** Finds the ledger account of a caller, or enrols one, and remembers it in the store `callers`. */
+/**
+ * Finds the ledger account of a caller, or enrols one, and remembers it in the store `callers`.
+ *
+ * Read-back is a client's right to read its institution's own charts. A network mark is a permanent
+ * note on the network, which outlives the gateway's store (see rollback/network-marks.ts).
+ */
 import { keysFromSeeds } from '../../client/account.ts'
 import { getDirectories, type StaffEntry } from '../../client/actions/staff/get-directories.ts'
 import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
@@ -79,7 +84,8 @@ export async function enrolCaller(
 ): Promise<{ readonly account: Uint8Array; readonly isNew: boolean }> {
   const { institution } = context
   const { card } = callerKeys((label) => context.secret(label), id)
-  // A recovered custodian has forgotten all enrolments.
+  // A recovered custodian has forgotten all enrolments, so we look for the account on the network
+  // before we enrol another.
   if ((await institution.door.enrolment(cardId(card))) === undefined) {
     const account =
       (await context.service(NetworkMarks).read<string>(enrolmentMark(id))) ??
@@ -115,18 +121,21 @@ export async function findOrEnrol(context: GatewayContext, profile: Profile): Pr
   const store = await callersOf(context)
   const stored = await store.get(id)
   if (stored !== undefined && stored.account !== '') return stored
-  const base = { id, kind, name, role, readBack, account: '', untilMs: 0 }
-  const fresh = { ...base, granted: [], isUnlisted: true }
-  // Written first, so that an interrupted enrolment is not taken for one whose record was lost.
+  // Without `granted`, the caller's facts count as granted before (see `historyOf`).
+  const afterLoss = { id, kind, name, role, readBack, account: '', untilMs: 0 }
+  const fresh = { ...afterLoss, granted: [], isUnlisted: true }
+  // A first enrolment stores its row before it begins, so that an interrupted one is not taken for
+  // one whose row was lost. A stored row without an account is such an interrupted one.
   const isFirst = stored !== undefined || !(await wasEnrolled(context, id))
   if (isFirst) await store.put(id, fresh)
   const { account, isNew } = await enrolCaller(context, profile)
   await context.service(NetworkMarks).add(enrolmentMark(id), toHex(account))
-  // With the record lost, whatever the account lacks counts as withdrawn.
+  // An account that exists without a row means that the row was lost, and whatever the account
+  // lacks then counts as withdrawn. The exception is one that only the approval of read-back made.
   const hadAccount = !isFirst && !isNew
   const isOnlyApproved = hadAccount && readBack && (await isBlank(context, account))
   const isLost = hadAccount && !isOnlyApproved
-  const enrolled = { ...(isLost ? base : fresh), account: toHex(account) }
+  const enrolled = { ...(isLost ? afterLoss : fresh), account: toHex(account) }
   if (isLost && kind === 'clinician') enrolled.name = (await entryOf(context, account))?.name ?? ''
   await store.put(id, enrolled)
   return enrolled

@@ -38,7 +38,7 @@ export function fingerprintCredentials(config: GatewayConfig, client: ClientConf
   if (tokenFile !== undefined)
     found.push(labelledHash('token', readText(config.file(tokenFile)).trim()))
   if (keys === undefined) {
-    // Anyone can act as a public client.
+    // Anyone can act as a public client, so becoming one counts as a new credential.
     return secretDigest === undefined && redirectUris?.length ? [...found, 'public'] : found
   }
   if (typeof keys !== 'string') return [...found, ...keys.keys.map(fingerprintOfJwk)]

@@ -56,6 +56,7 @@ export function remoteKeySet(
     }
   }
 
+  /** Fetches the set again, unless a fetch has just failed. Concurrent calls share one fetch. */
   async function refetch(): Promise<Fetched | Refusal> {
     const hasKeys = unexpired() !== undefined
     const pauseMs = hasKeys ? REFETCH_PAUSE_MS : KEYLESS_PAUSE_MS
@@ -69,10 +70,12 @@ export function remoteKeySet(
   }
 
   return async (header, token) => {
-    const known = unexpired()
-    if (known && ageMs() < REFRESH_MS) {
+    // Try the cached set while it is fresh. If it is old or lacks the key, fetch it again. If that
+    // fails, fall back to the cached set until it expires.
+    const current = unexpired()
+    if (current && ageMs() < REFRESH_MS) {
       try {
-        return await known.keys(header, token)
+        return await current.keys(header, token)
       } catch (error) {
         if (!(error instanceof errors.JWKSNoMatchingKey) || ageMs() < REFETCH_PAUSE_MS) throw error
       }
@@ -118,7 +121,8 @@ async function fetchKeySet(url: URL, get: typeof fetchPublic): Promise<Fetched> 
   if (status !== 200) {
     await body?.cancel()
     const message = `the server answered with the status ${status}`
-    // An object store answers 403 for a deleted file.
+    // An object store answers 403 for a deleted file, so every status that is not plainly temporary
+    // counts as a withdrawal.
     const isOutage = status >= 500 || status === 408 || status === 429
     throw isOutage ? new BadAnswer(message) : new Withdrawn(message)
   }

@@ -36,12 +36,14 @@ const LOOK_MS = 60_000
  */
 function compare(before: Seen | undefined, stated: string[], fetched: string | undefined): Seen {
   const isChanged = before !== undefined && stated.some((each) => !before.stated.includes(each))
+  // New settings may name another URL, so the list of its keys starts again.
   const used = before === undefined || isChanged ? [] : before.used
   const isUnknown = fetched !== undefined && !used.includes(fetched)
+  const isFurtherKeyAtUrl = isUnknown && used.length > 0
   return {
     stated,
     used: isUnknown ? [...used, fetched].slice(-USED_MAX) : used,
-    isUnreported: before?.isUnreported === true || isChanged || (isUnknown && used.length > 0),
+    isUnreported: before?.isUnreported === true || isChanged || isFurtherKeyAtUrl,
   }
 }
 
@@ -85,7 +87,8 @@ export class NewKeys {
       const stated = fingerprintCredentials(config, client)
       const signing = key && fingerprintOf(key)
       const isFetched = hasKeysAtUrl(client)
-      // A key file may have been changed back since it verified the assertion.
+      // A key file may have been changed back since it verified the assertion, so the key that
+      // signed is counted too.
       if (signing && !isFetched && !stated.includes(signing)) stated.push(signing)
       const before = await store.get(client.id)
       const seen = compare(before, stated, isFetched ? signing : undefined)

@@ -45,10 +45,14 @@ function isIdToken(headerType: string | undefined, claims: JWTPayload): boolean 
   if (OTHER_TYPES.includes(String(claims['typ'])) || claims['token_use'] === 'id') return true
   // Okta starts the `jti` of an ID token with this prefix.
   if (String(claims.jti).startsWith('ID.')) return true
-  // RFC 9068, and Keycloak, whose access tokens had a nonce before version 25.
-  if (/^(?:application\/)?at\+jwt$/i.test(headerType ?? '') || claims['typ'] === 'Bearer')
-    return false
-  return has('nonce') || (!has('scope') && !has('scp') && SIGN_IN_CLAIMS.some(has))
+  // RFC 9068 and Keycloak declare an access token. That must count before the nonce does, which
+  // Keycloak's access tokens had before version 25.
+  const isDeclaredAccessToken =
+    /^(?:application\/)?at\+jwt$/i.test(headerType ?? '') || claims['typ'] === 'Bearer'
+  if (isDeclaredAccessToken) return false
+  if (has('nonce')) return true
+  const hasScopes = has('scope') || has('scp')
+  return !hasScopes && SIGN_IN_CLAIMS.some(has)
 }
 
 /**
@@ -73,6 +77,10 @@ function requireRole(claims: JWTPayload, { roleClaim, roles }: OpenIdConfig): Ro
   throw forbidden(`the claim ${roleClaim} gives this person no role here; see openId.roles`)
 }
 
+/**
+ * Returns the token's SMART scopes, cut down to the configured ones. A token with none gets all the
+ * configured ones, unless `smartScopes` demands some.
+ */
 function requireScopes(claims: JWTPayload, { scopes, smartScopes }: OpenIdConfig): string {
   const words = [claims['scope'] ?? [], claims['scp'] ?? []].flat().join(' ').split(/\s+/)
   const stated = words.filter((word) => /^(?:patient|user|system)[/.]/.test(word))

@@ -68,7 +68,8 @@ export class ReadBackApprovals {
       const isAllowed = protocol < AUTHORITY_PROTOCOL || allowsReadBack(standing)
       return isAllowed ? undefined : REASONS[standing]
     } catch (error) {
-      // A node of release 0.2.0 answers only while the network runs protocol 2.
+      // A node of release 0.2.0 answers only while the network runs protocol 2, which needs no
+      // approval.
       if (errorCode(error) === 'RPC_METHOD_UNKNOWN') return undefined
       throw error
     }

@@ -28,8 +28,10 @@ export interface ResourceScope {
   readonly conditions: readonly Condition[]
 }
 
+/** Matches `LEVEL/TYPE.PERMISSIONS`, and an optional `?QUERY`. */
 const SCOPE = /^(patient|user|system)\/(\*|[A-Z][A-Za-z]+)\.(\*|read|write|c?r?u?d?s?)(\?[^&].*)?$/
 const VERSION_1: Readonly<Record<string, string>> = { '*': 'cruds', read: 'rs', write: 'cud' }
+/** Matches a search token: `code`, `system|code`, `system|` or `|code`, without escapes. */
 const TOKEN = /^(?!\|?$)[^|\\]*(?:\|[^|\\]*)?$/
 
 /**
@@ -52,7 +54,9 @@ export const resourceScopes = (text: string): ResourceScope[] =>
   text.split(/\s+/).flatMap((word) => parseScope(word) ?? [])
 
 const isReading = (permission: Permission): boolean => permission === 'r' || permission === 's'
-const isPlain = ({ level, query }: ResourceScope): boolean => level !== 'patient' && query === ''
+/** Whether a scope is limited neither to one patient nor by a query. */
+const isUnrestricted = ({ level, query }: ResourceScope): boolean =>
+  level !== 'patient' && query === ''
 
 const covers = (scope: ResourceScope, type: string, permission: Permission): boolean =>
   [type, '*'].includes(scope.type) && scope.permissions.includes(permission)
@@ -61,7 +65,7 @@ const covers = (scope: ResourceScope, type: string, permission: Permission): boo
  * Whether a scope gives a system or staff this permission. Patient and granular scopes only read.
  */
 const grants = (scope: ResourceScope, type: string, permission: Permission): boolean =>
-  covers(scope, type, permission) && (isPlain(scope) || isReading(permission))
+  covers(scope, type, permission) && (isUnrestricted(scope) || isReading(permission))
 
 /** Whether all that meets the conditions of `narrow` meets those of `wide`. */
 const implies = (narrow: ResourceScope, wide: ResourceScope): boolean =>
@@ -82,7 +86,7 @@ export class Scopes {
 
   /** Whether every resource of the type is allowed. Patient and granular scopes do not count. */
   allows(type: string, permission: Permission): boolean {
-    return this.#scopes.some((each) => isPlain(each) && grants(each, type, permission))
+    return this.#scopes.some((each) => isUnrestricted(each) && grants(each, type, permission))
   }
 
   /**
@@ -99,17 +103,20 @@ export class Scopes {
     if (CONTEXT_SCOPES.includes(word)) return this.#words.includes(word) ? [word] : []
     const asked = parseScope(word)
     if (asked === undefined) return []
-    const own = this.#scopes.filter(
+    const available = this.#scopes.filter(
       ({ level }) => (level === 'patient') === (asked.level === 'patient'),
     )
+    /** The requested permissions that some available scope grants on all of `part`. */
     const grantedPermissions = (part: ResourceScope): Permission[] =>
       asked.permissions.filter(
         (permission) =>
           this.grants(part, part.type, permission) &&
-          own.some((each) => this.grants(each, part.type, permission) && implies(part, each)),
+          available.some((each) => this.grants(each, part.type, permission) && implies(part, each)),
       )
     if (grantedPermissions(asked).length === asked.permissions.length) return [word]
-    return own.flatMap((each) => {
+    // It is not granted whole, so intersect it with each available scope: take the narrower type
+    // and the narrower query, and the permissions that are granted there.
+    return available.flatMap((each) => {
       const type = asked.type === '*' ? each.type : asked.type
       if (![type, '*'].includes(each.type)) return []
       const { query, conditions } = implies(each, asked) ? each : asked
@@ -181,8 +188,8 @@ export class ReadScopes {
    * or not at all. Where the type has only the other permission, as for an include, that one counts.
    */
   limitsOn(type: string, permission: 'r' | 's'): (readonly Condition[])[] | undefined {
-    const held = [permission, 'r', 's'] as const
-    const used = held.find((each) => this.allows(type, each))
+    const inOrderOfPreference = [permission, 'r', 's'] as const
+    const used = inOrderOfPreference.find((each) => this.allows(type, each))
     if (used === undefined) return undefined
     const own = this.#scopes.filter((each) => grants(each, type, used))
     return own.some(({ query }) => query === '') ? undefined : own.map((each) => each.conditions)

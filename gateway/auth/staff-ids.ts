@@ -47,6 +47,7 @@ export class StaffIds {
     // Issuer → the claims that have identified its people, newest first.
     const history = await context.store<string[]>('id-claims', NO_PATIENTS)
     const used = (await history.get(issuer)) ?? ['sub']
+    // If only `sub` has ever identified people, there is nothing to join.
     if (idClaim === 'sub' && used.length === 1) return currentKey
     const earlier = used.filter((claim) => claim !== idClaim)
     if (used[0] !== idClaim) await history.put(issuer, [idClaim, ...earlier])
@@ -54,6 +55,8 @@ export class StaffIds {
     const entries = await context.store<ClaimEntry>('staff-ids', NO_PATIENTS)
     const known = await this.#find(currentKey)
     if (known !== undefined) return known.profile
+    // She takes over the profile of the newest earlier claim that nobody else has taken over.
+    // Without one, she gets a new profile.
     let profile = currentKey
     for (const claim of earlier) {
       const formerKey = this.#requireClaimKey(claims, claim, 'which identified people here before')

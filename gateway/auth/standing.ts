@@ -1,4 +1,9 @@
-/** Reads and writes a caller's standing on the ledger: suspension, role, licence and read-back. */
+/**
+ * Reads and writes a caller's standing on the ledger: suspension, role, licence and read-back.
+ *
+ * Read-back is a client's right to read its own institution's charts. A fact is one of the three
+ * things that can be certified: role, licence or read-back.
+ */
 import { LRUCache } from 'lru-cache'
 import { certifyAttribute, decertifyAttribute } from '../../client/actions/identity.ts'
 import { addToGroup } from '../../client/actions/staff/staff-groups.ts'
@@ -27,12 +32,14 @@ export interface Standing {
 
 const READ_BACK_ID = groupId(groupReference(READ_BACK_GROUP))
 
+/** A standing, and the ledger rows from which it was read. */
 interface Proven {
   readonly standing: Standing
   readonly rows: ProvenRows
 }
 
 interface CachedStanding {
+  /** Lets concurrent callers share one proven read. */
   readonly proofs: Rounds<null, Proven>
   last?: Proven
 }

@@ -15,6 +15,9 @@ import { ApplicationScopes, Scopes } from './scopes.ts'
 import { StaffIds } from './staff-ids.ts'
 
 export const TOKEN_LIFETIME_S = 300
+/** These match whole words in a list of scopes. */
+const SYSTEM_SCOPES = /(?<!\S)system\/\S+/g
+const SYSTEM_OR_USER_SCOPES = /(?<!\S)(?:system|user)\/\S+/g
 
 export const profileOf = ({ id, name, role, readBack }: ClientConfig): Profile => ({
   id: profileIdOf(id),
@@ -30,7 +33,7 @@ export const profileOf = ({ id, name, role, readBack }: ClientConfig): Profile =
  */
 export function systemScope(client: ClientConfig, scope: string): string {
   const isLenient = !client.isRegistered && client.redirectUris === undefined
-  const level = isLenient ? /(?<!\S)(?:system|user)\/\S+/g : /(?<!\S)system\/\S+/g
+  const level = isLenient ? SYSTEM_OR_USER_SCOPES : SYSTEM_SCOPES
   const usable = (text: string): string => text.match(level)?.join(' ') ?? ''
   return new Scopes(usable(client.scopes)).narrow(usable(scope))
 }
@@ -89,7 +92,11 @@ export class Tokens {
       .sign(this.#secret)
   }
 
-  /** Returns the grant behind an `Authorization` header, or throws `GATEWAY_UNAUTHENTICATED`. */
+  /**
+   * Returns the grant behind an `Authorization` header, or throws `GATEWAY_UNAUTHENTICATED`. The
+   * token is tried as an application's, then as the identity provider's for staff, and then as a
+   * system's.
+   */
   async verify(header: string | undefined): Promise<Grant> {
     const token = /^Bearer +(\S+)$/i.exec(header ?? '')?.[1]
     if (token === undefined) throw unauthenticated('the request needs a bearer token')

@@ -30,6 +30,7 @@ function isOrigin(text: string): boolean {
   return isRedirect(url) && url!.host !== '' && text === `${url!.protocol}//${url!.host}`
 }
 
+/** Returns the first field that is not allowed and the rule that it breaks, if there is one. */
 export function settingsFault(
   settings: FhirClientSettings,
 ): { readonly field: string; readonly rule: string } | undefined {

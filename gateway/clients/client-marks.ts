@@ -33,6 +33,7 @@ export async function exchangeClientMarks(context: GatewayContext): Promise<bool
     const ranks = new Map(before.ranks)
     let { count } = before
     let hasChanged = false
+    // First apply the marks that this data lacks, where they outrank the stored client.
     for (; await marks.has(`client change ${count}`); count++) {
       const entry = await marks.read<FhirClient>(`client change ${count}`)
       if (entry === undefined) {
@@ -45,6 +46,7 @@ export async function exchangeClientMarks(context: GatewayContext): Promise<bool
       await clients.put(entry)
       hasChanged = true
     }
+    // Then add a mark for each client that is newer here than in any mark.
     for (const [id, entry] of clients.registrations) {
       if (rankOf(entry) <= (ranks.get(id) ?? 0)) continue
       await marks.add(`client change ${count}`, entry)

@@ -4,6 +4,9 @@
  *
  * The mark also holds the registered clients, so that a restored backup revives no removed one.
  * Data that is there but too old is detected by `Position`, which this class drives.
+ *
+ * Client marks are something else: the copies of the clients' registrations on the network (see
+ * client-marks.ts).
  */
 import type { FhirClient } from '../../client/portal/clients.ts'
 import type { HealthCheck } from '../../institution/core/health-checks.ts'
@@ -37,13 +40,20 @@ export class GatewayMark {
   readonly #context: GatewayContext
   readonly #position: Position
   readonly #exchangeOnce = once(() => exchangeClientMarks(this.#context))
-  #hasClientMarks = true
+  #hasAppliedClientMarks = true
   /**
-   * `new`: empty, and the custodian was not asked yet. `own`: known to be the institution's data.
+   * What is known of the data.
+   *
+   * - `new`: it is empty, and the custodian was not asked yet.
+   * - `own`: it is the institution's data.
+   * - `lost`: it is empty although this gateway has run before.
    */
   #state: 'new' | 'own' | 'lost' = 'own'
   /** Whether the clients were compared with the custodian's copy since the last restore. */
-  #isCompared = true
+  #areClientsCompared = true
+  /**
+   * When the comparison with the custodian last succeeded. `-Infinity` unless the latest one did.
+   */
   #comparedAtMs = -Infinity
 
   constructor(context: GatewayContext) {
@@ -60,14 +70,14 @@ export class GatewayMark {
       throw new Refusal(503, 'GATEWAY_DATA_LOST', 'a restore was interrupted; repeat it')
     await this.#position.load()
     await this.#noticeRestore()
-    this.#hasClientMarks = false
+    this.#hasAppliedClientMarks = false
     let state = await this.#readState()
     state ??= (await this.#withRows(hasWorked)) ? 'own' : 'new'
     await this.#setState(state)
     await context.service(Clients).load()
     const compared = await context.store(COMPARED, NO_PATIENTS)
-    this.#isCompared = (await compared.get('clients')) !== undefined
-    if (!this.#isCompared || this.#state === 'new') await this.#tryToCompare()
+    this.#areClientsCompared = (await compared.get('clients')) !== undefined
+    if (!this.#areClientsCompared || this.#state === 'new') await this.#tryToCompare()
     this.requireData()
     context.every('mark', CHECK_MS, () => this.#checkPeriodically())
   }
@@ -81,10 +91,11 @@ export class GatewayMark {
   async require(isRegisteredClient = false): Promise<void> {
     if (this.#state === 'new') await this.#tryToCompare()
     this.requireData()
-    if (this.#state === 'new' || (isRegisteredClient && !this.#isCompared))
+    if (this.#state === 'new' || (isRegisteredClient && !this.#areClientsCompared))
       throw new Refusal(503, 'GATEWAY_UNAVAILABLE', WAITING)
     if (!isRegisteredClient) return
-    // The caller was authenticated before, perhaps with keys that a mark has just replaced.
+    // The caller was authenticated before, perhaps with keys that a client mark has just replaced,
+    // so after a change it must try again.
     const hasChanged = await this.followClientMarks()
     if (hasChanged) throw new Refusal(503, 'GATEWAY_DATA_OLD', `${WENT_BACK}; try again`)
   }
@@ -93,9 +104,9 @@ export class GatewayMark {
    * Applies the network's changes of clients, once after each start. Returns whether any was new.
    */
   async followClientMarks(): Promise<boolean> {
-    if (this.#hasClientMarks) return false
+    if (this.#hasAppliedClientMarks) return false
     const hasChanged = await this.#exchangeOnce()
-    this.#hasClientMarks = true
+    this.#hasAppliedClientMarks = true
     return hasChanged
   }
 
@@ -134,13 +145,14 @@ export class GatewayMark {
     await compared.put('position', true)
   }
 
+  /** Checks that the data is still there and has not gone back, and syncs with the custodian. */
   async #checkPeriodically(): Promise<void> {
     const position = this.#position
     const stored = await this.#readState()
     if (stored === undefined) this.#state = 'lost'
-    // A table is empty for a moment while a dump is loaded.
-    else if (stored === 'own' && (position.refusal || this.#state === 'lost'))
-      await position.handOver()
+    // A table is empty for a moment while a dump is loaded, so we hand over only once it is back.
+    const isBackAfterFault = stored === 'own' && (position.refusal || this.#state === 'lost')
+    if (isBackAfterFault) await position.handOver()
     this.requireData()
     await position.require()
     await position.advance()
@@ -180,11 +192,11 @@ export class GatewayMark {
       const { newer } = await custodian.gatewayMark({ gateway, keep })
       for (const { value } of newer)
         await clients.put(JSON.parse(new TextDecoder().decode(value)) as FhirClient)
-      if (!this.#isCompared) {
+      if (!this.#areClientsCompared) {
         const compared = await context.store(COMPARED, NO_PATIENTS)
         await compared.put('clients', true)
       }
-      this.#isCompared = true
+      this.#areClientsCompared = true
       this.#comparedAtMs = performance.now()
     })
   }
@@ -209,8 +221,10 @@ export class GatewayMark {
   }
 }
 
+/** Whether a gateway has served requests with this data, as a row in `WORKED_IN` shows. */
 export async function hasWorked(rows: Rows): Promise<boolean> {
-  // A request may have written a row just after the database was emptied.
+  // A request may have written a row just after the database was emptied, so rows count only beside
+  // the key file.
   if ((await rows.get('key.json')) === undefined) return false
   const others = { has: (store: string) => !WORKED_IN.includes(store) }
   for await (const { path } of rows.list(others)) if (path.includes('/files/')) return true

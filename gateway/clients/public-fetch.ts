@@ -61,6 +61,7 @@ function proxySettingsFor({ hostname, port }: URL): https.AgentOptions['proxyEnv
   const { proxyEnv } = https.globalAgent.options
   const list = proxyEnv?.no_proxy ?? proxyEnv?.NO_PROXY ?? ''
   const entries = list.toLowerCase().match(/[^,\s]+/g) ?? []
+  // `example.org`, `.example.org` and `*.example.org` all become the suffix `.example.org`.
   const suffixes = entries.map((entry) => entry.replace(/^(?:\*?\.)?/, '.'))
   const names = [`.${hostname}`, `.${hostname}:${port || 443}`]
   const isDirect = suffixes.some((suffix) => names.some((name) => name.endsWith(suffix)))
@@ -78,7 +79,8 @@ export function fetchPublic(
     if (!mayBePublic(url)) return fail(notPublic())
     const proxyEnv = proxySettingsFor(url)
     const send = (): void => {
-      // A request's own signal does not reach a tunnel that is still being opened.
+      // A request's own signal does not reach a tunnel that is still being opened, so the agent
+      // gets it too.
       const settings = { proxyEnv, signal, timeout: TUNNEL_MS_MAX, lookup: publicLookup }
       const options = { headers: { ...headers, 'user-agent': 'stele' }, signal }
       https
@@ -90,7 +92,8 @@ export function fetchPublic(
           }),
         )
         .on('error', fail)
-        // An answer that switches protocols gives neither a response nor an error.
+        // An answer that switches protocols gives neither a response nor an error, so a close
+        // before either counts as a failure.
         .on('close', () => fail(new Error('the connection closed')))
     }
     if (proxyEnv === undefined) return send()

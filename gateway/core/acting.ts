@@ -30,7 +30,8 @@ export async function mayStillAct(
   roles: readonly Role[],
 ): Promise<boolean> {
   const { id, signer } = client.signer()
-  // A new network can prove nothing yet, and the gateway itself acts with this key.
+  // The operator's key always may: a new network can prove nothing yet, and the gateway itself acts
+  // with this key.
   if (account === toHex(id) && key === toHex(ed25519KeyId(signer.publicKey))) return true
   await catchUp(client, { signal })
   const found = await provenStanding(client, fromHex(account), { signal })

@@ -25,7 +25,8 @@ export class PortalApi {
     this.app = app
     this.#context = context
     this.#log = new RequestLog(app, context.logger)
-    // A person with accounts at several institutions uses one portal for all. There are no cookies.
+    // A person with accounts at several institutions uses one portal for all, so every member's
+    // portal is an allowed origin. There are no cookies for it to misuse.
     const isPortal = (origin: string): boolean =>
       institutionsOf(context).some(({ portal }) => portal === origin)
     app.addHook('onRequest', async ({ url, headers: { origin } }, reply) => {

@@ -1,4 +1,9 @@
-/** Watches what requests depend on, so that in an outage they get 503 with its cause at once. */
+/**
+ * Watches what requests depend on, so that in an outage they get 503 with its cause at once.
+ *
+ * A fault is what the latest check found. It becomes an outage, for which requests are refused, at
+ * once, or after `OUTAGE_MS` if it may be brief.
+ */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isCustodianLeaving } from '../../custodian-api/succession.ts'
 import {
@@ -40,6 +45,7 @@ class Watch {
   fault: Fault | undefined
   /** The fault's text, once requests are refused for it. */
   outage: string | undefined
+  /** Refuses each request in progress, if an outage begins. */
   readonly waiting = new Set<(outage: string) => void>()
   readonly #find: () => Promise<Fault | undefined>
   #sinceMs: number | undefined
@@ -61,8 +67,8 @@ class Watch {
     const fault = await this.#find()
     this.fault = fault
     this.#sinceMs = fault && (this.#sinceMs ?? performance.now())
-    const isEarly = fault?.mayBeBrief && performance.now() - this.#sinceMs! < OUTAGE_MS
-    this.outage = isEarly ? undefined : fault?.text
+    const mayStillPass = fault?.mayBeBrief && performance.now() - this.#sinceMs! < OUTAGE_MS
+    this.outage = mayStillPass ? undefined : fault?.text
     if (this.outage !== undefined) for (const refuse of this.waiting) refuse(this.outage)
   }
 }
@@ -137,6 +143,7 @@ export class Availability {
     }
   }
 
+  /** Checks everything afresh for a health probe, and reports whether writes are possible. */
   async check(): Promise<HealthCheck> {
     // Only health probes test the custodian's link: that costs a signed read, and only updates need
     // it.

@@ -25,6 +25,7 @@ export class CachedStore<T> {
     try {
       const value = await reading
       const size = ENTRY_BYTES + 2 * (JSON.stringify(value)?.length ?? 0)
+      // Now that the size is known, cache it again, unless a write has dropped the entry meanwhile.
       if (this.#values.peek(key) === reading)
         this.#values.set(key, Promise.resolve(value), { size })
       return value

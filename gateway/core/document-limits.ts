@@ -62,6 +62,7 @@ export class DocumentLimits {
     return task().finally(() => this.#running.delete(upload))
   }
 
+  /** Counts one attempt of a patient, or throws a 429 if she has used up the hour's. */
   countTry(patient: string): void {
     const tries = (this.#tries.get(patient) ?? 0) + 1
     if (tries > TRIES_PER_HOUR)

@@ -9,8 +9,8 @@ export async function findErasureMs(
   account: string,
 ): Promise<number | undefined> {
   const subject = fromHex(account)
-  // A tag key cheaply rules an erasure out. A missing one proves none, as a restore can lose it
-  // too.
+  // An erasure destroys the tag key, so a patient who still has one is not erased. A restore can
+  // lose the key too, so without one we ask the ledger.
   if ((await institution.door.tagKey(subject)) !== undefined) return undefined
   const erasures = await listErasures(institution.client, { subject })
   return erasures.find(({ all, waiting }) => all && !waiting)?.timeMs

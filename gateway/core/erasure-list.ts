@@ -51,6 +51,7 @@ export const LEDGER_ERASURES = {
 }
 
 export class ErasureList implements Erased {
+  /** The patient of each erasure, in the ledger's order. */
   charts: string[] = []
   readonly #context: GatewayContext
   readonly #ledger: typeof LEDGER_ERASURES
@@ -58,6 +59,7 @@ export class ErasureList implements Erased {
    * The time of the last erasure, by patient and by `PATIENT RECORD`. Infinite for a whole patient.
    */
   readonly #erasedAtMs = new Map<string, number>()
+  /** The page that is being filled. It is stored under `#pageKey`. */
   #page = START
   #pageKey = ''
   #isLoaded = false
@@ -91,7 +93,7 @@ export class ErasureList implements Erased {
   async #load(): Promise<void> {
     this.#reset()
     const store = await this.#store()
-    // A full page moves `#pageKey` on to the next one.
+    // Applying a full page moves `#pageKey` on to the next one, so we read until it stays put.
     for (let key; key !== this.#pageKey;) {
       key = this.#pageKey
       const page = await store.get(key).catch((error: unknown) => {
@@ -134,6 +136,7 @@ export class ErasureList implements Erased {
     const logRows = await this.#ledger.proveAll(context, chartRow, logKeys)
     for (const [at, row] of logRows.entries()) {
       const { subject, all, records, timeMs } = erasureScope(rows[at]!.subject, row)
+      // The first four bytes of a record's id tell whether its erasure is a routine one.
       const named = records.map(toHex).filter((id) => !ROUTINE_PREFIXES.includes(id.slice(0, 8)))
       if (all || named.length > 0) erasures.push([toHex(subject), timeMs, ...named])
     }

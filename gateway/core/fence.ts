@@ -1,6 +1,8 @@
 /**
  * Fences a gateway that has lost its lease. Every call to a node or the custodian first checks the
  * term, so leftover work has no effect once another gateway is active.
+ *
+ * A term is one gateway's unbroken time with the lease (see database/lease.ts).
  */
 import { withTransport } from '../../client/create-client.ts'
 import type { Transport } from '../../client/transports/transport.ts'
@@ -12,7 +14,7 @@ export function fencedInstitution(institution: Institution, term: Term): Institu
   function fenced(transport: Transport): Transport {
     const made: Transport = known.get(transport) ?? {
       name: transport.name,
-      // An upload has no effect until a transaction names it.
+      // An upload has no effect until a transaction names it, so it needs no check.
       bytes: (...args) => transport.bytes(...args),
       close: () => transport.close(),
       ...(transport.subscribe && { subscribe: transport.subscribe.bind(transport) }),

@@ -92,6 +92,7 @@ export class JobTable<J extends Job, Row = J> {
     return this.#jobs
   }
 
+  /** Reads the stored jobs, and resumes those that were running. */
   async load(): Promise<void> {
     const kind = this.#kind
     const { fromRow = (row) => row as unknown as J } = kind
@@ -107,8 +108,9 @@ export class JobTable<J extends Job, Row = J> {
     }
     for (const job of this.#jobs.values()) {
       if (job.expiresMs === undefined) await this.#resume(job)
-      // The last gateway may have stopped right after the end.
-      if (job.expiresMs !== undefined) this.#context.spawn(kind.name, () => this.#tidy(job))
+      // The last gateway may have stopped right after the job's end, so we clean up again.
+      if (job.expiresMs !== undefined)
+        this.#context.spawn(kind.name, () => this.#discardLeftovers(job))
     }
   }
 
@@ -121,14 +123,14 @@ export class JobTable<J extends Job, Row = J> {
     const ended = this.#kept().filter(({ expiresMs }) => expiresMs !== undefined)
     const [oldest] = ended.sort((a, b) => a.expiresMs! - b.expiresMs!)
     this.#jobs.set(job.id, job)
-    const { signal, leave } = this.#enter(job)
+    const { signal, endRunning } = this.#beginRunning(job)
     try {
       await this.save(job)
       if (ended.length >= (this.#kind.endedMax ?? Infinity)) await this.cancel(oldest!.id)
       const work = await receive(signal)
-      this.#context.spawn(this.#kind.name, () => this.#run(job, work, signal).finally(leave))
+      this.#context.spawn(this.#kind.name, () => this.#run(job, work, signal).finally(endRunning))
     } catch (error) {
-      leave()
+      endRunning()
       await this.remove(job.id)
       throw error
     }
@@ -186,7 +188,8 @@ export class JobTable<J extends Job, Row = J> {
 
   /** Cancels the job, and waits until its work has stopped and its data is deleted. */
   async remove(id: string): Promise<void> {
-    // A full disk refuses the mark, and only the deletion makes room.
+    // A full disk cannot store the cancellation, and only the deletion makes room, so we delete in
+    // any case.
     await this.#markCancelled(id).finally(() => this.#delete(id))
   }
 
@@ -195,9 +198,9 @@ export class JobTable<J extends Job, Row = J> {
   }
 
   #checkLimits(owner: string): void {
-    // A cancelled job holds its memory until its work has stopped.
+    // A cancelled job holds its memory until its work has stopped, so it counts as running.
     const running = [...this.#jobs.values()].filter(
-      ({ id, expiresMs = CANCELLED }) => expiresMs === CANCELLED && this.#running.has(id),
+      (job) => isUnendedOrCancelled(job) && this.#running.has(job.id),
     )
     const lists = { kept: this.#kept(), running: [...running, ...this.#requests] }
     for (const limit of this.#kind.limits) {
@@ -213,22 +216,25 @@ export class JobTable<J extends Job, Row = J> {
     const work = restarts <= RESTARTS_MAX ? this.#kind.resume(job) : undefined
     if (!work) return this.#end(job, this.#kind.interrupted())
     await this.#change(job, { restarts })
-    const { signal, leave } = this.#enter(job)
-    this.#context.spawn(this.#kind.name, () => this.#run(job, work, signal).finally(leave))
+    const { signal, endRunning } = this.#beginRunning(job)
+    this.#context.spawn(this.#kind.name, () => this.#run(job, work, signal).finally(endRunning))
   }
 
-  /** Counts the job as running until `leave` is called. */
-  #enter({ id }: J): { readonly signal: AbortSignal; readonly leave: () => void } {
+  /** Counts the job as running until `endRunning` is called. */
+  #beginRunning({ id }: J): { readonly signal: AbortSignal; readonly endRunning: () => void } {
     const cancel = new AbortController()
     const { promise: ended, resolve } = Promise.withResolvers<void>()
     this.#running.set(id, { cancel, ended })
-    const leave = (): void => {
+    const endRunning = (): void => {
       this.#running.delete(id)
       resolve()
     }
-    return { signal: AbortSignal.any([this.#context.signal, cancel.signal]), leave }
+    return { signal: AbortSignal.any([this.#context.signal, cancel.signal]), endRunning }
   }
 
+  /**
+   * Runs the work and ends the job. Aborted work does not end it: it was cancelled, or will resume.
+   */
   async #run(job: J, work: Work, signal: AbortSignal): Promise<void> {
     let refusal: Refusal | undefined
     try {
@@ -237,7 +243,7 @@ export class JobTable<J extends Job, Row = J> {
       if (signal.aborted) return
       refusal = refusalOf(error, this.#context.logger)
     }
-    await this.#end(job, refusal).finally(() => this.#tidy(job))
+    await this.#end(job, refusal).finally(() => this.#discardLeftovers(job))
   }
 
   #end(job: J, refusal: Refusal | undefined): Promise<void> {
@@ -251,7 +257,8 @@ export class JobTable<J extends Job, Row = J> {
     return this.#change(job, { expiresMs, failure: { code, message, retryable } })
   }
 
-  async #tidy(job: J): Promise<void> {
+  /** Deletes an ended job's working data, and its results too if it has failed. */
+  async #discardLeftovers(job: J): Promise<void> {
     await this.#kind.discard(job, job.failure !== undefined)
   }
 
@@ -290,5 +297,8 @@ export class JobTable<J extends Job, Row = J> {
     })
   }
 }
+
+const isUnendedOrCancelled = ({ expiresMs }: Job): boolean =>
+  expiresMs === undefined || expiresMs === CANCELLED
 
 const isExpired = ({ expiresMs = Infinity }: Job): boolean => expiresMs <= Date.now()

@@ -59,7 +59,8 @@ export function createListener(
   }
   const tls = tlsFor(config, listener)
   const https = tls && { ...tls.options, handshakeTimeout: HANDSHAKE_MS_MAX }
-  // A loopback listener with a public name can only be reached through a proxy on this machine.
+  // A loopback listener with a public name can only be reached through a proxy on this machine, so
+  // that proxy is trusted by default.
   const defaultProxy = isLoopback(host) && !isLoopback(hostname) ? 'loopback' : false
   const settings = {
     ...errors,
@@ -98,7 +99,8 @@ function addSecurityHook(app: FastifyInstance, url: string): FastifyInstance {
       'content-security-policy': "default-src 'none'; frame-ancestors 'none'",
       ...(protocol === 'https:' && { 'strict-transport-security': 'max-age=31536000' }),
     })
-    // A page of another site could otherwise reach a loopback listener by DNS rebinding.
+    // We refuse other host names, or a page of another site could reach a loopback listener by DNS
+    // rebinding.
     const asked = (request.headers.host ?? '').replace(/:\d+$/, '').toLowerCase()
     if (asked !== hostname && !isLoopback(asked))
       throw new Refusal(421, 'GATEWAY_HOST_REFUSED', 'this host name is not served')

@@ -54,6 +54,7 @@ export async function withLocks<T>(
   const held = new Map<string, () => void>()
   try {
     for (const key of [...new Set(keys)].sort()) {
+      // Each lock is held by a task that ends only when its `release` is called.
       await new Promise<void>((taken) => {
         void locks.run(key, () => {
           taken()

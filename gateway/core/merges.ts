@@ -81,13 +81,13 @@ export async function comparePair(
       consistency: 'linearizable',
     })
   const [from, into] = await Promise.all([statusOf(pair.from), statusOf(pair.into)])
-  const survivors = into.merged ?? [pair.into]
-  const isAsked = from.questions.some(({ other }) => survivors.includes(other))
-  const unmergedState = isAsked ? 'waiting' : 'separate'
+  const mergedWithTarget = into.merged ?? [pair.into]
+  const isMergeAsked = from.questions.some(({ other }) => mergedWithTarget.includes(other))
+  const unmergedState = isMergeAsked ? 'waiting' : 'separate'
   return {
     from: await patientDetails(context, pair.from),
     into: await patientDetails(context, pair.into),
-    state: survivors.includes(pair.from) ? 'merged' : unmergedState,
+    state: mergedWithTarget.includes(pair.from) ? 'merged' : unmergedState,
     keptRefusals: from.kept + into.kept,
   }
 }

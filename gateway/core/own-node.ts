@@ -13,6 +13,9 @@ export class OwnNode {
   readonly #context: GatewayContext
   readonly client: Client | undefined
   readonly rows: RowRounds
+  /**
+   * Until when the node is skipped: 0 while it answers, and infinite while one call tries it again.
+   */
   #pausedUntilMs = 0
 
   constructor(context: GatewayContext) {
@@ -46,6 +49,7 @@ export class OwnNode {
     } catch (error) {
       if (signal.aborted || !(error instanceof SteleError)) throw error
       const { code, retryable } = error
+      // A final refusal is an answer and no failure, so the caller gets it.
       if (code === 'RELEASE_REFUSED' && !retryable) throw error
       pausedUntilMs = performance.now() + PAUSE_MS
       const level = code === 'RPC_METHOD_UNKNOWN' ? 'debug' : 'warn'

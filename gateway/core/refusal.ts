@@ -90,7 +90,8 @@ function translateExpected(error: unknown): Refusal | undefined {
   if (statusCode === 415)
     return new Refusal(415, 'GATEWAY_BAD_REQUEST', 'this content type is not supported')
   if (statusCode >= 400 && statusCode < 500) return badRequest('the request is malformed')
-  // A sender keeps its message after 503, which it must do until somebody redirects it.
+  // A sender keeps its message after a 503, which it must do until somebody redirects it, so a
+  // chart that is passing to another member gets that status.
   if (awaitsSuccession(error) || isCustodianLeaving(error))
     return new Refusal(503, 'GATEWAY_UNAVAILABLE', (error as Error).message)
   if (causeOf(error) === 'NOT_CUSTODIAN')
@@ -124,7 +125,8 @@ function logAndTranslate(error: unknown, logger: Logger): Refusal {
     const message = `the network or the custodian is not available (${code}); try again`
     return new Refusal(503, 'GATEWAY_UNAVAILABLE', message, { trace })
   }
-  // The message of an unforeseen error, such as JSON's, can quote the data.
+  // The message of an unforeseen error, such as JSON's, can quote the data, so we log only the
+  // frames of its stack.
   const stack = error instanceof Error ? stackOf(error)?.match(/^ +at .*$/gm) : undefined
   const name = error instanceof Error ? error.name : typeof error
   logger.error(

@@ -131,6 +131,7 @@ export class Signatures {
     }
   }
 
+  /** Throws if the nonce was used before, and otherwise remembers it. */
   async #spendNonce(nonce: string): Promise<void> {
     const nowMs = Date.now()
     for (const [each, untilMs] of this.#used) {
@@ -141,6 +142,8 @@ export class Signatures {
     if (this.#used.size >= NONCES_MAX)
       throw new Refusal(429, 'GATEWAY_RATE_LIMITED', 'too many signed requests')
     this.#used.set(nonce, nowMs + 2 * REQUEST_TOLERANCE_MS)
+    // Only a gateway with a database has a `term`. It stores the nonce too, so that a request
+    // cannot be replayed at the standby that takes over.
     if (this.#context.term === undefined) return
     const stored = await storedNonces(this.#context)
     if (await stored.get(nonce)) throw unauthenticated('the request has been sent before')
@@ -156,8 +159,10 @@ export function hasRole(
   { isOwn, kind, role }: Pick<Signer, 'isOwn' | 'kind' | 'role'>,
   roles: readonly Role[],
 ): boolean {
+  if (!isOwn) return false
+  if (kind === 'institution') return true
   const isStaff = kind !== 'patient' && kind !== 'device' && kind !== 'service'
-  return isOwn && (kind === 'institution' || (isStaff && roles.some((each) => each === role)))
+  return isStaff && roles.some((each) => each === role)
 }
 
 export function requireRole(signer: Signer, roles: readonly Role[]): void {

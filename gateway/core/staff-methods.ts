@@ -23,6 +23,7 @@ export async function isPrivacyOfficer(
   )
 }
 
+/** Throws unless the signer is a steward: a privacy officer or an administrator. */
 export async function requireSteward(context: GatewayContext, signer: Signer): Promise<void> {
   if (!(await isPrivacyOfficer(context, signer)))
     requireRole(signer, ['privacy-officer', 'administrator'])

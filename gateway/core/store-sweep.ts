@@ -27,7 +27,11 @@ export class StoreSweep<T> {
   readonly #erasedKeys = new Map<string, string>()
   /** The keys that have yet to be compared with the erasures. */
   readonly #unchecked = new Set<string>()
-  #seen: { readonly charts: readonly string[]; readonly count: number } | undefined
+  /** How far `erase` has got in which list of erasures. */
+  #processed: { readonly charts: readonly string[]; readonly count: number } | undefined
+  /**
+   * The earliest time for reading the store. Infinite once that is done, or if it is not needed.
+   */
   #scanAtMs: number
 
   constructor(lifetime: Lifetime<T>, store: Store<T>, signal: AbortSignal) {
@@ -48,7 +52,7 @@ export class StoreSweep<T> {
     this.#scanAtMs = performance.now() + RESCAN_PAUSE_MS
     for await (const [key, value] of this.#store.entries(onDamaged)) {
       this.#signal.throwIfAborted()
-      // A write since the start is at least as new as this value.
+      // A write since the start is at least as new as this value, so a key in the index stays.
       if (!this.#patients.has(key) && !this.#expiries.has(key)) this.#index(key, value)
     }
     this.#scanAtMs = Infinity
@@ -60,9 +64,11 @@ export class StoreSweep<T> {
   async erase(erased: Erased, closed: ReadonlySet<string> = new Set()): Promise<void> {
     const { patientsOf } = this.lifetime
     const { charts } = erased
-    const seenCount = this.#seen?.charts === charts ? this.#seen.count : 0
-    const added = charts.slice(seenCount)
-    this.#seen = { charts, count: charts.length }
+    const processedCount = this.#processed?.charts === charts ? this.#processed.count : 0
+    const added = charts.slice(processedCount)
+    this.#processed = { charts, count: charts.length }
+    // Find the keys that the new erasures concern: by `keyOf` if the store has it, and otherwise in
+    // the index of patients.
     if (typeof patientsOf === 'object') {
       for (const patient of added.filter(erased.hasPatient)) {
         this.#erasedKeys.set(patientsOf.keyOf(patient), patient)
@@ -73,9 +79,9 @@ export class StoreSweep<T> {
       for (const [key, patients] of this.#patients)
         if (patients.some((patient) => changed.has(patient))) this.#unchecked.add(key)
     }
-    const isTouched = (patient: string): boolean =>
+    const hasAnyErasure = (patient: string): boolean =>
       closed.has(patient) || erased.erasedAtMs(patient) > 0
-    const due = [...this.#unchecked].filter((key) => this.#patientsAt(key).some(isTouched))
+    const due = [...this.#unchecked].filter((key) => this.#patientsAt(key).some(hasAnyErasure))
     this.#unchecked.clear()
     await this.end(due, {
       hasPatient: (patient) => closed.has(patient) || erased.hasPatient(patient),
@@ -103,14 +109,15 @@ export class StoreSweep<T> {
     if (failures.length > 0) throw failures[0]
   }
 
+  /** Stores what is left of one value, or deletes it if nothing is. */
   async #endOne(key: string, ended: Ended): Promise<void> {
     const { expiresAt, without, remove } = this.lifetime
     const value = await this.#store.get(key)
     if (value === undefined) return this.#index(key, undefined)
     const isOver =
       this.#patientsAt(key).some(ended.hasPatient) || ended.hasTime(expiresAt?.(value) ?? Infinity)
-    const whole = isOver ? undefined : value
-    const rest = without ? await without(value, ended, key) : whole
+    const restByDefault = isOver ? undefined : value
+    const rest = without ? await without(value, ended, key) : restByDefault
     if (isDeepStrictEqual(rest, value)) return
     if (rest === undefined && remove) await remove(key, value, ended)
     // If another write comes first, that write makes the key due again.

@@ -70,10 +70,7 @@ export class Store<T> {
     return this.#change(key, undefined)
   }
 
-  /**
-   * Compares and swaps: it writes `after` only if the value is still `before`. Undefined deletes
-   * it.
-   */
+  /** Writes `after` only if the value is still `before`. An undefined `after` deletes the value. */
   swap(key: string, before: T, after: T | undefined): Promise<void> {
     return this.#change(key, after, before)
   }
@@ -98,12 +95,17 @@ export class Store<T> {
     this.#requireKnown(newest)
   }
 
+  /**
+   * Writes or deletes a value. It reads the file first, so that it never overwrites a newer
+   * release's value, and with `onlyIf` does nothing unless that is the present value.
+   */
   async #change(key: string, value: T | undefined, onlyIf?: T): Promise<void> {
     const id = idOf(key)
     const bytes = value === undefined ? undefined : this.#serialize(key, value)
     return this.#fileLocks.run(key, async () => {
       const found = await this.#files.get(id).catch((error: unknown) => {
-        // No release can read a damaged file, and an erasure must be able to remove it.
+        // No release can read a damaged file, and an erasure must be able to remove it, so it
+        // counts as absent.
         const isBadSector = error instanceof Error && isUnreadable(error.cause)
         if (!isBadSector && errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
       })

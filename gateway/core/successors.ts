@@ -27,13 +27,13 @@ export class Successors {
       signal,
     } = this.#context
     const { periods, members: present } = client.chain
-    const members = new Set(periods.flatMap(({ set }) => set.voters.map(({ member }) => member)))
-    for (const { member } of present.voters) members.delete(member)
+    const gone = new Set(periods.flatMap(({ set }) => set.voters.map(({ member }) => member)))
+    for (const { member } of present.voters) gone.delete(member)
     const departed: DepartedInstitution[] = []
-    for (const member of members) {
+    for (const member of gone) {
       // An entry stays true for as long as its successor is a member.
       const known = this.#departed.find(
-        (each) => each.member === member && !members.has(each.successor),
+        (each) => each.member === member && !gone.has(each.successor),
       )
       const successor = known?.successor ?? (await provenCustodian(client, member, { signal }))
       if (successor === member) continue

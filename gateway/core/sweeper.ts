@@ -1,4 +1,9 @@
-/** Runs the two tasks that delete values from all open stores: erased ones, and expired ones. */
+/**
+ * Runs the two tasks that delete values from all open stores: erased ones, and expired ones.
+ *
+ * A chart is closed while its erasure can still be undone. A store with `endsWhenClosed` loses its
+ * values already then.
+ */
 import type { GatewayContext } from './context.ts'
 import { ErasureList, LEDGER_ERASURES } from './erasure-list.ts'
 import { closedAmong } from './contract-calls.ts'
@@ -16,7 +21,7 @@ export class Sweeper {
   readonly #context: GatewayContext
   readonly #ledger: typeof LEDGER
   readonly #erased: ErasureList
-  #closedAtMs = 0
+  #nextClosedCheckMs = 0
 
   constructor(context: GatewayContext, ledger = LEDGER) {
     this.#context = context
@@ -33,8 +38,8 @@ export class Sweeper {
     const context = this.#context
     return context.locks.run('applying erasures', async () => {
       await this.#erased.update()
-      const isClosedDue = performance.now() >= this.#closedAtMs
-      if (isClosedDue) this.#closedAtMs = performance.now() + CLOSED_PAUSE_MS
+      const isClosedDue = performance.now() >= this.#nextClosedCheckMs
+      if (isClosedDue) this.#nextClosedCheckMs = performance.now() + CLOSED_PAUSE_MS
       await this.#inEachStore(async (sweep) => {
         await sweep.erase(this.#erased)
         if (isClosedDue && sweep.lifetime.endsWhenClosed)

@@ -1,4 +1,9 @@
-/** The institution's keys for credentials and attestations. */
+/**
+ * The institution's keys for credentials and attestations.
+ *
+ * They are derived from the gateway's key and a stored generation, so a new generation replaces
+ * them.
+ */
 import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
 import { getSettings, provenRow } from '../../client/features/index.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
@@ -49,7 +54,8 @@ export class Issuer {
     const row = await provenRow(client, credentialKeys.issuers(member), issuerRow)
     if (row !== undefined) {
       if (equalBytes(row.credentialKey, keys.credential.publicKey)) return keys
-      // After a restore the stored keys may be replaced ones, whose credentials must stay ended.
+      // After a restore the stored keys may be replaced ones, whose credentials must stay ended, so
+      // we publish new keys instead.
       await store.put(GENERATION, Date.now())
       keys = await storedKeys()
     }

@@ -30,7 +30,10 @@ interface Holder {
 
 const refused = (message: string): Refusal => new Refusal(403, 'CREDENTIAL_REFUSED', message)
 
-/** Encodes as numbers those attributes of an account that stay certified until the day ends. */
+/**
+ * Encodes as numbers those attributes of an account that stay certified until the day ends. The
+ * standard attributes come first, and then those that the policy declares. 0 means none.
+ */
 function certifiedOn(reader: Reader, account: Uint8Array, day: number): Certified {
   const declared = policyInForce(reader, readParameters(reader)).policy.attributes
   const timeMs = BigInt((day + 1) * DAY_MS - 1)
@@ -45,6 +48,10 @@ function certifiedOn(reader: Reader, account: Uint8Array, day: number): Certifie
   return { account, day, declared, values: Array.from({ length: SLOTS }, (_, i) => values[i] ?? 0) }
 }
 
+/**
+ * Signs a credential for today and one for tomorrow, each if the signer has a role for all that
+ * day. It is bound to her secret, of which the gateway sees only a commitment.
+ */
 export async function issue(
   context: GatewayContext,
   { account, isOwn, kind }: Signer,
@@ -66,7 +73,8 @@ export async function issue(
   const withRole = days.filter(({ values }) => values[ATTRIBUTES.indexOf('role')]! > 0)
   if (withRole.length === 0) throw refused('you have no role that is certified until the day ends')
 
-  // A second secret for the same day would give a second pseudonym, and so a second budget.
+  // A second secret for the same day would give a second pseudonym, and so a second budget. So her
+  // secret may change only after her last credential has expired.
   const holders = await context.store<Holder>('credential-holders', NO_PATIENTS)
   const id = toHex(account)
   const commitment = toHex(secret.commitment)

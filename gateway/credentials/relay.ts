@@ -34,7 +34,7 @@ export function relay(context: GatewayContext, bytes: Uint8Array): Promise<strin
 }
 
 async function send({ institution }: GatewayContext, args: Presentation): Promise<string> {
-  // An issuer's key or an account may be only a moment old.
+  // An issuer's key or an account may be only a moment old, so the read is linearizable.
   const fault = await remoteState(institution.client, 'linearizable').read((reader) =>
     claimFault(reader, args.claim, BigInt(Date.now())),
   )

@@ -50,6 +50,7 @@ export class CommitProbe {
     let lacksStandby = false
     try {
       const client = this.#client ?? (await this.#connect())
+      // After a failure, look whether commits are waiting for a standby, to name that as the cause.
       lacksStandby = this.#failures > 0 && (await client.query(WAITING)).rows.length > 0
       await client.query(COMMIT)
       this.#failures = 0

@@ -31,6 +31,7 @@ END $$`
 
 export function clientConfig(settings: DatabaseSettings): ClientConfig {
   const { host, port = 5432, name: database, user, passwordFile, ca } = settings
+  // TLS is required, except for a Unix socket or a loopback address without a `ca`.
   const isLocal = /^(?:\/.*|localhost|::1|127(?:\.\d+){3})$/.test(host)
   const tls = { host, rejectUnauthorized: true, ...(ca && { ca: readCertificates(ca) }) }
   return {

@@ -1,6 +1,10 @@
 /**
  * The worker thread that takes and renews the gateway's lease in PostgreSQL, even while the main
  * thread is busy. The holder raises a counter, and the others time its changes on their own clocks.
+ *
+ * The lease is one row. `term` identifies one unbroken time as the active gateway, and `beat` is
+ * the counter. A row without `port` is free. One without `session` is revoked: its holder can no
+ * longer renew it.
  */
 import { connect } from 'node:net'
 import { parentPort, workerData } from 'node:worker_threads'
@@ -49,6 +53,7 @@ function requireCommits(): void {
 
 let ownTerm: string | undefined
 let reported: string | undefined
+/** Tells the main thread of the lease, if its term or the failure has changed. */
 function report(view: LeaseView): void {
   const state = view.holder?.term ?? view.failure
   if (state !== reported) parentPort!.postMessage(view)
@@ -72,14 +77,18 @@ async function awaitVacancy(client: pg.Client): Promise<LeaseRow | undefined> {
     requireCommits()
     const row = (await client.query<LeaseRow>(READ)).rows[0]!
     const nowMs = performance.now()
-    const isNew = row.term !== last?.term
-    if (isNew || row.beat !== last?.beat) renewedMs = nowMs
-    if (isNew || row.healthy || !mainThread.isHealthy) healthyMs = nowMs
+    const isNewTerm = row.term !== last?.term
+    if (isNewTerm || row.beat !== last?.beat) renewedMs = nowMs
+    if (isNewTerm || row.healthy || !mainThread.isHealthy) healthyMs = nowMs
     last = row
     report(row.port ? { holder: row } : {})
     if (!mayHold()) continue
-    if (!row.port || nowMs - renewedMs > row.millis) return row
-    if (!row.connected && (await refusesConnections(row))) return row
+    const isFree = !row.port
+    const hasRunOut = nowMs - renewedMs > row.millis
+    if (isFree || hasRunOut) return row
+    const isHolderGone = !row.connected && (await refusesConnections(row))
+    if (isHolderGone) return row
+    // A holder that stays unhealthy while this gateway is healthy must make way.
     if (nowMs - healthyMs > UNHEALTHY_MS) await client.query(REVOKE, [row.term])
   }
   return undefined
@@ -99,7 +108,7 @@ async function takeAndRenew(client: pg.Client, { term, beat }: LeaseRow): Promis
       const next = process.hrtime.bigint() + HELD_NS
       const renewal = await client.query(RENEW, [ownTerm, mainThread.isHealthy])
       if (renewal.rowCount === 0) break
-      // The main thread ends a term by setting its deadline to 0.
+      // The main thread ends a term by setting its deadline to 0, so we move only an unchanged one.
       const previous = Atomics.compareExchange(deadline, 0, until, next)
       if (previous !== until) break
       until = next

@@ -43,12 +43,14 @@ export async function moveIntoDatabase(
     if (existsSync(join(folder, RESTORING))) throw misplaced('a restore was interrupted; repeat it')
     const key = await folderKey(config)
     let rows = 0
+    // Step 1: copy the rows, and replace the folder's key file with a note that holds its digest.
     if (key !== undefined && !key.startsWith(MOVED)) {
       await unlock(key, passphrase)
       rows = await copy(folder, key, database, onProgress)
       const note = utf8Bytes(MOVED + digestOf(utf8Bytes(key)))
       await replaceFile(join(folder, KEY), join(folder, `${KEY}.new`), note)
     }
+    // Step 2: if the note is about the key that was copied, put that key in force.
     const moving = await database.get(MOVING_KEY)
     if (moving && (await folderKey(config)) === MOVED + digestOf(moving))
       await query(database.pool, 'UPDATE stele_rows SET path = $1 WHERE path = $2', [
@@ -60,7 +62,11 @@ export async function moveIntoDatabase(
   }).finally(release)
 }
 
-/** Copies what differs until nothing does. The folder may have been used since an earlier try. */
+/**
+ * Makes the database's rows equal to the folder's, and returns how many it copied. The folder may
+ * have been used since an earlier try. The first pass copies and deletes, and the second must find
+ * no difference.
+ */
 async function copy(folder: string, key: string, database: DatabaseRows, onProgress: Progress) {
   await addFirstRow(database, MOVING_KEY, key)
   const moving = await database.get(MOVING_KEY)
@@ -82,6 +88,7 @@ async function copy(folder: string, key: string, database: DatabaseRows, onProgr
         onProgress(copied)
       }
     }
+    // Reading the rows takes each out of `stored`, which is left with those that the folder lacks.
     await database.write(differing())
     if (copied === before && stored.size === 0) return copied
     await query(database.pool, 'DELETE FROM stele_rows WHERE path = ANY($1)', [[...stored.keys()]])

@@ -29,7 +29,7 @@ const unlessGone = (error: unknown): undefined => {
 }
 
 export function folderRows(folder: string): Rows {
-  const get = (path: string) => readSettled(join(folder, path))
+  const get = (path: string) => readUnreplaced(join(folder, path))
   async function* list(leftOut?: Pick<Set<string>, 'has'>): AsyncGenerator<Row> {
     for await (const path of pathsIn(folder, leftOut)) {
       const bytes = await get(path)
@@ -61,7 +61,7 @@ async function* pathsIn(
  * Reads a file, and tries again if it was replaced meanwhile. A store overwrites a replaced file
  * with noise, so the name must still lead to the inode that was read.
  */
-async function readSettled(path: string): Promise<Uint8Array | undefined> {
+async function readUnreplaced(path: string): Promise<Uint8Array | undefined> {
   for (;;) {
     const file = await open(path, 'r').catch(unlessGone)
     if (file === undefined) return undefined

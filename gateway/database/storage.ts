@@ -1,4 +1,8 @@
-/** The two backends of the gateway's stores: a folder and PostgreSQL. Both keep the same bytes. */
+/**
+ * The two backends of the gateway's stores: a folder and PostgreSQL. Both keep the same bytes.
+ *
+ * A term is one gateway's unbroken time with the lease (see lease.ts).
+ */
 import { existsSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import type { Pool } from 'pg'
@@ -51,6 +55,10 @@ export function databaseStorage(pool: Pool, term?: Term): Storage {
     term?.require()
     return readRow(pool, path).catch(fail)
   }
+  /**
+   * Runs a write together with a lock on the lease's row, which is found only while the term is
+   * this gateway's. `statement` must join `lease`, so that it changes nothing otherwise.
+   */
   async function change(statement: string, ...values: unknown[]): Promise<void> {
     term?.require()
     const text = `WITH lease AS (SELECT FROM stele_lease WHERE term = coalesce($1, term) FOR KEY SHARE),

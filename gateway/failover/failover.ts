@@ -1,4 +1,8 @@
-/** One of several gateways on a database: it relays every request, and works while it has the lease. */
+/**
+ * One of several gateways on a database: it relays every request, and works while it has the lease.
+ *
+ * A term is one unbroken time with the lease, during which this gateway is the active one.
+ */
 import { once } from 'node:events'
 import type { RequestListener } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
@@ -38,9 +42,9 @@ export async function startFailover(
   const { config, logger } = local
   const psk = local.secret('relay')
   const database = settingsOf(config)
-  let own: { term: Term; handlers: Promise<Handlers> } | undefined
+  let ownTerm: { term: Term; handlers: Promise<Handlers> } | undefined
   const server = createRelayServer(psk, async (id, service) => {
-    const { term, handlers } = own ?? {}
+    const { term, handlers } = ownTerm ?? {}
     const handle = term?.id === id ? (await handlers)![service] : undefined
     term?.require()
     return handle ?? Promise.reject(new Error('not served here'))
@@ -54,6 +58,7 @@ export async function startFailover(
   undo.defer(() => server.close().closeAllConnections())
 
   let fullUntilMs = 0
+  /** Starts the work of a term that this gateway has won, and stops it when the term ends. */
   function beginTerm(term: Term): void {
     const work = new AsyncDisposableStack()
     // Each term has its own connections, since those of the last may hang.
@@ -63,7 +68,7 @@ export async function startFailover(
       interruptOn(term.signal, pool)
       return activate({ term, storage: databaseStorage(pool, term) }, work)
     })
-    own = { term, handlers }
+    ownTerm = { term, handlers }
     const started = handlers.then(
       () => logger.info({}, 'this gateway is now the active one'),
       (error: unknown) => {
@@ -96,8 +101,10 @@ export async function startFailover(
   })
   const relay = new Relay(psk, lease)
   undo.defer(() => lease.stop().finally(() => relay.close()))
+  // Wait until some gateway is active. If it is this one and its work fails to start, the start
+  // fails too, unless the cause was only a lost lease or database.
   await poll(async () => lease.view.holder, { until: Boolean, pauseMs: 20 })
-  await own?.handlers.catch((error: unknown) => {
+  await ownTerm?.handlers.catch((error: unknown) => {
     if (!/^GATEWAY_(?:INTERRUPTED|DATABASE_UNAVAILABLE)$/.test(errorCode(error) ?? '')) throw error
   })
   return { lease, relay, health: () => checkHealth(lease, relay, Date.now() < fullUntilMs) }

@@ -30,7 +30,8 @@ export function forwardHttp(
   app.setErrorHandler((error, _request, reply) => {
     const refusal = refusalOf(error, logger)
     const { status, code, message, details, retryable } = refusal
-    // The allowed origins are in the database, and this answer holds nothing private.
+    // The allowed origins are in the database, which may be down. This answer holds nothing
+    // private, so any origin may read it.
     if (retryable) reply.header('access-control-allow-origin', '*')
     if (service === 'fhir') return sendRefusal(reply, refusal)
     return reply.code(status).send({ error: { code, message, details, retryable } })
@@ -42,8 +43,8 @@ export function forwardHttp(
     reply.raw.once('close', () => {
       if (!reply.raw.writableFinished) gone.abort()
     })
-    // An import may take hours to arrive. The active gateway refuses a stranger at once, and cuts
-    // off a sender who falls silent.
+    // An import may take hours to arrive, so it has no time limit here. The active gateway refuses
+    // a stranger at once, and cuts off a sender who falls silent.
     const isImport =
       service === 'fhir' && method === 'POST' && /^\/fhir\/\$import(?:\?|$)/.test(path)
     const end = isImport ? allowLongBody(body) : undefined
@@ -73,7 +74,8 @@ export const forwardFrames = (relay: Relay): AnswerFrame =>
         for (const { bytes } of reader.read(chunk as Buffer)) yield bytes
       }
     } catch (error) {
-      // Within a batch, closing the connection makes the sender repeat the rest.
+      // Once part of a batch is acknowledged, closing the connection makes the sender repeat the
+      // rest. Before that, we acknowledge each message with a temporary error.
       if (isAnswered) throw error
       const { code, message } = error instanceof Refusal ? error : interrupted()
       for (const header of messagesOf(frame).map((bytes) => readHeader(bytes)))

@@ -1,6 +1,9 @@
 /**
  * The link to the active gateway: HTTP over TLS with a pre-shared key. The active gateway answers
  * `100 Continue` before it starts on a request, so until then the request can go to its successor.
+ *
+ * A term is one unbroken time in which a gateway is the active one. Each request names the term for
+ * which it is meant.
  */
 import type { IncomingMessage, OutgoingHttpHeaders, RequestListener } from 'node:http'
 import { Agent, createServer, request, type Server } from 'node:https'
@@ -40,7 +43,7 @@ export function createRelayServer(
   psk: Uint8Array,
   find: (term: string, service: Service) => Promise<RequestListener>,
 ): Server {
-  // The listener that took the request limits its time.
+  // The listener that took the request limits its time, so this server does not.
   const limits = { handshakeTimeout: HANDSHAKE_MS_MAX, requestTimeout: 0, maxHeaderSize }
   const server = createServer({ ...TLS, ...limits, keepAlive: true, pskCallback: () => psk })
   server.on('tlsClientError', (_error, socket) => socket.destroy())
@@ -55,13 +58,13 @@ export function createRelayServer(
   })
 }
 
-const aside = (cause?: string): string => (cause === undefined ? '' : ` (${cause})`)
+const inBrackets = (cause?: string): string => (cause === undefined ? '' : ` (${cause})`)
 
 export const interrupted = (cause?: string): Refusal =>
   new Refusal(
     503,
     'GATEWAY_INTERRUPTED',
-    `the active gateway failed during this request, which may or may not have taken effect${aside(cause)}`,
+    `the active gateway failed during this request, which may or may not have taken effect${inBrackets(cause)}`,
   )
 
 export class Relay {
@@ -85,7 +88,7 @@ export class Relay {
     for (; performance.now() < untilMs && !relayed.signal?.aborted; await sleep(50)) {
       const { holder, failure, publicCause } = this.#lease.view
       if (failure !== undefined) {
-        const message = `the database is not available${aside(publicCause)}; try again`
+        const message = `the database is not available${inBrackets(publicCause)}; try again`
         throw new Refusal(503, 'GATEWAY_UNAVAILABLE', message)
       }
       try {
@@ -103,6 +106,11 @@ export class Relay {
     this.#agent.destroy()
   }
 
+  /**
+   * Sends the request once. A failure before `100 Continue` rejects with the plain error, and
+   * `send` tries again. A later one rejects with a `Refusal`, since the request may have taken
+   * effect.
+   */
   #attempt({ term, host, port }: Holder, service: Service, relayed: Relayed, untilMs: number) {
     const { method, path, body, signal } = relayed
     const headers = {
@@ -116,27 +124,27 @@ export class Relay {
     const timer = setTimeout(cancel, Math.max(1, untilMs - performance.now()))
     this.#lease.watchers.add(cancel)
     return new Promise<IncomingMessage>((resolve, reject) => {
-      let isBegun = false
+      let mayHaveBegun = false
       call.on('continue', () => {
-        isBegun = true
+        mayHaveBegun = true
         clearTimeout(timer)
         if (body) body.pipe(call)
         else call.end()
       })
       call.on('response', (response) => {
-        // A refusal can come before the end of the body.
+        // A refusal can come before the end of the body, so we then stop sending it.
         response.once('end', () => {
           if (!call.writableEnded) call.destroy()
         })
         resolve(response)
       })
       call.on('error', (error) =>
-        reject(isBegun ? interrupted(this.#lease.view.publicCause) : error),
+        reject(mayHaveBegun ? interrupted(this.#lease.view.publicCause) : error),
       )
       call.on('close', () => {
         clearTimeout(timer)
         this.#lease.watchers.delete(cancel)
-        if (isBegun) body?.unpipe(call).resume()
+        if (mayHaveBegun) body?.unpipe(call).resume()
       })
     })
   }

@@ -1,4 +1,9 @@
-/** Keeps patients' SMART Health Links: the encrypted file, a passcode hash, and each opening. */
+/**
+ * Keeps patients' SMART Health Links: the encrypted file, a passcode hash, and each opening.
+ *
+ * A link is live until it ends: it expires, is revoked, has too many openings or wrong passcodes,
+ * loses its account's key, or may hold a record that was since erased or withdrawn.
+ */
 import { randomBytes, scrypt, timingSafeEqual } from 'node:crypto'
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import type { HealthLinkState } from '../../client/health-links/types.ts'
@@ -19,6 +24,7 @@ export interface StoredLink extends HealthLinkState {
   readonly hash: string
 }
 
+/** What the ledger says about an account now, as far as its links depend on it. */
 export interface LinkStanding {
   /** The keys whose links may work now. */
   readonly keys: readonly string[]
@@ -72,6 +78,7 @@ const toPublicState = ({
   height: _height,
   ...state
 }: StoredLink): HealthLinkState => state
+/** Ends a link and drops its passcode's hash. One that has ended before keeps its first cause. */
 const asEnded = (link: StoredLink, ended: NonNullable<StoredLink['ended']>): StoredLink => ({
   ended,
   ...link,
@@ -124,6 +131,9 @@ export class HealthLinks {
     this.#parts = parts
   }
 
+  /**
+   * Creates a link, within the account's limits. A full list first drops an ended, unopened link.
+   */
   create(
     { account, key }: Actor,
     { file, salt, passcode, validMs }: NewLink,
@@ -133,7 +143,7 @@ export class HealthLinks {
       const { keys, resumptions, logs } = await standingOf(account)
       if (!keys.includes(key)) throw forbidden('the account is closed')
       // A link that was opened stays, so that new links cannot push its openings out.
-      const unused = links.all.find(({ ended, openings }) => ended && !openings[0])
+      const unused = links.all.find(({ ended, openings }) => ended && openings.length === 0)
       if (links.all.length >= LINKS_MAX && unused) links.drop(unused.id)
       const live = links.all.filter(({ ended }) => !ended)
       if (links.all.length >= LINKS_MAX || live.length >= LIVE_MAX)
@@ -190,6 +200,7 @@ export class HealthLinks {
         await save(asEnded(link, 'used'))
         throw notFound()
       }
+      // A request without a passcode costs no attempt.
       if (passcode === '') return { remainingAttempts: ATTEMPTS - wrongPasscodes }
       if (!timingSafeEqual(await hashPasscode(passcode, id), Buffer.from(hash, 'hex'))) {
         const counted = { ...link, wrongPasscodes: wrongPasscodes + 1 }
@@ -259,10 +270,7 @@ export class HealthLinks {
     return undefined
   }
 
-  /**
-   * Runs `task` on the account's links, under a lock so that parallel guesses all
-   * count.
-   */
+  /** Runs `task` on the account's links, under a lock so that parallel guesses all count. */
   #locked<T>(account: string, task: (links: AccountLinks) => Promise<T>): Promise<T> {
     const { lists } = this.#parts
     return lists.exclusive(account, async () =>

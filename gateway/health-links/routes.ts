@@ -25,6 +25,7 @@ const FILE_BYTES_MAX = LIMITS.lengthMax + 2048
 
 const newLink = Type.Object(
   {
+    // A compact JWE without an encrypted key: five parts, of which the second is empty.
     file: Type.String({ pattern: '^[\\w-]+\\.(\\.[\\w-]+){3}$', maxLength: LIMITS.lengthMax }),
     salt: hex32,
     passcode: Type.String({ maxLength: LIMITS.passcodeMax }),

@@ -1,4 +1,10 @@
-/** What a person can do with her address: confirm it, carry it to another account, keep it, remove it. */
+/**
+ * What a person can do with her address: confirm it, carry it to another account, keep it, remove
+ * it.
+ *
+ * A choice is an account's address, or its removal, with the key that made it and the time. Between
+ * hospitals, the later choice prevails.
+ */
 import type { MailPreferences, MailStatus, MailVoucher } from '../../client/portal/mail-terms.ts'
 import { REQUEST_TOLERANCE_MS } from '../../primitives/request.ts'
 import type { GatewayContext } from '../core/context.ts'
@@ -12,6 +18,7 @@ import { MailQueue } from './queue.ts'
 /** The method name under which a voucher is signed. No node or gateway has such a method. */
 const VOUCHER = 'confirmed mail address'
 
+/** The time for a new choice, which is always later than that of the one before. */
 const nextChoiceMs = (before: StoredChoice | undefined): number =>
   Math.max(Date.now(), (before?.chosenMs ?? 0) + 1)
 
@@ -108,11 +115,13 @@ export class MailChoices {
 
   /** Stores a choice from another account, unless this account has a later one. */
   async #copy(account: string, choice: StoredChoice): Promise<void> {
-    // A choice in the future would prevail over all that the person makes until then.
+    // A choice in the future would prevail over all that the person makes until then, so we refuse
+    // it.
     if (choice.chosenMs > Date.now() + REQUEST_TOLERANCE_MS)
       throw badRequest('chosenMs must not be in the future')
     await this.#addresses.change(account, (before) => {
       if (before === undefined || before.chosenMs < choice.chosenMs) return choice
+      // The same choice is stored again, so that it is under the present key.
       const isSame =
         before.chosenMs === choice.chosenMs && before.mailbox?.address === choice.mailbox?.address
       return isSame ? choice : before

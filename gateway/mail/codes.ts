@@ -102,11 +102,13 @@ export class MailCodes {
     })
   }
 
+  /** Counts one more code for the account and the mailbox, or throws if a limit is reached. */
   async #chargeDailyLimits(account: string, address: string): Promise<void> {
     const counts = await this.counts()
     const recent = async (key: string): Promise<Sending[]> =>
       ((await counts.get(key)) ?? []).filter(({ untilMs }) => untilMs > Date.now())
-    // Many providers ignore case, dots and a suffix after a plus.
+    // Many providers ignore case, dots and a suffix after a plus, so such variants count as one
+    // mailbox.
     const folded = address.toLowerCase().replace(/\+.*@/, '@').replaceAll('.', '')
     const mailbox = toHex(hmacSha256(this.#context.secret('mailboxes'), utf8Bytes(folded)))
     const byAccount = await recent(account)

@@ -1,4 +1,8 @@
-/** The events that people are told of, and who gets which message for each. */
+/**
+ * The events that people are told of, and who gets which message for each.
+ *
+ * A ward message goes to somebody around the patient, such as a contact, and is about her.
+ */
 import type { Notice } from '../../client/notices/notice.ts'
 import { custodianMember } from '../../contracts/charts/read.ts'
 import { heads } from '../../contracts/charts/tables.ts'
@@ -81,10 +85,11 @@ export function classifyNotice(
     case 'emergency.extended':
       return 'emergencyExtended'
     case 'guardians.approved': {
-      // People are told when a petition begins, and again when its delay does.
-      if (event.aim === 'recovery' && (isAnnounced || event.approvals > 1))
-        return event.approvals === event.needed ? 'recoveryApproved' : undefined
-      const isNews = event.approvals === 1 || event.approvals === event.needed
+      // People are told when a petition begins, and again when its last approval starts the delay.
+      const isLastApproval = event.approvals === event.needed
+      const isRecoveryToldOf = event.aim === 'recovery' && (isAnnounced || event.approvals > 1)
+      if (isRecoveryToldOf) return isLastApproval ? 'recoveryApproved' : undefined
+      const isNews = event.approvals === 1 || isLastApproval
       return isNews ? PETITION_EVENTS[event.aim] : undefined
     }
     case 'guardians.nominated':
@@ -138,9 +143,10 @@ export function listRecipients(
   const representatives = actingRepresentatives(row, nowMs)
     .map(({ account }) => account)
     .filter((account) => event.kind !== 'accessAsked' || oversees(reader, subject, account, nowMs))
-  const ended = reader.get(keyChanges, subject)
+  const removed = reader.get(keyChanges, subject)
   const named = representatives.filter((id) => toHex(id) === event.representative)
   if (event.kind === 'representativeLimited' && named.length === 0) return []
+  // A representative whose role has ended is no longer acting, so he is found by his appointment.
   if (event.kind === 'representativeEnded' && event.representative !== undefined) {
     const former = fromHex(event.representative)
     if (reader.get(appointments, subject, former) !== undefined) named.push(former)
@@ -149,8 +155,8 @@ export function listRecipients(
     patient,
     ...toRecipients(row.circle?.guardians, audience.contacts),
     ...toRecipients(representatives, audience.representatives),
-    ...toRecipients(ended?.guardians, audience.former),
-    ...toRecipients(ended?.representatives, audience.former),
+    ...toRecipients(removed?.guardians, audience.former),
+    ...toRecipients(removed?.representatives, audience.former),
     ...toRecipients(named, audience.named),
   ]
   // A person in several groups gets one message, that of the last group.

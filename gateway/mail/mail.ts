@@ -1,6 +1,9 @@
 /**
  * Tells a patient and her family of an event (ADR 0161). Only an account's own hospital has its
  * address, so the event is passed on to the gateways of relatives who are enrolled elsewhere.
+ *
+ * A letter is one queued e-mail to one address. The reporter is the member whose gateway learnt of
+ * the event, and only that one passes it on.
  */
 import { callPortalSigned } from '../../client/gateway/call.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
@@ -76,6 +79,8 @@ export class Mail {
     if (this.#queue.has(name)) return
     const count = this.#countLetter(`${account} ${kind} ${event.subject}`)
     if (count <= LETTERS_PER_HOUR) return this.#queue.add(name, item)
+    // Over the limit, the letter waits for the hour's end. Its name leaves out the event's id, so
+    // the queue keeps one for all further events.
     const fromMs = this.#hour.endMs
     await this.#queue.add(`${kind} ${letter.address} ${event.subject} ${fromMs}`, {
       ...item,

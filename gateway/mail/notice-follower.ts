@@ -1,5 +1,5 @@
 /**
- * Turns the ledger's notices to this institution into messages. It stores its place only after the
+ * Turns the ledger's notices to this institution into messages. It stores its cursor only after the
  * messages are queued, so a gateway that was down catches up.
  */
 import { noticeOf, type Notice } from '../../client/notices/notice.ts'
@@ -38,8 +38,8 @@ export class NoticeFollower {
       await store.put('place', cursor)
       return cursor
     }
-    // Before the first start, nobody had an address.
     this.#cursor ??= await store.get('place')
+    // Before the first start nobody had an address, so earlier notices are skipped.
     this.#cursor ??= await saveCursor({ sinceMs: this.caughtUpMs })
     for (;;) {
       const page = await this.#readPage(this.#cursor)
@@ -64,6 +64,9 @@ export class NoticeFollower {
     }
   }
 
+  /**
+   * Queues a notice's messages. If the account has passed to a new holder, ends its old address.
+   */
   async #handle(notice: Notice): Promise<void> {
     const kind = classifyNotice(notice, await this.#isAnnounced(notice))
     if (kind === undefined) return

@@ -39,7 +39,10 @@ export interface Item {
 }
 
 export interface Failure {
-  /** What is at fault. `address`: the server says that it has no such mailbox. */
+  /**
+   * What is at fault: the whole `destination`, only this `item`, or its `address`, for which the
+   * server says that it has no mailbox.
+   */
   readonly of: 'destination' | 'item' | 'address'
   /** The cause as error codes, without any text, so that it may be logged. */
   readonly reason: string
@@ -65,9 +68,10 @@ const LOG_PAUSE_MS = 60_000
 export class MailQueue {
   readonly #context: GatewayContext
   readonly #waiting = new Map<string, Waiting>()
-  readonly #busy = new Set<string>()
-  readonly #done = new LRUCache<string, true>({ max: 4_096 })
-  readonly #logged = new LRUCache<string, true>({ max: 64, ttl: LOG_PAUSE_MS })
+  /** The destinations whose items are being performed now. */
+  readonly #draining = new Set<string>()
+  readonly #recentlyDone = new LRUCache<string, true>({ max: 4_096 })
+  readonly #recentlyLogged = new LRUCache<string, true>({ max: 64, ttl: LOG_PAUSE_MS })
   #perform: Perform | undefined
 
   readonly #load = once(async (): Promise<void> => {
@@ -95,7 +99,7 @@ export class MailQueue {
 
   has(name: string): boolean {
     const key = this.#hash(name)
-    return this.#waiting.has(key) || this.#done.has(key)
+    return this.#waiting.has(key) || this.#recentlyDone.has(key)
   }
 
   /** Starts on the items that are due. From the first call on, a new item is started at once. */
@@ -136,16 +140,16 @@ export class MailQueue {
   async #remove(key: string): Promise<void> {
     const store = await this.store()
     await store.delete(key)
-    this.#done.set(key, true)
+    this.#recentlyDone.set(key, true)
     this.#waiting.delete(key)
   }
 
   #startDraining(destination: string): void {
     const perform = this.#perform
-    if (perform === undefined || this.#busy.has(destination)) return
-    this.#busy.add(destination)
+    if (perform === undefined || this.#draining.has(destination)) return
+    this.#draining.add(destination)
     this.#context.spawn('sending e-mail', () =>
-      this.#drain(destination, perform).finally(() => this.#busy.delete(destination)),
+      this.#drain(destination, perform).finally(() => this.#draining.delete(destination)),
     )
   }
 
@@ -178,6 +182,7 @@ export class MailQueue {
     return first?.[0]
   }
 
+  /** Schedules a failed item's next attempt, and logs each cause at most once a minute. */
   #postpone(key: string, work: Work | undefined, { of, reason }: Failure): void {
     const before = this.#waiting.get(key)
     if (before === undefined) return
@@ -187,8 +192,8 @@ export class MailQueue {
     const refused = isRefused ? this.#hash(work.letter.address) : undefined
     this.#waiting.set(key, { ...before, dueMs, failures: failures + 1, refused })
 
-    if (this.#logged.has(`${destination} ${reason}`)) return
-    this.#logged.set(`${destination} ${reason}`, true)
+    if (this.#recentlyLogged.has(`${destination} ${reason}`)) return
+    this.#recentlyLogged.set(`${destination} ${reason}`, true)
     this.#context.logger.warn({ destination, reason }, 'an e-mail was not sent, and stays queued')
   }
 

@@ -76,6 +76,10 @@ async function inSession(
   }
 }
 
+/**
+ * Builds the TLS and sign-in options. TLS is required, except for a loopback server for which
+ * neither `tls` nor `ca` is set.
+ */
 export function securityOptions(settings: SmtpSettings): SMTPTransportOptions {
   const { host, port, tls, ca, user, passwordFile, file } = settings
   const secure = tls === undefined ? port === IMPLICIT_TLS_PORT : tls === 'implicit'
@@ -90,6 +94,10 @@ export function securityOptions(settings: SmtpSettings): SMTPTransportOptions {
   }
 }
 
+/**
+ * Decides what is at fault, which tells the queue how long to wait: the server or the way to it
+ * (`destination`), the recipient's mailbox (`address`), or only this one message (`item`).
+ */
 function classifyError(error: NodemailerError): Failure {
   const { code = error.name, command, responseCode, response } = error
   if (responseCode === undefined) {
@@ -98,7 +106,8 @@ function classifyError(error: NodemailerError): Failure {
   }
   const reason = `${code} ${responseCode}`
   if (command !== 'RCPT TO' && command !== 'DATA') return { of: 'destination', reason }
-  // A refusal by policy, such as "relaying denied", is the operator's to fix.
+  // A refusal by policy (status 5.7.x, or "relaying denied") is the operator's to fix, so it does
+  // not count against the address.
   const isPolicy = /^\d+[ -]5\.7\.|\brelay(?:ing)?(?: |$)/i.test(String(response))
   const isBadAddress = command === 'RCPT TO' && [501, 550, 551, 552, 553].includes(responseCode)
   return { of: isBadAddress && !isPolicy ? 'address' : 'item', reason }

@@ -87,6 +87,7 @@ export class Grants {
     return id
   }
 
+  /** Makes a token: the row's id, a random part, and a MAC over both and the kind. */
   mint(kind: string, rowId: string): string {
     return this.#sign(kind, rowId + randomBytes(32).toString('base64url'))
   }
@@ -106,8 +107,10 @@ export class Grants {
     if (row === undefined || this.#hasEnded(row)) return undefined
     const ofKind = row.tokens.filter(({ payload }) => payload.kind === kind)
     let payload = ofKind.find((each) => each.digest === digest)?.payload
+    // The MAC shows that we issued it, so a refresh token that the row lacks has been replaced.
     if (kind === 'RefreshToken' && ofKind[0]) payload ??= { ...ofKind[0].payload, consumed: true }
-    // The provider would refuse an expired code before it noticed the reuse.
+    // The provider would refuse an expired code before it noticed the reuse, so a consumed one is
+    // shown as valid for as long as its row.
     if (payload?.consumed) payload = { ...payload, exp: row.untilS }
     return payload && { row, payload }
   }

@@ -77,12 +77,14 @@ export class Introspection {
    */
   async answer(request: FastifyRequest): Promise<object> {
     const bearer = /^Bearer +(\S+)$/i.exec(request.headers.authorization ?? '')?.[1]
+    // The asker shows an access token of its own, or authenticates as at the token endpoint.
     const asker =
       bearer && !parseForm(request).has('client_assertion')
         ? (await this.#ofAccessToken(bearer))?.client
         : await authenticateClient(this.#context, request)
     if (asker === undefined) throw unauthenticated('the bearer token is not valid')
     const isSystem = !asker.redirectUris?.length
+    // This throws if the system's account is shut out on the ledger.
     if (isSystem) await callerOf(this.#context, { profile: profileOf(asker), scope: '' })
     const token = required(parseForm(request), 'token')
     const access = await this.#ofAccessToken(token).catch(unlessRefused)

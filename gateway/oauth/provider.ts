@@ -30,7 +30,10 @@ export const mayRefresh = (scope: string): boolean =>
 export const grantLifetimeS = (scope: string): number =>
   hasScope(scope, 'offline_access') ? 365 * DAY_S : 12 * HOUR_S
 
-/** Whether a redirect is a native application's, whose loopback port may vary (RFC 8252). */
+/**
+ * Whether a redirect is a native application's: it has a scheme of its own, or a loopback address,
+ * whose port may vary (RFC 8252).
+ */
 const isNative = (uri: string): boolean =>
   /^(?!https?:)|^http:\/\/(?:127\.0\.0\.1|\[::1\])\//.test(uri)
 
@@ -57,10 +60,15 @@ const NO_STORAGE: Adapter = {
   revokeByGrantId: nothing,
 }
 
+/**
+ * Builds the provider's storage for one of its models. Clients come from the registry, requests
+ * that wait (`Interaction`) stay in memory, and grants, codes and tokens go to `Grants`.
+ */
 function createAdapter(context: GatewayContext, kind: string): Partial<Adapter> {
   const grants = context.service(Grants)
   const { pending } = context.service(Authorizations)
-  // Without sessions, each request needs its own approval, whoever used the browser before.
+  // Sessions are not stored, so each request needs its own approval, whoever used the browser
+  // before.
   if (kind === 'Session') return {}
   if (kind === 'Client')
     return {
@@ -119,6 +127,7 @@ function mintTokensWithRowId(provider: Provider, context: GatewayContext): void 
     })
 }
 
+/** Creates the provider. `terms` returns the scope and user of the token request in progress. */
 export async function createProvider(
   context: GatewayContext,
   terms: () => Terms,

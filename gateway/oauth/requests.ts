@@ -24,6 +24,21 @@ export function required(form: URLSearchParams, name: string): string {
   return value
 }
 
+/** Reads a client's id and secret from the Basic credentials if there are any, or else the form. */
+function readCredentials(
+  form: URLSearchParams,
+  basic: string | undefined,
+): { readonly id: string | null; readonly secret: string | null } {
+  const id = form.get('client_id')
+  if (basic === undefined) return { id, secret: form.get('client_secret') }
+  // An id may hold a colon, which many clients do not escape, so we split at the last one.
+  const [, user = '', password = ''] =
+    /^(.*):(.*)$/s.exec(Buffer.from(basic, 'base64').toString()) ?? []
+  if (id !== null && id !== unescape(user))
+    throw unauthenticated('client_id must be the id in the Authorization header')
+  return { id: unescape(user), secret: unescape(password) }
+}
+
 /**
  * Authenticates a client by an assertion, by its secret, or as a public client. `assumed` is the
  * client of a request that names none, as SMART's public clients may send.
@@ -45,18 +60,9 @@ export async function authenticateClient(
     if (!client.redirectUris?.length) await context.service(CallerAccounts).admit(profileOf(client))
     return client
   }
-  let id = form.get('client_id')
-  let secret = form.get('client_secret')
-  if (basic !== undefined) {
-    // An id may hold a colon, which many clients do not escape.
-    const [, user = '', password = ''] =
-      /^(.*):(.*)$/s.exec(Buffer.from(basic, 'base64').toString()) ?? []
-    if (id !== null && id !== unescape(user))
-      throw unauthenticated('client_id must be the id in the Authorization header')
-    id = unescape(user)
-    secret = unescape(password)
-  }
+  const { id, secret } = readCredentials(form, basic)
   const client = context.service(Clients).get(id ?? assumed ?? '')
+  // A public client is an application that has neither keys nor a secret.
   const isPublic =
     client?.keys === undefined && client?.secretDigest === undefined && client?.redirectUris?.length
   const isAuthentic = secret ? digestOf(secret) === client?.secretDigest : isPublic

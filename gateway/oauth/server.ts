@@ -49,6 +49,10 @@ export class AuthorizationServer {
     return this.#call('/jwks')
   }
 
+  /**
+   * Starts an authorization. SMART's scopes move to the parameter `smart_scope`, so that the
+   * provider sees only `openid`. The scope `launch` is dropped if there is no launch.
+   */
   authorize({ method, url, body }: FastifyRequest): Promise<Answer> {
     const text = method === 'POST' ? String(body ?? '') : url.replace(/^[^?]*/, '')
     const query = new URLSearchParams(text)
@@ -56,7 +60,7 @@ export class AuthorizationServer {
     const asked = (scopes[0] ?? '').split(/\s+/)
     const usable = asked.filter((each) => each !== 'launch' || query.get('launch'))
     query.set('smart_scope', usable.join(' '))
-    // The provider refuses a repeated parameter.
+    // A repeated `scope` is left as it is, so that the provider refuses it.
     if (scopes.length < 2) query.set('scope', 'openid')
     if (!query.has('aud')) query.set('aud', query.get('resource') ?? '')
     return this.#call(`/auth/authorize?${query}`)
@@ -79,6 +83,7 @@ export class AuthorizationServer {
       const launch = approved?.scope
         ? await this.#approvals.contextOf(approved.connection)
         : undefined
+      // Access is denied unless the person approved some scope and her connection still exists.
       interaction.result = { error: 'access_denied' }
       if (approved && launch) {
         const grant = new Grant({ accountId: launch.sub, clientId: client.clientId })
@@ -96,7 +101,8 @@ export class AuthorizationServer {
       const cookie = `${RESUME_COOKIE}=${uid}; ${signature ?? ''}`
       const answer = await this.#call(`/auth/authorize/${uid}`, undefined, cookie)
       pending.delete(uid)
-      if (answer.status !== 400 || typeof answer.body === 'string') return answer
+      const isCookieRefused = answer.status === 400 && typeof answer.body !== 'string'
+      if (!isCookieRefused) return answer
       if (approved) await this.#exclusive(approved.rowId, () => this.#grants.revoke(approved.rowId))
       throw badRequest('this request was started in another browser')
     })
@@ -109,9 +115,10 @@ export class AuthorizationServer {
     const token = required(form, isRefresh ? 'refresh_token' : 'code')
     const found = await this.#grants.find(isRefresh ? 'RefreshToken' : 'AuthorizationCode', token)
     const row = found?.row
-    const isNamed =
+    const namesClient =
       request.headers.authorization ?? form.get('client_id') ?? form.get('client_assertion')
-    if (row === undefined && !isNamed) return ENDED
+    // With an unknown token and no client named, there is nobody to authenticate.
+    if (row === undefined && !namesClient) return ENDED
     const client = await authenticateClient(
       this.#context,
       request,

@@ -71,10 +71,11 @@ export async function storeMarks(
   const log = await followChartLog(client, subject, { signal }).catch(unlessBeforeUpgrade)
   if (log === undefined) return false
   const { revision, bytes } = log.head
-  // Under protocol 2 a chart can fill up, and held messages and the institution chart need the
-  // rest.
+  // Under protocol 2 a chart can fill up, so marks stop at a quarter of its size. Held messages and
+  // the institution's other entries need the rest.
   if (bytes > CHART_LIMITS.bytesMax / 4 && (await hasChartLimit(client))) return false
-  // A chart with entries but no tag key would count as one whose key is lost.
+  // A chart with entries but no tag key would count as one whose key is lost, so we give the
+  // custodian the key before the first entry.
   if ((await custodian.tagKey(subject)) === undefined && revision === 0)
     await custodian.keepRelation(subject, firstInstitutionTagKey(client.signer()))
   const entries = marks

@@ -30,13 +30,14 @@ export class NetworkMarks {
   /**
    * The marks' record ids in hex. Only the active gateway adds marks, so the chart is listed once.
    */
-  readonly #known = new Set<string>()
+  readonly #existing = new Set<string>()
   /** Record id → sealed value, as in the store `unsent-marks`. */
   readonly #unsent = new Map<string, string>()
   /**
-   * Loads `#known`. Undefined in a context that does none of a gateway's work, such as a standby's.
+   * Loads `#existing`. Undefined in a context that does none of a gateway's work, such as a
+   * standby's.
    */
-  #list: (() => Promise<void>) | undefined
+  #loadExisting: (() => Promise<void>) | undefined
   /** Record id → when its value first failed to open, oldest first, for those that still fail. */
   readonly #unreadSinceMs = new Map<string, number>()
   readonly #chart: typeof OWN_CHART
@@ -52,16 +53,18 @@ export class NetworkMarks {
    */
   connect(): void {
     const { institution, signal } = this.#context
-    this.#list = once(async () => {
-      for (const record of await this.#chart.listMarks(institution, signal)) this.#known.add(record)
+    this.#loadExisting = once(async () => {
+      for (const record of await this.#chart.listMarks(institution, signal))
+        this.#existing.add(record)
     })
   }
 
+  /** Reads the marks that were not sent before the last stop, and starts sending. */
   async start(): Promise<void> {
     this.connect()
     const store = await this.#store()
     for await (const [record, sealed] of store.entries()) {
-      this.#known.add(record)
+      this.#existing.add(record)
       this.#unsent.set(record, sealed)
     }
     this.#context.every('storing marks on the network', SEND.pauseMs, () => this.#send())
@@ -69,8 +72,8 @@ export class NetworkMarks {
 
   /** Whether the mark exists. The first call needs a node, and no call needs the custodian. */
   async has(name: string): Promise<boolean> {
-    await this.#list?.()
-    return this.#known.size > 0 && this.#known.has(toHex(this.#deriveRecordId(name)))
+    await this.#loadExisting?.()
+    return this.#existing.size > 0 && this.#existing.has(toHex(this.#deriveRecordId(name)))
   }
 
   /** Reads a mark's value. Returns undefined if there is no such mark, or its value is lost. */
@@ -92,7 +95,8 @@ export class NetworkMarks {
       return new TextDecoder().decode(found?.bytes)
     }
     if (!this.#unreadSinceMs.has(id)) this.#unreadSinceMs.set(id, performance.now())
-    // All share one wait, or each lost value would delay a rebuilding again.
+    // The wait counts from the oldest failure of any mark. Otherwise each lost value would delay
+    // the rebuilding after a rollback again.
     const [oldestMs] = this.#unreadSinceMs.values()
     if (performance.now() - oldestMs! < UNREAD_WAIT_MS)
       throw new Refusal(503, 'GATEWAY_UNAVAILABLE', 'newer data cannot be read yet; try again')
@@ -105,14 +109,14 @@ export class NetworkMarks {
    * `confirm` before telling a person that the ending is done.
    */
   async add(name: string, value: unknown = null): Promise<void> {
-    if (this.#list === undefined) return
+    if (this.#loadExisting === undefined) return
     const id = this.#deriveRecordId(name)
     const record = toHex(id)
-    if (!this.#known.has(record)) {
+    if (!this.#existing.has(record)) {
       const sealed = seal(this.#deriveKey(name), id, value)
       const store = await this.#store()
       await store.put(record, sealed)
-      this.#known.add(record)
+      this.#existing.add(record)
       this.#unsent.set(record, sealed)
     }
     await this.#trySending(SEND.waitMs)
@@ -137,6 +141,7 @@ export class NetworkMarks {
     })
   }
 
+  /** Stores the unsent marks on the network in batches. They stay queued if it has no room. */
   async #send(): Promise<void> {
     if (this.#unsent.size === 0) return
     const { institution, locks, signal } = this.#context

@@ -18,6 +18,7 @@ interface Stored {
   readonly count: number
   /** When the last rollback was noticed. */
   readonly wentBackMs?: number
+  /** What the rollback lost has yet to be restored from the network. */
   readonly isRebuilding?: boolean
 }
 
@@ -36,7 +37,7 @@ export class Position {
   refusal: Refusal | undefined
   readonly #context: GatewayContext
   /** The first rows that were written since the count last rose, each with a way to read it. */
-  readonly #recent = new Map<string, () => Promise<unknown>>()
+  readonly #recentRows = new Map<string, () => Promise<unknown>>()
   #stored: Stored = { count: 0 }
   #hasChanged = false
   /** The count that the custodian has. Undefined before the comparison. */
@@ -58,7 +59,7 @@ export class Position {
   /** Reads the position, and begins to watch writes. Call it before any other store is opened. */
   async load(): Promise<void> {
     this.#context.watchTable = (name, table) =>
-      NOT_COUNTED.test(name) ? table : this.#watched(name, table)
+      NOT_COUNTED.test(name) ? table : this.#watchTable(name, table)
     this.#stored = await this.#read()
   }
 
@@ -68,10 +69,10 @@ export class Position {
    */
   allowComparison(): void {
     this.#compare ??= once(async () => {
-      const known = await this.#reportCount(this.#stored.count)
-      if (known > this.#stored.count) await this.notice('the custodian has seen later changes')
-      await this.#save(() => ({ count: known + 1 }))
-      this.#reportedCount = await this.#reportCount(known + 1)
+      const highest = await this.#reportCount(this.#stored.count)
+      if (highest > this.#stored.count) await this.notice('the custodian has seen later changes')
+      await this.#save(() => ({ count: highest + 1 }))
+      this.#reportedCount = await this.#reportCount(highest + 1)
     })
   }
 
@@ -101,16 +102,18 @@ export class Position {
 
   /** Checks the data, raises the count if the data has changed, and tells the custodian. */
   async advance(): Promise<void> {
-    // Before the comparison, a rising count could overtake the custodian's and hide a rollback.
+    // Before the comparison, a rising count could overtake the custodian's and hide a rollback, so
+    // until then we only check.
     if (this.#reportedCount === undefined) return this.requireIntact()
     await this.#context.locks.run('advancing the position', async () => {
       if (!this.#hasChanged) return this.requireIntact()
       this.#hasChanged = false
-      const rows = [...this.#recent]
+      const rows = [...this.#recentRows]
       await this.#save(({ count }) => ({ count: count + 1 }))
       for (const [row, read] of rows) {
+        // The read throws if the row has vanished, which is a rollback.
         await read()
-        if (this.#recent.get(row) === read) this.#recent.delete(row)
+        if (this.#recentRows.get(row) === read) this.#recentRows.delete(row)
       }
     })
     if (this.#reportedCount < this.#stored.count)
@@ -129,30 +132,32 @@ export class Position {
    * a database, that start follows at once.
    */
   async handOver(): Promise<void> {
-    // A volume that was only away for a while has lost nothing.
-    const rows = await Promise.allSettled([...this.#recent.values()].map((read) => read()))
+    // A volume that was only away for a while has lost nothing, so we look again first.
+    const rows = await Promise.allSettled([...this.#recentRows.values()].map((read) => read()))
     const { count } = this.#stored
-    if (rows.some(({ status }) => status === 'rejected') || (await this.#read()).count < count)
-      await this.#reportCount(count + 1)
+    const hasLostRow = rows.some(({ status }) => status === 'rejected')
+    // A higher count at the custodian is what makes the next start notice.
+    if (hasLostRow || (await this.#read()).count < count) await this.#reportCount(count + 1)
     this.#context.term?.end(this.refusal)
   }
 
   /** Wraps a table, to note its changes and to detect a recent row that has vanished. */
-  #watched(name: string, table: Table): Table {
+  #watchTable(name: string, table: Table): Table {
     const rowOf = (id: Uint8Array): string => `${name} ${toHex(id)}`
     const get = async (id: Uint8Array): Promise<Uint8Array | undefined> => {
-      const written = this.#recent.get(rowOf(id))
+      const written = this.#recentRows.get(rowOf(id))
       const found = await table.get(id)
-      const hasVanished = !found && written && written === this.#recent.get(rowOf(id))
+      // A write during the read may have deleted the row, so only an unchanged entry counts.
+      const hasVanished = !found && written && written === this.#recentRows.get(rowOf(id))
       if (hasVanished) throw this.#refuse()
       return found
     }
     const change = async (id: Uint8Array, value?: Uint8Array): Promise<void> => {
       if (this.refusal) throw this.refusal
-      this.#recent.delete(rowOf(id))
+      this.#recentRows.delete(rowOf(id))
       await (value ? table.put(id, value) : table.delete(id))
-      if (value && value.length <= RECENT.valueBytesMax && this.#recent.size < RECENT.rowsMax)
-        this.#recent.set(rowOf(id), () => get(id))
+      if (value && value.length <= RECENT.valueBytesMax && this.#recentRows.size < RECENT.rowsMax)
+        this.#recentRows.set(rowOf(id), () => get(id))
       this.#hasChanged = true
       if (COUNTED_AT_ONCE.test(name)) await this.tryToAdvance()
     }
@@ -182,7 +187,7 @@ export class Position {
 
   #save(change: (stored: Stored) => Partial<Stored>): Promise<void> {
     return this.#context.locks.run('saving the position', async () => {
-      // Writing over an older count would destroy the evidence.
+      // Writing over an older count would destroy the evidence of a rollback, so we check first.
       await this.requireIntact()
       const changed = { ...this.#stored, ...change(this.#stored) }
       const store = await this.#context.store<Stored>('mark', NO_PATIENTS)
