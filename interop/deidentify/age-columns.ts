@@ -23,6 +23,7 @@ export function isDeclaredAge(column: ColumnMapping): boolean {
   if (from !== 'Row' || system !== undefined || freeText === 'keep') return false
   if (!isAgeMember(path.at(-1)?.name ?? '')) return false
   const limit = OLDEST_AGE * (UNITS_PER_YEAR.get(unit) ?? 1)
+  // The pooled group, such as "90+", is the one listed value that may reach the limit.
   const listed = values
     .filter((text) => text !== `${limit}+`)
     .flatMap((text) => text.match(/\d+(?:\.\d+)?/g) ?? [])
@@ -33,6 +34,10 @@ export function isDeclaredAge(column: ColumnMapping): boolean {
 /** Whether the number would become 0 or 90+, although it may well be in another unit than years. */
 export const isDoubtfulAge = (age: number): boolean => (age > 0 && age < 1) || age > HUMAN_AGE_MAX
 
+/**
+ * Warns of each flat column with `take: age` whose cells or heading suggest another unit than
+ * years.
+ */
 export function ageWarnings({ columns }: DeidentifyReport, mapping: Mapping): string[] {
   return columns.flatMap(({ name, unreadable, doubtfulAges = 0 }, at) => {
     const { from, take, path } = mapping.columns[at]!

@@ -22,6 +22,10 @@ const SHORT_CODE = /^[A-Z\d][A-Z\d. -]{1,8}$/i
 /** With a local system, the labeller looks up only codes of an unmistakable shape. */
 const UNKNOWN_SYSTEM = 'urn:stele:table'
 
+const ITEM_SEPARATOR = /[|;,:()[\]"']/
+
+const hasDigit = (text: string): boolean => /\d/.test(text)
+
 /** `hivStatus` and `hiv_status` become `hiv Status` and `hiv status`. */
 const spaced = (name: string): string => name.replace(/(?<=[a-z\d])(?=[A-Z][a-z]|[A-Z]{2})|_/g, ' ')
 
@@ -35,10 +39,12 @@ export function judgeColumnName(labeller: Labeller, name: string): Verdict {
     text.replace(/^[a-z]+/i, (word) => word.toUpperCase()),
     text.replace(/\d+/g, ' '),
   ]
-  return labeller.judge(typeOf(text), { note: readings.map((reading) => ({ text: reading })) })
+  return labeller.judge(resourceTypeFor(text), {
+    note: readings.map((reading) => ({ text: reading })),
+  })
 }
 
-const typeOf = (name: string): string =>
+const resourceTypeFor = (name: string): string =>
   VACCINES.test(name.toLowerCase()) ? 'Immunization' : 'Basic'
 
 /**
@@ -51,33 +57,44 @@ export function createCellJudge(
 ): (cell: string) => Verdict | undefined {
   const name = spaced(column).toLowerCase()
   const systems = systemsOf(name)
-  const type = typeOf(name)
+  const type = resourceTypeFor(name)
   const isPlace = systems.length === 0 && PLACES.test(name)
   return (written) => {
     const cell = written.trim()
-    if (cell === '' || DATE.test(cell) || (isPlace && SHORT_CODE.test(cell) && /\d/.test(cell)))
-      return undefined
-    if (systems.length === 0 && NUMBER.test(cell) && !/\d{7}/.test(cell)) return undefined
-    const coding = cell.split(/[|;,:()[\]"']/).flatMap((item) => {
-      const tokens = item.trim().split(/\s+/)
-      return tokens.flatMap((code, at) => {
-        if (!/\d/.test(code) && tokens.length > 1) return []
-        // A code stands alone or leads its description; the 1000 of "metformin 1000 mg" is none.
-        const leads = tokens.slice(0, at).every((token) => /\d/.test(token))
-        if (leads && systems.length > 0) return systems.map((system) => ({ system, code }))
-        return [
-          { system: tokens.length === 1 && !NUMBER.test(code) ? undefined : UNKNOWN_SYSTEM, code },
-        ]
-      })
-    })
+    if (cell === '' || DATE.test(cell)) return undefined
+    const isPlaceCode = isPlace && SHORT_CODE.test(cell) && hasDigit(cell)
+    // Seven digits may be a SNOMED CT code, whatever the column is called.
+    const isAmount = systems.length === 0 && NUMBER.test(cell) && !/\d{7}/.test(cell)
+    if (isPlaceCode || isAmount) return undefined
+    const coding = cell.split(ITEM_SEPARATOR).flatMap((item) => possibleCodings(item, systems))
     return labeller.judge(type, { code: { text: cell, coding } })
   }
+}
+
+/**
+ * Lists the codings that one item of a cell may hold. The column's systems apply to a code that
+ * stands alone or before its description, so the 1000 of "metformin 1000 mg" does not get them.
+ */
+function possibleCodings(
+  item: string,
+  systems: readonly (string | undefined)[],
+): { system: string | undefined; code: string }[] {
+  const tokens = item.trim().split(/\s+/)
+  const standsAlone = tokens.length === 1
+  return tokens.flatMap((code, at) => {
+    if (!standsAlone && !hasDigit(code)) return []
+    const isBeforeWords = tokens.slice(0, at).every(hasDigit)
+    if (isBeforeWords && systems.length > 0) return systems.map((system) => ({ system, code }))
+    const mayBeOfAnySystem = standsAlone && !NUMBER.test(code)
+    return [{ system: mayBeOfAnySystem ? undefined : UNKNOWN_SYSTEM, code }]
+  })
 }
 
 /** The code systems that a column's name suggests; undefined stands for any. */
 function systemsOf(name: string): (string | undefined)[] {
   if (AMOUNTS.test(name)) return []
-  if (!normaliseSystem(name).startsWith('local:')) return [name, UNKNOWN_SYSTEM]
+  const namesSystem = !normaliseSystem(name).startsWith('local:')
+  if (namesSystem) return [name, UNKNOWN_SYSTEM]
   if (DIAGNOSES.test(name)) return ['ICD-9', undefined]
   return OTHER_CODES.test(name) ? [undefined] : []
 }

@@ -26,7 +26,10 @@ export function* chartsOf(plan: ImportPlan, deletions: Deletions): Generator<Sou
   yield rest.map((resource) => ({ ...resource, subject: undefined }))
 }
 
-/** The plan lists the versions of a resource newest first. */
+/**
+ * Marks older versions as superseded, and a deleted resource as deleted. The plan lists versions
+ * newest first.
+ */
 function markOutdated(
   resources: readonly PlannedResource[],
   deletions: Deletions,
@@ -39,16 +42,19 @@ function markOutdated(
   })
 }
 
-/** A history with versions on both sides of a DELETE shows a resource that was created again. */
+/**
+ * Whether a DELETE entry names the resource. If its bundle has versions on both sides of that
+ * entry, the resource was created again, and stays.
+ */
 function isDeleted(versions: readonly PlannedResource[], deletions: Deletions): boolean {
   const { resourceType, id, reference } = versions[0]!
-  const found =
-    deletions.get(id === undefined ? localName(reference) : `${resourceType}/${id}`) ?? []
-  return found.some(({ file, line, entry = -1 }) => {
+  const name = id === undefined ? localName(reference) : `${resourceType}/${id}`
+  return (deletions.get(name) ?? []).some(({ file, line, entry = -1 }) => {
     const entries = versions
       .filter((each) => each.file === file && each.line === line)
       .map((each) => each.entry)
-    return !(entries.some((at) => at < entry) && entries.some((at) => at > entry))
+    const isRecreated = entries.some((at) => at < entry) && entries.some((at) => at > entry)
+    return !isRecreated
   })
 }
 
@@ -77,6 +83,7 @@ function joinToPatient(
   }))
 }
 
+/** Whether `Patient.link` says, on either side, that another Patient replaces this one. */
 function isReplaced(patient: SourceResource, others: readonly SourceResource[]): boolean {
   const linksOf = ({ bytes }: SourceResource, type: string): unknown[] =>
     valuesAt(JSON.parse(new TextDecoder().decode(bytes)) as JsonObject, 'link')

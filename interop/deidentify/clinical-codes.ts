@@ -64,7 +64,8 @@ export function isFhirCode(
 /** Suggests a system for a column's distinct values. It counts only once a steward declares it. */
 export function suggestSystem(heading: string, texts: readonly string[]): string | undefined {
   const candidates = [normaliseSystem(heading)]
-  // Record numbers can have the format of a code, but they have one length and no dot.
+  // Record numbers can have the format of a code, but they have one length and no dot. So unless
+  // the heading names the system, ICD-10 needs some dots, and SNOMED CT several lengths.
   const codesIn = (system: string | undefined): string[] =>
     texts.filter((text) => isCodeIn(system, text))
   const dotted = codesIn('icd-10').filter((code) => code.includes('.'))
@@ -73,6 +74,8 @@ export function suggestSystem(heading: string, texts: readonly string[]): string
   const isRound = (text: string): boolean => text.endsWith('000')
   return candidates.find((system) => {
     const codes = codesIn(system)
-    return codes.length > texts.length * 0.9 && codes.filter(isRound).length * 2 < codes.length
+    const areNearlyAllCodes = codes.length > texts.length * 0.9
+    const areFewRound = codes.filter(isRound).length * 2 < codes.length
+    return areNearlyAllCodes && areFewRound
   })
 }

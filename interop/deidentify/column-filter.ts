@@ -20,6 +20,7 @@ import { OLDEST_AGE } from './safe-harbor.ts'
 import { isShared, parseNumber, ValueTally } from './value-tally.ts'
 
 const YEARS = /^(?:a|y|yrs?|years?)$/i
+/** Words apart by a blank or a mark, or two letters of a script without case, such as Chinese. */
 const SEVERAL_WORDS = /\s\p{L}|\p{Lo}{2}|\p{L}[;_-]\p{L}/u
 
 /** What a steward must read about a column before Safe Harbor can cover it. */
@@ -36,7 +37,18 @@ interface Origin {
   readonly unit: string | undefined
 }
 
-type Verdict = 'declared' | 'unreviewed' | 'omitted' | 'outOfRange' | 'rare'
+/** What the filter finds a value to be. */
+type Verdict =
+  /** The mapping allows it, or it is a known code. It is written. */
+  | 'declared'
+  /** It is shared, or fits the proposed declaration. It is written, and needs review. */
+  | 'unreviewed'
+  /** The mapping lists it under `omit`. It is removed. */
+  | 'omitted'
+  /** A number or an age that nothing allows. It is removed. */
+  | 'outOfRange'
+  /** Any other value. It is removed, unless the column keeps free text. */
+  | 'rare'
 
 function isInRange(range: Range | undefined, text: string): boolean {
   if (range === undefined) return false
@@ -75,6 +87,7 @@ export class ColumnFilter {
     return this.#listed.has(foldText(text)) || isCodeIn(this.#column.system, text)
   }
 
+  /** Records who has each value of a cell, and in which unit. */
   observe(cell: string, { person, isKnownCode, unit }: Origin): void {
     for (const text of this.#split(cell)) {
       if (isKnownCode) this.#knownCodes.add(text)
@@ -130,6 +143,7 @@ export class ColumnFilter {
     return this.#knownCodes.has(text) || isInRange(this.#range, text) || this.lists(text)
   }
 
+  /** Applies the rules in this file's header to one value. */
   #judge(text: string): Verdict {
     if (this.#omitted.has(foldText(text))) return 'omitted'
     if (this.#isDeclared(text)) return 'declared'
@@ -139,9 +153,13 @@ export class ColumnFilter {
     if (this.#tally.isShared(text) || isInRange(range, text) || isCodeIn(system, text))
       return 'unreviewed'
     if (this.#column.take === 'number') return 'outOfRange'
-    return this.#range !== undefined && parseNumber(text) !== undefined ? 'outOfRange' : 'rare'
+    const missesDeclaredRange = this.#range !== undefined && parseNumber(text) !== undefined
+    return missesDeclaredRange ? 'outOfRange' : 'rare'
   }
 
+  /**
+   * The declaration that would cover the undeclared values. It is made once, after the last row.
+   */
   #proposal(): Declaration {
     if (this.#proposed !== undefined) return this.#proposed
     const undeclared = this.#tally

@@ -36,7 +36,8 @@ export function createExportLevel(
   }
   for (const column of columns) {
     for (const { confidentiality: level, topics } of judgeColumn(column, labeller)) {
-      // Leaving its resources out would write "no" for everybody, and an empty cell would tell.
+      // Leaving its resources out would write "no" for everybody, and an empty cell would tell who
+      // has such data. So the whole mapping is refused.
       if (!allows(level)) {
         throw new SteleError({
           code: 'DEIDENTIFY_ABOVE_CEILING',
@@ -67,6 +68,7 @@ function judgeColumn({ name, from, path, where }: ColumnMapping, labeller: Label
     ...(where === undefined ? [] : [{ path: where.path.at(-1)!.name, value: where.value }]),
   ]
   const names = [name, ...(from === 'Row' ? steps.map((step) => step.name) : [])]
+  // The word "vaccine" keeps the disease that a vaccine prevents from counting as a diagnosis.
   const context = from === 'Immunization' ? 'vaccine ' : ''
   return [
     ...names.map((each) => judgeColumnName(labeller, context + each)),

@@ -54,6 +54,13 @@ const AGE_HEADING =
 const FLAG = /^(?:[01yn]|yes|no|true|false)$/i
 const HIGH_AGE_IN_WORDS = /\b(?:9[1-9]|1[01]\d)[ -]?(?:y|yo|yrs?|years?)\b/i
 
+/** Digits after a few letters or a zero, as in `P017` and `017`. */
+const SERIAL_LABEL = /^(?:\p{L}{1,4}[-_]?|0)\d+$/u
+/** Five digits or more, which a few letters may precede. */
+const LONG_NUMBER = /^\p{L}{0,4}-?(\d{5,})$/u
+const ONE_INITIAL = /^\p{L}\.?$/u
+const SEVERAL_INITIALS = /^(?:\p{Lu}\.? ?){2,3}$/u
+
 const headingWords = ({ path }: ColumnMapping): string => wordsOfName(path.at(-1)?.name ?? '')
 const numbersIn = (values: readonly TalliedValue[]): number[] =>
   values.flatMap(({ number }) => number ?? [])
@@ -68,6 +75,10 @@ function withhold({ values }: Evidence, reason: string): Concern {
   return { action: values.some(isCategory) ? 'leave-undeclared' : 'leave-out', reason }
 }
 
+/**
+ * Returns the first concern about a column. The checks that withhold it come before those that only
+ * ask. A column of yes and no raises none.
+ */
 export function findConcern(evidence: Evidence): Concern | undefined {
   const { column, proposed, values } = evidence
   if (values.every(({ text }) => FLAG.test(text))) return undefined
@@ -98,6 +109,7 @@ function findDates({ column, proposed, values }: Evidence): Concern | undefined 
   return undefined
 }
 
+/** Finds years and ages that can show an age over 89, and proposes to convert their column. */
 function findHighAges({ column, values, thisYear }: Evidence): Concern | undefined {
   const numbers = numbersIn(values)
   const areYears = numbers.every((year) => isYear(year, thisYear))
@@ -125,14 +137,11 @@ function mayBeHighAgesInMonths(numbers: readonly number[]): boolean {
   return min >= 18 * 12 && max >= OLDEST_AGE * 12 && max <= HUMAN_AGE_MAX * 12
 }
 
+/** Finds a column that numbers people, whether each has one row or several. */
 function findPersonNumbers(evidence: Evidence): Concern | undefined {
   const { column, proposed, values, runsPerValue, isOneRowEach } = evidence
-  if (
-    proposed.range !== undefined &&
-    !hasKnownUnit(evidence) &&
-    areOnePerPerson(values) &&
-    !mayBeDurations(numbersIn(values))
-  )
+  const areBareNumbers = proposed.range !== undefined && !hasKnownUnit(evidence)
+  if (areBareNumbers && areOnePerPerson(values) && !mayBeDurations(numbersIn(values)))
     return { action: 'leave-out', reason: 'nearly every person has a different whole number' }
   const isGrouped = runsPerValue === 1
   const areRepeatedLabels = (isGrouped && areSerialLabels(values)) || isEvenSequence(values)
@@ -143,7 +152,10 @@ function findPersonNumbers(evidence: Evidence): Concern | undefined {
   return undefined
 }
 
-/** People share diagnoses, but each has a chart number of her own. */
+/**
+ * Finds chart numbers that pass for codes. People share diagnoses, but each has a number of her
+ * own.
+ */
 function findPersonCodes({ values }: Evidence): Concern | undefined {
   const personal = values.filter(({ people }) => people.length === 1).map(({ text }) => text)
   if (personal.length < Math.max(10, values.length * 0.9) || !haveOneWidth(personal))
@@ -151,7 +163,10 @@ function findPersonCodes({ values }: Evidence): Concern | undefined {
   return { action: 'leave-out', reason: 'nearly every person has a different code of one length' }
 }
 
-/** Numbers of people are dense, sorted or of one width. Durations span orders of magnitude. */
+/**
+ * Whether numbers may be durations, which span orders of magnitude. Numbers of people are dense,
+ * sorted or of one width.
+ */
 function mayBeDurations(numbers: readonly number[]): boolean {
   const { min, max } = extremes(numbers)
   const isDense = numbers.length * 2 > max - min
@@ -159,6 +174,7 @@ function mayBeDurations(numbers: readonly number[]): boolean {
   return max >= min * 10 && max <= DAYS_IN_CENTURY
 }
 
+/** Whether nine in ten texts have the same length. */
 function haveOneWidth(texts: readonly string[]): boolean {
   const widths = texts.map(({ length }) => length).sort((a, b) => a - b)
   const median = widths[Math.floor(widths.length / 2)]
@@ -179,6 +195,7 @@ const extremes = (numbers: readonly number[]): Range => ({
 const hasKnownUnit = ({ proposed }: Evidence): boolean =>
   proposed.unit !== undefined && proposed.unit !== ANY_UNIT
 
+/** Whether nine in ten numbers are whole, and belong to one person alone. */
 function areOnePerPerson(values: readonly TalliedValue[]): boolean {
   const numbers = values.filter(({ number }) => number !== undefined)
   const personal = numbers.filter(({ number, people }) => people.length === 1 && isWhole(number!))
@@ -195,22 +212,29 @@ function isEvenSequence(values: readonly TalliedValue[]): boolean {
 /** Whether the values count from 1, or are labels such as `P017`. */
 function areSerialLabels(values: readonly TalliedValue[]): boolean {
   if (values.length < 10) return false
-  const isCount = values.every(({ number = -1 }) => isWhole(number - 1) && number <= values.length)
-  return isCount || values.every(({ text }) => /^(?:\p{L}{1,4}[-_]?|0)\d+$/u.test(text))
+  const countsFromOne = values.every(
+    ({ number }) => number !== undefined && isWhole(number - 1) && number <= values.length,
+  )
+  return countsFromOne || values.every(({ text }) => SERIAL_LABEL.test(text))
 }
 
-/** Postal codes and a spreadsheet's days have five digits, and record numbers more. Few are round. */
+/**
+ * Finds a column of long numbers of which few are round. Postal codes and a spreadsheet's days have
+ * five digits, and record numbers more.
+ */
 function findLongNumbers(evidence: Evidence): Concern | undefined {
   const { column, proposed, values } = evidence
   const isCoding = column.from !== 'Row' && column.path.at(-1)?.name === 'code'
   if (isCoding || hasKnownUnit(evidence)) return undefined
-  const long = values.flatMap(({ text }) => /^\p{L}{0,4}-?(\d{5,})$/u.exec(text)?.[1] ?? [])
+  const long = values.flatMap(({ text }) => LONG_NUMBER.exec(text)?.[1] ?? [])
   const fiveDigits = long.filter(({ length }) => length === 5)
   const longer = long.filter(({ length }) => length > 5)
   const alike = fiveDigits.length > longer.length ? fiveDigits : longer
   // An amount may be round. So is a timestamp in seconds, but it has ten digits or more.
   const round = alike.filter((digits) => digits.endsWith('00') && digits.length < 10)
-  if (alike.length < values.length * 0.8 || round.length * 2 > alike.length) return undefined
+  const areMostAlike = alike.length >= values.length * 0.8
+  const areMostRound = round.length * 2 > alike.length
+  if (!areMostAlike || areMostRound) return undefined
   const hasCategories = proposed.range === undefined || values.some(isCategory)
   return {
     action: hasCategories ? 'leave-undeclared' : 'leave-out',
@@ -218,10 +242,13 @@ function findLongNumbers(evidence: Evidence): Concern | undefined {
   }
 }
 
-/** In a column of names, most people have a rare value, and a common name passes for a category. */
+/**
+ * Finds names and initials. In a column of names most people have a rare value, and a common name
+ * would pass for a category.
+ */
 function findNames({ column, proposed, values, isOneRowEach }: Evidence): Concern | undefined {
   // Grades and study arms use only a few letters.
-  if (values.filter(({ text }) => /^\p{L}\.?$/u.test(text)).length >= 15)
+  if (values.filter(({ text }) => ONE_INITIAL.test(text)).length >= 15)
     return { action: 'leave-out', reason: 'its values look like initials' }
   if (proposed.range !== undefined || !isOneRowEach || column.pick === 'all') return undefined
   const rare = values.filter((value) => !isShared(value))
@@ -230,12 +257,15 @@ function findNames({ column, proposed, values, isOneRowEach }: Evidence): Concer
     return { action: 'leave-undeclared', reason }
   }
   // There are more pairs of initials than there are states or countries.
-  if (values.filter(({ text }) => /^(?:\p{Lu}\.? ?){2,3}$/u.test(text)).length > 250)
+  if (values.filter(({ text }) => SEVERAL_INITIALS.test(text)).length > 250)
     return { action: 'leave-undeclared', reason: 'its values look like initials' }
   return undefined
 }
 
-/** An export lists the rows of one person, family or site together. Measurements come mixed. */
+/**
+ * Finds a column by which the rows are grouped. An export lists the rows of one person, family or
+ * site together, while measurements come mixed.
+ */
 function findClusters(evidence: Evidence): Concern | undefined {
   const { column, values, runsPerValue, thisYear } = evidence
   if (column.from !== 'Row' || runsPerValue > CLUSTER.runsMax || hasKnownUnit(evidence))

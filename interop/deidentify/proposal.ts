@@ -22,29 +22,41 @@ interface ObservedColumn {
   readonly sourceUnit: string | undefined
 }
 
+/**
+ * Proposes what the mapping should add for a column. One that already has a declaration only gets
+ * more values, unless its numbers came in another unit than that of its range.
+ */
 export function proposeDeclaration(observed: ObservedColumn): Declaration {
-  const { column, undeclared, hasRange, screened, sourceUnit } = observed
+  const { column, undeclared, hasRange, sourceUnit } = observed
   const isDescribed = column.system !== undefined || (column.values ?? []).length > 0
   const isUnitWrong = column.range !== undefined && !hasRange
   if (hasRange || (isDescribed && !isUnitWrong)) return listShared(undeclared)
 
   const heading = column.path.at(-1)?.name ?? ''
-  if (column.take === 'text') {
-    // If most values were identifiers, the others only happen to look like numbers or codes.
-    const isMostlyScreened = screened > countOccurrences(undeclared)
-    if (isMostlyScreened) return listShared(undeclared)
-    const texts = undeclared.map(({ text }) => text)
-    const system = suggestSystem(heading, texts)
-    if (system !== undefined)
-      return { system, ...listShared(undeclared.filter(({ text }) => !isCodeIn(system, text))) }
-    const areCategories = undeclared.every(isShared) || isCodeMember(heading)
-    if (areCategories || !isMostlyNumbers(undeclared)) return listShared(undeclared)
-  }
+  const forText = column.take === 'text' ? proposeForText(observed, heading) : undefined
+  if (forText !== undefined) return forText
   return {
     unit: sourceUnit ?? findUnit(heading) ?? ANY_UNIT,
     range: proposeRange(undeclared),
     ...listShared(undeclared.filter(({ number }) => number === undefined)),
   }
+}
+
+/** Proposes a code system or a list of values. Undefined if the column needs a range instead. */
+function proposeForText(
+  { undeclared, screened }: ObservedColumn,
+  heading: string,
+): Declaration | undefined {
+  // If most values were identifiers, the others only happen to look like numbers or codes.
+  const isMostlyScreened = screened > countOccurrences(undeclared)
+  if (isMostlyScreened) return listShared(undeclared)
+  const texts = undeclared.map(({ text }) => text)
+  const system = suggestSystem(heading, texts)
+  if (system !== undefined)
+    return { system, ...listShared(undeclared.filter(({ text }) => !isCodeIn(system, text))) }
+  const areCategories = undeclared.every(isShared) || isCodeMember(heading)
+  if (areCategories || !isMostlyNumbers(undeclared)) return listShared(undeclared)
+  return undefined
 }
 
 /** Finds the unit of a heading such as `Glucose (mg/dL)`. The brackets of `Chart (old)` hold none. */

@@ -9,6 +9,7 @@ const STUDY_NUMBER =
   /^(?:pid|(?:u?subj|subject|participant|person|chart)[ ._-]?(?:id|no|nr|number)?)$/i
 const ROW_NUMBER = /^_?(?:id|identifier|record[ ._-]?id|uuid|guid)$/i
 const REFERENCE = /^reference$/i
+/** An empty cell or a flag, which names nobody. */
 const NO_NUMBER = /^(?:yes|no|true|false)?$/i
 
 /** The columns that can name a row's person, the surest first. An `id` may number only the row. */
@@ -52,12 +53,17 @@ export function createOwnerFillDown(): (
   }
 }
 
+/**
+ * Whether a row has columns for its person's number, and all are blank. An `id` counts only if
+ * there is no other.
+ */
 function hasBlankOwner(record: Readonly<Record<string, string>>): boolean {
-  const numbers = Object.entries(record).filter(([heading, cell]) =>
+  // A stand-in digit lets a blank cell pass the tests that ask for one.
+  const ownerCells = Object.entries(record).filter(([heading, cell]) =>
     OWNER_COLUMNS.some((fits) => fits(heading, cell.trim() || '0')),
   )
-  const personal = numbers.filter(([heading]) => !ROW_NUMBER.test(heading))
-  const surest = personal.length > 0 ? personal : numbers
+  const personal = ownerCells.filter(([heading]) => !ROW_NUMBER.test(heading))
+  const surest = personal.length > 0 ? personal : ownerCells
   return surest.length > 0 && surest.every(([, cell]) => cell.trim() === '')
 }
 

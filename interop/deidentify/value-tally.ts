@@ -19,7 +19,9 @@ export interface TalliedValue {
 }
 
 export function parseNumber(text: string): number | undefined {
-  const number = Number(NUMBER.exec(text)?.[1]?.replace(',', '.'))
+  const digits = NUMBER.exec(text)?.[1]
+  if (digits === undefined) return undefined
+  const number = Number(digits.replace(',', '.'))
   return Math.abs(number) < 1e300 ? number : undefined
 }
 
@@ -35,6 +37,7 @@ export class ValueTally {
   #previous: TalliedValue | undefined
   #runs = 0
 
+  /** Counts one occurrence of a value, and its person if the value is not yet shared. */
   add(text: string, person: string): void {
     const key = foldText(text)
     const known = this.#values.get(key)

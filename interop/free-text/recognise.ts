@@ -66,7 +66,7 @@ interface Word {
   readonly key: string
   readonly isLower: boolean
   /** An initial capital, then lower case. */
-  readonly isTitled: boolean
+  readonly isCapitalised: boolean
   /** The word is in no vocabulary. Numbers, codes and abbreviations do not count. */
   readonly isUnknown: boolean
 }
@@ -75,58 +75,83 @@ function readWords(text: string): Word[] {
   const hasLower = /\p{Ll}/u.test(text)
   return wordsIn(text.replaceAll(/['’]s\b|\b[od]['’]/gi, '')).map((word) => {
     const key = wordKey(word)
+    // A word with a digit, of one or two letters, or without a vowel.
     const isCode = /\d|^[a-z]{1,2}$|^[b-df-hj-np-tv-xz]+$/.test(key)
     const isAcronym = hasLower && /^[A-Z]{3,4}$/.test(word)
     return {
       key,
       isLower: /^\p{Ll}/u.test(word),
-      isTitled: /^\p{Lu}\p{Ll}/u.test(word),
+      isCapitalised: /^\p{Lu}\p{Ll}/u.test(word),
       isUnknown: NAMES.has(key) || !(isCode || isAcronym || isKnownWord(key)),
     }
   })
 }
 
 /** A name typed in lower case. The endings are those of participles and of Latin terms. */
-const isHastyName = (word: Word | undefined): boolean =>
+const isLowerCaseName = (word: Word | undefined): boolean =>
   word?.isLower === true && word.isUnknown && !/(?:ing|ed|um|us|ae|ii|is|al)$/.test(word.key)
 
-/** Whether the word at this place seems to name a person or a place. */
-function isNameAt(words: readonly Word[], at: number): boolean {
-  const word = words[at]!
-  const before = words[at - 1]
-  const after = words[at + 1]
-  // A writer who uses capitals gives them to names. Without capitals, any word may be a name.
-  const usesCase = words.some(({ isTitled }) => isTitled)
-  const mayBeName = (each: Word | undefined): boolean =>
-    each !== undefined &&
-    !(usesCase && each.isLower) &&
-    (each.isUnknown || WORD_NAMES.has(each.key))
-  if (before !== undefined && TITLES.has(before.key)) {
-    const isAddressed = before.isTitled && word.isTitled && before.key.length <= 3
-    if (isAddressed || word.isUnknown || WORD_NAMES.has(word.key)) return true
-  }
-  if (NAMES.has(word.key) && NAMES.has(after?.key ?? '')) return true
-  const head = words
-    .slice(at + 1, at + 4)
-    .find((each) => EPONYM_HEADS.has(each.key) || !mayBeName(each))
-  if (head !== undefined && EPONYM_HEADS.has(head.key)) return false
-  if (NAMES.has(word.key)) return true
-  if (isHastyName(word) && isHastyName(after)) return true
-  if (!mayBeName(word)) return false
-  if (mayBeName(after)) return true
-  if (
-    after !== undefined &&
-    /^(?:is|has|will|lives|reports|states|informed|aware|notified)$/.test(after.key)
-  )
-    return true
-  if (before === undefined) return false
-  if (INTRODUCERS.has(before.key)) return word.isUnknown || (word.isTitled && before.isLower)
-  if (!word.isUnknown || !word.isTitled) return false
-  // A capital in mid-sentence marks a proper noun. An initial or a given name may come first.
-  const lead = before.isLower ? before : words[at - 2]
-  return lead?.isLower === true && (lead.key.length > 3 || INTRODUCERS.has(lead.key))
+/** Verbs that follow a person's name in a note. */
+const VERB_AFTER_NAME = /^(?:is|has|will|lives|reports|states|informed|aware|notified)$/
+
+/** A writer who uses capitals gives them to names. Without capitals, any word may be a name. */
+function mayBeName(word: Word | undefined, usesCase: boolean): boolean {
+  if (word === undefined || (usesCase && word.isLower)) return false
+  return word.isUnknown || WORD_NAMES.has(word.key)
 }
 
+/** Whether a word is a name because of the title before it, as in "Dr Brown". */
+function isNameAfterTitle(word: Word, before: Word | undefined): boolean {
+  if (before === undefined || !TITLES.has(before.key)) return false
+  const isAddressed = before.isCapitalised && word.isCapitalised && before.key.length <= 3
+  return isAddressed || word.isUnknown || WORD_NAMES.has(word.key)
+}
+
+/** Whether a noun such as "disease" follows within three words, with only possible names between. */
+function startsEponym(words: readonly Word[], at: number, usesCase: boolean): boolean {
+  const noun = words
+    .slice(at + 1, at + 4)
+    .find((each) => EPONYM_HEADS.has(each.key) || !mayBeName(each, usesCase))
+  return noun !== undefined && EPONYM_HEADS.has(noun.key)
+}
+
+/** Whether the words before a possible name show that it is one. */
+function isIntroducedAsName(words: readonly Word[], at: number): boolean {
+  const word = words[at]!
+  const before = words[at - 1]
+  if (before === undefined) return false
+  if (INTRODUCERS.has(before.key)) return word.isUnknown || (word.isCapitalised && before.isLower)
+  if (!word.isUnknown || !word.isCapitalised) return false
+  // A capital in mid-sentence marks a proper noun. An initial or a given name may come first.
+  const preceding = before.isLower ? before : words[at - 2]
+  if (preceding?.isLower !== true) return false
+  return preceding.key.length > 3 || INTRODUCERS.has(preceding.key)
+}
+
+/**
+ * Whether the word at this position seems to name a person or a place. A title or two listed names
+ * always show one. Weaker signs do not count in an eponym, such as "Graves disease".
+ */
+function isNameAt(words: readonly Word[], at: number): boolean {
+  const word = words[at]!
+  const after = words[at + 1]
+  if (isNameAfterTitle(word, words[at - 1])) return true
+  if (NAMES.has(word.key) && NAMES.has(after?.key ?? '')) return true
+
+  const usesCase = words.some(({ isCapitalised }) => isCapitalised)
+  if (startsEponym(words, at, usesCase)) return false
+  if (NAMES.has(word.key)) return true
+  if (isLowerCaseName(word) && isLowerCaseName(after)) return true
+
+  if (!mayBeName(word, usesCase)) return false
+  const isBeforeVerb = after !== undefined && VERB_AFTER_NAME.test(after.key)
+  return mayBeName(after, usesCase) || isBeforeVerb || isIntroducedAsName(words, at)
+}
+
+/**
+ * Whether one value is free text: by its length, a note's phrases, a name, or too many colloquial
+ * or unknown words.
+ */
 function isNote(text: string): boolean {
   if (CODE.test(text)) return false
   if (text.length > LABEL_MAX.characters) return true
@@ -159,7 +184,7 @@ function hasJoinedName(values: readonly string[]): boolean {
     if (!pair.every(({ key, isUnknown }) => isUnknown || WORD_NAMES.has(key))) return false
     return (
       pair.some(({ key }) => NAMES.has(key)) ||
-      pair.every(({ isTitled, isUnknown }) => isTitled && isUnknown)
+      pair.every(({ isCapitalised, isUnknown }) => isCapitalised && isUnknown)
     )
   })
 }

@@ -71,6 +71,7 @@ const MORE_WORDS = `
   las por tipo aguda agudo dolor enfermedad especificada avec sans aigu aiguë maladie douleur
 `
 
+/** The English names of all countries and languages, found by trying every code of two letters. */
 function* placesAndLanguages(): Generator<string> {
   const letters = [...'abcdefghijklmnopqrstuvwxyz']
   for (const type of ['region', 'language'] as const) {
@@ -93,10 +94,14 @@ function readVocabulary(): ReadonlySet<string> {
 
 let vocabulary: ReadonlySet<string> | undefined
 
-/** `key` comes from `wordKey`. The first call that needs the vocabulary reads it. */
+/**
+ * Whether a word has a medical form, or is in the vocabulary with or without a prefix or an ending.
+ * `key` comes from `wordKey`. The first call that needs the vocabulary reads it.
+ */
 export function isKnownWord(key: string): boolean {
   if (MEDICAL_FORM.test(key)) return true
-  const known = (vocabulary ??= readVocabulary())
+  vocabulary ??= readVocabulary()
+  const known = vocabulary
   const stem = key.replace(INFLECTION, '')
   const forms = [
     key,

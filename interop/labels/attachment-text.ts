@@ -9,21 +9,31 @@ const BINARY_START = /^\s*(?:%PDF-|%!PS|-----BEGIN )/
 // oxlint-disable-next-line no-control-regex -- text has none of these; 0x0b and 0x1c frame HL7 v2 messages
 const CONTROL_CHARACTER = /[\u0000-\u0008\u000e-\u0019]/
 
-/** Decodes `Attachment.data`, and extracts the text if it is a PDF. */
+/** A character that base64 does not have, or more data after its padding. */
+const NOT_BASE64 = /[^\w+/=\s-]|=\s*[^=\s]/
+const UTF8_OR_ASCII = /^(?:utf-?8|(?:us-)?ascii)$/i
+
+/**
+ * Decodes `Attachment.data`, and extracts the text if it is a PDF. The result is `complete` only if
+ * its text is all that the attachment holds.
+ */
 export function decodeBase64(data: string, contentType: string): DecodedText {
-  if (isPdf(Buffer.from(data.slice(0, 400), 'base64'))) {
-    const bytes = Buffer.from(data, 'base64')
-    const pdf = readPdf(bytes)
-    // Text that only quotes the start of a PDF is still searched.
-    return pdf.text || BINARY_TYPES.test(contentType) || bytes.includes('endobj')
-      ? pdf
-      : { ...decodeBytes(bytes, contentType), complete: false }
-  }
+  if (isPdf(Buffer.from(data.slice(0, 400), 'base64'))) return decodePdf(data, contentType)
   if (BINARY_TYPES.test(contentType)) return { text: '', complete: false }
-  // Some senders put the text itself where base64 belongs.
-  if (/[^\w+/=\s-]|=\s*[^=\s]/.test(data)) return { text: data, complete: false }
+  // Some senders put the text itself where base64 belongs, so that is searched as it stands.
+  const asWritten = { text: data, complete: false }
+  if (NOT_BASE64.test(data)) return asWritten
   const decoded = decodeBytes(Buffer.from(data, 'base64'), contentType)
-  return / /.test(data) && !decoded.complete ? { text: data, complete: false } : decoded
+  const mayBePlainWords = data.includes(' ') && !decoded.complete
+  return mayBePlainWords ? asWritten : decoded
+}
+
+/** Reads data that starts like a PDF. Text that only quotes such a start is searched as text. */
+function decodePdf(data: string, contentType: string): DecodedText {
+  const bytes = Buffer.from(data, 'base64')
+  const pdf = readPdf(bytes)
+  const isRealPdf = pdf.text !== '' || BINARY_TYPES.test(contentType) || bytes.includes('endobj')
+  return isRealPdf ? pdf : { ...decodeBytes(bytes, contentType), complete: false }
 }
 
 /** The media type and content of a `data:` URL (RFC 2397). */
@@ -43,23 +53,26 @@ export function decodeDataUrl(url: string): DecodedText & { readonly contentType
 
 /** Decodes bytes in their declared charset and also as plain text, so that both are searched. */
 function decodeBytes(bytes: Buffer, contentType: string): DecodedText {
-  const declared =
-    /charset\s*=\s*["']?([\w.:-]+)/i.exec(contentType)?.[1] ??
-    /^<\?xml[^>]*encoding=["'](?!utf)([\w.:-]+)/i.exec(bytes.toString('latin1', 0, 100))?.[1]
   const sniffed = sniffUtf16(bytes)
-  const charset = sniffed ?? declared ?? 'utf-8'
+  const charset = sniffed ?? declaredCharset(bytes, contentType) ?? 'utf-8'
   const text = decodeAs(charset, bytes)
-  // A declared charset is often wrong. These two keep ASCII words whole.
+  // A declared charset is often wrong. UTF-8 and Latin-1 keep ASCII words whole.
   const plain =
     sniffed === undefined ? (decodeAs('utf-8', bytes) ?? bytes.toString('latin1')) : undefined
   const readings = [...new Set([text, plain])].filter((one) => one !== undefined)
-  const complete =
-    (text !== undefined || /^(?:utf-?8|(?:us-)?ascii)$/i.test(charset)) &&
-    isText(text ?? plain ?? '')
-  return {
-    text: readings.join('\n'),
-    complete: complete && (text !== undefined || isMostlyAscii(bytes)),
-  }
+  const joined = readings.join('\n')
+  if (text !== undefined) return { text: joined, complete: isText(text) }
+  // Bytes that should be UTF-8 or ASCII, and are not, still count as read if most are ASCII.
+  const complete = UTF8_OR_ASCII.test(charset) && isText(plain ?? '') && isMostlyAscii(bytes)
+  return { text: joined, complete }
+}
+
+/** The charset in the media type, or else one other than a UTF in an XML declaration. */
+function declaredCharset(bytes: Buffer, contentType: string): string | undefined {
+  return (
+    /charset\s*=\s*["']?([\w.:-]+)/i.exec(contentType)?.[1] ??
+    /^<\?xml[^>]*encoding=["'](?!utf)([\w.:-]+)/i.exec(bytes.toString('latin1', 0, 100))?.[1]
+  )
 }
 
 /** Undefined if the charset is unknown or the bytes are not valid in it. */

@@ -32,7 +32,9 @@ export const CODE_TABLES: Readonly<Record<CodeSystem, CodeTable>> = {
  */
 export type FindCode = (system: string | undefined, code: string, use: CodeUse) => Rule[]
 
+/** The longest prefix in a built-in table, and in an institution's list. */
 const PREFIX_LENGTH_MAX = 8
+const LISTED_PREFIX_LENGTH_MAX = 200
 
 interface Index {
   readonly codes: ReadonlyMap<string, readonly Rule[]>
@@ -41,43 +43,57 @@ interface Index {
 
 const indexes = new Map<string, Index>()
 
+/** Returns the lookup in the built-in tables and then in the institution's `lists`. */
 export function createCodeFinder(lists: readonly CodeList[]): FindCode {
   const institutionIndexes = indexLists(lists)
   return (system, written, use) => {
-    const procedure = use === 'procedure'
+    const isOfProcedure = use === 'procedure'
     const code = written.trim().toUpperCase()
-    const named = system === undefined ? undefined : normaliseSystem(system)
-    const systems: string[] = named === undefined ? [] : [named]
-    if (named === undefined || named.startsWith('local:'))
-      systems.push(...guessSystems(code, named !== undefined, use))
+    const systems = candidateSystems(system, code, use)
     const rules: Rule[] = []
     for (const name of systems) {
-      for (const { table, part } of splitCodes(name, code, procedure))
+      for (const { table, part } of splitCodes(name, code, isOfProcedure))
         for (const rule of lookUp(table, part)) rules.push(rule)
     }
+    // A code without a system is looked up in all the institution's lists. A short prefix would
+    // match nearly anything, so prefixes count only in the systems that the code may belong to.
     for (const [name, index] of institutionIndexes) {
-      if (named !== undefined && !systems.includes(name)) continue
-      for (const { part } of splitCodes(name, code, procedure)) {
+      const isCandidate = systems.includes(name)
+      if (system !== undefined && !isCandidate) continue
+      for (const { part } of splitCodes(name, code, isOfProcedure)) {
         rules.push(...(index.codes.get(part) ?? []))
-        // Without a system, a short prefix would match nearly anything.
-        if (!systems.includes(name)) continue
-        for (let length = Math.min(part.length, 200); length > 0; length--)
-          rules.push(...(index.prefixes.get(part.slice(0, length)) ?? []))
+        if (isCandidate) rules.push(...rulesOfAllPrefixes(index, part))
       }
     }
     return rules
   }
 }
 
+/** The systems that a code may belong to. If it has none or a local one, its shape tells. */
+function candidateSystems(system: string | undefined, code: string, use: CodeUse): string[] {
+  if (system === undefined) return guessSystems(code, false, use)
+  const named = normaliseSystem(system)
+  return named.startsWith('local:') ? [named, ...guessSystems(code, true, use)] : [named]
+}
+
+/** The rules of every listed prefix of a code, the longest first. */
+function rulesOfAllPrefixes({ prefixes }: Index, code: string): Rule[] {
+  const rules: Rule[] = []
+  for (let length = Math.min(code.length, LISTED_PREFIX_LENGTH_MAX); length > 0; length--)
+    rules.push(...(prefixes.get(code.slice(0, length)) ?? []))
+  return rules
+}
+
 /** The table and the bare form of each code in an upper-case value, which may combine several. */
 function splitCodes(
   table: string,
   code: string,
-  procedure: boolean,
+  isOfProcedure: boolean,
 ): { table: string; part: string }[] {
   if (table === 'snomed') return (code.match(/\d+/g) ?? []).map((part) => ({ table, part }))
   if (table === 'icd-9') {
-    const isProcedure = /^\d\d\./.test(code) || (procedure && /^\d{2,4}$/.test(code))
+    // A procedure has two digits before its dot. Without the dot, only its element tells.
+    const isProcedure = /^\d\d\./.test(code) || (isOfProcedure && /^\d{2,4}$/.test(code))
     if (isProcedure) return [{ table: 'icd-9-procedures', part: withoutPunctuation(table, code) }]
     // Spreadsheets drop the leading zero of 042.
     const padded = /^\d\d$/.test(code) ? `0${code}` : code
@@ -101,15 +117,14 @@ function lookUp(system: string, code: string): readonly Rule[] {
   if (!Object.hasOwn(CODE_TABLES, system)) return []
   if (!indexes.has(system)) indexes.set(system, indexTable(CODE_TABLES[system as CodeSystem]))
   const { codes, prefixes } = indexes.get(system)!
-  let rules = codes.get(code)
-  for (
-    let length = Math.min(code.length, PREFIX_LENGTH_MAX);
-    rules === undefined && length > 0 && prefixes.size > 0;
-    length--
-  ) {
-    rules = prefixes.get(code.slice(0, length))
+  const exact = codes.get(code)
+  if (exact !== undefined) return exact
+  if (prefixes.size === 0) return []
+  for (let length = Math.min(code.length, PREFIX_LENGTH_MAX); length > 0; length--) {
+    const rules = prefixes.get(code.slice(0, length))
+    if (rules !== undefined) return rules
   }
-  return rules ?? []
+  return []
 }
 
 function indexTable(table: CodeTable): Index {
@@ -122,7 +137,8 @@ function indexTable(table: CodeTable): Index {
     return rules
   }
   const prefixes = read(table.prefixes)
-  for (const open of expandItems(table.except ?? '')) prefixes.set(open, [])
+  // An exception is a prefix without rules, which hides the shorter ones.
+  for (const exception of expandItems(table.except ?? '')) prefixes.set(exception, [])
   return { codes: read(table.codes), prefixes }
 }
 
@@ -143,7 +159,7 @@ function append(rules: Map<string, Rule[]>, key: string, rule: Rule): void {
   rules.set(key, [...(rules.get(key) ?? []), rule])
 }
 
-/** The items of a table's list, with each range written out. */
+/** The items of a table's list, with each range such as `F10..F19` written out. */
 export function expandItems(list: string): string[] {
   return (list.match(/\S+/g) ?? []).flatMap((item) => {
     if (!item.includes('..')) return item

@@ -69,6 +69,7 @@ export const UNREAD_KEYS: ReadonlySet<string> = new Set([
   'targetDisease',
 ])
 
+/** Elements that refer to a person, an organization or a place. */
 const PARTY_KEYS = new Set([
   'subject',
   'patient',
@@ -119,13 +120,17 @@ const PLACE_KEYS = new Set(['serviceProvider', 'location', 'managingOrganization
  */
 export function displaysName(resourceType: string, key: string, element: JsonObject): boolean {
   const system = asText(element['system']) ?? ''
-  if (key === 'tag' && (system.startsWith(WRITER_SYSTEM) || system === ORDER_SYSTEM)) return true
-  if (element['code'] !== undefined || (VISIT_TYPES.has(resourceType) && PLACE_KEYS.has(key)))
-    return false
+  const isTagOfPerson =
+    key === 'tag' && (system.startsWith(WRITER_SYSTEM) || system === ORDER_SYSTEM)
+  if (isTagOfPerson) return true
+  const isCoding = element['code'] !== undefined
+  const isPlaceOfVisit = VISIT_TYPES.has(resourceType) && PLACE_KEYS.has(key)
+  if (isCoding || isPlaceOfVisit) return false
   if (key === 'valueReference' && element['type'] === 'Practitioner') return true
   return PARTY_KEYS.has(key) || PARTY_REFERENCE.test(asText(element['reference']) ?? '')
 }
 
+/** Whether an element is a Binary, or has data or a URL and an attachment's media type or name. */
 export function isAttachment(key: string, element: JsonObject): boolean {
   if (element['resourceType'] !== undefined) return element['resourceType'] === 'Binary'
   if (element['data'] === undefined && element['url'] === undefined) return false
@@ -146,6 +151,7 @@ export function withoutNames(text: string, person: JsonObject): string {
     )
     .slice(0, 100)
   if (names.length === 0) return text
+  // Each name is matched literally and as a whole word, the longest first.
   const pattern = names
     .sort((a, b) => b.length - a.length)
     .map((name) => name.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&'))

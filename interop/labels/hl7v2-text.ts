@@ -45,7 +45,10 @@ function withWholePdfs(segments: readonly string[]): string[] {
   for (const pieces of files.filter(({ length }) => length > 1)) {
     const whole = pieces.map(({ data }) => data).join('')
     const content = Buffer.from(whole, 'base64').toString('latin1').trimEnd()
-    if (/=[^=]/.test(whole) || !content.endsWith('%%EOF') || content.includes('%PDF-', 1)) continue
+    const hasPaddingInside = /=[^=]/.test(whole)
+    const isOnePdf = content.endsWith('%%EOF') && !content.includes('%PDF-', 1)
+    if (hasPaddingInside || !isOnePdf) continue
+    // The first segment gets the whole file, and the others lose their pieces.
     for (const [i, { at }] of pieces.entries())
       joined[at] = segments[at]!.replace(PDF_PIECE, i === 0 ? whole : '')
   }

@@ -63,8 +63,11 @@ export function createLabeller({
  */
 export function forSentText(labeller: Labeller, sent: readonly JsonObject[]): Labeller {
   const made = madeFrom.get(labeller)
-  if (!made?.options.lists?.some(({ words }) => words.length > 0)) return labeller
+  if (made === undefined) return labeller
   const { judges, options } = made
+  const hasWordLists = options.lists?.some(({ words }) => words.length > 0)
+  if (!hasWordLists) return labeller
+  // A first pass only collects the texts that a scan of `sent` searches.
   const texts = new Set<string>()
   const builtIn = createWordFinder([])
   const collector = labellerWith({ ...judges, findWords: (text) => void texts.add(text) })

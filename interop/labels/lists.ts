@@ -66,18 +66,26 @@ function parseJson(text: string): unknown {
   } catch (cause) {
     refuse('the file', `must be well-formed JSON (${(cause as SyntaxError).message})`)
   }
-  // JSON.parse keeps the last of two equal keys, which would drop a list without a word.
-  const open: Set<string>[] = []
-  for (const [token, key, colon] of text.matchAll(/("[^"\\]*(?:\\.[^"\\]*)*")(\s*:)?|[{}]/g)) {
-    if (token === '{') open.push(new Set())
-    else if (token === '}') open.pop()
+  refuseRepeatedKeys(text)
+  return parsed
+}
+
+/** A JSON string, with the colon that makes it a key, or else a brace. */
+const STRING_OR_BRACE = /("[^"\\]*(?:\\.[^"\\]*)*")(\s*:)?|[{}]/g
+
+/** JSON.parse keeps the last of two equal keys, which would drop a list without a word. */
+function refuseRepeatedKeys(text: string): void {
+  const keysOfOpenObjects: Set<string>[] = []
+  for (const [token, key, colon] of text.matchAll(STRING_OR_BRACE)) {
+    if (token === '{') keysOfOpenObjects.push(new Set())
+    else if (token === '}') keysOfOpenObjects.pop()
     else if (colon !== undefined) {
       const name = JSON.parse(key!) as string
-      if (open.at(-1)!.has(name)) refuse(`the key ${key}`, 'must appear only once in an object')
-      open.at(-1)!.add(name)
+      const keys = keysOfOpenObjects.at(-1)!
+      if (keys.has(name)) refuse(`the key ${key}`, 'must appear only once in an object')
+      keys.add(name)
     }
   }
-  return parsed
 }
 
 function readCodeList(value: unknown, field: string): CodeList {
@@ -96,7 +104,7 @@ function readCodeList(value: unknown, field: string): CodeList {
     system: readText(entry['system'], `${field}.system`),
     codes,
     prefixes,
-    ...readClosingRule(entry, field),
+    ...readRestrictingRule(entry, field),
   }
 }
 
@@ -104,7 +112,7 @@ function readWordList(value: unknown, field: string): WordList {
   const entry = readObject(value, field, ['words', 'topic', 'level', 'comment'])
   const words = readList(entry['words'], `${field}.words`, readWord)
   if (words.length === 0) refuse(field, 'must list words')
-  return { words, ...readClosingRule(entry, field) }
+  return { words, ...readRestrictingRule(entry, field) }
 }
 
 function readLabelMapping(value: unknown, field: string): LabelMapping {
@@ -116,13 +124,17 @@ function readLabelMapping(value: unknown, field: string): LabelMapping {
   }
 }
 
-function readClosingRule(entry: JsonObject, field: string): Rule {
+function readRestrictingRule(entry: JsonObject, field: string): Rule {
   const rule = readRule(entry, field)
   if (compareConfidentiality(rule.level, 'N') <= 0)
     refuse(`${field}.level`, 'must be R or V: a list cannot open anything')
   return rule
 }
 
+/**
+ * Reads an entry's topic, its level, or both. A level may raise that of the topic, but not lower
+ * it.
+ */
 function readRule({ topic, level }: JsonObject, field: string): Rule {
   if (level !== undefined && !isConfidentiality(level))
     refuse(`${field}.level`, `must be one of ${CONFIDENTIALITY_LEVELS.join(', ')}`)

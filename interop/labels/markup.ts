@@ -5,6 +5,16 @@ const SOFT_BREAK = '\uE000'
 const INLINE_TAG =
   /^<\/?(?:a|b|i|u|s|em|strong|span|font|mark|small|sub|sup|abbr|wbr|content|w:\w+)[\s/>]/i
 const TAG = /<\/?[A-Za-z][^<>]*>/g
+/** Base64 after the mark of a `data:` URL or of CDA, or else a bare run of 144 characters or more. */
+const EMBEDDED_BASE64 =
+  /(?:;base64,|representation=["']B64["'][^<>]{0,200}>)([A-Za-z\d+/\s]+)|(?<![A-Za-z\d+/])([A-Za-z\d+/]{72}[A-Za-z\d+/\s]{72}[A-Za-z\d+/\s]*)/g
+/** A decimal, hexadecimal or named character entity, which may have been escaped twice. */
+const ENTITY = /&(?:amp;)?(?:#(\d{1,7});?|#x([\da-f]{1,6});?|([a-z]{2,8});)/gi
+const INVISIBLE_ENTITY = /^(?:shy|zwn?j)$/
+const ACCENTED_ENTITY = /^(.)(?:acute|grave|circ|uml|tilde|ring|cedil|caron)$/
+/** The control words of RTF that stand between two words. */
+const RTF_SEPARATOR = /^(?:par|line|tab|cell|row|sect|page|bullet|e[mn]dash|[lr](?:dbl)?quote)$/
+/** A byte in hex, a Unicode escape, a control word, a control symbol, a brace or a line break. */
 const RTF_TOKEN =
   /\\'([\da-f]{2})|\\u(-?\d{1,5}) ?(?:\\'[\da-f]{2}|\?)?|\\([a-z]{1,32})(?:-?\d{1,10})? ?|\\([^a-z])|[{}\r\n]/gi
 
@@ -39,9 +49,8 @@ export function* codesInXml(text: string): Generator<{ system: string; code: str
 
 /** Base64 inside text: a picture in HTML or RTF, the body of a CDA document, a part of a mail. */
 export function* embeddedBase64(text: string): Generator<string> {
-  const pattern =
-    /(?:;base64,|representation=["']B64["'][^<>]{0,200}>)([A-Za-z\d+/\s]+)|(?<![A-Za-z\d+/])([A-Za-z\d+/]{72}[A-Za-z\d+/\s]{72}[A-Za-z\d+/\s]*)/g
-  for (const [, marked, bare] of text.matchAll(pattern)) yield (marked ?? bare!).replace(/\s+/g, '')
+  for (const [, marked, bare] of text.matchAll(EMBEDDED_BASE64))
+    yield (marked ?? bare!).replace(/\s+/g, '')
 }
 
 function withAndWithoutBreaks(text: string): string[] {
@@ -55,18 +64,15 @@ function withAndWithoutBreaks(text: string): string[] {
  * its base letter, nothing or a space.
  */
 function decodeEntities(text: string): string {
-  return text.replace(
-    /&(?:amp;)?(?:#(\d{1,7});?|#x([\da-f]{1,6});?|([a-z]{2,8});)/gi,
-    (_, decimal?: string, hex?: string, name?: string) => {
-      if (name === undefined)
-        return String.fromCodePoint(
-          Math.min(decimal === undefined ? parseInt(hex!, 16) : Number(decimal), 0x10ffff),
-        )
-      if (/^(?:shy|zwn?j)$/.test(name)) return ''
-      if (name === 'szlig') return 'ß'
-      return /^(.)(?:acute|grave|circ|uml|tilde|ring|cedil|caron)$/.exec(name)?.[1] ?? ' '
-    },
-  )
+  return text.replace(ENTITY, (_, decimal?: string, hex?: string, name?: string) => {
+    if (name === undefined) {
+      const codePoint = decimal === undefined ? parseInt(hex!, 16) : Number(decimal)
+      return String.fromCodePoint(Math.min(codePoint, 0x10ffff))
+    }
+    if (INVISIBLE_ENTITY.test(name)) return ''
+    if (name === 'szlig') return 'ß'
+    return ACCENTED_ENTITY.exec(name)?.[1] ?? ' '
+  })
 }
 
 /** Decodes JSON's escapes. Without this, the `\n` before a word would become its first letter. */
@@ -82,10 +88,7 @@ function rtfToText(rtf: string): string {
     (token, hex?: string, unit?: string, word?: string, symbol?: string) => {
       if (hex !== undefined) return String.fromCharCode(parseInt(hex, 16))
       if (unit !== undefined) return String.fromCharCode(Number(unit))
-      if (word !== undefined)
-        return /^(?:par|line|tab|cell|row|sect|page|bullet|e[mn]dash|[lr](?:dbl)?quote)$/.test(word)
-          ? '\n'
-          : SOFT_BREAK
+      if (word !== undefined) return RTF_SEPARATOR.test(word) ? '\n' : SOFT_BREAK
       if (symbol !== undefined) return symbol === '-' ? '' : ' '
       return token === '{' || token === '}' ? SOFT_BREAK : ''
     },

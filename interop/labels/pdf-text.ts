@@ -18,6 +18,7 @@ let thread: ReturnType<typeof start> | undefined
 /** When the last two files broke a limit. Two in a minute pause reading, or they could stall a server. */
 let overruns = [-Infinity, -Infinity]
 
+/** Whether `%PDF-` stands near the start, with no XML or JSON before it. */
 export const isPdf = (bytes: Uint8Array): boolean =>
   /^[^<{]{0,200}%PDF-\d/.test(String.fromCharCode(...bytes.subarray(0, 206)))
 
@@ -33,7 +34,7 @@ function start() {
       transferList: [port2],
     },
   )
-  // The message might quote the file.
+  // The message might quote the file, so only the error's name is reported.
   worker.on('error', ({ name }: Error) => process.emitWarning(`the PDF reader failed: ${name}`))
   // The next file starts another thread.
   worker.once('exit', (): void => {
@@ -70,9 +71,12 @@ function receive(waitMs: number): unknown {
   return undefined
 }
 
+/**
+ * Returns a PDF's text. A file that is too large, or breaks a limit, gives none and is incomplete.
+ */
 export function readPdf(bytes: Uint8Array): DecodedText {
-  if (bytes.length > PDF_BYTES_MAX || performance.now() - overruns[0]! < LIMITS.idleMs)
-    return UNREAD
+  const isPaused = performance.now() - overruns[0]! < LIMITS.idleMs
+  if (bytes.length > PDF_BYTES_MAX || isPaused) return UNREAD
   const key = createHash('sha256').update(bytes).digest('base64')
   if (recent.has(key)) return recent.get(key)!
   if (thread === undefined) {

@@ -15,16 +15,20 @@ const LOGO = { area: 0.05, margin: 0.17 }
 const STROKES_MAX = 60
 /** The length of each step of a path, by its code: move, line, two kinds of curve, and close. */
 const STEP_LENGTHS = [3, 3, 7, 5, 1]
-const HARMLESS = /TT: |standardFontDataUrl|Indexing all|ICC|fake worker/
+const STEP = { line: 1, cubicCurve: 2, quadraticCurve: 3 }
+/** So many curves make a bullet or a rounded box, which hides no writing. */
+const ROUNDED_SHAPE_STROKES = 4
+/** The warnings of PDF.js that do not mean that it has skipped content. */
+const HARMLESS_WARNING = /TT: |standardFontDataUrl|Indexing all|ICC|fake worker/
 const TEXT_ANNOTATIONS = /^(?:Link|Widget|Text|FreeText|Popup|Highlight|Underline|StrikeOut)$/
-const NAMES = new Map(Object.entries(OPS).map(([name, code]) => [code, name]))
+const OPERATOR_NAMES = new Map(Object.entries(OPS).map(([name, code]) => [code, name]))
 
 /** Whether the text found so far is all that the current file shows. It is reset for each file. */
 let complete = true
-// A warning is the only sign that PDF.js has skipped something.
+// A warning is the only sign that PDF.js has skipped something, so its warnings are caught here.
 Object.assign(console, {
   warn(message: string): void {
-    if (!HARMLESS.test(message)) markIncomplete()
+    if (!HARMLESS_WARNING.test(message)) markIncomplete()
   },
 })
 process.on('unhandledRejection', markIncomplete)
@@ -39,17 +43,21 @@ const count = (text: string, pattern: RegExp): number => text.match(pattern)?.le
  * Whether extracted text is nonsense. A font without a map to Unicode gives control characters, or
  * letters that make no words.
  */
-const isGarbled = (text: string): boolean =>
-  count(text, /(?![\s\uf0a7\uf0b7])[\p{Cc}\p{Co}\ufffd]/gu) > 2 ||
-  count(text, /[aeiouy]/gi) < count(text, /[a-z]/gi) / 5 ||
-  count(text, /[!"#$%&'+@]/g) > count(text, /\p{L}/gu) / 2
+function isGarbled(text: string): boolean {
+  // U+F0A7 and U+F0B7 are the bullets of symbol fonts.
+  const hasUnmappedGlyphs = count(text, /(?![\s\uf0a7\uf0b7])[\p{Cc}\p{Co}\ufffd]/gu) > 2
+  const lacksVowels = count(text, /[aeiouy]/gi) < count(text, /[a-z]/gi) / 5
+  const hasManySymbols = count(text, /[!"#$%&'+@]/g) > count(text, /\p{L}/gu) / 2
+  return hasUnmappedGlyphs || lacksVowels || hasManySymbols
+}
 
 /** Counts the curves and slanted lines of a path. */
 function strokesIn(path: ArrayLike<number>): number {
   let strokes = 0
   for (let at = 0; at < path.length; at += STEP_LENGTHS[path[at]!]!) {
     const isSlanted = path[at + 1] !== path[at - 2] && path[at + 2] !== path[at - 1]
-    if (path[at] === 2 || path[at] === 3 || (path[at] === 1 && isSlanted)) strokes++
+    const isCurve = path[at] === STEP.cubicCurve || path[at] === STEP.quadraticCurve
+    if (isCurve || (path[at] === STEP.line && isSlanted)) strokes++
   }
   return strokes
 }
@@ -60,8 +68,8 @@ async function showsOnly(text: string, page: Page): Promise<boolean> {
   const { width, height, transform } = page.getViewport({ scale: 1 })
   const saved: number[][] = []
   let matrix = transform as number[]
-  let logos = 0
-  let drawn = 0
+  let logoShare = 0
+  let bodyStrokes = 0
   let glyphs = ''
   const isInMargin = (box: number[]): boolean => {
     const bounds = [Infinity, Infinity, -Infinity, -Infinity]
@@ -69,26 +77,37 @@ async function showsOnly(text: string, page: Page): Promise<boolean> {
     return bounds[3]! < LOGO.margin * height || bounds[1]! > (1 - LOGO.margin) * height
   }
   for (const [at, code] of fnArray.entries()) {
-    const name = NAMES.get(code) ?? ''
+    const name = OPERATOR_NAMES.get(code) ?? ''
     const args = argsArray[at]
-    if (name === 'save' || name === 'paintFormXObjectBegin') saved.push(matrix)
-    if (name === 'restore' || name === 'paintFormXObjectEnd') matrix = saved.pop() ?? matrix
-    else if (name === 'transform') matrix = Util.transform(matrix, args)
-    else if (name === 'paintFormXObjectBegin' && args[0]) matrix = Util.transform(matrix, args[0])
-    else if (name === 'showText') for (const glyph of args[0]) glyphs += glyph?.unicode ?? ''
-    else if (name === 'constructPath') {
+    // The first four cases track the matrix that maps what is drawn onto the page.
+    if (name === 'save') {
+      saved.push(matrix)
+    } else if (name === 'paintFormXObjectBegin') {
+      saved.push(matrix)
+      if (args[0]) matrix = Util.transform(matrix, args[0])
+    } else if (name === 'restore' || name === 'paintFormXObjectEnd') {
+      matrix = saved.pop() ?? matrix
+    } else if (name === 'transform') {
+      matrix = Util.transform(matrix, args)
+    } else if (name === 'showText') {
+      for (const glyph of args[0]) glyphs += glyph?.unicode ?? ''
+    } else if (name === 'constructPath') {
       const strokes = strokesIn(args[1][0] ?? [])
-      // Four make a bullet or a rounded box.
-      if (strokes > 0 && strokes !== 4 && !isInMargin(args[2])) drawn += strokes
+      const mayBeWriting = strokes > 0 && strokes !== ROUNDED_SHAPE_STROKES
+      if (mayBeWriting && !isInMargin(args[2])) bodyStrokes += strokes
     } else if (/^paint(?:Inline)?Image/.test(name)) {
-      if (!name.endsWith('XObject') || !isInMargin([0, 0, 1, 1])) return false
-      logos += Math.abs(matrix[0]! * matrix[3]! - matrix[1]! * matrix[2]!) / (width * height)
-    } else if (args?.[0] === 'TilingPattern') return false
+      const mayBeLogo = name.endsWith('XObject') && isInMargin([0, 0, 1, 1])
+      if (!mayBeLogo) return false
+      const area = Math.abs(matrix[0]! * matrix[3]! - matrix[1]! * matrix[2]!)
+      logoShare += area / (width * height)
+    } else if (args?.[0] === 'TilingPattern') {
+      return false
+    }
   }
-  if (text.trim() === '' && logos + drawn > 0) return false
-  // The text leaves out what lies beyond the edge of a cropped page.
+  if (text.trim() === '' && logoShare + bodyStrokes > 0) return false
+  // The text leaves out what lies beyond the edge of a cropped page, so count the letters.
   const isAllRead = count(glyphs, /[a-z]/gi) <= count(text, /[a-z]/gi)
-  return isAllRead && logos <= LOGO.area && drawn <= STROKES_MAX && !isGarbled(glyphs)
+  return isAllRead && logoShare <= LOGO.area && bodyStrokes <= STROKES_MAX && !isGarbled(glyphs)
 }
 
 /** Yields the texts of the pages, annotations and metadata, and notes whatever it cannot read. */

@@ -1,4 +1,7 @@
-/** Walks one resource, and sends its codes, words, labels and attachments to what judges them. */
+/**
+ * Walks one resource, and sends its codes, words, labels and attachments to what judges them. To
+ * judge something is to add the confidentiality that it calls for, if any, to the `Findings`.
+ */
 import { asList, asObject, asText, type JsonObject } from '../fhir/json.ts'
 import { citesOwnDocument } from '../fhir/links.ts'
 import { decodeBase64, decodeDataUrl } from './attachment-text.ts'
@@ -18,7 +21,7 @@ import {
 import { readHl7v2 } from './hl7v2-text.ts'
 import { codesInXml, embeddedBase64, searchableTexts } from './markup.ts'
 import { LABEL_EXTENSION, type SenderLabels } from './sender-labels.ts'
-import { ruleOf, type Confidentiality, type Findings, type Unjudged } from './verdict.ts'
+import { ruleOf, type Confidentiality, type Findings, type Rule, type Unjudged } from './verdict.ts'
 import type { FindWords } from './words.ts'
 import { CLAIMED_PREFIX } from '../../clinical/order-marks.ts'
 
@@ -32,6 +35,7 @@ export interface Judges {
   readonly findCode: FindCode
   readonly findWords: FindWords
   readonly labels: SenderLabels
+  /** The level of a resource with an attachment that cannot be read. */
   readonly unreadable: Confidentiality
 }
 
@@ -55,11 +59,17 @@ interface Element {
 const NESTING_MAX = 3
 const LABEL_KEYS = new Set(['security', 'securityLabel', 'confidentiality'])
 const GENETIC_TYPES = new Set(['MolecularSequence', 'GenomicStudy'])
+/** An ICD-10 code with its dot, such as `F32.1`, that is no part of a longer token. */
 const ICD_10_IN_TEXT = /(?<![\w.-])[A-Z]\d\d\.\d[\dA-Z]{0,3}(?![\w-]|\.\d)/g
 const NOTE_TYPE = /^(?:DocumentReference|Binary|Composition|ClinicalImpression|Communication)$/
 const UUID = /\b[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}\b/g
+/** A date, with or without a time. */
 const DATE_TIME = /^\d{4}-[\d:.+TZ-]+$/
 const ICD_10_CATEGORY = /^[A-Z]\d\d$/
+/** The first character of a tag, an entity or an escape. */
+const MARKUP_CHARACTER = /[<&\\]/
+const JSON_START = /^\s*[[{]\s*["{[]/
+const BETWEEN_NDJSON_LINES = /(?<=\})\r?\n(?=\{)/
 
 export class ResourceScan {
   readonly #judges: Judges
@@ -74,32 +84,43 @@ export class ResourceScan {
     this.#follow = follow
   }
 
+  /** Visits every element of the resource. With `labelsOnly`, its codes and words are ignored. */
   run(type: string, resource: JsonObject, labelsOnly = false): void {
     const owner = { type, resource, nesting: 0 }
     this.#visitObject(
       { ...resource, resourceType: type },
       { value: resource, key: '', path: '', owner, labelsOnly },
     )
-    for (let element = this.#waiting.pop(); element !== undefined; element = this.#waiting.pop()) {
-      if (typeof element.value === 'string') this.#visitString(element.value, element)
-      else if (!Array.isArray(element.value))
-        this.#visitObject(element.value as JsonObject, element)
-      else for (const value of element.value) this.#enqueue({ ...element, value })
-    }
+    while (this.#waiting.length > 0) this.#visit(this.#waiting.pop()!)
   }
 
+  /**
+   * Records an attachment that cannot be searched, and raises the resource to the level for those.
+   */
   addUnreadable(kind: Unjudged['kind'], path: string, contentType: string): void {
     const mediaType = contentType.split(';', 1)[0]!.trim() || 'unknown'
     this.#findings.add('attachment', path, mediaType, { level: this.#judges.unreadable })
     this.#findings.addUnjudged(kind, path, mediaType)
   }
 
+  #visit(element: Element): void {
+    const { value } = element
+    if (typeof value === 'string') return this.#visitString(value, element)
+    if (!Array.isArray(value)) return this.#visitObject(value as JsonObject, element)
+    for (const item of value) this.#enqueue({ ...element, value: item })
+  }
+
+  /** Queues an object, a list, or a text that is to be searched. Other values tell nothing. */
   #enqueue(element: Element): void {
     const { value, labelsOnly } = element
     const isText = typeof value === 'string' && !labelsOnly
     if (isText || (typeof value === 'object' && value !== null)) this.#waiting.push(element)
   }
 
+  /**
+   * Judges an object as a resource, an attachment and a coding, as far as it is one, and then its
+   * members. In a provider's resource, such as a Practitioner, codes and words do not count.
+   */
   #visitObject(object: JsonObject, element: Element): void {
     const { key, path } = element
     const type = asText(object['resourceType'])
@@ -108,50 +129,50 @@ export class ResourceScan {
         ? element.owner
         : { type, resource: object, nesting: element.owner.nesting }
     const labelsOnly = element.labelsOnly || PROVIDER_TYPES.has(owner.type)
-    const url =
-      key === 'extension' || key === 'modifierExtension' ? (asText(object['url']) ?? '') : ''
-    const isLabel = LABEL_EXTENSION.test(url)
-    const attachment = isAttachment(key, object)
+    const isAttached = isAttachment(key, object)
     if (type !== undefined && GENETIC_TYPES.has(type))
       this.#findings.add('code', 'resourceType', type, ruleOf('GDIS'))
     if (type !== undefined && !labelsOnly && isDrugTest(type, object))
       this.#findings.add('word', path ? `${path}.code` : 'code', 'drug test', ruleOf('SUD'))
-    if (attachment && !labelsOnly) this.#visitAttachment(object, { ...element, owner })
+    if (isAttached && !labelsOnly) this.#visitAttachment(object, { ...element, owner })
     this.#visitCoding(object, path, owner, labelsOnly)
+    this.#visitMembers(object, { value: object, key, path, owner, labelsOnly }, isAttached)
+  }
 
+  /** Judges the members that hold security labels, and queues the others. */
+  #visitMembers(object: JsonObject, parent: Element, isAttached: boolean): void {
+    const { key, owner } = parent
+    const isExtension = key === 'extension' || key === 'modifierExtension'
+    const extensionUrl = isExtension ? (asText(object['url']) ?? '') : ''
+    const isLabelExtension = LABEL_EXTENSION.test(extensionUrl)
     for (const name of Object.keys(object)) {
       const value = object[name]
-      if (typeof value === 'string') {
-        // SampledData has numbers under `data`.
-        if (TECHNICAL_KEYS.has(name) || (name === 'data' && (attachment || 'origin' in object)))
-          continue
-        if (name === 'code' && hasStandardSystem(object)) continue
-        if (name === 'display' && displaysName(owner.type, key, object)) continue
+      if (typeof value === 'string' && isSkippedString(name, object, parent, isAttached)) continue
+      const path = childPath(parent.path, name)
+      const holdsLabels = LABEL_KEYS.has(name) || (isLabelExtension && name.startsWith('value'))
+      if (holdsLabels) {
+        this.#judges.labels.judge(value, path, this.#findings)
+        continue
       }
-      const inner = childPath(path, name)
-      if (LABEL_KEYS.has(name) || (isLabel && name.startsWith('value')))
-        this.#judges.labels.judge(value, inner, this.#findings)
-      else
-        this.#enqueue({
-          value,
-          key: name,
-          path: inner,
-          owner,
-          labelsOnly:
-            labelsOnly || url.startsWith(CLAIMED_PREFIX) || isUnread(name, value, owner, url),
-        })
+      const labelsOnly =
+        parent.labelsOnly ||
+        extensionUrl.startsWith(CLAIMED_PREFIX) ||
+        isUnread(name, value, owner, extensionUrl)
+      this.#enqueue({ value, key: name, path, owner, labelsOnly })
     }
   }
 
+  /** Judges an object's `code` as a possible security label, and then as a clinical code. */
   #visitCoding(object: JsonObject, path: string, owner: Owner, labelsOnly: boolean): void {
     const written = object['code']
     const code = typeof written === 'number' ? String(written) : asText(written)
-    // The code of a quantity is its unit.
+    // The code of a quantity is its unit, so it is not looked up.
     if (code === undefined || typeof object['value'] === 'number') return
     const system = asText(object['system'])
     this.#judges.labels.judgeIfLabel(system, code, path, this.#findings)
     // A person's codes are demographic: 2106-3 is a race there, not LOINC's pregnancy test.
-    if (labelsOnly || (system === undefined && PERSON_TYPES.has(owner.type))) return
+    const isDemographic = system === undefined && PERSON_TYPES.has(owner.type)
+    if (labelsOnly || isDemographic) return
     this.#judgeCode(system, code, path, owner)
   }
 
@@ -160,6 +181,7 @@ export class ResourceScan {
       this.#findings.add('code', path, `${system ?? ''}|${code}`, rule)
   }
 
+  /** Searches a string. In a resource about a person, her own names are taken out first. */
   #visitString(text: string, element: Element): void {
     const { key, path, owner } = element
     if (DATE_TIME.test(text)) return
@@ -171,32 +193,36 @@ export class ResourceScan {
     if (path === 'code.text' && ICD_10_CATEGORY.test(text))
       this.#judgeCode('ICD-10', text, path, owner)
     if (!PERSON_TYPES.has(owner.type)) return this.#judgeText(text, path, owner)
-    // A picture in a person's narrative is their photo.
+    // A picture in a person's narrative is their photo, so only the words are searched.
     for (const reading of searchableTexts(text))
       this.#judgeWords(withoutNames(reading, owner.resource), path, owner)
   }
 
+  /**
+   * Judges an attachment's data and its `data:` URL. One that has only another URL counts as
+   * unreadable, unless the caller follows that URL.
+   */
   #visitAttachment(attachment: JsonObject, { path, owner }: Element): void {
     const contentType = asText(attachment['contentType']) ?? ''
     const data = attachment['data']
     const url = asText(attachment['url'])
     const hasData = data !== undefined && data !== null && data !== ''
-    if (hasData)
-      this.#judgeContent(
-        typeof data === 'string' ? decodeBase64(data, contentType) : { text: '', complete: false },
-        contentType,
-        path || 'data',
-        owner,
-      )
+    if (hasData) {
+      const decoded =
+        typeof data === 'string' ? decodeBase64(data, contentType) : { text: '', complete: false }
+      this.#judgeContent(decoded, contentType, path || 'data', owner)
+    }
     // A document of the chart is judged as a record, and passes its level to what cites it.
     if (url === undefined || citesOwnDocument(attachment)) return
     if (/^data:/i.test(url)) {
       const decoded = decodeDataUrl(url)
-      this.#judgeContent(decoded, decoded.contentType, path, owner)
-    } else if (!this.#follow?.(url, path) && !hasData)
-      this.addUnreadable('external-attachment', path, contentType)
+      return this.#judgeContent(decoded, decoded.contentType, path, owner)
+    }
+    const isFollowed = this.#follow?.(url, path)
+    if (!isFollowed && !hasData) this.addUnreadable('external-attachment', path, contentType)
   }
 
+  /** Judges the decoded content of an attachment as text, and also as JSON if it is that. */
   #judgeContent(
     { text, complete }: DecodedText,
     contentType: string,
@@ -214,10 +240,15 @@ export class ResourceScan {
       this.#enqueue({ value, key: '', path, owner, labelsOnly: false })
   }
 
+  /**
+   * Searches a text for words. One from an attachment, or with a base64 URL in it, is also searched
+   * for XML codes and embedded files.
+   */
   #judgeText(text: string, path: string, owner: Owner): void {
-    if (!/[<&\\]/.test(text)) this.#judgeWords(text, path, owner)
-    else for (const reading of searchableTexts(text)) this.#judgeWords(reading, path, owner)
-    if (owner.nesting === 0 && !text.includes(';base64,')) return
+    const readings = MARKUP_CHARACTER.test(text) ? searchableTexts(text) : [text]
+    for (const reading of readings) this.#judgeWords(reading, path, owner)
+    const mayEmbedMore = owner.nesting > 0 || text.includes(';base64,')
+    if (!mayEmbedMore) return
     for (const { system, code } of codesInXml(text)) {
       this.#judges.labels.judgeIfLabel(system, code, path, this.#findings)
       this.#judgeCode(system, code, path, owner)
@@ -227,13 +258,11 @@ export class ResourceScan {
   }
 
   #judgeWords(text: string, path: string, owner: Owner): void {
-    this.#judges.findWords(
-      text,
-      owner.type.startsWith('Immunization'),
-      (term, rule) => this.#findings.add('word', path, term, rule),
-      NOTE_TYPE.test(owner.type) || path.startsWith('presentedForm'),
-      owner.type.startsWith('Medication'),
-    )
+    const isVaccination = owner.type.startsWith('Immunization')
+    const isNote = NOTE_TYPE.test(owner.type) || path.startsWith('presentedForm')
+    const isMedicine = owner.type.startsWith('Medication')
+    const report = (term: string, rule: Rule): void => this.#findings.add('word', path, term, rule)
+    this.#judges.findWords(text, isVaccination, report, isNote, isMedicine)
     for (const code of text.match(ICD_10_IN_TEXT) ?? [])
       this.#judgeCode('ICD-10', code, path, owner)
   }
@@ -245,6 +274,21 @@ function childPath(path: string, name: string): string {
   return path.length > 200 ? path : `${path}.${name}`
 }
 
+/** Whether a string member is kept out of the word search, as technical data or a name. */
+function isSkippedString(
+  name: string,
+  object: JsonObject,
+  { key, owner }: Element,
+  isAttached: boolean,
+): boolean {
+  if (TECHNICAL_KEYS.has(name)) return true
+  // An attachment's data is decoded instead. SampledData, which has an `origin`, has only numbers.
+  if (name === 'data') return isAttached || 'origin' in object
+  if (name === 'code') return hasStandardSystem(object)
+  return name === 'display' && displaysName(owner.type, key, object)
+}
+
+/** Tells from its place in the resource whether a code is of a procedure or a diagnosis. */
 function inferCodeUse(path: string, type: string): CodeUse {
   const isMainCode = path.endsWith('code.coding')
   if (/procedure|productOrService/i.test(path)) return 'procedure'
@@ -267,23 +311,22 @@ function hasStandardSystem(coding: JsonObject): boolean {
 /** Whether an element holds only names, addresses or the like, and so is not searched. */
 function isUnread(key: string, value: unknown, owner: Owner, extensionUrl: string): boolean {
   if (UNREAD_KEYS.has(key)) return true
-  if (key === 'name')
-    return (
-      owner.type === 'FamilyMemberHistory' ||
-      asList(value).some((name) => asObject(name) !== undefined)
-    )
-  return (
-    PERSON_TYPES.has(owner.type) &&
-    (key === 'photo' || (key === 'valueString' && /name|birthplace/i.test(extensionUrl)))
-  )
+  if (key === 'name') {
+    // A relative's name is a string, and other people's is a HumanName.
+    if (owner.type === 'FamilyMemberHistory') return true
+    return asList(value).some((name) => asObject(name) !== undefined)
+  }
+  if (!PERSON_TYPES.has(owner.type)) return false
+  const isNameOrBirthplace = key === 'valueString' && /name|birthplace/i.test(extensionUrl)
+  return key === 'photo' || isNameOrBirthplace
 }
 
 /** The values of a JSON or NDJSON text, so that their codes count. Other text has none. */
 function parseJsonValues(text: string): unknown[] {
-  if (!/^\s*[[{]\s*["{[]/.test(text)) return []
+  if (!JSON_START.test(text)) return []
   const values: unknown[] = []
   try {
-    for (const part of text.split(/(?<=\})\r?\n(?=\{)/)) values.push(JSON.parse(part))
+    for (const part of text.split(BETWEEN_NDJSON_LINES)) values.push(JSON.parse(part))
   } catch {
     // It only looked like JSON. Its words have been searched all the same.
   }

@@ -11,38 +11,55 @@ const TOPIC = anyOf(`(?:intimate.partner|domestic|partner|family) (?:violence|ab
   (?:suicidal|homicidal)(?: ideations?| thoughts)?, suicidality, suicide(?: risk)?, self.harm,
   (?:substance|drug|alcohol|etoh) (?:use|abuse|misuse), unhealthy alcohol use, use of alcohol, etoh,
   (?:illicit|illegal|recreational|street|iv|intravenous) drugs?(?: use)?, (?:marijuana|cannabis)(?: use)?`)
+/** Screening questionnaires. */
 const TOOL = anyOf('phq(?:.?[29])?, gad.?[27], audit.c, dast(?:.?10)?, hark, hits, c.ssrs')
+/** Items that are not sensitive, but stand in the same lists. */
 const ORDINARY = anyOf(`tobacco(?: use)?, alcohol, drugs, smoking, vaping, fevers?, chills, down,
   (?:(?:chest|abdominal|back|joint) )?pain, cough, nausea, vomiting, headaches?, dizziness, fatigue,
   insomnia, shortness of breath, palpitations, weight loss, falls, neglect, hopeless, si, hi, plan, intent`)
+/** Words that may come before an item, as in "any history of". */
 const FILLER =
   anyOf(`any, an?, current or past, past or present, ever, been, feeling, felt, experienc(?:ed|ing), us(?:e|ed|ing),
   (?:history|hx|signs|symptoms|evidence|thoughts|victim) of, concerns? (?:for|about|regarding)`)
 const ITEM = `(?:${FILLER} ){0,4}(?:${TOPIC}|${TOOL}|${ORDINARY})`
 const listOf = (between: string): string => `${ITEM}(?:(?:${between})${ITEM}){0,12}`
+/** Items joined by commas, "and", "or" or slashes. `PAIR` allows no commas. */
 const LIST = listOf(',? (?:n?or|and) |, | ?/ ?')
 const PAIR = listOf(' (?:n?or|and) | ?/ ?')
 const SCREEN = anyOf('screen(?:ing|ed)?s?, questionnaire, assessment, asked')
 const ROUTINE = '(?:(?:an?|the) )?(?:(?:routine(?:ly)?|annual|universal|standard) )?'
 const WHO = '(?:(?:the )?(?:patient|pt|she|he|they) )?(?:also |was )?'
+/** What was asked, as in "Routine screening for depression (PHQ-2) was done". */
 const SUBJECT = `${WHO}${ROUTINE}(?:${SCREEN} (?:for|of|about) )?${PAIR}(?: \\(${ITEM}\\))?(?: ${SCREEN})?(?: \\((?:${ITEM}|procedure)\\))?(?: (?:was )?(?:done|performed|completed)(?: and)?)?`
+/** What stands between a question and its answer, as in ": " or " result was ". */
 const IS = '(?: today)?[ :=?(–—-]{1,4}(?:(?:result|score|answer):? )?(?:(?:was|is|were|of) )?'
+/**
+ * A negative answer. A bare "no" or "none" counts only after punctuation or a word for screening.
+ */
 const NO = `(?:${WHO}(?:and )?denie[sd](?: it)?|negative|neg|(?<=(?:${SCREEN}|violence).{1,40})no concerns|none reported|(?<=(?:[:=?–—-]|${SCREEN}) ?)(?:none|never|no))`
+/** An optional heading, such as "Psych: " or "Depression screening: ". */
 const HEADING = `(?:(?:psych|psychiatric|mental health|${SUBJECT}(?<=${SCREEN}|\\)| use)): )?`
+/** What introduces a list of denied items: "denies", "screening negative for", "does not use". */
 const DENIAL = `(?:denie[sd]|(?:${ROUTINE}${SCREEN} (?:was )?)?negative (?:${SCREEN} )?for|does not use)`
 /** The scores that their questionnaires call negative or minimal. */
 const LOW_SCORE = `(?:(?:phq.?2|gad.?2|audit.c)${IS}[0-2]|(?:phq.?9|gad.?7)${IS}[0-4]|(?:hark|dast(?:.?10)?)${IS}0)(?:/\\d\\d?)?`
 const WHEN = '(?: (?:today|at home|reported|disclosed|identified|in the (?:past|last) year))?'
 const STATEMENT = [
+  // "She denies depression, anxiety and drug use"
   `${WHO}${DENIAL} ${LIST}`,
-  // "No fever, depression" may list a diagnosis.
+  // "No depression or anxiety". "No fever, depression" may list a diagnosis, so commas need an "or".
   `${WHO}(?:reports |has )?no (?:${LIST},? n?or )?${listOf(' n?or |/')}`,
+  // "Depression screening: negative"
   `${SUBJECT}${IS}${NO}\\)?`,
+  // "Negative depression screen"
   `negative ${PAIR} ${SCREEN}`,
+  // "PHQ-2: 0 (negative)"
   `${LOW_SCORE}(?:,? \\(?negative\\)?)?`,
+  // "Have you been feeling depressed? No"
   `(?:(?:with)?in the (?:past|last) year,? )?(?:do|have|are) you (?:${LIST}|(?:${FILLER} ){0,3}afraid of your partner(?: or ex.partner)?)${WHEN}${IS}${NO}`,
   `${WHO}feels safe`,
 ].join('|')
+/** One negative statement, up to the end of the sentence or to the words that join the next one. */
 const NEGATIVE = new RegExp(
   `${HEADING}(?:${STATEMENT})${WHEN}(?: \\((?:${TOOL}|${LOW_SCORE}|${WHO}feels safe${WHEN})\\))?(?:$|,? and |, | with a )`,
   'iy',
@@ -61,6 +78,7 @@ const ALARM =
 const SECOND_ANSWER = /^\W*(?:x\W+)?(?:yes\b|false\b|\d\d?(?:\/\d\d)?(?:\s*$| (?:in|on|today)\b))/i
 /** A line goes on if the next begins in lower case, or holds only the answer, as a table's cell does. */
 const WRAP = /\n(?=[a-z]|(?:(?:No|None|Never|Negative|NEGATIVE|Denie[sd])\.?|\d)(?:\n|$))/g
+const BULLET_OR_FULL_STOP = /^[-*• ]+|[.;\s]+$/g
 const SENTENCE_CHARS_MAX = 300
 
 /** Whether the rest of a sentence consists only of negative screening statements. */
@@ -70,23 +88,28 @@ function isNegativeFrom(sentence: string, start: number): boolean {
   return false
 }
 
+/** Returns a note without its clearly negative screening statements. */
 export function withoutNegativeScreening(text: string): string {
   const lines = text.replace(/\s+/g, (gap) => (/[\r\n]/.test(gap) ? '\n' : ' '))
+  // A wrapped line is marked with \r, so that it does not end its sentence.
   const sentences = lines.replace(WRAP, '\r').split(/(?<=\n|[.;][ \r])/)
-  return sentences
-    .map((written, at) => {
-      if (written.length > SENTENCE_CHARS_MAX) return written
-      const sentence = written.replaceAll('\r', ' ').replace(/^[-*• ]+|[.;\s]+$/g, '')
-      // What comes before it, such as "Social history:", stays, and is judged like any other text.
-      const starts = [0, ...[...sentence.matchAll(/[:,] /g)].map(({ index }) => index + 2)]
-      const start = starts.find((each) => isNegativeFrom(sentence, each))
-      if (start === undefined) return written
-      const next = sentences[at + 1] ?? ''
-      const isUnclear =
-        DOUBT.test(`${sentence} ${next}`) ||
-        SECOND_ANSWER.test(next) ||
-        ALARM.test(sentences.slice(Math.max(0, at - 2), at + 3).join(''))
-      return isUnclear ? written : `${sentence.slice(0, start)}\n`
-    })
-    .join('')
+  return sentences.map((_, at) => searchedPartOf(sentences, at)).join('')
+}
+
+/**
+ * Cuts the negative screening off the end of one sentence. What comes before it, such as "Social
+ * history:", stays, and is judged like any other text.
+ */
+function searchedPartOf(sentences: readonly string[], at: number): string {
+  const written = sentences[at]!
+  if (written.length > SENTENCE_CHARS_MAX) return written
+  const sentence = written.replaceAll('\r', ' ').replace(BULLET_OR_FULL_STOP, '')
+  const clauseStarts = [0, ...[...sentence.matchAll(/[:,] /g)].map(({ index }) => index + 2)]
+  const start = clauseStarts.find((each) => isNegativeFrom(sentence, each))
+  if (start === undefined) return written
+  const next = sentences[at + 1] ?? ''
+  const nearby = sentences.slice(Math.max(0, at - 2), at + 3).join('')
+  const isUnclear =
+    DOUBT.test(`${sentence} ${next}`) || SECOND_ANSWER.test(next) || ALARM.test(nearby)
+  return isUnclear ? written : `${sentence.slice(0, start)}\n`
 }

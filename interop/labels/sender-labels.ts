@@ -36,30 +36,36 @@ export class SenderLabels {
   judge(labels: unknown, path: string, findings: Findings): void {
     for (const value of asList(labels)) {
       const label = asObject(value) ?? { code: value }
-      if (asList(label['coding']).length > 0) {
-        for (const coding of asList(label['coding']))
-          this.#judgeOne(asObject(coding) ?? { code: coding }, path, findings)
-        this.#addWords(asText(label['text']), path, findings)
-      } else this.#judgeOne(label, path, findings)
+      const codings = asList(label['coding'])
+      if (codings.length === 0) {
+        this.#judgeOne(label, path, findings)
+        continue
+      }
+      for (const coding of codings)
+        this.#judgeOne(asObject(coding) ?? { code: coding }, path, findings)
+      this.#addWords(asText(label['text']), path, findings)
     }
   }
 
   /** Judges a coding that may not be a label, such as a tag or a category. Only a known label counts. */
   judgeIfLabel(system: string | undefined, code: string, path: string, findings: Findings): void {
     const name = system === undefined ? '' : normaliseSystem(system)
-    const rules = this.#mapped(name, code).filter(
+    // A mapping without a system could match any clinical code, so here it holds only for tags.
+    const mapped = this.#mappingsFor(name, code).filter(
       (mapping) => mapping.system !== undefined || path.endsWith('meta.tag'),
     )
-    const standard = name === 'act-code' || name === 'confidentiality'
-    const isWord =
-      code.length > 2 &&
-      /(?:meta\.tag|category\.coding)$/.test(path) &&
-      !name.startsWith('standard:')
-    const known = standard || isWord ? knownLabel(code) : undefined
-    for (const rule of known ? [known, ...rules] : rules)
+    const isLabelSystem = name === 'act-code' || name === 'confidentiality'
+    const isTagOrCategory = /(?:meta\.tag|category\.coding)$/.test(path)
+    const isLocalWord = isTagOrCategory && code.length > 2 && !name.startsWith('standard:')
+    const known = isLabelSystem || isLocalWord ? builtInRuleOf(code) : undefined
+    for (const rule of known ? [known, ...mapped] : mapped)
       findings.add('label', path, `${system ?? ''}|${code}`, rule)
   }
 
+  /**
+   * Applies the built-in and the institution's meanings of one label. A label with neither gives R,
+   * is reported as unknown, and is searched for sensitive words.
+   */
   #judgeOne(label: JsonObject, path: string, findings: Findings): void {
     const written = label['code'] ?? label['text'] ?? label['display']
     const code = typeof written === 'number' ? String(written) : asText(written)
@@ -68,8 +74,8 @@ export class SenderLabels {
     const name = system === undefined ? '' : normaliseSystem(system)
     const value = `${system ?? ''}|${code}`
     // Labels count with any system: a mistyped URI must not open what a sender meant to close.
-    const known = knownLabel(code)
-    const mapped = this.#mapped(name, code)
+    const known = builtInRuleOf(code)
+    const mapped = this.#mappingsFor(name, code)
     for (const rule of known ? [known, ...mapped] : mapped) findings.add('label', path, value, rule)
     // HL7's other label vocabularies give purposes of use and integrity, not sensitivity.
     if (known || mapped.length > 0 || name.startsWith('standard:')) return
@@ -78,7 +84,8 @@ export class SenderLabels {
     for (const text of [code, asText(label['display'])]) this.#addWords(text, path, findings)
   }
 
-  #mapped(system: string, code: string): LabelMapping[] {
+  /** The institution's own meanings of a label. */
+  #mappingsFor(system: string, code: string): LabelMapping[] {
     return this.#mappings.filter(
       (mapping) =>
         mapping.code.toUpperCase() === code.trim().toUpperCase() &&
@@ -92,7 +99,8 @@ export class SenderLabels {
   }
 }
 
-function knownLabel(written: string): Rule | undefined {
+/** The meaning of a confidentiality code, a sensitivity code or a usual local label. */
+function builtInRuleOf(written: string): Rule | undefined {
   const code = written.toUpperCase().replace(/[\s_-]/g, '')
   if (isConfidentiality(code)) return { level: code }
   if (Object.hasOwn(SENSITIVITY_BY_LABEL, code)) return ruleOf(SENSITIVITY_BY_LABEL[code]!)

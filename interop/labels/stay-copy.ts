@@ -5,7 +5,7 @@
  * A cited diagnosis may arrive or be closed long after its stay. So every stay that such a
  * diagnosis could close gets a copy, and the copy lists what must hold when a study uses it. This
  * module judges the stay's own content, and `add-ons/studies/custodian/closed-stays.ts` judges its
- * references.
+ * references. A "name" is a key by which one record cites another, such as `Condition/7`.
  */
 import { objectOf, textAt, textsAt, valuesAt, type Json } from '../../clinical/json.ts'
 import { utf8Bytes } from '../../primitives/bytes.ts'
@@ -30,8 +30,8 @@ export interface StayCopy {
 }
 
 /**
- * The largest copy. Sealed, such a copy fills half of a descriptor. The label memo needs room there
- * too.
+ * The largest copy. Sealed, it fills half of an entry's descriptor, which must also hold the
+ * encrypted note of the names under which the record is cited.
  */
 const COPY_BYTES_MAX = 24 * 1024
 
@@ -95,17 +95,20 @@ const usesOf = (diagnosis: unknown): string[] =>
  * role is a principal one.
  */
 function secondaryDiagnoses(stay: Json): unknown[] {
-  const roles = new Set<string | undefined>()
-  return valuesAt(stay, 'diagnosis').filter((diagnosis) => {
+  const secondary: unknown[] = []
+  const rolesWithPrincipal = new Set<string | undefined>()
+  for (const diagnosis of valuesAt(stay, 'diagnosis')) {
     const uses = usesOf(diagnosis)
     const rank = Number(objectOf(diagnosis)['rank'])
-    const isPrincipal = rank <= 1 || uses.some((use) => PRINCIPAL_USE.test(use))
-    const isSecondary =
-      rank > 1 || uses.some((use) => SECONDARY_USE.test(use)) || roles.has(uses[0])
-    if (isSecondary && !isPrincipal) return true
-    roles.add(uses[0])
-    return false
-  })
+    const [role] = uses
+    // Without a rank, both comparisons are false.
+    const isMarkedPrincipal = rank <= 1 || uses.some((use) => PRINCIPAL_USE.test(use))
+    const isMarkedSecondary = rank > 1 || uses.some((use) => SECONDARY_USE.test(use))
+    if (!isMarkedPrincipal && (isMarkedSecondary || rolesWithPrincipal.has(role)))
+      secondary.push(diagnosis)
+    else rolesWithPrincipal.add(role)
+  }
+  return secondary
 }
 
 const LISTS = ['diagnosis', 'reasonCode', 'reasonReference', 'contained'] as const
@@ -143,6 +146,12 @@ const standsAlone = (condition: Json): boolean =>
   !('identifier' in condition) &&
   linksOf(condition).every(({ root }) => /^(?:subject|encounter)$/.test(root))
 
+/** Whether a reference names another record, and not a contained resource. */
+function pointsOutside(reference: unknown): boolean {
+  const target = textAt(reference, 'reference', 'identifier.value')
+  return target !== '' && !target.startsWith('#')
+}
+
 /** Drops the references to contained diagnoses that were removed, whose ids may tell what they were. */
 function withoutLooseReferences(lists: Json): Json {
   const kept = new Set(textsAt(lists, 'contained.id').map((id) => `#${id}`))
@@ -168,11 +177,12 @@ export function stayCopyOf(
   const judgeLevel = (json: Json): number =>
     packLevel(labeller.judge('Encounter', { ...json, resourceType: 'Encounter' }))
 
-  const rest = { ...stay, ...filterLists(stay, (item) => !secondary.has(item)) }
+  const withoutSecondary = { ...stay, ...filterLists(stay, (item) => !secondary.has(item)) }
   // A generated narrative only repeats the other fields, the secondary diagnoses among them.
   const text = textAt(stay, 'text.status') === 'generated' ? undefined : stay['text']
-  if (isClosed(judgeLevel({ ...rest, text }))) return undefined
+  if (isClosed(judgeLevel({ ...withoutSecondary, text }))) return undefined
 
+  // The copy keeps the principal items, and the secondary ones that are not sensitive.
   const harmless = filterLists(stay, (item, list) => {
     if (list === 'contained' && !isCondition(item)) return false
     if (!secondary.has(item)) return true
@@ -182,9 +192,9 @@ export function stayCopyOf(
   const json = objectOf(pick({ ...stay, ...withoutLooseReferences(harmless) }, ENCOUNTER))
   if (isClosed(judgeLevel(json))) return undefined
 
-  const { cites, labelledAs } = citationsOf({ ...rest, partOf: undefined })
-  const needs = [...citedDiagnoses(rest), ...valuesAt(stay, 'partOf')]
-    .filter((each) => /^[^#]/.test(textAt(each, 'reference', 'identifier.value')))
+  const { cites, labelledAs } = citationsOf({ ...withoutSecondary, partOf: undefined })
+  const needs = [...citedDiagnoses(withoutSecondary), ...valuesAt(stay, 'partOf')]
+    .filter(pointsOutside)
     .map((each) => pick(each, REFERENCE))
   const copy = {
     json,

@@ -25,6 +25,8 @@ interface TrieNode {
 }
 
 const CONTEXT = 48
+/** Words with one of these between them are no phrase, so they hide no term. */
+const CLAUSE_BREAK = /[\n\r.,;:!?|()]/
 /** The edge between two words, whatever separates them. */
 const GAP = 32
 const SEPARATOR = 1
@@ -95,8 +97,23 @@ function hasCaseOf(term: Term, matched: string): boolean {
   const wanted = wordsOf(fold(term.text))
   const found = wordsOf(matched)
   const isLower = (word: string): boolean => word === word.toLowerCase()
-  const mixed = !wanted.every(isLower)
-  return wanted.every((word, index) => (mixed && isLower(word)) || found[index]!.startsWith(word))
+  const hasCapitals = !wanted.every(isLower)
+  const matchesAnyCase = (word: string): boolean => hasCapitals && isLower(word)
+  return wanted.every((word, index) => matchesAnyCase(word) || found[index]!.startsWith(word))
+}
+
+/** The start of the word after the one at `start`. */
+const nextWord = (text: string, start: number): number => wordStart(text, wordEnd(text, start))
+
+/** A match that was reported, and where it ends in the text. */
+interface Reported {
+  readonly end: number
+  readonly rule: Rule
+}
+
+/** Whether a later match lies inside an earlier one, and asks for no higher level. */
+function isCoveredBy(earlier: Reported, end: number, rule: Rule): boolean {
+  return end <= earlier.end && compareConfidentiality(rule.level, earlier.rule.level) <= 0
 }
 
 export class WordMatcher {
@@ -123,35 +140,25 @@ export class WordMatcher {
    */
   scan(source: string, report: (match: WordMatch) => void): void {
     const text = fold(source)
+    // Where the harmless phrases found so far end.
     let harmlessUntil = 0
-    // The last reported match, which hides the terms inside it.
-    let cover: { readonly end: number; readonly rule: Rule } | undefined
-    for (
-      let next = wordStart(text, 0);
-      next < text.length;
-      next = wordStart(text, wordEnd(text, next))
-    ) {
-      const start = next
+    let lastReported: Reported | undefined
+    for (let start = wordStart(text, 0); start < text.length; start = nextWord(text, start)) {
       const found = this.#termsAt(text, start)
       if (found.length === 0) continue
-      const earlier = cover
+      const earlier = lastReported
       const matches = found.filter(
         ({ term, end }) => !term.matchCase || hasCaseOf(term, text.slice(start, end)),
       )
       for (const { term, end } of matches) {
-        if (term.rule === undefined && !/[\n\r.,;:!?|()]/.test(text.slice(start, end)))
-          harmlessUntil = Math.max(harmlessUntil, end)
+        const isHarmless = term.rule === undefined && !CLAUSE_BREAK.test(text.slice(start, end))
+        if (isHarmless) harmlessUntil = Math.max(harmlessUntil, end)
       }
       for (const { term, end } of matches) {
         const { rule } = term
         if (rule === undefined || end <= harmlessUntil) continue
-        if (
-          earlier &&
-          end <= earlier.end &&
-          compareConfidentiality(rule.level, earlier.rule.level) <= 0
-        )
-          continue
-        cover = { end, rule }
+        if (earlier !== undefined && isCoveredBy(earlier, end, rule)) continue
+        lastReported = { end, rule }
         report({
           term: term.text,
           rule,

@@ -25,9 +25,13 @@ const GUID = /\b[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}\b/gi
 
 let builtIn: WordMatcher | undefined
 
+/**
+ * Returns the search for sensitive words. The built-in words have exceptions, such as a negative
+ * screening or a vaccine's target. The institution's words have none.
+ */
 export function createWordFinder(lists: readonly WordList[]): FindWords {
   // A matcher of its own, so that no harmless phrase hides what the institution asked for.
-  const own =
+  const institutionMatcher =
     lists.length === 0
       ? undefined
       : new WordMatcher(
@@ -36,13 +40,15 @@ export function createWordFinder(lists: readonly WordList[]): FindWords {
   return (source, vaccination, report, isNote, isMedicine) => {
     const text = (isMedicine ? withoutPharmacyWarnings(source) : source).replace(GUID, '0')
     builtIn ??= new WordMatcher(builtInTerms())
-    builtIn.scan(isNote ? searchedPartOfNote(text, builtIn) : text, ({ term, rule, context }) => {
+    const searched = isNote ? searchedPartOfNote(text, builtIn) : text
+    builtIn.scan(searched, ({ term, rule, context }) => {
       if (vaccination && VACCINE_TARGETS.includes(term)) return
-      if (HARMLESS_CONTEXTS.some(([terms, near]) => terms.includes(term) && near.test(context())))
-        return
-      report(term, rule)
+      const isHarmlessHere = HARMLESS_CONTEXTS.some(
+        ([terms, near]) => terms.includes(term) && near.test(context()),
+      )
+      if (!isHarmlessHere) report(term, rule)
     })
-    own?.scan(source, ({ term, rule }) => report(term, rule))
+    institutionMatcher?.scan(source, ({ term, rule }) => report(term, rule))
   }
 }
 
@@ -56,14 +62,15 @@ function searchedPartOfNote(text: string, matcher: WordMatcher): string {
 }
 
 export function builtInTerms(): Term[] {
-  const closing = [WORDS, DRUG_NAMES].flatMap((table) =>
+  const sensitive = [WORDS, DRUG_NAMES].flatMap((table) =>
     Object.entries(table).flatMap(([sensitivity, list]) =>
       readTerms(list, ruleOf(sensitivity as Sensitivity)),
     ),
   )
-  return [...closing, ...readTerms(HARMLESS_PHRASES), ...readTerms(HARMLESS_DRUG_PHRASES)]
+  return [...sensitive, ...readTerms(HARMLESS_PHRASES), ...readTerms(HARMLESS_DRUG_PHRASES)]
 }
 
+/** Reads terms between commas. One with a capital or a leading `=` must match in letter case. */
 function readTerms(list: string, rule?: Rule): Term[] {
   return list.split(',').map((item) => ({
     text: item.trim().replace(/^=/, ''),
