@@ -33,7 +33,9 @@ export class Citers {
   raise(name: string, level: number, from: number): void {
     const groups = this.#cached.get(name) ?? this.#group(name)
     if (groups.size === 0) return
-    const keys = this.#owners[from]! < 0 ? ['local'] : this.#scopesOf(from)
+    // A resource of no patient belongs to no chart, so it reaches all local citers.
+    const hasNoPatient = this.#owners[from]! < 0
+    const keys = hasNoPatient ? ['local'] : this.#scopesOf(from)
     for (const key of ['anywhere', ...keys]) {
       const group = groups.get(key)
       if (group === undefined || (group.level | level) === group.level) continue

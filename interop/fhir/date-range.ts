@@ -15,7 +15,7 @@ export function parseRange(text: string): Range | undefined {
   const [, year, month, day, hour, minute, second, fraction, zone = 'Z'] = DATE.exec(text) ?? []
   const date = `${year}-${month ?? '01'}-${day ?? '01'}`
   const midnight = new Date(`${date}T00:00Z`)
-  // `Date` moves a day that does not exist into the next month.
+  // `Date` moves a day that does not exist into the next month, so check that it kept the day.
   if (Number.isNaN(midnight.getTime()) || !midnight.toISOString().startsWith(date)) return undefined
   if (hour === undefined) {
     const start = midnight.getTime()
@@ -27,5 +27,6 @@ export function parseRange(text: string): Range | undefined {
   const digits = fraction?.slice(1, 4) ?? ''
   const ms = Number(second ?? 0) * 1000 + Number(digits.padEnd(3, '0'))
   const start = Date.parse(`${date}T${hour}:${minute}${zone}`) + ms
-  return { start, end: start + (second === undefined ? 60_000 : 10 ** (3 - digits.length)) }
+  const precisionMs = second === undefined ? 60_000 : 10 ** (3 - digits.length)
+  return { start, end: start + precisionMs }
 }

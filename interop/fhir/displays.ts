@@ -34,13 +34,26 @@ const PARTY_ELEMENTS: ReadonlySet<string> = new Set(
 const PARTY_TYPES = ['CareTeam', 'Device', 'DeviceMetric', 'Group']
 /**
  * Elements that keep their displays in a record made from an HL7 message. A message states its
- * specimen's site in OBR-15, and a susceptibility closes with its organism.
+ * specimen's site in OBR-15, and a susceptibility is restricted whenever its organism is.
  */
 const MESSAGE_ELEMENTS = ['specimen', 'derivedFrom']
 
 /** Whether only the readers of a record of this type may get its name. */
 export const hasPrivateName = (type: string): boolean =>
   isClinicalType(type) && type !== 'RelatedPerson' && type !== 'Person'
+
+/** Whether a reference in this element may be to a clinical record, given the type that it states. */
+function mayNameClinicalRecord(
+  resource: JsonObject,
+  member: string,
+  type: string | undefined,
+): boolean {
+  if (type !== undefined && !hasPrivateName(type)) return false
+  const isParty = PARTY_ELEMENTS.has(member) && (type === undefined || PARTY_TYPES.includes(type))
+  if (isParty) return false
+  const isFromOwnMessage = MESSAGE_ELEMENTS.includes(member) && originOf(resource) === 'message'
+  return !isFromOwnMessage
+}
 
 /** Lists the references whose display could reveal another clinical record. */
 export function findNamedReferences(
@@ -58,9 +71,7 @@ export function findNamedReferences(
       search?.type ??
       /^([A-Z][A-Za-z]+)\//.exec(localName(reference))?.[1] ??
       asText(holder['type'])?.split('/').at(-1)
-    if (type !== undefined && !hasPrivateName(type)) return []
-    if (PARTY_ELEMENTS.has(member) && (type === undefined || PARTY_TYPES.includes(type))) return []
-    if (MESSAGE_ELEMENTS.includes(member) && originOf(resource) === 'message') return []
+    if (!mayNameClinicalRecord(resource, member, type)) return []
     const identifier = search?.identifiers[0] ?? identifiersOf(holder['identifier'])[0]
     const plain = search?.id === undefined ? reference : `${type}/${search.id}`
     return [{ holder, display, reference: plain, identifier, type }]

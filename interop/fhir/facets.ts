@@ -71,6 +71,7 @@ export function fullUrlOf({ resourceType, reference, id }: Named): string | unde
   return isMadeUp ? undefined : reference
 }
 
+/** Collects a resource's facets, its title, and its part in the emergency summary. */
 export function facetsOf(resource: FhirResource, resolve: Resolver): Facets {
   const { resourceType, id, author, date, sensitivities, bytes } = resource
   const json = parseOnce(bytes)
@@ -120,22 +121,26 @@ export function facetsOf(resource: FhirResource, resolve: Resolver): Facets {
  * consent that withholds either code must withhold the panel.
  */
 function pressureFacets(json: JsonObject): Facet[] {
-  if (valuesAt(json, 'code.coding.code')[0] !== PRESSURE_PANEL || originOf(json) !== 'message')
-    return []
+  const isPanel = valuesAt(json, 'code.coding.code')[0] === PRESSURE_PANEL
+  if (!isPanel || originOf(json) !== 'message') return []
   return valuesAt(json, 'component.code.coding')
     .flatMap((value) => readCoding(value) ?? [])
     .map(({ system, code }) => ({ kind: 'code', system, value: code }))
 }
 
+/**
+ * Lists the elements that a reader can tell from the descriptor (the entry's sealed summary) alone:
+ * `code` if the descriptor has exactly its codings, and any element that equals the record's date.
+ */
 function statedElements({ codes, date }: FhirResource, json: JsonObject): string[] {
   const codings = valuesAt(json, 'code.coding').map(readCoding)
-  const hasCode =
+  const hasAllCodings =
     codes.length > 0 &&
     codings.length === codes.length &&
     codes.every(
       ({ system, code }, at) => system === codings[at]?.system && code === codings[at].code,
     )
-  return Object.keys(json).filter((name) => (name === 'code' ? hasCode : json[name] === date))
+  return Object.keys(json).filter((name) => (name === 'code' ? hasAllCodings : json[name] === date))
 }
 
 /** Each HL7 sensitivity category, and the category that stands for its whole topic. */
@@ -150,7 +155,7 @@ export function topicFacets(sensitivities: readonly Sensitivity[]): Facet[] {
 
 /** The day, month and year of a date, in UTC. A partial date gives those tags the precision that it has. */
 export function dateFacets(date: string): Facet[] {
-  // `Date` knows no leap second.
+  // `Date` knows no leap second, so one counts as the second before it.
   const instant = date.includes('T') ? Date.parse(date.replace(/(T\d\d:\d\d):60/, '$1:59')) : NaN
   const day = Number.isNaN(instant) ? date : new Date(instant).toISOString()
   return [
@@ -170,6 +175,7 @@ export function categoryFacets(resourceType: string, json: JsonObject): Facet[] 
     .map(({ system, code }) => ({ kind: 'category', system, value: code }))
 }
 
+/** Takes the first text that names the resource: its title, drug, code, description or name. */
 export function titleOf(resourceType: string, json: JsonObject): string | undefined {
   const concepts = codePaths(resourceType).flatMap((path) => [
     path.replace(/\.coding$/, '.text'),

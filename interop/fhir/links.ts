@@ -22,6 +22,15 @@ const URL_MEMBERS: ReadonlySet<string> = new Set(['url', 'valueUrl', 'valueUri']
 /** Extensions that only say where a document shows the resource. They do not count as links. */
 const NARRATIVE_LINK = /\/StructureDefinition\/(?:narrativeLink|originalText|textLink)$/i
 
+const EXTENSION_MEMBERS: ReadonlySet<string> = new Set(['extension', 'modifierExtension'])
+
+/** Whether an object has a literal reference, a single identifier, or only a patient's name. */
+function looksLikeReference(object: JsonObject): boolean {
+  if (typeof object['reference'] === 'string') return true
+  if (asObject(object['identifier']) !== undefined) return true
+  return object['type'] === 'Patient' && 'display' in object
+}
+
 /** Finds the references at any path, in contained resources and extensions too, in document order. */
 export function linksOf(resource: JsonObject): Link[] {
   const links: Link[] = []
@@ -32,17 +41,16 @@ export function linksOf(resource: JsonObject): Link[] {
     const { url } = object
     if (member === 'extension' && typeof url === 'string' && NARRATIVE_LINK.test(url)) return
     const isResource = 'resourceType' in object
-    const isReference =
-      typeof object['reference'] === 'string' ||
-      asObject(object['identifier']) !== undefined ||
-      (object['type'] === 'Patient' && 'display' in object)
-    if (isReference && !isResource) links.push({ member, root, target: object, isUrl: false })
+    if (!isResource && looksLikeReference(object))
+      links.push({ member, root, target: object, isUrl: false })
     for (const name in object) {
       const inner = object[name]
-      if (typeof inner === 'object') walk(inner, name, isResource || root === '' ? name : root)
-      else if (typeof inner === 'string' && URL_MEMBERS.has(name)) {
-        const isDefinition =
-          name === 'url' && (isResource || /^(?:modifierE|e)xtension$/.test(member))
+      if (typeof inner === 'object') {
+        const isTopLevel = isResource || root === ''
+        walk(inner, name, isTopLevel ? name : root)
+      } else if (typeof inner === 'string' && URL_MEMBERS.has(name)) {
+        // The `url` of a resource or an extension says what it is, and points at no record.
+        const isDefinition = name === 'url' && (isResource || EXTENSION_MEMBERS.has(member))
         if (!isDefinition) links.push({ member, root, target: { reference: inner }, isUrl: true })
       }
     }

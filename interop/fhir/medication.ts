@@ -15,15 +15,17 @@ export function drugOf(
 ): Drug {
   const reference = asText(asObject(resource['medicationReference'])?.['reference'])
   if (reference === undefined) return { codes: codingsAt(resource, 'medicationCodeableConcept') }
-  const isContained = reference.startsWith('#')
-  const target = isContained
-    ? valuesAt(resource, 'contained')
-        .map(asObject)
-        .find((each) => each?.['id'] === reference.slice(1))
-    : resolve(reference)
-  if (target === undefined && !isContained) return { codes: [], elsewhere: reference }
-  return { codes: target?.['resourceType'] === 'Medication' ? codingsAt(target, 'code') : [] }
+  if (reference.startsWith('#')) {
+    const contained = valuesAt(resource, 'contained').map(asObject)
+    return { codes: medicationCodes(contained.find((each) => each?.['id'] === reference.slice(1))) }
+  }
+  const target = resolve(reference)
+  if (target === undefined) return { codes: [], elsewhere: reference }
+  return { codes: medicationCodes(target) }
 }
+
+const medicationCodes = (target: JsonObject | undefined): Coding[] =>
+  target?.['resourceType'] === 'Medication' ? codingsAt(target, 'code') : []
 
 /** The codings of `first`, then those of `second` that are not among them. */
 export function joinCodings(first: readonly Coding[], second: readonly Coding[]): Coding[] {
@@ -31,7 +33,10 @@ export function joinCodings(first: readonly Coding[], second: readonly Coding[])
   return [...first, ...second.filter((coding) => !seen.has(keyOf(coding)))]
 }
 
-/** The codings that all Medications of one name share, so that a clash opens no other drug. */
+/**
+ * The codings that all Medications of one name share. If two clash, a record thus never gets the
+ * code of the wrong drug.
+ */
 export function commonCodings([first = [], ...others]: readonly (readonly Coding[])[]): Coding[] {
   const sets = others.map((codings) => new Set(codings.map(keyOf)))
   return first.filter((coding) => sets.every((set) => set.has(keyOf(coding))))

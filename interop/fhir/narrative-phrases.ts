@@ -24,18 +24,22 @@ const PHRASE_WORDS_MAX = 100
 
 const escapeXml = (text: string): string => text.replaceAll('&', '&amp;').replaceAll('<', '&lt;')
 
+/**
+ * Finds the words outside tags, in lower case, with their positions. Numeric entities are decoded.
+ */
 function splitWords(html: string): Word[] {
   const words: { text: string; start: number; end: number }[] = []
-  let openUntil = -1
+  // A letter at this position continues the last word.
+  let continuesAt: number | undefined
   for (const { 0: token, 1: code, index: start } of html.matchAll(TOKEN)) {
-    const sign = code === undefined ? token : String.fromCodePoint(Number(`0${code}`))
-    if (!LETTER.test(sign)) continue
-    const standsAlone = UNSPACED.test(sign)
-    if (standsAlone || start !== openUntil) words.push({ text: '', start, end: start })
+    const character = code === undefined ? token : String.fromCodePoint(Number(`0${code}`))
+    if (!LETTER.test(character)) continue
+    const standsAlone = UNSPACED.test(character)
+    if (standsAlone || start !== continuesAt) words.push({ text: '', start, end: start })
     const word = words.at(-1)!
-    word.text += sign
+    word.text += character
     word.end = start + token.length
-    openUntil = standsAlone ? -1 : word.end
+    continuesAt = standsAlone ? undefined : word.end
   }
   return words.map(({ text, ...span }) => ({ ...span, folded: text.normalize().toLowerCase() }))
 }
@@ -62,27 +66,38 @@ function buildTree(replacements: ReadonlyMap<string, string>): Branch {
   return root
 }
 
+/** Finds the longest phrase that starts at the word `first`, and where it ends in the text. */
+function longestPhraseAt(
+  words: readonly Word[],
+  first: number,
+  root: Branch,
+): (Branch['last'] & { readonly end: number }) | undefined {
+  let longest: ReturnType<typeof longestPhraseAt>
+  let branch: Branch | undefined = root
+  for (let at = first; branch !== undefined && at < words.length; at++) {
+    branch = branch.next.get(words[at]!.folded)
+    if (branch?.last !== undefined) longest = { ...branch.last, end: words[at]!.end }
+  }
+  return longest
+}
+
+/** Replaces the phrases outside tags, from left to right and without overlap. */
 function replaceInText(html: string, root: Branch): string {
   const words = splitWords(html)
   let result = ''
-  let copied = 0
+  let copiedUntil = 0
   for (const [first, { start }] of words.entries()) {
-    if (start < copied) continue
-    let longest: (Branch['last'] & { readonly end: number }) | undefined
-    let branch: Branch | undefined = root
-    for (let at = first; branch !== undefined && at < words.length; at++) {
-      branch = branch.next.get(words[at]!.folded)
-      if (branch?.last !== undefined) longest = { ...branch.last, end: words[at]!.end }
-    }
+    if (start < copiedUntil) continue
+    const longest = longestPhraseAt(words, first, root)
     if (longest === undefined) continue
     const { phrase, replacement, end } = longest
     // The tags within the phrase stay, so that the XHTML stays well formed.
     const tags = html.slice(start, end).match(TAG) ?? []
-    result += html.slice(copied, start) + replacement + tags.join('')
+    result += html.slice(copiedUntil, start) + replacement + tags.join('')
     const endsInBracket = phrase.endsWith(')') && html[end] === ')'
-    copied = endsInBracket ? end + 1 : end
+    copiedUntil = endsInBracket ? end + 1 : end
   }
-  return result + html.slice(copied)
+  return result + html.slice(copiedUntil)
 }
 
 /** Returns a function that replaces each phrase, also in tooltips. The longest phrase wins. */

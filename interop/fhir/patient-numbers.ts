@@ -23,7 +23,8 @@ export const isSsn = ({ system }: Identifier): boolean =>
 export function isPlaceholder(identifier: Identifier): boolean {
   const value = identifier.value.replaceAll(/[^\p{L}\p{N}]/gu, '')
   const isFiller = /^(?:|0{2,}|9{7,}|x{3,}|unk(?:nown)?|none|null|na|pending|tbd)$/i.test(value)
-  return isFiller || (isSsn(identifier) && /^(?:0|(\d)\1{8})$/.test(value))
+  const isZeroOrOneDigitNineTimes = /^(?:0|(\d)\1{8})$/.test(value)
+  return isFiller || (isZeroOrOneDigitNineTimes && isSsn(identifier))
 }
 
 export function roleOfType(type: string): keyof NumberRoles | 'record' {
@@ -42,7 +43,7 @@ export interface TypedNumber {
 /** Picks the record numbers by the first rule that finds any, and gives the other numbers their roles. */
 export function rolesOf(numbers: readonly TypedNumber[]): NumberRoles {
   const real = numbers.filter(({ identifier }) => !isPlaceholder(identifier))
-  // One authority may issue both record numbers and account numbers.
+  // One authority may issue both record numbers and account numbers, so the type is asked first.
   const choices = [
     real.filter(({ isListed, role }) => isListed && role !== 'shared'),
     real.filter(({ isListed }) => isListed),

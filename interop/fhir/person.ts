@@ -87,14 +87,23 @@ export function comparePersons(a: Person, b: Person): Likeness {
     (x, y) => x.startsWith(y) || y.startsWith(x),
   )
   const identifier = compareIdentifiers(a.identifiers, b.identifiers)
-  // A family name changes with marriage; twins differ in their given names alone.
-  const name = anyPair(a.names, b.names, (x, y) => {
-    const given = shareWord(x.given, y.given)
-    const family = shareWord(x.family, y.family)
-    if (given === undefined) return family ?? (fitsName(x.text, y) || fitsName(y.text, x))
-    return given && (family !== false || birthDate === true || identifier === true)
-  })
+  const isCorroborated = birthDate === true || identifier === true
+  const name = anyPair(a.names, b.names, (x, y) => areOneName(x, y, isCorroborated))
   return { identifier, birthDate, name }
+}
+
+/**
+ * Whether two names can be one person's. Twins differ in their given names alone, so those must
+ * agree. A family name changes with marriage, so it may differ if a birth date or identifier agrees.
+ */
+function areOneName(a: HumanName, b: HumanName, isCorroborated: boolean): boolean {
+  const givenAgrees = shareWord(a.given, b.given)
+  const familyAgrees = shareWord(a.family, b.family)
+  if (givenAgrees === false) return false
+  if (givenAgrees === true) return familyAgrees !== false || isCorroborated
+  // One side has no given name. The family names decide, and without those the whole texts.
+  if (familyAgrees !== undefined) return familyAgrees
+  return fitsName(a.text, b) || fitsName(b.text, a)
 }
 
 export function contradictions(likeness: Likeness): (keyof Likeness)[] {
@@ -121,13 +130,14 @@ export function nameWords(text: string): string[] {
 
 function fitsName(display: string, { text, given, family }: HumanName): boolean {
   const shown = nameWords(display)
-  const known = nameWords(text)
+  const recorded = nameWords(text)
+  const isPartOfName = shown.every((word) => recorded.includes(word))
+  if (isPartOfName) return true
   const main = [...nameWords(given).slice(0, 1), ...nameWords(family)]
-  return (
-    shown.every((word) => known.includes(word)) ||
-    (main.length > 1 && main.every((word) => shown.includes(word))) ||
-    shown.join('') === nameWords(`${family} ${given}`).join('')
-  )
+  const hasMainWords = main.length > 1 && main.every((word) => shown.includes(word))
+  if (hasMainWords) return true
+  // The same letters with the family name first, wherever the spaces stand.
+  return shown.join('') === nameWords(`${family} ${given}`).join('')
 }
 
 function shareWord(a: string, b: string): boolean | undefined {

@@ -40,36 +40,36 @@ const extension = (guide: string, name: string): string =>
 const IHE = (
   [
     {
-      owner: 'DocumentReference',
+      resourceType: 'DocumentReference',
       code: 'creation',
       type: 'date',
       expression: 'content.attachment.creation',
     },
     {
-      owner: 'List',
+      resourceType: 'List',
       code: 'sourceId',
       type: 'token',
       expression: `${extension(MHD, 'ihe-sourceId')}Identifier`,
     },
     {
-      owner: 'List',
+      resourceType: 'List',
       code: 'designationType',
       type: 'token',
       expression: extension(MHD, 'ihe-designationType'),
     },
     {
-      owner: 'Patient',
+      resourceType: 'Patient',
       code: 'mothersMaidenName',
       type: 'string',
       expression: extension(HL7, 'patient-mothersMaidenName'),
     },
   ] as const
-).map(({ owner, code, type, expression }) => {
+).map(({ resourceType, code, type, expression }) => {
   const url =
-    owner === 'Patient'
+    resourceType === 'Patient'
       ? `${HL7}/SearchParameter/patient-extensions-Patient-${code}`
-      : `${MHD}/SearchParameter/${owner}-${code.charAt(0).toUpperCase()}${code.slice(1)}`
-  return { base: [owner], code, type, expression, url, target: [] }
+      : `${MHD}/SearchParameter/${resourceType}-${code.charAt(0).toUpperCase()}${code.slice(1)}`
+  return { base: [resourceType], code, type, expression, url, target: [] }
 })
 
 /** Loads the parameters, by resource type and name. One that needs more of FHIRPath is left out. */
@@ -82,25 +82,38 @@ export function readSearchParameters(): Map<string, Map<string, SearchParameter>
     const { code: name, type, url: definition, base, expression = '', target = [] } = resource
     if (type === 'composite' || type === 'special' || name === 'phonetic') continue
     const parts = expression.split('|').map((part) => part.trim().replace(/^\(/, ''))
-    for (const owner of base) {
-      const own = parts
-        .map((part) => (/^[a-z]/.test(part) ? `${owner}.${part}` : part))
-        .filter((part) => part.startsWith(`${owner}.`))
-      const paths = own.map((part) => compilePath(part.slice(owner.length)))
-      if (paths.length === 0 || !paths.every((path) => path !== undefined)) continue
+    for (const resourceType of base) {
+      const paths = compilePathsOf(resourceType, parts)
+      if (paths === undefined) continue
       const targets = name === 'patient' ? ['Patient'] : target
-      if (!byType.has(owner)) byType.set(owner, new Map())
-      byType.get(owner)!.set(name, { name, type, definition, paths, targets })
+      if (!byType.has(resourceType)) byType.set(resourceType, new Map())
+      byType.get(resourceType)!.set(name, { name, type, definition, paths, targets })
     }
   }
   return byType
+}
+
+/**
+ * Compiles those alternatives of an expression that apply to one resource type. Undefined if there
+ * is none, or if one cannot be compiled.
+ */
+function compilePathsOf(
+  resourceType: string,
+  alternatives: readonly string[],
+): Step[][] | undefined {
+  // One that starts with an element's name, in lower case, applies to every type.
+  const paths = alternatives
+    .map((each) => (/^[a-z]/.test(each) ? `${resourceType}.${each}` : each))
+    .filter((each) => each.startsWith(`${resourceType}.`))
+    .map((each) => compilePath(each.slice(resourceType.length)))
+  return paths.length > 0 && paths.every((path) => path !== undefined) ? paths : undefined
 }
 
 /** Compiles a FHIRPath expression to steps. Returns undefined if it uses anything but `STEP`. */
 function compilePath(expression: string): Step[] | undefined {
   if (expression === DECEASED)
     return [({ deceasedBoolean, deceasedDateTime }) => Boolean(deceasedBoolean ?? deceasedDateTime)]
-  // US Core's paths end at the bare code, which has neither a system nor a display.
+  // US Core's paths end at the bare code, which has neither a system nor a display, so stop above it.
   const steps = expression.replace(/\.value(?:\.coding)?\.code$/, '.value')
   if (steps.replaceAll(STEP, '') !== '') return undefined
   return [...steps.matchAll(STEP)].map(([, key, wanted, target, name, choice = '']): Step => {

@@ -35,12 +35,17 @@ export function decoded(text: string): string {
   )
 }
 
+/** `Type?query`, after any server's address. */
+const TYPE_AND_QUERY = /^(?:[^?#]*\/)?([A-Z][A-Za-z]*)\/?\?(.*)$/s
+/** A token, split at its first `|` that no backslash escapes. */
+const SYSTEM_AND_CODE = /^((?:[^\\|]|\\.)*)\|(.*)$/s
+
 /** Parses `Type?identifier=system|value` or `Type?_id=id`, with or without a server and escapes. */
 export function parseSearch(reference: string): Search | undefined {
   const isEscapedWhole = !reference.includes('?')
   const text = isEscapedWhole ? decoded(reference) : reference
   if (!text.includes('?')) return undefined
-  const [, type, query] = /^(?:[^?#]*\/)?([A-Z][A-Za-z]*)\/?\?(.*)$/s.exec(text) ?? []
+  const [, type, query] = TYPE_AND_QUERY.exec(text) ?? []
   if (type === undefined || query === undefined) return undefined
   const identifiers: Identifier[] = []
   let id: string | undefined
@@ -48,7 +53,7 @@ export function parseSearch(reference: string): Search | undefined {
     const [, name, value = ''] = /^([^=]*)=(.*)$/s.exec(decoded(parameter)) ?? []
     if (name === '_id' && value !== '') id = value
     if (name !== 'identifier') continue
-    const [, system = '', code = value] = /^((?:[^\\|]|\\.)*)\|(.*)$/s.exec(value) ?? []
+    const [, system = '', code = value] = SYSTEM_AND_CODE.exec(value) ?? []
     const unescape = (part: string): string => part.replace(/\\([\\|,$])/g, '$1')
     if (code !== '') identifiers.push({ system: unescape(system), value: unescape(code) })
   }

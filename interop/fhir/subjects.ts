@@ -1,4 +1,7 @@
-/** Finds the patients that one resource is about or names. */
+/**
+ * Finds the patients that one resource is about or names. Each finding is registered as a mention
+ * (a Patient resource or a reference to one), and the import later groups mentions into people.
+ */
 import { asList, asObject, asText, valuesAt, type JsonObject } from './json.ts'
 import type { Link } from './links.ts'
 import { UUID_URN } from './import/names.ts'
@@ -55,8 +58,9 @@ export const isSubmitted = (document: JsonObject): boolean =>
   valuesAt(document, 'meta.tag.code').includes(SUBMITTED.code)
 
 /**
- * Finds `FhirResource.subject`. It looks only in the resource's own bundle, because the result is
- * part of the record's lasting name.
+ * Finds `FhirResource.subject`: the patient in a subject field, else one among the actors, else the
+ * bundle's only Patient. It looks only in the resource's own bundle, because the result is part of
+ * the record's lasting name.
  */
 export function findSubject(item: Item, { resolve, onlyPatient }: Scope): string | undefined {
   const { resourceType, reference, resource } = item
@@ -88,7 +92,8 @@ export function findMentions(item: Item, scope: Scope): number[] {
     typeof value === 'string' ? { reference: value } : asObject(value),
   )
   const found = subjects.flatMap((target) => registerReference(target, true, item, scope) ?? [])
-  // In MHD, a contained `sourcePatientInfo` is the subject as the document's source knew her.
+  // In MHD, a contained `sourcePatientInfo` is the subject as the document's source knew her,
+  // so it does not count as a second patient.
   if (found.length > 0 && resourceType === 'DocumentReference' && isSubmitted(resource)) {
     const info = asObject(valuesAt(resource, 'context.sourcePatientInfo')[0])
     if (asText(info?.['reference'])?.startsWith('#')) subjects.push(info)
@@ -101,9 +106,12 @@ export function findMentions(item: Item, scope: Scope): number[] {
   if (resourceType === 'Group' && resource['type'] === 'person') {
     for (const member of valuesAt(resource, 'member.entity')) add(asObject(member), true)
   }
+  // A patient in a role such as `performer` may be a relative, so she counts only if nobody else
+  // does.
   const isRelative = ({ root }: Link): boolean => RELATIVE_ROLES.has(root)
   for (const link of others) if (!isRelative(link)) add(link.target, false)
   if (found.length === 0) for (const link of others.filter(isRelative)) add(link.target, false)
+  // A contained Patient counts even if nothing refers to her.
   for (const contained of containedPatients(resource)) {
     const reference = `#${asText(contained['id'])}`
     if (!links.some(({ target }) => target['reference'] === reference)) {
@@ -165,11 +173,26 @@ function registerReference(
   if (entry !== undefined) {
     return entry.resourceType === 'Patient' ? scope.numberOf(entry) : undefined
   }
+  return registerOutsideReference(target, isSubject, item, scope)
+}
+
+/**
+ * Registers a reference to a patient who is not in the bundle: by her address if it gives one, else
+ * by an identifier, else by a name. Undefined if it is not to a patient, or gives none of these.
+ */
+function registerOutsideReference(
+  target: JsonObject,
+  isSubject: boolean,
+  item: Item,
+  scope: Scope,
+): number | undefined {
+  const reference = asText(target['reference'])
   const search = reference === undefined ? undefined : parseSearch(reference)
   const type = search?.type ?? asText(target['type'])?.replace(/^.*\//, '')
-  const isPatient = type === undefined ? isSubject : type === 'Patient'
+  const isPatientByType = type === undefined ? isSubject : type === 'Patient'
   const plain = search === undefined ? reference && decoded(reference).trim() : undefined
-  if (!isPatient && !(plain !== undefined && saysPatient(plain))) return undefined
+  const isPatientByAddress = plain !== undefined && saysPatient(plain)
+  if (!isPatientByType && !isPatientByAddress) return undefined
 
   const identifiers = [...(search?.identifiers ?? []), ...identifiersOf(target['identifier'])]
   const person = { ...NOBODY, identifiers }

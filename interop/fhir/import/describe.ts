@@ -1,7 +1,8 @@
 /**
  * The first pass of an import. For each resource of one bundle, it works out what does not depend
  * on other files: its codes and date, its name, its patients, its own confidentiality, and what it
- * cites.
+ * cites. A verdict is the labeller's result: a confidentiality, its categories and its reasons. A
+ * mention is one statement about a patient, such as a Patient resource or a reference to one.
  */
 import { applicationOf } from '../../../clinical/origin.ts'
 import type { Labeller } from '../../labels/labeller.ts'
@@ -95,19 +96,23 @@ export function describeResources(
     const resolve = (name: string): typeof citable | undefined =>
       citables[find(fullName(name, reference)) ?? -1]
     const awaited: { name: string; path: string }[] = []
-    const own = labeller.judge(resourceType, resource, (url, path) => {
-      if (resolve(url) !== undefined) return resolve(url)!.resourceType === 'Binary'
+    // An attachment's URL is followed if it names a Binary, in this bundle or in another file.
+    const awaitBinary = (url: string, path: string): boolean => {
+      const inBundle = resolve(url)
+      if (inBundle !== undefined) return inBundle.resourceType === 'Binary'
       const name = referenceNames(url).find((each) => each.startsWith('Binary/'))
       if (name === undefined) return false
       awaited.push({ name, path })
       return true
-    })
+    }
+    const own = labeller.judge(resourceType, resource, awaitBinary)
+    // A document's first entry is its Composition, which always takes the document's labels.
     const bundleVerdict = at === 0 ? judgeBundle([raw], labeller) : ofEntries
     const citations = findCitations({ ...citable, resource: withTrustedNames(resource) }, resolve)
     const citationsOf = (part: JsonObject): Citations =>
       findCitations({ ...citable, resource: part, links: linksOf(part) }, resolve)
-    const mayHaveCopy =
-      resourceType === 'Encounter' && !(bundleVerdict && isClosed(packLevel(bundleVerdict)))
+    const isBundleClosed = bundleVerdict !== undefined && isClosed(packLevel(bundleVerdict))
+    const mayHaveCopy = resourceType === 'Encounter' && !isBundleClosed
     return {
       raw,
       description: descriptions[at]!,
@@ -125,22 +130,25 @@ export function describeResources(
 
 /**
  * Returns the verdict that every entry inherits, if any. The labels of a bundle hold for its
- * entries. So do those of a document, unless its sender has labelled the entries that account for
- * them: they are then only the highest of its parts.
+ * entries. In a document, the labels of the Composition do too. But if the entries' own labels
+ * already add up to the document's level, that level only sums them up, and nothing is inherited.
  */
 function judgeBundle(
   [first, ...entries]: readonly RawResource[],
   labeller: Labeller,
 ): Verdict | undefined {
   const security = first?.bundle?.security ?? []
-  const own = security.length > 0 ? labeller.judgeLabels({ meta: { security } }) : undefined
-  if (first?.bundle?.type !== 'document' || first.resourceType !== 'Composition') return own
-  const document = labeller.judgeLabels(first.json)
-  const whole = own === undefined ? document : joinVerdicts(own, document)
-  if (compareConfidentiality(whole.confidentiality, 'N') <= 0) return own
-  const parts = entries.reduce((bits, { json }) => bits | packLevel(labeller.judgeLabels(json)), 0)
-  const isExplained = whole.unjudged.length === 0 && (packLevel(whole) | parts) === parts
-  return isExplained ? undefined : whole
+  const ofBundle = security.length > 0 ? labeller.judgeLabels({ meta: { security } }) : undefined
+  if (first?.bundle?.type !== 'document' || first.resourceType !== 'Composition') return ofBundle
+  const ofComposition = labeller.judgeLabels(first.json)
+  const ofDocument = ofBundle === undefined ? ofComposition : joinVerdicts(ofBundle, ofComposition)
+  if (compareConfidentiality(ofDocument.confidentiality, 'N') <= 0) return ofBundle
+  const entryBits = entries.reduce(
+    (bits, { json }) => bits | packLevel(labeller.judgeLabels(json)),
+    0,
+  )
+  const addsNothing = (packLevel(ofDocument) | entryBits) === entryBits
+  return addsNothing && ofDocument.unjudged.length === 0 ? undefined : ofDocument
 }
 
 /**
@@ -167,6 +175,10 @@ export function toItem(raw: RawResource): Item {
   return { raw, resourceType, resource, reference, id, links: linksOf(resource) }
 }
 
+/**
+ * The main name of a resource: `Type/id`, else its request's search, else its `fullUrl`, else its
+ * digest.
+ */
 function keyOf(item: Item, { digest }: Naming): string {
   const { raw, resourceType, reference, id } = item
   if (id !== undefined) return `${resourceType}/${id}`
@@ -226,6 +238,7 @@ function describe(item: Item, scope: Scope): Description {
   }
 }
 
+/** The resource's own author, or else the author or the provider of its visit. */
 function findAuthor(item: Item, { resolve }: Scope): string | undefined {
   const { resourceType, resource } = item
   const own = authorReference(resourceType, resource)

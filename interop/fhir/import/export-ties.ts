@@ -39,7 +39,8 @@ const withoutLabelPrefix = (names: Iterable<string>): string[] => [
 
 /** Finds a resource's ties. It uses the planner's names, so a part is labelled as the whole would be. */
 export function tiesOf(raw: RawResource): Ties {
-  if (raw.resourceType === '') {
+  const lacksValidType = raw.resourceType === ''
+  if (lacksValidType) {
     const rule = 'resourceType must be the name of a FHIR type'
     requireDispensable(raw.json, { kind: 'original', rule }, placeOf(raw))
   }
@@ -61,9 +62,10 @@ export function tiesOf(raw: RawResource): Ties {
     return { kind: 'patient', people, nicknames, offers, needs }
   }
   const isProvider = PROVIDER_TYPES.has(resourceType)
-  if (subject !== undefined || !(isProvider || SHARED_TYPES.has(resourceType)))
+  const isAboutNobody = subject === undefined && (isProvider || SHARED_TYPES.has(resourceType))
+  if (!isAboutNobody)
     return { kind: 'clinical', people: subject ? patientKeys(subject) : [], offers, needs }
-  // Some exports repeat a practitioner for each of her patients.
+  // Some exports repeat a practitioner for each of her patients, so the hash lets repeats be dropped.
   const content = sha256Hex(raw.bytes)
   return { kind: isProvider ? 'directory' : 'shared', people: [], content, offers, needs }
 }

@@ -16,9 +16,12 @@ export class Column {
   }
 
   push(value: number): void {
-    if (this.length % Column.#BLOCK === 0)
+    const needsBlock = this.length % Column.#BLOCK === 0
+    if (needsBlock)
       this.#blocks.push(new this.#kind(this.length === 0 ? Column.#FIRST : Column.#BLOCK))
-    if (this.length < Column.#BLOCK && this.length === this.#blocks[0]!.length) {
+    const outgrowsFirstBlock =
+      this.length < Column.#BLOCK && this.length === this.#blocks[0]!.length
+    if (outgrowsFirstBlock) {
       const grown = new this.#kind(Math.min(8 * this.length, Column.#BLOCK))
       grown.set(this.#blocks[0]!)
       this.#blocks[0] = grown
@@ -42,6 +45,7 @@ export class HashIndex {
   readonly #values = new Column()
   /** The row before this one in its bucket, plus one. */
   readonly #previous = new Column()
+  /** The newest row of each bucket, plus one, so that 0 marks an empty bucket. */
   #buckets = new Int32Array(16)
 
   get size(): number {
@@ -53,6 +57,7 @@ export class HashIndex {
     this.#values.push(value)
     this.#previous.push(0)
     if (this.size <= 2 * this.#buckets.length) return this.#link(this.size - 1)
+    // There are now more than two rows for each bucket, so all rows move to a larger table.
     this.#buckets = new Int32Array(4 * this.#buckets.length)
     for (let row = 0; row < this.size; row++) this.#link(row)
   }

@@ -28,10 +28,14 @@ export interface Fault {
 
 /** The validator stops at this many errors, and leaves the rest of the resource unchecked. */
 const ERRORS_MAX = 100
+/** The path of an element that may hold a security label or a tag. */
 const LABEL_PATH = /\.meta$|\.meta\.(?!profile|source|versionId|lastUpdated)|securit|confidential/i
 /** A code or a reference in a form that the labeller would pass over. */
 const UNREAD =
   /must be a JSON object|\.resourceType |\.(?:code|reference) must (?:be a JSON|not be an)/
+/** A key such as `patientId` or `subject_ref`, which routing does not read. */
+const PATIENT_KEY = /^(?:subject|patient)(?:_?id|_?ref)?$/i
+/** A JSON string that is the address of a Patient, or a search for one. */
 const PATIENT_IN_TEXT = /"(?:[^"\s]{0,2048}\/)?Patient[/?]/
 /** The elements of a Patient, Composition or Bundle, whose identity and labels hold for others. */
 const LEADING_ELEMENTS = ['birthDate', 'gender', 'name.family', 'name.text', 'section', 'entry']
@@ -56,15 +60,20 @@ export function faultOf(
   const rule = unusable ?? errors[0]?.message
   if (rule === undefined) return undefined
   if (type !== 'Patient' && hidesPatient(json)) return { kind: 'left-out', rule }
-  if (unusable !== undefined || !isResource(json) || (r5 && type !== 'Patient'))
-    return { kind: 'original', rule }
-  // The labels of these hold for other resources, so only a fault in a label closes them.
-  const affectsOthers = type === 'Patient' || type === 'Composition' || PROVIDER_TYPES.has(type)
-  const isUnread = ({ expression, message }: Issue): boolean =>
-    (LABEL_PATH.test(expression) && !message.includes('leave it out')) ||
-    (!affectsOthers && UNREAD.test(message))
-  const unread = errors.find(isUnread) ?? errors[ERRORS_MAX - 1]
+  const isOfR5 = r5 !== undefined && type !== 'Patient'
+  if (unusable !== undefined || !isResource(json) || isOfR5) return { kind: 'original', rule }
+  // After the last error that the validator reports, anything may have gone unchecked.
+  const unread = errors.find((error) => mayHideSensitivity(error, type)) ?? errors[ERRORS_MAX - 1]
   return unread ? { kind: 'not-understood', rule: unread.message } : { kind: 'invalid', rule }
+}
+
+/** Whether an error lies where the labeller could miss a label, a code or a reference. */
+function mayHideSensitivity({ expression, message }: Issue, type: string): boolean {
+  const isOnlyEmpty = message.includes('leave it out')
+  if (LABEL_PATH.test(expression) && !isOnlyEmpty) return true
+  // The labels of these hold for other resources, so only a fault in a label restricts them.
+  const affectsOthers = type === 'Patient' || type === 'Composition' || PROVIDER_TYPES.has(type)
+  return !affectsOthers && UNREAD.test(message)
 }
 
 /** Whether it may name its patient in a way that routing misses, and so pass for anybody's. */
@@ -77,8 +86,8 @@ function hidesPatient(json: JsonObject): boolean {
   }
   const subjects = subjectsOf(json)
   if (subjects.length > 0) return !subjects.every(isReadable)
-  if (Object.keys(json).some((key) => /^(?:subject|patient)(?:_?id|_?ref)?$/i.test(key)))
-    return true
+  if (Object.keys(json).some((key) => PATIENT_KEY.test(key))) return true
+  // Routing reads every `reference`, so look for a mention of a Patient anywhere else.
   const unlinked = (key: string, value: unknown): unknown =>
     key === 'reference' && typeof value === 'string' ? undefined : value
   return PATIENT_IN_TEXT.test(JSON.stringify(json, unlinked))
@@ -141,20 +150,21 @@ function findIdClashes(batch: readonly RawResource[]): Set<RawResource> {
   const first = new Map<string, RawResource>()
   const versionKey = ({ json }: RawResource): string =>
     JSON.stringify([valuesAt(json, 'meta.versionId'), valuesAt(json, 'meta.lastUpdated')])
-  const clashes = batch.filter((raw) => {
+  const clashes = new Set<RawResource>()
+  for (const raw of batch) {
     const { resourceType, json, bundle, fullUrl = '' } = raw
     const id = asText(json['id'])
-    if (bundle?.type !== 'document' || resourceType === 'Patient' || !id) return false
+    if (bundle?.type !== 'document' || resourceType === 'Patient' || !id) continue
     const earlier = first.get(`${resourceType}/${id}`)
     if (earlier?.bundle !== bundle) {
       first.set(`${resourceType}/${id}`, raw)
-      return false
+      continue
     }
-    if (versionKey(earlier) !== versionKey(raw) || areTwoServers(earlier.fullUrl ?? '', fullUrl))
-      return false
-    return JSON.stringify(earlier.json) !== JSON.stringify(json)
-  })
-  return new Set(clashes)
+    const isOtherVersion = versionKey(earlier) !== versionKey(raw)
+    if (isOtherVersion || areTwoServers(earlier.fullUrl ?? '', fullUrl)) continue
+    if (JSON.stringify(earlier.json) !== JSON.stringify(json)) clashes.add(raw)
+  }
+  return clashes
 }
 
 /**
@@ -172,6 +182,7 @@ export function screen(
     const clash = clashes.has(raw) ? 'an earlier entry has the same id.' : undefined
     let fault = raw.isConverted ? undefined : faultOf(json, validator, clash)
     if (fault === undefined) return [raw]
+    // Without a bundle or a subject, nothing would say into whose chart its wrapper goes.
     const isLoose = bundle === undefined && subjectsOf(json).length === 0
     if (fault.kind === 'original' && isLoose) fault = { ...fault, kind: 'left-out' }
     const place = { ...placeOf(raw), entry }

@@ -47,28 +47,30 @@ export async function* readBatches(
   const counts = new Map<string, number>()
   const manifests = new Map<string, unknown>()
   let fhirFiles = 0
-  let hasError = false
-  const watch: Warn = (warning) => {
-    hasError ||= warning.kind === 'source-error'
+  let hasSourceError = false
+  const warnAndNoteErrors: Warn = (warning) => {
+    hasSourceError ||= warning.kind === 'source-error'
     warn(warning)
   }
   for (const { name: file, inFolder, open } of files) {
     let isFhir = false
-    let reason = 'it is empty'
+    let skipReason = 'it is empty'
     try {
       const bytes = gunzipped(open(), file)
       const chunks = inFolder ? bytes : refusingWearables(bytes)
       for await (const value of readOrConvert(chunks, file, { warn, limits, ...converting })) {
-        if (!isFhir && asObject(value.json)?.['resourceType'] === undefined) {
+        // Until a file has shown a resource, it may be a manifest, a log or a stray file.
+        const hasType = asObject(value.json)?.['resourceType'] !== undefined
+        if (!isFhir && !hasType) {
           if (isManifest(value.json)) manifests.set(file, value.json)
-          reason = manifests.has(file) ? 'it is the manifest of the export' : 'it is not FHIR'
+          skipReason = manifests.has(file) ? 'it is the manifest of the export' : 'it is not FHIR'
           if (manifests.has(file) || isExportLog(value.json)) break
           if (inFolder) continue
         }
         // In a file that starts with something else, resources would be lost without a word.
         if (!isFhir && value.index > 0) throw notFhir(file)
         isFhir = true
-        const unpacked = unpack(value, watch, limits, { keepsInvalid })
+        const unpacked = unpack(value, warnAndNoteErrors, limits, { keepsInvalid })
         const batch = value.isConverted
           ? unpacked.map((each) => ({ ...each, isConverted: true }))
           : unpacked
@@ -78,15 +80,16 @@ export async function* readBatches(
         yield batch
       }
     } catch (error) {
-      if (isFhir || !inFolder || !maySkip(file, error)) throw withFile(error, file)
-      reason = 'it is not FHIR JSON'
+      const isStrayFile = inFolder && !isFhir && maySkip(file, error)
+      if (!isStrayFile) throw withFile(error, file)
+      skipReason = 'it is not FHIR JSON'
     }
     if (isFhir) fhirFiles++
-    else warn({ kind: 'skipped-file', file, message: `skipped, because ${reason}` })
+    else warn({ kind: 'skipped-file', file, message: `skipped, because ${skipReason}` })
   }
   for (const [file, manifest] of manifests) compareManifest(file, manifest, counts, warn)
   if (fhirFiles === 0) throw noFhirInput(files, manifests.size > 0)
-  if (counts.size === 0 && hasError) throw onlyErrors()
+  if (counts.size === 0 && hasSourceError) throw onlyErrors()
 }
 
 function noFhirInput(files: readonly InputFile[], hasManifest: boolean): SteleError {
@@ -135,7 +138,8 @@ export async function* gunzipped(
       yield head
       yield* chunks
     })()
-    if (head[0] !== 0x1f || head[1] !== 0x8b) return yield* all
+    const isGzip = head[0] === 0x1f && head[1] === 0x8b
+    if (!isGzip) return yield* all
     // The pipeline destroys the last stream with any error, which the iteration then throws.
     yield* pipeline(Readable.from(all), createGunzip({ chunkSize: 256 * 1024 }), () => {})
   } catch (cause) {

@@ -73,6 +73,7 @@ async function* toUtf8(
   decode?.(undefined, { file })
 }
 
+/** Finds where each top-level object ends by counting brackets outside strings, across chunks. */
 class Splitter {
   readonly #file: string
   readonly #limits: BundleLimits
@@ -86,7 +87,9 @@ class Splitter {
   #startLine = 1
   #depth = 0
   #inString = false
+  /** The last chunk ended with a backslash in a string, so the next byte is skipped. */
   #escaped = false
+  /** The objects are items of a top-level array, which is still open. */
   #inArray = false
   /** The last byte outside strings that is not white space. */
   #last = 0
@@ -96,6 +99,7 @@ class Splitter {
     this.#limits = limits
   }
 
+  /** Takes the next chunk, and yields the objects that end in it. */
   *push(chunk: Uint8Array): Generator<SourceValue> {
     for (let at = 0; at < chunk.length;) {
       if (this.#depth === 0 && !this.#consumeBetweenObjects(chunk[at]!)) {
@@ -133,23 +137,31 @@ class Splitter {
     this.#startLine = this.#line
     const afterItem = this.#inArray && this.#last === CLOSE_OBJECT
     if (byte === OPEN_OBJECT && !afterItem) {
+      // `#scan` accepts an opening brace only where a value may start, as after a comma.
       this.#last = COMMA
       return true
     }
-    if (byte === OPEN_ARRAY && !this.#inArray) this.#inArray = true
-    else if (byte === CLOSE_ARRAY && this.#inArray && this.#last !== COMMA) this.#inArray = false
-    else if (byte !== COMMA || !afterItem) {
-      if (!afterItem && /["[\d]/.test(String.fromCharCode(byte))) {
-        const rule = 'each value must be an object with a resourceType'
-        throw this.#refuse('FHIR_NOT_A_BUNDLE', 'the file is not FHIR JSON', { rule })
-      }
-      const rule = syntaxRule(String.fromCharCode(this.#last), String.fromCharCode(byte))
-      throw this.#refuse('FHIR_NOT_JSON', 'the file is not well-formed JSON', {
-        ...(rule && { rule }),
-      })
-    }
+    const opensArray = byte === OPEN_ARRAY && !this.#inArray
+    const closesArray = byte === CLOSE_ARRAY && this.#inArray && this.#last !== COMMA
+    const separatesItems = byte === COMMA && afterItem
+    if (opensArray) this.#inArray = true
+    else if (closesArray) this.#inArray = false
+    else if (!separatesItems) throw this.#unexpected(byte, afterItem)
     this.#last = byte
     return false
+  }
+
+  /** The error for a byte that has no place between objects. */
+  #unexpected(byte: number, afterItem: boolean): SteleError {
+    const startsOtherValue = !afterItem && /["[\d]/.test(String.fromCharCode(byte))
+    if (startsOtherValue) {
+      const rule = 'each value must be an object with a resourceType'
+      return this.#refuse('FHIR_NOT_A_BUNDLE', 'the file is not FHIR JSON', { rule })
+    }
+    const rule = syntaxRule(String.fromCharCode(this.#last), String.fromCharCode(byte))
+    return this.#refuse('FHIR_NOT_JSON', 'the file is not well-formed JSON', {
+      ...(rule && { rule }),
+    })
   }
 
   /** Scans on in the current object. Returns the position after its end, or the end of the chunk. */
@@ -170,7 +182,8 @@ class Splitter {
         else if (byte === COMMA) this.#itemCount++
         else if (byte === OPEN_OBJECT || byte === OPEN_ARRAY) {
           // An NDJSON line that was cut short must not swallow the rest of the file.
-          if (last !== COLON && last !== COMMA && last !== OPEN_ARRAY) {
+          const mayStartValue = last === COLON || last === COMMA || last === OPEN_ARRAY
+          if (!mayStartValue) {
             throw this.#malformed(depth === 1 ? this.#startLine : this.#line)
           }
           this.#itemCount++

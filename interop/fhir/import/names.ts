@@ -44,7 +44,9 @@ export function requestedName(resource: Omit<Nameable, 'bytes'>): string | undef
   const { resourceType, reference, id, request } = resource
   if (request === undefined) return undefined
   const { method, url = '', ifNoneExist } = request
-  if (id !== undefined && (method !== 'PUT' || reference !== `urn:uuid:${id}`)) return undefined
+  const isPutUnderUuid = method === 'PUT' && reference === `urn:uuid:${id}`
+  if (id !== undefined && !isPutUnderUuid) return undefined
+  // A conditional update has its search in the URL, and a conditional create in `ifNoneExist`.
   const query = method === 'PUT' ? url : `${resourceType}?${ifNoneExist?.replace(/^[^=]*\?/, '')}`
   const identifiers = parseSearch(query)?.identifiers ?? []
   if (identifiers.length > 0) {
@@ -60,7 +62,7 @@ export function requestedName(resource: Omit<Nameable, 'bytes'>): string | undef
  * an entry has a lasting name, that counts, also where others refer to it.
  */
 export function nameResources(resources: readonly Nameable[]): Naming[] {
-  // Both map an entry's `fullUrl`: to `Type/id`, and to a lasting name that takes precedence.
+  // Both are keyed by an entry's `fullUrl`. A lasting name takes precedence over `Type/id`.
   const ids = new Map<string, string>()
   const lastingNames = new Map<string, string>()
   for (const resource of resources) {
@@ -85,14 +87,17 @@ export function nameResources(resources: readonly Nameable[]): Naming[] {
       ? reference
       : nameOf(reference, resourceType)
     const formerDigest = digestOf(formerText)
-    const formerName = `${patient} ${formerOwnName}${reference.startsWith('#') ? ` ${formerDigest}` : ''}`
+    const formerSuffix = reference.startsWith('#') ? ` ${formerDigest}` : ''
+    const formerName = `${patient} ${formerOwnName}${formerSuffix}`
 
     const newText = lastingNames.size === 0 ? formerText : replaceUrns(text, lastingNames)
     const digest = newText === formerText ? formerDigest : digestOf(newText)
     const isByContent = id === undefined && !isLasting(reference) && !lastingNames.has(reference)
+    const suffix = isByContent ? ` ${digest}` : ''
     const ownName = lastingNames.get(reference) ?? formerOwnName
-    const inChart = `${lastingNames.get(subject) ?? patient} ${ownName}${isByContent ? ` ${digest}` : ''}`
-    const name = ownName.includes('?identifier=') ? ownName : inChart
+    const patientName = lastingNames.get(subject) ?? patient
+    const isByIdentifier = ownName.includes('?identifier=')
+    const name = isByIdentifier ? ownName : `${patientName} ${ownName}${suffix}`
 
     if (name === formerName && digest === formerDigest) return { name, digest }
     const isUnique = isLasting(reference) || (id !== undefined && reference.startsWith('urn:uuid:'))

@@ -55,7 +55,10 @@ export function findOwners(rows: ImportRows): {
   const owners = Int32Array.from({ length: firstMentions.length }, (_, row) =>
     statedOwner(row, rows),
   )
-  const lacksPatient = (row: number): boolean => firstMentions.get(row) < NO_MENTION.provider
+  const lacksPatient = (row: number): boolean => {
+    const mention = firstMentions.get(row)
+    return mention === NO_MENTION.shared || mention === NO_MENTION.clinical
+  }
 
   // A resource that names nobody belongs to the only patient of its bundle, unless it is a provider.
   let firstMixedRow: number | undefined

@@ -105,16 +105,17 @@ class Resolver {
     this.#warn = warn
   }
 
+  /**
+   * Assigns each mention to a group, the surest evidence first. The order of the passes matters.
+   */
   run(isPart: boolean): ResolvedPatients {
     const mentions = this.#mentions
-    const isVague = ({ addresses, person }: Mention): boolean =>
-      addresses.length === 0 && person.identifiers.length === 0
     mentions.forEach((mention, at) => {
       if (mention.kind === 'resource') this.#groupOf[at] = this.#addResource(mention)
     })
     const find = (at: number): void => {
       const mention = mentions[at]!
-      if (!isVague(mention)) this.#groupOf[at] ??= this.#findOrCreate(mention)
+      if (!hasOnlyDemographics(mention)) this.#groupOf[at] ??= this.#findOrCreate(mention)
     }
     // Links first: an identifier that two merged patients share names one person.
     mentions.forEach((mention, at) => {
@@ -126,10 +127,10 @@ class Resolver {
       if (addresses.length > 0 && person.identifiers.length > 0) find(at)
     })
     mentions.forEach((_, at) => find(at))
-    const known = this.#groups.filter(({ into }) => into === undefined)
+    const candidates = this.#groups.filter(({ into }) => into === undefined)
     mentions.forEach((mention, at) => {
-      if (!isPart && mention.kind !== 'resource' && isVague(mention)) {
-        this.#groupOf[at] = this.#findByName(mention, known)
+      if (!isPart && mention.kind !== 'resource' && hasOnlyDemographics(mention)) {
+        this.#groupOf[at] = this.#findByName(mention, candidates)
       }
     })
     return this.#result()
@@ -142,36 +143,50 @@ class Resolver {
       const message = `the birthDate of ${mention.label} is not YYYY-MM-DD, so it is compared as plain text`
       this.#warn({ kind: 'birth-date', message, ...placeOf(mention.place ?? {}) })
     }
+    this.#mergeById(group, mention)
+    this.#mergeByIdentifier(group, mention)
+    // Health cards have neither id nor identifier, so their name and birth date decide.
+    if (hasOnlyDemographics(mention)) {
+      const namesake = this.#findByDemographics(mention, () => group)
+      merge(namesake, group)
+    }
+    this.#index(group, mention)
+    return group
+  }
+
+  /** One id is one person, or else a conflict. Between two versions, one field may be corrected. */
+  #mergeById(group: Group, mention: Mention): void {
     for (const other of this.#withAddress(mention)) {
       const differing = contradictions(comparePersons(other.person, mention.person))
-      const allowed = mention.isVersion && other.first.isVersion ? 1 : 0
-      if (differing.length <= allowed) merge(other, group)
+      const differencesMax = mention.isVersion && other.first.isVersion ? 1 : 0
+      if (differing.length <= differencesMax) merge(other, group)
       else this.#conflict ??= sameIdError(mention, other.first, differing)
     }
+  }
+
+  /**
+   * One identifier is one person if no field contradicts that. If both have an id, their name or
+   * birth date must also agree. Placeholders and shared numbers count only if there is no other.
+   */
+  #mergeByIdentifier(group: Group, mention: Mention): void {
     const { identifiers, roles } = mention.person
     const shared = new Set(roles?.shared.map(identifierKey))
-    const own = identifiers.filter(
+    const personal = identifiers.filter(
       (each) => !isPlaceholder(each) && !shared.has(identifierKey(each)),
     )
-    for (const other of this.#withIdentifier(own.length > 0 ? own : identifiers)) {
+    for (const other of this.#withIdentifier(personal.length > 0 ? personal : identifiers)) {
       if (root(other) === root(group)) continue
       const likeness = comparePersons(other.person, root(group).person)
       const hasNoId = mention.addresses.length === 0 || other.addresses.length === 0
       const isConfirmed = hasNoId || likeness.name === true || likeness.birthDate === true
       if (isConfirmed && contradictions(likeness).length === 0) merge(other, group)
     }
-    // Health cards have neither id nor identifier.
-    if (mention.addresses.length === 0 && mention.person.identifiers.length === 0) {
-      merge(
-        this.#findByDemographics(mention, () => group),
-        group,
-      )
-    }
-    this.#index(group, mention)
-    return group
   }
 
-  /** The person whom an id or an identifier names; a new one if nobody has it. */
+  /**
+   * The person whom an id or an identifier names: a new one if nobody has it, and none if several
+   * do.
+   */
   #findOrCreate(mention: Mention): Group | undefined {
     const fits = (other: Group): boolean => {
       if (mention.kind === 'reference') return true
@@ -195,10 +210,10 @@ class Resolver {
    * Finds the person of a mention that has only a name. A name is enough to confirm the only
    * candidate, and never to choose among several.
    */
-  #findByName(mention: Mention, known: readonly Group[]): Group | undefined {
-    const beside = mention.beside === undefined ? undefined : this.#groupOf[mention.beside]
-    if (beside === undefined && known.length > 1) return undefined
-    const candidate = beside ?? known[0]
+  #findByName(mention: Mention, candidates: readonly Group[]): Group | undefined {
+    const inSameBundle = mention.beside === undefined ? undefined : this.#groupOf[mention.beside]
+    if (inSameBundle === undefined && candidates.length > 1) return undefined
+    const candidate = inSameBundle ?? candidates[0]
     if (candidate !== undefined) {
       const { person } = root(candidate)
       const fits =
@@ -210,6 +225,10 @@ class Resolver {
     return this.#findByDemographics(mention, () => this.#create(mention))
   }
 
+  /**
+   * Merges the patients that `Patient.link` joins. If their names or birth dates differ, a merge
+   * link still counts, with a warning, and a "seealso" link does not.
+   */
   #followLinks({ links = [], label, place = { entry: 0 } }: Mention, at: number): void {
     for (const { other, isMerge } of links) {
       const one = this.#groupOf[at]
@@ -250,6 +269,7 @@ class Resolver {
     return this.#byDescription.get(key)!
   }
 
+  /** Makes a group findable under the ids and identifiers of a mention. */
   #index(group: Group, { addresses, person }: Mention): void {
     const add = (map: Map<string, Group[]>, key: string): void => {
       const holders = map.get(key)
@@ -266,6 +286,7 @@ class Resolver {
     }
   }
 
+  /** The groups that have one of the mention's ids, unless they have it on another server. */
   #withAddress({ addresses }: Mention): Group[] {
     const found = addresses.flatMap((address) => {
       const isElsewhere = (other: string): boolean =>
@@ -312,6 +333,12 @@ class Resolver {
   }
 }
 
+/** Whether a mention has neither an id nor an identifier. */
+function hasOnlyDemographics({ addresses, person }: Mention): boolean {
+  return addresses.length === 0 && person.identifiers.length === 0
+}
+
+/** The group that stands for this one after all merges. It also shortens the path there. */
 function root(group: Group): Group {
   let top = group
   while (top.into !== undefined) top = top.into

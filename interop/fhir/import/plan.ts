@@ -1,6 +1,7 @@
 /**
  * Reads the files of an import into a plan: its patients, and each resource with its owner, lasting
- * name and final confidentiality. Nothing is stored yet. A row is a resource's number in the input.
+ * name and final confidentiality. Nothing is stored yet. A row is a resource's number in the input,
+ * and its owner is its patient's index or one of `OWNER`. "Closed" means above confidentiality N.
  */
 import type { Conversion } from '../../conversion.ts'
 import type { Labeller } from '../../labels/labeller.ts'
@@ -139,11 +140,11 @@ export class ImportPlan {
   readonly conversions: readonly PlannedConversion[]
   readonly labeller: Labeller
   readonly #decisions: Decisions
-  /** Chains the rows of each owner, in order. */
+  /** For each row, the next row of the same owner, or -1 after the last. `#first` has the first. */
   readonly #next: Int32Array
   readonly #first = new Map<number, number>()
   readonly #counts = new Map<number, number>()
-  /** Puts the versions of a resource, newest first, into the places that they have in a list. */
+  /** Puts the versions of a resource, newest first, into the positions that they have in a list. */
   readonly #versionAt = new Map<number, number>()
 
   constructor(
@@ -165,11 +166,12 @@ export class ImportPlan {
       this.#first.set(owner, row)
       this.#counts.set(owner, (this.#counts.get(owner) ?? 0) + 1)
     }
+    // A resource's versions swap their positions in the list, so that the newest comes first.
     for (const rows of decisions.versions) {
-      const places = rows.toSorted((a, b) => a - b)
+      const positions = rows.toSorted((a, b) => a - b)
       rows.forEach((row, nth) => {
-        this.#versionAt.set(places[nth]!, row)
-        // The ledger also judges older versions by the labels of the newest.
+        this.#versionAt.set(positions[nth]!, row)
+        // The ledger also judges older versions by the labels of the newest, so they rise to it.
         const level = graph.levelOf(rows[0]!)
         if (isClosed(level)) graph.raise(row, level, rows[0])
       })
@@ -307,15 +309,15 @@ export class ImportPlan {
     const citesOf = ({ row, body }: Loaded): readonly string[] =>
       owners[row] === OWNER.nobody ? body.cites : [...body.cites, PATIENT_LABEL]
 
-    const graph = spreadEarlierVerdicts(loaded, citesOf, earlier)
+    const earlierGraph = spreadEarlierVerdicts(loaded, citesOf, earlier)
 
     return loaded.map((each, at) => {
       const { row, head, body } = each
-      const planned = this.#decisions.graph.levelOf(row)
-      const bits = planned | graph.levelOf(at)
+      const plannedBits = this.#decisions.graph.levelOf(row)
+      const bits = plannedBits | earlierGraph.levelOf(at)
       const level = unpackLevel(bits)
-      const source = loaded[graph.raisedBy(at) ?? -1]
-      const { names = [], level: senderBits = 0 } = head.labelled ?? {}
+      const raisedBy = loaded[earlierGraph.raisedBy(at) ?? EARLIER_IMPORT]
+      const follows = raisedBy === undefined ? 'an earlier import' : nameOf(raisedBy.head)
       const stayCopy = this.#decisions.stayCopyOf(row, head)
       return {
         ...body.description,
@@ -325,15 +327,15 @@ export class ImportPlan {
         ...patientFields(this.#decisions, row),
         ...level,
         topics: topicsOf(level.sensitivities),
-        ...(bits !== planned && { follows: source ? nameOf(source.head) : 'an earlier import' }),
+        ...(bits !== plannedBits && { follows }),
         ...(head.order === 'converted' && { isConverted: true }),
         ...(stayCopy && { stayCopy }),
         bytes: store.bytes(row),
         citedAs: head.citedAs,
         cites: citesOf(each),
         leaves: [
-          ...(isClosed(bits) ? head.citedAs : []).map((name) => ({ name, ...level })),
-          ...names.map((name) => ({ name, ...unpackLevel(senderBits) })),
+          ...(isClosed(bits) ? namedVerdicts(head.citedAs, level) : []),
+          ...senderVerdicts(head),
         ],
       }
     })
@@ -353,6 +355,14 @@ export class ImportPlan {
       )
     return { codes: joinCodings(commonCodings(found.map((each) => each.codes)), codes) }
   }
+}
+
+const namedVerdicts = (names: readonly string[], level: Level): NamedVerdict[] =>
+  names.map((name) => ({ name, ...level }))
+
+/** The level of the sender's own labels, under each name by which it passes to other resources. */
+function senderVerdicts({ labelled }: Head): NamedVerdict[] {
+  return labelled === undefined ? [] : namedVerdicts(labelled.names, unpackLevel(labelled.level))
 }
 
 interface Loaded {

@@ -2,8 +2,10 @@
  * Takes the resources of an import one bundle at a time. It then decides, across all files, which
  * patient each belongs to, which are duplicates or versions, and how confidential each must be.
  *
- * A row is a resource's number in the input, and "closed" means above confidentiality N. Memory
- * holds a few numbers for each row and each reference; everything else goes to the spool.
+ * A row is a resource's number in the input, and its owner is the patient whose chart it goes into.
+ * "Closed" means above confidentiality N, and a level is the result of `packLevel`. Memory holds a
+ * few numbers for each row and each reference. The rest, including the row's `Head` (the facts
+ * about it that planning needs), goes to the spool, which is temporary storage.
  */
 import { SteleError } from '../../../primitives/error.ts'
 import { groupBy } from '../../../primitives/collections/group-by.ts'
@@ -187,10 +189,9 @@ export class Planner {
       lacksBinary,
       versions: [...this.#versions.values()].map((rows) => this.#newestFirst(rows)),
       stayCopyOf: (row, { stayCopy }) => {
+        if (this.#closedStays.has(this.#nameHashes.get(row))) return undefined
         const isAtClosedPlace = stayCopy?.guards.some((name) => this.#closedProviders.has(name))
-        return isAtClosedPlace || this.#closedStays.has(this.#nameHashes.get(row))
-          ? undefined
-          : stayCopy
+        return isAtClosedPlace ? undefined : stayCopy
       },
       refusal: this.#refusal ?? (isPart ? undefined : this.#nothingToRoute(owners)),
     }
@@ -205,6 +206,7 @@ export class Planner {
       const { changedMs, versionId, order } = this.#store.head(row)
       return { row, changedMs, versionId, order }
     })
+    // A missing time or number gives NaN, so that the next comparison decides.
     versions.sort(
       (a, b) =>
         Number(b.changedMs) - Number(a.changedMs) ||
@@ -222,37 +224,14 @@ export class Planner {
     return severalPatients(this.#store.head(row))
   }
 
+  /** Spools one resource, and enters it in every index. */
   #addRow(described: Described): void {
-    const { raw, description, naming, key, mentions, verdict, senderVerdict, awaited } = described
-    const { resourceType: type, id, entry, code, date, changedMs } = description
+    const { raw, description, naming, key, mentions, verdict, awaited } = described
+    const { resourceType: type } = description
     const row = this.count
     const cites = [...described.cites.keys()]
-    const senderLevel = senderVerdict === undefined ? 0 : packLevel(senderVerdict)
-    const versionId = asText(asObject(raw.json['meta'])?.['versionId'])
-    const order = orderOf(raw)
-    this.#isAllConverted &&= order === 'converted'
-    const isShown = order === 'converted' && this.#options.showsConverted === true
-    const head: Head = {
-      type,
-      entry,
-      key,
-      citedAs: described.citedAs,
-      gist: hashText(`${code?.system} ${code?.code} ${date}`),
-      ...placeOf(raw),
-      ...(id && { id }),
-      ...(order && { order }),
-      ...(versionId && { versionId }),
-      ...(changedMs && { changedMs }),
-      ...(mentions.length === 0 && { cites }),
-      ...(verdict.reasons.length > 0 && { reasons: verdict.reasons }),
-      ...(verdict.unjudged.length > 0 && { unjudged: verdict.unjudged }),
-      ...(awaited.length > 0 && { awaited }),
-      ...(isShown && { converted: new TextDecoder().decode(raw.bytes) }),
-      ...(described.stayCopy && { stayCopy: described.stayCopy }),
-      ...(isClosed(senderLevel) && {
-        labelled: { names: described.labelledAs, level: senderLevel },
-      }),
-    }
+    const head = headOf(described, cites, this.#options.showsConverted === true)
+    this.#isAllConverted &&= head.order === 'converted'
     this.#store.add(head, { description, naming, cites }, raw.bytes)
     this.#graph.add(packLevel(verdict), described.cites)
     this.#valueIndexes.push(this.#valueCount)
@@ -264,52 +243,77 @@ export class Planner {
     if (raw.isLeftOut === true) this.#leftOut.add(row)
     if (this.#options.isCohort !== true && isCopyable(raw.json)) this.#copyable.add(row)
     if (awaited.length > 0) this.#awaitingBinary.push(row)
-    if (isClosed(senderLevel)) this.#labelledBySender.push(row)
-    if (isClosed(senderLevel) && DIRECTORY_TYPES.has(type))
-      for (const name of described.labelledAs) this.#closedProviders.add(name)
+    if (head.labelled !== undefined) {
+      this.#labelledBySender.push(row)
+      if (DIRECTORY_TYPES.has(type))
+        for (const name of head.labelled.names) this.#closedProviders.add(name)
+    }
     if (type === 'Encounter' && !head.stayCopy && isClosed(packLevel(verdict)))
       this.#closedStays.add(this.#nameHashes.get(row))
   }
 
-  /** For each row the first one with the same owner, name and content. */
+  /**
+   * Returns, for each row, the first one with the same owner, name and content. Rows with the same
+   * owner and name but other content are recorded as versions.
+   */
   #findRepeats(owners: Int32Array): Int32Array {
     const byContent = new HashIndex()
     const byName = new HashIndex()
-    const { warn } = this.#options
-    let repeatCount = 0
-    let firstRepeat = 0
-    const firstCopies = owners.map((owner, row) => {
-      if (this.#leftOut.has(row)) return row
-      const name = combineHashes(this.#nameHashes.get(row), owner)
+    const firstCopies = owners.map((_, row) => row)
+    for (let row = 0; row < owners.length; row++) {
+      if (this.#leftOut.has(row)) continue
+      const name = combineHashes(this.#nameHashes.get(row), owners[row]!)
       const contentOf = (at: number): number => combineHashes(name, this.#contentHashes.get(at))
-      const earlier = byName.newest(name)
-      if (earlier !== undefined) {
+      const previous = byName.newest(name)
+      if (previous !== undefined) {
         // Most names occur once, so a content is indexed only when its name comes again.
-        if (byContent.newest(contentOf(earlier)) !== earlier)
-          byContent.add(contentOf(earlier), earlier)
-        for (const other of byContent.values(contentOf(row))) {
-          const isSame = (column: Column): boolean => column.get(other) === column.get(row)
-          if (owners[other] !== owner || !isSame(this.#nameHashes) || !isSame(this.#contentHashes))
-            continue
-          if (other !== earlier && owner !== OWNER.nobody && this.#mayRevert(row)) break
-          if (owner !== OWNER.nobody) {
-            if (repeatCount === 0) firstRepeat = row
-            repeatCount++
-          }
-          return other
+        if (byContent.newest(contentOf(previous)) !== previous)
+          byContent.add(contentOf(previous), previous)
+        const copy = this.#findCopy(row, previous, byContent.values(contentOf(row)), owners)
+        if (copy !== undefined) {
+          firstCopies[row] = copy
+          continue
         }
-        this.#recordVersion(earlier, row)
+        this.#recordVersion(previous, row)
       }
       byName.add(name, row)
-      return row
-    })
-    if (repeatCount > 0) {
-      const head = this.#store.head(firstRepeat)
-      const others = repeatCount > 1 ? `, as do ${repeatCount - 1} more resources` : ''
-      const message = `${nameOf(head)} appears again with the same content${others}; each counts once`
-      warn({ kind: 'duplicate', message, ...placeOf(head) })
     }
+    this.#warnOfRepeats(owners, firstCopies)
     return firstCopies
+  }
+
+  /**
+   * Finds the candidate that a row repeats. A row that goes back to content from before its
+   * `previous` version may be a new version instead, and then repeats none.
+   */
+  #findCopy(
+    row: number,
+    previous: number,
+    candidates: Iterable<number>,
+    owners: Int32Array,
+  ): number | undefined {
+    for (const other of candidates) {
+      const isSame = (column: Column): boolean => column.get(other) === column.get(row)
+      const isCopy =
+        owners[other] === owners[row] && isSame(this.#nameHashes) && isSame(this.#contentHashes)
+      if (!isCopy) continue
+      const isReversion = other !== previous && owners[row] !== OWNER.nobody && this.#mayRevert(row)
+      return isReversion ? undefined : other
+    }
+    return undefined
+  }
+
+  /** Gives one warning for all repeated rows, except those that are about nobody. */
+  #warnOfRepeats(owners: Int32Array, firstCopies: Int32Array): void {
+    const isRepeat = (first: number, row: number): boolean =>
+      first !== row && owners[row] !== OWNER.nobody
+    const count = firstCopies.reduce((sum, first, row) => sum + Number(isRepeat(first, row)), 0)
+    if (count === 0) return
+    const { warn } = this.#options
+    const head = this.#store.head(firstCopies.findIndex(isRepeat))
+    const others = count > 1 ? `, as do ${count - 1} more resources` : ''
+    const message = `${nameOf(head)} appears again with the same content${others}; each counts once`
+    warn({ kind: 'duplicate', message, ...placeOf(head) })
   }
 
   /** Whether a row has no version marks, so that repeating older content makes it the newest version. */
@@ -327,19 +331,14 @@ export class Planner {
     versions.push(laterRow)
     this.#versions.delete(earlierRow)
     this.#versions.set(laterRow, versions)
+    // Version marks, or the order of a history bundle, already say that these are versions.
     const differs = (field: 'versionId' | 'changedMs'): boolean =>
       earlier[field] !== undefined && later[field] !== undefined && earlier[field] !== later[field]
     if (differs('versionId') || differs('changedMs')) return
     const isOneValue = this.#valueIndexes.get(earlierRow) === this.#valueIndexes.get(laterRow)
     if (isOneValue && later.order === 'newest-first') return
-    const isInBundle = this.#isInBundle(laterRow)
-    const isOneExport = isOneValue || (earlier.file === later.file && !isInBundle)
-    const isUpdate =
-      later.type === 'Patient' ||
-      (later.order === 'converted' && !isOneValue) ||
-      (later.order === 'oldest-first' && later.key.includes('?')) ||
-      (!isOneExport && (earlier.gist === later.gist || DIRECTORY_TYPES.has(later.type)))
-    if (isUpdate) {
+    const isOneExport = isOneValue || (earlier.file === later.file && !this.#isInBundle(laterRow))
+    if (isUpdate(earlier, later, { isOneValue, isOneExport })) {
       const message = `${nameOf(later)} differs from an earlier copy and becomes its next version`
       return this.#options.warn({ kind: 'replaced', message, ...placeOf(later) })
     }
@@ -364,41 +363,58 @@ export class Planner {
 
   /** Spreads confidentiality along references. Returns a 1 for each row whose Binary is missing. */
   #spreadLevels(owners: Int32Array, firstCopies: Int32Array): Uint8Array {
-    const graph = this.#graph
+    const lacksBinary = this.#raiseForMissingBinaries()
+    const citers = new Citers(this.#graph, owners, (row) => this.#valueIndexes.get(row))
+    this.#applySenderLabels(owners, citers)
+    this.#raiseCiters(firstCopies, citers)
+    return lacksBinary
+  }
+
+  /** Judges each attachment whose Binary is not in the import. Returns a 1 for each such row. */
+  #raiseForMissingBinaries(): Uint8Array {
     const lacksBinary = new Uint8Array(this.count)
     for (const row of this.#awaitingBinary) {
       for (const { name, path } of this.#store.head(row).awaited!) {
         if (this.#byKey.newest(hashText(name)) !== undefined) continue
         lacksBinary[row] = 1
         if (this.#options.judgesOwnFiles?.(row)) continue
-        graph.raise(row, packLevel(this.#options.labeller.judgeMissingAttachment(path)))
+        this.#graph.raise(row, packLevel(this.#options.labeller.judgeMissingAttachment(path)))
       }
     }
-    const citers = new Citers(graph, owners, (row) => this.#valueIndexes.get(row))
-    const passOn = (from: number, names: readonly string[], level: number): void => {
-      for (const name of names) citers.raise(name, level, from)
-    }
+    return lacksBinary
+  }
+
+  /** Passes a Patient's label on to her whole chart, and any other to the rows that cite its names. */
+  #applySenderLabels(owners: Int32Array, citers: Citers): void {
     const labelledPatients = new Map<number, { readonly row: number; readonly level: number }>()
     for (const row of this.#labelledBySender) {
       const { type, labelled } = this.#store.head(row)
-      const level = labelled!.level | (labelledPatients.get(owners[row]!)?.level ?? 0)
-      if (type === 'Patient') labelledPatients.set(owners[row]!, { row, level })
-      else passOn(row, labelled!.names, labelled!.level)
+      const { names, level } = labelled!
+      if (type === 'Patient') {
+        const levelSoFar = labelledPatients.get(owners[row]!)?.level ?? 0
+        labelledPatients.set(owners[row]!, { row, level: level | levelSoFar })
+      } else {
+        for (const name of names) citers.raise(name, level, row)
+      }
     }
     owners.forEach((owner, row) => {
       const patient = labelledPatients.get(owner)
-      if (patient !== undefined) graph.raise(row, patient.level, patient.row)
+      if (patient !== undefined) this.#graph.raise(row, patient.level, patient.row)
     })
+  }
+
+  /** Passes each closed row's level to its first copy and to its citers, until no level rises. */
+  #raiseCiters(firstCopies: Int32Array, citers: Citers): void {
+    const graph = this.#graph
     const passedOn = new Int32Array(this.count)
     graph.spread((row, level) => {
       const first = firstCopies[row]!
       graph.raise(first, level, graph.raisedBy(row) ?? row)
-      // A copy outside a bundle has the same names as the first one.
+      // A copy outside a bundle has the same names as the first one, so once is enough.
       if (passedOn[first] === level && !this.#isInBundle(row) && !this.#isInBundle(first)) return
       if (row === first) passedOn[first] = level
-      passOn(row, this.#store.head(row).citedAs, level)
+      for (const name of this.#store.head(row).citedAs) citers.raise(name, level, row)
     })
-    return lacksBinary
   }
 }
 
@@ -413,6 +429,50 @@ export function severalPatients(head: Head): SteleError {
     message: 'the resources are about more than one patient; nothing was stored',
     details: { ...positionOf(head), type: head.type },
   })
+}
+
+/** Collects the facts about a resource that planning needs. Empty ones are left out. */
+function headOf(described: Described, cites: string[], showsConverted: boolean): Head {
+  const { raw, description, key, mentions, verdict, senderVerdict, awaited } = described
+  const { resourceType: type, id, entry, code, date, changedMs } = description
+  const senderLevel = senderVerdict === undefined ? 0 : packLevel(senderVerdict)
+  const versionId = asText(asObject(raw.json['meta'])?.['versionId'])
+  const order = orderOf(raw)
+  const isShown = order === 'converted' && showsConverted
+  return {
+    type,
+    entry,
+    key,
+    citedAs: described.citedAs,
+    gist: hashText(`${code?.system} ${code?.code} ${date}`),
+    ...placeOf(raw),
+    ...(id && { id }),
+    ...(order && { order }),
+    ...(versionId && { versionId }),
+    ...(changedMs && { changedMs }),
+    ...(mentions.length === 0 && { cites }),
+    ...(verdict.reasons.length > 0 && { reasons: verdict.reasons }),
+    ...(verdict.unjudged.length > 0 && { unjudged: verdict.unjudged }),
+    ...(awaited.length > 0 && { awaited }),
+    ...(isShown && { converted: new TextDecoder().decode(raw.bytes) }),
+    ...(described.stayCopy && { stayCopy: described.stayCopy }),
+    ...(isClosed(senderLevel) && { labelled: { names: described.labelledAs, level: senderLevel } }),
+  }
+}
+
+/** Whether other content under the same id, without version marks, updates the earlier resource. */
+function isUpdate(
+  earlier: Head,
+  later: Head,
+  { isOneValue, isOneExport }: { isOneValue: boolean; isOneExport: boolean },
+): boolean {
+  if (later.type === 'Patient') return true
+  const isFromLaterMessage = later.order === 'converted' && !isOneValue
+  const isConditionalUpdate = later.order === 'oldest-first' && later.key.includes('?')
+  if (isFromLaterMessage || isConditionalUpdate) return true
+  if (isOneExport) return false
+  const hasSameCodeAndDate = earlier.gist === later.gist
+  return hasSameCodeAndDate || DIRECTORY_TYPES.has(later.type)
 }
 
 function positionOf(head: Head): object {

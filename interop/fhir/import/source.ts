@@ -45,6 +45,7 @@ export interface SourceBundle {
 
 /** One resource as its file has it. */
 export interface RawResource extends SourcePosition {
+  /** Empty if it names no valid type, which only `keepsInvalid` lets through. */
   readonly resourceType: string
   readonly json: JsonObject
   /** Exactly as in the source; UTF-16 input is converted to UTF-8. */
@@ -134,71 +135,93 @@ export function unpack(
   limits: BundleLimits,
   { keepsInvalid = false } = {},
 ): RawResource[] {
-  const { text } = value
-  const place = placeOf(value)
-  const found: RawResource[] = []
-  const refuse = (code: string, message: string, details: object): SteleError =>
-    new SteleError({ code, message, details: { ...place, ...details } })
+  return new Unpacker(value, warn, limits, keepsInvalid).run()
+}
 
-  const visitResource = (json: JsonObject, span: Span, envelope: Envelope): void => {
-    const resourceType = isResource(json) ? (json['resourceType'] as string) : ''
-    const element = r5Element(resourceType, json)
-    if (element !== undefined && !(keepsInvalid && envelope.bundle?.type === 'document')) {
-      const message = 'the file is FHIR R5; export it as FHIR R4'
-      throw refuse('FHIR_NOT_R4', message, { entry: envelope.entry, element })
-    }
-    if (resourceType === 'Bundle') return visitBundle(json, span, envelope.bundle)
-    if (resourceType === 'OperationOutcome') return warn(outcomeWarning(json, place))
-    const bytes = Buffer.from(text.slice(span.start, span.end))
-    found.push({ resourceType, json, bytes, ...place, ...envelope })
+/** Walks one JSON value together with its text, so that each resource keeps its exact bytes. */
+class Unpacker {
+  readonly #value: SourceValue
+  readonly #place: SourcePosition
+  readonly #warn: Warn
+  readonly #limits: BundleLimits
+  readonly #keepsInvalid: boolean
+  readonly #found: RawResource[] = []
+
+  constructor(value: SourceValue, warn: Warn, limits: BundleLimits, keepsInvalid: boolean) {
+    this.#value = value
+    this.#place = placeOf(value)
+    this.#warn = warn
+    this.#limits = limits
+    this.#keepsInvalid = keepsInvalid
   }
 
-  const visitBundle = (json: JsonObject, span: Span, outer: SourceBundle | undefined): void => {
+  run(): RawResource[] {
+    const { text, index } = this.#value
+    const json = asObject(this.#value.json)
+    // The first value tells whether the file is FHIR at all, so it must be a resource.
+    const mayBeInvalid = this.#keepsInvalid && index > 0
+    if (json === undefined || (!mayBeInvalid && !isResource(json))) {
+      const rule = 'resourceType must be the name of a FHIR type'
+      throw this.#refuse('FHIR_NOT_A_BUNDLE', 'the JSON is not a FHIR resource or bundle', { rule })
+    }
+    const isBundle = json['resourceType'] === 'Bundle'
+    const span = isBundle ? wholeSpan(text) : { start: 0, end: text.length }
+    this.#visitResource(json, span, { entry: index })
+    return this.#found
+  }
+
+  /** Keeps a resource. A Bundle is unpacked instead, and an OperationOutcome becomes a warning. */
+  #visitResource(json: JsonObject, span: Span, envelope: Envelope): void {
+    const resourceType = isResource(json) ? (json['resourceType'] as string) : ''
+    const element = r5Element(resourceType, json)
+    const toleratesR5 = this.#keepsInvalid && envelope.bundle?.type === 'document'
+    if (element !== undefined && !toleratesR5) {
+      const message = 'the file is FHIR R5; export it as FHIR R4'
+      throw this.#refuse('FHIR_NOT_R4', message, { entry: envelope.entry, element })
+    }
+    if (resourceType === 'Bundle') return this.#visitBundle(json, span, envelope.bundle)
+    if (resourceType === 'OperationOutcome') return this.#warn(outcomeWarning(json, this.#place))
+    const bytes = Buffer.from(this.#value.text.slice(span.start, span.end))
+    this.#found.push({ resourceType, json, bytes, ...this.#place, ...envelope })
+  }
+
+  /** Checks a bundle's limits, and visits its entries. They inherit its security labels. */
+  #visitBundle(json: JsonObject, span: Span, outer: SourceBundle | undefined): void {
     const entries = json['entry'] === undefined ? [] : json['entry']
     if (!Array.isArray(entries)) {
       const rule = 'entry must be an array'
-      throw refuse('FHIR_NOT_A_BUNDLE', 'the entries of the bundle are not a list', { rule })
+      throw this.#refuse('FHIR_NOT_A_BUNDLE', 'the entries of the bundle are not a list', { rule })
     }
-    if (entries.length > limits.entryCountMax) {
-      const counts = { entryCount: entries.length, entryCountMax: limits.entryCountMax }
-      throw refuse('FHIR_TOO_LARGE', 'the bundle has more entries than the limit', counts)
+    if (entries.length > this.#limits.entryCountMax) {
+      const counts = { entryCount: entries.length, entryCountMax: this.#limits.entryCountMax }
+      throw this.#refuse('FHIR_TOO_LARGE', 'the bundle has more entries than the limit', counts)
     }
     if (valuesAt(json, 'link.relation').includes('next')) {
       const message =
         'the bundle is one page of a longer result (it has a "next" link); ' +
         'make sure that you also import the other pages'
-      warn({ kind: 'more-pages', message, ...place })
+      this.#warn({ kind: 'more-pages', message, ...this.#place })
     }
     const type = asText(json['type'])
     const security = [...(outer?.security ?? []), ...valuesAt(json, 'meta.security')]
     if (security.length > LABEL_COUNT_MAX) {
       const message = 'the bundle has more security labels than the limit'
-      throw refuse('FHIR_TOO_LARGE', message, { labelCountMax: LABEL_COUNT_MAX })
+      throw this.#refuse('FHIR_TOO_LARGE', message, { labelCountMax: LABEL_COUNT_MAX })
     }
     const bundle = { ...(type !== undefined && { type }), security }
-    const list = objectSpans(text, span).get('entry')
-    const spans = list === undefined ? [] : arraySpans(text, list)
-    spans.forEach((each, entry) => visitEntry(entries[entry], each, { entry, bundle }))
+    const list = objectSpans(this.#value.text, span).get('entry')
+    const spans = list === undefined ? [] : arraySpans(this.#value.text, list)
+    spans.forEach((each, entry) => this.#visitEntry(entries[entry], each, { entry, bundle }))
   }
 
-  const visitEntry = (item: unknown, span: Span, envelope: Envelope): void => {
-    const rejectEntry = (rule: string): void => {
-      const { entry } = envelope
-      if (!keepsInvalid)
-        throw refuse('FHIR_BAD_ENTRY', 'an entry of the bundle cannot be stored', { entry, rule })
-      warn({
-        kind: 'left-out',
-        message: `entry ${entry} was left out: ${rule}`,
-        rule,
-        entry,
-        ...place,
-      })
-    }
+  /** Visits an entry's resource. A DELETE, a PATCH or a bare response only gives a warning. */
+  #visitEntry(item: unknown, span: Span, envelope: Envelope): void {
+    const rejectEntry = (rule: string): void => this.#rejectEntry(envelope.entry, rule)
     const entry = asObject(item)
     if (entry === undefined) return rejectEntry('an entry must be an object')
-    if (keepsInvalid && isResource(entry) && !('resource' in entry))
-      return visitResource(entry, span, envelope)
-    const resourceSpan = objectSpans(text, span).get('resource')
+    const isBareResource = isResource(entry) && !('resource' in entry)
+    if (this.#keepsInvalid && isBareResource) return this.#visitResource(entry, span, envelope)
+    const resourceSpan = objectSpans(this.#value.text, span).get('resource')
     const fullUrl = asText(entry['fullUrl'])
     const request = readRequest(entry['request'])
     const status = /^\d{3}/.exec(asText(valuesAt(entry, 'response.status')[0]) ?? '')?.[0]
@@ -207,38 +230,48 @@ export function unpack(
       const message =
         `the source deleted ${reference} (DELETE entry); ` +
         'an import deletes nothing, so its versions stay in the chart'
-      return warn({ kind: 'deleted', message, reference, entry: envelope.entry, ...place })
+      return this.#warn({
+        kind: 'deleted',
+        message,
+        reference,
+        entry: envelope.entry,
+        ...this.#place,
+      })
     }
     if (resourceSpan === undefined) {
       if (request === undefined && status === undefined)
         return rejectEntry('an entry must have a resource')
-      return warn({ ...emptyEntryWarning(envelope.entry, status), ...place })
+      return this.#warn({ ...emptyEntryWarning(envelope.entry, status), ...this.#place })
     }
     const json = asObject(entry['resource'])
     if (json === undefined) return rejectEntry('resource must be an object')
-    if (!isResource(json) && !keepsInvalid)
+    if (!isResource(json) && !this.#keepsInvalid)
       return rejectEntry('resourceType must be the name of a FHIR type')
     if (request?.method === 'PATCH') {
       const message = `entry ${envelope.entry} is a PATCH, which was not applied; export the whole resource`
-      return warn({ kind: 'no-resource', message, entry: envelope.entry, ...place })
+      return this.#warn({ kind: 'no-resource', message, entry: envelope.entry, ...this.#place })
     }
-    visitResource(json, resourceSpan, {
+    this.#visitResource(json, resourceSpan, {
       ...envelope,
       ...(fullUrl && { fullUrl }),
       ...(request && { request }),
     })
   }
 
-  const json = asObject(value.json)
-  // The first value tells whether the file is FHIR at all.
-  if (json === undefined || !((keepsInvalid && value.index > 0) || isResource(json))) {
-    const rule = 'resourceType must be the name of a FHIR type'
-    throw refuse('FHIR_NOT_A_BUNDLE', 'the JSON is not a FHIR resource or bundle', { rule })
+  /** Refuses the file for an unusable entry, or with `keepsInvalid` leaves only the entry out. */
+  #rejectEntry(entry: number, rule: string): void {
+    if (!this.#keepsInvalid)
+      throw this.#refuse('FHIR_BAD_ENTRY', 'an entry of the bundle cannot be stored', {
+        entry,
+        rule,
+      })
+    const message = `entry ${entry} was left out: ${rule}`
+    this.#warn({ kind: 'left-out', message, rule, entry, ...this.#place })
   }
-  const isBundle = json['resourceType'] === 'Bundle'
-  const span = isBundle ? wholeSpan(text) : { start: 0, end: text.length }
-  visitResource(json, span, { entry: value.index })
-  return found
+
+  #refuse(code: string, message: string, details: object): SteleError {
+    return new SteleError({ code, message, details: { ...this.#place, ...details } })
+  }
 }
 
 type Envelope = Pick<RawResource, 'entry' | 'fullUrl' | 'request' | 'bundle'>

@@ -10,6 +10,9 @@ export interface Level {
 
 const SENSITIVITIES = (Object.keys(LEVEL_BY_SENSITIVITY) as Sensitivity[]).sort()
 const LEVEL_BITS = CONFIDENTIALITY_LEVELS.length - 1
+/** The low bits of a packed level, which hold its confidentiality. The categories lie above them. */
+const LEVEL_MASK = (1 << LEVEL_BITS) - 1
+const NO_ROW = -1
 
 /** Packs a level into bits, one for each step and each category, so that joining two is a bitwise or. */
 export function packLevel({ confidentiality, sensitivities }: Level): number {
@@ -21,8 +24,9 @@ export function packLevel({ confidentiality, sensitivities }: Level): number {
 }
 
 export function unpackLevel(bits: number): Level {
+  const steps = 32 - Math.clz32(bits & LEVEL_MASK)
   return {
-    confidentiality: CONFIDENTIALITY_LEVELS[32 - Math.clz32(bits & ((1 << LEVEL_BITS) - 1))]!,
+    confidentiality: CONFIDENTIALITY_LEVELS[steps]!,
     sensitivities: SENSITIVITIES.filter((_, at) => (bits & (1 << (LEVEL_BITS + at))) !== 0),
   }
 }
@@ -52,7 +56,7 @@ export class CitationGraph {
   add(level: number, cites: Iterable<readonly [name: string, isLocal: boolean]>): void {
     const row = this.#levels.length
     this.#levels.push(level)
-    this.#raisedBy.push(-1)
+    this.#raisedBy.push(NO_ROW)
     for (const [name, isLocal] of cites) this.#citers.add(hashText(name), 2 * row + Number(isLocal))
     if (isClosed(level)) this.#waiting.push(row)
   }
@@ -63,7 +67,7 @@ export class CitationGraph {
 
   /** The row that gave this one its level, if one did. */
   raisedBy(row: number): number | undefined {
-    return this.#raisedBy.get(row) === -1 ? undefined : this.#raisedBy.get(row)
+    return this.#raisedBy.get(row) === NO_ROW ? undefined : this.#raisedBy.get(row)
   }
 
   *citersOf(name: string): Generator<{ readonly row: number; readonly isLocal: boolean }> {
@@ -73,11 +77,12 @@ export class CitationGraph {
   }
 
   /** Joins `level` into a row's own. If the row has risen, it is queued for `spread`. */
-  raise(row: number, level: number, by = -1): void {
+  raise(row: number, level: number, by = NO_ROW): void {
     const before = this.#levels.get(row)
     if ((before | level) === before) return
-    const isHigher = (level & ~before & ((1 << LEVEL_BITS) - 1)) !== 0
-    if (isHigher || this.#raisedBy.get(row) === -1) this.#raisedBy.set(row, by)
+    // A higher confidentiality takes over as the cause. A further category does not.
+    const isHigher = (level & ~before & LEVEL_MASK) !== 0
+    if (isHigher || this.#raisedBy.get(row) === NO_ROW) this.#raisedBy.set(row, by)
     this.#levels.set(row, before | level)
     if (isClosed(level)) this.#waiting.push(row)
   }

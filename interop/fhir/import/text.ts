@@ -6,8 +6,10 @@ export type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be'
 
 /** Detects the encoding by the byte order mark, or by the zero byte of the first, ASCII, character. */
 export function encodingOf([first, second]: Uint8Array): Encoding {
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le'
-  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return 'utf-16be'
+  if (first === 0xff && second === 0xfe) return 'utf-16le'
+  if (first === 0xfe && second === 0xff) return 'utf-16be'
+  if (first !== 0 && second === 0) return 'utf-16le'
+  if (first === 0 && second !== 0) return 'utf-16be'
   return 'utf-8'
 }
 
