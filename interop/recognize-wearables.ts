@@ -16,15 +16,13 @@ export const FORMAT_NAMES: Readonly<Record<WearableFormat, string>> = {
 export const headText = (head: Uint8Array): string =>
   new TextDecoder(encodingOf(head)).decode(head.subarray(0, HEAD_BYTES))
 
+/** A whole cell that says "date" or "start time". */
+const DATE_COLUMN = /(?:^|[,;\t|])[\s"]{0,9}(?:date|start[ _-]?time)[\s"]{0,9}(?:[,;\t|]|$)/i
+const FITBIT_MEASURE = /steps|calories[ _-]?burned|minutes[ _-]?asleep|distance|weight|bmi/i
+
 /** The line with the column names of a Fitbit table. */
 export const fitbitHeader = (text: string): string | undefined =>
-  text
-    .split(/[\r\n]/)
-    .find(
-      (line) =>
-        /(?:^|[,;\t|])[\s"]{0,9}(?:date|start[ _-]?time)[\s"]{0,9}(?:[,;\t|]|$)/i.test(line) &&
-        /steps|calories[ _-]?burned|minutes[ _-]?asleep|distance|weight|bmi/i.test(line),
-    )
+  text.split(/[\r\n]/).find((line) => DATE_COLUMN.test(line) && FITBIT_MEASURE.test(line))
 
 export function recognizeWearable(text: string): WearableFormat | undefined {
   const first = text.trimStart()[0]

@@ -52,9 +52,11 @@ export function senderOf(senders: Senders = [], origin: Origin = {}): Sender {
 }
 
 export function matches(entry: SenderSettings, origin: Origin): boolean {
-  const fits = (key: 'application' | 'facility'): boolean =>
-    entry[key] === undefined ||
-    [origin[key]].flat().some((name) => name?.toUpperCase() === entry[key]!.toUpperCase())
+  const fits = (key: 'application' | 'facility'): boolean => {
+    const wanted = entry[key]
+    if (wanted === undefined) return true
+    return [origin[key]].flat().some((name) => name?.toUpperCase() === wanted.toUpperCase())
+  }
   const isClient = entry.client === undefined || entry.client === origin.client
   return isClient && fits('application') && fits('facility')
 }

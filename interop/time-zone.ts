@@ -25,7 +25,9 @@ export function offsetIn(zone: string, local: string): string {
   const before = offsetAt(zone, ms - DAY_MS)
   const after = offsetAt(zone, ms + DAY_MS)
   const fits = (offset: string): boolean => offsetAt(zone, Date.parse(local + offset)) === offset
-  return before === after || fits(before) || !fits(after) ? before : after
+  if (before === after || fits(before)) return before
+  // A time that the clocks skip fits neither offset.
+  return fits(after) ? after : before
 }
 
 /** The local `YYYY-MM-DD` of a moment. */

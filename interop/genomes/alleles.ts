@@ -58,19 +58,20 @@ export function contigOf(name: string): string {
 
 /** Removes shared bases at the end and then at the start, which moves an indel furthest left. */
 export function trimAllele(position: number, reference: string, alternate: string): Allele {
-  const r = reference.toUpperCase()
-  const a = alternate.toUpperCase()
-  const shorter = Math.min(r.length, a.length)
+  const fullRef = reference.toUpperCase()
+  const fullAlt = alternate.toUpperCase()
+  const shorter = Math.min(fullRef.length, fullAlt.length)
   let prefix = 0
-  let tail = 0
-  while (tail < shorter && r.at(-1 - tail) === a.at(-1 - tail)) tail++
-  while (prefix < shorter && r[prefix] === a[prefix]) prefix++
-  const head = Math.min(prefix, shorter - tail)
-  const ref = r.slice(head, r.length - tail)
-  const alt = a.slice(head, a.length - tail)
-  const start = position + head
+  let suffix = 0
+  while (suffix < shorter && fullRef.at(-1 - suffix) === fullAlt.at(-1 - suffix)) suffix++
+  while (prefix < shorter && fullRef[prefix] === fullAlt[prefix]) prefix++
+  // In a repeat, the shared prefix and suffix overlap. The suffix is removed whole.
+  const trimmedPrefix = Math.min(prefix, shorter - suffix)
+  const ref = fullRef.slice(trimmedPrefix, fullRef.length - suffix)
+  const alt = fullAlt.slice(trimmedPrefix, fullAlt.length - suffix)
+  const start = position + trimmedPrefix
   const end = start + Math.max(ref.length, 1)
-  return { start, end, ref, alt, type: typeOf(ref, alt), slack: prefix - head }
+  return { start, end, ref, alt, type: typeOf(ref, alt), slack: prefix - trimmedPrefix }
 }
 
 function typeOf(ref: string, alt: string): string {
@@ -93,9 +94,10 @@ export function alleleOf(site: Site, at: number): Allele | undefined {
   if (alt === '*') return undefined
   const type = alt.startsWith('<') ? /^<(\w+)/.exec(alt)?.[1] : 'BND'
   if (type === undefined || !VARIANT_TYPES.includes(type)) return undefined
-  // POS is the base before a symbolic allele.
+  // POS counts from 1 and is the base before a symbolic allele, so it is that allele's start.
   const start = type === 'BND' ? pos - 1 : pos
   const length = type === 'INS' ? 0 : Math.abs(Number(valueFor(site, 'SVLEN', at)) || 0)
+  // Without a usable END, the length gives the end.
   const end = Number(site.info.get('END')) || start + length
   return { start, end: Math.max(end, start + 1), ref: '', alt, type, slack: 0 }
 }

@@ -4,29 +4,29 @@ import { genomicsError, quote } from './errors.ts'
 
 /** Shorthand → DUO number. */
 const NUMBERS = {
-  NRES: 4,
-  GRU: 42,
-  HMB: 6,
-  DS: 7,
-  POA: 11,
-  NCU: 46,
-  NPU: 45,
-  NPUNCU: 18,
-  IRB: 21,
-  GSO: 16,
-  NPOA: 44,
-  NMDS: 15,
-  PUB: 19,
-  COL: 20,
-  RTN: 29,
-  CC: 43,
-  RS: 12,
-  TS: 25,
-  MOR: 24,
-  GS: 22,
-  US: 26,
-  IS: 28,
-  PS: 27,
+  NRES: 4, // no restriction
+  GRU: 42, // general research use
+  HMB: 6, // health, medical or biomedical research
+  DS: 7, // disease-specific research
+  POA: 11, // population origins or ancestry research only
+  NCU: 46, // non-commercial use only
+  NPU: 45, // not-for-profit organisations only
+  NPUNCU: 18, // both of these
+  IRB: 21, // ethics approval required
+  GSO: 16, // genetic studies only
+  NPOA: 44, // no population origins or ancestry research
+  NMDS: 15, // no general methods research
+  PUB: 19, // publication required
+  COL: 20, // collaboration required
+  RTN: 29, // results return to the database
+  CC: 43, // clinical care use
+  RS: 12, // specific kinds of research
+  TS: 25, // time limit on use
+  MOR: 24, // publication moratorium
+  GS: 22, // geographical restriction
+  US: 26, // specific users
+  IS: 28, // specific institutions
+  PS: 27, // specific projects
 } as const
 export type DuoTerm = keyof typeof NUMBERS
 
@@ -100,11 +100,12 @@ export function parseLimits(text: string): string[] {
       throw invalid(`${term} needs a value, as in ${term}=${rule.example}`)
     return `${term}=${value}`
   })
-  if (!terms.some((term) => Object.hasOwn(COVERS, nameOf(term))))
+  if (!terms.some((term) => isPermission(nameOf(term))))
     throw invalid('use limits need a permission (NRES, GRU, HMB, DS or POA), or the word none')
   return [...new Set(terms)].sort()
 }
 
+const isPermission = (name: string): boolean => Object.hasOwn(COVERS, name)
 const isDate = (text: string): boolean => new Date(text).toJSON()?.startsWith(text) === true
 const nameOf = (term: string): string => term.split('=', 1)[0]!
 
@@ -114,17 +115,25 @@ const nameOf = (term: string): string => term.split('=', 1)[0]!
  */
 export function allowsUse(limits: readonly string[], use: DataUse, nowMs: number): boolean {
   const today = new Date(nowMs).toISOString().slice(0, 10)
-  let isPermitted = false
-  for (const [name, terms] of groupBy(limits, nameOf)) {
-    const values = terms.map((term) => term.slice(name.length + 1))
-    if (!Object.hasOwn(COVERS, name)) {
-      if (!meets(name, values, use, today)) return false
-    } else if (COVERS[name]!.includes(use.purpose)) {
-      isPermitted ||= name !== 'DS' || values.includes(use.disease)
-    }
-  }
-  return isPermitted
+  const terms = [...groupBy(limits, nameOf)].map(([name, same]) => ({
+    name,
+    values: same.map((term) => term.slice(name.length + 1)),
+  }))
+  const permissions = terms.filter(({ name }) => isPermission(name))
+  const modifiers = terms.filter(({ name }) => !isPermission(name))
+  return (
+    modifiers.every(({ name, values }) => meets(name, values, use, today)) &&
+    permissions.some(({ name, values }) => covers(name, values, use))
+  )
 }
+
+/** Whether a permission covers the purpose. DS covers only the diseases that it lists. */
+function covers(name: string, diseases: readonly string[], use: DataUse): boolean {
+  if (!COVERS[name]!.includes(use.purpose)) return false
+  return name !== 'DS' || diseases.includes(use.disease)
+}
+
+/** Whether a use meets a modifier. One without a case here must be confirmed by the institution. */
 
 function meets(name: string, values: readonly string[], use: DataUse, today: string): boolean {
   switch (name) {

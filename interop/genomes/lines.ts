@@ -83,6 +83,7 @@ async function* decompress(
     if (next.done === true) break
     head = Buffer.concat([head, next.value])
   }
+  // The last bytes that have passed, for the check of bgzip's last block.
   let tail = head
   async function* whole(): AsyncGenerator<Buffer> {
     try {
@@ -95,7 +96,8 @@ async function* decompress(
       await source.return()
     }
   }
-  if (head[0] !== 0x1f || head[1] !== 0x8b) return yield* whole()
+  const isGzip = head[0] === 0x1f && head[1] === 0x8b
+  if (!isGzip) return yield* whole()
   try {
     // The pipeline passes every error on to the loop that reads its last stream.
     yield* pipeline(Readable.from(whole()), createGunzip({ chunkSize: 2 ** 18 }), () => {})
@@ -103,6 +105,7 @@ async function* decompress(
     if (errorCode(error)?.startsWith('Z_') !== true) throw error
     throw invalid('the compressed file is damaged or cut off')
   }
+  // bgzip marks its blocks with an extra field (flag 4) that is named BC.
   const isBgzip = head[3] === 4 && head.toString('latin1', 12, 14) === 'BC'
   if (isBgzip && !tail.subarray(-BGZF_END.length).equals(BGZF_END))
     throw invalid('the bgzip file lacks its last block, so it has been cut off')

@@ -3,6 +3,9 @@ import { errorCode } from '../../primitives/error.ts'
 import { genomicsError } from './errors.ts'
 import { readLines, type Chunks } from './lines.ts'
 
+/** The columns from CHROM to FORMAT, which come before the samples. */
+const FIXED_COLUMNS = 9
+
 /** Thrown to stop reading at the end of the header. */
 class HeaderEnd extends Error {}
 
@@ -12,7 +15,7 @@ export async function refuseCohortVcf(chunks: Chunks): Promise<void> {
   try {
     await readLines(chunks, (text) => {
       if (text.startsWith('##') || text.trim() === '') return
-      if (text.startsWith('#CHROM')) samples = text.trimEnd().split('\t').length - 9
+      if (text.startsWith('#CHROM')) samples = text.trimEnd().split('\t').length - FIXED_COLUMNS
       throw new HeaderEnd()
     })
   } catch (error) {

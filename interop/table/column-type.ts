@@ -60,10 +60,10 @@ export function parseColumn(sample: ColumnSample, file: FileContext): ParsedCell
       return dates()
     case 'period':
       return dates(true)
-    case 'period-or-text':
-      return texts.some(isDateLike) || mostly((text) => /^\d{4,8}$/.test(text))
-        ? dates(true)
-        : undefined
+    case 'period-or-text': {
+      const holdsPeriods = texts.some(isDateLike) || mostly((text) => /^\d{4,8}$/.test(text))
+      return holdsPeriods ? dates(true) : undefined
+    }
     case 'zip':
       return readPostcodes(texts, weights, { name, zip: isDeclared ? 'declared' : 'expected' })
     case 'postcode':
@@ -79,11 +79,17 @@ export function parseColumn(sample: ColumnSample, file: FileContext): ParsedCell
   const isGeneralised = expect === 'generalised'
   if (texts.length === 0) return undefined
   if (isPostal()) return readPostcodes(texts, weights, { name })
-  if (mostly(isDateLike)) return isGeneralised || !texts.some(hasTimeOfDay) ? dates() : undefined
+  if (mostly(isDateLike)) {
+    // Reading dates drops their times, which only a generalised column may lose.
+    const mustKeepTimes = !isGeneralised && texts.some(hasTimeOfDay)
+    return mustKeepTimes ? undefined : dates()
+  }
   const isCompact = (text: string): boolean => parseCompactDate(text) !== undefined
-  if (DATE_NAME.test(words) ? mostly(isCompact) : isGeneralised && texts.every(isCompact))
-    return dates()
-  if (isGeneralised && DATE_NAME.test(words) && mostly((text) => SERIAL.test(text))) {
+  // Digits such as 20250131 need a name like a date's, or else a generalised column full of them.
+  const isNamedLikeDate = DATE_NAME.test(words)
+  if (isNamedLikeDate && mostly(isCompact)) return dates()
+  if (!isNamedLikeDate && isGeneralised && texts.every(isCompact)) return dates()
+  if (isGeneralised && isNamedLikeDate && mostly((text) => SERIAL.test(text))) {
     if (file.typed === true) return dates()
     const problem = ambiguous(
       'a column that is named like a date holds numbers',
@@ -116,8 +122,9 @@ function parseIfNumeric(sample: ColumnSample, file: FileContext): ParsedCells | 
     return undefined
   const rules = { ...file, simplify: isGeneralised }
   const parsed = readNumbers(texts, { ...rules, openEnds })
-  // Only among whole numbers does "> 89" mean "90+".
-  return parsed.type === 'decimal' && !isAge && openEnds ? readNumbers(texts, rules) : parsed
+  // Only among whole numbers or ages does "> 89" mean "90+", so others are read again without that.
+  const hasFalseOpenEnds = openEnds && parsed.type === 'decimal' && !isAge
+  return hasFalseOpenEnds ? readNumbers(texts, rules) : parsed
 }
 
 function withAgeGroups(parsed: ParsedCells, texts: readonly string[]): ParsedCells {

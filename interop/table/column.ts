@@ -31,12 +31,15 @@ export function readColumn(
   file: FileContext,
 ): ColumnValues {
   const { name, expect } = request
+  // "Listed" texts are those that a hierarchy or definition names. They stay as they are written.
   const listed = new Set(request.listed)
   for (const text of cells.keys()) if (request.keeps?.(text) === true) listed.add(text)
-  const named = new Set(['', ...(file.missingMarkers ?? []).map((marker) => marker.trim())])
-  const isMissing = (text: string): boolean =>
-    named.has(text) ||
-    (expect !== 'verbatim' && (text === '?' || (isMissingMarker(text) && !listed.has(text))))
+  const userMarkers = new Set(['', ...(file.missingMarkers ?? []).map((marker) => marker.trim())])
+  const isMissing = (text: string): boolean => {
+    if (userMarkers.has(text)) return true
+    if (expect === 'verbatim') return false
+    return text === '?' || (isMissingMarker(text) && !listed.has(text))
+  }
   const present = [...cells.keys()].filter((text) => !isMissing(text))
   const sampleOf = (texts: readonly string[]): ColumnSample => ({
     ...request,
@@ -49,11 +52,15 @@ export function readColumn(
     !isMissingWord(text) || (expect === 'published' && /^[a-z ]{3,}$/i.test(text))
   const texts = present.filter(isValue)
   let parsed = parseColumn(sampleOf(texts), file)
-  const problemAt = (kind?: Problem['kind']): number =>
-    parsed?.cells.findIndex(
-      (cell, at) =>
-        typeof cell !== 'string' && cell.kind === (kind ?? cell.kind) && !listed.has(texts[at]!),
-    ) ?? -1
+  /** The first cell that is not listed and has a problem, or one of the given kind. */
+  const firstProblem = (kind?: Problem['kind']): { text: string; problem: Problem } | undefined => {
+    for (const [at, cell] of (parsed?.cells ?? []).entries()) {
+      const text = texts[at]!
+      if (typeof cell === 'string' || listed.has(text)) continue
+      if (kind === undefined || cell.kind === kind) return { text, problem: cell }
+    }
+    return undefined
+  }
 
   // The column stays text if all its values are listed, or if it may and a cell does not parse.
   const isRespelled = (cell: string | Problem, at: number): boolean => cell !== texts[at]
@@ -61,19 +68,17 @@ export function readColumn(
     notes.push('as the hierarchy or definition lists it')
     parsed = undefined
   }
-  const mayStayText = expect === 'published' || expect === 'category'
-  if (mayStayText && file.invalid !== 'missing' && problemAt('invalid') !== -1) {
-    const { line } = cells.get(texts[problemAt('invalid')]!)!
-    notes.push(
-      `as written, because line ${line} is no ${parsed!.type === 'integer' ? 'number' : parsed!.type}`,
-    )
+  const takesInvalidAsMissing = file.invalid === 'missing'
+  const mayStayText = (expect === 'published' || expect === 'category') && !takesInvalidAsMissing
+  const unparsed = mayStayText ? firstProblem('invalid') : undefined
+  if (unparsed !== undefined) {
+    const { line } = cells.get(unparsed.text)!
+    const type = parsed!.type === 'integer' ? 'number' : parsed!.type
+    notes.push(`as written, because line ${line} is no ${type}`)
     parsed = undefined
   }
-  const stopAt = problemAt(file.invalid === 'missing' ? 'ambiguous' : undefined)
-  if (stopAt !== -1) {
-    const text = texts[stopAt]!
-    throw refuse(request, parsed!.cells[stopAt] as Problem, text, cells.get(text)!)
-  }
+  const fatal = takesInvalidAsMissing ? firstProblem('ambiguous') : firstProblem()
+  if (fatal !== undefined) throw refuse(request, fatal.problem, fatal.text, cells.get(fatal.text)!)
 
   const values = Array.from({ length: cells.size }, () => '')
   const set = (text: string, value: string): void => {
@@ -140,6 +145,7 @@ function createRespeller(
   const expect = type === 'integer' || type === 'decimal' ? 'generalised' : type
   const weights = listed.map(() => 1)
   const standard = parseColumn({ name, expect, isDeclared: false, texts: listed, weights }, file)
+  // A key that two listed values share maps to undefined, so that neither is chosen.
   const byKey = new Map<string, string | undefined>()
   for (const [at, text] of listed.entries()) {
     const cell = standard?.cells[at]

@@ -28,8 +28,14 @@ interface Spelling {
   readonly time?: string | undefined
 }
 
+/**
+ * A time at the end of a date, such as `T09:30:00Z` or ` at 9:30 pm`. Its group leaves out the
+ * zone.
+ */
 const TIME =
   /(?:t|,? (?:at )?|(?<=\d{4}):)(\d{1,2}:[0-5]\d(?::[0-6]\d(?:[.,]\d+)?)?(?: ?[ap]\.?m\.?)?)(?: ?(?:z|uhr|utc|gmt|[a-z]{1,3}t))?(?: ?[+-]\d\d(?::?\d\d)?)?$/
+/** 0:00 or 12:00 a.m. */
+const MIDNIGHT = /^(?:[0:.,]+|12[0:.,]+ ?a.*)$/
 const WEEKDAY = /^(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*\.?,? /
 const LIFETIME_YEARS = 110
 /** Days from 1899-12-30, day 0 of Excel's 1900 system for dates since March 1900, to 1970-01-01. */
@@ -68,6 +74,7 @@ function parseSpelling(text: string): Spelling | undefined {
   return spelling && { ...spelling, time: time?.[1] }
 }
 
+/** Reads three numbers. Unless a four-digit year comes first, each possible order is kept. */
 function numericSpelling(text: string): Spelling | undefined {
   const match = /^(\d{1,4})([-/.]) ?(\d{1,2})\2 ?(\d{1,4})\.?$/.exec(text)
   if (match === null) return undefined
@@ -81,20 +88,23 @@ function numericSpelling(text: string): Spelling | undefined {
   return { orders: { dmy: [c, b, a], mdy: [c, a, b], ...(ymd && { ymd }) }, isDotted }
 }
 
+/** Reads a date with the name of its month, such as `31st of January 2025`. */
 function namedSpelling(text: string): Spelling | undefined {
   const bare = text.replaceAll(/(?<=\d)(?:st|nd|rd|th|er)\b| (?:of|de)(?= )/g, '')
   if (/[^\p{L}\d ,./-]/u.test(bare)) return undefined
   const [a = '', b = '', c = '', more] = bare.match(/\d+|\p{L}+/gu) ?? []
   if (more !== undefined) return undefined
-  const isYearFirst = /^\d{4}$/.test(a)
-  const isMonthFirst = !/^\d/.test(a)
-  const year = isYearFirst ? a : c
-  const name = isMonthFirst ? a : b
-  let day = a
-  if (isYearFirst) day = c
-  else if (isMonthFirst) day = b
-  const month = /^\d\d(?:\d\d)?$/.test(year) && /^\d\d?$/.test(day) ? monthOf(name) : undefined
+  const [year, name, day] = inYearMonthDayOrder(a, b, c)
+  const hasYearAndDay = /^\d\d(?:\d\d)?$/.test(year) && /^\d\d?$/.test(day)
+  const month = hasYearAndDay ? monthOf(name) : undefined
   return month === undefined ? undefined : { fixed: [year, month, day], note: 'month names' }
+}
+
+/** Orders the three words of `2025 Jan 31`, `Jan 31 2025` or `31 Jan 2025`. */
+function inYearMonthDayOrder(a: string, b: string, c: string): Parts {
+  if (/^\d{4}$/.test(a)) return [a, b, c]
+  const isMonthFirst = !/^\d/.test(a)
+  return isMonthFirst ? [c, a, b] : [c, b, a]
 }
 
 /** Whether the text is written like a date, even an impossible one. */
@@ -103,7 +113,7 @@ export const isDateLike = (text: string): boolean => parseSpelling(text) !== und
 /** Whether the text is a date with a time other than midnight. */
 export function hasTimeOfDay(text: string): boolean {
   const time = parseSpelling(text)?.time
-  return time !== undefined && !/^(?:[0:.,]+|12[0:.,]+ ?a.*)$/.test(time)
+  return time !== undefined && !MIDNIGHT.test(time)
 }
 
 /** The date of a text such as 20250131. */
@@ -112,6 +122,7 @@ export function parseCompactDate(text: string): string | undefined {
   return match === null ? undefined : isoDate([match[1]!, match[2]!, match[3]!], 0)
 }
 
+/** Writes a date if it exists. A two-digit year is the latest such year up to `latestYear`. */
 function isoDate([year, month, day]: Parts, latestYear: number): string | undefined {
   const full = year.length === 4 ? year : latestYear - ((latestYear - Number(year)) % 100)
   const text = `${full}-${month.padStart(2, '0')}-${day.padStart(2, '0')}`
@@ -161,15 +172,18 @@ export function readDates(texts: readonly string[], rules: DateRules): ParsedCel
   const notDate = invalid('a date')
 
   const readOther = (text: string): string | Problem => {
-    const known =
-      parseCompactDate(text) ?? (rules.partial === true ? parsePartial(text) : undefined)
-    if (known !== undefined || !SERIAL.test(text)) return known ?? notDate
+    const compact = parseCompactDate(text)
+    if (compact !== undefined) return compact
+    const period = rules.partial === true ? parsePartial(text) : undefined
+    if (period !== undefined) return period
+    if (!SERIAL.test(text)) return notDate
     if (rules.serials !== true) return invalid('a date', `; ${rules.serials}`)
     notes.add('spreadsheet day numbers')
     const days = Number(text.slice(0, 5)) - SERIAL_OF_EPOCH
     return new Date(days * DAY_MS).toISOString().slice(0, 10)
   }
 
+  // A cell is read if all orders that its column allows give one date.
   const read = ({ fixed, orders: ways = {}, note, time }: Spelling): string | Problem => {
     const readings = fixed
       ? [fixed]
@@ -181,7 +195,8 @@ export function readDates(texts: readonly string[], rules: DateRules): ParsedCel
     if (date === undefined) return notDate
     if (other !== undefined)
       return ambiguous('a date can be read in more than one order', ORDER_RULE)
-    if (readings[0]![0].length === 2) {
+    const [writtenYear] = readings[0]!
+    if (writtenYear.length === 2) {
       const couldBeOlder = rules.thisYear - Number(date.slice(0, 4)) + 100 <= LIFETIME_YEARS
       if (rules.isBirth === true && rules.latestYear === undefined && couldBeOlder) {
         return ambiguous(

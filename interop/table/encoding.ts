@@ -13,24 +13,42 @@ const UTF8_AS_WESTERN = /Ã[^\p{ASCII}]|â€/u
 function encodingOfStart(bytes: Uint8Array): string | undefined {
   const [a, b, c, d] = bytes
   if (a === 0xef && b === 0xbb && c === 0xbf) return 'utf-8'
-  if ((a === 0xff && b === 0xfe) || (a !== 0 && b === 0 && c !== 0 && d === 0)) return 'utf-16le'
-  if ((a === 0xfe && b === 0xff) || (a === 0 && b !== 0 && c === 0 && d !== 0)) return 'utf-16be'
+  if (a === 0xff && b === 0xfe) return 'utf-16le'
+  if (a === 0xfe && b === 0xff) return 'utf-16be'
+  // In UTF-16, every other byte of Latin text is zero.
+  if (a !== 0 && b === 0 && c !== 0 && d === 0) return 'utf-16le'
+  if (a === 0 && b !== 0 && c === 0 && d !== 0) return 'utf-16be'
   return undefined
+}
+
+/** Where the bytes end without a last UTF-8 character of several bytes, which may be cut off. */
+function endOfWholeCharacters(bytes: Uint8Array): number {
+  let end = bytes.length
+  while (end > 0 && bytes.length - end < 4 && bytes[end - 1]! >= 0x80) {
+    end--
+    const startsCharacter = bytes[end]! >= 0xc0
+    if (startsCharacter) break
+  }
+  return end
 }
 
 export class TableDecoder {
   private decoder: TextDecoder | undefined
+  /** Whether Windows-1252 is only assumed, so that the text must be checked for plausibility. */
   private isGuessed = false
-  private held: Uint8Array = new Uint8Array(0)
+  /** The end of the last chunk, which may be part of a character, while no decoder is chosen. */
+  private pending: Uint8Array = new Uint8Array(0)
   private line = 1
-  private readonly named: string | undefined
+  /** The user's encoding, for a file that turns out not to be UTF-8. */
+  private readonly fallback: string | undefined
 
   /** `start` is the file's first bytes. `encoding` applies unless it is UTF-8 or has a byte order mark. */
   constructor(start: Uint8Array, encoding?: string) {
-    const isWide = encoding?.startsWith('utf-16') === true
-    const known = encodingOfStart(start) ?? (isWide && start.includes(0) ? encoding : undefined)
-    this.named = isWide ? undefined : encoding
-    if (known !== undefined) this.decoder = new TextDecoder(known, { fatal: true })
+    const namesUtf16 = encoding?.startsWith('utf-16') === true
+    const confirmedUtf16 = namesUtf16 && start.includes(0) ? encoding : undefined
+    const certain = encodingOfStart(start) ?? confirmedUtf16
+    this.fallback = namesUtf16 ? undefined : encoding
+    if (certain !== undefined) this.decoder = new TextDecoder(certain, { fatal: true })
   }
 
   get encoding(): string {
@@ -68,19 +86,12 @@ export class TableDecoder {
 
   /** Chooses the decoder at the first byte beyond ASCII. Returns the bytes to decode now. */
   private detect(chunk: Uint8Array, isLast: boolean): Uint8Array {
-    const bytes = Buffer.concat([this.held, chunk])
-    let whole = bytes.length
-    // Leave out a last character that may be cut off.
-    if (!isLast) {
-      while (whole > 0 && bytes.length - whole < 4 && bytes[whole - 1]! >= 0x80) {
-        whole--
-        if (bytes[whole]! >= 0xc0) break
-      }
-    }
-    const judged = bytes.subarray(0, whole)
-    this.held = bytes.subarray(whole)
-    if (isAscii(judged)) return judged
-    const encoding = isUtf8(judged) ? 'utf-8' : this.named
+    const bytes = Buffer.concat([this.pending, chunk])
+    const end = isLast ? bytes.length : endOfWholeCharacters(bytes)
+    const whole = bytes.subarray(0, end)
+    this.pending = bytes.subarray(end)
+    if (isAscii(whole)) return whole
+    const encoding = isUtf8(whole) ? 'utf-8' : this.fallback
     this.isGuessed = encoding === undefined
     this.decoder = new TextDecoder(encoding ?? 'windows-1252', { fatal: true })
     return bytes

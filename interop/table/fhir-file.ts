@@ -5,6 +5,8 @@ import { errorCode, SteleError } from '../../primitives/error.ts'
 /** Deflate expands at most about a thousandfold, which bounds what this much unpacks to. */
 const PACKED_BYTES = 4096
 const HEAD_BYTES = 64 * 1024
+/** The start of a JSON object, or of a list of them, after any byte order mark. */
+const JSON_OBJECT_START = /^(?:\xef\xbb\xbf|\xff\xfe|\xfe\xff)?[\s[]*\{\s*"/
 
 /** Throws `TABLE_IS_FHIR` if a file that starts with these bytes is FHIR JSON or NDJSON. */
 export function refuseFhir(start: Uint8Array): void {
@@ -12,11 +14,8 @@ export function refuseFhir(start: Uint8Array): void {
   const head = Buffer.from(unpacked(start).subarray(0, HEAD_BYTES))
     .toString('latin1')
     .replaceAll('\0', '')
-  if (
-    !/^(?:\xef\xbb\xbf|\xff\xfe|\xfe\xff)?[\s[]*\{\s*"/.test(head) ||
-    !/"resourceType"\s*:/.test(head)
-  )
-    return
+  const isFhir = JSON_OBJECT_START.test(head) && /"resourceType"\s*:/.test(head)
+  if (!isFhir) return
   throw new SteleError({
     code: 'TABLE_IS_FHIR',
     message: 'the file is FHIR, not a table; make a table from it with `stele deidentify`',

@@ -40,10 +40,11 @@ export class TableLayout {
   private readonly ordinaryLabels = new Set<string>()
   private readonly sums = new ColumnSums()
   private header: readonly string[] = []
+  /** The number of columns up to the last one that has a name. */
   private namedWidth = 0
   private firstWidth: number | undefined
-  private emptyLine = 0
-  private dataLine = 0
+  private lastEmptyLine = 0
+  private lastDataLine = 0
   rows = 0
 
   constructor(sink: RowSink, options: RecordOptions) {
@@ -59,7 +60,7 @@ export class TableLayout {
     if (this.head === undefined) return this.addBelowHeader({ cells, line })
     if (this.head.length === 0 && filledCount(cells) === 0) return this.skip('empty', line)
     this.head.push({ cells, line })
-    if (this.head.length === HEAD_ROWS) this.settleHeader(this.head)
+    if (this.head.length === HEAD_ROWS) this.chooseHeader(this.head)
   }
 
   /** Throws `TABLE_EMPTY` if the file had no rows at all. */
@@ -68,15 +69,16 @@ export class TableLayout {
       const details = { rule: 'a table has a header and at least one row' }
       throw new SteleError({ code: 'TABLE_EMPTY', message: 'the file is empty', details })
     }
-    if (this.head !== undefined) this.settleHeader(this.head)
+    if (this.head !== undefined) this.chooseHeader(this.head)
     for (const { kind, line } of this.tail) this.skip(kind, line)
   }
 
   /** Finds the header among the first rows, and then passes on the rows below it. */
-  private settleHeader(head: readonly Row[]): void {
+  private chooseHeader(head: readonly Row[]): void {
     this.head = undefined
     const { columns, names } = this.options
     const rows = head.map(({ cells }) => cells)
+    // If the user names the columns, the file has no header, and every row lies below position -1.
     const at = columns === undefined ? findHeader(rows, names).at : -1
     this.header = columns ?? rows[at]!
     this.namedWidth = this.header.findLastIndex((name) => name !== '') + 1
@@ -100,21 +102,23 @@ export class TableLayout {
     }
   }
 
+  /**
+   * Skips an empty row, a repeated header or a subtotal. A row that may be a total or a footer is
+   * held back until more data or the end shows what it is. A row's label is its first filled cell.
+   */
   private addBelowHeader(row: Row): void {
     const { cells, line } = row
     const label = cells.find((cell) => cell !== '')
     if (label === undefined) {
-      this.emptyLine = line
+      this.lastEmptyLine = line
       return this.skip('empty', line)
     }
-    if (this.namedWidth > 1 && this.header.every((name, at) => name === (cells[at] ?? ''))) {
-      return this.skip('repeated header', line)
-    }
+    if (this.repeatsHeader(cells)) return this.skip('repeated header', line)
     if (this.isSubtotal(cells, label)) {
       this.sums.startGroup()
       return this.skip('totals', line)
     }
-    const kind = this.tail.length < HEAD_ROWS ? this.closingKind(cells, label) : undefined
+    const kind = this.tail.length < HEAD_ROWS ? this.kindIfLast(cells, label) : undefined
     if (kind !== undefined) {
       this.tail.push({ ...row, kind })
       return
@@ -139,17 +143,23 @@ export class TableLayout {
     )
   }
 
+  private repeatsHeader(cells: readonly string[]): boolean {
+    return this.namedWidth > 1 && this.header.every((name, at) => name === (cells[at] ?? ''))
+  }
+
   /** What the row is if it stands at the end of the table. */
-  private closingKind(cells: readonly string[], label: string): 'totals' | 'footer' | undefined {
+  private kindIfLast(cells: readonly string[], label: string): 'totals' | 'footer' | undefined {
     if (this.namedWidth < 2 || this.ordinaryLabels.has(label)) return undefined
     if (TOTAL.test(label) || STATISTIC.test(label)) {
       const isSummary = TOTAL_ALONE.test(label) || filledCount(cells) < this.namedWidth
       if (isSummary && hasOnlyFigures(cells, label)) return 'totals'
     }
     if (cells[0] === '' && this.sums.areIn(cells)) return 'totals'
-    if (cells[0] !== label || cells.findLastIndex((cell) => cell !== '') > 0) return undefined
-    const isApart = this.rows > 0 && this.emptyLine > this.dataLine && label.includes(' ')
-    return isApart || NOTE.test(label) ? 'footer' : undefined
+    const hasOnlyFirstCell = cells.findLastIndex((cell) => cell !== '') === 0
+    if (!hasOnlyFirstCell) return undefined
+    const followsEmptyRow = this.rows > 0 && this.lastEmptyLine > this.lastDataLine
+    const isSeparatePhrase = followsEmptyRow && label.includes(' ')
+    return isSeparatePhrase || NOTE.test(label) ? 'footer' : undefined
   }
 
   /**
@@ -184,7 +194,7 @@ export class TableLayout {
         details: { line, rowsMax: CSV_LIMITS.rowsMax, rule: 'split the table' },
       })
     }
-    this.dataLine = line
+    this.lastDataLine = line
     this.sums.add(cells)
     this.sink.onRow(cells, line)
   }

@@ -24,11 +24,17 @@ const DIGITS_MAX = 15
 const LENGTH_MAX = 128
 const PLAIN = /^-?(?:0|[1-9]\d*)(?:\.\d+)?$/
 
+/**
+ * Matches a number. Its groups are the sign, the whole part, its thousands separator, the places
+ * and the exponent.
+ */
 const grammar = (mark: string, group: string): RegExp =>
   new RegExp(
     `^([-+]?)(\\d*|[1-9]\\d{0,2}([${group} '’])\\d{3}(?:\\3\\d{3})*)(?:[${mark}](\\d+))?(?:e([-+]?\\d{1,2}))?$`,
     'i',
   )
+/** What may separate thousands beside each decimal mark. */
+const THOUSANDS_SEPARATORS = { point: /[, '’]/, comma: /[. '’]/ }
 const GRAMMARS = { point: grammar('.', ','), comma: grammar(',', '.') }
 
 /** The number without exponent or grouping and with a decimal point, if the text is one. */
@@ -40,6 +46,7 @@ export function parseNumber(text: string, mark: DecimalMark): string | undefined
   const [, sign, grouped = '', , places = '', exponent] = match
   const whole = grouped.replaceAll(/\D/g, '')
   if (whole + places === '') return undefined
+  // The exponent moves the point, and zeros fill the gap on either side.
   const point = whole.length + Number(exponent ?? 0)
   const digits = '0'.repeat(Math.max(0, -point)) + (whole + places).padEnd(point, '0')
   const cut = Math.max(0, point)
@@ -105,14 +112,17 @@ export function readNumbers(written: readonly string[], rules: NumberRules): Par
   if (unit !== undefined) notes.add(`unit ${unit} removed`)
   const proven = rules.decimal === undefined ? provenMarks(texts) : [rules.decimal]
   const notNumber = invalid(rules.wholeOnly === true ? 'a whole number' : 'a number')
+  /** The mark for a cell such as 1.234. Undefined if the column proves both, or nothing tells. */
+  const markOfColumn = (text: string): DecimalMark | undefined => {
+    if (proven.length === 0) return rules.assumed?.(text)
+    return proven.length === 1 ? proven[0] : undefined
+  }
   const read = (text: string): string | Problem => {
     const point = rules.decimal === 'comma' ? undefined : parseNumber(text, 'point')
     const comma = rules.decimal === 'point' ? undefined : parseNumber(text, 'comma')
-    let mark: DecimalMark | undefined = point === undefined ? 'comma' : 'point'
-    if (point !== undefined && comma !== undefined && point !== comma) {
-      if (proven.length === 0) mark = rules.assumed?.(text)
-      else mark = proven.length === 1 ? proven[0] : undefined
-    }
+    const hasTwoReadings = point !== undefined && comma !== undefined && point !== comma
+    const onlyMark = point === undefined ? 'comma' : 'point'
+    const mark = hasTwoReadings ? markOfColumn(text) : onlyMark
     if (mark === undefined) {
       return ambiguous(
         'a number may have a decimal mark or a thousands separator',
@@ -122,7 +132,7 @@ export function readNumbers(written: readonly string[], rules: NumberRules): Par
     const number = mark === 'point' ? point : comma
     if (number === undefined) return notNumber
     if (number.includes('.')) notes.add(`decimal ${mark}`)
-    if ((mark === 'point' ? /[, '’]/ : /[. '’]/).test(text)) notes.add('thousands separators')
+    if (THOUSANDS_SEPARATORS[mark].test(text)) notes.add('thousands separators')
     return number
   }
   const evened = evenPlaces(texts.map(read), texts, rules)
@@ -130,6 +140,7 @@ export function readNumbers(written: readonly string[], rules: NumberRules): Par
   let { cells } = evened
   const isFraction = (cell: string | Problem): boolean =>
     typeof cell === 'string' && /\.\d*[1-9]/.test(cell)
+  // Refuse fractions where they are not allowed. If none is left, a final `.0` may go.
   if (rules.wholeOnly === true) cells = cells.map((cell) => (isFraction(cell) ? notNumber : cell))
   if ((rules.simplify === true || rules.wholeOnly === true) && !cells.some(isFraction)) {
     cells = cells.map((cell) => (typeof cell === 'string' ? cell.replace(/\.0+$/, '') : cell))
@@ -164,6 +175,18 @@ function withoutUnit(texts: readonly string[]): {
   return { texts: bare, unit: common }
 }
 
+/** Rounds to 7 digits if the number is a 32-bit float of those, and else to 12. Drops final zeros. */
+function withoutFloatNoise(number: string, placesMax: number): string {
+  const exact = Number(number)
+  const single = Number(exact.toPrecision(7))
+  const short = Math.fround(single) === exact ? single : Number(exact.toPrecision(12))
+  return short
+    .toFixed(Math.min(placesMax, Math.max(0, 12 - wholeDigitsOf(number))))
+    .replace(/(\.\d*?)0+$/, '$1')
+    .replace(/\.$/, '')
+    .replace(/^-0$/, '0')
+}
+
 /**
  * Rounds floating-point noise away if the column has too many digits. A whole number that has lost
  * its written form (rounded, with an exponent, or in a workbook) gets the places of its neighbours.
@@ -182,23 +205,17 @@ function evenPlaces(
     if (!isTooLong || typeof cell !== 'string' || !cell.includes('.')) return cell
     if (placesOf(cell) <= Math.min(placesMax, 9)) return cell
     wasRounded = true
-    const exact = Number(cell)
-    const single = Number(exact.toPrecision(7))
-    const short = Math.fround(single) === exact ? single : Number(exact.toPrecision(12))
-    return short
-      .toFixed(Math.min(placesMax, Math.max(0, 12 - wholeDigitsOf(cell))))
-      .replace(/(\.\d*?)0+$/, '$1')
-      .replace(/\.$/, '')
-      .replace(/^-0$/, '0')
+    return withoutFloatNoise(cell, placesMax)
   })
-  const fewest = rounded.reduce(
-    (min, cell) => (typeof cell === 'string' ? Math.min(min, placesOf(cell) || min) : min),
-    Infinity,
-  )
+  const fewestPlaces = rounded
+    .flatMap((cell) => (typeof cell === 'string' ? placesOf(cell) : []))
+    .filter((places) => places > 0)
+    .reduce((min, places) => Math.min(min, places), Infinity)
+  // Neighbours with more than two places, or none, give no pattern to follow.
   const padded = rounded.map((cell, at) => {
-    if (typeof cell !== 'string' || cell.includes('.') || fewest > 2) return cell
+    if (typeof cell !== 'string' || cell.includes('.') || fewestPlaces > 2) return cell
     const isRespelled = typed === true || cell !== cells[at] || /e/i.test(texts[at]!)
-    return isRespelled ? `${cell}.${'0'.repeat(fewest)}` : cell
+    return isRespelled ? `${cell}.${'0'.repeat(fewestPlaces)}` : cell
   })
   return { cells: padded, wasRounded }
 }

@@ -7,6 +7,8 @@ import { wordsOfName } from './text.ts'
 export const BRITISH_POSTCODE = /^([A-Z]{1,2})(\d[A-Z\d]??)(?: ?(\d[A-Z]{2}))?$/
 const NAME =
   /(?:zip(?: ?codes?)?|post(?:al)? ?codes?|\bpostal|\bplz|postleitzahl)(?: (?:\d|cd|home|work|patient|res|residence))?$/
+const LIKE_THE_OTHERS = 'a postcode like the others'
+/** With or without its separator. It may have lost leading zeros. */
 const ZIP_PLUS_FOUR = /^(\d{3,5})[- ]\d{4}$|^(\d{4,5})\d{4}$/
 
 export const isPostcodeName = (name: string): boolean => NAME.test(wordsOfName(name))
@@ -36,32 +38,43 @@ export function readPostcodes(
   const rowsWith = (test: (text: string) => boolean): number =>
     texts.reduce((sum, text, at) => sum + (test(text) ? weights[at]! : 0), 0)
   const half = rowsWith(() => true) / 2
-  const commonLength = (codes: readonly string[]): number => {
-    const rows = new Map<number, number>()
-    for (const [at, { length }] of codes.entries()) {
-      rows.set(length, (rows.get(length) ?? 0) + weights[at]!)
-    }
-    return [...rows].sort((a, b) => b[1] - a[1] || b[0] - a[0])[0]?.[0] ?? 0
-  }
 
   const isZip = (text: string): boolean => /^\d{5}(?:[- ]?\d{4})?$/.test(text)
   const zips = rowsWith(isZip)
   const others = rowsWith((text) => !isZip(text) && !/^\d{3,4}$/.test(text))
-  if (rules.zip !== undefined || (zips > 0 && zips >= others))
-    return readZips(texts, zips > 0, rules)
+  const areMostlyZips = zips > 0 && zips >= others
+  if (rules.zip !== undefined || areMostlyZips) return readZips(texts, zips > 0, rules)
+  if (rowsWith((text) => BRITISH_POSTCODE.test(text)) > half) return readBritish(texts)
+  return readCodesOfOneLength(texts, weights)
+}
 
-  const notCode = invalid('a postcode like the others')
-  if (rowsWith((text) => BRITISH_POSTCODE.test(text)) > half) {
-    const cells = texts.map((text) => {
-      const [, area, district, inward] = BRITISH_POSTCODE.exec(text) ?? []
-      return area === undefined ? notCode : `${area}${district}${inward ? ` ${inward}` : ''}`
-    })
-    return { type: 'postcode', cells, notes: ['British'] }
+function readBritish(texts: readonly string[]): ParsedCells {
+  const notCode = invalid(LIKE_THE_OTHERS)
+  const cells = texts.map((text) => {
+    const [, area, district, inward] = BRITISH_POSTCODE.exec(text) ?? []
+    if (area === undefined) return notCode
+    return inward ? `${area}${district} ${inward}` : `${area}${district}`
+  })
+  return { type: 'postcode', cells, notes: ['British'] }
+}
+
+/** The length that most rows have. In a tie, the greater one. */
+function commonLength(codes: readonly string[], weights: readonly number[]): number {
+  const rows = new Map<number, number>()
+  for (const [at, { length }] of codes.entries()) {
+    rows.set(length, (rows.get(length) ?? 0) + weights[at]!)
   }
+  const ranked = [...rows].map(([length, count]) => ({ length, count }))
+  ranked.sort((a, b) => b.count - a.count || b.length - a.length)
+  return ranked[0]?.length ?? 0
+}
 
+/** Accepts the codes of the usual length. A number that is one digit short gets a leading zero. */
+function readCodesOfOneLength(texts: readonly string[], weights: readonly number[]): ParsedCells {
+  const notCode = invalid(LIKE_THE_OTHERS)
   const isEven = texts.every((text) => text.length === texts[0]!.length)
   const codes = isEven ? texts : texts.map((text) => text.replaceAll(/[ -]/g, ''))
-  const length = commonLength(codes)
+  const length = commonLength(codes, weights)
   const notes = new Set<string>()
   const cells = codes.map((code) => {
     if (code.length === length && isPostcodeLike(code)) return code
@@ -72,7 +85,12 @@ export function readPostcodes(
   return { type: 'postcode', cells, notes: [...notes] }
 }
 
-function readZips(texts: readonly string[], hasWhole: boolean, rules: PostcodeRules): ParsedCells {
+/** Cuts ZIP+4 codes to five digits, and restores lost leading zeros where that is certain. */
+function readZips(
+  texts: readonly string[],
+  hasFullZips: boolean,
+  rules: PostcodeRules,
+): ParsedCells {
   const notes = new Set<string>()
   const rule = `if these are ZIP codes that lost their leading zeros, pass --type ${rules.name}=zip`
   const cells = texts.map((text): string | Problem => {
@@ -83,8 +101,8 @@ function readZips(texts: readonly string[], hasWhole: boolean, rules: PostcodeRu
     if (code.length === 5) return code
     if (rules.zip !== 'declared' && long === null) {
       // Without a whole code beside it, three digits are a ZIP area and four may be foreign.
-      if (code.length === 3 && !hasWhole) return code
-      if (code.length === 3 || !hasWhole || code.startsWith('0')) {
+      if (code.length === 3 && !hasFullZips) return code
+      if (code.length === 3 || !hasFullZips || code.startsWith('0')) {
         return ambiguous('a postcode has fewer than five digits', rule)
       }
     }

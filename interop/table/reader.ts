@@ -62,10 +62,14 @@ class IntegerList {
   }
 }
 
-interface Collected extends ColumnRequest {
+/** A column while the file is scanned. */
+interface CollectedColumn extends ColumnRequest {
+  /** Whether the user named its type with `--type`. */
   readonly isDeclared: boolean
   readonly position: number
+  /** Its distinct cells, by their text. */
   readonly cells: Map<string, Occurrence>
+  /** For each row, the `Occurrence.code` of its cell. */
   readonly codes: IntegerList
 }
 
@@ -93,7 +97,7 @@ export async function readTable(
   options: ReadOptions = {},
 ): Promise<ReadTable> {
   let names: string[] = []
-  let collected: Collected[] = []
+  let collected: CollectedColumn[] = []
   const lines = new IntegerList()
   let row = 0
   const scanned = await scanRows(chunks, request, options, {
@@ -147,11 +151,15 @@ function columnOf(
   return { name, position, valueAt: (row) => values[codes[row]!]! }
 }
 
+/**
+ * Finds the requested columns in the header, and adds the further ones that `other` asks for. A
+ * type that the user has declared replaces the expected one.
+ */
 function chooseColumns(
   header: readonly string[],
   { columns, required = [], other }: TableRequest,
   { type = [] }: ReadOptions,
-): Collected[] {
+): CollectedColumn[] {
   const chosen = columns.map((column) => ({ ...column, position: positionOf(header, column.name) }))
   refuseSharedColumns([
     ...chosen,
@@ -160,16 +168,17 @@ function chooseColumns(
   for (const [position, name] of header.entries()) {
     const isTaken = chosen.some((column) => column.position === position)
     const expect = isTaken || name === '' ? undefined : other?.(name)
-    if (expect !== undefined && positionsOf(header, name)[0] === position)
-      chosen.push({ name, expect, position })
+    if (expect === undefined) continue
+    const isFirstOfItsName = positionsOf(header, name)[0] === position
+    if (isFirstOfItsName) chosen.push({ name, expect, position })
   }
   const declared = new Map(type.map(([name, each]) => [positionOf(header, name), each]))
   return chosen.map((column) => {
-    const own = declared.get(column.position)
+    const declaredType = declared.get(column.position)
     return {
       ...column,
-      expect: own ?? column.expect,
-      isDeclared: own !== undefined,
+      expect: declaredType ?? column.expect,
+      isDeclared: declaredType !== undefined,
       cells: new Map(),
       codes: new IntegerList(),
     }
@@ -200,7 +209,7 @@ function refuseSharedColumns(columns: readonly { name: string; position: number 
  */
 function assumedMark(
   { format, separator }: FileFormat,
-  columns: readonly Collected[],
+  columns: readonly CollectedColumn[],
 ): (text: string) => DecimalMark | undefined {
   let proven: Set<DecimalMark> | undefined
   return (text) => {

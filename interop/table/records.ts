@@ -88,6 +88,7 @@ async function readText(
 ): Promise<FileFormat> {
   const decoder = new TableDecoder(start, options.encoding)
   const text = decoder.decode(start, false)
+  // Excel lets a first line such as `sep=;` declare the separator.
   const declared = /^"?sep=([^\r\n])"?[,;\t ]*(?:\r\n?|\n)/i.exec(text)
   const sample = text.slice(declared?.[0].length ?? 0)
   const delimiter = options.delimiter ?? declared?.[1] ?? detectDelimiter(sample, options)
@@ -107,10 +108,16 @@ async function readText(
 /** Cleans a cell, and undoes what protects it from spreadsheets: our apostrophe, and `="02134"`. */
 function cleanCell(cell: string): string {
   if (cell[0] === "'") return cleanText(restoreCell(cell))
-  return cleanText(cell[0] === '=' ? (/^="([^"]*)"$/.exec(cell)?.[1] ?? cell) : cell)
+  if (cell[0] !== '=') return cleanText(cell)
+  const quoted = /^="([^"]*)"$/.exec(cell)?.[1]
+  return cleanText(quoted ?? cell)
 }
 
-/** The separator that reveals most of the names, then the one that splits the lines most evenly. */
+/**
+ * Picks the separator that reveals most of the requested names. In a tie, the usual separator wins
+ * if it splits most rows evenly, then the one that splits most rows evenly, then the one with most
+ * columns.
+ */
 function detectDelimiter(text: string, { names, columns, usualDelimiter }: RecordOptions): string {
   const candidates = CSV_DELIMITERS.map((delimiter) => {
     const rows: string[][] = parse(text.slice(0, SAMPLE_BYTES), {
@@ -127,11 +134,16 @@ function detectDelimiter(text: string, { names, columns, usualDelimiter }: Recor
     const { at, matches } = findHeader(rows, columns === undefined ? names : [])
     const width = columns?.length ?? rows[at]?.length ?? 0
     const splits = width > 1 || matches > 0 || columns !== undefined
-    const even = splits ? rows.filter((cells) => cells.length === width).length : 0
-    const isUsual = delimiter === usualDelimiter && even * 2 > rows.length
-    return { delimiter, rank: [matches, Number(isUsual), even, width] }
+    const evenRows = splits ? rows.filter((cells) => cells.length === width).length : 0
+    const isUsual = delimiter === usualDelimiter && evenRows * 2 > rows.length
+    return { delimiter, matches, isUsual, evenRows, width }
   })
-  const byRank = (a: readonly number[], b: readonly number[]): number =>
-    a.map((value, at) => b[at]! - value).find((difference) => difference !== 0) ?? 0
-  return candidates.toSorted((a, b) => byRank(a.rank, b.rank))[0]!.delimiter
+  const [best] = candidates.toSorted(
+    (a, b) =>
+      b.matches - a.matches ||
+      Number(b.isUsual) - Number(a.isUsual) ||
+      b.evenRows - a.evenRows ||
+      b.width - a.width,
+  )
+  return best!.delimiter
 }

@@ -1,5 +1,6 @@
 /** Blanks, letter case and missing-value markers in cells and column names. */
 
+/** Anything but printable ASCII, or a blank at either end. */
 const UNUSUAL = /[^\x21-\x7e ]|^ | $/
 /** Normalizing a run of accents is quadratic, so a grapheme joiner (U+034F) cuts it after 30. */
 const ACCENT = String.raw`[[\p{M}\uff9e\uff9f]--\u034f]`

@@ -29,13 +29,12 @@ export function workbookTooLarge(bound: string): SteleError {
 export function checkedWorkbook(bytes: Uint8Array): Uint8Array {
   const parts = unpack(bytes, listParts(bytes))
   const formats = digitFormats(parts.get('xl/styles.xml')?.toString() ?? '')
-  // The library knows only one spelling of the 1904 date system.
+  // The library knows only one spelling of the 1904 date system, so the other is rewritten.
   const book = parts.get('xl/workbook.xml')?.toString() ?? ''
   parts.set('xl/workbook.xml', Buffer.from(book.replace('date1904="true"', 'date1904="1"')))
   const { sheetsMax } = WORKBOOK_LIMITS
-  if (book.split(/[<:]sheet\s/, sheetsMax + 2).length > sheetsMax + 1) {
-    throw workbookTooLarge(`${sheetsMax} sheets`)
-  }
+  const sheetCount = book.split(/[<:]sheet\s/, sheetsMax + 2).length - 1
+  if (sheetCount > sheetsMax) throw workbookTooLarge(`${sheetsMax} sheets`)
   let cells = 0
   for (const [name, part] of parts) {
     if (!part.includes('sheetData')) continue
@@ -57,6 +56,7 @@ function listParts(bytes: Uint8Array): Set<string> {
   const names = new Set<string>()
   let count = 0
   let size = 0
+  // The filter sees each entry of the directory, and declines it, so that nothing is unpacked.
   unzipSync(bytes, {
     filter: ({ name, originalSize }) => {
       count++
@@ -106,15 +106,18 @@ function unpack(bytes: Uint8Array, names: ReadonlySet<string>): Map<string, Buff
 
 const ATTRIBUTE = /\s+([^\s<>="']+)\s*=\s*(?:"([^"<]*)"|'([^'<]*)')/y
 const TAG_END = /\s*(\/?)>/y
+/** The start of a `row` or `c` (cell) tag, with any namespace prefix. */
+const ROW_OR_CELL = /<(?:[^\s<>:/]*:)?(row|c)(?=[\s/>])/g
 
-/** The attribute `r` of the tag whose name ends at `from`. */
+/** Reads the tag whose name ends at `from`: its address (`r`, such as B7), and whether it is empty. */
 function addressAt(xml: string, from: number): { address: string; isEmpty: boolean } {
   let address: string | undefined
   ATTRIBUTE.lastIndex = from
   TAG_END.lastIndex = from
   for (let match = ATTRIBUTE.exec(xml); match !== null; match = ATTRIBUTE.exec(xml)) {
     TAG_END.lastIndex = ATTRIBUTE.lastIndex
-    if (match[1] === 'xmlns:r' || !/(?:^|:)r$/.test(match[1]!)) continue
+    const isAddress = match[1] !== 'xmlns:r' && /(?:^|:)r$/.test(match[1]!)
+    if (!isAddress) continue
     if (address !== undefined) throw new Error('a row or cell has two addresses')
     address = match[2] ?? match[3]
   }
@@ -126,9 +129,9 @@ function addressAt(xml: string, from: number): { address: string; isEmpty: boole
 /** Counts the cells that the library will allocate: the whole rectangle up to the sheet's last value. */
 function countAllocatedCells(xml: string): number {
   let row = 0
-  let rows = 0
+  let lastFilledRow = 0
   let columns = 0
-  for (const { 0: start, 1: name, index } of xml.matchAll(/<(?:[^\s<>:/]*:)?(row|c)(?=[\s/>])/g)) {
+  for (const { 0: start, 1: name, index } of xml.matchAll(ROW_OR_CELL)) {
     const { address, isEmpty } = addressAt(xml, index + start.length)
     const [, letters, digits] = /^([A-Z]*)(\d*)$/.exec(address) ?? []
     if (letters === undefined) throw new Error('an address is malformed')
@@ -138,17 +141,18 @@ function countAllocatedCells(xml: string): number {
     let column = 0
     for (const letter of letters) column = column * 26 + letter.charCodeAt(0) - 64
     if (column > CSV_LIMITS.columnsMax) throw workbookTooLarge(`${CSV_LIMITS.columnsMax} columns`)
-    rows = row
+    lastFilledRow = row
     columns = Math.max(columns, column)
   }
   // It also makes the empty rows below that, but drops them, so they count for less.
-  return Math.max(rows * columns, row / 4)
+  return Math.max(lastFilledRow * columns, row / 4)
 }
 
 /** By style number, the formats that only add zeros, such as `00000` and `0.00`. */
 function digitFormats(styles: string): Map<string, string> {
   const attribute = (tag: string, name: string): string =>
     new RegExp(`\\s${name}="([^"]*)"`).exec(tag)?.[1] ?? ''
+  // Format 2 is built in, so the file does not define it.
   const codes = new Map([['2', '0.00']])
   for (const [tag] of styles.matchAll(/<(?:\w+:)?numFmt\s[^<>]*>/g)) {
     codes.set(attribute(tag, 'numFmtId'), attribute(tag, 'formatCode'))
@@ -167,12 +171,15 @@ function digitFormats(styles: string): Map<string, string> {
  * and ISO dates, which it would move by the local time zone.
  */
 function asDisplayed(xml: string, formats: ReadonlyMap<string, string>): string {
+  // Cells of the types `d` (date) and `e` (error) become strings.
   const withErrors = xml.replaceAll(/(<(?:\w+:)?c [^<>]{0,200}?)t="[de]"/g, '$1t="str"')
   if (formats.size === 0) return withErrors
   const numbers = /(<c [^<>]*>)<v>(\d+)(?:\.(\d+))?<\/v>/g
   return withErrors.replaceAll(numbers, (cell, tag: string, whole: string, places?: string) => {
     const format = formats.get(/ s="(\d+)"/.exec(tag)?.[1] ?? '')
-    if (format === undefined || / t="(?!n")/.test(tag)) return cell
+    if (format === undefined) return cell
+    const hasOtherTypeThanNumber = / t="(?!n")/.test(tag)
+    if (hasOtherTypeThanNumber) return cell
     const [before = '', after = ''] = format.split('.')
     const fraction = (places ?? '').padEnd(after.length, '0')
     return `${tag}<v>${whole.padStart(before.length, '0')}${fraction && `.${fraction}`}</v>`

@@ -39,7 +39,7 @@ export async function readWorkbook(
 
 async function parseSheets(bytes: Uint8Array, { decimal }: RecordOptions): Promise<Sheet[]> {
   const parseNumber = (stored: string): string => {
-    // Excel stores 17 digits and shows 15.
+    // Excel stores 17 digits and shows 15, so a longer fraction is rounded to what it shows.
     const isExact = /^-?\d+$/.test(stored) || (stored.length <= 15 && !/e/i.test(stored))
     const text = isExact ? stored : String(Number(Number(stored).toPrecision(15)))
     return decimal === 'comma' ? text.replace('.', ',') : text
@@ -106,6 +106,7 @@ function chooseSheet(sheets: readonly Sheet[], { sheet: name, names }: RecordOpt
   return best[0] ?? { sheet: '', data: [] }
 }
 
+/** Writes a cell as text, with a date as `YYYY-MM-DD` and a time as `hh:mm:ss`. */
 function cellText(value: unknown): string {
   if (value === null || value === undefined) return ''
   if (typeof value === 'boolean') return value ? 'TRUE' : 'FALSE'
@@ -114,6 +115,7 @@ function cellText(value: unknown): string {
   const moment = new Date(Math.round(value.getTime() / 1000) * 1000)
   if (Number.isNaN(moment.getTime())) return '#NUM!'
   const [day = '', time = ''] = moment.toISOString().slice(0, -5).split('T')
+  // A time without a date falls on day 0 of Excel's calendar.
   if (day === '1899-12-30') return time
   return time === '00:00:00' ? day : `${day} ${time}`
 }

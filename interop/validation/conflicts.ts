@@ -54,6 +54,10 @@ const CODINGS_MAX = 8
 
 const keyOf = ({ source, record }: Recorded): string => `${source}\n${record}`
 
+const spansSources = ({ records }: Finding): boolean =>
+  records.some(({ source }) => source !== records[0]!.source)
+
+/** Lists the contradictions and duplicates between sources, once for each kind and set of records. */
 export function findConflicts(
   resources: readonly SourcedResource[],
   options: ReadOptions = { nowMs: Date.now() },
@@ -71,14 +75,14 @@ export function findConflicts(
       return buildFinding('observation-value', headline, same, ({ value }) => value)
     }),
     ...findDuplicates(all),
-  ].filter(({ records }) => records.some(({ source }) => source !== records[0]!.source))
-  const places = new Map(entries.map((each, at) => [keyOf(each), at]))
+  ].filter(spansSources)
+  const positions = new Map(entries.map((each, at) => [keyOf(each), at]))
   return firstOfEach(findings, ({ kind, records }) => kind + records.map(keyOf).join()).map(
     ({ kind, records, message }) => {
-      const own = [...new Set(records.map((each) => places.get(keyOf(each))!))]
+      const involved = [...new Set(records.map((each) => positions.get(keyOf(each))!))]
       return {
         kind,
-        references: own.sort((a, b) => a - b).map((at) => entries[at]!.record),
+        references: involved.sort((a, b) => a - b).map((at) => entries[at]!.record),
         message,
       }
     },
@@ -164,9 +168,8 @@ function duplicateKeys(reading: RecordFacts): { headline: string; key: string }[
     .map((parts) => duplicateKey('identifier', parts))
   const date = recordDate(type, json)
   if (date === undefined) return byIdentifier
-  const instant = date.includes('T') ? Date.parse(date) : NaN
   const content = [
-    instant || date,
+    comparableDate(date),
     type === 'Observation' ? value : '',
     hasFlag(reading, 'refuted'),
   ]
@@ -176,6 +179,13 @@ function duplicateKeys(reading: RecordFacts): { headline: string; key: string }[
   return [...byIdentifier, ...byContent]
 }
 
+/** A time as milliseconds, so that its zone does not matter. Any other date stays as written. */
+function comparableDate(date: string): number | string {
+  if (!date.includes('T')) return date
+  return Date.parse(date) || date
+}
+
+/** Groups the records by each key that they have. The caller drops groups from a single source. */
 function findDuplicates(all: readonly RecordFacts[]): Finding[] {
   const uses = all.flatMap((reading) =>
     duplicateKeys(reading).map((each) => ({ ...each, reading })),

@@ -65,12 +65,9 @@ export async function readValueSets(): Promise<Map<string, Codes>> {
       }
       if (resource.resourceType === 'ValueSet' && resource.url !== undefined)
         composed.push({ url: resource.url, compose: resource.compose })
-      if (
-        resource.resourceType === 'CodeSystem' &&
-        resource.content === 'complete' &&
-        resource.concept
-      )
-        systems.set(resource.url, codesOf(resource.concept))
+      const isCompleteSystem =
+        resource.resourceType === 'CodeSystem' && resource.content === 'complete'
+      if (isCompleteSystem && resource.concept) systems.set(resource.url, codesOf(resource.concept))
     }
   }
   const valueSets = new Map<string, Codes>()
@@ -81,6 +78,10 @@ export async function readValueSets(): Promise<Map<string, Codes>> {
   return valueSets
 }
 
+/**
+ * Lists a value set's codes. Undefined if it needs a filter, an exclusion, another value set or an
+ * unknown system.
+ */
 function expand(
   compose: ValueSet['compose'],
   systems: ReadonlyMap<string | undefined, readonly string[]>,

@@ -64,6 +64,7 @@ export class Definitions {
     return this.#shapes.get(type)!
   }
 
+  /** Builds the shape of a type, and one for each of its backbone elements, under its path. */
   #compile(type: string): void {
     const definition = (this.#resources.get(type) ?? this.#types.get(type))!()
     // FHIRPath needs the types of elements. SimpleQuantity is only a profile of Quantity.
@@ -72,29 +73,35 @@ export class Definitions {
       const [, ...names] = element.path.split('.')
       const path = [type, ...names].join('.')
       const isBackbone = ['BackboneElement', 'Element'].includes(element.type?.[0]?.code ?? '')
-      if (names.length === 0 || isBackbone) {
+      const isRoot = names.length === 0
+      if (isRoot || isBackbone) {
         const name = element.path.split('.').map(capitalize).join('')
         const invariants = invariantsOf(element)
         this.#shapes.set(path, { name, fields: new Map(), required: [], invariants })
       }
-      if (names.length === 0 || element.max === '0') continue
+      const isForbidden = element.max === '0'
+      if (isRoot || isForbidden) continue
       const parent = this.#shapes.get(path.slice(0, path.lastIndexOf('.')))!
       const isResourceId = definition.kind === 'resource' && path === `${type}.id`
-      const ownType = isBackbone ? path : element.contentReference?.split('#')[1]
-      this.#addFields(parent, element, isResourceId ? 'id' : ownType)
+      const typeOverride = isBackbone ? path : element.contentReference?.split('#')[1]
+      this.#addFields(parent, element, isResourceId ? 'id' : typeOverride)
     }
   }
 
-  #addFields(parent: Shape, definition: ElementDefinition, ownType: string | undefined): void {
+  /**
+   * Adds an element to its parent's shape, as one field for each of its types. `typeOverride`
+   * replaces those types, as the path of a backbone element or of a content reference does.
+   */
+  #addFields(parent: Shape, definition: ElementDefinition, typeOverride: string | undefined): void {
     const element = definition.path.slice(definition.path.lastIndexOf('.') + 1)
     if (definition.min) parent.required.push(element)
     const { strength, valueSet = '' } = definition.binding ?? {}
     const url = valueSet.split('|')[0]!
     const codes = strength === 'required' ? this.#valueSets.get(url) : undefined
-    const types = ownType === undefined ? definition.type! : [{ code: ownType }]
+    const types = typeOverride === undefined ? definition.type! : [{ code: typeOverride }]
     for (const { code, profile, targetProfile } of types) {
       const targets = targetProfile?.map(lastSegment)
-      // Element.id and Extension.url have a FHIRPath system type.
+      // Element.id and Extension.url have a FHIRPath system type, so they get FHIR's own instead.
       const systemType = element === 'url' ? 'uri' : 'string'
       const declared = profile?.[0] === undefined ? code : lastSegment(profile[0])
       parent.fields.set(element.replace('[x]', capitalize(code)), {
@@ -104,7 +111,8 @@ export class Definitions {
         binding: codes && { url, codes },
         targets: targets?.includes('Resource') ? undefined : targets,
         // The shapes of backbone elements and of Extension already have these invariants.
-        invariants: ownType === undefined && code !== 'Extension' ? invariantsOf(definition) : [],
+        invariants:
+          typeOverride === undefined && code !== 'Extension' ? invariantsOf(definition) : [],
       })
     }
   }

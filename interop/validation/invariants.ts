@@ -16,9 +16,14 @@ const CHECKED_ELSEWHERE = new Set(['ele-1', 'dom-3', 'ref-1', 'txt-1', 'txt-2'])
 
 /** Invariants that the FHIRPath engine gets wrong, or that are too frequent or slow for it. */
 const IN_CODE: Readonly<Record<string, (element: JsonObject) => boolean>> = {
-  'ext-1': (extension) =>
-    (extension['extension'] !== undefined) !==
-    Object.keys(extension).some((key) => /^_?value/.test(key) && extension[key] !== undefined),
+  // An extension has either a value or nested extensions.
+  'ext-1': (extension) => {
+    const hasNested = extension['extension'] !== undefined
+    const hasValue = Object.keys(extension).some(
+      (key) => /^_?value/.test(key) && extension[key] !== undefined,
+    )
+    return hasNested !== hasValue
+  },
   'per-1': ({ start, end }) => isInOrder(start, end),
   'mdd-1': ({ whenPrepared, whenHandedOver }) => isInOrder(whenPrepared, whenHandedOver),
   // Parameters has another invariant of this name.
@@ -26,8 +31,10 @@ const IN_CODE: Readonly<Record<string, (element: JsonObject) => boolean>> = {
   'rng-2': ({ low, high }) => {
     if (!isObject(low) || !isObject(high)) return true
     const sameUnit = (low['code'] ?? low['unit']) === (high['code'] ?? high['unit'])
-    return !sameUnit || !(Number(low['value']) > Number(high['value']))
+    const isReversed = sameUnit && Number(low['value']) > Number(high['value'])
+    return !isReversed
   },
+  // Outside a history, no two entries have the same fullUrl and version.
   'bdl-7': ({ type, entry }) => {
     const versions = objectsOf(entry).flatMap(({ fullUrl, resource }) => {
       const meta = isObject(resource) && isObject(resource['meta']) ? resource['meta'] : {}
@@ -42,7 +49,9 @@ const IN_CODE: Readonly<Record<string, (element: JsonObject) => boolean>> = {
  * and precisions.
  */
 function isInOrder(first: unknown, last: unknown): boolean {
-  return typeof first !== 'string' || typeof last !== 'string' || !(compareDates(first, last) > 0)
+  if (typeof first !== 'string' || typeof last !== 'string') return true
+  const isReversed = compareDates(first, last) > 0
+  return !isReversed
 }
 
 const COSTLY = /isDistinct|distinct\(|intersect|descendants|repeat\(|%resource\.(?!type\b)|%context/

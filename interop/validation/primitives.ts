@@ -13,6 +13,7 @@ const DAY = String.raw`(?:0[1-9]|[12]\d|3[01])`
 const TIME = String.raw`(?:[01]\d|2[0-3]):[0-5]\d:(?:[0-5]\d|60)(?:\.\d+)?`
 const ZONE = String.raw`(?:Z|[+-](?:(?:0\d|1[0-3]):[0-5]\d|14:00))`
 
+/** Builds the check of a type that is a JSON string. `fault` adds the type's own rule. */
 function text(
   fault: (value: string) => string | undefined = () => undefined,
   lengthMax = STRING_LENGTH_MAX,
@@ -32,6 +33,7 @@ function calendar(pattern: string, form: string): Check {
   const whole = new RegExp(`^${pattern}$`)
   return text((value) => {
     if (!whole.test(value)) return `must be ${form}`
+    // Every month has 28 days. A date without a day gives 0 here, and passes too.
     const day = Number(value.slice(8, 10))
     const exists = day <= 28 || new Date(value.slice(0, 10)).getUTCDate() === day
     return exists ? undefined : 'must be a date that exists in the calendar'
@@ -39,10 +41,11 @@ function calendar(pattern: string, form: string): Check {
 }
 
 function integer(min: number): Check {
-  return (value) =>
-    typeof value === 'number' && Number.isInteger(value) && value >= min && value <= INTEGER_MAX
-      ? undefined
-      : `must be a whole JSON number from ${min} to ${INTEGER_MAX}`
+  return (value) => {
+    const isWhole = typeof value === 'number' && Number.isInteger(value)
+    if (isWhole && value >= min && value <= INTEGER_MAX) return undefined
+    return `must be a whole JSON number from ${min} to ${INTEGER_MAX}`
+  }
 }
 
 function base64Fault(value: string): string | undefined {

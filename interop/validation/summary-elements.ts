@@ -20,6 +20,7 @@ export async function loadSummarizer(): Promise<Summarizer> {
     ...(await indexStructures('profiles-types.json')),
     ...(await indexStructures('profiles-resources.json')),
   ])
+  // The elements of a type by their path, with one path for each type of a choice.
   const elementsOf = memoize((type: string) => {
     const elements = new Map<string, Element>()
     for (const each of readers.get(type)?.().snapshot?.element ?? []) {
@@ -33,12 +34,19 @@ export async function loadSummarizer(): Promise<Summarizer> {
     return elements
   })
 
+  /**
+   * Keeps the mandatory elements of the object at `path`, with its narrative in the mode `text`, or
+   * with its summary elements, each cut in turn, in the mode `true`.
+   */
   function cut(json: JsonObject, path: string, mode: 'true' | 'text'): JsonObject {
     const elements = elementsOf(path.split('.', 1)[0]!)
     const kept = Object.entries(json).flatMap(([key, value]): [string, unknown][] => {
       const element = elements.get(`${path}.${key.replace(/^_/, '')}`)
       if (ALWAYS.includes(key)) return [[key, value]]
-      if (mode === 'text') return key === 'text' || element?.isMandatory ? [[key, value]] : []
+      if (mode === 'text') {
+        const isKept = key === 'text' || element?.isMandatory === true
+        return isKept ? [[key, value]] : []
+      }
       if (!element?.isSummary && !element?.isMandatory) return []
       // A primitive, whose type is in lower case, and a nested resource are kept whole.
       if (/^[a-z]|^Resource$/.test(element.inner)) return [[key, value]]
@@ -46,7 +54,7 @@ export async function loadSummarizer(): Promise<Summarizer> {
         .flat()
         .map((each) => cut(asObject(each) ?? {}, element.inner, mode))
         .filter((each) => Object.keys(each).length > 0)
-      // FHIR allows neither an empty object nor the loss of a mandatory one.
+      // FHIR allows no empty object, so one is dropped, or kept whole if it is mandatory.
       if (items.length === 0) return element.isMandatory ? [[key, value]] : []
       return [[key, Array.isArray(value) ? items : items[0]]]
     })

@@ -1,4 +1,5 @@
 // Checks what a value points to: the codes of a required binding, and the type of a reference.
+import type { Codes } from './definition-files.ts'
 import type { Field } from './definitions.ts'
 import { isObject, objectsOf, type JsonObject } from './values.ts'
 
@@ -10,18 +11,22 @@ const CONDITIONAL = /^([A-Z][A-Za-z]{1,40})\?/
 export function bindingFault(value: unknown, { binding, type }: Field): string | undefined {
   if (binding === undefined) return undefined
   const { url, codes } = binding
-  if (typeof value === 'string') {
-    for (const known of codes.values()) if (known.has(value)) return undefined
-  } else if (isObject(value) && (type === 'Coding' || type === 'CodeableConcept')) {
-    const codings = type === 'Coding' ? [value] : objectsOf(value['coding'])
-    const isKnown = ({ system, code }: JsonObject) => codes.get(String(system))?.has(String(code))
-    if (codings.some(isKnown)) return undefined
-  } else return undefined
-
+  if (meetsBinding(value, type, codes)) return undefined
   const all = [...codes.values()].flatMap((known) => [...known])
   const list = all.length <= CODES_SHOWN_MAX ? ` (${all.join(', ')})` : ''
   const system = isObject(value) ? `, with the system ${[...codes.keys()].join(' or ')}` : ''
   return `must be a code of ${url}${list}${system}`
+}
+
+/** Whether a value has a code of the value set. A type that holds no code always passes. */
+function meetsBinding(value: unknown, type: string, codes: Codes): boolean {
+  if (typeof value === 'string') return [...codes.values()].some((ofSystem) => ofSystem.has(value))
+  if (!isObject(value)) return true
+  const isListed = ({ system, code }: JsonObject): boolean =>
+    codes.get(String(system))?.has(String(code)) === true
+  if (type === 'Coding') return isListed(value)
+  if (type === 'CodeableConcept') return objectsOf(value['coding']).some(isListed)
+  return true
 }
 
 /** The type in `Patient/1`, `https://host/Patient/1/_history/2` or `Patient?identifier=1`. */

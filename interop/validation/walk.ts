@@ -26,6 +26,28 @@ interface Scope {
   readonly used: Set<unknown>
 }
 
+/**
+ * Whether this is `Period.stop` for `Period.end` in an Observation, a slip that Inferno's test data
+ * has. Elsewhere it stays an error, since in an order or a coverage a lost end could do harm.
+ */
+function isToleratedStop(parent: JsonObject, key: string, shape: Shape, scope: Scope): boolean {
+  const isMisnamedEnd = key === 'stop' && shape.name === 'Period' && 'start' in parent
+  const isInObservation = scope.resource['resourceType'] === 'Observation'
+  return isMisnamedEnd && isInObservation && typeof parent[key] === 'string'
+}
+
+/** The ids of the contained resources that a string refers to, as a reference, a URL or in XHTML. */
+function containedIdsIn(value: string, field: Field, scope: Scope): unknown[] {
+  if (value.startsWith('#')) {
+    const isPlainText = field.type === 'string' && field.element !== 'reference'
+    if (isPlainText) return []
+    // A bare "#" refers to the container, which counts as a use of the resource that says it.
+    return [value === '#' ? scope.resource['id'] : value.slice(1)]
+  }
+  if (field.type !== 'xhtml') return []
+  return Array.from(value.matchAll(/=["']#([\w.-]{1,255})["']/g), ([, id]) => id)
+}
+
 export class Walk {
   readonly issues: Issue[] = []
   readonly #definitions: Definitions
@@ -39,6 +61,10 @@ export class Walk {
     this.#definitions = definitions
   }
 
+  /**
+   * Checks a resource at the path `at`. A contained one shares its container's scope, and any other
+   * gets its own.
+   */
   resource(value: unknown, at?: string, outer?: Scope, isContained = false): void {
     if (!isObject(value)) return this.#error('structure', at ?? 'Resource', 'must be a JSON object')
     const type = value['resourceType']
@@ -69,6 +95,7 @@ export class Walk {
     })
   }
 
+  /** Checks an object's properties, then its required elements, and then its invariants. */
   #checkObject(value: JsonObject, shape: Shape, path: string, scope: Scope, field?: Field): void {
     if (this.#depth >= DEPTH_MAX) {
       return this.#error('too-costly', path, `is nested more than ${DEPTH_MAX} levels deep`)
@@ -87,7 +114,7 @@ export class Walk {
     for (const element of shape.required) {
       if (!present.has(element)) this.#error('required', `${path}.${element}`, 'is required')
     }
-    // Invariants assume a sound structure.
+    // Invariants assume a sound structure, so they are skipped after an error in this object.
     if (this.#errorCount > errors) return
     const size = this.#valueCount - values
     for (const invariant of [...shape.invariants, ...(field?.invariants ?? [])]) {
@@ -109,10 +136,7 @@ export class Walk {
     const name = isPrimitiveExtension ? key.slice(1) : key
     const field = shape.fields.get(name)
     if (field === undefined || (isPrimitiveExtension && !PRIMITIVES.has(field.type))) {
-      // Inferno's test data has this slip. In an order or a coverage, a lost end could do harm.
-      const isMisnamedEnd = key === 'stop' && shape.name === 'Period' && 'start' in parent
-      const isResult = scope.resource['resourceType'] === 'Observation'
-      if (isMisnamedEnd && isResult && typeof parent[key] === 'string')
+      if (isToleratedStop(parent, key, shape, scope))
         return this.#warn('structure', `${parentPath}.stop`, 'has no effect; R4 calls it end')
       const shown = key.slice(0, 64).replace(/\W/g, '?')
       return this.#error('structure', `${parentPath}.${shown}`, 'is not an element of FHIR R4')
@@ -125,6 +149,7 @@ export class Walk {
     present.set(field.element, name)
 
     const value = parent[key]
+    // A primitive's partner is its `_name` property, and the reverse.
     const partner = PRIMITIVES.has(field.type)
       ? parent[isPrimitiveExtension ? name : `_${name}`]
       : undefined
@@ -149,6 +174,7 @@ export class Walk {
     }
   }
 
+  /** Checks one value against its type and, if that passes, against its binding and its targets. */
   #checkValue(value: unknown, field: Field, path: string, scope: Scope): void {
     if (field.type === 'Resource') {
       return this.resource(value, path, scope, field.element === 'contained')
@@ -160,19 +186,15 @@ export class Walk {
     if (primitive === undefined) this.#checkElement(value, field.type, path, scope, field)
     else this.#error('value', path, primitive(value))
 
-    if (typeof value === 'string' && value.startsWith('#')) {
-      if (field.type !== 'string' || field.element === 'reference') {
-        scope.used.add(value === '#' ? scope.resource['id'] : value.slice(1))
-      }
-    } else if (typeof value === 'string' && field.type === 'xhtml') {
-      for (const [, id] of value.matchAll(/=["']#([\w.-]{1,255})["']/g)) scope.used.add(id)
-    }
+    if (typeof value === 'string')
+      for (const id of containedIdsIn(value, field, scope)) scope.used.add(id)
     if (this.#errorCount > errors) return
     this.#error('code-invalid', path, bindingFault(value, field))
     if (field.type === 'Reference' && isObject(value))
       this.#checkReference(value, field, path, scope)
   }
 
+  /** Checks a complex value. For a `_name` property, `primitive` is the value that it extends. */
   #checkElement(
     value: unknown,
     type: string,
@@ -183,12 +205,15 @@ export class Walk {
   ): void {
     if (!isObject(value)) return this.#error('structure', path, 'must be a JSON object')
     const mayHaveOnlyId = primitive !== undefined && primitive !== null
-    if (!Object.keys(value).some((k) => value[k] !== undefined && (k !== 'id' || mayHaveOnlyId))) {
+    const isContent = (key: string): boolean =>
+      value[key] !== undefined && (key !== 'id' || mayHaveOnlyId)
+    if (!Object.keys(value).some(isContent)) {
       return this.#error('structure', path, 'must have a value or children; leave it out (ele-1)')
     }
     this.#checkObject(value, this.#definitions.shape(type), path, scope, field)
   }
 
+  /** Checks that a reference's target has an allowed type, as far as that type can be told. */
   #checkReference({ reference, type }: JsonObject, field: Field, path: string, scope: Scope): void {
     let target: unknown
     if (reference === '#' && scope.resource !== scope.root) target = scope.root['resourceType']
