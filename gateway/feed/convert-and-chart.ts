@@ -1,4 +1,9 @@
-/** The two steps that a live message and a held one share: converting it, and charting a part. */
+/**
+ * The two steps that a live message and a held one share: converting it, and charting a part.
+ *
+ * A part is what a message says of one patient, converted to FHIR. To chart it is to store it in
+ * her chart. Its claim is what it states about who she is.
+ */
 import { isDeepStrictEqual } from 'node:util'
 import type { Authorship } from '../../client/packs/descriptor.ts'
 import type { HeldDecision, MessageHeading } from '../../client/portal/feed.ts'
@@ -74,6 +79,8 @@ export async function convertToParts(
   }
   const { header, conversions } = convertMessage(bytes, senders, { client })
   if (!scopes || !ONCE_DOCUMENTS.test(header.type)) return conversions
+  // If the scopes bar one of the converted types, store the message as a document, as release 0.3.0
+  // did.
   const barred = barredType(scopes, conversions)
   if (!barred) return conversions
   const documents = convertMessage(bytes, senders, { client, asDocument: true }).conversions
@@ -130,7 +137,7 @@ export async function chartPart(
       : resolveFor(context, by.writerAccount!, part, rights),
   )
   if ('doubt' in found) {
-    // Holding the message would store what she has erased.
+    // Holding the message would store what she has erased, so it is not reported as a doubt.
     if (found.doubt.reason === 'erased') return { kind: 'erased' }
     const { message: reason, candidates } = found.doubt
     const refusal = 'refusal' in found ? found.refusal : undefined
@@ -158,6 +165,7 @@ export async function chartParts(
   const { by } = author
   const charted: Charted[] = []
   const resolved: Resolved[] = []
+  /** Stores the parts whose patient is found, and that are not charted yet. */
   const flush = async (): Promise<void> => {
     const waiting = resolved.slice(charted.length)
     if (waiting.length === 0) return
@@ -170,14 +178,17 @@ export async function chartParts(
     }
   }
   const options = { ...rightsOf(context, author), flush }
-  /** The last claim, if a department made it and it was taken as it was. Its repetition is no news. */
-  let settled: PatientIdentity | undefined
+  /**
+   * The last claim, if a department other than registration made it, and it was accepted unchanged.
+   * A part that repeats it goes to the same patient without another lookup.
+   */
+  let acceptedClaim: PatientIdentity | undefined
   try {
     for (const part of parts) {
       const last = resolved.at(-1)
       const claim = isRegistration(institution.senders, part) ? undefined : claimOf(part)
       const mayRepeat = claim !== undefined && !claim.deceased && part.type !== 'ADT'
-      if (last && mayRepeat && isDeepStrictEqual(claim, settled)) {
+      if (last && mayRepeat && isDeepStrictEqual(claim, acceptedClaim)) {
         const patient = { ...part.patient, leads: false }
         resolved.push({ ...last, conversion: { ...part, patient } })
         continue
@@ -187,11 +198,12 @@ export async function chartParts(
       )
       if ('doubt' in found || (last && !equalBytes(found.account, last.account))) break
       resolved.push(found)
-      settled = found.conversion.bundle === part.bundle ? claim : undefined
+      acceptedClaim = found.conversion.bundle === part.bundle ? claim : undefined
     }
     await flush()
   } catch (error) {
-    // The caller gives the failed part to `chartPart`, where a lasting error shows again.
+    // Report the parts that were charted. The caller gives the failed one to `chartPart`, where a
+    // lasting error shows again.
     if (charted.length === 0) throw error
   }
   return charted

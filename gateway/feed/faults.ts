@@ -4,6 +4,7 @@ import type { GatewayContext } from '../core/context.ts'
 
 export class Faults {
   readonly #context: GatewayContext
+  /** When each step began to fail. A step is any object, and is compared only by identity. */
   readonly #sinceMs = new WeakMap<object, number>()
   #lastOutageMs = -Infinity
   #probing: Promise<boolean> | undefined

@@ -27,8 +27,9 @@ export class HeldOrder<T extends { readonly id: string; readonly keys: readonly 
   }
 
   isFirst(item: T): boolean {
-    const leads = (key: string): boolean => this.#byKey.get(key)!.values().next().value === item
-    return this.all.get(item.id) === item && item.keys.every(leads)
+    const isOldestUnder = (key: string): boolean =>
+      this.#byKey.get(key)!.values().next().value === item
+    return this.all.get(item.id) === item && item.keys.every(isOldestUnder)
   }
 
   /** The oldest item under each of these keys. */

@@ -21,6 +21,7 @@ import type { GatewayContext } from '../core/context.ts'
 import { Refusal } from '../core/refusal.ts'
 
 const LABELS = { class: 'clinical', confidentiality: 'V', summary: false, internal: true } as const
+/** The id is the 12 bytes after the 4 of the prefix. A keyed hash is cut in the same way. */
 const idIn = (key: Uint8Array): string => toHex(key.subarray(4, 16))
 
 export const queueFull = (): Refusal =>
@@ -94,8 +95,8 @@ export class HeldStore {
     return changeChart(this.#institution, this.#subject, async (chart) => {
       const found = chart.byId(record)
       if (prefix === 'held' && found.packed.length > 0) return found.packed[0]!.state === 'live'
-      // Under protocol 2 a chart can fill up, and decisions and the institution chart need the
-      // rest.
+      // Under protocol 2 a chart can fill up. Messages may take only half of it, since decisions
+      // and the institution's own records need the rest.
       const isLarge = prefix === 'held' && chart.log.head.bytes > CHART_LIMITS.bytesMax / 2
       if (isLarge && (await hasChartLimit(this.#institution.client))) throw queueFull()
       const version = latestVersion(found) + 1

@@ -10,7 +10,7 @@ import { badRequest, Refusal, refusalOf } from '../core/refusal.ts'
 import { authenticate, outcomeOf, sendFhir } from '../fhir/http.ts'
 import { parseBody } from '../fhir/write/parse/body.ts'
 import { isDocument, storeDocument } from '../fhir/write/document.ts'
-import { asRefusal, noPatient } from '../fhir/write/shared/refusals.ts'
+import { translateWriteError, noPatient } from '../fhir/write/shared/refusals.ts'
 import { warningOf } from '../fhir/write/responses.ts'
 import { accept, convertToParts, type Incoming, type Outcome } from './pipeline.ts'
 import { requireScopes } from './rights.ts'
@@ -28,7 +28,7 @@ export async function ingest(
 ): Promise<FastifyReply> {
   const caller = await authenticate(context, request)
   const body = (request.body ?? new Uint8Array(0)) as Uint8Array
-  // The importer would also take FHIR, which must go through validation instead.
+  // The importer would also take FHIR, but that must be validated, so it goes to `storeDocument`.
   const head = body.subarray(0, HEAD_BYTES)
   if (!looksLikeHl7v2(head) && !looksLikeCcda(head)) {
     const json = /^\s*\{/.test(new TextDecoder().decode(head)) ? parseBody(body).plain : {}
@@ -82,7 +82,7 @@ async function* acceptAll(
   const messages: (Incoming & { readonly line: number })[] = []
   // A failure is counted and reported for this message.
   let current = { ...identifyMessage(context, caller.grant, body), line: 1 }
-  let isBegun = false
+  let hasAcceptedAny = false
   try {
     const inputs = looksLikeHl7v2(body.subarray(0, HEAD_BYTES)) ? splitMessages(body) : [current]
     for (const { bytes, line } of inputs) {
@@ -97,16 +97,16 @@ async function* acceptAll(
       current = message
       let warning: Outcome['notice']
       for await (const outcome of accept(context, caller, message, 'refuse')) {
-        isBegun = true
+        hasAcceptedAny = true
         warning ??= outcome.notice
         yield { ...outcome, line: message.line }
       }
       statistics.count(message.heading, { warning })
     }
   } catch (error) {
-    const failure = asRefusal(error) ?? refusalOf(error, context.logger)
+    const failure = translateWriteError(error) ?? refusalOf(error, context.logger)
     statistics.count(current.heading, { failure })
-    if (!isBegun) throw failure
+    if (!hasAcceptedAny) throw failure
     const rest = `the body was accepted only up to the message at line ${current.line}, and may be sent again`
     throw new Refusal(failure.status, failure.code, `${failure.message}; ${rest}`, failure.details)
   }

@@ -14,11 +14,14 @@ interface Lane<T> {
   taken: number
 }
 
+/** An item's `place` is its position in the order of arrival, across all lanes. */
 export class Lanes<T extends { readonly place: number }> {
   readonly #byKey = new Map<string, Lane<T>>()
   readonly #byItem = new Map<T, Lane<T>>()
+  /** The lanes that have items and no batch handed out, in the order of their turns. */
   readonly #ready = new Set<Lane<T>>()
   readonly #empty = new Set<Lane<T>>()
+  /** The items that `prioritize` was asked for. Their lanes go first until they are finished. */
   readonly #awaited = new Set<T>()
 
   has(key: string): boolean {

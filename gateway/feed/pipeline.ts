@@ -76,7 +76,8 @@ export function acceptPart(
       result = await chartPart(context, part, { ...about, scopes, admittedAt }, identity)
     } catch (error) {
       if (onDoubt !== 'hold' || !awaitsSuccession(error)) throw error
-      // A refusal would stop the sender's other patients too. The queue tries again by itself.
+      // This chart waits for a new custodian. A refusal would stop the sender's other patients too,
+      // so the part is held, and the review queue tries again by itself.
       return holdPart(context, sent)
     }
 
@@ -109,7 +110,8 @@ export async function holdPart(
 ): Promise<Outcome> {
   const { owners: accounts, merged } = await findOwners(context, identity).catch(
     (error: unknown) => {
-      // Only an acknowledged message cannot go back to its sender. It is held by its numbers alone.
+      // A message without `receivedMs` is not acknowledged yet, so its sender gets the error. Any
+      // other cannot go back, and is held under its record numbers alone.
       if (about.receivedMs === undefined) throw error
       if (!keepsFailing) throwIfOutage(context, error)
       return { owners: [], merged: [] }

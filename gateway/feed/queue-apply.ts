@@ -1,4 +1,9 @@
-/** Charts queued messages under the rights and erasures that hold now, or holds them for staff. */
+/**
+ * Charts queued messages under the rights and erasures that hold now, or holds them for staff.
+ *
+ * To settle a message is to chart it, hold it, or leave it out on purpose, so that it can leave the
+ * queue. A held message waits in the review queue. A part is what a message says of one patient.
+ */
 import { toIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import { claimOf } from '../../institution/enrolment/claim.ts'
 import { wasErasedSince } from '../../institution/tombstones/erased-since.ts'
@@ -22,9 +27,9 @@ import { chartParts, convertToParts } from './convert-and-chart.ts'
 const FAILING_MS_MAX = 60_000
 
 /**
- * Settles at least the first message of a batch, which means to chart it, hold it or leave it out
- * on purpose. Returns the warning of each settled message. It throws only if the queue must try
- * again, as in an outage. Safe to repeat.
+ * Settles at least the first message of a batch, and returns the warning of each settled message. A
+ * message that keeps failing outside an outage is held. It throws only if the queue must try again.
+ * Safe to repeat.
  */
 export async function applyBatch(
   context: GatewayContext,
@@ -36,7 +41,7 @@ export async function applyBatch(
   } catch (error) {
     const parts = toSentParts(batch[0]!)
     const queue = context.service(ReviewQueue)
-    // Behind a held message it would be held anyway.
+    // Behind a held message it would be held anyway, so it gets no time for further attempts.
     const isBehind = parts.every(({ identity }) => queue.blocks(numberKeys(identity)))
     const limitMs = isBehind ? 0 : FAILING_MS_MAX
     if (!(await context.service(Faults).hasLasted(batch[0]!, limitMs))) throw error
@@ -57,22 +62,23 @@ function toSentParts({ envelope, bytes }: QueuedMessage): SentPart[] {
   }))
 }
 
+/** Charts several messages in one write if it can, and otherwise settles only the first. */
 async function settleBatch(
   context: GatewayContext,
   batch: readonly QueuedMessage[],
 ): Promise<Outcome['notice'][]> {
   const first = batch[0]!
   const { grant, by } = first.envelope
-  const scopes = await attempt(context, remainingScopes(context, grant, by.writerAccount!))
+  const scopes = await unlessItFails(context, remainingScopes(context, grant, by.writerAccount!))
   if (scopes && batch.length > 1) {
-    const outcomes = (await attempt(context, chartTogether(context, batch, scopes))) ?? []
+    const outcomes = (await unlessItFails(context, chartTogether(context, batch, scopes))) ?? []
     if (outcomes.length > 0) return outcomes.map(({ notice }) => notice)
   }
   return [chooseWarning(await settleAlone(context, first, scopes))]
 }
 
-/** Gives undefined if the step fails for another reason than an outage. */
-function attempt<T>(context: GatewayContext, step: Promise<T>): Promise<T | undefined> {
+/** Throws in an outage. For any other failure it logs the code and gives undefined. */
+function unlessItFails<T>(context: GatewayContext, step: Promise<T>): Promise<T | undefined> {
   return step.catch((error: unknown) => {
     const { code } = throwIfOutage(context, error)
     context.logger.warn({ code }, 'a queued message could not be applied')
@@ -123,7 +129,7 @@ async function settleAlone(
   message: QueuedMessage,
   scopes: Caller['scopes'] | undefined,
 ): Promise<Outcome[]> {
-  const parts = scopes && (await attempt(context, convert(context, message, scopes)))
+  const parts = scopes && (await unlessItFails(context, convert(context, message, scopes)))
   const outcomes: Outcome[] = []
   for (const [at, sent] of toSentParts(message).entries()) {
     const part = parts?.[at]
@@ -134,7 +140,7 @@ async function settleAlone(
       if (!scopes || !part) return undefined
       return acceptPart(context, sent, part, { scopes, onDoubt: 'hold' })
     }
-    const outcome = await attempt(context, settle())
+    const outcome = await unlessItFails(context, settle())
     outcomes.push(outcome ?? (await holdPart(context, sent)))
   }
   return outcomes

@@ -29,8 +29,8 @@ const notConfirmed = (): Refusal =>
 export class QueueGaps {
   readonly #context: GatewayContext
   #current: KnownGap | undefined
-  /** The queue as an acceptance has opened it, until the recovery takes it. */
-  #passed: OpenedQueue | undefined
+  /** The queue that `accept` has opened in spite of a gap, until the recovery takes it. */
+  #openedPastGap: OpenedQueue | undefined
 
   constructor(context: GatewayContext) {
     this.#context = context
@@ -43,8 +43,8 @@ export class QueueGaps {
   /** Opens the queue for the recovery, which calls again for as long as there is a gap. */
   open(): Promise<OpenedQueue> {
     return withLocks(this.#context.locks, LOCKS, async () => {
-      const opened = this.#passed ?? (await this.#open())
-      this.#passed = undefined
+      const opened = this.#openedPastGap ?? (await this.#open())
+      this.#openedPastGap = undefined
       return opened
     })
   }
@@ -62,7 +62,7 @@ export class QueueGaps {
       const opened = await this.#open(gap)
       if (opened.kind === 'gap') throw otherGap()
       if (opened.kind === 'unreachable') throw notConfirmed()
-      this.#passed = opened
+      this.#openedPastGap = opened
       this.#log(gap, 'an operator has accepted the loss of queued messages')
       return gap
     })

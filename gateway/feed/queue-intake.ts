@@ -1,4 +1,10 @@
-/** What happens to a checked message before it is queued: its sender is admitted, and it is described. */
+/**
+ * What happens to a checked message before it is queued: its sender is admitted, and it is
+ * described.
+ *
+ * A part is what a message says of one patient. Her numbers are the identifiers that it gives her,
+ * and its claim is all that it states about who she is.
+ */
 import { getAccount } from '../../client/actions/identity.ts'
 import { identifying } from '../../custodian-api/patients/patient-identity.ts'
 import { claimOf, recordNumbersOf } from '../../institution/enrolment/claim.ts'
@@ -65,6 +71,7 @@ export function describeForQueue(
     all: allNumbersOf(parts[at]!, { identifiers, sourceIds }, claims[at]),
   }))
   // After a kill a whole batch is applied again, so nothing in it may change who the patient is.
+  // Messages therefore share a batch only if each has one patient, and they agree in `shared`.
   const isAlone = parts.length !== 1 || parts.some(namesOtherPatients)
   const shared = JSON.stringify([grant, by, patients, claims[0]?.notes?.decided])
   const batchKey = isAlone ? undefined : sha256Hex(Buffer.from(shared))

@@ -2,9 +2,13 @@
  * The messages that are acknowledged but not yet charted. Other members store them, and this is
  * their order in memory.
  *
- * A message is stored, sorted into its patient's lane, applied, and destroyed. A lane goes on only
- * after the copies of its last batch are destroyed. So after a kill, at most that batch is applied
- * again, and no later message has changed its patient meanwhile.
+ * A message is stored, sorted into its patient's lane, applied, and destroyed. A lane holds one
+ * patient's messages (lanes.ts), and is found by keys: her hashed identifiers and her accounts.
+ * A lane goes on only after the copies of its last batch are destroyed. So after a kill, at most
+ * that batch is applied again, and no later message has changed its patient meanwhile.
+ *
+ * Only one gateway of an institution has the queue open. Opening it shuts out the gateway that had
+ * it before, whose writes the members then refuse.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { toIdentity, type PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
@@ -13,7 +17,7 @@ import { noMetrics, type MetricsRegister } from '../../primitives/ports.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { FeedOrder, type NamePatients } from '../core/feed-order.ts'
 import { Refusal, refusalOf } from '../core/refusal.ts'
-import { QueueCopies } from './copies/queue-copies.ts'
+import { QueueCopies, type QueuedCopy } from './copies/queue-copies.ts'
 import { Faults } from './faults.ts'
 import { Lanes } from './lanes.ts'
 import { createQueueMetrics } from './metrics.ts'
@@ -40,8 +44,8 @@ const REOPEN_PAUSE_MS = 5_000
 const GAUGE_PAUSE_MS = 10_000
 
 interface Entry extends QueuedMessage {
-  /** The number under which the members keep its copies. */
-  readonly number: number
+  /** The id under which the members keep its copies. */
+  readonly copyId: number
   readonly size: number
   /** Its position in the order of acknowledgements. */
   readonly place: number
@@ -82,7 +86,7 @@ export class BatchApplier {
     this.#context = context
   }
 
-  /** Returns how many of the first messages are settled. */
+  /** Returns how many messages, from the start of the batch, may now leave the queue. */
   async apply(batch: readonly QueuedMessage[]): Promise<number> {
     const context = this.#context
     const { applyBatch } = await import('./queue-apply.ts')
@@ -104,10 +108,11 @@ export class FeedQueue {
   readonly #used = { messages: 0, bytes: 0 }
   /** Each is called after every change. */
   readonly #waiters = new Set<() => void>()
-  /** The reasons of the steps that will be tried again. */
+  /** Why each failed step waits for its next attempt. The key is the step or its first entry. */
   readonly #failures = new Map<object, string>()
   #metrics = createQueueMetrics(noMetrics)
   #lastPlace = 0
+  /** How many batches are being applied. */
   #running = 0
   #isSorting = false
   #isRecovered = false
@@ -152,11 +157,12 @@ export class FeedQueue {
     try {
       const copy = await this.#context.service(QueueCopies).put(stored)
       if (copy.kind === 'refused') return false
-      // A gateway that has taken over meanwhile may have read the queue without this message.
+      // A gateway that has taken over meanwhile may have read the queue without this message, so
+      // throw instead of acknowledging it.
       this.#context.term?.require()
-      const converted = message.parts?.reduce((sum, { bundle }) => sum + bundle.length, 0) ?? 0
-      const parts = converted <= KEPT_BYTES_MAX ? message.parts : undefined
-      // The bytes that were sent may be a slice of a far larger frame.
+      const convertedBytes = message.parts?.reduce((sum, { bundle }) => sum + bundle.length, 0) ?? 0
+      const parts = convertedBytes <= KEPT_BYTES_MAX ? message.parts : undefined
+      // The bytes that were sent may be a slice of a far larger frame, so keep those of `stored`.
       const bytes = stored.subarray(stored.length - message.bytes.length)
       this.#enter({ ...message, bytes, parts }, copy.number, stored.length)
       return true
@@ -166,33 +172,48 @@ export class FeedQueue {
     }
   }
 
-  /** Reads the members' copies at the start, and again whenever this gateway has lost the queue. */
+  /** Reads the members' copies at the start, and again whenever this gateway has been shut out. */
   async #recover(read: typeof recoverQueue): Promise<void> {
     const { signal } = this.#context
     for (;;) {
-      const known = new Set([...this.#entries].map(({ number }) => number))
+      const idsBeforeRead = this.#copyIds()
       const copies = await this.#retryUntilDone(() =>
         read(this.#context).catch((error: unknown) => {
           this.#isRecovered = false
           throw error
         }),
       )
-      // A put that was on its way may have entered its message meanwhile.
-      for (const { number } of this.#entries) known.add(number)
-      for (const { content, number } of copies === 'no sign' ? [] : copies)
-        if (!known.has(number)) this.#enter(decodeQueued(content), number, content.length)
+      const isQueueOpen = copies !== 'no sign of a queue'
+      if (isQueueOpen) this.#enterNewCopies(copies, idsBeforeRead)
       this.#isRecovered = true
       this.#advance()
-      if (copies === 'no sign') {
+      if (!isQueueOpen) {
+        // The queue could not be read, but nothing suggests that one exists. So writes may go on,
+        // and the read is tried again later.
         await sleep(REOPEN_PAUSE_MS, undefined, { signal })
         continue
       }
-      // A late request of the gateway before may shut this one out, with or without a lease.
+      // Wait until this gateway is shut out, and then read again. That can happen without a
+      // takeover too, if a request of the previous gateway reaches the members late.
       do await sleep(RETRY_MS, undefined, { signal })
       while (this.#context.service(QueueCopies).isOpen)
       this.#isRecovered = false
       this.#notifyChange()
     }
+  }
+
+  #copyIds(): number[] {
+    return [...this.#entries].map(({ copyId }) => copyId)
+  }
+
+  /**
+   * Enters the recovered copies, except those that were in memory before the read or are now. While
+   * the read ran, a message may have been applied and left, or `add` may have entered one.
+   */
+  #enterNewCopies(copies: readonly QueuedCopy[], idsBeforeRead: readonly number[]): void {
+    const enteredIds = new Set([...idsBeforeRead, ...this.#copyIds()])
+    for (const { content, number: copyId } of copies)
+      if (!enteredIds.has(copyId)) this.#enter(decodeQueued(content), copyId, content.length)
   }
 
   /** Waits until the messages that are queued for these patients so far have been applied. */
@@ -202,7 +223,8 @@ export class FeedQueue {
     if (this.#entries.size === 0) return
     const lastPlace = this.#lastPlace
     const keys = await findKeys(this.#context, await name())
-    await this.#waitUntil(() => (this.#unsorted[0]?.place ?? Infinity) > lastPlace, reason)
+    const areEarlierSorted = (): boolean => (this.#unsorted[0]?.place ?? Infinity) > lastPlace
+    await this.#waitUntil(areEarlierSorted, reason)
     const earlier = this.#lanes.prioritize(keys, lastPlace)
     await this.#waitUntil(() => !earlier.some((entry) => this.#entries.has(entry)), reason)
   }
@@ -216,9 +238,9 @@ export class FeedQueue {
     this.#used.bytes += bytes
   }
 
-  #enter(message: QueuedMessage, number: number, size: number): void {
+  #enter(message: QueuedMessage, copyId: number, size: number): void {
     this.#lastPlace++
-    const entry = { ...message, number, size, place: this.#lastPlace }
+    const entry = { ...message, copyId, size, place: this.#lastPlace }
     this.#countUsage(1, size)
     this.#entries.add(entry)
     this.#unsorted.push(entry)
@@ -247,13 +269,16 @@ export class FeedQueue {
       const identities = entry.envelope.patients.map(({ all }) => toIdentity(all))
       return { entry, identities, keys: identities.flatMap(numberKeys) }
     })
-    // A number that is in a lane has brought its accounts there already.
-    const unknown = sorted.filter(({ keys }) => !keys.every((key) => this.#lanes.has(key)))
-    const byNumbers = Map.groupBy(unknown, ({ keys }) => keys.join())
-    const firsts = [...byNumbers.values()].map((same) => same[0]!)
+    // An identifier that has a lane has brought its accounts there already, so only the others are
+    // looked up. Messages with the same identifiers share the lookup of the first.
+    const needLookup = sorted.filter(({ keys }) => !keys.every((key) => this.#lanes.has(key)))
+    const byIdentifiers = Map.groupBy(needLookup, ({ keys }) => keys.join())
+    const firsts = [...byIdentifiers.values()].map((same) => same[0]!)
     const accounts = new Map<Entry, string[]>()
+    const failureToken = {}
     await forEachBounded(firsts, LOOKUPS_AT_ONCE, async ({ entry, identities }) => {
-      accounts.set(entry, await this.#retryUntilDone(() => this.#findAccounts(identities, sorted)))
+      const lookUp = (): Promise<string[]> => this.#findAccounts(identities, failureToken)
+      accounts.set(entry, await this.#retryUntilDone(lookUp))
     })
     for (const { entry, keys } of sorted)
       this.#lanes.add(entry, [...keys, ...(accounts.get(entry) ?? [])])
@@ -263,37 +288,45 @@ export class FeedQueue {
   }
 
   /**
-   * Finds the accounts of a message's patients. The lookups of one `round` share a limit on
-   * failing.
+   * Finds the accounts of a message's patients. `failureToken` is compared only by identity: the
+   * lookups that pass the same one share one allowance of `LOOKUP_MS_MAX` for failing.
    */
-  async #findAccounts(identities: readonly PatientIdentity[], round: object): Promise<string[]> {
+  async #findAccounts(
+    identities: readonly PatientIdentity[],
+    failureToken: object,
+  ): Promise<string[]> {
     const context = this.#context
     const found = await Promise.allSettled(identities.map((each) => findOwners(context, each)))
     const failed = found.filter((each) => each.status === 'rejected')
-    // A fault of one patient must stop no other. It shows again when her message is applied.
-    if (failed.length > 0 && !(await context.service(Faults).hasLasted(round, LOOKUP_MS_MAX)))
-      for (const { reason } of failed) throwIfOutage(context, reason)
+    if (failed.length > 0) {
+      // One patient's lasting fault must stop no other, so her message is then sorted under
+      // `UNKNOWN_ACCOUNT`. The fault shows again when the message is applied.
+      const isLasting = await context.service(Faults).hasLasted(failureToken, LOOKUP_MS_MAX)
+      if (!isLasting) for (const { reason } of failed) throwIfOutage(context, reason)
+    }
     return found.flatMap((each) =>
       each.status === 'fulfilled' ? each.value.merged : UNKNOWN_ACCOUNT,
     )
   }
 
-  /** Applies a batch, destroys the copies of its settled messages, and lets its lane go on. */
+  /** Applies a batch, destroys the copies of its finished messages, and lets its lane go on. */
   async #run(batch: readonly Entry[]): Promise<void> {
     const context = this.#context
     const first = batch[0]!
     this.#running++
     const [applied] = await Promise.allSettled([context.service(BatchApplier).apply(batch)])
-    // A lane that pauses, or destroys its copies, leaves its place to another.
+    // Pausing and destroying copies do not count against `LANES_AT_ONCE`, so another lane may
+    // start.
     this.#running--
     const done = applied.status === 'fulfilled' ? batch.slice(0, applied.value) : []
     if (applied.status === 'rejected') await this.#pauseAfter(first, applied.reason)
     else {
       this.#advance()
-      const numbers = done.map(({ number }) => number)
-      // While members are away, their copies are destroyed later, and the patient's feed goes on.
+      const copyIds = done.map(({ copyId }) => copyId)
+      // Wait only for the own node, so that the patient's feed goes on while other members are
+      // away. Their copies are destroyed later.
       await this.#retryUntilDone(async () => {
-        if (await context.service(QueueCopies).destroy(numbers)) return
+        if (await context.service(QueueCopies).destroy(copyIds)) return
         const message = "the institution's node has not recorded that queued messages are charted"
         throw new Refusal(503, 'GATEWAY_UNAVAILABLE', message)
       })
@@ -320,6 +353,7 @@ export class FeedQueue {
     }
   }
 
+  /** Notes why a step has failed, for `status`, and waits before its next attempt. */
   async #pauseAfter(step: object, error: unknown): Promise<void> {
     const { logger, signal } = this.#context
     signal.throwIfAborted()

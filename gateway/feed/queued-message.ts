@@ -5,9 +5,10 @@ import { awaitsSuccession } from '../../custodian-api/succession.ts'
 import type { Conversion } from '../../interop/conversion.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { refusalOf, type Refusal } from '../core/refusal.ts'
-import { asRefusal } from '../fhir/write/shared/refusals.ts'
+import { translateWriteError } from '../fhir/write/shared/refusals.ts'
 import type { HeldDescriptor } from './review-queue.ts'
 
+/** A patient's identifiers, such as her record numbers, and the ids that sources gave her. */
 export type Numbers = Pick<PatientIdentity, 'identifiers' | 'sourceIds'>
 
 /**
@@ -16,7 +17,10 @@ export type Numbers = Pick<PatientIdentity, 'identifiers' | 'sourceIds'>
  */
 export interface Envelope extends Pick<HeldDescriptor, 'heading' | 'client' | 'by' | 'grant'> {
   readonly receivedMs: number
-  /** For each part, its record numbers, and all numbers by which its patient may be found. */
+  /**
+   * One entry for each part, which is what the message says of one patient: her record numbers, and
+   * all identifiers by which she may be found.
+   */
   readonly patients: readonly { readonly record: Numbers; readonly all: Numbers }[]
   /** Consecutive messages of a patient share a write if they have the same key. */
   readonly batchKey?: string | undefined
@@ -39,10 +43,13 @@ export function decodeQueued(stored: Uint8Array): QueuedMessage {
   return { envelope, bytes: stored.subarray(end + 1) }
 }
 
-/** Throws if the queue should wait and try again. Otherwise the fault is this message's or patient's. */
+/**
+ * Throws if the error is an outage, so that the queue waits and tries again. Otherwise the fault is
+ * this message's or its patient's, and the refusal for it is returned.
+ */
 export function throwIfOutage({ signal, logger }: GatewayContext, error: unknown): Refusal {
   signal.throwIfAborted()
-  const refusal = asRefusal(error) ?? refusalOf(error, logger)
+  const refusal = translateWriteError(error) ?? refusalOf(error, logger)
   const isOfOneChart = awaitsSuccession(error) || causeOf(error) === 'NOT_CUSTODIAN'
   if (refusal.retryable && !isOfOneChart) throw refusal
   return refusal

@@ -2,6 +2,10 @@
  * The review queue holds the messages whose patient is in doubt or that keep failing, and the later
  * messages of the same patients. It applies each one once staff have decided and no earlier one
  * waits. The network stores them all, and this is an index of them in memory.
+ *
+ * A message is held once for each of its patients, and that share of it is a part. It is in doubt
+ * while staff have yet to say whose it is. Messages keep their order if they share a key, which is
+ * a hashed record number or an account. A sweep is the periodic pass over all held messages.
  */
 import type { Authorship } from '../../client/packs/descriptor.ts'
 import type { HeldDecision, MessageHeading } from '../../client/portal/feed.ts'
@@ -14,7 +18,7 @@ import type { Caller, Grant } from '../auth/caller.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { findErasureMs, isErased } from '../core/erased.ts'
 import { notFound, Refusal, refusalOf } from '../core/refusal.ts'
-import { asRefusal, awaitsErasure } from '../fhir/write/shared/refusals.ts'
+import { translateWriteError, awaitsErasure } from '../fhir/write/shared/refusals.ts'
 import { WorkerPool } from './worker-pool.ts'
 import { HeldStore, queueFull } from './held-store.ts'
 import { HeldOrder } from './held-order.ts'
@@ -56,7 +60,7 @@ export interface Held extends HeldDescriptor {
   isRunning?: boolean
 }
 
-/** By account. Undefined for one that is not erased. */
+/** When each account was erased. Undefined for one that is not erased. */
 type ErasureTimes = Map<string, number | undefined>
 
 /** Stands for a message that the custodian cannot open, so that staff still see it. */
@@ -77,14 +81,19 @@ const UNREADABLE: HeldDescriptor = {
 export const patientsChanged = (): Refusal =>
   new Refusal(422, 'GATEWAY_NO_PATIENT', 'its patients are not those that it was held with')
 
+/** Whether the message waits for staff to choose its patient. */
 export const isInDoubt = ({ doubt, decision }: Held): boolean => !!doubt && !decision
 
 /**
- * Whether a message will go on by itself after its patient's erasure. Staff who have chosen her may
- * choose again.
+ * Whether a message only waits for its patient's erasure to end, and will then go on by itself.
+ * That excludes one whose patient staff have chosen, because they may choose again.
  */
 export const waitsOutErasure = (held: Held): boolean =>
   awaitsErasure(held.failure) && !held.decision?.account && !isInDoubt(held)
+
+/** Whether a failure may end by itself: a rate limit, a server's fault, or a pending erasure. */
+const mayPass = (failure: Refusal | undefined): boolean =>
+  failure !== undefined && (failure.status >= 429 || awaitsErasure(failure))
 
 /**
  * Finds the oldest held message, for the alert on its age. Leaves out the messages that wait for an
@@ -170,7 +179,8 @@ export class ReviewQueue {
 
   /** Records the staff's decision on a message, and starts to carry it out. */
   async decide(id: string, chosen: Pick<HeldDecision, 'choice' | 'account' | 'by'>): Promise<void> {
-    // The messages behind it must be in doubt too, before the decision lets them go.
+    // If its patients are erased, the messages behind it must be in doubt too before the decision
+    // lets them go. A sweep sees to that.
     const erasure = await this.#noteErasures(await this.first(id))
     if (erasure === 'all erased') await this.sweep()
     await this.#context.locks.run(`held ${id}`, async () => {
@@ -187,16 +197,18 @@ export class ReviewQueue {
   async sweep(): Promise<void> {
     await this.#context.locks.run('review queue', () => this.#rebuild())
     const erased: ErasureTimes = new Map()
-    const doubted = new Set<string>()
+    const doubtedKeys = new Set<string>()
     for (const held of this.#order.all.values()) {
       this.#context.signal.throwIfAborted()
-      if ((held.failure?.status ?? 0) >= 429 || awaitsErasure(held.failure)) held.isDue = true
-      // A message in doubt may be another person's, and so may those behind it.
-      const isDoubted = isInDoubt(held) || held.keys.some((key) => doubted.has(key))
-      if (isDoubted) for (const key of held.keys) doubted.add(key)
+      if (mayPass(held.failure)) held.isDue = true
+      // A message in doubt may be another person's, and so may those behind it. So an erasure does
+      // not destroy them.
+      const isDoubted = isInDoubt(held) || held.keys.some((key) => doubtedKeys.has(key))
+      if (isDoubted) for (const key of held.keys) doubtedKeys.add(key)
       const erasure = await this.#noteErasures(held, erased)
       if (isDoubted) continue
-      if (erasure !== 'all erased' && !(await this.#isKnownErasedSinceAck(held))) continue
+      const isPatientErased = erasure === 'all erased' || (await this.#isKnownErasedSinceAck(held))
+      if (!isPatientErased) continue
       await this.#context.locks.run(`held ${held.id}`, () => this.#remove(held, 'erased'))
     }
     this.#start(this.held)
@@ -215,6 +227,7 @@ export class ReviewQueue {
     })
   }
 
+  /** Reads the queue from the network again. Messages that are in memory keep their progress. */
   async #rebuild(): Promise<void> {
     const listed = await this.#store.list('held').catch((error: unknown) => {
       // Protocol 1 has no charts, and so no queue.
@@ -222,14 +235,16 @@ export class ReviewQueue {
       throw error
     })
     const known = this.#order.all
-    // A discarded one needs no second attempt at opening it.
-    const isUnknown = (held?: Held): boolean => !held || (isUnreadable(held) && !held.decision)
-    const ids = listed.map(({ id }) => id).filter((id) => isUnknown(known.get(id)))
-    const abouts = await this.#store.describe<HeldDescriptor>('held', ids)
+    // Open the messages that are new here, and try the unreadable ones again, unless staff have
+    // discarded them.
+    const needsOpening = (held?: Held): boolean => !held || (isUnreadable(held) && !held.decision)
+    const ids = listed.map(({ id }) => id).filter((id) => needsOpening(known.get(id)))
+    const descriptors = await this.#store.describe<HeldDescriptor>('held', ids)
+    // The store keeps the decisions under the kind `seen`.
     const decisions = await this.#store.describe<HeldDecision>('seen', ids)
     this.#order = new HeldOrder()
     for (const { id, atMs } of listed) {
-      const about = abouts.get(id)
+      const about = descriptors.get(id)
       this.#order.add(
         about
           ? { ...about, id, atMs, decision: decisions.get(id) }
@@ -246,6 +261,10 @@ export class ReviewQueue {
     held.decision = decision
   }
 
+  /**
+   * Destroys a message, together with any others that are leaving. With `choice`, it first records
+   * that an erasure was the reason.
+   */
   async #remove(held: Held, choice?: 'erased'): Promise<void> {
     if (choice && this.#order.all.has(held.id)) await this.#recordDecision(held, { choice })
     this.#leaving.add(held)
@@ -276,7 +295,11 @@ export class ReviewQueue {
     if (candidates.length === accounts.length) return 'none erased'
     // What came during an erasure's delay may be new care, so it is judged like a new message.
     const cameMs = held.receivedMs ?? held.arrivedMs ?? 0
-    if (accounts.every((each) => cameMs > (cache.get(each) ?? Infinity))) return 'none erased'
+    const wasErasedBeforeItCame = (account: string): boolean => {
+      const erasedMs = cache.get(account)
+      return erasedMs !== undefined && cameMs > erasedMs
+    }
+    if (accounts.every(wasErasedBeforeItCame)) return 'none erased'
     held.doubt ??= { reason: 'one of its possible patients was erased', candidates }
     return candidates.length === 0 ? 'all erased' : 'some erased'
   }
@@ -315,6 +338,7 @@ export class ReviewQueue {
     this.#workers.add(some.filter((held) => !held.isRunning && this.#isReady(held)))
   }
 
+  /** Applies a message or notes its failure, and then starts those that waited behind it. */
   async #run(held: Held): Promise<void> {
     const { locks, logger } = this.#context
     held.isRunning = true
@@ -322,7 +346,7 @@ export class ReviewQueue {
       try {
         if (this.#isReady(held)) await this.#apply(held)
       } catch (error) {
-        const failure = asRefusal(error) ?? refusalOf(error, logger)
+        const failure = translateWriteError(error) ?? refusalOf(error, logger)
         if (failure.code !== held.failure?.code)
           logger.warn({ code: failure.code }, 'a held message could not be applied')
         held.failure = failure
@@ -337,7 +361,7 @@ export class ReviewQueue {
    * Throws if the custodian lacks the keys of a possible patient. A custodian that is not fully
    * recovered would enrol the patient a second time.
    */
-  async #requireKnown({ accounts }: Held): Promise<void> {
+  async #requirePatientKeys({ accounts }: Held): Promise<void> {
     for (const account of accounts) {
       if (await this.#context.institution.door.tagKey(fromHex(account))) continue
       if (await isErased(this.#context, account)) continue
@@ -357,7 +381,7 @@ export class ReviewQueue {
     if (await this.#isErasedSinceAck(held)) return this.#remove(held, 'erased')
     if (decision?.account && (await isErased(this.#context, decision.account)))
       return this.#askStaff(held, { reason: 'the chosen patient was erased', candidates: [] })
-    if (!decision || decision.choice === 'retry') await this.#requireKnown(held)
+    if (!decision || decision.choice === 'retry') await this.#requirePatientKeys(held)
     const scopes = await remainingScopes(this.#context, grant, by.writerAccount!)
     const [{ part }, { chartPart }] = await Promise.all([
       this.open(held, scopes),
@@ -370,6 +394,7 @@ export class ReviewQueue {
     this.#askStaff(held, result.doubt)
   }
 
+  /** Puts the message in doubt again, so that it waits for a new decision. */
   #askStaff(held: Held, doubt: Doubt): void {
     Object.assign(held, { doubt, decision: undefined, failure: undefined })
   }

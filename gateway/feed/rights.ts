@@ -42,9 +42,11 @@ export async function remainingScopes(
     if (renewed === undefined) throw forbidden('its sender is no longer in `clients`')
     return (await callerOf(context, renewed)).scopes
   }
-  // Admitting a person by an old token could certify a former role again.
+  // Admitting a person by an old token could certify a former role again. So only read whether she
+  // is suspended, and which credentials she still holds.
   const { suspended, held } = await readStanding(context, fromHex(account))
-  if (suspended || (grant.profile.role && !(held.role && held.licence)))
+  const hasLostRole = grant.profile.role && !(held.role && held.licence)
+  if (suspended || hasLostRole)
     throw forbidden('its sender is suspended, or no longer has a role and a licence')
   return new Scopes(grant.scope)
 }

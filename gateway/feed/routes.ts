@@ -18,7 +18,7 @@ import { findPatientAccount } from '../core/own-patients.ts'
 import { badRequest, Refusal } from '../core/refusal.ts'
 import { hasRole } from '../core/signatures.ts'
 import { methodsFor, RECORDS_OFFICE } from '../core/staff-methods.ts'
-import { asRefusal, unknownPatient } from '../fhir/write/shared/refusals.ts'
+import { translateWriteError, unknownPatient } from '../fhir/write/shared/refusals.ts'
 import { HeldStore } from './held-store.ts'
 import { isInDoubt, isUnreadable, ReviewQueue, waitsOutErasure, type Held } from './review-queue.ts'
 import { isSamePerson } from './rights.ts'
@@ -48,7 +48,7 @@ export function serveFeed(api: PortalApi, context: GatewayContext): void {
   async function open(held: Held) {
     const { message, part } = await queue()
       .open(held)
-      .catch((error: unknown) => Promise.reject(asRefusal(error) ?? error))
+      .catch((error: unknown) => Promise.reject(translateWriteError(error) ?? error))
     const { claimOf } = await import('../../institution/enrolment/claim.ts')
     return { message, claim: claimOf(part) }
   }

@@ -1,4 +1,10 @@
-/** What each sender has sent. It is counted in memory, and saved now and then. */
+/**
+ * What each sender has sent. It is counted in memory, and saved now and then.
+ *
+ * A tally is the figures of one sender. A position is the place in a message that a warning is
+ * about. A warning is late if it arises only when a queued message is applied, after its
+ * acknowledgement.
+ */
 import type { FeedSender, MessageHeading } from '../../client/portal/feed.ts'
 import { readHeader } from '../../interop/hl7v2/ack.ts'
 import { senderOf } from '../../interop/senders.ts'
@@ -37,12 +43,17 @@ interface Tally {
   notCharted?: Counts
 }
 
-type Coded = { readonly code: string; readonly positions?: readonly string[] } | undefined
+type WarningOrFailure =
+  | { readonly code: string; readonly positions?: readonly string[] }
+  | undefined
 
-/** Returns the counts with one more for each position of a warning, or else for its code. */
+/**
+ * Returns the counts with one more for each position of a warning. It counts under its code instead
+ * if it has no positions, or if there is no room for another.
+ */
 function withCounted(
   counts: Counts | undefined,
-  { code, positions = [code] }: NonNullable<Coded>,
+  { code, positions = [code] }: NonNullable<WarningOrFailure>,
   atMs: number,
 ): Counts {
   const result = { ...counts }
@@ -116,7 +127,7 @@ export class SenderStatistics {
 
   count(
     { sender, type }: MessageHeading,
-    { failure, warning }: { failure?: Coded; warning?: Coded },
+    { failure, warning }: { failure?: WarningOrFailure; warning?: WarningOrFailure },
     atMs = Date.now(),
   ): void {
     const { label, names } = this.#namesOf(sender)
@@ -133,7 +144,11 @@ export class SenderStatistics {
   }
 
   /** Counts the warning of a queued message, which was itself counted at its acknowledgement. */
-  countLate({ sender }: MessageHeading, warning: NonNullable<Coded>, atMs = Date.now()): void {
+  countLate(
+    { sender }: MessageHeading,
+    warning: NonNullable<WarningOrFailure>,
+    atMs = Date.now(),
+  ): void {
     if (!LATE_CODES.includes(warning.code)) return
     const { label, names } = this.#namesOf(sender)
     this.#metrics.late.inc({ sender: label, code: warning.code })
@@ -181,6 +196,7 @@ export class SenderStatistics {
     const hasRoom = this.#tallies.has(sender) || this.#tallies.size < SENDERS_MAX
     const label = this.#configured.has(sender) ? sender : OTHER
     const names = new Set([hasRoom ? sender : OTHER])
+    // If the settings have an entry for all remaining senders, it counts their messages too.
     if (this.#configured.has(label)) names.add(label)
     return { label, names }
   }

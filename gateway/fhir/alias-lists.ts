@@ -42,7 +42,7 @@ export class AliasLists {
   async read(prefix: string): Promise<AliasList> {
     const { count, newest } = await this.#head(prefix)
     const older = await this.#fullPages(prefix, count)
-    // Looking a built string up in an object would intern it.
+    // Looking a built string up in an object would intern it, so a Map is used.
     const recent = new Map(Object.entries(newest))
     return {
       get: (name) =>
@@ -57,7 +57,8 @@ export class AliasLists {
     const page = { ...newest, ...added }
     const isFull = Object.keys(page).length >= PAGE_ALIASES
     if (!isFull) return store.put(prefix, count === 0 ? page : { ...page, pages: `${count}` })
-    // Erasure finds pages through the prefix, also one that a crash has left uncounted.
+    // Erasure finds pages through the prefix's entry, also one that a crash has left uncounted. So
+    // that entry must exist before the first page does.
     if (count === 0 && Object.keys(newest).length === 0) await store.put(prefix, {})
     await store.put(`${prefix}/${count}`, page)
     await store.put(prefix, { pages: `${count + 1}` })
@@ -78,11 +79,11 @@ export class AliasLists {
     while (full.count < count) {
       const next = full.count
       const page = await this.#page(`${prefix}/${next}`)
-      // Another request may have added it meanwhile.
+      // Another request may have added the page meanwhile, and it must not be counted twice.
       if (full.count !== next) continue
       for (const [name, alias] of Object.entries(page)) full.aliases.set(name, alias)
       full.count++
-      // The cache takes a new size only with a new value.
+      // The cache takes a new size only with a new value, so the entry is removed first.
       this.#cache.delete(prefix)
       this.#cache.set(prefix, full)
     }

@@ -4,6 +4,10 @@
  * The gateway notes a height up to which its aliases are complete. After every start it reads the
  * memos above that height, which as a rule are those of a few seconds. An alias is stored before its
  * record, so one that is missing proves a rollback. Until then, no id counts as unknown.
+ *
+ * A memo is an encrypted copy of an alias, stored in the chart. A rollback means that the gateway's
+ * data was replaced with an older copy. `Position` is told of it, and reports `isRebuilding` until
+ * the data is whole again.
  */
 import { awaitsSuccession } from '../../custodian-api/succession.ts'
 import { followChartLog } from '../../client/charts/log-cache.ts'
@@ -32,6 +36,7 @@ import { subjectOfPrefix } from './chart-facts.ts'
  * written just after a rollback, before it is noticed, hides nothing.
  */
 const SLOTS = ['even', 'odd'] as const
+const NEVER_NOTED = -1
 const NOTE_PAUSE_MS = 5_000
 const REQUEST_WAIT_MS = 20_000
 const CHARTS_AT_ONCE = 4
@@ -49,7 +54,7 @@ export class AliasRecovery {
     await this.#position.require()
     const noted = await this.#heights()
     // New data, and data of a release without memos, has no height and nothing to find.
-    if (noted.every((each) => each >= 0) || this.#position.isRebuilding)
+    if (noted.every((each) => each > NEVER_NOTED) || this.#position.isRebuilding)
       await this.#readAbove(Math.max(0, Math.min(...noted)))
     for (const _ of SLOTS) await this.#noteHeight()
     this.#done.clear()
@@ -72,7 +77,8 @@ export class AliasRecovery {
    * Waits until the aliases are complete, or throws a 503. `unknown` is an id that was not found.
    */
   async #require(unknown: string | undefined): Promise<void> {
-    // Reading by the server's ids needs no custodian, and an ordinary start must not change that.
+    // Reading by the server's ids needs no custodian, so after an ordinary start only an unknown
+    // alias waits.
     if ((unknown === undefined || isLedgerId(unknown)) && !this.#position.isRebuilding) return
     if (this.#isComplete) return this.#position.requireIntact()
     const untilMs = performance.now() + REQUEST_WAIT_MS
@@ -98,6 +104,8 @@ export class AliasRecovery {
         else incomplete.add(account)
       })
     }
+    // Only a rebuild needs every chart. It is tried again for a while, and then gives up the unread
+    // ones.
     if (incomplete.size === 0 || !this.#position.isRebuilding) return
     this.#unreadSinceMs ??= performance.now()
     if (performance.now() - this.#unreadSinceMs < UNREAD_WAIT_MS) throw this.#unfinished()
@@ -186,7 +194,8 @@ export class AliasRecovery {
     const { institution, signal } = this.#context
     const { height } = (await institution.client.call('chain_info', {}, { signal })).asOf
     const noted = await this.#heights()
-    // A noted height lies above the ledger's after the network has recovered from a lost majority.
+    // A noted height lies above the ledger's after the network has recovered from a lost majority,
+    // so the distance counts in both directions.
     const distances = noted.map((each) => Math.abs(height - each))
     if (distances.every((each) => each === 0)) return
     await this.#position.advance()
@@ -195,10 +204,10 @@ export class AliasRecovery {
     await store.put(slot, height)
   }
 
-  /** Reads the noted heights. A slot that was never written gives -1. */
+  /** Reads the height that is noted in each slot. */
   async #heights(): Promise<number[]> {
     const store = await this.#store()
-    return Promise.all(SLOTS.map(async (slot) => (await store.get(slot)) ?? -1))
+    return Promise.all(SLOTS.map(async (slot) => (await store.get(slot)) ?? NEVER_NOTED))
   }
 
   #store(): Promise<Store<number>> {

@@ -4,6 +4,10 @@
  * that time still share them.
  *
  * The key `SPACE Type/alias` holds the server's id. `AliasLists` has the way back, for each chart.
+ *
+ * A prefix is the first half of a chart's account, which its records' ids end with. A memo is an
+ * encrypted copy of an alias that is stored in the chart, from which alias-recovery.ts rebuilds
+ * this store.
  */
 import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { Caller } from '../auth/caller.ts'
@@ -41,7 +45,7 @@ export class Aliases {
   readonly #accounts = new Map<string, string>()
   readonly #lists = new AliasLists(() => this.#store())
   #cached: AliasStore | undefined
-  #older: Promise<readonly string[]> | undefined
+  #olderSpaces: Promise<readonly string[]> | undefined
 
   constructor(context: GatewayContext) {
     this.#context = context
@@ -49,7 +53,8 @@ export class Aliases {
 
   spaceOf({ grant: { profile } }: Asker): string {
     const clients = this.#context.service(Clients)
-    // Its last request may still be running.
+    // A removed client's last request may still be running, and must not fall into the staff's
+    // space.
     if (clients.wasRemoved(profile)) return privateSpaceOf(clientIdOf(profile)!)
     const client = clients.ofProfile(profile)
     return client === undefined ? STAFF_SPACE : (client.idSpace ?? client.id)
@@ -119,16 +124,19 @@ export class Aliases {
     if (!isFhirId(idOrAlias)) return undefined
     const name = `${type}/${idOrAlias}`
     // A known alias waits for a rebuild too, because it may have moved since the copy.
-    const isKnown = (await this.#own(caller, name)) !== undefined
+    const isKnown = (await this.#findInOwnSpace(caller, name)) !== undefined
     await this.requireComplete?.(isKnown ? undefined : idOrAlias)
-    const id = (await this.#own(caller, name)) ?? (await this.#shared(caller, name))
+    const id = (await this.#findInOwnSpace(caller, name)) ?? (await this.#findShared(caller, name))
     return id ?? (isLedgerId(idOrAlias) ? idOrAlias : undefined)
   }
 
   /** Whether `resolve` would find an alias without a space. */
   async isShared(caller: Asker, type: string, alias: string): Promise<boolean> {
     const name = `${type}/${alias}`
-    return (await this.#shared(caller, name)) !== undefined && !(await this.#own(caller, name))
+    return (
+      (await this.#findShared(caller, name)) !== undefined &&
+      !(await this.#findInOwnSpace(caller, name))
+    )
   }
 
   /** Whether the alias exists in a space that the caller shares with nobody. */
@@ -138,9 +146,10 @@ export class Aliases {
     const clients = this.#context.service(Clients).all()
     const [owner, other] = clients.filter(({ id, idSpace }) => (idSpace ?? id) === space)
     if (owner === undefined || other !== undefined) return false
-    // A space that was given a name may hold the aliases of a client that has been removed.
+    // A space that was given a name may hold the aliases of a client that has been removed, so it
+    // counts as shared.
     if (space !== owner.id && space !== privateSpaceOf(owner.id)) return false
-    return (await this.#own(caller, `${type}/${alias}`)) !== undefined
+    return (await this.#findInOwnSpace(caller, `${type}/${alias}`)) !== undefined
   }
 
   /** Returns a function that gives the caller's alias of an id, and reads each chart's list once. */
@@ -154,7 +163,8 @@ export class Aliases {
       const own = list.get(`${space} ${type}/${id}`)
       const shared = list.get(`${type}/${id}`)
       if (own !== undefined || shared === undefined || !isFhirId(shared)) return own
-      // Only a Patient's alias can be hidden by one of the caller's own.
+      // A shared alias is served only to the callers of release 0.2.0. Only a Patient's can be
+      // hidden by one of the caller's own, so only that is checked.
       if (type === 'Patient')
         return (await this.isShared(caller, type, shared)) ? shared : undefined
       return (await this.olderSpaces()).includes(space) ? shared : undefined
@@ -169,6 +179,7 @@ export class Aliases {
     const all = (await this.#listOf(prefixOf('Patient', account))).all()
     const space = all.length === 0 ? undefined : await this.#spaceOfClient(writer)
     const isOlder = space !== undefined && (await this.olderSpaces()).includes(space)
+    // A name is `SPACE Type/id`, or `Type/id` for a shared alias of release 0.2.0.
     const isInSpace = (name: string): boolean =>
       name.includes(' ') ? name.startsWith(`${space} `) : isOlder
     const list = space === undefined ? all : all.filter(([name]) => isInSpace(name))
@@ -185,11 +196,11 @@ export class Aliases {
       if (known === undefined) await store.put('older', [STAFF_SPACE, ...spaces])
       return known ?? [STAFF_SPACE, ...spaces]
     }
-    this.#older ??= read().catch((error: unknown) => {
-      this.#older = undefined
+    this.#olderSpaces ??= read().catch((error: unknown) => {
+      this.#olderSpaces = undefined
       throw error
     })
-    return this.#older
+    return this.#olderSpaces
   }
 
   /**
@@ -223,12 +234,12 @@ export class Aliases {
     return undefined
   }
 
-  async #own(caller: Asker, name: string): Promise<string | undefined> {
+  async #findInOwnSpace(caller: Asker, name: string): Promise<string | undefined> {
     const store = await this.#store()
     return (await store.get(`${this.spaceOf(caller)} ${name}`)) as string | undefined
   }
 
-  async #shared(caller: Asker, name: string): Promise<string | undefined> {
+  async #findShared(caller: Asker, name: string): Promise<string | undefined> {
     if (!(await this.olderSpaces()).includes(this.spaceOf(caller))) return undefined
     const store = await this.#store()
     return (await store.get(name)) as string | undefined

@@ -120,7 +120,8 @@ export async function provenLog(
     if (value !== undefined) byKey.set(toHex(key), decode(chartRow, value))
   }
   await getStateProofs(context.institution.client, keys, keep, { signal: context.signal })
-  // A second node may be behind the first, and lack the last rows.
+  // A second node may be behind the first, and lack the last rows, so the log ends at the first
+  // gap.
   const end = keys.findIndex((key) => !byKey.has(toHex(key)))
   const rows = keys.slice(0, end < 0 ? length : end).map((key) => byKey.get(toHex(key))!)
   return { rows, chart: foldChart(subject, rows) }

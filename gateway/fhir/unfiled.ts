@@ -64,6 +64,7 @@ interface Served extends Pick<UnfiledEntry, 'type' | 'id' | 'version'> {
 }
 
 const keyOf = ({ type, id }: UnfiledPlace): string => `${type}/${id}`
+/** An upload may be large, so its text is left out of the copy in memory. */
 const inMemory = (entry: UnfiledEntry): UnfiledEntry =>
   entry.owner === undefined ? entry : { ...entry, text: '' }
 
@@ -90,6 +91,7 @@ export class Unfiled {
     return hex.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*/, '$1-$2-$3-$4-$5')
   }
 
+  /** The id under which the caller sees an entry: its alias, if that leads this caller to it. */
   shownId(caller: Caller, { type, id, alias }: UnfiledPlace): string {
     return alias !== undefined && this.idFor(caller, type, alias) === id ? alias : id
   }
@@ -103,7 +105,8 @@ export class Unfiled {
     if (!mayExist || !isFhirId(name)) return undefined
     const all = await this.#all()
     const entry = all.get(`${type}/${this.idFor(caller, type, name)}`) ?? all.get(`${type}/${name}`)
-    return [undefined, caller.grant.profile.id].includes(entry?.owner) ? entry : undefined
+    const isAnothersUpload = entry?.owner !== undefined && entry.owner !== caller.grant.profile.id
+    return isAnothersUpload ? undefined : entry
   }
 
   /**
@@ -128,7 +131,8 @@ export class Unfiled {
     if (text === undefined) return undefined
     const id = this.shownId(caller, entry)
     const json: FhirJson = { ...parseFhirJson(Buffer.from(text)), id }
-    // The writer's aliases mean nothing in another id space.
+    // The writer's aliases mean nothing in another id space, so there they are replaced from
+    // `references`.
     const foreignLinks = entry.space === this.spaceOf(caller) ? [] : linksOf(json)
     for (const { target } of foreignLinks) {
       const reference = entry.references[String(target['reference'])]

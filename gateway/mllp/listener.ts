@@ -61,7 +61,8 @@ export async function serveMllp(
     )
   }
   const tls = mutualTlsFor(context.config, mllp)
-  // A sender may close its side and still wait for the acknowledgements.
+  // A sender may close its side and still wait for the acknowledgements, so allow half-open
+  // sockets.
   const options = { allowHalfOpen: true, noDelay: true, keepAlive: true }
   const server: Server = tls
     ? createTlsServer({ ...options, ...tls.options, handshakeTimeout: HANDSHAKE_MS_MAX }, accept)
@@ -106,7 +107,8 @@ function mutualTlsFor(
     throw new SteleError({ code: 'GATEWAY_TLS_REQUIRED', message, details: { host } })
   }
   const files = resolveFiles({ ...config.tls, clientCa }, config.file)
-  // Another authority under the same root could issue a listed subject too.
+  // Another authority under the same root could issue a listed subject too. So with a list of
+  // certificates, only the lowest authority is trusted.
   return new ServerTls('mllp', { ...files, trustsLowestOnly: certificates !== undefined })
 }
 
@@ -133,7 +135,8 @@ async function serveConnection(
       }
     }
   } catch (error) {
-    // The gateway closed the connection itself: it was idle, or the gateway stops.
+    // This code is no failure: the gateway closed the connection itself, as it was idle or is
+    // stopping.
     if (errorCode(error) !== 'ERR_STREAM_PREMATURE_CLOSE') throw error
   } finally {
     clearTimeout(idle)

@@ -27,7 +27,7 @@ import type { Incoming, Outcome } from '../feed/pipeline.ts'
 import { FeedQueue } from '../feed/queue.ts'
 import { barredType, requireScopes } from '../feed/rights.ts'
 import { identifyMessage, SenderStatistics } from '../feed/statistics.ts'
-import { asRefusal } from '../fhir/write/shared/refusals.ts'
+import { translateWriteError } from '../fhir/write/shared/refusals.ts'
 import { acknowledgementsOf, type Failure } from './acknowledge.ts'
 import type { Frame } from './frames.ts'
 
@@ -54,9 +54,10 @@ export async function* receive(
     return yield* answer(frame.bytes, reportFailure(context, error))
   }
   for (const bytes of messages) {
-    // Answering an acknowledgement could start an endless exchange.
+    // Answering an acknowledgement could start an endless exchange, so it is ignored.
     if (readHeader(bytes)?.type === 'ACK') continue
-    // A message that is sent again is stored once, so its sender need not wait for an outage to end.
+    // In an outage, fail at once instead of keeping the sender waiting. That is safe, because a
+    // message that is sent again is stored only once.
     const storing = context
       .service(Availability)
       .during('writes', () => store(context, grant, identifyMessage(context, grant, bytes)))
@@ -76,6 +77,7 @@ export function messagesOf({ bytes, isTooLarge }: Frame): Uint8Array[] {
     const message = `a frame may have at most ${FRAME_BYTES_MAX} bytes`
     throw new SteleError({ code: 'HL7_TOO_LARGE', message })
   }
+  // A batch starts with a file header (FHS) or a batch header (BHS).
   const isBatch = /^\W*[FB]HS/.test(Buffer.from(bytes.subarray(0, 16)).toString('latin1'))
   return isBatch ? splitMessages(bytes).map((each) => each.bytes) : [bytes]
 }
@@ -99,7 +101,8 @@ async function store(
     describeForQueue,
   } = pipeline
 
-  // A malformed message is refused for good, also while its sender cannot be looked up.
+  // Convert first, so that a malformed message is refused for good, even while its sender cannot be
+  // looked up.
   const whole = await convertToParts(context, message.bytes, message.client, undefined, true)
   const mayQueue = whole[0]?.sender.acknowledge === 'queued'
   const caller = mayQueue ? await admitToQueue(context, grant) : await callerOf(context, grant)
@@ -115,7 +118,7 @@ async function store(
       .service(FeedQueue)
       .add(describeForQueue(context, caller, incoming))
     if (isQueued) return chooseWarning(parts.map(conversionOutcome))
-    // Admission to the queue is not enough for a write.
+    // The members have not taken it, so it is charted now. That needs the full check of its sender.
     await caller.recheck()
   }
 
@@ -125,7 +128,7 @@ async function store(
 }
 
 function reportFailure({ logger }: GatewayContext, error: unknown): Failure {
-  const { code, message, status, details } = asRefusal(error) ?? refusalOf(error, logger)
+  const { code, message, status, details } = translateWriteError(error) ?? refusalOf(error, logger)
   // A sender may have asked for no acknowledgement, so the operator must be able to see it too.
   logger.warn({ code }, 'an HL7 v2 message was not stored')
   const isPassing = status === 429 || status >= 500

@@ -3,6 +3,10 @@
  *
  * A message's key is derived from the gateway's secret and 32 random bytes that exist only in the
  * copy. So a holder lacks one half, a backup lacks the other, and the key ends with the last copy.
+ *
+ * A copy is one member's encrypted message, and its number is its position in the queue. A progress
+ * record lists the numbers that still wait. Either is safe once the own node and two other members
+ * store it.
  */
 import { timingSafeEqual } from 'node:crypto'
 import { fromHex, toHex, utf8Bytes } from '../../../primitives/bytes.ts'

@@ -1,6 +1,10 @@
 /**
  * Keeps the gateway's queue at its own node and at the other members (ADR 0165). The gateway stores
  * nothing of it, so a restart, a takeover and a restore all begin with `open`.
+ *
+ * Each message has a number, which is its position in the queue. It is finished once it has been
+ * applied or given up. A record tells the members which numbers are not finished, and is `safe`
+ * once the own node and two other members store it, or `local` if the own node does (writer.ts).
  */
 import { SteleError } from '../../../primitives/error.ts'
 import type { GatewayContext } from '../../core/context.ts'
@@ -84,12 +88,14 @@ export class QueueCopies {
   async destroy(numbers: readonly number[]): Promise<boolean> {
     for (const number of numbers) this.#finished.add(number)
     if (!this.isOpen) return false
-    // No member knows of a queue any more, so nothing can come back.
+    // No member knows of a queue any more, so nothing can come back, and there is nothing to
+    // record.
     if (this.#writer === undefined) return true
     this.#writer.finish(numbers.map(BigInt))
     return this.#publish(this.#writer)
   }
 
+  /** Sends the progress to the members, and returns whether at least the own node has it. */
   async #publish(writer: QueueWriter): Promise<boolean> {
     const numbers = [...this.#finished]
     const outcome = await writer.publish()
@@ -98,6 +104,7 @@ export class QueueCopies {
     return outcome === 'safe' || outcome === 'local'
   }
 
+  /** Creates the queue at the members. If that succeeds, `#writer` is set. */
   async #create(): Promise<void> {
     this.#mustRetryCreation = false
     const opened = await openQueue(this.#node, this.#secret, undefined, { create: true })

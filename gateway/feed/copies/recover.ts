@@ -1,4 +1,9 @@
-/** Reads the queue back from the members, and begins a new epoch of it. */
+/**
+ * Reads the queue back from the members, and begins a new epoch of it.
+ *
+ * An epoch is one gateway's tenure of the queue, and is named by its first message number. A survey
+ * is what the members hold (survey.ts). A gap is the messages that they may have lost.
+ */
 import { randomInt } from 'node:crypto'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { SteleError } from '../../../primitives/error.ts'
@@ -80,7 +85,8 @@ async function beginEpoch(
   const found = judgeSurvey(survey, accepted)
   if (found.kind !== 'open') return found
 
-  // The next record says that the own node has every copy, so it gets them first.
+  // The next record will say that the own node has every copy, so first send it those that it
+  // lacks.
   const absent = [...survey.bodies].filter(([number]) => !survey.atOwnNode.has(number))
   await forEachBounded(absent, COPIES_AT_ONCE, async ([number, body]) => {
     const params = { epoch: String(epoch), copy: cipher.seal(number, body) }
@@ -95,6 +101,7 @@ async function beginEpoch(
   return outcome === 'safe' || outcome === 'local' ? { ...found, writer } : { kind: 'unreachable' }
 }
 
+/** Decides whether the queue can be opened: it must have no gap beyond the `accepted` one. */
 function judgeSurvey({ use, bodies, gap }: Survey, accepted?: QueueGap): OpenedQueue {
   if (use === 'unknown') return { kind: 'unreachable' }
   if (!isCovered(gap, accepted)) return { kind: 'gap', gap, found: bodies.size }

@@ -1,4 +1,10 @@
-/** Collects the queue from all members, and works out what is missing. It trusts no other member. */
+/**
+ * Collects the queue from all members, and works out what is missing. It trusts no other member.
+ *
+ * A holder is a member's node. It keeps a copy of each message under the message's number, and a
+ * progress record that says which numbers are finished. A copy or record is sound if it proves to
+ * be made with this gateway's secret. The tail is the newest messages, which no record names yet.
+ */
 import type { Client } from '../../../client/create-client.ts'
 import { ascending, compareProgress, finishedBy } from '../../../primitives/custody/queue-copies.ts'
 import { firstHolders, HOLDER_LIMITS, numbersIn } from '../../../primitives/custody/queue-copies.ts'
@@ -78,10 +84,13 @@ export async function surveyQueue(
   const atOwnNode = new Set(bodies.keys())
   await Promise.all(others.map(collect))
 
-  const isOlderEmpty = !provesRollback(others, records, bodies)
+  const areOlderNodesEmpty = !provesRollback(others, records, bodies)
+  /** Whether the holder can be hiding no unfinished message. */
   function isReliable({ progress, status, numbers }: Holder): boolean {
-    if (status === 'older') return isOlderEmpty
-    // A node without a record may have replaced one that had copies.
+    // The status `older` means that the node runs a release without a queue.
+    if (status === 'older') return areOlderNodesEmpty
+    // A node without a record may have replaced one that had copies, so it is not relied on. Nor is
+    // one that lists an unfinished message of which nobody has delivered a sound copy.
     return progress !== undefined && !numbers.map(BigInt).some(isWanted)
   }
 
@@ -92,11 +101,16 @@ export async function surveyQueue(
   const use = bodies.size > 0 ? 'used' : listedUse
   const isTailUnknown = use !== 'never' && !isOwnComplete && silent.length >= OTHER_HOLDERS
   const lost = knownNumbers(newest, bodies).filter(isWanted)
-  const marks = [BigInt(own.epoch), sharedEpoch(others), newest?.below ?? 0n, ...bodies.keys()]
+  const numbersInUse = [
+    BigInt(own.epoch),
+    sharedEpoch(others),
+    newest?.below ?? 0n,
+    ...bodies.keys(),
+  ]
   return {
     use,
     ownNode: own.node,
-    highest: marks.sort(ascending).at(-1)!,
+    highest: numbersInUse.sort(ascending).at(-1)!,
     bodies,
     atOwnNode,
     gap: { lost: lost.map(Number), isTailUnknown, silent },
@@ -148,7 +162,8 @@ function provesRollback(
 
 /** Decides whether there has been a queue, when no holder shows anything authentic. */
 function judgeUse(own: Holder, others: readonly Holder[]): Survey['use'] {
-  // Such records were made under another gateway key, or by a thief of the operator key.
+  // A record that is not authentic was made under another gateway key, or by a thief of the
+  // operator key. So it proves a queue only at the own node, or at two other members.
   const foreign = others.filter(({ record }) => record !== null).length
   const silent = others.filter(({ status }) => status === 'silent').length
   if (own.record !== null || foreign >= OTHER_HOLDERS) return 'used'

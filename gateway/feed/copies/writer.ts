@@ -42,6 +42,7 @@ export class QueueWriter {
   #version = 1n
   /** Puts are refused until a record of this version is safe. */
   #requiredVersion = 1n
+  /** The last progress record that became safe. It covers the numbers under `below`. */
   #safeRecord = { version: 0n, below: 0n }
   #lastPublication: Promise<unknown> = Promise.resolve()
   #nextPublication: Promise<Outcome> | undefined
@@ -114,12 +115,13 @@ export class QueueWriter {
     this.#bytes += length
   }
 
+  /** Ends a put. If its message is not safe, it gives up the number and refuses the message. */
   #resolve(number: bigint, outcome: Outcome): PutResult {
     this.#resolvedBelow = number + 1n
     if (outcome === 'safe') return { kind: 'stored', number: Number(number) }
     this.finish([number])
     this.#requiredVersion = this.#version
-    // Some holders may have the copy, and a recovery should not bring it back.
+    // Some holders may have the copy, so tell them now, lest a recovery bring it back.
     void this.publish()
     return refused(this.#isSuperseded ? 'closed' : 'unavailable')
   }
@@ -128,7 +130,8 @@ export class QueueWriter {
     if (this.#isSuperseded) return 'superseded'
     if (!this.isBehind) return 'safe'
     const { node, cipher } = this.#parts
-    // Puts may have resolved since a failed attempt, and no version may have two contents.
+    // Puts may have resolved since a failed attempt, and no version may have two contents. So each
+    // attempt takes a new version.
     this.#version += 1n
     const position = { version: this.#version, below: this.#resolvedBelow }
     const waiting = toRanges([...this.#sizes.keys()].filter((number) => number < position.below))

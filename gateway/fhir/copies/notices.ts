@@ -1,6 +1,9 @@
 /**
  * Finds the records that a caller was served, and that have since been erased, deleted or moved.
  * A notice tells the caller only the id that it knows and a time, and never the cause (ADR 0149).
+ *
+ * A closing is a withdrawal, an erasure or an undo on the ledger (recent-closings.ts). A copy is a
+ * record as the caller was served it (served-copies.ts).
  */
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
@@ -37,7 +40,8 @@ export async function* findNotices(
     const copies = held.filter(({ type }) => query.hasType(type))
     if (copies.length === 0) continue
     const findNewest = newestClosingFinder((await recent.inChart(subject)).filter(query.isRecent))
-    // Several records can have one URL, as the Patients of a chart do.
+    // Several records can have one URL, as the Patients of a chart do. So there is one notice for
+    // each URL, and it is gone only if all of its records are closed.
     const touched = [...Map.groupBy(copies, noticeUrl)]
       .filter(([, sameUrl]) => sameUrl.some(({ record }) => findNewest(record)))
       .sort(([a], [b]) => (a < b ? -1 : 1))

@@ -2,6 +2,9 @@
  * The gateway's copy of the network's recent withdrawals, erasures and undos, by chart (ADR 0149).
  * It covers all charts, because a read that is in progress notes its copies only later.
  * Reading the same blocks twice changes nothing, so the stored height may lag.
+ *
+ * Each of those is called a closing. Together with served-copies.ts, they tell a caller that a
+ * record which it was served is gone.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { errorCode } from '../../../primitives/error.ts'
@@ -43,8 +46,9 @@ export function newestClosingFinder(
 }
 
 /**
- * Whether `next` only repeats a known closing. The final row of an announced erasure would repeat
- * its notice, and show that it was no deletion.
+ * Whether `next` only repeats a known closing, and is to be dropped. An announced erasure has a
+ * second row when it becomes final. Keeping that would repeat its notice, and show that it was no
+ * deletion.
  */
 const repeats = (known: Closing, next: Closing): boolean =>
   known.transaction === next.transaction &&
@@ -148,6 +152,7 @@ export class RecentClosings {
     })
     for await (const [subject, closings] of entries) this.#index(subject, closings)
     if (isDamaged) return this.#startOver()
+    // A first start begins near the newest block, whose height comes with an empty page.
     const height =
       (await this.#storedHeight()) ?? (await this.#fetchClosings(Number.MAX_SAFE_INTEGER)).height
     return Math.max(0, height - REREAD_BLOCKS)
@@ -186,6 +191,10 @@ export class RecentClosings {
     }
   }
 
+  /**
+   * Drops a chart's closings up to `untilMs`, and forgets who was served their records, if those
+   * are still closed.
+   */
   async #expire(subject: string, untilMs: number): Promise<void> {
     const closings = await this.inChart(subject)
     const findNewest = newestClosingFinder(closings)

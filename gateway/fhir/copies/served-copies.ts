@@ -27,10 +27,14 @@ export interface Copy {
   readonly id: string
 }
 
-/** The stored form of a copy. The id is left out if it is the record's. */
+/**
+ * The stored form of a copy. `holder` is the caller's pseudonym. The id is left out if it is the
+ * record's.
+ */
 type Line = readonly [holder: string, record: string, type: string, id?: string]
 
-interface KnownChart {
+/** What is cached of a chart's list: a short hash of each line, and the page to append to. */
+interface CachedChart {
   readonly digests: Set<string>
   lastPage: number
 }
@@ -39,7 +43,7 @@ const digestLine = (line: Line): string => hash('sha256', line.join(' '), 'base6
 
 export class ServedCopies {
   readonly #context: GatewayContext
-  readonly #charts = new LRUCache<string, KnownChart>({
+  readonly #charts = new LRUCache<string, CachedChart>({
     maxSize: CACHED_LINES_MAX,
     // A huge chart must stay cached too, or each of its reads would load all its pages.
     sizeCalculation: ({ digests }) => Math.min(8 + digests.size, CACHED_LINES_MAX / 2),
@@ -64,8 +68,8 @@ export class ServedCopies {
       const lines = own.map(({ record, type, id }): Line =>
         id === record ? [holder, record, type] : [holder, record, type, id],
       )
-      const known = this.#charts.get(subject)
-      if (lines.every((line) => known?.digests.has(digestLine(line)))) return
+      const cached = this.#charts.get(subject)
+      if (lines.every((line) => cached?.digests.has(digestLine(line)))) return
       try {
         await this.#append(subject, lines)
       } catch (error) {
@@ -122,32 +126,32 @@ export class ServedCopies {
   /** Adds the lines that a chart's list lacks, and starts a new page whenever one is full. */
   #append(subject: string, lines: readonly Line[]): Promise<void> {
     return this.#exclusive(subject, async (store) => {
-      const known = this.#charts.get(subject) ?? (await this.#load(subject))
+      const cached = this.#charts.get(subject) ?? (await this.#load(subject))
       const byDigest = new Map(lines.map((line) => [digestLine(line), line]))
-      const fresh = [...byDigest].filter(([digest]) => !known.digests.has(digest))
+      const fresh = [...byDigest].filter(([digest]) => !cached.digests.has(digest))
       while (fresh.length > 0) {
-        const before = (await this.#readPage(subject, known.lastPage)) ?? []
+        const before = (await this.#readPage(subject, cached.lastPage)) ?? []
         const added = fresh.splice(0, PAGE_LINES - before.length)
         if (added.length === 0) {
-          known.lastPage++
+          cached.lastPage++
           continue
         }
         const page = [...before, ...added.map(([, line]) => line)]
-        await store.put(`${subject} ${known.lastPage}`, page)
-        for (const [digest] of added) known.digests.add(digest)
+        await store.put(`${subject} ${cached.lastPage}`, page)
+        for (const [digest] of added) cached.digests.add(digest)
       }
-      // The cache measures only a new object.
-      this.#charts.set(subject, { ...known })
+      // The cache measures only a new object, so it is given a copy.
+      this.#charts.set(subject, { ...cached })
     })
   }
 
-  async #load(subject: string): Promise<KnownChart> {
-    const known = { digests: new Set<string>(), lastPage: 0 }
+  async #load(subject: string): Promise<CachedChart> {
+    const cached = { digests: new Set<string>(), lastPage: 0 }
     for await (const { number, lines } of this.#pages(subject)) {
-      known.lastPage = number
-      for (const line of lines) known.digests.add(digestLine(line))
+      cached.lastPage = number
+      for (const line of lines) cached.digests.add(digestLine(line))
     }
-    return known
+    return cached
   }
 
   async *#pages(subject: string): AsyncGenerator<{ number: number; lines: Line[] }> {

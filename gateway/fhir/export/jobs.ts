@@ -70,6 +70,8 @@ export class ExportJobs {
           bytesMax: 4 * 1024 * 1024,
           patientsOf: ({ named = [] }) => named,
           expiresAt,
+          // The store calls this when the job has expired, or when a patient whom it names was
+          // erased.
           remove: (id, { expiresMs = Infinity }, ended) =>
             ended.hasTime(expiresMs) ? remove(id) : this.#forgetRequest(id),
         }),
@@ -94,7 +96,8 @@ export class ExportJobs {
   async start(caller: Caller, url: string, asked: KickOffParameters): Promise<ExportJob> {
     const request = await this.#parse(caller, asked)
     const { institution, signal, term } = this.#context
-    // Versions carry their block's time. Whatever this export misses is in a later block.
+    // Versions carry their block's time, and whatever this export misses is in a later block. So
+    // the `transactionTime` is just after the newest block's, and serves as the next `_since`.
     const { committed } = await institution.client.call('chain_head', {}, { signal })
     const job: ExportJob = {
       id: randomUUID(),

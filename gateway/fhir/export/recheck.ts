@@ -35,7 +35,7 @@ export async function stillPermitted(
         for (const { record, version } of records)
           permitted.get(subject)!.add(versionKey(record, version))
   } catch (error) {
-    // A node of release 0.3.0 does not know `charts`.
+    // A node of release 0.3.0 does not know `charts`, so each chart is then listed whole.
     if (errorCode(error) !== 'RPC_PARAMS_INVALID') throw error
     listedWhole = subjectsOf(lines)
   }
@@ -50,6 +50,7 @@ export async function findOpenRecords(
   caller: Caller,
   records: readonly { readonly subject: string; readonly record: string }[],
 ): Promise<Set<string>> {
+  // `stillPermitted` reads only the record's id from a version's key, so the id can stand for one.
   const distinct = new Map(
     records.map(({ subject, record }) => [record, { subject, version: record }]),
   )

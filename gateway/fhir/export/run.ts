@@ -1,4 +1,9 @@
-/** Runs one export: reads each permitted chart, and writes its resources to the spool. */
+/**
+ * Runs one export: reads each permitted chart, and writes its resources to the spool.
+ *
+ * The spool is the export's stored output (spool.ts). An undo reverses a deletion or an erasure,
+ * and its records are then called reopened.
+ */
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { retry } from '../../../primitives/async/retry.ts'
@@ -90,7 +95,7 @@ export async function runExport(context: GatewayContext, run: Run): Promise<void
 
 /** Writes one chart to the spool, and returns a message for each part that could not be read. */
 function exportChart(context: GatewayContext, run: Run, chart: ChartToExport): Promise<string[]> {
-  // A chart is read again from its start after an outage.
+  // A chart is read again from its start after an outage, so remember what is in the spool already.
   const written = new Set<string>()
   let attempts = 0
   return retryOutages(context, run.signal, async () => {
@@ -150,7 +155,8 @@ async function* readPatient(
   const reading = new RequestReading(context, caller)
   const wrapsBinaries =
     caller.scopes.allows('DocumentReference', 'r') && (types?.includes('DocumentReference') ?? true)
-  // An undo makes no new version, so `since` alone would leave out the records that it has opened.
+  // An undo makes no new version, so `since` alone would leave out the reopened records. After one,
+  // the whole chart is read, and filtered here instead.
   const hasUndo = reopened.size > 0
   const isChanged = (each: Served): boolean =>
     !hasUndo || updatedMs(each) >= since! || reopened.has(toHex(each.record))
@@ -166,6 +172,10 @@ async function* readPatient(
         : read
       const matches = await Promise.all(filters.map((query) => matching(reading, query, batch)))
       const kept = new Set(matches.flat())
+      /**
+       * A type without a `_typeFilter` passes whole. Any other resource must match one of its
+       * filters.
+       */
       const passesFilters = (each: Served): boolean =>
         kept.has(each) || !filters.some(({ type }) => type === each.type)
       yield { resources: batch.filter(passesFilters) }
@@ -173,7 +183,7 @@ async function* readPatient(
     if (mayRetry) reading.requireInReach()
     yield { gaps: reading.issues.map(({ diagnostics }) => diagnostics) }
   } catch (error) {
-    // One chart that cannot be read must not cost the others.
+    // One chart that cannot be read must not cost the others, so a lasting error becomes a gap.
     const refusal = refusalOf(error, context.logger)
     if (refusal.retryable) throw refusal
     yield { gaps: [refusal.message] }

@@ -17,6 +17,8 @@ const PART_CHARACTERS = 1024 * 1024
 const PART_BYTES_MAX = 512 * 1024 * 1024
 /** An export beyond this size goes on only while this share of the disk is free. */
 const LARGE = { characters: 4 * 1024 ** 3, freeShare: 0.2 } as const
+/** What `erasedAtMs` returns for a record that is not erased. */
+const NEVER_ERASED = 0
 
 export interface Line {
   readonly text: string
@@ -42,20 +44,23 @@ export interface Spooled {
   readonly parts: string[]
 }
 
+/** Whether an erasure covers the line. A version that was stored after the erasure is new care. */
 function isErased({ text, subject, version }: Line, ended: Ended): boolean {
   if (subject === undefined) return false
   if (version === undefined) return ended.hasPatient(subject)
-  const erasedAtMs = ended.erasedAtMs(subject, version.split('/', 1)[0])
-  if (erasedAtMs === 0) return false
-  // A served version carries the time of its block.
+  const [record] = version.split('/', 1)
+  const erasedAtMs = ended.erasedAtMs(subject, record)
+  if (erasedAtMs === NEVER_ERASED) return false
+  // A served version carries the time of its block. One without a time counts as erased.
   const { meta } = JSON.parse(text) as { meta?: { lastUpdated?: string } }
-  return !(Date.parse(meta?.lastUpdated ?? '') > erasedAtMs)
+  const isStoredAfterErasure = Date.parse(meta?.lastUpdated ?? '') > erasedAtMs
+  return !isStoredAfterErasure
 }
 
 function withoutErasedNames({ names, ...line }: Line, ended: Ended): Line {
   if (!names) return line
   const namesErased = names.records.some(
-    ({ subject, record }) => ended.erasedAtMs(subject, record) > 0,
+    ({ subject, record }) => ended.erasedAtMs(subject, record) > NEVER_ERASED,
   )
   return namesErased ? { ...line, text: names.masked } : { ...line, names }
 }
@@ -78,7 +83,7 @@ export const openPartStore = (context: GatewayContext): Promise<Store<Line[]>> =
 /** Whether one job may store this much. */
 export async function hasRoom({ config }: GatewayContext, characters: number): Promise<boolean> {
   if (characters <= LARGE.characters) return true
-  // PostgreSQL does not tell how much room it has.
+  // PostgreSQL does not tell how much room it has, so a configured limit applies.
   if (config.database) return characters <= (config.database.exportGiB ?? 16) * 1024 ** 3
   const { bavail, blocks } = await statfs(config.file(config.dataDir))
   return bavail >= LARGE.freeShare * blocks
@@ -122,7 +127,7 @@ export class SpoolWriter {
   }
 
   #write(types: readonly string[]): Promise<void> {
-    const closed = types.map((type) => {
+    const fullParts = types.map((type) => {
       const { lines } = this.#open.get(type)!
       this.#open.delete(type)
       const number = this.#job.parts.length
@@ -133,7 +138,7 @@ export class SpoolWriter {
       await requireRoom(this.#context, this.#characters)
       await this.#save()
       const store = await openPartStore(this.#context)
-      for (const { lines, number } of closed) await store.put(`${this.#job.id} ${number}`, lines)
+      for (const { lines, number } of fullParts) await store.put(`${this.#job.id} ${number}`, lines)
     })
     return this.#writing
   }
@@ -153,8 +158,10 @@ async function keepPermitted(
     types.some((type) => !caller.scopes.allows(type, 'r'))
   const kept: Line[] = []
   for (const [subject, chartLines] of Map.groupBy(lines, (line) => line.subject)) {
+    // A remark on the request has no patient, and so needs no permitted record.
     const permitted = subject === undefined ? undefined : permittedBySubject.get(subject)!
     if (permitted?.size === 0) continue
+    // An original, a file or a drug also needs the scopes for the records that are linked to it.
     const linked = chartLines.flatMap(({ mayHaveLinks, version = '' }) =>
       mayHaveLinks && permitted?.has(version) ? version : [],
     )

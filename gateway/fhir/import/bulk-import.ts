@@ -8,7 +8,7 @@ import { longBody } from '../../core/long-body.ts'
 import { forbidden } from '../../core/refusal.ts'
 import { Position } from '../../rollback/position.ts'
 import { authenticate, baseUrlOf, sendFhir } from '../http.ts'
-import { asRefusal } from '../write/shared/refusals.ts'
+import { translateWriteError } from '../write/shared/refusals.ts'
 import { mayWriteSomething } from '../write/shared/write.ts'
 import { ImportJobs, interrupted, setReport, type ImportJob } from './jobs.ts'
 import { openJournal, withoutJournal } from './journal.ts'
@@ -88,7 +88,7 @@ async function read(
     return run
   } catch (error) {
     await run.close()
-    throw asRefusal(error) ?? error
+    throw translateWriteError(error) ?? error
   }
 }
 

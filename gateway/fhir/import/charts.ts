@@ -3,6 +3,12 @@
  *
  * A part is wider than a chart: it joins Patients who share a number, and includes lines that only
  * pass on their level. Each Patient is written by herself, so that her refusal stops nobody else.
+ *
+ * A line is `own` if this part is responsible for it, and `shared` if it is about nobody. It
+ * offers the names by which it can be cited, and needs those that it cites. Its `owner` is the
+ * number of its patient in the planner, or a negative value of `OWNER`. Its `floor` is its least
+ * level of confidentiality, with 0 for none. The stage tells what the part has: providers
+ * (`directory`), patients, or the `rest`.
  */
 import type { IndexedPart } from '../../../institution/load/sort-thread.ts'
 import { OWNER } from '../../../interop/fhir/import/planner.ts'
@@ -50,45 +56,51 @@ export function chartsOf(stage: IndexedPart['stage'], judged: readonly JudgedLin
   if (stage === 'rest' && hasSeveralPatients(lines)) return { charts: [], unclear: own }
   if (stage === 'rest') return { charts: [own], unclear: [] }
 
-  const names = chartNames(own, hasSeveralPatients(lines))
-  // A reference that fits several Patients must find them all stored, so that it is refused.
+  const chartOf = assignCharts(own, hasSeveralPatients(lines))
+  // Patients go first: a reference that fits several must find them all stored, so that it is
+  // refused.
   const rank = ({ kind }: JudgedLine): number => (kind === 'patient' ? 0 : 1)
-  const placed = [...names.keys()].sort((a, b) => rank(a) - rank(b) || a.number - b.number)
+  const placed = [...chartOf.keys()].sort((a, b) => rank(a) - rank(b) || a.number - b.number)
   return {
-    charts: [...groupBy(placed, (line) => names.get(line)).values()].map(withShared),
-    unclear: withShared(own.filter((line) => !names.has(line))),
+    charts: [...groupBy(placed, (line) => chartOf.get(line)).values()].map(withShared),
+    unclear: withShared(own.filter((line) => !chartOf.has(line))),
   }
 }
 
-/** For each line that has a chart, what its Patient is called, or else what the line calls her. */
-function chartNames(own: readonly JudgedLine[], isMixed: boolean): Map<JudgedLine, string> {
+/**
+ * Names the chart of each line that has one: by its Patient's name in the import, or else by what
+ * the line calls her. `hasSeveral` says that the part has more than one patient.
+ */
+function assignCharts(own: readonly JudgedLine[], hasSeveral: boolean): Map<JudgedLine, string> {
   const patients = own.filter(({ kind }) => kind === 'patient')
-  const sent = new Set(patients.map(({ patient }) => patient))
+  const sentPatients = new Set(patients.map(({ patient }) => patient))
   const byOwner = new Map(patients.map(({ owner, patient }) => [owner, patient]))
-  const names = new Map<JudgedLine, string>()
+  const chartOf = new Map<JudgedLine, string>()
   for (const line of own) {
     const { patient, owner } = line
     if (patient === undefined) continue
-    names.set(line, sent.has(patient) ? patient : (byOwner.get(owner) ?? patient))
+    chartOf.set(line, sentPatients.has(patient) ? patient : (byOwner.get(owner) ?? patient))
   }
-  if (names.size === own.length) return names
+  if (chartOf.size === own.length) return chartOf
 
-  // A Binary goes with its document, and a Provenance with its targets.
+  // A line that names no patient takes the chart of a line that it cites or that cites it. So a
+  // Binary goes with its document, and a Provenance with its targets.
   const citing = indexLines(own, 'needs')
   const offering = indexLines(own, 'offers')
   const waiting = [...own]
   for (const line of waiting) {
     const { owner, offers, needs } = line
     const hasOwner = owner >= 0
-    if (names.has(line) || owner === OWNER.several || (isMixed && !hasOwner)) continue
+    const isAmbiguous = owner === OWNER.several || (hasSeveral && !hasOwner)
+    if (chartOf.has(line) || isAmbiguous) continue
     const neighbours = [...citing(offers), ...offering(needs)]
     const neighbour = neighbours.find(
-      (each) => names.has(each) && (!hasOwner || each.owner === owner),
+      (each) => chartOf.has(each) && (!hasOwner || each.owner === owner),
     )
     if (neighbour === undefined) continue
-    names.set(line, names.get(neighbour)!)
-    // An earlier line may reach its patient only through this one.
+    chartOf.set(line, chartOf.get(neighbour)!)
+    // An earlier line may reach its patient only through this one, so the loop visits them again.
     for (const each of neighbours) waiting.push(each)
   }
-  return names
+  return chartOf
 }

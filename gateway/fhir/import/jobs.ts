@@ -155,6 +155,7 @@ export class ImportJobs {
       bytesMax: VALUE_BYTES_MAX,
       patientsOf: ({ patients }) => patients,
       without: async (entry, ended, key) => {
+        // An erasure from before the body arrived does not concern this import.
         if (entry.patients.every((each) => ended.erasedAtMs(each) < entry.receivedMs)) return entry
         await this.#followErasure(key.split(' ', 1)[0]!)
         return withoutTexts({ ...entry, patients: [] })
@@ -205,6 +206,7 @@ export class ImportJobs {
   }
 }
 
+/** Sets the job's report, without its texts if one of the job's patients was erased. */
 export function setReport(job: ImportJob, report: object): void {
   job.report = job.hasErasure ? withoutTexts(report) : report
 }

@@ -36,16 +36,21 @@ export async function openJournal(
 
   /** The key of each batch that an earlier run has begun. */
   const keys = new Map<string, string>()
-  let last: Checkpoint['block'] | undefined
+  let newestBlock: Checkpoint['block'] | undefined
   for (let number = 0; number < job.batches; number++) {
     signal.throwIfAborted()
     const key = `${job.id} ${number}`
     const entry = await entries.get(key)
     if (entry) keys.set(entry.batch, key)
-    if (entry?.end && entry.end.block.height > (last?.height ?? -1)) last = entry.end.block
+    if (entry?.end && entry.end.block.height > (newestBlock?.height ?? -1))
+      newestBlock = entry.end.block
   }
-  // A recovery of the chain may have discarded what the journal calls stored.
-  if (last && !(await throughOutage(() => isOnChain(client, { block: last }), signal)))
+  // A recovery of the chain may have discarded what the journal calls stored. The import then
+  // cannot resume.
+  if (
+    newestBlock &&
+    !(await throughOutage(() => isOnChain(client, { block: newestBlock }), signal))
+  )
     throw interrupted()
 
   async function head(): Promise<Checkpoint['block']> {
@@ -118,7 +123,8 @@ async function screenPatients(
   const { refusals } = await checkEach(patients, async (write) => {
     const identity = await extractIdentity(lookups, write)
     const former = await custodian.tombstones({ kind: 'person', value: splitNotes(identity) })
-    // Her account's id may be all that names her. The answer covers every account but the first.
+    // Her account's id may be all that names her, so look that up too. The custodian answers for
+    // every account but the first, so the institution's own is put there.
     const byId = isLedgerId(write.id ?? '')
       ? await custodian.tombstones({
           kind: 'accounts',
@@ -129,10 +135,12 @@ async function screenPatients(
     const live = await custodian.findAccounts(identity)
     accounts.push(...erased.map(({ account }) => account), ...live)
     if (erased.length === 0) return
-    // The erasure of a duplicate does not close a chart that she had before it.
+    // The erasure of a duplicate does not close a chart that she had before it. So she is refused
+    // only if she has no chart that is older than the erasure, or if the erased account is the one
+    // named.
     const logs = await Promise.all(live.map((account) => followChartLog(client, account)))
-    const sinceMs = Math.min(...logs.map(({ rows }) => Number(rows[0]?.timeMs ?? Infinity)))
-    if (erased.some((each) => sinceMs > each.erasedMs || byId.includes(each)))
+    const oldestChartMs = Math.min(...logs.map(({ rows }) => Number(rows[0]?.timeMs ?? Infinity)))
+    if (erased.some((each) => oldestChartMs > each.erasedMs || byId.includes(each)))
       throw new Refusal(410, 'GATEWAY_RECORD_CLOSED', 'this patient was erased during the import')
   })
   const writes = sent.map(({ write, refusal }) => ({

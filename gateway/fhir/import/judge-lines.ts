@@ -1,8 +1,13 @@
 /**
- * Has the planner of `record put` judge one part of a bulk import, as it was sent.
+ * Finds the patient and the level of confidentiality of each line in one part of a bulk import. It
+ * runs the planner of `record put` on the lines as they were sent.
  *
  * A write sees the lines of one patient. The part also holds all that they cite in other charts, so
  * the planner gives each line the level that it has in the whole export. No write stores it lower.
+ *
+ * A line's role is `own` if it belongs to this part's patient, and `foreign` if it is another
+ * patient's and is here only to pass on its level. `floor` is the least level with which a line may
+ * be stored.
  */
 import { gently } from '../../../host/gently.ts'
 import type { SortedExport } from '../../../institution/load/sorted-export.ts'
@@ -54,6 +59,7 @@ export async function judgeLines(
   { labeller, signal }: { readonly labeller: Labeller; readonly signal: AbortSignal },
 ): Promise<JudgedLine[]> {
   // A Binary that the export lacks may be stored already, which only its own patient's write knows.
+  // So missing files are left to that write, if it sees all that matters.
   const isOneWrite = staysInOneWrite(lines)
   const roles: Line['role'][] = []
   const planner = new Planner({

@@ -47,15 +47,16 @@ export async function readLines(
   let added = 0
   for await (const bytes of splitLines(gunzipped(body, 'the body'), lineBytesMax)) {
     number++
-    // Otherwise a small gzip file could keep the gateway busy for days, and never fill its disk.
+    // Lines without a resource may outnumber the others only by so many. Otherwise a small gzip
+    // file could keep the gateway busy for days, and never fill its disk.
     if (number - 2 * added > USELESS_LINES_MAX) throw tooLarge('too many lines hold no resource')
     if (bytes.every((byte) => byte <= 0x20)) continue
     try {
       limitValues(bytes)
       const raw = rawResourceOf(parseFhirJson(bytes), bytes, number)
       let ties = tiesOf(raw)
-      // The institution chart would refuse a labelled practitioner, whom the charts that cite her
-      // take.
+      // The institution chart would refuse a provider with a confidentiality label. So she becomes
+      // a shared line, and each chart that cites her stores a copy.
       if (
         ties.kind === 'directory' &&
         labeller.judge(raw.resourceType, raw.json).confidentiality !== 'U'
@@ -112,9 +113,11 @@ function describeLine({ json, entry: number }: RawResource, ties: Ties): LineNot
     number,
     name: id && `${asText(json['resourceType']) ?? ''}/${id}`,
     kind,
-    // A Patient without an id would go by a number that a relative may have too.
+    // A Patient without an id would go by a number that a relative may have too, so she goes by her
+    // line.
     patient: kind === 'patient' && id === undefined ? `line ${number}` : people[0],
-    // A result takes only its level from its report, so the two need not be written together.
+    // A name that starts with `including ` ties a result to its report. The result takes only its
+    // confidentiality from there, so the two need not be written together, and the name is dropped.
     offers: offers.filter((name) => !name.startsWith('including ')).map(hashText),
     needs: needs.map(hashText),
   }

@@ -43,6 +43,7 @@ export function divideLines<T extends Line>(
   const findAddition = (part: Part<T>, line: T): T[] | undefined => {
     const needed = new Set(part.lines.size === 0 && patient ? [patient, line] : [line])
     let { bytes } = part
+    // The loop also visits what it adds, so it follows chains of references.
     for (const each of needed) {
       bytes += each.length
       if (bytes > bytesMax || part.lines.size + needed.size > linesMax) return undefined
@@ -60,6 +61,7 @@ export function divideLines<T extends Line>(
   for (const line of lines) {
     if (stepsLeft < 0) break
     if (placed.has(line)) continue
+    // Try the last part, and then a new one. A line that fits neither is too large.
     let part = parts.at(-1)!
     let addition = findAddition(part, line)
     if (addition === undefined) {

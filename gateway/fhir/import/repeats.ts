@@ -27,6 +27,7 @@ export function refusedRepeats(
   for (const [name, same] of groupBy(lines, (line) => line.name)) {
     if (name === undefined || same.length === 1) continue
     const all = same.map((line) => ({ line, ...readDetails(read(line)) }))
+    // Two Patients with one id are different people if both birth date and family name differ.
     const areStrangers =
       name === same[0]!.patient &&
       differ(all.map(({ birth }) => birth)) &&

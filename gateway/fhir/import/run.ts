@@ -1,4 +1,10 @@
-/** Runs a bulk import: stores an NDJSON body patient by patient, and reports the lines refused. */
+/**
+ * Runs a bulk import: stores an NDJSON body patient by patient, and reports the lines refused.
+ *
+ * The lines are sorted into parts, each with the lines of one patient, or of several who may be
+ * one. A part is divided into charts (charts.ts), and a chart's lines into batches that fit one
+ * write. A line's role is `own` in the part that is responsible for it.
+ */
 import { flushIndex } from '../../../institution/ingest/flush-index.ts'
 import { throughOutage } from '../../../institution/load/pace.ts'
 import type { IndexedPart } from '../../../institution/load/sort-thread.ts'
@@ -37,7 +43,7 @@ export interface StoredBatch {
   readonly enrolled: number
 }
 
-/** What the job wrapper an import decides. */
+/** What the job that runs an import provides to it. */
 export interface ImportControl {
   /** Aborts when the import is cancelled. */
   readonly signal: AbortSignal

@@ -91,11 +91,31 @@ function findTimes(json: FhirJson): unknown[] {
 
 /** Finds the end that a lasting resource states or implies, which need not be a date. */
 function findEnd(json: FhirJson, time: unknown, asOfMs: number): unknown {
-  // A course may outlast the time in which its prescription can be filled.
+  // A course may outlast the time in which its prescription can be filled. So find the end with and
+  // without that time, and take the later one.
   const dispenseRequest = { ...asObject(json['dispenseRequest']), validityPeriod: undefined }
   const ends = [json, { ...json, dispenseRequest }].flatMap((each) => endOf(each, asOfMs) ?? [])
   const ownEnd = ends.sort().at(-1)
   return ownEnd ?? (lastDayOf(json) || valuesAt(time, 'end')[0])
+}
+
+/**
+ * Finds until when a lasting resource counts: `LATEST` if it may still go on. The result is no date
+ * if it is over and does not say since when.
+ */
+function findLastDate(json: FhirJson, time: unknown, status: string, nowMs: number): unknown {
+  const isOver = OVER.includes(status)
+  // What is over has had its late starts and refills, so an implied end counts at once.
+  const asOfMs = isOver ? Date.parse(LATEST) : nowMs
+  const end = findEnd(json, time, asOfMs)
+  if (end === undefined) {
+    // A visit's diagnosis without a status says nothing of the time after that visit.
+    const isOfOneVisit =
+      status === '' && valuesAt(json, 'category.coding.code').includes('encounter-diagnosis')
+    return isOver || isOfOneVisit ? expiryOf(json) : LATEST
+  }
+  // An end such as "at 12 years" may lie anywhere, so the care may still go on.
+  return isDate(end) ? end : LATEST
 }
 
 /**
@@ -109,17 +129,12 @@ export function careDatesOf(json: FhirJson, nowMs: number): string[] {
   const stated = times.flatMap((each) => datesIn(each, isOver))
   if (!LASTING.includes(json['resourceType'] as string)) return stated
 
-  // What is over has had its late starts and refills, so an implied end counts at once.
-  const asOfMs = isOver ? Date.parse(LATEST) : nowMs
-  const end = findEnd(json, times[0], asOfMs)
-  const isOfOneVisit =
-    status === '' && valuesAt(json, 'category.coding.code').includes('encounter-diagnosis')
-  // An end such as "at 12 years" may lie anywhere.
-  const mayGoOn = end === undefined ? !isOver && !isOfOneVisit : !isDate(end)
-  const last = mayGoOn ? LATEST : (end ?? expiryOf(json))
+  const last = findLastDate(json, times[0], status, nowMs)
   const begun = [...stated, startOf(json)].filter(isDate)
+  // An onset such as "in childhood" may lie at any time before the other dates.
   const hasVagueOnset = ['onsetString', 'onsetAge', 'onsetRange'].some((name) => name in json)
   if (!isDate(last)) return hasVagueOnset ? [EARLIEST, begun[0] ?? LATEST] : begun
+  // If it was only written down after its end, its start is unknown too.
   const isRecordedLater = begun.every((date) => date === json['recordedDate'] && date > last)
   return hasVagueOnset || isRecordedLater ? [EARLIEST, last] : [...begun, last]
 }

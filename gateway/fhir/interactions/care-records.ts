@@ -23,6 +23,7 @@ const ANCHORS = ['encounter', 'context', 'context.encounter', 'target']
 /** How many such references are followed: from a Provenance to its target, and on to the visit. */
 const ANCHOR_DEPTH = 2
 
+/** What is needed of a record to place it in time. `anchors` and `cited` hold record ids. */
 interface Facts {
   readonly type: string
   /** Undefined if it has no date of its own. */
@@ -31,10 +32,11 @@ interface Facts {
   readonly cited: readonly string[]
 }
 
-interface Source {
+interface ChartRows {
   readonly chart: Chart
   /** Those that the scopes may cover, by id. */
   readonly rows: ReadonlyMap<string, Row>
+  /** The facts that this or an earlier page has read. */
   readonly memo: WeakMap<Row, Facts>
 }
 
@@ -47,7 +49,7 @@ const idIn = (name: string): string => /\/([0-9a-f]{64})\b/.exec(name)?.[1] ?? '
 export class CareRecords {
   readonly #range: CareRange
   readonly #reading: RequestReading
-  readonly #sources: Source[] = []
+  readonly #sources: ChartRows[] = []
   readonly #facts = new Map<string, Facts>()
 
   constructor(range: CareRange, reading: RequestReading) {
@@ -105,7 +107,8 @@ export class CareRecords {
   async #withSupporting(ids: ReadonlySet<string>): Promise<Set<string>> {
     const found = new Set(ids)
     for (let next = [...found]; next.length > 0;) {
-      // A Provenance names all that came in one delivery, whatever its dates.
+      // A Provenance names all that came in one delivery, whatever its dates, so anchors bring
+      // nothing in.
       const cited = next.flatMap((id) => {
         const facts = this.#facts.get(id)!
         const anchors = new Set(facts.anchors)
@@ -162,6 +165,7 @@ export class CareRecords {
     const isInRange = dates.length > 0 ? this.#range.overlaps(dates) : undefined
     if (isInRange === false) return { type, isInRange, anchors: [], cited: [] }
     const links = this.#reading.linksOf(served)
+    // Only a record without a date of its own needs its anchors.
     const anchors = (isInRange ? [] : ANCHORS)
       .flatMap((path) => valuesAt(json, path))
       .flatMap((each) => links.get(each as object) ?? [])

@@ -28,7 +28,7 @@ export const JOIN_PARAMETERS = ['hospitals', 'patient']
  * The sort key of cited providers, which comes after every type. What a chart cites is known only
  * once all of it was read.
  */
-const CITED = '~'
+const CITED_LAST = '~'
 /** The sort key of the Patient, which comes before every type. */
 const PATIENT_FIRST = ''
 
@@ -47,6 +47,9 @@ function parseSince(since: EverythingOptions['since']): number {
   if (ms === undefined) throw badRequest('_since must be an instant, such as 2024-03-09T08:00:00Z')
   return ms
 }
+
+/** The time of a record in format 1, as `updatedMs` gives it. `_since` keeps such a record. */
+const UNKNOWN_TIME = 0
 
 interface TypeAndTime {
   readonly type: string
@@ -70,7 +73,7 @@ async function classifyRows(
   const uncertain = rows.filter((row) => certainTypeOf(row) === undefined)
   await judgeBodies(chart, uncertain, opened, async () => typeAndTime)
   const all = rows.flatMap((row) => {
-    const { type = certainTypeOf(row), timeMs = row.timeMs ?? 0 } = opened.get(row) ?? {}
+    const { type = certainTypeOf(row), timeMs = row.timeMs ?? UNKNOWN_TIME } = opened.get(row) ?? {}
     return type === undefined ? [] : { row, type, timeMs }
   })
   const [patient] = all
@@ -106,17 +109,23 @@ async function select(
   const chart = reading.chart(subject)
   const isVisible = ({ type }: Pick<TypeAndTime, 'type'>): boolean =>
     reading.caller.scopes.allows(type, 'r')
+  const isWantedType = (type: string): boolean =>
+    isVisible({ type }) && (types?.includes(type) ?? true)
   const isWanted = ({ type, timeMs }: TypeAndTime): boolean =>
-    isVisible({ type }) && (types?.includes(type) ?? true) && (timeMs || Infinity) >= sinceMs
-  const wanted = SERVED_TYPES.filter((type) => isWanted({ type, timeMs: 0 }))
-  // The audit trail should show no more than the caller gets. Citations need the whole chart.
+    isWantedType(type) && (timeMs === UNKNOWN_TIME || timeMs >= sinceMs)
+  const wanted = SERVED_TYPES.filter(isWantedType)
+  // The audit trail should show no more than the caller gets, so only the wanted types are opened.
+  // But any record may cite a provider, so a request that names a provider type needs the whole
+  // chart.
   const hasProviders = PROVIDER_TYPES.some((type) => wanted.includes(type))
-  const isWhole = wanted.length === SERVED_TYPES.length || (hasProviders && types !== undefined)
-  const listing = await chart.listing(isWhole ? count : 0)
-  const rows = isWhole ? listing.rows : listing.ofTypes(wanted)
+  const needsWholeChart =
+    wanted.length === SERVED_TYPES.length || (hasProviders && types !== undefined)
+  const listing = await chart.listing(needsWholeChart ? count : 0)
+  const rows = needsWholeChart ? listing.rows : listing.ofTypes(wanted)
   const visible = (await classifyRows(chart, rows)).filter(isVisible)
-  const isKnown = visible.length > 0 || listing.rows.some((row) => isVisible(chart.targetOf(row)))
-  if (!isKnown && chart.missing.size === 0) return undefined
+  const seesAnyRecord =
+    visible.length > 0 || listing.rows.some((row) => isVisible(chart.targetOf(row)))
+  if (!seesAnyRecord && chart.missing.size === 0) return undefined
 
   const kept = only ? visible.filter(({ row }) => only.has(row.id)) : visible
   const citing = hasProviders ? kept.map(({ row }) => row) : []
@@ -270,11 +279,13 @@ export async function everything(
   const own = await openPage(hits, [], count, after)
   let page = await selection.finish(own.page)
   let next = own.next
+  // The providers are needed on the last page, and otherwise only for the total, if that is cheap.
   const cited = next === undefined || selection.isSmall ? await selection.cited() : undefined
   if (next === undefined && count > 0 && cited?.length) {
-    const rest = cited.map((served) => ({ key: [CITED, served.type, served.id], served }))
+    const rest = cited.map((served) => ({ key: [CITED_LAST, served.type, served.id], served }))
     const last = await openPage(rest, [], count - page.length, after)
-    next = page.length === count ? [CITED, '', ''] : last.next
+    // If the chart's records fill this page, the next one begins with the first provider.
+    next = page.length === count ? [CITED_LAST, '', ''] : last.next
     page = page.concat(last.page)
   }
   const entries = page.map((each) => entryOf(reading, each, MATCH))

@@ -30,7 +30,8 @@ const hasNameAndBirthDate = ({ names, birthDates }: Person): boolean =>
 
 /**
  * Whether two Patients can safely be taken for one person. An identifier may be shared or mistyped,
- * so both must state a real name and a birth date that agree.
+ * so both must state a real name and a birth date that agree. Gender, birth order and social
+ * security number must not differ where both state them.
  */
 export function areOnePerson(a: FhirJson, b: FhirJson): boolean {
   const people = [personOf(a), personOf(b)]
@@ -42,14 +43,14 @@ export function areOnePerson(a: FhirJson, b: FhirJson): boolean {
       .filter((each) => isSsn(each) && !isPlaceholder(each))
       .map(({ value }) => value.replaceAll(/\D/g, '')),
   )
+  const ssnsDiffer =
+    ourSsns.length > 0 && theirSsns.length > 0 && !ourSsns.some((each) => theirSsns.includes(each))
   return (
     people.every(hasNameAndBirthDate) &&
     !DIFFERS.name(a, b) &&
     !DIFFERS.birthDate(a, b) &&
     !['gender', 'multipleBirthInteger'].some(differs) &&
-    (ourSsns.length === 0 ||
-      theirSsns.length === 0 ||
-      ourSsns.some((each) => theirSsns.includes(each)))
+    !ssnsDiffer
   )
 }
 
@@ -65,11 +66,13 @@ function searchableIdentifiers(patient: FhirJson): Identifier[] {
 const toIndexTerm = ({ system, value }: Identifier): string | undefined =>
   identifierTerms(system, value)[0]?.value
 
+/** Whether a Patient's identifiers, `own`, include the wanted one in any spelling. */
 function showsNumber(wanted: Token, own: unknown): boolean {
   const term = toIndexTerm({ system: wanted.system ?? '', value: wanted.code! })
   return term ? identifiersOf(own).map(toIndexTerm).includes(term) : matchesToken(wanted, own)
 }
 
+/** Reads the account's Patient, or after a merge that of the surviving account. */
 const readSurvivor = async (
   reading: RequestReading,
   account: Uint8Array,

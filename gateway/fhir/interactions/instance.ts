@@ -71,6 +71,7 @@ export async function readAsStored(
   return readFromChart(reading, { type, id, subject, record: fromHex(id) }, version)
 }
 
+/** Reads a version if it is of this type. A Composition is also served as its document Bundle. */
 async function readFromChart(
   reading: RequestReading,
   { type, id, subject, record }: Pick<Served, 'type' | 'id' | 'subject' | 'record'>,
@@ -205,17 +206,20 @@ export async function history(
 
   const newest = await readAsStored(reading, type, id, 0)
   if (newest === undefined) throw await notFoundOrGone(reading, type, id)
+  // The page counts down from the newest version, or from the one below the cursor.
   const first = Math.min(newest.version, Number(request.after?.[0] ?? Infinity) - 1)
-  // What is in no chart has only its newest version.
+  // What is in no chart has no `size`, and only its newest version.
   const oldest = newest.size === undefined ? newest.version : 1
   const numbers = Array.from({ length: Math.min(count, first - oldest + 1) }, (_, at) => first - at)
   const opened = await readVersions(reading, newest, numbers)
   const versions = opened.filter((each) => each.type === type)
+  // `_since` keeps a version whose time is unknown, for which `updatedMs` gives 0.
   const page = versions.filter((each) => (updatedMs(each) || Infinity) >= sinceMs)
   await reading.link(page)
   reading.handOut(page)
   const entries = page.map((each) => historyEntry(reading, each))
-  // The numbers of versions have no gaps, so the newest tells how many there are anyway.
+  // There is a next page if older versions exist, and `_since` has cut none off this one. That
+  // reveals nothing of withheld versions, since the newest number tells how many there are anyway.
   const last = numbers.at(-1) ?? 1
   const hasMore = last > oldest && page.length === versions.length
   const total = request.after === undefined && !hasMore && count > 0 ? page.length : undefined

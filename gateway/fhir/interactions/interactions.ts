@@ -54,8 +54,8 @@ export async function findResources(
   options: FindOptions = { isLocal: true },
 ): Promise<readonly Served[]> {
   const reading = new RequestReading(context, caller, IN_SESSION)
-  const known = await parametersOf(type)
-  const found = await findMatches(reading, parseQuery(type, query, known), known, options)
+  const parameters = await parametersOf(type)
+  const found = await findMatches(reading, parseQuery(type, query, parameters), parameters, options)
   reading.requireSettled()
   return found
 }
@@ -262,6 +262,7 @@ export async function answer(
   if (!found || !isAllowed || !SERVED_TYPES.includes(type) || found.except?.includes(type))
     throw noInteraction()
   const last = parts[found.path.split('/').indexOf(':last')] ?? ''
+  // An interaction about one resource needs the permission to read, and any other that to search.
   const isRead = /:id|\$summary/.test(found.path) && found.answer !== searchCompartment
   const reading = await openReading(context, caller, isRead ? 'r' : 's')
   const isLenient = /\bhandling\s*=\s*"?lenient\b/i.test(prefer)

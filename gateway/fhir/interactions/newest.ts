@@ -24,6 +24,7 @@ interface Group<T> {
   readonly items: T[]
 }
 
+/** What a match is grouped and ordered by. `timeMs` is null if it has no date. */
 export interface Facts {
   readonly codes: readonly string[]
   readonly timeMs: number | null
@@ -89,19 +90,23 @@ type Match = Facts & Omit<RowHit, 'key'> & { readonly patient: string }
 async function collectMatches(
   reading: RequestReading,
   query: Query,
-  known: TypeParameters,
+  parameters: TypeParameters,
   { facts, reads }: Selection,
 ): Promise<Match[]> {
-  const { charts = reading.confined ?? [] } = await placesOf(reading, query, known, false)
-  const test = await rowTest(reading, query, known)
+  const { charts = reading.confined ?? [] } = await placesOf(reading, query, parameters, false)
+  const test = await rowTest(reading, query, parameters)
   const matches: Match[] = []
   await forEachBounded(charts, CHARTS_AT_ONCE, async (chart) => {
     const rows = (await chart.listing()).ofTypes([query.type])
+    // Each row's facts, or null if it does not match. Descriptors fill it first, and then bodies.
     const found = new WeakMap<Row, Facts | null>()
     for (const row of rows) {
       const outline = test(row)
       if (outline === null) found.set(row, null)
-      else if (outline && reads?.every((name) => decides(outline, known.filters.get(name)!, known)))
+      else if (
+        outline &&
+        reads?.every((name) => decides(outline, parameters.filters.get(name)!, parameters))
+      )
         found.set(row, facts(outline.json))
     }
     if (query.includes.length > 0 || rows.some((row) => !found.has(row)))
@@ -110,10 +115,10 @@ async function collectMatches(
         chart,
         rows.filter((row) => found.get(row) !== null),
         query,
-        known,
+        parameters,
       )
     await judgeBodies(chart, rows, found, async (batch) => {
-      const kept = new Set(await keepMatches(reading, batch, query, known))
+      const kept = new Set(await keepMatches(reading, batch, query, parameters))
       return (served) => (kept.has(served) ? facts(served.json) : null)
     })
     const patient = (await reading.chartsOf(chart.subject))[0]!.hex
@@ -133,8 +138,8 @@ export async function groupedSearchset(
   requireScope(reading.caller, query.type, 's')
   if (query.patients.length + query.patientIdentifiers.length === 0 && !reading.confined)
     throw badRequest('this operation needs the parameter patient')
-  const known = await parametersOf(query.type)
-  const matches = await collectMatches(reading, query, known, selection)
+  const parameters = await parametersOf(query.type)
+  const matches = await collectMatches(reading, query, parameters, selection)
   const hits = [...Map.groupBy(matches, ({ patient }) => patient)].flatMap(([patient, own]) =>
     selection.groups(own).flatMap(({ name, items }) =>
       // The name is hashed, because the key travels in a cursor and a name may be long.
@@ -146,9 +151,9 @@ export async function groupedSearchset(
   )
   const isDescending = [false, false, true]
   const opened = await openPage(hits, isDescending, query.count, request.after)
-  const page = await keepMatches(reading, opened.page, query, known)
+  const page = await keepMatches(reading, opened.page, query, parameters)
   await reading.link(page)
-  const included = await includedBy(reading, page, query.includes, known)
+  const included = await includedBy(reading, page, query.includes, parameters)
   const subsetOf = await subsetter(query.summary, query.elements)
   const entries = [
     ...page.map((each) => entryOf(reading, each, MATCH, subsetOf(each.json))),

@@ -22,7 +22,10 @@ export function gradeOf(score: number): 'certain' | 'probable' | 'possible' {
 
 const normalize = (text: unknown): string => wordsOf(asText(text) ?? '').join('')
 
-/** Lists a Patient's phone numbers, e-mail addresses and street lines, without placeholders. */
+/**
+ * Lists a Patient's phone numbers, e-mail addresses and street lines. A value without a digit from
+ * 1 to 9 that is no longer than "unknown" counts as a placeholder, and is left out.
+ */
 const listContacts = (patient: FhirJson): string[] =>
   asList(patient['address'])
     .map((address) => valuesAt(address, 'line').join(' '))
@@ -30,6 +33,10 @@ const listContacts = (patient: FhirJson): string[] =>
     .map(normalize)
     .filter((each) => /[1-9]/.test(each) || each.length > 'unknown'.length)
 
+/**
+ * Scores a stored Patient. A shared identifier decides first. Without one, a good score needs the
+ * same day of birth, family name and first given name, and no contradiction.
+ */
 export function scoreMatch(wanted: FhirJson, stored: FhirJson): number {
   const sought = personOf(wanted)
   const candidate = personOf(stored)
@@ -39,7 +46,7 @@ export function scoreMatch(wanted: FhirJson, stored: FhirJson): number {
   )
   if (shared.length > 0) {
     if (isContradicted) return SCORES.contradictedIdentifier
-    // A value without a system may be another institution's number.
+    // A value without a system may be another institution's number, so it scores lower.
     return shared.some(({ system }) => system) ? SCORES.identifier : SCORES.bareIdentifier
   }
   const differs = (name: string): boolean =>
@@ -60,7 +67,8 @@ export function scoreMatch(wanted: FhirJson, stored: FhirJson): number {
     (date) => date.length === 10 && candidate.birthDates.includes(date),
   )
   if (!sharesDay || !sharesName((given) => wordsOf(given)[0])) return SCORES.partly
-  // Twins share an address, and may differ only in a middle name.
+  // Twins share an address, and may differ only in a middle name. So certainty needs all given
+  // names to agree, as well as a contact.
   const contacts = new Set(listContacts(stored))
   const isCertain = sharesName(normalize) && listContacts(wanted).some((each) => contacts.has(each))
   return isCertain ? SCORES.withContact : SCORES.nameAndBirthDate

@@ -32,7 +32,8 @@ export interface NamePage {
 /** Turns a name into a term for the index. With `isInside`, it may match within a word. */
 export function toNameTerm(name: string, isInside = false): NameTerm {
   const all = wordsOf(name)
-  // The index has no titles, and spells Mueller without its first e.
+  // The index has no titles, so they are dropped unless nothing else is left. It spells Mueller
+  // without its first e, so a fragment of a word loses a leading e.
   const words = all.every(isCommonWord) ? all : all.filter((word) => !isCommonWord(word))
   return { words: isInside ? words.map((word) => word.replace(/^e+/, '')) : words, isInside }
 }
@@ -41,6 +42,7 @@ export function toNameTerm(name: string, isInside = false): NameTerm {
 export function toDaySpan(value: string): DaySpan | undefined {
   const [, prefix = 'eq', date] = /^(eq|g[et]|l[et]|sa|eb)?(\d{4}(?:-\d\d){0,2})/.exec(value) ?? []
   if (date === undefined) return undefined
+  // A year or a month is completed to its first day in `from`, and to day 31 in `to`.
   return {
     from: ['le', 'lt', 'eb'].includes(prefix) ? '0000-01-01' : `${date}-01-01`.slice(0, 10),
     to: ['ge', 'gt', 'sa'].includes(prefix) ? '9999-12-31' : date + 'YYYY-12-31'.slice(date.length),

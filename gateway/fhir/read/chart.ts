@@ -9,6 +9,11 @@
  * leaves in any other way. `rowsOf` and `rowsInScope` return descriptors before all limits have been
  * applied, so their rows must not be served.
  *
+ * A record has a descriptor, which says what it is, and a body. A row is the descriptor of its
+ * newest version, and a listing is the rows of a chart. A proposal is a listing of only the records
+ * that may fit a search. Records are packed (format 2) or older (format 1), and an older one needs
+ * a decision of its own. "Unlinked" means before the third limit.
+ *
  * The cache is used in this order:
  *
  * 1. `#check` asks the institution's own node whether the read session still holds. Without that
@@ -19,11 +24,10 @@
  *
  * A `Chart` remembers the node's answer, so it must not be used for a later request.
  */
-import { LRUCache } from 'lru-cache'
 import type { Question } from '../../../custodian-api/messages/candidates.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
-import { PAGE_LIMITS, type EntryPart } from '../../../primitives/calls/charts/chart-requests.ts'
+import type { EntryPart } from '../../../primitives/calls/charts/chart-requests.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { RECORD_LOST } from '../../../primitives/custody/pack-fault.ts'
 import type { Caller } from '../../auth/caller.ts'
@@ -31,6 +35,7 @@ import type { GatewayContext } from '../../core/context.ts'
 import { readableAccountsOf } from '../readable.ts'
 import type { ChartOptions } from './chart-options.ts'
 import { decisionsFor, inPackOrder, Listing, wantedOf, type Row, type Wanted } from './listing.ts'
+import { OPENED_BYTES_MAX, OpenedBodies, parseInBatches } from './opened-bodies.ts'
 import { collect, DECISIONS_AT_ONCE, Permits, unavailable } from './permits.ts'
 import type { Opened, Permitted } from './permits.ts'
 import { askForPlan } from './planned-pages.ts'
@@ -41,12 +46,10 @@ import { servedOf, withOnePatient, type Served } from './served.ts'
 import { askOwnNode, checkedFrom, type ChartParts, type Checked } from './session-check.ts'
 import { readSessionName, ReadSessions, type Proposal, type ReadSession } from './read-sessions.ts'
 
-/** A request keeps this much of a chart's content, so that it opens nothing twice. */
-const HELD_BYTES_MAX = 128 * 1024 * 1024
-const BATCH_BYTES = 16 * 1024 * 1024
+/** The estimated bytes of one record's identifiers in an index of names. */
 const IDENTIFIERS_WEIGHT = 1000
 
-/** Which of a read session's two listings. */
+/** Which of a read session's two listings: the whole chart, or the class that holds the Patient. */
 type Extent = 'listed' | 'summary'
 
 const gapsIn = (pages: readonly Permitted[]): [id: string, code: string][] =>
@@ -70,11 +73,9 @@ export class Chart implements UnlinkedChart {
   readonly #options: ChartOptions
   readonly #permits: Permits | undefined
   readonly #sessions: ReadSessions | undefined
-  readonly #name: string
-  readonly #held = new LRUCache<string, Opened>({
-    maxSize: HELD_BYTES_MAX,
-    sizeCalculation: ({ row, size }) => row.weight + size,
-  })
+  readonly #sessionName: string
+  readonly #opened = new OpenedBodies()
+  /** The versions, as `id/version`, that a granular scope has rejected. */
   readonly #outOfScope = new Set<string>()
   #hasFailed = false
   #checked: Promise<Checked> | undefined
@@ -90,7 +91,7 @@ export class Chart implements UnlinkedChart {
     this.#options = options
     this.#permits = options.isClosed ? undefined : new Permits(context, caller, subject)
     this.#sessions = options.usesSession ? context.service(ReadSessions) : undefined
-    this.#name = readSessionName(caller, this.hex) + (options.filter?.name ?? '')
+    this.#sessionName = readSessionName(caller, this.hex) + (options.filter?.name ?? '')
   }
 
   get isListed(): boolean {
@@ -129,10 +130,15 @@ export class Chart implements UnlinkedChart {
   async proposal(propose: Propose): Promise<Proposal | undefined> {
     if (this.isListed || this.#options.filter) return undefined
     const { isDivided, session, older, revision } = await this.#checkToList()
+    // A proposal is only for a large chart that its read session has not listed, and that is known
+    // to have no format 1 records.
     if (!isDivided || !session || session.listed || older?.length !== 0) return undefined
     const describe = (ids: readonly string[]) =>
       this.#fetch(session, ids.map(wantedOf), 'descriptor')
-    const found = await this.#unlessDown(propose({ ...this.#parts, session, revision, describe }))
+    const found = await this.#unlessChartFails(
+      propose({ ...this.#parts, session, revision, describe }),
+    )
+    // Null means that nothing could be proposed. Undefined means that there is nothing to serve.
     if (found === null) return undefined
     if (found === undefined) return { listing: new Listing([]) }
     this.isProposed = true
@@ -150,16 +156,16 @@ export class Chart implements UnlinkedChart {
       const { inScope } = await this.#listUnlinked(0)
       return ids.flatMap((id) => inScope.byId.get(id) ?? [])
     }
-    const known = ids.flatMap((id) => this.#cached(session, id)?.row ?? [])
-    const wanted = ids.filter((id) => !this.#cached(session, id)).map(wantedOf)
-    const pages = (await this.#unlessDown(this.#fetch(undefined, wanted, 'descriptor'))) ?? []
+    const known = ids.flatMap((id) => this.#opened.find(session, id)?.row ?? [])
+    const wanted = ids.filter((id) => !this.#opened.find(session, id)).map(wantedOf)
+    const pages = (await this.#unlessChartFails(this.#fetch(undefined, wanted, 'descriptor'))) ?? []
     const fetched = pages.flatMap(({ items }) => items.map(({ row }) => row))
     return [...(await this.#inScope(new Listing(known.concat(fetched)))).rows]
   }
 
   async isVersionInScope(id: string, version: number): Promise<boolean> {
     const read = this.#version(fromHex(id), version).then((item) => item && this.#serve(item))
-    return (await this.#unlessFailed(id, read)) !== undefined
+    return (await this.#unlessRecordFails(id, read)) !== undefined
   }
 
   /** The rows of the permitted ones among these records. */
@@ -173,7 +179,10 @@ export class Chart implements UnlinkedChart {
     return ids.flatMap((id) => byId.get(id) ?? [])
   }
 
-  /** Returns a cache of results by row. It lasts for the read session, so later pages reuse it. */
+  /**
+   * Returns the cache of results by row that has this name. It lasts for the read session, so later
+   * pages reuse it. `isFresh` replaces it with an empty one.
+   */
   async memo<T>(name: string, isFresh = false): Promise<WeakMap<Row, T>> {
     const memos = (await this.#session())?.memos
     const memo = (isFresh ? undefined : memos?.get(name)) ?? new WeakMap()
@@ -195,8 +204,9 @@ export class Chart implements UnlinkedChart {
       ? (await this.ofTypes([type])).map(({ target }) => target)
       : listing.rows.map((row) => this.targetOf(row))
     const names = new Names(targets)
-    if (listing.names.has(type) || (type && (this.missing.size > 0 || this.#hasFailed)))
-      return names
+    // Cache the index, unless another request has done so meanwhile, or some bodies did not open.
+    const mayLackBodies = type !== '' && (this.missing.size > 0 || this.#hasFailed)
+    if (listing.names.has(type) || mayLackBodies) return names
     listing.names.set(type, names)
     if (type) listing.weight += IDENTIFIERS_WEIGHT * targets.length
     this.#weigh(await this.#session())
@@ -205,8 +215,9 @@ export class Chart implements UnlinkedChart {
 
   /** Opens the bodies of these types only. */
   async ofTypes(types: readonly string[]): Promise<Served[]> {
-    const some = String(types) === 'Patient' ? await this.#patientsUnlisted() : []
-    const rows = some.length > 0 ? some : (await this.listing()).ofTypes(types)
+    const isOnlyPatient = String(types) === 'Patient'
+    const patients = isOnlyPatient ? await this.#patientsUnlisted() : []
+    const rows = patients.length > 0 ? patients : (await this.listing()).ofTypes(types)
     const served = await collect(this.open(rows))
     return withOnePatient(served).filter(({ type }) => types.includes(type))
   }
@@ -233,6 +244,7 @@ export class Chart implements UnlinkedChart {
     return this.#batches(wanted, async (part) => this.#withinLinks(await this.#bodies(part)))
   }
 
+  /** Drops the records that are withheld for their links to records outside the token's scopes. */
   async #withinLinks(items: Opened[]): Promise<Opened[]> {
     const withheld = await this.#options.links?.withheldRows(
       this.hex,
@@ -243,7 +255,7 @@ export class Chart implements UnlinkedChart {
 
   async #version(record: Uint8Array, version: number): Promise<Opened | undefined> {
     const session = await this.#session()
-    const known = this.#cached(session, toHex(record))
+    const known = this.#opened.find(session, toHex(record))
     if (known && [0, known.row.version].includes(version)) return known
     const asOf = session?.seen ?? 0
     const found = await this.#permits?.single(session?.id, record, version)
@@ -251,31 +263,23 @@ export class Chart implements UnlinkedChart {
     return found?.items[0]
   }
 
-  async *#batches(
+  /** Fetches and parses records in batches, and leaves out those that fail. */
+  #batches(
     wanted: readonly Wanted[],
     fetch: (part: readonly Wanted[]) => Promise<Opened[]>,
   ): AsyncGenerator<Served[]> {
-    const byPack = inPackOrder(wanted)
-    for (let at = 0; at < byPack.length; at += PAGE_LIMITS.entriesMax) {
-      const part = byPack.slice(at, at + PAGE_LIMITS.entriesMax)
-      const items = (await this.#unlessDown(fetch(part))) ?? []
-      while (items.length > 0) {
-        const batch: Served[] = []
-        for (let bytes = 0; bytes < BATCH_BYTES && items.length > 0;) {
-          // Taken out of the list, so that a downloaded file does not stay in memory.
-          const item = items.pop()!
-          bytes += item.size
-          const served = await this.#unlessFailed(item.row.id, this.#serve(item))
-          if (served !== undefined) batch.push(served)
-        }
-        yield batch
-      }
-    }
+    return parseInBatches(
+      wanted,
+      (part) => this.#unlessChartFails(fetch(part)),
+      (item) => this.#unlessRecordFails(item.row.id, this.#serve(item)),
+    )
   }
 
   /** Gets these bodies with as few decisions as possible, for `open` to serve later. */
   async preload(wanted: readonly Wanted[]): Promise<void> {
-    await this.#unlessDown(this.#bodies(inPackOrder(wanted.filter(({ format }) => format !== 1))))
+    await this.#unlessChartFails(
+      this.#bodies(inPackOrder(wanted.filter(({ format }) => format !== 1))),
+    )
   }
 
   #listUnlinked(bodies: number): Promise<Record<'permitted' | 'inScope', Listing>> {
@@ -286,26 +290,27 @@ export class Chart implements UnlinkedChart {
     return this.#unlinked
   }
 
-  /** Applies the granular scopes. That needs the bodies, so the verdicts are cached. */
+  /** Applies the granular scopes. That needs the bodies, so the result for each row is cached. */
   async #inScope(all: Listing): Promise<Listing> {
     const { filter } = this.#options
     const limited = new Set(filter && all.ofTypes(all.types.filter((type) => filter.limits(type))))
     if (limited.size === 0) return all
-    const verdicts = await this.memo<boolean>('scopes')
-    const due = [...limited].filter((row) => !verdicts.has(row))
+    const isAdmitted = await this.memo<boolean>('scopes')
+    const due = [...limited].filter((row) => !isAdmitted.has(row))
     for await (const batch of this.#batches(due, (part) => this.#bodies(part)))
-      for (const { record } of batch) verdicts.set(all.byId.get(toHex(record))!, true)
+      for (const { record } of batch) isAdmitted.set(all.byId.get(toHex(record))!, true)
     for (const row of due)
-      if (this.#outOfScope.has(`${row.id}/${row.version}`)) verdicts.set(row, false)
-    return new Listing(all.rows.filter((row) => !limited.has(row) || verdicts.get(row)))
+      if (this.#outOfScope.has(`${row.id}/${row.version}`)) isAdmitted.set(row, false)
+    return new Listing(all.rows.filter((row) => !limited.has(row) || isAdmitted.get(row)))
   }
 
+  /** Asks the own node about the read session. With `older`, it also lists the format 1 records. */
   async #check(older: boolean): Promise<Checked> {
     if (this.#options.isClosed)
       return { session: undefined, isDivided: false, older: [], accounts: [this.hex] }
-    const asked = { older, ...this.#sessions?.position(this.#name) }
+    const asked = { older, ...this.#sessions?.position(this.#sessionName) }
     const state = await askOwnNode(this.#parts, { ...asked, ...this.#caller.freshness?.('read') })
-    return checkedFrom(state, this.#sessions?.resume(this.#name, state), this.hex)
+    return checkedFrom(state, this.#sessions?.resume(this.#sessionName, state), this.hex)
   }
 
   get #parts(): ChartParts {
@@ -319,6 +324,7 @@ export class Chart implements UnlinkedChart {
     return (await this.#checked).session
   }
 
+  /** As `#check`, with the list of format 1 records that a listing needs. It asks only once. */
   #checkToList(): Promise<Checked> {
     this.#checkedWithOlder ??= this.#check(true)
     this.#checked = this.#checkedWithOlder
@@ -332,15 +338,18 @@ export class Chart implements UnlinkedChart {
     return (await this.#list('summary', 0)).ofTypes(['Patient'])
   }
 
+  /**
+   * Lists the packed records, and adds those in format 1. Records that do not open go to `missing`.
+   */
   async #list(extent: Extent, bodies: number): Promise<Listing> {
-    const { session, older: told } = await this.#checkToList()
+    const { session, older: olderFromNode } = await this.#checkToList()
     const list = () => this.#listPacked(session, extent, bodies)
-    const packed = await this.#unlessDown(session ? session.lock.run(extent, list) : list())
+    const packed = await this.#unlessChartFails(session ? session.lock.run(extent, list) : list())
     if (packed === undefined) return new Listing([])
     const { listing, permit } = packed
     for (const [id, code] of listing.gaps) this.missing.set(id, code)
     const inFormatOne =
-      told?.map((each) => ({ ...each, record: fromHex(each.record) })) ??
+      olderFromNode?.map((each) => ({ ...each, record: fromHex(each.record) })) ??
       (await this.#permits!.listOlder(permit!))
     const isPacked = (id: string): boolean => listing.byId.has(id) || listing.gaps.has(id)
     const older = inFormatOne.filter(({ record }) => !isPacked(toHex(record)))
@@ -349,7 +358,7 @@ export class Chart implements UnlinkedChart {
     if (older.length === 0) return listing
     const { items, missing } = await this.#permits!.older(older, bodies > 0 ? 'body' : 'descriptor')
     for (const [id, code] of missing) this.missing.set(id, code)
-    for (const item of items) if (item.content) this.#held.set(item.row.id, item)
+    this.#opened.add(items)
     return new Listing([...listing.rows, ...items.map(({ row }) => row)])
   }
 
@@ -361,13 +370,15 @@ export class Chart implements UnlinkedChart {
   ): Promise<{ readonly listing: Listing; readonly permit?: Uint8Array } | undefined> {
     const listed = session?.[extent]
     const asOf = session?.seen ?? 0
-    // What was only out of reach is tried again by each request.
+    // A gap that is not a final loss may have closed, so each request asks for those records again.
     const gaps = [...(listed?.listing.gaps ?? [])]
-    const awaited = gaps.filter(([, code]) => code !== RECORD_LOST).map(([id]) => id)
-    if (listed?.asOf === asOf && awaited.length === 0) return listed
-    const changed = listed && new Set([...session!.changedAfter(listed.asOf), ...awaited])
+    const toRetry = gaps.filter(([, code]) => code !== RECORD_LOST).map(([id]) => id)
+    if (listed?.asOf === asOf && toRetry.length === 0) return listed
+    // A cached listing needs only its changed records. Without one, the whole chart is listed.
+    const changed = listed && new Set([...session!.changedAfter(listed.asOf), ...toRetry])
+    // Ask for bodies until there are enough of them, and then only for descriptors.
     const partAfter = (entries: number, bytes: number): EntryPart =>
-      entries < bodies && bytes < HELD_BYTES_MAX / 4 ? 'body' : 'descriptor'
+      entries < bodies && bytes < OPENED_BYTES_MAX / 4 ? 'body' : 'descriptor'
     const listAll = async () => {
       if (this.#permits === undefined) return undefined
       if (extent === 'summary')
@@ -386,6 +397,7 @@ export class Chart implements UnlinkedChart {
       [...unchanged, ...fetched],
       new Map([...stillLost, ...gapsIn(pages)]),
     )
+    // The listing may be cached only if the node watches the records of every page for changes.
     if (session && pages.every(({ keptUntilMs }) => keptUntilMs !== undefined))
       session[extent] = { listing, asOf }
     this.#cache(session, asOf, pages)
@@ -407,11 +419,14 @@ export class Chart implements UnlinkedChart {
     return pages.flat()
   }
 
+  /**
+   * Gets the permitted bodies: from the caches, then from packs, and then one by one in format 1.
+   */
   async #bodies(wanted: readonly Wanted[]): Promise<Opened[]> {
     if (this.#options.isClosed) return []
     const session = await this.#session()
     const asOf = session?.seen ?? 0
-    const found = new Map(wanted.map(({ id }) => [id, this.#cached(session, id)]))
+    const found = new Map(wanted.map(({ id }) => [id, this.#opened.find(session, id)]))
     const take = (pages: readonly Permitted[]): void => {
       this.#cache(session, asOf, pages)
       for (const item of pages.flatMap(({ items }) => items))
@@ -425,7 +440,7 @@ export class Chart implements UnlinkedChart {
     await forEachBounded(older, DECISIONS_AT_ONCE, async ({ id, record, format }) => {
       const read = this.#permits!.single(session?.id, record, 0)
       // Only a listed record is known to be permitted, and may be reported as missing.
-      const page = await (format === undefined ? read : this.#unlessFailed(id, read))
+      const page = await (format === undefined ? read : this.#unlessRecordFails(id, read))
       if (page !== undefined) take([page])
     })
     return [...found.values()].filter((each) => each !== undefined)
@@ -436,29 +451,20 @@ export class Chart implements UnlinkedChart {
     return !id.endsWith(this.hex.slice(0, 32))
   }
 
-  #cached(session: ReadSession | undefined, id: string): Opened | undefined {
-    const body = session?.body(id)
-    return body
-      ? { row: body.row, size: body.bytes.length, content: body.bytes }
-      : this.#held.get(id)
-  }
-
+  /** Keeps opened bodies for this request, and in the read session if the node watches them. */
   #cache(session: ReadSession | undefined, asOf: number, pages: readonly Permitted[]): void {
-    for (const { items, keptUntilMs } of pages) {
+    for (const page of pages) {
       this.hasPermit = true
-      for (const item of items) if (item.content) this.#held.set(item.row.id, item)
-      if (session === undefined || keptUntilMs === undefined) continue
-      session.addPermit(keptUntilMs)
-      for (const { row, content: bytes } of items)
-        if (bytes instanceof Uint8Array) session.keep({ row, bytes }, asOf)
+      this.#opened.addPage(session, asOf, page)
     }
     this.#weigh(session)
   }
 
   #weigh(session: ReadSession | undefined): void {
-    if (session !== undefined) this.#sessions!.weigh(this.#name, session)
+    if (session !== undefined) this.#sessions!.weigh(this.#sessionName, session)
   }
 
+  /** Parses an opened record. Returns undefined if a granular scope rejects it. */
   async #serve({ row, content }: Opened): Promise<Served | undefined> {
     const { id, record, version, descriptor, timeMs } = row
     const bytes = typeof content === 'function' ? await content() : content!
@@ -473,14 +479,16 @@ export class Chart implements UnlinkedChart {
     return served
   }
 
-  #unlessDown<T>(read: Promise<T>): Promise<T | undefined> {
+  /** Hands a failed read to `onFailure`, which throws, or reports the whole chart as a gap. */
+  #unlessChartFails<T>(read: Promise<T>): Promise<T | undefined> {
     return read.catch((error: unknown) => {
       this.#hasFailed = true
       return this.#options.onFailure(error)
     })
   }
 
-  #unlessFailed<T>(id: string, read: Promise<T>): Promise<T | undefined> {
+  /** Notes a failed read of one record in `missing`, and gives undefined for it. */
+  #unlessRecordFails<T>(id: string, read: Promise<T>): Promise<T | undefined> {
     return read.catch((error: unknown) => {
       if (this.#context.signal.aborted || !(error instanceof SteleError)) throw error
       this.missing.set(id, error.code)

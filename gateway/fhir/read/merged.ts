@@ -88,10 +88,11 @@ export async function onePatient(
 /** Takes out of a Patient, in place, what serving has added. */
 export function dropJoined(patient: FhirJson): void {
   const links = asList(patient['link']).filter(isJoined)
+  // A `replaced-by` link came with `active: false`, so that goes too.
   if (links.some((each) => asObject(each)?.['type'] === 'replaced-by')) delete patient['active']
   for (const name of DEATH.filter((each) => isJoined(patient[`_${each}`]))) {
-    const marks = valuesAt(patient, `_${name}.extension.valueString`)
-    if (marks.includes(String(patient[name]))) delete patient[name]
+    const servedValues = valuesAt(patient, `_${name}.extension.valueString`)
+    if (servedValues.includes(String(patient[name]))) delete patient[name]
     delete patient[`_${name}`]
   }
   for (const name of ['identifier', 'link']) {

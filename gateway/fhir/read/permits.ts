@@ -1,4 +1,9 @@
-/** Gets the ledger's decisions on one chart under the caller's account, and opens what they permit. */
+/**
+ * Gets the ledger's decisions on one chart under the caller's account, and opens what they permit.
+ *
+ * Records in format 2 are stored in packs, and one decision opens a page of them. Those in format
+ * 1, called older, are stored singly. The read session (read-sessions.ts) is `visit` in the RPC.
+ */
 import { readPermitted } from '../../../client/actions/read-record.ts'
 import { openedOf, requestAccess } from '../../../client/actions/request-access.ts'
 import { openChartPage } from '../../../client/actions/request-chart.ts'
@@ -241,6 +246,10 @@ export class Permits {
     return this.#open(decided, session, { partial: true })
   }
 
+  /**
+   * Decrypts a decided page, and meanwhile asks the own node to watch its records for the read
+   * session. The node's answer has each version's time. Without an answer, the chart's log has it.
+   */
   async #open(
     decided: Omit<ChartDecision, 'next'>,
     session: string | undefined,
@@ -253,13 +262,16 @@ export class Permits {
       openChartPage(this.#client, decided, { ...this.#options, partial }),
       own?.ask((node, options) => node.callSigned('visit_add', params, options)),
     ])
-    const told = new Map(added?.items.map((each) => [versionKey(each.record, each.version), each]))
+    const checkedByNode = new Map(
+      added?.items.map((each) => [versionKey(each.record, each.version), each]),
+    )
     const proven = added || entries.length === 0 ? undefined : await this.#provenTimes(entries)
     const packName = memoize(toHex)
     const items = entries.map((entry): Opened => {
       const id = toHex(entry.record)
       const { version, descriptor } = entry
-      const timeMs = told.get(versionKey(id, version))?.timeMs ?? proven?.(entry.record, version)
+      const timeMs =
+        checkedByNode.get(versionKey(id, version))?.timeMs ?? proven?.(entry.record, version)
       if (added !== undefined && timeMs === undefined)
         throw new SteleError({ code: REFUSED, message: 'the node did not check this entry' })
       const row = {

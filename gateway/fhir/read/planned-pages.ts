@@ -75,14 +75,18 @@ export class PlannedDecisions {
     this.#holdsAt = holdsAt
   }
 
+  /**
+   * Returns the early decision that begins at the input's cursor, or else asks for a new one. The
+   * first page's call asks for all early decisions.
+   */
   readonly decide: typeof decideChart = async (client, input, options) => {
     if (!input.after) await this.#decideAll(client, input, options)
     const name = cursorKey(input.after ?? this.pages[0]!.after)
     const decided = this.#usable.get(name)
     this.#usable.delete(name)
-    // Its deposit is already under way.
+    // Its deposit is already under way, so the reader gets one that does nothing.
     if (decided !== undefined) return { decided, deposit: async () => {} }
-    // The pages that follow must be decided after this one.
+    // The pages that follow must be decided after this one, so their early decisions are dropped.
     this.#usable.clear()
     return decideChart(client, input, options)
   }
@@ -106,12 +110,12 @@ export class PlannedDecisions {
     const asking = pages.map(async ({ after, part }) => {
       const { decided, deposit } = await decideChart(client, { ...input, after, part }, options)
       const depositing = deposit()
-      // `deposited` throws a failure.
+      // `deposited` throws the failure later. This only keeps it from counting as unhandled.
       depositing.catch(() => {})
       this.#deposits.set(decided, depositing)
       return decided
     })
-    // Even if one fails, the others need their deposits.
+    // Even if one fails, the others need their deposits, so wait for all before throwing.
     await Promise.allSettled(asking)
     const all = await Promise.all(asking)
     const height = Math.max(...all.map(({ receipt }) => receipt.height))

@@ -9,6 +9,9 @@
  * A row that was made from an outline is good only for the question's filters and for the order by
  * date. Whatever is served comes from a permit. If any step is in doubt, there is no proposal, and
  * the caller lists the whole chart.
+ *
+ * An outline is the few elements of a record that the custodian's index has. A draft is the rows
+ * that are ready after step 2, and the records that still need step 3.
  */
 import { randomBytes } from 'node:crypto'
 import type { Candidate, Outline, Question } from '../../../custodian-api/messages/candidates.ts'
@@ -32,6 +35,9 @@ export interface ProposalParts extends ChartParts {
   readonly describe: (ids: readonly string[]) => Promise<Permitted[] | undefined>
 }
 
+/** Stands for the version of a record that the caller may not open, in the node's answer. */
+export const WITHHELD = 0
+
 interface Draft {
   readonly rows: readonly Row[]
   /** The records whose descriptors the ledger must open. */
@@ -47,14 +53,15 @@ export function proposeAll(parts: ProposalParts, question: Question): Promise<Pr
   const name = JSON.stringify(question)
   return session.lock.run(name, async () => {
     const asOf = session.seen
-    const known = session.proposals.get(name)
-    if (known?.asOf === asOf) return known
-    const draft = known
-      ? draftAfterChanges(known.listing, session.changedAfter(known.asOf))
+    const cached = session.proposals.get(name)
+    if (cached?.asOf === asOf) return cached
+    const draft = cached
+      ? draftAfterChanges(cached.listing, session.changedAfter(cached.asOf))
       : await firstDraft(parts, question)
     const listing = draft && (await completeDraft(parts, withAudit(session, draft)))
     if (listing === undefined) return null
-    // Each conditional write asks for another identifier, and would only evict the other lists.
+    // Each conditional write asks for another identifier, and would only evict the other proposals.
+    // So it is not cached.
     if (!question.identifiers) session.proposals.set(name, { listing, asOf })
     return { listing }
   })
@@ -102,7 +109,7 @@ async function firstDraft(parts: ProposalParts, question: Question): Promise<Dra
 
 /**
  * Sorts the candidates into finished rows and records whose descriptors must be opened. `versions`
- * has each candidate's newest version, or 0 if it is withheld.
+ * has each candidate's newest version, or `WITHHELD`.
  */
 export function draftFrom(
   session: ReadSession,
@@ -119,13 +126,15 @@ export function draftFrom(
   }))
   candidates.forEach(({ record, version, position, outline }, at) => {
     const id = toHex(record)
-    if (versions[at] === 0) return
+    if (versions[at] === WITHHELD) return
     const described = session.described.get(id)
     if (described && described.version === versions[at]) {
       rows.push(described)
       return
     }
-    // A total by code would tell a diagnosis, so the trail must list each record behind it.
+    // The ledger must open the descriptor if there is no outline of the newest version. So it must
+    // in a search by code: its total would tell a diagnosis, so the trail must list each record
+    // behind it.
     if (question.codes || outline === null || versions[at] !== version) {
       toDescribe.push(id)
       return
@@ -162,7 +171,8 @@ export async function askCustodian<T>(
     return await ask(custodian)
   } catch (error) {
     const code = errorCode(error) ?? ''
-    // The codec refuses a question with too many values.
+    // The codec refuses a question with too many values, so its errors fall back to the listing
+    // too.
     if (!/^(?:CUSTODIAN|CODEC)_/.test(code)) throw error
     context.logger.warn({ code }, 'the custodian proposed no records, so the chart is listed')
     return null
@@ -170,8 +180,8 @@ export async function askCustodian<T>(
 }
 
 /**
- * The newest version of each record, or 0 if it is withheld. Undefined if the node is down or too
- * old, cannot watch the records for this read session, or has the chart at another `revision`.
+ * The newest version of each record, or `WITHHELD`. Undefined if the node is down or too old,
+ * cannot watch the records for this read session, or has the chart at another `revision`.
  */
 export async function permittedVersions(
   parts: ProposalParts,

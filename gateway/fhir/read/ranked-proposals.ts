@@ -4,17 +4,18 @@
  * 1. The own node tells which tags the caller's rights name.
  * 2. The custodian proposes the first candidates. It counts the others in groups whose labels those
  *    rights cannot tell apart, and names one sample of each group.
- * 3. The node judges the candidates and the samples. A group counts only if its sample is permitted.
+ * 3. The node tells which candidates and samples are permitted.
+ *    A group counts only if its sample is permitted.
  *
  * A sample stands for its group only under the same rights and labels. So step 3 must find the read
- * session of step 1 and the chart's revision of step 2. Otherwise every candidate is judged.
+ * session of step 1 and the chart's revision of step 2. Otherwise every candidate is checked.
  */
 import { CANDIDATE_LIMITS, candidatesAnswer } from '../../../custodian-api/messages/candidates.ts'
 import type { Candidate, Question } from '../../../custodian-api/messages/candidates.ts'
 import type { RankedRecords, Ranking } from '../../../custodian-api/messages/ranking.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { askCustodian, completeDraft, draftFrom, permittedVersions } from './proposals.ts'
-import { proposeAll, withAudit, type ProposalParts } from './proposals.ts'
+import { proposeAll, withAudit, WITHHELD, type ProposalParts } from './proposals.ts'
 import type { Proposal } from './read-sessions.ts'
 import { askInSession, WITHOUT_QUORUM } from './session-check.ts'
 
@@ -46,12 +47,13 @@ export async function proposeFirst(
   const { session, revision } = parts
   if (revision === undefined) return proposeAll(parts, asked.question)
   // The node does not watch the records that were only counted, so any new row outdates the count.
+  // The cache key therefore has the chart's revision.
   const name = JSON.stringify([revision, asked])
   return session.lock.run(name, async () => {
     const asOf = session.seen
-    const known = session.proposals.get(name)
-    if (known?.asOf === asOf) return known
-    const found = await rankAndJudge(parts, asked)
+    const cached = session.proposals.get(name)
+    if (cached?.asOf === asOf) return cached
+    const found = await rankAndCheck(parts, asked)
     if (found === 'propose all') return proposeAll(parts, asked.question)
     if (found === 'list the chart') return null
     session.proposals.set(name, { ...found, asOf })
@@ -60,7 +62,7 @@ export async function proposeFirst(
 }
 
 /** Runs the three steps, and returns the proposal or the way to fall back. */
-async function rankAndJudge(
+async function rankAndCheck(
   parts: ProposalParts,
   asked: RankedQuestion,
 ): Promise<Proposal | 'propose all' | 'list the chart'> {
@@ -68,6 +70,7 @@ async function rankAndJudge(
   if (tags === undefined) return 'propose all'
   const { type = null, codes = null, identifiers = null, names = null } = asked.question
   const question = { subject: parts.subject, type, codes, identifiers, names }
+  // Some candidates may be withheld, so ask for twice as many, and for more if too few remain.
   let count = 2 * asked.ranking.count
   for (let spoiled = 0; spoiled < SPOILED_MAX;) {
     const request = { ...question, ranking: { ...asked.ranking, tags, count } }
@@ -93,7 +96,7 @@ async function tagsOfRights(parts: ProposalParts): Promise<Uint8Array[] | undefi
 }
 
 /**
- * Keeps the permitted candidates and groups (step 3). Undefined if the node gave no verdicts at the
+ * Keeps the permitted candidates and groups (step 3). Undefined if the node gave no answer at the
  * custodian's revision.
  */
 async function dropWithheld(
@@ -104,8 +107,12 @@ async function dropWithheld(
   const records = [...candidates.map(({ record }) => record), ...groups.map(({ sample }) => sample)]
   const versions = await permittedVersions(parts, records, revision)
   if (versions === undefined) return undefined
-  if (candidates.some(({ version }, at) => ![0, version].includes(versions[at]!))) return undefined
-  const permitted = new Set(records.filter((_, at) => versions[at]! > 0).map((id) => toHex(id)))
+  const hasChanged = ({ version }: Candidate, at: number): boolean =>
+    versions[at] !== WITHHELD && versions[at] !== version
+  if (candidates.some(hasChanged)) return undefined
+  const permitted = new Set(
+    records.filter((_, at) => versions[at]! > WITHHELD).map((id) => toHex(id)),
+  )
   const counted = groups.filter(({ sample }) => permitted.has(toHex(sample)))
   return {
     candidates: candidates.filter(({ record }) => permitted.has(toHex(record))),
@@ -124,6 +131,7 @@ async function listFirst(
   const listed = candidates.filter(({ record }) => !surplus.has(toHex(record)))
   const versions = listed.map(({ version }) => version)
   const draft = draftFrom(parts.session, question, listed, versions)
+  // If the caller goes on to open a record, that decision is the search's entry in the audit trail.
   const isAuditedLater = opensRecord && draft.rows.length > 0
   const listing = await completeDraft(
     parts,

@@ -57,7 +57,7 @@ export class ReadSession {
   readonly id: string
   /** Makes concurrent requests list the chart only once. */
   readonly lock = new KeyedLock()
-  /** What the latest searches found out about each row. */
+  /** What the latest searches found out about each row, by a name that the search chooses. */
   readonly memos = new LRUCache<string, WeakMap<Row, unknown>>({ max: MEMOS_MAX })
   /** The number of the node's changes that have been applied. */
   seen: number
@@ -120,6 +120,7 @@ export class ReadSession {
     return this.#bodies.get(id)
   }
 
+  /** Caches a body, unless its record has changed since `asOf`. */
   keep({ row, bytes }: Body, asOf: number): void {
     if ((this.#changedAt.get(row.id) ?? 0) > asOf) return
     this.#drop(row.id)

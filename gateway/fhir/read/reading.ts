@@ -4,6 +4,12 @@
  *
  * Resources come out with their references as stored. `link` rewrites those for serving, after
  * which a resource is called linked. A confined caller has a token for only one patient.
+ *
+ * Charts are joined if they are one patient's at several hospitals, and are served under one
+ * Patient. A chart is closed to a confined caller whose token does not cover it. A gap is a
+ * permitted record or chart that could not be read. An institution chart holds a hospital's
+ * provider records. The last 32 hex digits of a packed record's id are the first 32 of its chart's
+ * account.
  */
 import { institutionChartOf } from '../../../client/packs/institution-record.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
@@ -169,7 +175,7 @@ export class RequestReading {
     const charts = await this.chartsOf(subject)
     if (!this.#joined.has(chart)) return patientAt(chart, charts)
     if (chart !== charts[0]) return undefined
-    // The id stays through a merge, but the survivor has the right details.
+    // The id stays through a merge, but the survivor has the right details, so it goes first.
     return onePatient(chart, [...new Set([...(await this.#mergedWith(chart)), ...charts])])
   }
 
@@ -226,7 +232,10 @@ export class RequestReading {
     if (this.#gaps.length > 0) throw recordLost()
   }
 
-  /** As `requireComplete`, but an accepted loss passes, because waiting would not end it. */
+  /**
+   * Throws for a gap that a retry may close. An accepted loss passes, because waiting would not end
+   * it.
+   */
   requireSettled(): void {
     const gap =
       this.#issues.find(({ code }) => code === 'incomplete')?.diagnostics ??
@@ -252,19 +261,20 @@ export class RequestReading {
 
   /** Reads the permitted resources among those named as `Type/id`. They are not linked yet. */
   async named(names: Iterable<string>): Promise<Served[]> {
-    const places: { type: string; id: string; subject: Uint8Array }[] = []
-    const known = new Map(
+    const located: { type: string; id: string; subject: Uint8Array }[] = []
+    const subjectByPrefix = new Map(
       [...this.#charts].map(([hex, { subject }]) => [hex.slice(0, 32), subject]),
     )
     await forEachBounded([...new Set(names)], CHARTS_AT_ONCE, async (name) => {
       const [type, id] = name.split('/') as [string, string]
+      // A record of a chart that is open already needs no lookup, since its id shows the chart.
       const subject =
-        type === 'Patient' || !isLedgerId(id) ? undefined : known.get(prefixOf(type, id))
+        type === 'Patient' || !isLedgerId(id) ? undefined : subjectByPrefix.get(prefixOf(type, id))
       const place = subject ? { id, subject } : await locate(this, type, id)
-      places.push({ type, ...place })
+      located.push({ type, ...place })
     })
     const found = new Map<string, Served>()
-    const byChart = [...groupBy(places, ({ subject }) => toHex(subject)).values()]
+    const byChart = [...groupBy(located, ({ subject }) => toHex(subject)).values()]
     await forEachBounded(byChart, CHARTS_AT_ONCE, async (list) => {
       const chart = this.chart(list[0]!.subject)
       const ids = new Set(list.filter(({ type }) => type !== 'Patient').map(({ id }) => id))
@@ -275,7 +285,7 @@ export class RequestReading {
       for (const each of records.filter(({ type }) => type !== 'Patient').concat(patient ?? []))
         found.set(`${each.type}/${each.id}`, each)
     })
-    const wanted = new Set(places.map(({ type, id }) => `${type}/${id}`))
+    const wanted = new Set(located.map(({ type, id }) => `${type}/${id}`))
     return [...wanted].sort().flatMap((name) => found.get(name) ?? [])
   }
 

@@ -1,6 +1,9 @@
 /**
  * Fills in the `display` of each reference with the name of its target, or masks it if the caller
  * may not open that record. Stored resources hold placeholders instead of names (ADR 0145).
+ *
+ * A placeholder is an extension on `_display` with the id of the record whose name belongs there. A
+ * slot is a reference whose name is to be filled in or masked.
  */
 import { fillNarrative, MASKED, NAME_OF } from '../../../client/charts/record-names.ts'
 import { nameInDescriptor } from '../../../client/charts/record-names.ts'
@@ -89,6 +92,7 @@ export async function nameRecords(list: readonly Served[], sources: NameSources)
   })
 }
 
+/** Finds the references that have a placeholder, a mask, or a display that names a record. */
 function findSlots(served: Served, { charts, findLinks }: NameSources): Slot[] {
   const links = linksOf(served.json)
   const linked = findLinks(served)
@@ -97,9 +101,10 @@ function findSlots(served: Served, { charts, findLinks }: NameSources): Slot[] {
     if (!('_display' in holder) && !displayed.has(holder)) return []
     const isPlaceholder = textAt(holder, '_display.extension.url') === NAME_OF
     const storedId = isPlaceholder ? textAt(holder, '_display.extension.valueString') : ''
-    // A client may have written back what it was served.
+    // A client may have written back what it was served, so a stored mask is a slot too.
     const isMasked = textAt(holder, '_display.extension.valueCode') === 'masked'
     if (!isPlaceholder && !isMasked && !displayed.has(holder)) return []
+    // Use the reference's target if it is in these charts, and otherwise the id in the placeholder.
     const id = linked.get(holder)?.slice(-64) ?? ''
     if (charts.some((chart) => isIn(chart, id))) return [{ holder, id, storedId, at }]
     return /^[\da-f]{64}$/.test(storedId) ? [{ holder, id: storedId, storedId, at }] : []
@@ -176,6 +181,7 @@ const asWithheld = ({ holder }: Slot) => ({
   record: UNKNOWN_RECORD,
 })
 
+/** Writes each slot's name into its reference and the narratives, or masks it if there is none. */
 function fill(
   json: FhirJson,
   slots: readonly Slot[],

@@ -1,6 +1,9 @@
 /**
  * Links the resources of one request: it rewrites their ids and references, in place, from the form
  * in which their source wrote them to the form in which this gateway serves them.
+ *
+ * A holder is the JSON object that has a reference. A logical reference names its target only by an
+ * identifier. The directory is a hospital's institution chart, which has its provider records.
  */
 import { localName } from '../../../interop/fhir/references.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
@@ -108,19 +111,21 @@ export class ReferenceLinker {
   async #linkChart(list: readonly Served[]): Promise<void> {
     const chart = this.#source.chart(list[0]!.subject)
     const charts = await this.#source.chartsOf(chart.subject)
-    // Two hospitals can each have an `Encounter/1`, so a source's name holds only at its own.
-    const own = [...new Set([chart, ...(await this.#source.mergedWith(chart))])]
-    const holders = await this.#pointAtLedgerIds(list, chart, own)
+    // Two hospitals can each have an `Encounter/1`, so a source's names are looked up only in this
+    // chart and those merged with it.
+    const sameHospital = [...new Set([chart, ...(await this.#source.mergedWith(chart))])]
+    const holders = await this.#pointAtLedgerIds(list, chart, sameHospital)
     await this.#applyMergesAndAliases(list, holders, chart, charts)
     if (this.#source.isInstitutionChart(chart.subject)) return
-    // Without a read session, each notification would list the chart anew.
+    // Logical references need the listing. Without a read session, each notification would list the
+    // chart anew, so they are then resolved only if it is listed already.
     if (this.#source.usesSession || chart.isListed) {
       const typed = list.flatMap((served) => this.#lookupsIn(served, []))
       const clinical = typed.filter(({ type }) => !PROVIDER_TYPES.includes(type!))
       await this.#linkLogical(chart, clinical)
     }
     await nameRecords(list, {
-      charts: own,
+      charts: sameHospital,
       scopeLinks: this.#source.scopeLinks,
       allowsType: (type) => this.#source.allows(type),
       findLinks: (served) => this.linksOf(served),
@@ -156,7 +161,9 @@ export class ReferenceLinker {
       }
       return found
     })
-    // Release 0.1.0 stored practitioners under the patient. Looking for them is worth no listing.
+    // Providers are looked for in an institution chart, and all else in a patient's. Release 0.1.0
+    // stored practitioners under the patient, so a chart that is listed anyway is searched for any
+    // type.
     const mayHold = (type: string): boolean =>
       chart.isListed || chart.isProposed || PROVIDER_TYPES.includes(type) === isInstitutionChart
     for (const each of own) unresolved = await this.#resolverOf(each).resolve(unresolved, mayHold)
@@ -194,7 +201,8 @@ export class ReferenceLinker {
         if (alias !== undefined) holder.reference = `${type}/${alias}${version}`
       }
       this.#links.set(served, links)
-      // What the gateway builds from the ledger has no size, and its identifiers name no records.
+      // What the gateway builds from the ledger has no size. Its identifiers name no records, so
+      // they are not looked up.
       const logical = served.size === undefined ? [] : logicalReferencesIn(served.json)
       if (logical.length > 0) this.#logical.set(served, logical)
     }
@@ -226,7 +234,7 @@ export class ReferenceLinker {
     const notInChart = await this.#linkWithin([chart], lookups)
     const outside = (await this.#linkWithin(merged, notInChart))
       .map((each) => ({ ...each, types: each.types.filter((it) => PROVIDER_TYPES.includes(it)) }))
-      // Many senders fill the directory, and their bare numbers may collide.
+      // Many senders fill the directory, and their bare numbers may collide, so require a system.
       .filter(({ types, identifier }) => types.length > 0 && identifier.system !== '')
     if (outside.length > 0 && !this.#source.isInstitutionChart(chart.subject))
       await this.#linkWithin([await this.#findDirectory(chart)], outside)
@@ -237,15 +245,16 @@ export class ReferenceLinker {
     const found = await Promise.all(
       charts.map((each) => this.#resolverOf(each).candidatesFor(lookups)),
     )
-    // A record that did not open may be the target, so no void or more distant one stands in for it.
-    const isSettled = charts.every(({ isUnsettled }) => !isUnsettled)
+    // A record that did not open may be the target. So unless all have opened, neither one that was
+    // entered in error nor one in a further chart stands in for it.
+    const hasOpenedAll = charts.every(({ isUnsettled }) => !isUnsettled)
     const left: Lookup[] = []
     for (const [at, lookup] of lookups.entries()) {
       const { served, holder } = lookup
       const candidates = found.flatMap((each) => each[at]!).filter(({ id }) => id !== served.id)
-      if (candidates.length === 0 && isSettled) left.push(lookup)
+      if (candidates.length === 0 && hasOpenedAll) left.push(lookup)
       const target = onlyTarget(candidates)
-      if (target === undefined || (target.isVoid && !isSettled)) continue
+      if (target === undefined || (target.isVoid && !hasOpenedAll)) continue
       const { type, id } = target
       const alias = await this.#aliasOf(type, id)
       Object.assign(holder, resolvedMembers(holder, `${type}/${alias ?? id}`))

@@ -41,11 +41,14 @@ export const typedIdentifiersOf = (value: unknown): TypedIdentifier[] =>
  */
 export function onlyTarget(found: readonly ReferenceTarget[]): ReferenceTarget | undefined {
   const valid = found.filter(({ isVoid }) => !isVoid)
-  const rivals = valid.length > 0 ? valid : found
-  return rivals.every(({ id }) => id === rivals[0]!.id) ? rivals[0] : undefined
+  const candidates = valid.length > 0 ? valid : found
+  return candidates.every(({ id }) => id === candidates[0]!.id) ? candidates[0] : undefined
 }
 
-/** Two show that an identifier is ambiguous, and a third may be the citing record itself. */
+/**
+ * Rivals are records with the same identifier. Two show that it is ambiguous, and a third may be
+ * the citing record itself.
+ */
 const RIVALS_MAX = 3
 
 /** Keeps just enough candidates for `onlyTarget`, since thousands may share one identifier. */
@@ -138,6 +141,7 @@ export class Names {
       if (sourceId !== undefined) names.push(`${type}/${sourceId}`, `urn:uuid:${sourceId}`)
       if (fullUrl !== undefined) names.push(fullUrl)
       for (const name of names) {
+        // A name that a second record has becomes ambiguous, and stays so.
         const known = this.#get(name)
         this.#targets.set(name, known === undefined || known?.id === target.id ? target : null)
       }

@@ -1,4 +1,10 @@
-/** Finds the records of one chart that references name as their source did: by id, URL or identifier. */
+/**
+ * Finds the records of one chart that references name as their source did: by id, URL or
+ * identifier.
+ *
+ * A `Names` is an index of records by those names. A proposal is a listing of only the records that
+ * the custodian says may fit, which spares listing a large chart (proposals.ts).
+ */
 import { checksumOf, nameChecksumOf } from '../../../custodian-api/messages/candidates.ts'
 import { parseSearch } from '../../../interop/fhir/search.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
@@ -51,23 +57,25 @@ export class Resolver {
   ): Promise<Unresolved[]> {
     const chart = this.#chart
     const remaining: Unresolved[] = []
-    const known = new Map<string, Names>()
+    const indexes = new Map<string, Names>()
     for (const each of unresolved) {
       const { holder, from, writer } = each
       const search = parseSearch(holder.reference)
-      const type = search?.identifiers[0] && search.type
-      const key = type ?? `by ${writer}`
       // A reference by identifier needs an index of its type, and any other one of its writer's ids.
-      if (!known.has(key)) {
-        if (!type) {
+      const isByIdentifier = search?.identifiers[0] !== undefined
+      const key = isByIdentifier ? search.type : `by ${writer}`
+      if (!indexes.has(key)) {
+        if (!isByIdentifier) {
           const names =
             (await this.#proposedNames(unresolved, writer)) ??
             (await this.#indexWithAliases(writer))
-          known.set(key, new Names(chart.unnamed.values(), names))
-        } else if (mayHold(type))
-          known.set(key, await this.#indexByIdentifier(type, valuesCiting(type, unresolved)))
+          indexes.set(key, new Names(chart.unnamed.values(), names))
+        } else if (mayHold(search.type)) {
+          const values = valuesCiting(search.type, unresolved)
+          indexes.set(key, await this.#indexByIdentifier(search.type, values))
+        }
       }
-      const target = known.get(key)?.find(holder.reference, from)
+      const target = indexes.get(key)?.find(holder.reference, from)
       if (target === undefined) remaining.push(each)
       else holder.reference = `${target.type}/${target.id}`
     }
@@ -80,21 +88,23 @@ export class Resolver {
     const isBroad = sought.some(({ types }) => types.length > 1)
     const present = isBroad ? (await this.#chart.listing()).types : undefined
     const asked = [...new Set(sought.flatMap(({ types }) => types))]
-    const known = new Map<string, Names>()
+    const indexes = new Map<string, Names>()
     const due = asked.filter((type) => present?.includes(type) ?? true)
     await forEachBounded(due, DECISIONS_AT_ONCE, async (type) => {
       const citing = sought.filter(({ types }) => types.includes(type))
       const values = citing.map(({ identifier }) => identifier.value)
-      known.set(type, await this.#indexByIdentifier(type, values))
+      indexes.set(type, await this.#indexByIdentifier(type, values))
     })
-    const rivals = new Map<string, ReferenceTarget[]>()
+    const candidatesByKey = new Map<string, ReferenceTarget[]>()
     return sought.map(({ types, identifier }) => {
       const key = JSON.stringify([types, identifier])
-      if (!rivals.has(key)) {
-        const all = types.flatMap((type) => known.get(type)?.withIdentifier(type, identifier) ?? [])
-        rivals.set(key, firstRivals(all))
+      if (!candidatesByKey.has(key)) {
+        const all = types.flatMap(
+          (type) => indexes.get(type)?.withIdentifier(type, identifier) ?? [],
+        )
+        candidatesByKey.set(key, firstRivals(all))
       }
-      return rivals.get(key)!
+      return candidatesByKey.get(key)!
     })
   }
 
@@ -109,7 +119,7 @@ export class Resolver {
     if (!chart.isProposed) return undefined
     const sought = unresolved.flatMap(({ holder, from }) => namesSought(holder.reference, from))
     const names = new Set(sought.map(nameChecksumOf))
-    // The custodian does not know the gateway's aliases.
+    // The custodian does not know the gateway's aliases, so a reference by alias needs the listing.
     for (const [, aliases] of await this.#aliases.ofChart(chart.hex, writer))
       for (const alias of aliases) if (names.has(nameChecksumOf(alias))) return undefined
     const listing = await chart.proposed({ names: [...names].sort((a, b) => a - b) })

@@ -6,6 +6,10 @@
  *
  * The ledger knows the links, but not the types of records. Those come from descriptors that the
  * caller's own permits open. A record that does not open counts as outside the scopes.
+ *
+ * An original is a source document or message, and `made` lists the records made from it. A citer
+ * is a record that cites the file or drug. A version is called open if its links let the token have
+ * it.
  */
 import { CITED_TYPES, ORIGINAL_TYPES } from '../../../interop/fhir/originals.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
@@ -56,33 +60,34 @@ const bySubject = (versions: readonly VersionName[]): Map<string, VersionName[]>
 export class ScopeLinks {
   readonly #parts: ScopeParts
   /** The types whose links may lead out of the scopes. */
-  readonly #types = [...ORIGINAL_TYPES, ...CITED_TYPES]
+  readonly #linkedTypes = [...ORIGINAL_TYPES, ...CITED_TYPES]
   /** Whether each version may be served, by `versionKey`. */
-  readonly #verdicts = new Map<string, boolean>()
+  readonly #isOpen = new Map<string, boolean>()
   /**
    * The charts that have links into a merged account, whose changes their read sessions do not
    * follow.
    */
-  readonly #crossing = new Set<string>()
+  readonly #linkedAcrossAccounts = new Set<string>()
 
   private constructor(parts: ScopeParts) {
     this.#parts = parts
-    // A susceptibility repeats the result that names its organism. Only a query can divide the two.
-    if (parts.limits('Observation')) this.#types.push('Observation')
+    // A susceptibility repeats the result that names its organism. Only a granular scope can allow
+    // one without the other, so only then are the links of Observations checked.
+    if (parts.limits('Observation')) this.#linkedTypes.push('Observation')
   }
 
   /** Creates the checker, unless the token may read everything and so needs none. */
   static of(parts: ScopeParts): ScopeLinks | undefined {
-    const isWhole = RESOURCE_TYPES.every((type) => parts.allows(type) && !parts.limits(type))
-    return isWhole ? undefined : new ScopeLinks(parts)
+    const mayReadAll = RESOURCE_TYPES.every((type) => parts.allows(type) && !parts.limits(type))
+    return mayReadAll ? undefined : new ScopeLinks(parts)
   }
 
   /** Returns the `versionKey` of each of these packed versions that its links put out of scope. */
   async withheld(versions: readonly VersionName[]): Promise<Set<string>> {
-    const due = versions.filter((each) => !this.#verdicts.has(keyOf(each)))
+    const due = versions.filter((each) => !this.#isOpen.has(keyOf(each)))
     const open = await this.#openByLinks(due, 0)
-    for (const key of due.map(keyOf)) this.#verdicts.set(key, open.has(key))
-    return new Set(versions.map(keyOf).filter((key) => !this.#verdicts.get(key)))
+    for (const key of due.map(keyOf)) this.#isOpen.set(key, open.has(key))
+    return new Set(versions.map(keyOf).filter((key) => !this.#isOpen.get(key)))
   }
 
   /** As `withheld`, for any permitted rows of one chart. It returns their ids. */
@@ -98,16 +103,18 @@ export class ScopeLinks {
    */
   async narrow(subject: string, permitted: Listing, inScope: Listing): Promise<Listing> {
     const types = String(RESOURCE_TYPES.filter((type) => this.#parts.allows(type)))
-    const versions = this.#linkable(subject, inScope.ofTypes(this.#types))
-    const known = narrowed.get(permitted)
-    // This request's earlier verdicts may be older than the listing, so they are not used.
-    const open = known?.types === types ? known.open : await this.#openByLinks(versions, 0)
-    if (!this.#crossing.has(subject) && !this.#parts.chart(subject).isUnsettled)
+    const versions = this.#linkable(subject, inScope.ofTypes(this.#linkedTypes))
+    const cached = narrowed.get(permitted)
+    // This request's earlier results may be older than the listing, so they are not used.
+    const open = cached?.types === types ? cached.open : await this.#openByLinks(versions, 0)
+    // Cache the result only if the read session will learn of every change to it, and all has
+    // opened.
+    if (!this.#linkedAcrossAccounts.has(subject) && !this.#parts.chart(subject).isUnsettled)
       narrowed.set(permitted, { types, open })
     const closed = new Set<string>()
     for (const each of versions) {
       const isOpen = open.has(keyOf(each))
-      this.#verdicts.set(keyOf(each), isOpen)
+      this.#isOpen.set(keyOf(each), isOpen)
       if (!isOpen) closed.add(each.record)
     }
     if (closed.size === 0) return inScope
@@ -120,7 +127,7 @@ export class ScopeLinks {
    */
   #linkable(subject: string, rows: readonly Row[]): VersionName[] {
     return rows
-      .filter((row) => row.format !== 1 && this.#types.includes(typeOf(row)))
+      .filter((row) => row.format !== 1 && this.#linkedTypes.includes(typeOf(row)))
       .filter((row) => this.#parts.allows(typeOf(row)))
       .map(({ id, version }) => ({ subject, record: id, version }))
   }
@@ -134,7 +141,7 @@ export class ScopeLinks {
       const all = found.flatMap((needs, at) => (needs ? { ...needs, key: keyOf(own[at]!) } : []))
       const records = all.flatMap(({ made }) => made)
       const linked = records.concat(all.flatMap(({ citers }) => citers ?? []))
-      if (linked.some((each) => each.subject !== subject)) this.#crossing.add(subject)
+      if (linked.some((each) => each.subject !== subject)) this.#linkedAcrossAccounts.add(subject)
 
       const readable = await this.#readable(records, 'made', depth)
       const candidates = all.filter(({ made }) => made.every((each) => readable.has(keyOf(each))))
@@ -175,11 +182,12 @@ export class ScopeLinks {
       await forEachBounded(own, DECISIONS_AT_ONCE, async (each) => {
         const row = rows.get(each.record)
         if (row === undefined || !this.#parts.allows(typeOf(row))) return
-        // The ledger has judged the earlier versions behind an original, but not every citer.
-        const isSettled =
+        // The row is of the newest version. An earlier one needs its own check, unless it is behind
+        // an original, which the ledger has checked, and no granular scope limits its type.
+        const isCoveredByRow =
           row.version === each.version || (role === 'made' && !this.#parts.limits(typeOf(row)))
-        if (!isSettled && !(await chart.isVersionInScope(each.record, each.version))) return
-        if (this.#types.includes(typeOf(row))) linked.push(each)
+        if (!isCoveredByRow && !(await chart.isVersionInScope(each.record, each.version))) return
+        if (this.#linkedTypes.includes(typeOf(row))) linked.push(each)
         else plain.push(keyOf(each))
       })
     }

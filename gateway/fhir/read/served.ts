@@ -31,6 +31,7 @@ export interface Served {
 
 export type Stored = Pick<ChartResource, 'subject' | 'record' | 'version' | 'descriptor' | 'bytes'>
 
+/** Parses stored content as a FHIR resource. Returns undefined if it is any other file. */
 function resourceIn(bytes: Uint8Array): FhirJson | undefined {
   // Spares decoding a large file that is plainly no JSON.
   if (!/^\s*(?:\{|$)/.test(Buffer.from(bytes.subarray(0, 16)).toString())) return undefined
@@ -43,11 +44,13 @@ function resourceIn(bytes: Uint8Array): FhirJson | undefined {
   }
 }
 
+/** The identifiers by which other records may cite this one. */
 function citableIdentifiers(json: FhirJson): unknown {
-  // An application may give its record the identifier by which the hospital cites another.
+  // An application may give its record the identifier by which the hospital cites another, so none
+  // of its identifiers count.
   if (applicationOf(json) !== undefined) return undefined
   if (!('masterIdentifier' in json)) return json['identifier']
-  // An addendum may have the number of the document that it adds to.
+  // An addendum may have the number of the document that it adds to, so that number is left out.
   const parents = valuesAt(json, 'relatesTo.target.identifier.value')
   return [json['masterIdentifier'], ...asList(json['identifier'])].filter(
     (each) => !parents.includes(asObject(each)?.['value']),

@@ -39,7 +39,8 @@ export function toCustodianQuestion(query: Query): Question | undefined {
   const others = [...filters.filter((each) => each !== byCode), ...sort]
   if (joins.length + includes.length > 0) return undefined
   if (others.some(({ parameter }) => needsDescriptor(parameter))) return undefined
-  // These can give a total with no record, so the trail must list the descriptors behind it.
+  // These can give a total without serving a record, and the trail must list the descriptors behind
+  // it. So they get no proposal.
   if (query.count === 0 || query.offset > 0) return undefined
   const identifiers = filters.map((each) => valuesIn(IDENTIFIER_ELEMENTS, each)).find(Boolean)
   return {

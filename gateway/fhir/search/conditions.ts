@@ -60,6 +60,7 @@ export const notSupported = (diagnostics: string, isIgnorable = true): Refusal =
     issues: [{ severity: 'error', code: 'not-supported', diagnostics }],
   })
 
+/** Whether the filter compares the targets of references, and not their identifiers or texts. */
 export const comparesLinks = ({ parameter, modifier }: Filter): boolean =>
   parameter.type === 'reference' && modifier === undefined
 
@@ -102,12 +103,12 @@ export class BranchBudget {
 
 /** Parses a filter, a chain or a `_has`. Returns undefined if the type has no such parameter. */
 export function parseCondition(
-  known: TypeParameters,
+  parameters: TypeParameters,
   name: string,
   values: readonly string[],
   budget: BranchBudget,
 ): Conditions | undefined {
-  const { type } = known
+  const { type } = parameters
   if (name.split(/\.|_has:/).length - 1 > LINKS_MAX)
     throw tooCostly(`the chain is too deep: a parameter follows at most ${LINKS_MAX} references`)
   const join = (
@@ -118,26 +119,27 @@ export function parseCondition(
   ) => {
     budget.spend(types.length)
     const branches = types.flatMap(
-      (each) => parseCondition(known.of(each), rest, values, budget) ?? [],
+      (each) => parseCondition(parameters.of(each), rest, values, budget) ?? [],
     )
     if (branches.length === 0) return undefined
     return { type, filters: [], joins: [{ parameter, isReverse, branches }] }
   }
+  // The name is `_has:Type:reference:condition`.
   const [, source, back, condition] = /^_has:(\w+):([\w-]+):(.+)$/.exec(name) ?? []
   if (source !== undefined) {
-    const parameter = known.of(source).references.get(back!)
+    const parameter = parameters.of(source).references.get(back!)
     if (!parameter?.targets.includes(type)) return undefined
     if (isAcrossCharts(source, type)) throw acrossCharts(source)
     return join(parameter, [source], condition!, true)
   }
   // The name is `parameter`, then perhaps `:modifier` or `:Type`, and then the rest of a chain.
   const [, key = '', modifier, rest] = /^([\w-]+)(?::([^.]*))?(?:\.(.+))?$/.exec(name) ?? []
-  const reference = known.references.get(key)
+  const reference = parameters.references.get(key)
   if (rest !== undefined) {
     const types = reference?.targets.filter((each) => each === (modifier ?? each))
     return reference && join(reference, types!, rest, false)
   }
-  const parameter = known.filters.get(key) ?? reference
+  const parameter = parameters.filters.get(key) ?? reference
   return parameter && { type, filters: [parseFilter(parameter, modifier, values)], joins: [] }
 }
 
@@ -146,25 +148,28 @@ export const reverseIncludesOf = ({ type, referrers }: TypeParameters): string[]
   referrers.filter((each) => !isAcrossCharts(each.split(':', 1)[0]!, type))
 
 /** Parses one value of `_include` or `_revinclude`, with or without `:iterate`. */
-export function parseInclude(known: TypeParameters, name: string, value: string): Include[] {
+export function parseInclude(parameters: TypeParameters, name: string, value: string): Include[] {
   const isReverse = name.startsWith('_rev')
   const iterates = name.endsWith(':iterate')
   const [source = '', key, ...rest] = value.split(':')
   const target = rest.join(':') || undefined
-  const owner = iterates && value !== '*' ? known.of(source) : known
-  const isBack = isReverse && (!iterates || value === '*')
-  const allowed = isBack
-    ? reverseIncludesOf(known)
+  const owner = iterates && value !== '*' ? parameters.of(source) : parameters
+  const pointsAtSearchedType = isReverse && (!iterates || value === '*')
+  // List the values that are possible here, as `Type:parameter`, and then pick those that were
+  // named.
+  const allowed = pointsAtSearchedType
+    ? reverseIncludesOf(parameters)
     : [...owner.references.keys()].map((each) => `${owner.type}:${each}`)
   const named = allowed
     .map((each) => each.split(':') as [string, string])
     .filter(([type, own]) => value === '*' || (type === source && (key === own || key === '*')))
   if (named.length === 0 && value !== '*') {
-    if (isBack && known.referrers.includes(`${source}:${key}`)) throw acrossCharts(source)
+    if (pointsAtSearchedType && parameters.referrers.includes(`${source}:${key}`))
+      throw acrossCharts(source)
     throw notSupported(`${name} must be one of: ${['*', ...allowed].join(', ')}`)
   }
   return named.map(([type, own]) => {
-    const parameter = known.of(type).references.get(own)!
+    const parameter = parameters.of(type).references.get(own)!
     if (target && key !== '*' && !parameter.targets.includes(target))
       throw notSupported(`the target of ${name} must be one of: ${parameter.targets.join(', ')}`)
     return { source: type, parameter, target, isReverse, iterates }

@@ -13,6 +13,8 @@ export type Comparable = Pick<Served, 'id' | 'date' | 'json'>
 export function outlineOf(row: Row): Comparable | undefined {
   if (certainTypeOf(row) === undefined) return undefined
   const { codes, date, elements = [] } = row.descriptor
+  // `elements` names the elements that the descriptor repeats: `code`, or the one that has its
+  // date.
   const stated = elements.map((name) => [name, name === 'code' ? { coding: codes } : date])
   const meta = row.timeMs === undefined ? {} : { lastUpdated: new Date(row.timeMs).toISOString() }
   return { id: row.id, date, json: { ...Object.fromEntries(stated), id: undefined, meta } }
@@ -26,6 +28,6 @@ export function decides(
 ): boolean {
   const { type, paths } = parameter
   const isDateOrCode = type === 'date' || (type === 'token' && paths[0]![0] === 'code')
-  // A parameter with several paths may have further values in the body.
+  // A parameter with several paths may have further values in the body, so it needs the body.
   return isDateOrCode && paths.length === 1 && valuesOf(parameter, json).length > 0
 }

@@ -1,6 +1,10 @@
 /**
  * Keeps the resources that meet the conditions of a search. Chains and `_has` see the other end only
  * through `RequestReading`, so a withheld record acts as one that does not exist.
+ *
+ * A join is a chain or a `_has`, and has a branch of conditions for each type at its other end. To
+ * link a resource is to resolve its references. A row is a record's descriptor in a chart's
+ * listing, and its outline is a resource with only the elements that the descriptor states.
  */
 import { asList, asObject, asText } from '../../../interop/fhir/json.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
@@ -100,8 +104,9 @@ export async function* resourcesIn(
   if (types.includes('Patient')) yield reading.named([`Patient/${chart.hex}`])
 }
 
-const comparesIds = ({ parameter, modifier = 'not' }: Filter): boolean =>
-  parameter.name === '_id' && modifier === 'not'
+/** Whether the filter is `_id` or `_id:not`. */
+const comparesIds = ({ parameter, modifier }: Filter): boolean =>
+  parameter.name === '_id' && (modifier === undefined || modifier === 'not')
 
 async function compileFilter(
   reading: RequestReading,
@@ -127,17 +132,17 @@ type Keep<Condition> = (
   reading: RequestReading,
   list: readonly Served[],
   condition: Condition,
-  known: TypeParameters,
+  parameters: TypeParameters,
   /** Is told of the permitted records that joins open, at any depth. */
   onJoined?: (batch: readonly Served[]) => void,
 ) => Promise<readonly Served[]>
 
 /** Applies a reference parameter, whose values may be ids, aliases or canonical URLs. */
-const keepReferring: Keep<Filter> = async (reading, list, filter, known) => {
+const keepReferring: Keep<Filter> = async (reading, list, filter, parameters) => {
   const { parameter, values } = filter
   const aliases = reading.context.service(Aliases)
-  await linkAlong(reading, list, parameter, known)
-  const links = list.map((served) => targetsOf(reading, served, parameter, known))
+  await linkAlong(reading, list, parameter, parameters)
+  const links = list.map((served) => targetsOf(reading, served, parameter, parameters))
   const types = new Set(links.flat().map(typeIn))
   const written = wantedBy(reading, filter)
   const names = new Set<unknown>(written)
@@ -152,19 +157,21 @@ const keepReferring: Keep<Filter> = async (reading, list, filter, known) => {
     urls.some((url) => isCanonical(url, value))
   return list.filter(
     ({ json }, at) =>
-      links[at]!.some((name) => names.has(name)) || known.valuesOf(parameter, json).some(isWritten),
+      links[at]!.some((name) => names.has(name)) ||
+      parameters.valuesOf(parameter, json).some(isWritten),
   )
 }
 
-const keepChained: Keep<Join> = async (reading, list, join, known, onJoined) => {
+/** Applies a chain: keeps the resources that cite a matching resource. */
+const keepChained: Keep<Join> = async (reading, list, join, parameters, onJoined) => {
   const branches = permittedBranches(reading.caller, join)
   const types = new Set(branches.map(({ type }) => type))
-  const links = list.map((served) => targetsOf(reading, served, join.parameter, known))
+  const links = list.map((served) => targetsOf(reading, served, join.parameter, parameters))
   const ends = await reading.named(links.flat().filter((name) => types.has(typeIn(name))))
   onJoined?.(ends)
   const names = new Set<string>()
   for (const branch of branches)
-    for (const each of await keepMatches(reading, ends, branch, known, onJoined))
+    for (const each of await keepMatches(reading, ends, branch, parameters, onJoined))
       names.add(nameOf(each))
 
   // A chain may end in a contained resource, such as the Medication of a request.
@@ -173,11 +180,11 @@ const keepChained: Keep<Join> = async (reading, list, join, known, onJoined) => 
       ?.filters[0]
     if (filter === undefined || comparesLinks(filter)) return false
     const { parameter, modifier, values } = filter
-    return valuesTest(parameter, modifier, values)(known.valuesOf(parameter, inner))
+    return valuesTest(parameter, modifier, values)(parameters.valuesOf(parameter, inner))
   }
   const containsMatch = ({ json }: Served): boolean => {
     const cited = new Set(
-      known.valuesOf(join.parameter, json).map((each) => asObject(each)?.['reference']),
+      parameters.valuesOf(join.parameter, json).map((each) => asObject(each)?.['reference']),
     )
     return asList(json['contained']).some(
       (inner) => cited.has(`#${asText(asObject(inner)?.['id'])}`) && isMet(inner),
@@ -192,18 +199,18 @@ const keepChained: Keep<Join> = async (reading, list, join, known, onJoined) => 
 const citedIn = new WeakMap<Chart, Map<Join, Set<string>>>()
 
 /** Applies a `_has`: keeps the resources that a matching resource cites. */
-const keepCited: Keep<Join> = async (reading, list, join, known, onJoined) => {
+const keepCited: Keep<Join> = async (reading, list, join, parameters, onJoined) => {
   const branch = permittedBranches(reading.caller, join)[0]!
-  const test = await rowTest(reading, branch, known)
+  const test = await rowTest(reading, branch, parameters)
   const scan = async (chart: Chart): Promise<Set<string>> => {
     const names = new Set<string>()
     const mayMatch = (row: Row): boolean => test(row) !== null
     for await (const batch of resourcesIn(reading, chart, [branch.type], mayMatch)) {
       onJoined?.(batch)
-      const matches = await keepMatches(reading, batch, branch, known, onJoined)
-      await linkAlong(reading, matches, join.parameter, known)
+      const matches = await keepMatches(reading, batch, branch, parameters, onJoined)
+      await linkAlong(reading, matches, join.parameter, parameters)
       for (const served of matches)
-        for (const name of targetsOf(reading, served, join.parameter, known)) names.add(name)
+        for (const name of targetsOf(reading, served, join.parameter, parameters)) names.add(name)
     }
     return names
   }
@@ -223,22 +230,25 @@ const keepCited: Keep<Join> = async (reading, list, join, known, onJoined) => {
 export async function rowTest(
   reading: RequestReading,
   { type, filters, joins }: Conditions,
-  known: TypeParameters,
+  parameters: TypeParameters,
 ): Promise<(row: Row) => Comparable | null | undefined> {
-  // A descriptor has the codes, but not their texts.
+  // A descriptor has the codes, but not their texts or any references, so those filters need the
+  // body.
   const usable = filters.filter((each) => !comparesLinks(each) && each.modifier !== 'text')
-  const isWhole = usable.length === filters.length && joins.length === 0
-  const tests = await Promise.all(usable.map((each) => compileFilter(reading, type, each, known)))
+  const coversAllConditions = usable.length === filters.length && joins.length === 0
+  const tests = await Promise.all(
+    usable.map((each) => compileFilter(reading, type, each, parameters)),
+  )
   return (row) => {
     const outline = outlineOf(row)
     if (outline === undefined) return undefined
-    const verdicts = usable.map((filter, at) =>
-      comparesIds(filter) || decides(outline, filter.parameter, known)
+    const results = usable.map((filter, at) =>
+      comparesIds(filter) || decides(outline, filter.parameter, parameters)
         ? tests[at]!(outline)
         : undefined,
     )
-    if (verdicts.includes(false)) return null
-    return isWhole && !verdicts.includes(undefined) ? outline : undefined
+    if (results.includes(false)) return null
+    return coversAllConditions && !results.includes(undefined) ? outline : undefined
   }
 }
 
@@ -247,24 +257,25 @@ export const keepMatches: Keep<Conditions> = async (
   reading,
   candidates,
   conditions,
-  known,
+  parameters,
   onJoined,
 ) => {
   const { type, filters, joins } = conditions
   let found: readonly Served[] = candidates.filter((each) => each.type === type)
+  // References cost the most, so they are tested last, on what the other filters have left.
   const needsLinks = ({ parameter }: Filter): number => Number(parameter.type === 'reference')
   for (const filter of filters.toSorted((a, b) => needsLinks(a) - needsLinks(b))) {
     if (found.length === 0) break
     if (needsLinks(filter)) await reading.link(found)
     found = comparesLinks(filter)
-      ? await keepReferring(reading, found, filter, known)
-      : found.filter(await compileFilter(reading, type, filter, known))
+      ? await keepReferring(reading, found, filter, parameters)
+      : found.filter(await compileFilter(reading, type, filter, parameters))
   }
   for (const join of joins) {
     if (found.length === 0) break
-    if (!join.isReverse) await linkAlong(reading, found, join.parameter, known)
+    if (!join.isReverse) await linkAlong(reading, found, join.parameter, parameters)
     const keepJoined = join.isReverse ? keepCited : keepChained
-    found = await keepJoined(reading, found, join, known, onJoined)
+    found = await keepJoined(reading, found, join, parameters, onJoined)
   }
   return found
 }

@@ -50,13 +50,17 @@ async function* openCandidates(
     return yield* chart.open(rows.filter(mayMatch))
   const checksum = ({ code }: Token): number => crc32(code!)
   const wanted = new Set(tokens.map(checksum))
-  const memo = await chart.memo<number[]>('identifiers')
-  const fits = (row: Row): boolean => memo.get(row)?.some((each) => wanted.has(each)) ?? true
+  const checksumsByRow = await chart.memo<number[]>('identifiers')
+  const fits = (row: Row): boolean =>
+    checksumsByRow.get(row)?.some((each) => wanted.has(each)) ?? true
   for await (const batch of chart.open(rows.filter(fits).filter(mayMatch))) {
     for (const served of batch) {
       const row = listing.byId.get(toHex(served.record))!
       if (served.type === type && served.version === row.version)
-        memo.set(row, valuesOf(filter.parameter, served.json).flatMap(tokensOf).map(checksum))
+        checksumsByRow.set(
+          row,
+          valuesOf(filter.parameter, served.json).flatMap(tokensOf).map(checksum),
+        )
     }
     yield batch
   }
@@ -66,23 +70,28 @@ async function* openCandidates(
 export async function findMatches(
   reading: RequestReading,
   query: Query,
-  known: TypeParameters,
+  parameters: TypeParameters,
   { isLocal = false, listsCharts = false, scans }: FindOptions = {},
 ): Promise<readonly Served[]> {
-  const { charts = [], served = [], codes, isList } = await placesOf(reading, query, known, isLocal)
+  const {
+    charts = [],
+    served = [],
+    codes,
+    isList,
+  } = await placesOf(reading, query, parameters, isLocal)
   if (isList) {
     const identifier = query.filters.find(namesIdentifier)
-    if (!scans || !identifier) throw nowhereToLook(known)
-    return scans.find(reading, query, known, identifier)
+    if (!scans || !identifier) throw nowhereToLook(parameters)
+    return scans.find(reading, query, parameters, identifier)
   }
   const candidates = served.concat(codes ? await recordsWith(reading, query.type, codes) : [])
-  const lists = [await keepMatches(reading, candidates, query, known)]
-  const test = await rowTest(reading, query, known)
+  const lists = [await keepMatches(reading, candidates, query, parameters)]
+  const test = await rowTest(reading, query, parameters)
   const mayMatch = (row: Row): boolean => test(row) !== null
   await forEachBounded(charts, CHARTS_AT_ONCE, async (chart) => {
     const listing = await (listsCharts ? chart.listing() : candidatesIn(reading, chart, query))
-    for await (const batch of openCandidates(chart, listing, query, known, mayMatch))
-      lists.push(await keepMatches(reading, batch, query, known))
+    for await (const batch of openCandidates(chart, listing, query, parameters, mayMatch))
+      lists.push(await keepMatches(reading, batch, query, parameters))
   })
   return lists.flat()
 }

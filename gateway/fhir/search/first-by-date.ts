@@ -27,21 +27,24 @@ export interface ChartHits {
 interface PagedSearch {
   readonly reading: RequestReading
   readonly query: Query
-  readonly known: TypeParameters
+  readonly parameters: TypeParameters
   readonly after: SortKey | undefined
 }
 
 /** Translates `_sort` for the custodian. Returns undefined unless it is by one top-level date. */
 function dateOrder({
   query,
-  known,
+  parameters,
 }: PagedSearch): Pick<Ranking, 'isDescending' | 'elements'> | undefined {
   if (query.sort.length === 0) return { isDescending: true, elements: null }
   const { parameter, isDescending } = query.sort[0]!
   const [element, ...further] = parameter.paths.flat()
   if (query.sort.length > 1 || parameter.type !== 'date') return undefined
   if (typeof element !== 'string' || further.length > 0) return undefined
-  const isRead = (name: string): boolean => known.valuesOf(parameter, { [name]: '2000' }).length > 0
+  // The path may be a choice element, such as `effective[x]`. Try each form with a sample date, to
+  // learn which ones the parameter reads.
+  const isRead = (name: string): boolean =>
+    parameters.valuesOf(parameter, { [name]: '2000' }).length > 0
   return { isDescending, elements: DATE_CHOICES.map((choice) => element + choice).filter(isRead) }
 }
 
@@ -68,9 +71,10 @@ export async function firstHitsByDate(
   const { reading, query, after } = search
   const question = toCustodianQuestion(query)
   const order = dateOrder(search)
-  const place = toRankingCursor(after)
-  if (!question || question.identifiers || !order || place === undefined) return undefined
-  // The custodian's counts know neither the filters nor the links to records outside the scopes.
+  const cursor = toRankingCursor(after)
+  if (!question || question.identifiers || !order || cursor === undefined) return undefined
+  // The custodian's counts know neither the filters nor the links to records outside the scopes, so
+  // a search that depends on those must test all candidates.
   const isFiltered = query.filters.length > 0
   if (isFiltered && query.hasTotal) return undefined
   if (reading.scopeLinks && mayHaveLinks(query.type)) return undefined
@@ -79,13 +83,14 @@ export async function firstHitsByDate(
   const isAfter = (key: SortKey, other: SortKey | undefined): boolean =>
     other === undefined || compareKeys(key, other, [order.isDescending]) > 0
   for (let count = query.count + 1; ; count *= GROWTH) {
-    const ranking = { ...order, after: place, count }
+    const ranking = { ...order, after: cursor, count }
     const asked = { question, ranking, needsCount: query.hasTotal, opensRecord }
     const proposal = await chart.proposal((parts) => proposeFirst(parts, asked))
     if (proposal === undefined) return findHits(await chart.listing())
     const { listing, last, unlisted = 0, awaitsPermit = false } = proposal
     const { hits, total } = await findHits(listing)
-    // A hit after `last` may have to give way to a record that was not listed.
+    // A hit after `last` may have to give way to a record that was not listed, so only those up to
+    // `last` count toward a full page.
     const isCertain = ({ key }: Hit): boolean => isAfter(key, after) && !isAfter(key, last)
     const counted = query.hasTotal && total !== undefined ? total + unlisted : undefined
     if (last === undefined || hits.filter(isCertain).length > query.count)

@@ -25,8 +25,9 @@ export interface Page {
 }
 
 /**
- * Opens the rows that `memo` lacks, a batch at a time, and remembers only what `judge` says of
- * each.
+ * Fills `memo`, a cache of one result for each row. It opens the rows that have none, a batch at a
+ * time, and keeps only the result. `judge` prepares a batch, and returns the function that gives
+ * each resource's result.
  */
 export async function judgeBodies<T>(
   chart: Chart,
@@ -37,8 +38,8 @@ export async function judgeBodies<T>(
   const due = rows.filter((row) => !memo.has(row))
   const byId = new Map(due.map((row) => [row.id, row]))
   for await (const batch of chart.open(due)) {
-    const verdictOn = await judge(batch)
-    for (const served of batch) memo.set(byId.get(toHex(served.record))!, verdictOn(served))
+    const resultFor = await judge(batch)
+    for (const served of batch) memo.set(byId.get(toHex(served.record))!, resultFor(served))
   }
 }
 
@@ -70,6 +71,7 @@ export async function openPage(
       if (isTooLarge()) return
     }
   })
+  // Start again with half as many as were opened.
   if (isTooLarge()) return openPage(hits, descending, Math.floor(opened.size / 2), after)
   const served = page.flatMap((hit) => ('row' in hit ? (opened.get(hit.row.id) ?? []) : hit.served))
   return { page: served, next }

@@ -21,15 +21,18 @@ export async function includedBy(
   reading: RequestReading,
   page: readonly Served[],
   includes: readonly Include[],
-  known: TypeParameters,
+  parameters: TypeParameters,
 ): Promise<Served[]> {
   const { caller } = reading
   const seen = new Set(page.map(nameOf))
+  /**
+   * The `Type/id` of each resource that `served` cites through the parameters of these includes.
+   */
   const citedNames = (served: Served, rules: readonly Include[]): string[] =>
     rules
       .filter(({ source }) => source === served.type)
       .flatMap(({ parameter, target = parameter.name === 'patient' ? 'Patient' : undefined }) =>
-        targetsOf(reading, served, parameter, known).filter(
+        targetsOf(reading, served, parameter, parameters).filter(
           (name) => !target || typeIn(name) === target,
         ),
       )
@@ -38,9 +41,12 @@ export async function includedBy(
     await reading.link(list)
     const byType = Map.groupBy(list, ({ type }) => type)
     for (const { source, parameter } of rules)
-      await linkAlong(reading, byType.get(source) ?? [], parameter, known)
+      await linkAlong(reading, byType.get(source) ?? [], parameter, parameters)
   }
 
+  /**
+   * Yields what the resources cite, and then what cites them, as far as the includes ask for it.
+   */
   async function* neighbours(
     list: readonly Served[],
     rules: readonly Include[],
@@ -66,6 +72,8 @@ export async function includedBy(
     }
   }
 
+  // Each round follows one more reference from what the last has added. After the first, only the
+  // includes with `:iterate` go on.
   let included: Served[] = []
   let frontier = page
   let rules = includes

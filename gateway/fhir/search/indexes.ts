@@ -96,6 +96,7 @@ export async function patientsWith(
   if (identifiers.some(({ code }) => code === undefined))
     throw badRequest("a patient's identifier needs a value")
   const { confined } = reading
+  // A token for one patient searches nothing, since only she can match.
   const names = confined?.slice(0, 1).map(({ hex }) => `Patient/${hex}`) ?? []
   await forEachBounded(confined ? [] : identifiers, 4, async (token) => {
     const found = await Promise.all([
@@ -105,7 +106,8 @@ export async function patientsWith(
     const patients = await Promise.all(found.flat().map((account) => reading.chartsOf(account)))
     names.push(...patients.map(([survivor]) => `Patient/${survivor!.hex}`))
   })
-  // Otherwise an identifier in a withheld Patient record could be confirmed by guessing.
+  // Keep only the Patients whose readable record shows the identifier. Otherwise one in a withheld
+  // record could be confirmed by guessing.
   return (await reading.named(names)).filter(({ json }) =>
     [json['identifier']].flat().some((own) => identifiers.some((each) => shows(each, own))),
   )

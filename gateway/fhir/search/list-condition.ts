@@ -32,25 +32,27 @@ export class ConditionScans {
   async find(
     reading: RequestReading,
     query: Query,
-    known: TypeParameters,
+    parameters: TypeParameters,
     identifier: Filter,
   ): Promise<Served[]> {
     const { type } = query
-    // The bound would count records that the caller may not know of.
+    // If the scopes may withhold records, the bound would count some that the caller may not know
+    // of. So such a condition is refused.
     if (scopesMayWithhold(reading, type))
       throw tooCostly(`each record must be opened to test the token's scopes; ${ADVICE}`)
     const filters = query.filters.filter((filter) => isIndexed(type, filter))
     const name = JSON.stringify([type, filters])
     if (!this.#scans.has(name)) {
       const indexed = { ...query, filters, joins: [], count: TIMELINE_LIMITS.versions }
-      this.#scans.set(name, this.#scan({ reading, query: indexed, known }, identifier))
+      this.#scans.set(name, this.#scan({ reading, query: indexed, parameters }, identifier))
     }
     const wanted = new Set(codesIn(identifier))
     const scanned = await this.#scans.get(name)!
     const fitting = scanned.filter(({ codes }) => codes.some((code) => wanted.has(code)))
-    // Every write opens one record. A value that many share must not reopen them all for free.
+    // Every write opens one record, so one match is free. Several are charged, or a value that many
+    // share could reopen them all without limit.
     if (fitting.length > 1) this.#charge(fitting)
-    const { matches } = await openListed({ reading, query, known }, fitting)
+    const { matches } = await openListed({ reading, query, parameters }, fitting)
     reading.requireComplete()
     // A caller who has been shut out must get a refusal, not an answer that looks complete.
     await reading.caller.recheck()
@@ -62,10 +64,10 @@ export class ConditionScans {
    * it opens any.
    */
   async #scan(
-    search: Pick<List, 'reading' | 'query' | 'known'>,
+    search: Pick<List, 'reading' | 'query' | 'parameters'>,
     { parameter }: Filter,
   ): Promise<Scanned[]> {
-    const { reading, known } = search
+    const { reading, parameters } = search
     if (await hasUnlistedRecords(reading)) throw tooCostly(`${UNLISTED}; ${ADVICE}`)
     const { newest: snapshot, subjects } = await startOfList(reading)
     const list: List = { ...search, isHistory: false, snapshot, subjects, after: undefined }
@@ -84,7 +86,7 @@ export class ConditionScans {
       for (const each of due) {
         const served = matches.get(versionKeyOf(each))
         if (served === undefined) continue
-        const tokens = known.valuesOf(parameter, served.json).flatMap(tokensOf)
+        const tokens = parameters.valuesOf(parameter, served.json).flatMap(tokensOf)
         scanned.push({ ...each, codes: tokens.flatMap(({ code }) => code ?? []) })
       }
     }

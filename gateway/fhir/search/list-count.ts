@@ -37,6 +37,10 @@ export function whyUncounted(
   return `each record must be opened to test ${names}; name a patient, or follow the next links`
 }
 
+/**
+ * Whether the timeline lacks the version's outline, its indexed elements, so that only its body can
+ * tell if it matches.
+ */
 const isUncertain = ({ outline }: Listed): boolean => outline === null
 
 /**

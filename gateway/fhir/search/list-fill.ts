@@ -1,6 +1,10 @@
 /**
  * Fills one page of a search across patients. It opens and tests candidate versions in order,
  * within the limits of list-work.ts.
+ *
+ * A page's work is the records, bytes and charts that it has opened, and is spent once it reaches a
+ * limit. A scan is a list with a filter that the custodian's index cannot apply. A chart is
+ * unsettled if a permitted record of it did not open, and may at the next try.
  */
 import { toHex } from '../../../primitives/bytes.ts'
 import { tooCostly, unavailable } from '../read/permits.ts'
@@ -39,7 +43,9 @@ class VisibleVersions {
   readonly #outOfScope = new ListWork(WORK_LIMITS.outOfScope)
   readonly #unindexed = new Set<string>()
   readonly #unsettled = new Set<string>()
+  /** The versions that are open and visible, and have not been taken. */
   readonly #ready: Visible[] = []
+  /** The versions from the source that are not open yet. */
   #waiting: Listed[] = []
 
   constructor(list: List, source: AsyncIterator<Listed[], void>) {
@@ -51,8 +57,8 @@ class VisibleVersions {
   async take(wanted: number, work: ListWork): Promise<Visible[]> {
     this.#checkDeadline()
     while (this.#ready.length < wanted) {
-      const ahead = work.with(this.#ready)
-      if (ahead.isSpent) break
+      const workWithReady = work.with(this.#ready)
+      if (workWithReady.isSpent) break
       const next = await this.#peek(wanted - this.#ready.length + this.#outOfScope.records)
       if (next.length === 0) break
       if (this.#outOfScope.isSpent)
@@ -60,7 +66,7 @@ class VisibleVersions {
           "too many records are outside the token's scopes; name a patient, or narrow the list by _lastUpdated",
         )
       this.#checkDeadline()
-      await this.#open(this.#waiting.splice(0, ahead.roomFor(next)))
+      await this.#open(this.#waiting.splice(0, workWithReady.roomFor(next)))
     }
     const newCharts = this.#list.query.joins.length > 0 ? PAGE_PACE.joinedCharts : Infinity
     const count = work.roomFor(this.#ready.slice(0, wanted), newCharts)
@@ -76,6 +82,7 @@ class VisibleVersions {
     return this.#waiting.slice(0, count)
   }
 
+  /** Opens versions, and adds the visible ones to `#ready`. It throws if too many charts fail. */
   async #open(due: readonly Listed[]): Promise<void> {
     const { reading, query } = this.#list
     for (const { subject, isUnopened } of due) if (isUnopened) this.#unindexed.add(toHex(subject))
@@ -96,14 +103,14 @@ class VisibleVersions {
         })
       else if (!isUnsettled) this.#outOfScope.add(each)
     }
-    // A poller reads no warning, and would move past what did not open.
+    // A poller reads no warning, and would move past what did not open, so its page fails instead.
     if (isPoll(query) || this.#unsettled.size > UNSETTLED_MAX) reading.requireSettled()
   }
 }
 
 /** Applies chains and `_has`. `joined` has the permitted records at their other ends. */
 async function testJoins(
-  { reading, query, known }: List,
+  { reading, query, parameters }: List,
   group: readonly Visible[],
 ): Promise<{ readonly matches: ReadonlySet<Served>; readonly joined: readonly Item[] }> {
   const batches: Item[][] = []
@@ -112,7 +119,7 @@ async function testJoins(
     reading,
     candidates,
     { ...query, filters: [] },
-    known,
+    parameters,
     (batch) => batches.push(batch.map(itemOf)),
   )
   if (isPoll(query)) reading.requireSettled()

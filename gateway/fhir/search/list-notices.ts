@@ -53,6 +53,8 @@ export async function pageOfNotices(
 ): Promise<NoticePage> {
   const { reading, query, snapshot, after } = list
   const sinceMs = allowedStartRange(query.filters, UPDATED).start
+  // The cursor is `[NOTICES, chart, URL]` of the last notice. Without one, '' sorts before
+  // everything.
   const [, lastChart = '', lastUrl = ''] = after?.map(String) ?? []
   const notices = findNotices(reading.context, reading.caller, {
     height: snapshot.height,
@@ -66,7 +68,7 @@ export async function pageOfNotices(
   for await (const notice of notices) {
     if (notice.subject === lastChart && noticeUrl(notice) <= lastUrl) continue
     if (notice.isGone) deleted.push(notice)
-    // A history from the beginning has the record among its versions anyway.
+    // A history without `_since` has a restored record among its versions, and needs none here.
     else if (sinceMs > 0) reopened.push(...(await openAgain(list, notice)))
     if (deleted.length + reopened.length === query.count)
       return { deleted, reopened, next: [NOTICES, notice.subject, noticeUrl(notice)] }

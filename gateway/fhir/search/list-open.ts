@@ -40,7 +40,7 @@ async function asServed(reading: RequestReading, served: Served): Promise<Served
  * takes its own.
  */
 export async function openListed(
-  { reading, query, known }: Pick<List, 'reading' | 'query' | 'known'>,
+  { reading, query, parameters }: Pick<List, 'reading' | 'query' | 'parameters'>,
   due: readonly Listed[],
 ): Promise<OpenedVersions> {
   const opened = new Map<string, Served>()
@@ -54,7 +54,8 @@ export async function openListed(
     for await (const batch of chart.open([...byId.keys()].map(wantedOf))) {
       for (const served of batch) {
         const wanted = byId.get(toHex(served.record))!
-        // The record may have been corrected since the node was asked.
+        // If the record was corrected since the node was asked, the wanted version is now an older
+        // one.
         if (served.version !== wanted.version) older.push(wanted)
         else opened.set(versionKeyOf(served), await asServed(reading, served))
       }
@@ -68,6 +69,6 @@ export async function openListed(
     })
     if (served) opened.set(versionKeyOf(served), await asServed(reading, served))
   })
-  const matches = await keepMatches(reading, [...opened.values()], query, known)
+  const matches = await keepMatches(reading, [...opened.values()], query, parameters)
   return { opened, matches: new Map(matches.map((each) => [versionKeyOf(each), each])) }
 }

@@ -4,11 +4,15 @@
  * 1. The first page notes the newest block. Every page shows the charts as of that block's time.
  * 2. The custodian proposes versions. It knows nothing of the caller.
  * 3. The node drops those that the caller may not open now.
- * 4. The ordinary audited read opens as many as the page lacks, and the usual filters judge them.
+ * 4. The ordinary audited read opens as many as the page lacks, and the usual filters test them.
  *
  * The size of a page, its total and its cursor depend only on records that the caller may see. A page
  * ends when it is full or its work is spent. It then always has a next one, which may be empty: to
  * look ahead would read a patient who is not on the page.
+ *
+ * A page's work is the records and charts that it may open (list-work.ts). A notice tells the
+ * caller that a record which it was served has been deleted, or is back (list-notices.ts). The
+ * allowance limits how fast one caller may read Patients.
  */
 import { TIMELINE_LIMITS } from '../../../custodian-api/messages/timeline.ts'
 import { toHex } from '../../../primitives/bytes.ts'
@@ -96,17 +100,20 @@ async function fillRequested(
   return fillAfterNotices({ ...list, after }, charts)
 }
 
-/** Gives the total if the request asks for it, or warns why there is none. Later pages repeat `carried`. */
+/**
+ * Gives the total if the request asks for it, or warns why there is none. Later pages repeat
+ * `firstPageTotal`.
+ */
 async function requestedTotal(
   list: List,
   { params }: PageRequest,
-  carried: number | undefined,
+  firstPageTotal: number | undefined,
 ): Promise<number | undefined> {
   const { reading, query, isHistory } = list
   const isAsked = query.count === 0 || params.has('_total')
   if (isHistory || !isAsked || !query.hasTotal) return undefined
   const cause = whyUncounted(reading, query)
-  if (cause === undefined && list.after && query.count > 0) return carried
+  if (cause === undefined && list.after && query.count > 0) return firstPageTotal
   const total = cause === undefined ? await countMatches(list) : undefined
   if (total !== undefined) return total
   const message = `this list has no total, because ${cause ?? TOO_MANY_TO_COUNT}`
@@ -122,7 +129,10 @@ interface ListCursor {
   readonly total: number | undefined
 }
 
-/** Reads the request's cursor. A first page has none, and starts at the newest block. */
+/**
+ * Reads the request's cursor, which is `[height, timeMs, ...position]`, after `[TOTAL, number]` if
+ * there is a total. A first page has none, and starts at the newest block.
+ */
 function decodeCursor(
   cursor: SortKey | undefined,
   newest: Snapshot,
@@ -156,7 +166,8 @@ export async function listPage(
   const { context, caller } = reading
   const { type } = asked
   const charts = PROVIDER_TYPES.includes(type) ? reading.institutionCharts : reading.confined
-  // An include or a chain can read each match's Patient.
+  // A list that reads Patients is charged to the caller's allowance. An include or a chain can read
+  // each match's Patient, so it is charged too.
   const namesPatients = type === 'Patient' || asked.includes.length + asked.joins.length > 0
   const allowance = namesPatients && !charts ? context.service(SearchAllowance) : undefined
   const countMax = request.params.has('_count') ? OPENED.max : OPENED.usual
@@ -164,9 +175,9 @@ export async function listPage(
     allowance && type === 'Patient' ? { ...asked, count: Math.min(asked.count, countMax) } : asked
 
   const { newest, subjects } = await startOfList(reading)
-  const { snapshot, after, total: carried } = decodeCursor(request.after, newest, isHistory)
-  const known = await parametersOf(type)
-  const list = { reading, query, known, isHistory, snapshot, after, subjects }
+  const { snapshot, after, total: firstPageTotal } = decodeCursor(request.after, newest, isHistory)
+  const parameters = await parametersOf(type)
+  const list = { reading, query, parameters, isHistory, snapshot, after, subjects }
   const { id } = caller.grant.profile
   // A full page is paid for in advance, so that parallel lists cannot outrun the limit.
   allowance?.admit(id)
@@ -176,10 +187,10 @@ export async function listPage(
     allowance?.charge(id, -reservedMs),
   )
   allowance?.charge(id, patientsRead * COST_MS.patient)
-  const isWhole = !after && !next && query.count > 0 && query.offset === 0
-  const total = isWhole
+  const isOnlyPage = !after && !next && query.count > 0 && query.offset === 0
+  const total = isOnlyPage
     ? page.length + deleted.length
-    : await requestedTotal(list, request, carried)
+    : await requestedTotal(list, request, firstPageTotal)
   // A caller who has been shut out must get a refusal, not an answer that looks complete.
   if (next === undefined) await caller.recheck()
   if (!charts && !after && (await hasUnlistedRecords(reading))) reading.warn('suppressed', UNLISTED)
@@ -188,7 +199,8 @@ export async function listPage(
     deleted,
     next: encodeCursor({ snapshot, after: next, total }),
     total,
-    // A later block may have the same time, but never an earlier one.
+    // A later block may have the same time, but never an earlier one, so the list is complete only
+    // up to the millisecond before.
     watermark: new Date(snapshot.timeMs - 1).toISOString(),
   }
 }

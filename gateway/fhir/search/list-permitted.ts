@@ -53,7 +53,8 @@ export async function startOfList({
   caller,
 }: RequestReading): Promise<{ readonly newest: Snapshot; readonly subjects: Uint8Array[] | null }> {
   const { client } = context.institution
-  // An application's account may be at another institution, and its charts are known.
+  // An application's account may be at another institution. Its charts are known and only the block
+  // is needed, so the institution's account is named instead.
   const reader = toHex((caller.charts ? client : caller.client).signer().id)
   const params = { reader, purpose: caller.purpose, subjects: [], startsList: true }
   const { asOf, list } = await client
@@ -72,7 +73,7 @@ export async function startOfList({
 
 /**
  * Keeps the versions that the caller may open now, in their order, so that no decision names a
- * withheld one. A version gives way to a permitted one among its `newer`.
+ * withheld one. A version is dropped if the caller may open one of its `newer` versions.
  */
 export async function permittedAmong(
   { context, caller }: RequestReading,

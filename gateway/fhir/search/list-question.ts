@@ -42,6 +42,7 @@ export function countedParametersOf(type: string): string[] {
 export const sortParametersOf = (type: string): string[] =>
   WORKLISTS.get(type)?.['date'] ? [UPDATED, 'date'] : [UPDATED]
 
+/** A poll is a search that filters or sorts by `_lastUpdated`, to learn what has changed. */
 export const isPoll = ({ filters, sort }: Pick<Query, 'filters' | 'sort'>): boolean =>
   [...filters, ...sort].some(({ parameter }) => parameter.name === UPDATED)
 
@@ -56,7 +57,7 @@ export function isIndexed(type: string, filter: Filter): boolean {
   return parameter.type !== 'reference' || comparesLinks(filter)
 }
 
-/** Whether a version's outline gives the same verdict as its body. */
+/** Whether the elements that the timeline has of a version give the same result as its body. */
 export const isDecidedByIndex = (type: string, filter: Filter): boolean =>
   isIndexed(type, filter) && (filter.parameter.type !== 'reference' || filter.modifier === 'text')
 
@@ -91,11 +92,15 @@ export function allowedStartRange(filters: readonly Filter[], name: string, leng
   return { start: Math.max(...starts), end: Math.min(...ends) }
 }
 
+/**
+ * Turns the `date` filters into one clause: the days on which a match may start, and `LONG` if a
+ * period longer than `SHORT_MS` may match although it started before them.
+ */
 function dateClauses(filters: readonly Filter[]): string[][] {
   const { start, end } = allowedStartRange(filters, 'date', SHORT_MS)
   if (start === -Infinity && end === Infinity) return []
   const mayBeLong = allowedStartRange(filters, 'date', Infinity).start < start
-  // The timeline has the day as it was written, in any time zone.
+  // The timeline has the day as it was written, in any time zone, so add a day at each end.
   const days = termsOfDays(start - DAY_MS, end + DAY_MS)
   return mayBeLong ? [[...days, LONG]] : [days]
 }

@@ -1,4 +1,10 @@
-/** Finds the versions that a list may show, in its order and in batches. */
+/**
+ * Finds the versions that a list may show, in its order and in batches.
+ *
+ * A list is a search or history across patients. The timeline is the custodian's index of versions,
+ * in the order in which they were stored. It has an outline of each: the few elements that lists
+ * filter by. The snapshot is the block as of which all pages of one list are read.
+ */
 import { TIMELINE_LIMITS, type TimelineQuestion } from '../../../custodian-api/messages/timeline.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { Refusal } from '../../core/refusal.ts'
@@ -31,7 +37,7 @@ const ASSUMED_BYTES = 2 ** 22
 export interface List {
   readonly reading: RequestReading
   readonly query: Query
-  readonly known: TypeParameters
+  readonly parameters: TypeParameters
   readonly isHistory: boolean
   readonly snapshot: Snapshot
   readonly after: SortKey | undefined
@@ -55,7 +61,7 @@ export const isListPosition = (position: SortKey): boolean =>
 
 /** The versions whose outlines pass the filters. Their position is by date if the list sorts so. */
 async function* proposals(
-  { reading, query, known }: List,
+  { reading, query, parameters }: List,
   first: TimelineQuestion,
   checkDeadline: () => void,
 ): AsyncGenerator<Proposed[]> {
@@ -76,9 +82,12 @@ async function* proposals(
     yield page.versions.flatMap((each) => {
       const meta = { lastUpdated: new Date(Number(each.timeMs)).toISOString() }
       const json = { ...(JSON.parse(each.outline ?? '{}') as FhirJson), meta }
-      const decided = tests.filter(({ parameter }) => each.outline || parameter.name === UPDATED)
-      if (!decided.every(({ parameter, test }) => test(known.valuesOf(parameter, json)))) return []
-      const range = byDate && rangeOf(known.valuesOf(byDate, json)[0])
+      // A version without an outline can be tested only for `_lastUpdated`. Its body decides the
+      // rest.
+      const applicable = tests.filter(({ parameter }) => each.outline || parameter.name === UPDATED)
+      if (!applicable.every(({ parameter, test }) => test(parameters.valuesOf(parameter, json))))
+        return []
+      const range = byDate && rangeOf(parameters.valuesOf(byDate, json)[0])
       const date = [range?.start, range?.end].find(Number.isFinite) ?? null
       return { ...each, position: [date, toHex(each.key)] }
     })
@@ -129,6 +138,7 @@ export async function* fromTimeline(list: List): AsyncGenerator<Listed[]> {
     let first: Proposed[] = []
     for await (const batch of proposals(list, question, checkDeadline))
       first = selectPage(first.concat(batch), order, SORTED_MAX, after).page
+    // A pass that is not full was the last, and leaves `after` undefined.
     after = first[SORTED_MAX - 1]?.position
     while (first.length > 0)
       yield await permittedAmong(reading, first.splice(0, TIMELINE_LIMITS.versions))

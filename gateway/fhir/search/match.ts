@@ -25,17 +25,21 @@ const NAMES_MAX = 4
  */
 function queriesFor({ names, birthDates }: Person): NameQuery[] {
   const born = birthDates.flatMap((date) => toDaySpan(date) ?? [])
-  const full = names
+  const fullNames = names
     .map(({ text, given, family }) =>
       toNameTerm(family ? `${wordsOf(given)[0] ?? ''} ${family}` : text),
     )
     .filter(({ words }) => words.length > 0)
     .slice(0, NAMES_MAX)
-  if (full.length === 0) return born.map((span) => ({ names: [], born: [[span]] }))
-  const parts = full.flatMap(({ words }) => words.map((word) => toNameTerm(word)))
+  if (fullNames.length === 0) return born.map((span) => ({ names: [], born: [[span]] }))
+  const singleWords = fullNames.flatMap(({ words }) => words.map((word) => toNameTerm(word)))
   return [
-    ...born.map((span) => ({ names: [span.from === span.to ? parts : full], born: [[span]] })),
-    { names: [full], born: [] },
+    // An exact day is narrow enough for any one word of the name. A longer span needs all of it.
+    ...born.map((span) => ({
+      names: [span.from === span.to ? singleWords : fullNames],
+      born: [[span]],
+    })),
+    { names: [fullNames], born: [] },
   ]
 }
 
@@ -82,13 +86,15 @@ export async function matchPatient(
   const limit = Math.min(Math.max(params.has('count') ? count : 0, OPENED.usual), OPENED.max)
 
   const found = await patientsWith(reading, tokens, false)
-  // A number that the other details contradict may be mistyped.
+  // A number that the other details contradict may be mistyped. So if the identifiers find nobody,
+  // or only doubtful matches, search by name and birth date too.
   if (found.every(({ json }) => gradeOf(scoreMatch(patient, json)) === 'possible')) {
     const named = await findByDemographics(reading, queries, limit)
     found.push(...named.filter(({ id }) => found.every((each) => each.id !== id)))
   }
   const candidates = found.map((served) => ({ served, score: scoreMatch(patient, served.json) }))
-  // Without an identifier, a match is certain only if it has no rival. A missing record may be one.
+  // Without an identifier, a match is certain only if no other patient fits as well. One who was
+  // not compared or did not open might, so the score is then lowered.
   const withContact = candidates.filter(({ score }) => score === SCORES.withContact)
   const mayHaveRival = withContact.length > 1 || found.length >= limit || reading.hasGaps
   const scored = candidates.map((each) =>

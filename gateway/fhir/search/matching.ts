@@ -17,6 +17,10 @@ export function splitAt(text: string, separator: ',' | '|'): string[] {
 
 export const unescaped = (text: string): string => text.replaceAll(/\\([\\|,$])/g, '$1')
 
+/**
+ * Parses `code`, `system|code`, `|code` or `system|`. A part that is undefined matches anything,
+ * and an empty system means that there must be none. Returns undefined for any other form.
+ */
 export function parseToken(text: string): Token | undefined {
   const parts = splitAt(text, '|').map(unescaped)
   if (parts.length > 2 || parts.join('') === '') return undefined
@@ -30,6 +34,7 @@ export const matchesToken = (wanted: Token, value: unknown): boolean =>
       (wanted.system === undefined || system === undefined || wanted.system === system),
   )
 
+/** The time zone at the end of a time. A URL turns an unescaped `+` into a space. */
 const ZONE = /(?:Z|[ +-]\d\d:\d\d)$/
 
 /** Returns the time span of a date, a Period or a Timing. `asWritten` ignores time zones. */
@@ -42,6 +47,7 @@ export function rangeOf(value: unknown, asWritten = false): Range | undefined {
     if (first === undefined && last === undefined) return undefined
     return { start: first?.start ?? -Infinity, end: last?.end ?? Infinity }
   }
+  // A Timing spans from the earliest of its events and bounds to the latest.
   return [...asList(event), ...asList(asObject(repeat)?.['boundsPeriod'])]
     .flatMap((each) => rangeOf(each, asWritten) ?? [])
     .reduce<Range | undefined>(

@@ -24,14 +24,14 @@ const PATIENTS_AT_ONCE = 48
 const HANDLE_KEYS = '0b03'
 
 /** A read that began before the disclosure. Its failure counts only if its chart is then disclosed. */
-interface Started {
+interface EarlyRead {
   readonly ids: ReadonlySet<string>
   readonly outcome: Promise<[PromiseSettledResult<Served[]>]>
 }
 
 export class PageReads {
   readonly #reading: RequestReading
-  readonly #started = new Map<Chart, Started>()
+  readonly #started = new Map<Chart, EarlyRead>()
 
   constructor(reading: RequestReading) {
     this.#reading = reading
@@ -50,11 +50,11 @@ export class PageReads {
     if (!row?.values[0]) return
     const key = decode(hash32, fromHex(row.values[0]))
     const hits = own.flatMap(({ search, handle }) => openHandle(key, search, handle) ?? [])
-    const charts = [...groupBy(hits, ({ subject }) => this.#reading.chart(subject))].slice(
-      0,
-      PATIENTS_AT_ONCE,
-    )
-    // This checks the read sessions, which would otherwise hold the reads back.
+    const byChart = groupBy(hits, ({ subject }) => this.#reading.chart(subject))
+    // Only so many charts are read early. `open` reads the others after the disclosure.
+    const charts = [...byChart].slice(0, PATIENTS_AT_ONCE)
+    // `chartsOf` checks each chart's read session with the node. Do that now, so that the reads
+    // below need not wait for it, and reach the ledger together with the disclosures.
     await Promise.all(charts.map(([{ subject }]) => this.#reading.chartsOf(subject)))
     for (const [chart, parts] of charts) {
       const records = parts.flatMap(({ keys }) =>
@@ -80,9 +80,10 @@ export class PageReads {
       const [early] = (await started?.outcome) ?? []
       if (disclosed.size === 0) return
       if (early?.status === 'rejected') throw early.reason
-      // A handle has only half the id of a record that began in format 1.
-      const rest = [...disclosed].filter((id) => !started?.ids.has(id))
-      const all = (await chart.records(rest.map(fromHex))).concat(early?.value ?? [])
+      // A handle has only half the id of a record that began in format 1, so `start` has asked for
+      // a wrong id. Read now whatever is disclosed and was not asked for.
+      const unread = [...disclosed].filter((id) => !started?.ids.has(id))
+      const all = (await chart.records(unread.map(fromHex))).concat(early?.value ?? [])
       found.push(...all.filter(({ record }) => disclosed.has(toHex(record))))
     })
     return found.filter((each) => each.type === type)

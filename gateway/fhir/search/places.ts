@@ -1,6 +1,9 @@
 /**
  * Plans a search. Each chart is encrypted and permitted on its own, so the parameters must first be
  * turned into places to look: certain charts, the encrypted index, or a list across patients.
+ *
+ * `isLocal` marks the condition of a write, which looks only among this institution's patients. The
+ * catalogue has the resources that are in no chart (unfiled.ts).
  */
 import { RELATIVE_ROLES } from '../../../interop/fhir/subjects.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
@@ -55,7 +58,8 @@ async function findNamedAccounts(
       (await patientsWith(reading, tokens, isLocal)).map(({ id }) => id),
     ),
   ])
-  // A privacy officer may open no chart, and each trail gets a decision of its own.
+  // A privacy officer may open no chart, so her search takes all merged accounts, readable or not.
+  // Each account's trail then gets a decision of its own.
   const isAudit = type === 'AuditEvent' && reading.caller.grant.profile.role === AUDIT_ROLE
   const withMerged = async (account: string): Promise<string[]> =>
     isAudit
@@ -64,7 +68,10 @@ async function findNamedAccounts(
   const lists = await Promise.all(
     named.map(async (list) => (await Promise.all(list.map(withMerged))).flat()),
   )
-  return lists[0] && [...new Set(lists[0])].filter((id) => lists.every((list) => list.includes(id)))
+  const [first] = lists
+  if (first === undefined) return undefined
+  // Every parameter must hold, so only the accounts that are in all lists remain.
+  return [...new Set(first)].filter((id) => lists.every((list) => list.includes(id)))
 }
 
 /** Where the matches of a search are. */
@@ -90,12 +97,12 @@ const ONLY_EQUIPMENT =
 async function searchCatalogue(
   reading: RequestReading,
   query: Query,
-  known: TypeParameters,
+  parameters: TypeParameters,
 ): Promise<Served[] | undefined> {
   const listed = await reading.context.service(Unfiled).list(reading.caller, query.type)
   if (listed === undefined || query.type !== 'Device') return listed
   if (isPoll(query)) return undefined
-  const matches = await keepMatches(reading, listed, query, known)
+  const matches = await keepMatches(reading, listed, query, parameters)
   return matches.length > 0 ? [...matches] : undefined
 }
 
@@ -110,15 +117,20 @@ async function placesInAccounts(
     if (type === 'AuditEvent') lists.push(await readAuditEvents(reading, subject))
     if (type === 'Consent') lists.push(await readConsents(reading, subject))
   })
-  // An imported Consent is a record like any other, and decides nothing.
+  // AuditEvents come only from the ledger. An imported Consent is a record like any other, so the
+  // charts are searched for Consents too.
   const charts = type === 'AuditEvent' ? [] : subjects.map((subject) => reading.chart(subject))
   return { charts, served: lists.flat() }
 }
 
+/**
+ * Reads the resources that `_id` names. If chains or includes will need their charts' listings, it
+ * loads those first, together with the bodies.
+ */
 async function readByIds(
   reading: RequestReading,
   query: Query,
-  known: TypeParameters,
+  parameters: TypeParameters,
   ids: readonly string[],
 ): Promise<Served[]> {
   const { type, joins, includes } = query
@@ -138,7 +150,7 @@ async function readByIds(
         type === 'Patient'
           ? listing.ofTypes([type])
           : own.flatMap(({ id }) => listing.byId.get(id) ?? [])
-      await preload(reading, chart, rows, query, known)
+      await preload(reading, chart, rows, query, parameters)
     })
   }
   return [
@@ -166,6 +178,7 @@ async function citedBy(
     )
   const { scopes } = reading.caller
   const allowed = wanted.filter((name) => scopes.allows(typeIn(name), 'r'))
+  // If the token may read none of them, refuse the search with the scope that is missing.
   if (wanted[0] && !allowed[0]) requireScope(reading.caller, typeIn(wanted[0]), 'r')
   return reading.named(allowed)
 }
@@ -200,12 +213,12 @@ export function nowhereToLook({ type, filters }: TypeParameters): Refusal {
 async function placesForPatients(
   reading: RequestReading,
   query: Query,
-  known: TypeParameters,
+  parameters: TypeParameters,
   isLocal: boolean,
   paging: NamePaging | undefined,
 ): Promise<Places> {
   const ownId = reading.confined?.slice(0, 1).map(({ hex }) => hex)
-  if (ownId) return { served: await readByIds(reading, query, known, ownId) }
+  if (ownId) return { served: await readByIds(reading, query, parameters, ownId) }
   const tokens = query.filters
     .filter(({ parameter, modifier }) => parameter.name === 'identifier' && !modifier)
     .map(({ values }) => tokensIn('identifier', values))
@@ -213,16 +226,20 @@ async function placesForPatients(
   if (tokens !== undefined)
     return { served: await patientsWith(reading, requireFew(tokens), isLocal) }
   if (!isNameSearch(query)) return { isList: true }
-  const keep = (some: readonly Served[]) => keepMatches(reading, some, query, known)
+  const keep = (some: readonly Served[]) => keepMatches(reading, some, query, parameters)
   const named = await findPatients(reading, query, keep, paging)
   return paging ? { named } : { served: named.page }
 }
 
-/** Chooses the narrowest places that hold every match. `isLocal` is for a write's condition. */
+/**
+ * Chooses the narrowest places that hold every match. The first of these that the search has
+ * decides: a Provenance's targets, patients, ids, a type with a place of its own, a token for one
+ * patient, the catalogue, codes, and references.
+ */
 export async function placesOf(
   reading: RequestReading,
   query: Query,
-  known: TypeParameters,
+  parameters: TypeParameters,
   isLocal: boolean,
   paging?: NamePaging,
 ): Promise<Places> {
@@ -242,31 +259,35 @@ export async function placesOf(
   }
   if (accounts !== undefined) return placesInAccounts(reading, type, accounts)
   if (type === 'AuditEvent') throw badRequest('a search for AuditEvent must name the patient')
-  const listed = await searchCatalogue(reading, query, known)
-  const served: Served[] = listed ?? []
+  const catalogue = await searchCatalogue(reading, query, parameters)
+  const served: Served[] = catalogue ?? []
   if (ids !== undefined)
     return {
       served: served.concat(
-        await readByIds(reading, query, known, requireFew(ids).filter(isFhirId)),
+        await readByIds(reading, query, parameters, requireFew(ids).filter(isFhirId)),
       ),
     }
-  if (type === 'Patient') return placesForPatients(reading, query, known, isLocal, paging)
+  if (type === 'Patient') return placesForPatients(reading, query, parameters, isLocal, paging)
   if (PROVIDER_TYPES.includes(type)) return { charts: reading.institutionCharts }
   if (confined) return { charts: confined, served }
   const terms = codes && tokensIn('code', codes)
   const isIndexed = terms?.every(({ code }) => code !== undefined)
-  if (listed && type === 'Device') reading.warn('suppressed', ONLY_EQUIPMENT)
-  if (listed && (!isIndexed || (isLocal && listed.length > 0))) return { served }
+  if (catalogue && type === 'Device') reading.warn('suppressed', ONLY_EQUIPMENT)
+  if (catalogue) {
+    // Beside the catalogue only the index is searched, and not by a condition that has candidates.
+    const hasLocalCandidates = isLocal && catalogue.length > 0
+    if (!isIndexed || hasLocalCandidates) return { served }
+  }
   if (terms && isIndexed)
-    return { codes: terms, served: await keepMatches(reading, served, query, known) }
-  return placesByReference(reading, query, known, isLocal)
+    return { codes: terms, served: await keepMatches(reading, served, query, parameters) }
+  return placesByReference(reading, query, parameters, isLocal)
 }
 
 /** Plans a search without a patient, id or code: in the charts that it cites, or else as a list. */
 async function placesByReference(
   reading: RequestReading,
   query: Query,
-  known: TypeParameters,
+  parameters: TypeParameters,
   isLocal: boolean,
 ): Promise<Places> {
   const { type } = query
@@ -278,9 +299,9 @@ async function placesByReference(
   // A write's condition must not miss a match in another chart, such as her child's.
   const patients = !isLocal && isScan(query) ? patientsCitedBy(reading, query) : undefined
   if (patients !== undefined)
-    return placesOf(reading, { ...query, patients: [patients] }, known, isLocal)
+    return placesOf(reading, { ...query, patients: [patients] }, parameters, isLocal)
   // A document Bundle is built from its Composition, so a list would silently miss it.
-  if (!isListedType(type) || (type === 'Bundle' && !isPoll(query))) throw nowhereToLook(known)
+  if (!isListedType(type) || (type === 'Bundle' && !isPoll(query))) throw nowhereToLook(parameters)
   if (!isLocal && isUnindexed(query)) reading.warn('too-costly', ONLY_HERE)
   return { isList: true }
 }

@@ -17,7 +17,7 @@ export async function preload(
   chart: Chart,
   candidates: readonly Row[],
   query: Query,
-  known: TypeParameters,
+  parameters: TypeParameters,
 ): Promise<void> {
   const wanted = new Set(candidates)
   if (wanted.size === 0 || wanted.size > PAGE_LIMITS.entriesMax) return
@@ -27,9 +27,10 @@ export async function preload(
   const lists = included.map((type) => listing.ofTypes([type]))
   for (const { branch, isReverse } of checkJoins(reading.caller, query)) {
     const rows = listing.ofTypes([branch.type])
-    const test = isReverse ? await rowTest(reading, branch, known) : undefined
+    const test = isReverse ? await rowTest(reading, branch, parameters) : undefined
     lists.push(rows.filter((row) => test?.(row) !== null))
   }
+  // Add whole types, the smallest first, as long as they fit into one decision.
   for (const rows of lists.sort((a, b) => a.length - b.length)) {
     const added = rows.filter((row) => !wanted.has(row))
     if (wanted.size + added.length <= PAGE_LIMITS.entriesMax)

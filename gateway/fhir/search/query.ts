@@ -91,6 +91,10 @@ function parseSortRule(value: string, { filters }: TypeParameters): SortRule {
   return { parameter, isDescending: value.startsWith('-') }
 }
 
+/**
+ * The parameters that name a resource's patient, such as `patient`, `subject:Patient` and
+ * `patient._id`. The group is set for those that name her by identifier.
+ */
 export const BY_PATIENT = /^(?:patient|subject)(?::Patient)?(?:\._id|([.:]identifier))?$/
 const INCLUDES_MAX = 1000
 
@@ -101,7 +105,7 @@ const INCLUDES_MAX = 1000
 export function parseQuery(
   type: string,
   params: URLSearchParams,
-  known: TypeParameters,
+  parameters: TypeParameters,
   isLenient = false,
 ): Query {
   if (params.toString().length > SEARCH_LIMITS.charactersMax)
@@ -112,6 +116,7 @@ export function parseQuery(
   const query: Query = { ...conditions, ...paging, sort: [], includes: [], ignored: [] }
   const budget = new BranchBudget()
 
+  /** Adds one parameter to `query`, or throws if it is unsupported or malformed. */
   function add(name: string, text: string): void {
     const values = splitAt(text, ',')
     const byPatient = type === 'Patient' ? null : BY_PATIENT.exec(name)
@@ -126,27 +131,29 @@ export function parseQuery(
     else if (name === '_total')
       query.hasTotal = oneOf(name, text, ['accurate', 'estimate', 'none']) !== 'none'
     else if (name === '_sort')
-      query.sort.push(...values.map((value) => parseSortRule(value, known)))
+      query.sort.push(...values.map((value) => parseSortRule(value, parameters)))
     else if (/^_(?:rev)?include(?::iterate)?$/.test(name)) {
-      const added = [...new Set(values)].flatMap((value) => parseInclude(known, name, value))
+      const added = [...new Set(values)].flatMap((value) => parseInclude(parameters, name, value))
       query.includes.push(...added)
       if (query.includes.length > INCLUDES_MAX)
         throw badRequest(`a search includes by at most ${INCLUDES_MAX} parameters`)
     } else {
-      const found = parseCondition(known, name, values, budget)
+      const found = parseCondition(parameters, name, values, budget)
       const first = type === 'Patient' ? [] : PATIENT_PARAMETERS
       if (found === undefined)
-        throw unsupported(name, [...first, ...known.filters.keys(), ...RESULT_PARAMETERS])
+        throw unsupported(name, [...first, ...parameters.filters.keys(), ...RESULT_PARAMETERS])
       query.filters.push(...found.filters)
       query.joins.push(...found.joins)
     }
-    // An ignored condition would widen the search, and a conditional update could hit another record.
+    // Refuse an empty value. Ignoring it would widen the search, and a conditional update could hit
+    // another record.
     if (values.includes('')) throw badRequest(`${name} has an empty value`)
   }
 
   for (const [name, text] of params) {
     try {
-      // Without its patient, a search by code would reach every chart.
+      // Lenient handling drops an empty parameter, but never the patient. Without her, a search by
+      // code would reach every chart.
       if (isLenient && text === '' && !BY_PATIENT.test(name)) query.ignored.push([name, text])
       else if (!IGNORED.includes(name)) add(name, text)
     } catch (error) {

@@ -1,4 +1,11 @@
-/** Answers a search with one page of its matches, and what they include. */
+/**
+ * Answers a search with one page of its matches, and what they include.
+ *
+ * Opening a record's body is costly, so a search first tests its row in the chart's listing. A row
+ * has the record's descriptor, from which an outline is built: a resource with only the elements
+ * that the descriptor states. A hit is a match with its sort key. Places are where to look
+ * (places.ts).
+ */
 import { hash } from 'node:crypto'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { groupBy } from '../../../primitives/collections/group-by.ts'
@@ -37,21 +44,22 @@ const KEY_CHARACTERS_MAX = 200
 /** One request looks at so many pages of the index for a match. */
 const INDEX_PAGES_MAX = 10
 /** So many bodies of a chart are opened for the sake of `total`, unless the caller asks for it. */
-const JUDGED_MAX = 2048
+const BODIES_FOR_TOTAL_MAX = 2048
 
 /** Turns the `_sort` rules into an order. Without rules, the newest clinical date comes first. */
 export function orderOf(
   rules: readonly SortRule[],
   valuesOf: TypeParameters['valuesOf'],
 ): Order<Comparable> {
-  // JSON has no infinity, and a key travels in a cursor.
+  // A key travels in a cursor, and JSON has no infinity, so a period without a start sorts by its
+  // end.
   const timesOf = (value: unknown): number[] => {
     const range = rangeOf(value)
     return range === undefined ? [] : [Number.isFinite(range.start) ? range.start : range.end]
   }
   if (rules.length === 0)
     return { keyOf: ({ date, id }) => [timesOf(date)[0] ?? null, id], descending: [true] }
-  const partOf = (
+  const keyPartOf = (
     { json }: Comparable,
     { parameter, isDescending }: SortRule,
   ): string | number | null => {
@@ -68,10 +76,11 @@ export function orderOf(
       .flatMap(keysIn)
       .map((key) => (typeof key === 'string' ? key.slice(0, KEY_CHARACTERS_MAX) : key))
       .sort((a, b) => Number(a > b) - Number(a < b))
+    // Of several values, the one that comes first in the rule's direction counts.
     return keys.at(isDescending ? -1 : 0) ?? null
   }
   return {
-    keyOf: (served) => [...rules.map((rule) => partOf(served, rule)), served.id],
+    keyOf: (served) => [...rules.map((rule) => keyPartOf(served, rule)), served.id],
     descending: rules.map(({ isDescending }) => isDescending),
   }
 }
@@ -79,7 +88,7 @@ export function orderOf(
 interface Search {
   readonly reading: RequestReading
   readonly query: Query
-  readonly known: TypeParameters
+  readonly parameters: TypeParameters
   readonly order: Order<Comparable>
   readonly after: SortKey | undefined
   readonly offset: number
@@ -90,11 +99,11 @@ type Found = Page & { readonly total: number | undefined }
 
 /** The keys of the matches among resources that are open. */
 async function matchAndKey(
-  { reading, query, known, order }: Search,
+  { reading, query, parameters, order }: Search,
   candidates: readonly Served[],
 ): Promise<Map<Served, SortKey>> {
-  const matches = await keepMatches(reading, candidates, query, known)
-  // The order of ids is that of the aliases, which linking sets.
+  const matches = await keepMatches(reading, candidates, query, parameters)
+  // Ids are sorted as the caller sees them, so link first, which sets the aliases.
   if (query.sort.some(({ parameter }) => parameter.name === '_id')) await reading.link(matches)
   return new Map(matches.map((each) => [each, order.keyOf(each)]))
 }
@@ -103,8 +112,11 @@ async function matchAndKey(
 type RowKeys = WeakMap<Row, SortKey | null>
 
 /** Returns the sort key of an outline, or undefined if the order needs the body. */
-function keyFromOutline({ query, known, order }: Search, outline: Comparable): SortKey | undefined {
-  const isOrdered = query.sort.every(({ parameter }) => decides(outline, parameter, known))
+function keyFromOutline(
+  { query, parameters, order }: Search,
+  outline: Comparable,
+): SortKey | undefined {
+  const isOrdered = query.sort.every(({ parameter }) => decides(outline, parameter, parameters))
   return isOrdered ? order.keyOf(outline) : undefined
 }
 
@@ -114,19 +126,21 @@ async function testDescriptors(
   chart: Chart,
   rows: readonly Row[],
 ): Promise<RowKeys> {
-  const { reading, query, known, after } = search
+  const { reading, query, parameters, after } = search
   const rules = [...query.filters, ...query.sort]
   const name = hash('sha256', JSON.stringify([query.type, rules]))
-  // These depend on aliases and on other records, so their verdicts last for one search only.
+  // These depend on aliases and on other records, so a first page starts with an empty cache.
   const isVolatile = rules.some(
     ({ parameter }) => parameter.name === '_id' || parameter.type === 'reference',
   )
-  // The other end of a join may close between two pages, and must then leave the total.
+  // The other end of a join may be withheld between two pages, and must then leave the total. So a
+  // search with joins caches nothing.
   const keys =
     query.joins.length > 0
       ? new WeakMap<Row, SortKey | null>()
       : await chart.memo<SortKey | null>(name, isVolatile && after === undefined)
-  const test = await rowTest(reading, query, known)
+  const test = await rowTest(reading, query, parameters)
+  /** Gives null if the row does not match, and undefined if its body is needed. */
   const keyOf = (row: Row): SortKey | null | undefined => {
     const outline = test(row)
     return outline && keyFromOutline(search, outline)
@@ -134,7 +148,8 @@ async function testDescriptors(
   let last: { readonly row: Row; readonly key: ReturnType<typeof keyOf> } | undefined
   for (const row of rows) {
     if (keys.has(row)) continue
-    // Proposed rows that share a descriptor differ only in the id, with which every key ends.
+    // Proposed rows that share a descriptor differ only in the id, with which every key ends. So
+    // the previous row's key is used again, with this row's id.
     if (isVolatile || !row.descriptor || last?.row.descriptor !== row.descriptor)
       last = { row, key: keyOf(row) }
     if (last.key !== undefined) keys.set(row, last.key && last.key.with(-1, row.id))
@@ -147,24 +162,25 @@ async function testDescriptors(
  * once in a read session. Of very many, it opens only enough for the page, and then has no total.
  */
 async function hitsIn(search: Search, chart: Chart, listing: Listing): Promise<ChartHits> {
-  const { reading, query, known, order, after } = search
+  const { reading, query, parameters, order, after } = search
   const rows = listing.ofTypes([query.type])
   const keys = await testDescriptors(search, chart, rows)
-  const judge = (some: readonly Row[]): Promise<void> =>
+  const testBodies = (some: readonly Row[]): Promise<void> =>
     judgeBodies(chart, some, keys, async (batch) => {
       const found = await matchAndKey(search, batch)
       return (served) => found.get(served) ?? null
     })
   const undecided = rows.filter((row) => !keys.has(row))
   if (undecided.length > 0) {
+    // Bodies must be opened anyway, so fetch those of the likely page in the same decisions.
     const decided = rows.filter((row) => keys.get(row))
     const byKey = { ...order, keyOf: (row: Row) => keys.get(row)! }
     const { page } = selectPage(decided, byKey, search.offset + query.count, after)
-    await preload(reading, chart, undecided.concat(page), query, known)
+    await preload(reading, chart, undecided.concat(page), query, parameters)
   }
-  const testsAll = search.needsTotal || undecided.length <= JUDGED_MAX
-  if (testsAll) await judge(rows)
-  else await testUntilPageIsFull(search, rows, keys, judge)
+  const testsAll = search.needsTotal || undecided.length <= BODIES_FOR_TOTAL_MAX
+  if (testsAll) await testBodies(rows)
+  else await testUntilPageIsFull(search, rows, keys, testBodies)
   const matches = rows.filter((row) => keys.get(row))
   const listed = testsAll ? await withoutTwinRows(query, chart, matches) : matches
   const hits = listed.map((row) => ({ key: keys.get(row)!, chart, row }))
@@ -198,7 +214,7 @@ async function testUntilPageIsFull(
 
 /** Gathers the hits of all places, and opens the requested page of them. */
 async function sortedPage(search: Search, places: Places): Promise<Found> {
-  const { reading, query, known, order, after } = search
+  const { reading, query, parameters, order, after } = search
   const indexed = places.codes ? await recordsWith(reading, query.type, places.codes) : []
   const keys = await matchAndKey(search, indexed.concat(places.served ?? []))
   let hits: Hit[] = [...keys].map(([served, key]) => ({ key, served }))
@@ -206,10 +222,10 @@ async function sortedPage(search: Search, places: Places): Promise<Found> {
   const awaitingPermit: Chart[] = []
   const isOnlyPlace = hits.length === 0 && places.charts?.length === 1
   await forEachBounded(places.charts ?? [], CHARTS_AT_ONCE, async (chart) => {
-    const judge = (listing: Listing): Promise<ChartHits> => hitsIn(search, chart, listing)
+    const findHits = (listing: Listing): Promise<ChartHits> => hitsIn(search, chart, listing)
     const found =
-      (await firstHitsByDate(search, { chart, isOnlyPlace }, judge)) ??
-      (await judge(await candidatesIn(reading, chart, query)))
+      (await firstHitsByDate(search, { chart, isOnlyPlace }, findHits)) ??
+      (await findHits(await candidatesIn(reading, chart, query)))
     if (found.awaitsPermit) awaitingPermit.push(chart)
     hits = found.hits.concat(hits)
     total = total === undefined || found.total === undefined ? undefined : total + found.total
@@ -224,16 +240,17 @@ async function sortedPage(search: Search, places: Places): Promise<Found> {
         chart,
         own.map(({ row }) => row),
         query,
-        known,
+        parameters,
       ),
     )
   }
   const { page, next } = await openPage(hits, order.descending, query.count, start)
-  // Each record on a page has a permit, from this request or from its read session.
+  // A proposal's total may be told only after a permit. A record on the page proves one, from this
+  // request or its read session. An empty page does not, so it then tells nothing.
   if (page.length === 0 && awaitingPermit.some(({ hasPermit }) => !hasPermit))
     return { page, next: undefined, total: undefined }
-  // A record may have been corrected since its descriptor was read.
-  return { page: await keepMatches(reading, page, query, known), next, total }
+  // A record may have been corrected since its descriptor was read, so test the page again.
+  return { page: await keepMatches(reading, page, query, parameters), next, total }
 }
 
 /**
@@ -244,7 +261,7 @@ async function indexPage(
   codes: readonly Token[],
   first: readonly Served[],
 ): Promise<Found> {
-  const { reading, query, known, order, after } = search
+  const { reading, query, parameters, order, after } = search
   const place = { limit: query.count - first.length, after: after?.[0] as string | undefined }
   let matches: readonly Served[] = []
   let next: SortKey | undefined
@@ -252,25 +269,33 @@ async function indexPage(
   const reads = new PageReads(reading)
   for await (const found of hitPages(reading, query.type, codes, place, reads)) {
     const opened = await reads.open(query.type, found.hits)
-    matches = await keepMatches(reading, opened, query, known)
+    matches = await keepMatches(reading, opened, query, parameters)
     next = found.next === null ? undefined : [found.next]
     taken += 1
     if (matches.length > 0 || taken === INDEX_PAGES_MAX) break
   }
   const page = first.concat(selectPage(matches, order, matches.length).page)
-  return { page, next, total: (after ?? next) ? undefined : page.length }
+  const isOnlyPage = after === undefined && next === undefined
+  return { page, next, total: isOnlyPage ? page.length : undefined }
 }
 
 /** Finds the page in the places that the search names, or else in a list across patients. */
 async function findPage(search: Search, request: PageRequest): Promise<ListPage> {
-  const { reading, query, known, needsTotal } = search
+  const { reading, query, parameters, needsTotal } = search
   const needsEveryHit = query.sort.length > 0 || needsTotal
   const paging = {
     count: request.params.has('_count') ? query.count : undefined,
     after: request.after,
   }
-  const places = await placesOf(reading, query, known, false, needsEveryHit ? undefined : paging)
-  // The caller may have gained or lost charts since the last page, and the two orders differ.
+  const places = await placesOf(
+    reading,
+    query,
+    parameters,
+    false,
+    needsEveryHit ? undefined : paging,
+  )
+  // If the caller has gained or lost charts since the last page, the search may have switched
+  // between a list and single charts. Their orders differ, so the cursor is refused.
   if (
     request.after &&
     isUnindexed(query) &&
@@ -295,17 +320,17 @@ export async function searchset(
 ): Promise<FhirJson> {
   requireScope(reading.caller, type, 's')
   const request = new PageRequest(reading, type, params)
-  const known = await parametersOf(type)
-  const query = parseQuery(type, request.params, known, isLenient)
+  const parameters = await parametersOf(type)
+  const query = parseQuery(type, request.params, parameters, isLenient)
   for (const [name, value] of query.ignored) request.ignore(name, value)
-  const order = orderOf(query.sort, known.valuesOf)
+  const order = orderOf(query.sort, parameters.valuesOf)
   const offset = request.after ? 0 : query.offset
   const needsTotal =
     query.count === 0 || query.offset > 0 || request.params.get('_total') === 'accurate'
-  const search = { reading, query, known, order, after: request.after, offset, needsTotal }
+  const search = { reading, query, parameters, order, after: request.after, offset, needsTotal }
   const { page, next, total, watermark } = await findPage(search, request)
   await reading.link(page)
-  const included = await includedBy(reading, page, query.includes, known)
+  const included = await includedBy(reading, page, query.includes, parameters)
   const { summary, elements, hasTotal } = query
   const ofMatch = await subsetter(summary, elements)
   const ofIncluded = await subsetter(summary)

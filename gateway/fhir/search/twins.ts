@@ -59,6 +59,7 @@ function ambiguousIdentifiers(providers: readonly Provider[]): Set<string> {
   return ambiguous
 }
 
+/** Puts the provider to list first: one that a FHIR write stored, and then the newest. */
 const byPrecedence = (a: Provider, b: Provider): number =>
   Number(b.isWritten) - Number(a.isWritten) || b.timeMs - a.timeMs || a.id.localeCompare(b.id)
 
@@ -74,7 +75,11 @@ function areInConflict(a: Provider, b: Provider): boolean {
   return false
 }
 
-/** Returns the ids of the duplicates, which are all but the first provider of each group. */
+/**
+ * Returns the ids of the duplicates, which are all but the first provider of each group. Providers
+ * are one if they share an identifier and a name, and no identifiers conflict. For Organizations
+ * the identifier is enough, unless it is ambiguous or `needsEqualNames` is set.
+ */
 function findTwins(providers: readonly Provider[], { needsEqualNames = false } = {}): Set<string> {
   const ambiguous = ambiguousIdentifiers(providers)
   // A group is a listed provider, followed by its twins.

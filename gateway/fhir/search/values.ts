@@ -37,8 +37,15 @@ const textsAt = (value: unknown, paths: readonly string[]): string[] =>
 export const stringsOf = (value: unknown): string[] =>
   typeof value === 'string' ? [value] : textsAt(value, [...NAME_PARTS, ...ADDRESS_PARTS, 'text'])
 
+/**
+ * Folds a text, and puts a space before each word, so that `includes` finds the start of a word.
+ */
 const asWords = (text: string): string => ` ${folded(text.replaceAll(/[-/,()[\]]/g, ' '))}`
 
+/**
+ * Compiles a string search. Without a modifier, a text or a whole name must start with the value.
+ * With `:text`, any word of a concept's text may start it.
+ */
 function stringTest(name: string, modifier: string | undefined, text: string): Test {
   if (modifier === 'exact')
     return (value) => stringsOf(value).some((each) => each.normalize() === text.normalize())
@@ -61,6 +68,7 @@ function stringTest(name: string, modifier: string | undefined, text: string): T
     [...stringsOf(value), ...fullNamesOf(value)].some((each) => folded(each).startsWith(wanted))
 }
 
+/** Reads a JSON number, which may be kept as `rawJSON` to preserve its digits. */
 function numberOf(value: unknown): number | undefined {
   const number = typeof value === 'number' ? value : Number(asText(asObject(value)?.['rawJSON']))
   return Number.isFinite(number) ? number : undefined
@@ -77,6 +85,7 @@ export function boundsOf(
     if (least === undefined && most === undefined) return undefined
     return { low: least ?? -Infinity, high: most ?? Infinity }
   }
+  // The comparator is `<`, `<=`, `>` or `>=`. Without the `=`, the number itself is excluded.
   const [side, orEqual] = asText(comparator) ?? ''
   const smallestStep = Math.abs(number) * Number.EPSILON || Number.MIN_VALUE
   const gap = orEqual ? 0 : smallestStep
@@ -85,6 +94,10 @@ export function boundsOf(
   return { low: number, high: number }
 }
 
+/**
+ * A prefix such as `ge`, the whole part, the fraction and the exponent. A URL turns `+` into a
+ * space.
+ */
 const NUMBER = /^([a-z]{2})?(-?\d{1,40})(?:\.(\d{1,40}))?(?:[eE]([ +-]?\d{1,2}))?$/
 
 /**
@@ -94,6 +107,7 @@ const NUMBER = /^([a-z]{2})?(-?\d{1,40})(?:\.(\d{1,40}))?(?:[eE]([ +-]?\d{1,2}))
 function numberTest(text: string): Test | undefined {
   const [, prefix = 'eq', whole, fraction = '', power = '0'] = NUMBER.exec(text) ?? []
   if (whole === undefined) return undefined
+  /** The number, plus `by` units in the place after its last digit. */
   const shifted = (by: bigint): number =>
     Number(`${BigInt(whole + fraction) * 10n + by}e${Number(power) - fraction.length - 1}`)
   const from = shifted(-5n)
@@ -119,6 +133,10 @@ function numberTest(text: string): Test | undefined {
   }
 }
 
+/**
+ * Compiles `number` or `number|system|code`. Without a system, the code may also be the unit's
+ * text.
+ */
 function quantityTest(text: string): Test | undefined {
   const [number, ...unit] = splitAt(text, '|').map(unescaped)
   const test = numberTest(number!)
@@ -126,12 +144,14 @@ function quantityTest(text: string): Test | undefined {
   if (test === undefined || ![0, 2].includes(unit.length)) return undefined
   return (value) => {
     const { low, high, currency } = asObject(value) ?? {}
-    const own = currency
+    // Money has its unit in `currency`, and a Range has it in its bounds.
+    const withUnit = currency
       ? { system: 'urn:iso:std:iso:4217', code: currency }
       : (low ?? high ?? value)
-    if (system && asObject(own)?.['system'] !== system) return false
+    if (system && asObject(withUnit)?.['system'] !== system) return false
     return (
-      test(value) && (!code || textsAt(own, system ? ['code'] : ['code', 'unit']).includes(code))
+      test(value) &&
+      (!code || textsAt(withUnit, system ? ['code'] : ['code', 'unit']).includes(code))
     )
   }
 }

@@ -121,16 +121,17 @@ export class Delivery {
    * checks the permission again, but does not read.
    */
   async #deliver({ query, url }: Authorized, change: Change): Promise<void> {
-    let known = { versions: new Set<string>(), atMs: -Infinity }
+    let lastCheck = { versions: new Set<string>(), atMs: -Infinity }
+    /** The versions that the subscriber may read, from a check that is recent enough. */
     const permitted = async (): Promise<ReadonlySet<string>> => {
       const atMs = performance.now()
-      if (atMs - known.atMs > PERMISSION_AGE_MS_MAX) {
+      if (atMs - lastCheck.atMs > PERMISSION_AGE_MS_MAX) {
         const caller = await this.#caller()
         const { subject, height } = change
         const versions = await permittedVersions(this.#context, caller, subject, height - 1)
-        known = { versions, atMs }
+        lastCheck = { versions, atMs }
       }
-      return known.versions
+      return lastCheck.versions
     }
     const matches = await this.#withRetries(async () =>
       (await permitted()).size === 0
@@ -142,8 +143,8 @@ export class Delivery {
       await this.#withRetries(() =>
         this.#context.service(ServedCopies).note(this.#subscription, copiesAmong(matches)),
       )
-    // The reading may have opened a newer version than the check saw.
-    known.atMs = -Infinity
+    // The reading may have opened a newer version than the check saw, so force a new check.
+    lastCheck.atMs = -Infinity
     for (const served of matches) {
       await this.#withRetries(async () => {
         if (!(await permitted()).has(versionKey(served.record, served.version))) return

@@ -22,14 +22,14 @@ export interface Change {
 }
 
 /** Caches each account's merged accounts for one poll of changes, which all subscriptions share. */
-const accountsInRound = new WeakMap<RpcChangedCharts, Map<string, Promise<string[]>>>()
+const accountsByPoll = new WeakMap<RpcChangedCharts, Map<string, Promise<string[]>>>()
 
 function mergedWith(
   context: GatewayContext,
-  round: RpcChangedCharts,
+  poll: RpcChangedCharts,
   account: string,
 ): Promise<string[]> {
-  const known = accountsInRound.get(round) ?? new Map<string, Promise<string[]>>()
+  const known = accountsByPoll.get(poll) ?? new Map<string, Promise<string[]>>()
   const answer =
     known.get(account) ??
     allAccountsOf(context, account).catch((error: unknown) => {
@@ -37,7 +37,7 @@ function mergedWith(
       throw error
     })
   known.set(account, answer)
-  accountsInRound.set(round, known)
+  accountsByPoll.set(poll, known)
   return answer
 }
 
@@ -49,6 +49,7 @@ export async function watchedCharts(
   changed: RpcChangedCharts,
 ): Promise<RpcChangedCharts> {
   let subjects = changed.subjects
+  // Each list is one parameter of the criteria, and a chart must be in every list.
   for (const list of patients) {
     if (subjects?.length === 0) break
     const named = await Promise.all(list.map((id) => locate({ context, caller }, 'Patient', id)))
@@ -94,10 +95,11 @@ export async function permittedChanges(
 ): Promise<Change[]> {
   const changes: Change[] = []
   // If the subjects are not known, one request covers all charts.
-  const selections = changed.subjects?.map((subject) => ({ subject })) ?? [{}]
+  const { subjects } = changed
+  const selections = subjects === null ? [{}] : subjects.map((subject) => ({ subject }))
   for (const selection of selections) {
     for (const chart of await readableCharts(context, caller, { ...selection, changedAfter })) {
-      // A later block comes in the next round.
+      // Leave out later blocks, which the next poll reports.
       const due = chart.records.filter(({ height }) => height <= changed.height)
       for (const [height, list] of Map.groupBy(due, (each) => each.height))
         changes.push({ subject: chart.subject, height, records: list.map(({ record }) => record) })
@@ -128,10 +130,11 @@ export async function readMatches(
   if (wanted.length > 0 && query.patientIdentifiers.length > 0) {
     const [survivor] = await reading.chartsOf(chart.subject)
     const patient = await reading.patient(survivor!.subject)
-    const own = [patient?.json['identifier']].flat()
+    const identifiers = [patient?.json['identifier']].flat()
     const isNamed = query.patientIdentifiers.every((tokens) =>
-      tokens.some((token) => own.some((identifier) => matchesToken(token, identifier))),
+      tokens.some((token) => identifiers.some((identifier) => matchesToken(token, identifier))),
     )
+    // A Patient that failed to open must not count as a mismatch, so throw and try again.
     if (patient === undefined) reading.requireSettled()
     if (!isNamed) return []
   }
@@ -140,8 +143,11 @@ export async function readMatches(
   const served = opened.map((each) => withMergeLinks(each, charts))
   const matches = await matching(reading, query, served)
   await reading.link(matches)
-  // A format 1 record is no change, and its custodian's outage must not hold the others up.
+  // Throw, and so try again, only if a changed record did not open. A format 1 record is no change,
+  // and its custodian's outage must not hold the others up.
   if (records.some((record) => chart.missing.has(record))) reading.requireSettled()
-  const places = new Map(wanted.map((record, at) => [record, at]))
-  return matches.toSorted((a, b) => places.get(toHex(a.record))! - places.get(toHex(b.record))!)
+  const positions = new Map(wanted.map((record, at) => [record, at]))
+  return matches.toSorted(
+    (a, b) => positions.get(toHex(a.record))! - positions.get(toHex(b.record))!,
+  )
 }

@@ -12,7 +12,18 @@ import type { Subscription } from './subscription.ts'
 /** `PARAMETER=VALUE` → account, for each single value that names a patient. */
 export type NamedPatients = Readonly<Record<string, string>>
 
-const OF_PATIENT = /^(?:_id|identifier)$/
+/**
+ * Whether a search parameter's values name a patient: `_id` and `identifier` in a search for
+ * Patient, and the forms of `patient` and `subject` in any other.
+ */
+function isPatientParameter(type: string, name: string): boolean {
+  if (type === 'Patient') return name === '_id' || name === 'identifier'
+  return BY_PATIENT.test(name)
+}
+
+/** Returns the id in `Patient/ID`, or in a URL that ends so. */
+const idInPatientReference = (value: string): string | undefined =>
+  /(?:^|\/)Patient\/([^/]+)$/.exec(value)?.[1]
 
 interface SplitCriteria {
   readonly type: string
@@ -26,28 +37,30 @@ function splitCriteria(criteria: string): SplitCriteria {
 }
 
 /**
- * Finds the account behind each value of the criteria that names a patient, unless it is `known`.
- * Identifiers find only this institution's patients.
+ * Finds the account behind each value of the criteria that names a patient, unless an earlier call
+ * has found it. Identifiers find only this institution's patients.
  */
 export async function namedPatients(
   context: GatewayContext,
   { criteria, grant }: Subscription,
-  known: NamedPatients,
+  foundBefore: NamedPatients,
 ): Promise<NamedPatients> {
   const { type, params } = splitCriteria(criteria)
   async function findAccount(name: string, value: string): Promise<string | undefined> {
-    const isPatient = (type === 'Patient' ? OF_PATIENT : BY_PATIENT).test(name)
+    const isPatient = isPatientParameter(type, name)
     if (isPatient && name.endsWith('identifier')) {
+      // `|VALUE` has no system, so it is looked up as a plain record number.
       const identifier = value.replace(/^\|/, '').slice(0, 200).toWellFormed()
       return (await findPatientAccount(context.institution, identifier))?.patient
     }
-    const id = /(?:^|\/)Patient\/([^/]+)$/.exec(value)?.[1] ?? (isPatient ? value : undefined)
+    // `Patient/ID` names her in any parameter, and a bare id only in a patient parameter.
+    const id = idInPatientReference(value) ?? (isPatient ? value : undefined)
     return id && context.service(Aliases).resolve({ grant }, 'Patient', id)
   }
   const named: Record<string, string> = {}
   for (const { name, values } of params) {
     for (const value of values) {
-      const account = known[`${name}=${value}`] ?? (await findAccount(name, unescaped(value)))
+      const account = foundBefore[`${name}=${value}`] ?? (await findAccount(name, unescaped(value)))
       if (account) named[`${name}=${value}`] = account
     }
   }

@@ -1,4 +1,10 @@
-/** The subscriptions of this gateway: their owners, their storage, and one delivery for each. */
+/**
+ * The subscriptions of this gateway: their owners, their storage, and one delivery for each.
+ *
+ * Terms are what the client has asked for. A naming is one `PARAMETER=VALUE` of the criteria that
+ * names a patient. A revocation is also stored in the network (`NetworkMarks`), so that it outlasts
+ * a restore of the gateway's own store.
+ */
 import { randomUUID } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import { errorCode } from '../../../primitives/error.ts'
@@ -37,13 +43,13 @@ const revocationKey = ({ id, version, updatedMs }: Subscription): string =>
 
 export class Subscriptions {
   readonly #context: GatewayContext
-  readonly #marks: NetworkMarks
+  readonly #revocations: NetworkMarks
   readonly #all = new Map<string, Subscription>()
   readonly #deliveries = new Map<string, { stop: AbortController; ended: Promise<unknown> }>()
 
   constructor(context: GatewayContext) {
     this.#context = context
-    this.#marks = context.service(NetworkMarks)
+    this.#revocations = context.service(NetworkMarks)
   }
 
   /** Reads the stored subscriptions, and starts the tasks that deliver and expire them. */
@@ -76,7 +82,7 @@ export class Subscriptions {
     const isOver =
       subscription.endMs <= Date.now() ||
       this.#context.service(Clients).wasRemoved(subscription.grant.profile) ||
-      (!this.#deliveries.has(id) && (await this.#marks.has(revocationKey(subscription))))
+      (!this.#deliveries.has(id) && (await this.#revocations.has(revocationKey(subscription))))
     // This also starts a delivery again that a failing disk has ended.
     if (!isOver) this.#start(subscription)
     else await this.#remove(id)
@@ -119,13 +125,19 @@ export class Subscriptions {
       if (ifMatch !== undefined && ifMatch.replace(/^W\//, '') !== `"${version}"`)
         throw new Refusal(412, 'GATEWAY_PRECONDITION_FAILED', `the version is ${version}`)
       await authorize(this.#context, caller, terms)
-      const now = status === 'off' ? await this.#context.service(ChartChanges).height() : undefined
+      const restartHeight =
+        status === 'off' ? await this.#context.service(ChartChanges).height() : undefined
       await this.#stop(id)
-      const cursor = now ?? this.get(caller, id).cursor
-      const { erased: owed, criteria } = this.get(caller, id)
-      const erased = owed && { ...owed, isLast: owed.isLast && terms.criteria === criteria }
+      const cursor = restartHeight ?? this.get(caller, id).cursor
+      // Deletions that are owed for erased patients stay owed. But new criteria may match again, so
+      // the subscription then no longer ends after those deletions.
+      const { erased: pendingErasure, criteria } = this.get(caller, id)
+      const erased = pendingErasure && {
+        ...pendingErasure,
+        isLast: pendingErasure.isLast && terms.criteria === criteria,
+      }
       const updated = await this.#put(caller, terms, { id, version: version + 1, cursor, erased })
-      await this.#marks.add(revocationKey(before))
+      await this.#revocations.add(revocationKey(before))
       return updated
     })
   }
@@ -136,9 +148,9 @@ export class Subscriptions {
    */
   delete(caller: Caller, id: string): Promise<void> {
     return this.#exclusive(caller.grant, async () => {
-      await this.#marks.add(revocationKey(this.get(caller, id)))
+      await this.#revocations.add(revocationKey(this.get(caller, id)))
       await this.#remove(id)
-    }).finally(() => this.#marks.confirm())
+    }).finally(() => this.#revocations.confirm())
   }
 
   async #put(
@@ -184,8 +196,10 @@ export class Subscriptions {
     const before = this.#all.get(id)
     if (before === undefined) return this.#remove(id)
     const remaining = criteriaWithout(before.criteria, isErased)
+    // `isLast`: the criteria can match nobody now, so the subscription ends once its deletions are
+    // sent.
     const isLast = remaining === undefined || before.erased?.isLast === true
-    // A subscription that is off is owed no deletions.
+    // A subscription that is off is owed no deletions, so it can end at once.
     const isOff = before.status === 'off'
     if (isLast && isOff) return this.#remove(id)
     if (remaining !== before.criteria) {
@@ -195,7 +209,7 @@ export class Subscriptions {
       ]
       const criteria = remaining ?? criteriaForNobody(before.criteria)
       const erased = isOff ? undefined : { accounts, isLast }
-      // The reason is free text, which may name her too.
+      // The reason is free text, which may name her too, so it is replaced.
       await this.#save({ ...before, criteria, reason: ERASED_REASON, erased })
     }
     const left = Object.entries(named).filter(([naming]) => !isErased(naming))

@@ -36,20 +36,24 @@ export async function findOrigins(
 ): Promise<Origin[]> {
   const { institution, signal } = context
   const keyOf = ({ record, version }: Served) => concatBytes(VERSIONS, record, u32Bytes(version))
-  const older = new Map<string, Uint8Array | undefined>()
+  const formatOneRows = new Map<string, Uint8Array | undefined>()
   await getStateProofs(
     institution.client,
     list.filter((each) => each.timeMs === undefined).map(keyOf),
-    (key, value) => older.set(toHex(key), value),
+    (key, value) => formatOneRows.set(toHex(key), value),
     { signal },
   )
   const origins: Origin[] = []
   for (const served of list) {
-    const value = older.get(toHex(keyOf(served)))
+    const value = formatOneRows.get(toHex(keyOf(served)))
     const row = value && decode(versionRow, value)
-    const timeMs = Number(row?.timeMs ?? served.timeMs ?? 0)
-    if (timeMs === 0) throw unavailable('a node is behind')
-    const source = await findSourceHospital(context, row?.registrar ?? served.subject)
+    const timeMs = row ? Number(row.timeMs) : served.timeMs
+    // Every stored version has a time, so a node that proves none has not seen this one yet.
+    if (!timeMs) throw unavailable('a node is behind')
+    // A row names the account that registered the record. Any other record is in format 2, and
+    // counts as that of the institution that enrolled its patient.
+    const account = row ? row.registrar : served.subject
+    const source = await findSourceHospital(context, account)
     origins.push({ source, timeMs })
   }
   return origins

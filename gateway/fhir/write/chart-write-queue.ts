@@ -16,8 +16,8 @@ import type { CheckedRequest } from './check/check-writes.ts'
 import { allChartAccounts, type Placement } from './placement/placement.ts'
 import type { AdmittedRequest } from './rules/admit.ts'
 import { OpenCharts } from './shared/chart.ts'
-import { Refused } from './shared/outcome.ts'
-import { asRefusal, notCollected } from './shared/refusals.ts'
+import { RefusedStep } from './shared/outcome.ts'
+import { translateWriteError, notCollected } from './shared/refusals.ts'
 import { allTargets } from './shared/targets.ts'
 import { Committer, type CommitResult } from './store/commit.ts'
 import { deletedBy } from './store/withdrawals.ts'
@@ -33,14 +33,14 @@ export interface QueuedRequest {
   readonly by: Authorship
   readonly logs: EarlyLogs
   /** Checks the request under the locks. In a group it must change nothing, as it may run again. */
-  check(charts: OpenCharts): Promise<CheckedRequest | Refused>
+  check(charts: OpenCharts): Promise<CheckedRequest | RefusedStep>
 }
 
 export interface Committed extends CommitResult {
   readonly checked: CheckedRequest
 }
 
-type Waiting = QueuedRequest & PromiseWithResolvers<Committed | Refused>
+type Waiting = QueuedRequest & PromiseWithResolvers<Committed | RefusedStep>
 type Ready = Waiting & { readonly checked: CheckedRequest }
 type Release = (key: string) => void
 
@@ -73,8 +73,8 @@ export class ChartWriteQueue {
   }
 
   /** Queues a request. Resolves once it is committed, or its check has refused a write. */
-  async submit(request: QueuedRequest): Promise<Committed | Refused> {
-    const waiting = { ...request, ...Promise.withResolvers<Committed | Refused>() }
+  async submit(request: QueuedRequest): Promise<Committed | RefusedStep> {
+    const waiting = { ...request, ...Promise.withResolvers<Committed | RefusedStep>() }
     if (request.groupPosition === undefined) this.#start([waiting])
     else this.#joinGroup(request.accounts[0]!, waiting)
     return waiting.promise
@@ -129,7 +129,7 @@ export class ChartWriteQueue {
       for (const { resolve, checked } of all) resolve({ checked, ...result })
     } catch (error) {
       // Only a single write can still be refused. Of any other request, a part may be stored.
-      const refusal = groupPosition === undefined ? undefined : asCommitRefusal(error)
+      const refusal = groupPosition === undefined ? undefined : translateCommitError(error)
       // The fault may be one write's. Each keeps its record id, so none is stored twice.
       if (refusal !== undefined && all.length > 1)
         for (const each of all) await this.#commit([each], committer, KEEP_LOCKS)
@@ -138,8 +138,11 @@ export class ChartWriteQueue {
   }
 }
 
-const asCommitRefusal = (error: unknown): Refusal | undefined =>
-  resultOf(error) === 'COLLECTION_REFUSED' ? notCollected() : asRefusal(error)
+/**
+ * As `translateWriteError`, and also for the ledger's answer that the patient forbids collection.
+ */
+const translateCommitError = (error: unknown): Refusal | undefined =>
+  resultOf(error) === 'COLLECTION_REFUSED' ? notCollected() : translateWriteError(error)
 
 /**
  * Checks a group, and settles the requests that fail. A second write to one record is left for
@@ -154,7 +157,7 @@ async function checkAll(
   const later = new Set<Waiting>()
   const check = async (request: Waiting): Promise<void> => {
     const checked = await request.check(charts)
-    if (checked instanceof Refused) return request.resolve(checked)
+    if (checked instanceof RefusedStep) return request.resolve(checked)
     if (group.length > 1) {
       const record = toHex(allTargets(checked.targets)[0]!.place.record)
       if (records.has(record)) {

@@ -17,7 +17,7 @@ import { outcomeOf, refuseApplications, type OutcomeIssue } from '../http.ts'
 import { importedWrite, uuidFrom, type Imported } from './parse/imported.ts'
 import { parseWrite } from './parse/parse-write.ts'
 import { groupedWarnings, writeWarning } from './responses.ts'
-import { asRefusal, noPatient } from './shared/refusals.ts'
+import { translateWriteError, noPatient } from './shared/refusals.ts'
 import { ENTRIES_MAX, isWritable, type ParsedWrite } from './shared/write.ts'
 import type { Written } from './shared/written.ts'
 import { requireWritten, transact } from './transact.ts'
@@ -50,7 +50,7 @@ export async function fileDocument(
   refuseApplications(caller)
   const warnings = new WarningList()
   const parsed = await parseEntries(caller, body, bundle, warnings.add).catch((error: unknown) => {
-    throw asRefusal(error) ?? error
+    throw translateWriteError(error) ?? error
   })
   const fatal = parsed.find(
     ({ refusal }) => refusal?.status === 403 || refusal?.code === 'FHIR_BAD_ENTRY',

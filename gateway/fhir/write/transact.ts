@@ -56,9 +56,9 @@ import {
   catchRefusal,
   checkEach,
   mergeRefusals,
-  Refused,
+  RefusedStep,
   type CheckResults,
-  type Refusals,
+  type RefusalsByWrite,
 } from './shared/outcome.ts'
 import type { PlacedWrite, UnfiledPlaces } from './shared/targets.ts'
 import type { ParsedWrite, Write } from './shared/write.ts'
@@ -114,7 +114,7 @@ export function requireWritten(outcome: WriteOutcome): Written {
 /** Runs the steps, and remembers those of their outcomes that still hold when they start again. */
 class Transaction {
   readonly #request: AdmittedRequest
-  #refusals: Refusals
+  #refusals: RefusalsByWrite
   #unfiledPlaces: UnfiledPlaces
   readonly #enrolments = new Map<Write, Enrolment>()
   readonly #chartAccounts = new Map<Write, ReadonlySet<string>>()
@@ -133,23 +133,23 @@ class Transaction {
       const pending = this.#request.writes.filter((write) => !this.#refusals.has(write))
       if (pending.length === 0 || this.#isStopped()) return this.#outcomes(undefined)
       const result = await this.#runSteps(pending)
-      if (result instanceof Refused) this.#refuse(result.refusals)
+      if (result instanceof RefusedStep) this.#refuse(result.refusals)
       else if (result !== 'start again') return this.#outcomes(result)
     }
   }
 
   /** Steps 3 to 6, in order. */
-  async #runSteps(pending: readonly Write[]): Promise<Results | Refused | 'start again'> {
+  async #runSteps(pending: readonly Write[]): Promise<Results | RefusedStep | 'start again'> {
     const request = this.#request
 
     const patients = await this.#findPatients(pending)
-    if (patients.refusals.size > 0) return new Refused(patients.refusals)
+    if (patients.refusals.size > 0) return new RefusedStep(patients.refusals)
 
     const provisional = await this.#findCharts(pending, patients.passed)
-    if (provisional instanceof Refused) return provisional
+    if (provisional instanceof RefusedStep) return provisional
 
     const placement = await this.#enrolNewPatients(provisional)
-    if (placement instanceof Refused || placement === 'start again') return placement
+    if (placement instanceof RefusedStep || placement === 'start again') return placement
 
     // The queue locks the charts, calls `check`, and commits the versions that it returns.
     const committed = await request.context.service(ChartWriteQueue).submit({
@@ -158,7 +158,7 @@ class Transaction {
       logs: request.lookups.logs,
       check: (charts) => this.#check(placement, charts),
     })
-    if (committed instanceof Refused) return committed
+    if (committed instanceof RefusedStep) return committed
 
     return describeResults(request, committed, this.#enrolments)
   }
@@ -173,7 +173,10 @@ class Transaction {
     return checkEach(patients, find, PATIENT_LOOKUPS_AT_ONCE)
   }
 
-  async #findCharts(pending: readonly Write[], patients: Patients): Promise<Placement | Refused> {
+  async #findCharts(
+    pending: readonly Write[],
+    patients: Patients,
+  ): Promise<Placement | RefusedStep> {
     const known = { patients, refusals: this.#refusals, unfiledPlaces: this.#unfiledPlaces }
     const { placed, outcome } = await placeWrites(this.#request, pending, known)
     this.#rememberCharts(placed)
@@ -181,7 +184,7 @@ class Transaction {
   }
 
   /** Enrols the patients who have no account, and returns the placement with their real accounts. */
-  async #enrolNewPatients(placement: Placement): Promise<Placement | Refused | 'start again'> {
+  async #enrolNewPatients(placement: Placement): Promise<Placement | RefusedStep | 'start again'> {
     const { pending, patients } = placement
     const newcomers = pending.filter((write) => patients.get(write)?.isProvisional)
     if (newcomers.length === 0) return placement
@@ -197,10 +200,10 @@ class Transaction {
     const found = await this.#findPatients(newcomers)
     const enrolled = withEnrolledAccounts(placement, found.passed)
     this.#rememberCharts(enrolled.writesInCharts)
-    return Refused.ifAny(found.refusals) ?? enrolled
+    return RefusedStep.ifAny(found.refusals) ?? enrolled
   }
 
-  async #enrol(newcomers: readonly Write[], patients: Patients): Promise<Refused | undefined> {
+  async #enrol(newcomers: readonly Write[], patients: Patients): Promise<RefusedStep | undefined> {
     const { isAtomic, onEnrolled } = this.#request.options
     const refusals = new Map<Write, Refusal>()
     for (const write of newcomers) {
@@ -213,10 +216,10 @@ class Transaction {
         if (enrolment.isNew) onEnrolled?.()
       }
     }
-    return Refused.ifAny(refusals)
+    return RefusedStep.ifAny(refusals)
   }
 
-  async #check(placement: Placement, charts: OpenCharts): Promise<CheckedRequest | Refused> {
+  async #check(placement: Placement, charts: OpenCharts): Promise<CheckedRequest | RefusedStep> {
     const request = this.#request
     const standalone = await placeStandalone(request, placement.standalone, this.#unfiledPlaces)
     this.#unfiledPlaces = standalone.unfiledPlaces
@@ -225,7 +228,7 @@ class Transaction {
     return checkWrites(request, placement, standalone, charts)
   }
 
-  #refuse(refusals: Refusals): void {
+  #refuse(refusals: RefusalsByWrite): void {
     this.#refusals = mergeRefusals([this.#refusals, refusals])
   }
 

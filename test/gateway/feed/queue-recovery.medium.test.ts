@@ -78,10 +78,10 @@ await t.test('a hospital that never queues fetches nothing, and is not blocked',
   t.same(await recoverQueue(context), [])
   delete faults.queue_fetch
   net.set('away', 3, 4)
-  t.equal(await recoverQueue(context), 'no sign')
+  t.equal(await recoverQueue(context), 'no sign of a queue')
   for (const code of ['RPC_UNAUTHENTICATED', 'RPC_METHOD_UNKNOWN']) {
     faults.queue_list = failWith(code)
-    t.equal(await recoverQueue(context), 'no sign', code)
+    t.equal(await recoverQueue(context), 'no sign of a queue', code)
   }
 })
 

@@ -5,7 +5,7 @@ import { recordIdentities } from '../placement/enrolment.ts'
 import { allChartAccounts, type Placement } from '../placement/placement.ts'
 import type { AdmittedRequest } from '../rules/admit.ts'
 import { OpenCharts } from '../shared/chart.ts'
-import { Refused } from '../shared/outcome.ts'
+import { RefusedStep } from '../shared/outcome.ts'
 import { entryMovedBy, type UnfiledPlaces } from '../shared/targets.ts'
 import type { Write } from '../shared/write.ts'
 import type { Written } from '../shared/written.ts'
@@ -29,30 +29,30 @@ export async function checkWrites(
   placement: Placement,
   standalone: PlacedStandalone,
   charts: OpenCharts,
-): Promise<CheckedRequest | Refused> {
+): Promise<CheckedRequest | RefusedStep> {
   const { context, caller, rules } = request
   const { pending, patients, writesInCharts } = placement
   const parts = { request, patients, charts, unfiledPlaces: standalone.unfiledPlaces }
 
   const targets = await findTargets(writesInCharts, parts)
-  if (targets instanceof Refused) return targets
+  if (targets instanceof RefusedStep) return targets
   if (writesInCharts.some(({ write }) => standalone.refusals.has(write)))
-    return new Refused(standalone.refusals)
+    return new RefusedStep(standalone.refusals)
 
   const drafted = await draftWrites(targets, parts)
-  if (drafted instanceof Refused) return drafted
+  if (drafted instanceof RefusedStep) return drafted
 
   const againstRules = await rules.checkTargets(drafted.targets)
   if (againstRules) return againstRules
 
   const prepared = await prepareChanges(drafted, parts)
-  if (prepared instanceof Refused) return prepared
+  if (prepared instanceof RefusedStep) return prepared
 
   const badDeletions = await checkDeletions(context, pending, prepared.targets)
   if (badDeletions) return badDeletions
 
   const unfiledDrafts = await draftStandalone(request, standalone, prepared.targets)
-  if (unfiledDrafts instanceof Refused) return unfiledDrafts
+  if (unfiledDrafts instanceof RefusedStep) return unfiledDrafts
 
   // These two come last, because each records something when it passes.
   const contradicted = await recordIdentities(request, placement, prepared.targets)
@@ -82,7 +82,7 @@ export async function checkBeforeEnrolment(
   request: AdmittedRequest,
   { patients, writesInCharts }: Placement,
   unfiledPlaces: UnfiledPlaces,
-): Promise<Refused | undefined> {
+): Promise<RefusedStep | undefined> {
   const charts = new OpenCharts(request.context.institution)
   // Only a patient's chart that exists needs the full check.
   const existing = allChartAccounts(writesInCharts)
@@ -94,10 +94,10 @@ export async function checkBeforeEnrolment(
   const parts = { request, patients, charts, unfiledPlaces }
 
   const targets = await findTargets(writesInCharts, parts)
-  if (targets instanceof Refused) return targets
+  if (targets instanceof RefusedStep) return targets
   const drafted = await draftWrites(targets, parts, { isDryRun: existing.size === 0 })
-  if (drafted instanceof Refused) return drafted
+  if (drafted instanceof RefusedStep) return drafted
   if (existing.size === 0) return undefined
   const prepared = await prepareChanges(drafted, parts, existing)
-  return prepared instanceof Refused ? prepared : undefined
+  return prepared instanceof RefusedStep ? prepared : undefined
 }

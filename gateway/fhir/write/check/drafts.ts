@@ -7,7 +7,13 @@ import type { Patients } from '../patients/find-patient.ts'
 import type { AdmittedRequest } from '../rules/admit.ts'
 import type { OpenChart, OpenCharts } from '../shared/chart.ts'
 import { lastingNames } from '../shared/lasting-names.ts'
-import { checkEach, mergeRefusals, refuseAll, Refused, type Refusals } from '../shared/outcome.ts'
+import {
+  checkEach,
+  mergeRefusals,
+  refuseAll,
+  RefusedStep,
+  type RefusalsByWrite,
+} from '../shared/outcome.ts'
 import { recordErased } from '../shared/refusals.ts'
 import { rewrite } from '../shared/rewrite.ts'
 import {
@@ -47,7 +53,7 @@ export interface DraftedWrites {
 export async function findTargets(
   writesInCharts: readonly PlacedWrite[],
   { request, patients, charts }: CheckParts,
-): Promise<WriteTargets | Refused> {
+): Promise<WriteTargets | RefusedStep> {
   const { lookups, rules, options } = request
   const parts = { lookups, patients, takesAnyId: options.isImport === true }
   const byWrite = new Map(writesInCharts.map((placed) => [placed.write, placed]))
@@ -63,7 +69,7 @@ export async function findTargets(
   }
   const writes = [...byWrite.keys()]
   const { passed, refusals } = await checkEach(writes, find, CHECKS_AT_ONCE)
-  return Refused.ifAny(refusals) ?? new Map(writes.map((write) => [write, passed.get(write)!]))
+  return RefusedStep.ifAny(refusals) ?? new Map(writes.map((write) => [write, passed.get(write)!]))
 }
 
 /**
@@ -74,14 +80,14 @@ export async function draftWrites(
   found: WriteTargets,
   parts: CheckParts,
   { isDryRun = false } = {},
-): Promise<DraftedWrites | Refused> {
+): Promise<DraftedWrites | RefusedStep> {
   const repeats = resolveRepeats(found)
   const { targets } = repeats
   const rewritten = await rewriteAll(targets, parts, isDryRun)
   const warnings = [...missingScopeWarnings(found), ...repeats.warnings, ...rewritten.warnings]
   const drafted = { targets, drafts: rewritten.drafts, warnings }
   const refusals = mergeRefusals([repeats.refusals, rewritten.refusals])
-  const refused = (await refuseErased(drafted, refusals, parts)) ?? Refused.ifAny(refusals)
+  const refused = (await refuseErased(drafted, refusals, parts)) ?? RefusedStep.ifAny(refusals)
   if (refused) return refused
   const outdated = await findOutdated(drafted)
   return keepStored(drafted, outdated, 'it does not replace the stored version, which stays')
@@ -120,7 +126,7 @@ async function rewriteAll(
   targets: WriteTargets,
   { request, charts, unfiledPlaces }: CheckParts,
   isDryRun: boolean,
-): Promise<Omit<DraftedWrites, 'targets'> & { readonly refusals: Refusals }> {
+): Promise<Omit<DraftedWrites, 'targets'> & { readonly refusals: RefusalsByWrite }> {
   const { context, bundle, lookups } = request
   const lastUpdated = new Date(context.institution.client.nowMs()).toISOString()
   const institutionChart = (): Promise<OpenChart> => charts.open(request.institutionChart)
@@ -153,9 +159,9 @@ async function rewriteAll(
 /** Refuses new versions of erased records. Their levels still reach the records that cite them. */
 async function refuseErased(
   drafted: DraftedWrites,
-  earlier: Refusals,
+  earlier: RefusalsByWrite,
   parts: CheckParts,
-): Promise<Refused | undefined> {
+): Promise<RefusedStep | undefined> {
   const erased = allTargets(drafted.targets).filter(({ isErased }) => isErased)
   if (erased.length === 0) return undefined
   const ofErased = refuseAll(
@@ -163,11 +169,11 @@ async function refuseErased(
     recordErased(),
   )
   const labelled = labelWrites(parts.request, drafted, [...drafted.drafts.keys()])
-  if (labelled instanceof Refused)
-    return new Refused(mergeRefusals([ofErased, labelled.refusals, earlier]))
+  if (labelled instanceof RefusedStep)
+    return new RefusedStep(mergeRefusals([ofErased, labelled.refusals, earlier]))
   const refusals = mergeRefusals([ofErased, earlier])
   await keepLevels(labelled, refusals, parts)
-  return new Refused(refusals)
+  return new RefusedStep(refusals)
 }
 
 /**

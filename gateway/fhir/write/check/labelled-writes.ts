@@ -11,7 +11,7 @@ import { labellerOf } from '../../../core/labeller.ts'
 import type { AdmittedRequest } from '../rules/admit.ts'
 import { identifierTagsOf, orderTagsOf, ownerTagsOf } from '../shared/app-marks.ts'
 import { authorshipOf } from '../shared/authorship.ts'
-import { Refused } from '../shared/outcome.ts'
+import { RefusedStep } from '../shared/outcome.ts'
 import { allTargets, resourceToStore, type WriteTarget } from '../shared/targets.ts'
 import type { Write } from '../shared/write.ts'
 import type { CheckedResource } from '../store/overtaken.ts'
@@ -29,11 +29,11 @@ export function labelWrites(
   request: AdmittedRequest,
   drafted: DraftedWrites,
   targets: readonly WriteTarget[],
-): LabelledWrite[] | Refused {
+): LabelledWrite[] | RefusedStep {
   const { security = [], isDocument } = request.options
   const drafts = targets.map((target) => drafted.drafts.get(target)!)
   const planned = labelDrafts(drafts, security, labellerOf(request.context))
-  if (planned instanceof Refused) return planned
+  if (planned instanceof RefusedStep) return planned
   const by = authorshipOf(request.caller)
   return targets.map((target, at) => {
     const { write } = target.placed

@@ -9,8 +9,8 @@ import { asText, type JsonObject } from '../../../../interop/fhir/json.ts'
 import type { Labeller } from '../../../../interop/labels/labeller.ts'
 import { groupBy } from '../../../../primitives/collections/group-by.ts'
 import { isLedgerId } from '../../ids.ts'
-import { refuseAll, Refused } from '../shared/outcome.ts'
-import { asRefusal } from '../shared/refusals.ts'
+import { refuseAll, RefusedStep } from '../shared/outcome.ts'
+import { translateWriteError } from '../shared/refusals.ts'
 import type { Rewritten } from '../shared/rewrite.ts'
 import type { Write } from '../shared/write.ts'
 
@@ -33,7 +33,7 @@ export function labelDrafts(
   drafts: readonly WriteDraft[],
   security: readonly unknown[],
   labeller: Labeller,
-): PlannedResource[] | Refused {
+): PlannedResource[] | RefusedStep {
   const judged = new Map<unknown, WriteDraft>()
   const judge: Labeller['judge'] = (type, json, follow) => {
     const { write, judgedFiles } = judged.get(json) ?? {}
@@ -64,9 +64,9 @@ export function labelDrafts(
   const decisions = planner.finish()
   if (decisions.refusal !== undefined) {
     const { write } = drafts[decisions.refusal.details['entry'] as number]!
-    const refusal = asRefusal(decisions.refusal)
+    const refusal = translateWriteError(decisions.refusal)
     if (refusal === undefined) throw decisions.refusal
-    return new Refused(refuseAll([write], refusal))
+    return new RefusedStep(refuseAll([write], refusal))
   }
   const plan = new ImportPlan(decisions, labeller, new WarningList())
   const all = plan.patients.flatMap((patient) => plan.resourcesOf(patient))

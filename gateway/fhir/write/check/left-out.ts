@@ -9,7 +9,7 @@ import { ImportRun } from '../../../../institution/writes/import-run.ts'
 import { groupBy } from '../../../../primitives/collections/group-by.ts'
 import { provisionalAccounts } from '../patients/find-patient.ts'
 import { isOwn } from '../shared/app-marks.ts'
-import type { Refusals } from '../shared/outcome.ts'
+import type { RefusalsByWrite } from '../shared/outcome.ts'
 import type { CheckParts } from './drafts.ts'
 import type { LabelledWrite } from './labelled-writes.ts'
 
@@ -21,7 +21,7 @@ const REFUSAL_CODES: readonly unknown[] = ['COLLECTION_REFUSED', 'GATEWAY_RECORD
  */
 export async function keepLevels(
   writes: readonly LabelledWrite[],
-  refusals: Refusals,
+  refusals: RefusalsByWrite,
   { request, patients }: CheckParts,
 ): Promise<void> {
   const { context, lookups, options } = request

@@ -1,6 +1,9 @@
 /**
  * Asks of each chart whether it takes its drafts, and prepares the changes to commit. This is where
  * the patient's limits on collection, her erasures and withdrawn records refuse a write.
+ *
+ * A draft is the version that a write would store. A level is a confidentiality. A memo is an
+ * encrypted copy of the id that the caller chose, which is stored with its record.
  */
 import { recordIdIn } from '../../../../institution/charts/record-names.ts'
 import { latestVersion } from '../../../../institution/charts/stored-chart.ts'
@@ -18,8 +21,8 @@ import {
   catchRefusal,
   mergeRefusals,
   refuseAll,
-  Refused,
-  type Refusals,
+  RefusedStep,
+  type RefusalsByWrite,
 } from '../shared/outcome.ts'
 import { noPatient, notCollected, recordClosed } from '../shared/refusals.ts'
 import { allTargets, type WriteTarget } from '../shared/targets.ts'
@@ -54,11 +57,11 @@ export async function prepareChanges(
   drafted: DraftedWrites,
   parts: CheckParts,
   onlyAccounts?: ReadonlySet<string>,
-): Promise<PreparedWrites | Refused> {
+): Promise<PreparedWrites | RefusedStep> {
   const { request, patients } = parts
   const targets = allTargets(drafted.targets).filter((target) => drafted.drafts.has(target))
   const labelled = labelWrites(request, drafted, targets)
-  if (labelled instanceof Refused) return labelled
+  if (labelled instanceof RefusedStep) return labelled
 
   const ids = new ChosenIds(request, patients)
   const withMemos: LabelledWrite[] = []
@@ -73,7 +76,7 @@ export async function prepareChanges(
 
   const toCheck = writes.filter(({ target }) => onlyAccounts?.has(target.chart.account) ?? true)
   const charts = await checkCharts(toCheck, request.lookups)
-  if (charts instanceof Refused) {
+  if (charts instanceof RefusedStep) {
     await keepLevels(writes, charts.refusals, parts)
     return charts
   }
@@ -90,16 +93,16 @@ export async function prepareChanges(
 async function checkCharts(
   writes: readonly LabelledWrite[],
   lookups: Lookups,
-): Promise<CheckedChart[] | Refused> {
+): Promise<CheckedChart[] | RefusedStep> {
   const passed: CheckedChart[] = []
-  const refusals: Refusals[] = []
+  const refusals: RefusalsByWrite[] = []
   const byChart = [...groupBy(writes, ({ target }) => target.chart)]
   await forEachBounded(byChart, CHECKS_AT_ONCE, async ([chart, list]) => {
     const checked = await checkChart(chart, list, lookups)
-    if (checked instanceof Refused) refusals.push(checked.refusals)
+    if (checked instanceof RefusedStep) refusals.push(checked.refusals)
     else passed.push(checked)
   })
-  return Refused.ifAny(mergeRefusals(refusals)) ?? passed
+  return RefusedStep.ifAny(mergeRefusals(refusals)) ?? passed
 }
 
 /** Previews the import into one chart, and refuses the writes that it would leave out. */
@@ -107,7 +110,7 @@ async function checkChart(
   chart: OpenChart,
   writes: readonly LabelledWrite[],
   lookups: Lookups,
-): Promise<CheckedChart | Refused> {
+): Promise<CheckedChart | RefusedStep> {
   const resources = writes.map(({ resource }) => resource)
   const byEntry = new Map(
     writes.map(({ resource, target }) => [resource.entry, target.placed.write]),
@@ -115,7 +118,7 @@ async function checkChart(
   const preview = await catchRefusal(() =>
     previewChart(chart.institution, chart.stored, chart.scope, resources),
   )
-  if (preview instanceof Refusal) return new Refused(refuseAll([...byEntry.values()], preview))
+  if (preview instanceof Refusal) return new RefusedStep(refuseAll([...byEntry.values()], preview))
   const changedEntries = new Set(preview.versions.map(({ known }) => known.resource.entry))
   const changed = writes.filter(({ resource }) => changedEntries.has(resource.entry))
 
@@ -135,7 +138,7 @@ async function checkChart(
     if (isReplacing && !lookups.mayUpdate(resource.resourceType))
       refuse(resource, forbidden(`the token lacks the scope ${resource.resourceType}.u`))
   }
-  if (refusals.size > 0) return new Refused(refusals)
+  if (refusals.size > 0) return new RefusedStep(refusals)
 
   const change: Change = {
     chart,

@@ -4,7 +4,7 @@ import { toHex } from '../../../../primitives/bytes.ts'
 import type { Refusal } from '../../../core/refusal.ts'
 import { identifierNames, normalizeCondition } from '../shared/bundle-references.ts'
 import { lastingNames } from '../shared/lasting-names.ts'
-import type { Refusals } from '../shared/outcome.ts'
+import type { RefusalsByWrite } from '../shared/outcome.ts'
 import { writtenTwice } from '../shared/refusals.ts'
 import {
   allTargets,
@@ -18,7 +18,7 @@ interface ResolvedRepeats {
   /** The targets, where each tolerated repeat points at the first entry's record and stores nothing. */
   readonly targets: WriteTargets
   readonly warnings: readonly Warning[]
-  readonly refusals: Refusals
+  readonly refusals: RefusalsByWrite
 }
 
 const comparableContent = (target: WriteTarget): string =>

@@ -11,7 +11,13 @@ import { isLedgerId } from '../../ids.ts'
 import { mayBeInCatalogue, Unfiled, type UnfiledEntry, type UnfiledPlace } from '../../unfiled.ts'
 import type { AdmittedRequest } from '../rules/admit.ts'
 import { LITERAL, normalizeCondition } from '../shared/bundle-references.ts'
-import { catchRefusal, checkEach, refuseAll, Refused, type Refusals } from '../shared/outcome.ts'
+import {
+  catchRefusal,
+  checkEach,
+  refuseAll,
+  RefusedStep,
+  type RefusalsByWrite,
+} from '../shared/outcome.ts'
 import { requireNoneMatch } from '../shared/preconditions.ts'
 import { staleVersion, writtenTwice } from '../shared/refusals.ts'
 import { rewrite } from '../shared/rewrite.ts'
@@ -26,7 +32,7 @@ export interface PlacedStandalone {
   readonly repeats: ReadonlyMap<Write, Write>
   /** The places that were known before, and those of `writes`. */
   readonly unfiledPlaces: UnfiledPlaces
-  readonly refusals: Refusals
+  readonly refusals: RefusalsByWrite
 }
 
 interface DraftedStandalone {
@@ -63,8 +69,8 @@ export async function draftStandalone(
   { context, caller, bundle, lookups }: AdmittedRequest,
   { writes, repeats, unfiledPlaces, refusals }: PlacedStandalone,
   targets: WriteTargets,
-): Promise<DraftedStandalone | Refused> {
-  if (refusals.size > 0) return new Refused(refusals)
+): Promise<DraftedStandalone | RefusedStep> {
+  if (refusals.size > 0) return new RefusedStep(refusals)
   const parts = { bundle, lookups, targets, unfiledPlaces }
   const distinct = writes.filter((write) => !repeats.has(write))
   const drafts = await Promise.all(
@@ -76,7 +82,7 @@ export async function draftStandalone(
   const entries = drafts.flatMap(({ entry }) => entry ?? [])
   if (entries.length > 0) {
     const capacity = await catchRefusal(() => context.service(Unfiled).requireRoom(entries))
-    if (capacity instanceof Refusal) return new Refused(refuseAll(writes, capacity))
+    if (capacity instanceof Refusal) return new RefusedStep(refuseAll(writes, capacity))
   }
   return { entries, results }
 }

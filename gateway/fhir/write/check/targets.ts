@@ -1,4 +1,9 @@
-/** Decides which record each write becomes a version of, and so its id. */
+/**
+ * Decides which record each write becomes a version of, and so its id.
+ *
+ * A `place` is a record in the chart, which has version 0 if it is new. A write that `keepsStored`
+ * leaves its record as it is.
+ */
 import { everTagged } from '../../../../institution/charts/log-index.ts'
 import { taggerOf } from '../../../../institution/charts/resource-entry.ts'
 import { latestVersion, type ChartRecord } from '../../../../institution/charts/stored-chart.ts'
@@ -49,12 +54,13 @@ export async function findTarget(
   const version = latestVersion(place)
   const id = isPatient ? chart.account : toHex(place.record)
   const state = place.packed.at(-1)?.state ?? place.original?.state ?? 'live'
-  // A drug is erased with its last prescription, and the next one brings it back.
+  // An erased record stays erased. But a drug is erased with its last prescription, so the next one
+  // brings it back, unless it is written by the server's id.
   const isGone = state === 'erased' && (type !== 'Medication' || isLedgerId(write.id ?? ''))
   if (isGone || chart.stored.log.chart.waiting.has(bytesToText(place.record)))
     return { placed, chart, place, id, keepsStored: false, isErased: true }
-  const own = asText(write.resource['id']) ?? ''
-  if (isUpdate && isLedgerId(own) && own !== id && !parts.takesAnyId)
+  const idInBody = asText(write.resource['id']) ?? ''
+  if (isUpdate && isLedgerId(idInBody) && idInBody !== id && !parts.takesAnyId)
     throw badRequest('the id of the resource is not that of the record to update')
   const moved = entryMovedBy(placed)
   const current = moved?.version ?? version
@@ -93,16 +99,27 @@ async function findRequested(
   if (record === undefined) return undefined
   const found = await chart.ofType(type, record)
   if (found !== undefined) return found
-  // An alias is recorded before its resource, which a failure may then have kept out.
-  const mayBeNew =
-    record === id
-      ? takesAnyId && (await lookups.chartOf(type, id)) === undefined
-      : isIdInChart(chart.scope.subject, fromHex(record)) ||
-        (isShared(type) && !chart.isInstitutionChart) ||
-        isCopyable(write.resource) ||
-        (await lookups.isOrphaned(type, id))
+  // This chart lacks the record. It may be created, unless the id is that of another patient's.
+  const isAlias = record !== id
+  const mayBeNew = isAlias
+    ? await mayCreateUnderAlias(write, { alias: id, record }, chart, lookups)
+    : takesAnyId && (await lookups.chartOf(type, id)) === undefined
   if (!mayBeNew) throw notThisPatients(type)
   return undefined
+}
+
+/** Whether a write may create a record, although its alias leads to one that this chart lacks. */
+async function mayCreateUnderAlias(
+  { type, resource }: Write,
+  { alias, record }: { readonly alias: string; readonly record: string },
+  chart: OpenChart,
+  lookups: Lookups,
+): Promise<boolean> {
+  // An alias is recorded before its resource, which a failure may then have kept out of this chart.
+  if (isIdInChart(chart.scope.subject, fromHex(record))) return true
+  // Several charts may each have a copy of such a resource.
+  if ((isShared(type) && !chart.isInstitutionChart) || isCopyable(resource)) return true
+  return lookups.isOrphaned(type, alias)
 }
 
 /** The record of an earlier write with one of these names, or else the place for a new one. */

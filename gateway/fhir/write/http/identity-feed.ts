@@ -73,31 +73,38 @@ async function doubtAbout(
   return 'neither the names nor the birth dates agree'
 }
 
-/** Merges an inactive Patient into the one that replaces it. Returns the reason if it could not. */
+type MergeOutcome =
+  | { readonly kind: 'not asked' | 'merged' }
+  | { readonly kind: 'not merged'; readonly reason: string }
+
+const notMerged = (reason: string): MergeOutcome => ({ kind: 'not merged', reason })
+
+/** Merges a Patient that is not active into the one that its `replaced-by` link names. */
 async function resolveDuplicate(
   context: GatewayContext,
   caller: Caller,
   write: Write,
-): Promise<string | undefined> {
+): Promise<MergeOutcome> {
   const survivors = asList(write.resource['link'])
     .filter((link) => asObject(link)?.['type'] === 'replaced-by')
     .flatMap((link) => identifiersOf(valuesAt(link, 'other.identifier')))
-  if (survivors.length === 0 || write.resource['active'] === true) return undefined
-  if (!mayMerge(context, caller)) return 'this client may not merge'
+  if (survivors.length === 0 || write.resource['active'] === true) return { kind: 'not asked' }
+  if (!mayMerge(context, caller)) return notMerged('this client may not merge')
   const from = await findByCondition(context, write)
   const into = await findOnlyAccount(context, survivors)
-  if (!from || !into) return 'each identifier must name exactly one patient here'
+  if (!from || !into) return notMerged('each identifier must name exactly one patient here')
   const merged = await allAccountsOf(context, from)
-  if (merged.includes(into)) return undefined
-  if (merged[0] !== from) return 'this patient is merged in another way'
+  if (merged.includes(into)) return { kind: 'merged' }
+  if (merged[0] !== from) return notMerged('this patient is merged in another way')
   const doubt = await doubtAbout(context, from, into)
-  if (doubt !== undefined) return doubt
+  if (doubt !== undefined) return notMerged(doubt)
   const by = { account: toHex(caller.client.signer().id), name: caller.details.who }
   try {
     const { state } = await changeMerge(context, { from, into, action: 'merge', by })
-    return state === 'merged' ? undefined : 'both accounts have a wallet, and both must agree'
+    if (state === 'merged') return { kind: 'merged' }
+    return notMerged('both accounts have a wallet, and both must agree')
   } catch (error) {
-    if (error instanceof Refusal && !error.retryable) return error.message
+    if (error instanceof Refusal && !error.retryable) return notMerged(error.message)
     throw error
   }
 }
@@ -112,7 +119,7 @@ export async function feedIdentity(
   const revision = await asRevision(context, caller, write)
   const [outcome] = await transact(context, caller, [{ write: revision }], { isAtomic: true })
   const written = requireWritten(outcome!)
-  const obstacle = await resolveDuplicate(context, caller, write)
-  const warnings = written.warnings.concat(obstacle ? `nothing was merged: ${obstacle}` : [])
-  return { ...written, warnings }
+  const merge = await resolveDuplicate(context, caller, write)
+  const mergeWarnings = merge.kind === 'not merged' ? [`nothing was merged: ${merge.reason}`] : []
+  return { ...written, warnings: written.warnings.concat(mergeWarnings) }
 }

@@ -38,7 +38,7 @@ async function resolveAccount(
   parameters: readonly JsonObject[],
   side: string,
 ): Promise<string> {
-  const candidates = async (parameter: JsonObject): Promise<string[]> => {
+  const findCandidates = async (parameter: JsonObject): Promise<string[]> => {
     const { reference, identifier } = asObject(parameter['valueReference']) ?? {}
     const relative = asText(reference)?.replace(`${baseUrlOf(context)}/`, '')
     const id = /^Patient\/([^/]+)(?:\/_history\/\d+)?$/.exec(relative ?? '')?.[1]
@@ -56,12 +56,15 @@ async function resolveAccount(
   }
   const given = parameters.filter(({ name }) => (name as string).startsWith(side))
   if (given.length === 0) throw badRequest(`give ${side} or ${side}-identifier`)
-  const lists = await Promise.all(given.map(candidates))
+  const lists = await Promise.all(given.map(findCandidates))
+  // Intersect the lists by patient. Merged accounts are one patient, who is known by the survivor.
   const bySurvivor = new Map<string, string>()
   for (const account of lists[0]!) {
-    const all = await allAccountsOf(context, account)
-    if (lists.every((list) => list.some((each) => all.includes(each))))
-      bySurvivor.set(all[0]!, account)
+    const herAccounts = await allAccountsOf(context, account)
+    const fitsEveryParameter = lists.every((list) =>
+      list.some((each) => herAccounts.includes(each)),
+    )
+    if (fitsEveryParameter) bySurvivor.set(herAccounts[0]!, account)
   }
   if (bySurvivor.size !== 1) throw unprocessable(`${side} does not name exactly one patient here`)
   return [...bySurvivor.values()][0]!

@@ -14,7 +14,7 @@ import { findResources, readResource } from '../../interactions/interactions.ts'
 import type { FhirJson } from '../../json.ts'
 import type { ParsedBody } from '../parse/body.ts'
 import { Lookups } from '../shared/lookups.ts'
-import { asRefusal } from '../shared/refusals.ts'
+import { translateWriteError } from '../shared/refusals.ts'
 
 /** The most documents that one submission replaces. Each costs access decisions. */
 const REPLACED_MAX = 100
@@ -81,7 +81,7 @@ async function checkSourcePatient(
   const { names, birthDates } = personOf(patient)
   const identity = toIdentity({ names: names.map(({ text }) => text), birthDates })
   await lookups.checkIdentity(fromHex(account), identity).catch((error: unknown) => {
-    throw asRefusal(error) ?? error
+    throw translateWriteError(error) ?? error
   })
 }
 

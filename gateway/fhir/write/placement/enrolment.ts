@@ -13,7 +13,7 @@ import { enrolmentLocks, withLocks } from '../../../core/locks.ts'
 import { Refusal } from '../../../core/refusal.ts'
 import { extractIdentity, type PatientTarget, type Enrolment } from '../patients/find-patient.ts'
 import type { AdmittedRequest } from '../rules/admit.ts'
-import { catchRefusal, Refused } from '../shared/outcome.ts'
+import { catchRefusal, RefusedStep } from '../shared/outcome.ts'
 import type { WriteTargets } from '../shared/targets.ts'
 import type { Write } from '../shared/write.ts'
 import type { Placement } from './placement.ts'
@@ -27,7 +27,7 @@ export async function refuseErasedPatients(
   { context, lookups, options, writes }: AdmittedRequest,
   { patients, writesInCharts }: Placement,
   newcomers: readonly Write[],
-): Promise<Refused | undefined> {
+): Promise<RefusedStep | undefined> {
   if (!options.isImport && writes.length === 1 && isRegistration(newcomers[0]!)) return undefined
   const refusals = new Map<Write, Refusal>()
   for (const patient of newcomers) {
@@ -46,7 +46,7 @@ export async function refuseErasedPatients(
     const refusal = new Refusal(410, 'GATEWAY_RECORD_CLOSED', `${ERASED_PERSON}; ${advice}`)
     for (const write of [patient, ...herWrites()]) refusals.set(write, refusal)
   }
-  return Refused.ifAny(refusals)
+  return RefusedStep.ifAny(refusals)
 }
 
 /** Makes an account for a Patient, unless another request has just made one. */
@@ -70,7 +70,7 @@ export async function recordIdentities(
   { context, lookups }: AdmittedRequest,
   { pending, patients }: Placement,
   targets: WriteTargets,
-): Promise<Refused | undefined> {
+): Promise<RefusedStep | undefined> {
   const { client, door: custodian } = context.institution
   const refusals = new Map<Write, Refusal>()
   for (const write of pending.filter((each) => patients.has(each))) {
@@ -86,5 +86,5 @@ export async function recordIdentities(
     const claimed = await catchRefusal(() => retry(client, claim))
     if (claimed instanceof Refusal) refusals.set(write, claimed)
   }
-  return Refused.ifAny(refusals)
+  return RefusedStep.ifAny(refusals)
 }

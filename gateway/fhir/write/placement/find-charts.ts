@@ -8,7 +8,7 @@ import { PROVIDER_TYPES } from '../../../../interop/labels/elements.ts'
 import { Refusal } from '../../../core/refusal.ts'
 import type { BundleReferences } from '../shared/bundle-references.ts'
 import type { Lookups } from '../shared/lookups.ts'
-import { catchRefusal, type Refusals } from '../shared/outcome.ts'
+import { catchRefusal, type RefusalsByWrite } from '../shared/outcome.ts'
 import { noPatient, unknownPatient } from '../shared/refusals.ts'
 import type { UnfiledPlaces, PlacedWrite } from '../shared/targets.ts'
 import { linksIn, type Write } from '../shared/write.ts'
@@ -24,11 +24,11 @@ export interface ChartFinderParts {
   /** Whether a practitioner or the like is at level U. A labelled one stays with its patient. */
   readonly isUnlabelled: (write: Write) => boolean
   /** Whether a write without a chart may go to the catalogue or the uploads. */
-  readonly mayStandAlone: (write: Write, refusals: Refusals) => boolean
+  readonly mayStandAlone: (write: Write, refusals: RefusalsByWrite) => boolean
   /** Returns the write in the right one of its patient's merged accounts. */
   readonly moveAfterMerge: (placed: PlacedWrite) => Promise<PlacedWrite>
   /** The writes of the request that have been refused so far. */
-  readonly refusals: Refusals
+  readonly refusals: RefusalsByWrite
   readonly unfiledPlaces: UnfiledPlaces
 }
 
@@ -36,7 +36,7 @@ export interface FoundCharts {
   /** One for each write, in order. */
   readonly placed: readonly PlacedWrite[]
   /** The earlier refusals, and those of the writes that fit no chart. */
-  readonly refusals: Refusals
+  readonly refusals: RefusalsByWrite
 }
 
 /** Places each write by the patient whom it names, or else by the writes that it is linked with. */
@@ -128,7 +128,7 @@ async function resolvePatients(
 }
 
 /** Throws if a cited entry of the request was refused. */
-function requireCitable(cited: Write, refusals: Refusals): void {
+function requireCitable(cited: Write, refusals: RefusalsByWrite): void {
   const refusal = refusals.get(cited)
   // A practitioner's details do not decide the label of a resource that names them.
   if (refusal === undefined || PROVIDER_TYPES.has(cited.type)) return

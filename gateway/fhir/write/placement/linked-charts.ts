@@ -8,7 +8,7 @@ import { fitsDisplay, personOf } from '../../../../interop/fhir/person.ts'
 import { SUBJECT_FIELDS } from '../../../../interop/fhir/subjects.ts'
 import { PROVIDER_TYPES, SHARED_TYPES } from '../../../../interop/labels/elements.ts'
 import type { Refusal } from '../../../core/refusal.ts'
-import type { Refusals } from '../shared/outcome.ts'
+import type { RefusalsByWrite } from '../shared/outcome.ts'
 import { noPatient } from '../shared/refusals.ts'
 import type { PlacedWrite } from '../shared/targets.ts'
 import type { Write } from '../shared/write.ts'
@@ -127,7 +127,7 @@ class CitationGraph {
       charts.add(this.#parts.institutionChart)
   }
 
-  #findRefusals(): Refusals {
+  #findRefusals(): RefusalsByWrite {
     const refusals = new Map(this.#parts.refusals)
     const cited = new Set([...this.#citations.values()].flat())
     const patients = this.#all.filter(({ write }) => write.type === 'Patient')

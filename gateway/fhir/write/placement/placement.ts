@@ -9,7 +9,7 @@ import { isLedgerId } from '../../ids.ts'
 import { mayBeInCatalogue } from '../../unfiled.ts'
 import { provisionalAccounts, type Patients } from '../patients/find-patient.ts'
 import type { AdmittedRequest } from '../rules/admit.ts'
-import { mergeRefusals, Refused, type Refusals } from '../shared/outcome.ts'
+import { mergeRefusals, RefusedStep, type RefusalsByWrite } from '../shared/outcome.ts'
 import { noPatient } from '../shared/refusals.ts'
 import type { PlacedWrite, UnfiledPlaces } from '../shared/targets.ts'
 import { linksIn, type Write } from '../shared/write.ts'
@@ -29,7 +29,7 @@ export interface Placement {
 /** What the earlier steps have found. */
 interface Known {
   readonly patients: Patients
-  readonly refusals: Refusals
+  readonly refusals: RefusalsByWrite
   readonly unfiledPlaces: UnfiledPlaces
 }
 
@@ -41,7 +41,7 @@ export async function placeWrites(
   request: AdmittedRequest,
   pending: readonly Write[],
   known: Known,
-): Promise<{ readonly placed: readonly PlacedWrite[]; readonly outcome: Placement | Refused }> {
+): Promise<{ readonly placed: readonly PlacedWrite[]; readonly outcome: Placement | RefusedStep }> {
   const { patients } = known
   const parts = chartFinderParts(request, known)
   const found = await findCharts(
@@ -59,7 +59,7 @@ export async function placeWrites(
   const ofOtherPatients = await refuseOtherPatients(request, patients, writesInCharts)
   const refusals = mergeRefusals([found.refusals, ofOtherPatients])
   if (pending.some((write) => refusals.has(write)))
-    return { placed, outcome: new Refused(refusals) }
+    return { placed, outcome: new RefusedStep(refusals) }
 
   const isStandalone = (each: PlacedWrite): boolean => {
     if (each.write.isCopy) return false
@@ -171,7 +171,7 @@ async function refuseOtherPatients(
   { options, writes, lookups, institutionChart }: AdmittedRequest,
   patients: Patients,
   writesInCharts: readonly PlacedWrite[],
-): Promise<Refusals> {
+): Promise<RefusalsByWrite> {
   const refusals = new Map<Write, Refusal>()
   if (!options.isDocument || writesInCharts.length === 0) return refusals
   const { account, isProvisional } = patients.get(writes[0]!)!

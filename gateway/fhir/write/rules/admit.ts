@@ -1,4 +1,4 @@
-/** The first step of `transact`: completes a request's writes, and applies the rules for its writer. */
+/** Step 2 in transact.ts: completes a request's writes, and applies the rules for its writer. */
 import { toHex } from '../../../../primitives/bytes.ts'
 import type { Caller } from '../../../auth/caller.ts'
 import type { GatewayContext } from '../../../core/context.ts'
@@ -7,7 +7,7 @@ import { baseUrlOf } from '../../http.ts'
 import type { UnfiledPlace } from '../../unfiled.ts'
 import { BundleReferences } from '../shared/bundle-references.ts'
 import { Lookups } from '../shared/lookups.ts'
-import type { Refusals } from '../shared/outcome.ts'
+import type { RefusalsByWrite } from '../shared/outcome.ts'
 import type { UnfiledPlaces } from '../shared/targets.ts'
 import type { ParsedWrite, Write } from '../shared/write.ts'
 import { findPersonalDevices } from './devices.ts'
@@ -48,7 +48,7 @@ export interface AdmittedRequest {
 
 export interface Admission {
   readonly request: AdmittedRequest
-  readonly refusals: Refusals
+  readonly refusals: RefusalsByWrite
   readonly unfiledPlaces: UnfiledPlaces
 }
 

@@ -7,6 +7,10 @@
  * 2. `checkTargets` runs under the charts' locks. However a write has found its record, that record
  *    must be new or the application's own.
  * 3. `chargeQuota` charges a patient for the versions that are about to be stored.
+ *
+ * The marks are what the gateway adds to a resource to show which application wrote it
+ * (shared/app-marks.ts). A target's `place` is its record in the chart, which has version 0 if it
+ * is new.
  */
 import { requestChart } from '../../../../client/actions/request-chart.ts'
 import { latestVersion } from '../../../../institution/charts/stored-chart.ts'
@@ -32,8 +36,8 @@ import {
   checkEach,
   mergeRefusals,
   refuseAll,
-  Refused,
-  type Refusals,
+  RefusedStep,
+  type RefusalsByWrite,
 } from '../shared/outcome.ts'
 import { noPatient, recordClosed } from '../shared/refusals.ts'
 import type { WriteTarget, WriteTargets } from '../shared/targets.ts'
@@ -88,24 +92,25 @@ export class ApplicationRules implements WriteRules {
       if (result instanceof Refusal) refused.add(write)
       admitted.push(result instanceof Refusal ? { write, refusal: result } : { write: result })
     }
-    // The body and its files can take minutes, in which she may have stopped the application.
+    // The body and its files can take minutes, in which she may have stopped the application. So
+    // check its approval again.
     if (!(await this.#author.isStillApproved()))
       throw unauthenticated('the approval of this application has ended')
     return admitted
   }
 
-  async checkTargets(targets: WriteTargets): Promise<Refused | undefined> {
+  async checkTargets(targets: WriteTargets): Promise<RefusedStep | undefined> {
     const { refusals } = await checkEach([...targets.keys()], async (write) => {
       for (const target of targets.get(write)!) await this.#checkTarget(write, target)
     })
-    return Refused.ifAny(refusals)
+    return RefusedStep.ifAny(refusals)
   }
 
-  async chargeQuota(changed: readonly NewVersion[]): Promise<Refused | undefined> {
+  async chargeQuota(changed: readonly NewVersion[]): Promise<RefusedStep | undefined> {
     if (!this.#author.isPatient) return undefined
     const limits = this.#parts.context.service(ApplicationLimits)
     const uncounted = changed.filter(({ target }) => !this.#counted.has(target.placed.write))
-    const refusals: Refusals[] = []
+    const refusals: RefusalsByWrite[] = []
     for (const [account, list] of groupBy(uncounted, ({ target }) => target.chart.account)) {
       const writes = list.map(({ target }) => target.placed.write)
       const sizes = list.map(({ resource }) => resource.bytes.length)
@@ -113,15 +118,17 @@ export class ApplicationRules implements WriteRules {
       if (charged instanceof Refusal) refusals.push(refuseAll(writes, charged))
       for (const write of writes) this.#counted.add(write)
     }
-    return Refused.ifAny(mergeRefusals(refusals))
+    return RefusedStep.ifAny(mergeRefusals(refusals))
   }
 
   async #checkTarget(write: Write, { chart, place, id, keepsStored }: WriteTarget): Promise<void> {
     if (!write.allowedAccounts?.includes(chart.account)) throw notItsPatient()
     if (latestVersion(place) === 0) return this.#requireScope(write.resource, 'c')
     if (!isOwn(this.#author, chart, place)) throw notOwn()
-    // The hospital may have withdrawn it, and a new version would bring it back.
+    // The hospital may have withdrawn it, and a new version would bring it back, so that is
+    // refused.
     if (place.packed.at(-1)!.state !== 'live') throw recordClosed('withdrawn')
+    // Under a scope with a query, both the new and the stored version must match that query.
     if (keepsStored || !this.#scopes.asReading('u').limitsOn(write.type, 'r')) return
     await this.#requireScope(write.resource, 'u')
     const before = await this.#read(write.type, id)
@@ -153,7 +160,8 @@ export class ApplicationRules implements WriteRules {
     const resource = author.isPatient
       ? marked
       : await attributeToWriter(marked, this.#writer, context.config.orders)
-    // A bundle that is sent again is known by its UUIDs, which must name nobody else's records.
+    // A bundle that is sent again is known by its UUIDs. They must name nobody else's records, so
+    // each is replaced with one derived from this application and person.
     const given = uuidOf(write)
     const uuid = given && toHex(context.secret(`entry ${author.client} ${author.account} ${given}`))
     const admitted = { ...write, resource, uuid, allowedAccounts: accounts }

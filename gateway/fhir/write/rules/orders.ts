@@ -62,7 +62,8 @@ const ACTIONS: Readonly<Record<OrderKind, string>> = {
 function classifyOrder(json: Json): OrderKind | 'other' | undefined {
   const type = textAt(json, 'resourceType')
   const isRequest = type === 'MedicationRequest' || SERVICE_TYPE.test(type)
-  // The summary shows neither as in force. It does list a request whose intent is `plan`.
+  // The emergency summary shows neither a proposal nor a draft as in force, so any role may write
+  // them. It does list a request whose intent is `plan`.
   if (isRequest && (json['intent'] === 'proposal' || json['status'] === 'draft')) return 'other'
   if (type === 'MedicationRequest') return 'medicines'
   if (emergencyKindOf(json) === 'code-status' && !saysOnlyWhetherDirectiveExists(json))
@@ -104,7 +105,8 @@ async function namesWriter(
     return followsRole && namesWriter(provider['practitioner'], root, writer, false)
   if (provider?.['resourceType'] !== 'Practitioner') return false
   const names = valuesAt(provider, 'name').map(nameWords)
-  // The hospital's entry may list her former names. A contained one is only the caller's word.
+  // The hospital's entry may list her former names, so one name must fit. A contained one is only
+  // the caller's word, so all must.
   return names.some(isHerName) && (contained === undefined || names.every(isHerName))
 }
 
@@ -159,7 +161,8 @@ export function kindsReplaced(type: string, { json, isInSummary }: Replaced): Or
     .map(classifyOrder)
     .filter((kind) => kind !== undefined && kind !== 'other')
   if (kinds.length > 0 || (json && unconfirmedWriter(json) === undefined)) return kinds
-  // It is unknown, or it may be an order that an earlier update has turned into something else.
+  // The version is unreadable, or may be an order that an unconfirmed update has turned into
+  // something else. So assume the kind of order that its type can be.
   if (type === 'MedicationRequest') return ['medicines']
   if (SERVICE_TYPE.test(type)) return [isInSummary ? 'codeStatus' : 'services']
   return type !== 'Task' && (json || isInSummary) ? ['codeStatus'] : []

@@ -14,7 +14,7 @@ import { readVersion } from '../../interactions/instance.ts'
 import { dropsOrderMark, isAddedByPatient, markAsRelayed } from '../shared/app-marks.ts'
 import type { BundleReferences } from '../shared/bundle-references.ts'
 import type { Lookups } from '../shared/lookups.ts'
-import { catchRefusal, checkEach, Refused } from '../shared/outcome.ts'
+import { catchRefusal, checkEach, RefusedStep } from '../shared/outcome.ts'
 import type { WriteTarget, WriteTargets } from '../shared/targets.ts'
 import type { ParsedWrite, Write } from '../shared/write.ts'
 import { refusePlaceholders } from './app-content.ts'
@@ -44,9 +44,9 @@ export interface WriteRules {
    */
   checkReplaced?(write: Write, targets: readonly WriteTarget[]): Promise<JsonObject | undefined>
   /** Checks under the charts' locks that the writer may change the records that were found. */
-  checkTargets(targets: WriteTargets): Promise<Refused | undefined>
+  checkTargets(targets: WriteTargets): Promise<RefusedStep | undefined>
   /** Counts the versions that are about to be stored against the writer's quota. */
-  chargeQuota?(changed: readonly NewVersion[]): Promise<Refused | undefined>
+  chargeQuota?(changed: readonly NewVersion[]): Promise<RefusedStep | undefined>
 }
 
 export interface RuleParts {
@@ -115,7 +115,7 @@ class HospitalRules implements WriteRules {
     return attributeToWriter(unattributed, this.#writer, context.config.orders, replaced)
   }
 
-  async checkTargets(targets: WriteTargets): Promise<Refused | undefined> {
+  async checkTargets(targets: WriteTargets): Promise<RefusedStep | undefined> {
     const { refusals } = await checkEach([...targets.keys()], (write) => {
       for (const { chart, place, attributed, keepsStored } of targets.get(write)!) {
         if (keepsStored) continue
@@ -128,7 +128,7 @@ class HospitalRules implements WriteRules {
           )
       }
     })
-    return Refused.ifAny(refusals)
+    return RefusedStep.ifAny(refusals)
   }
 
   async #admitFromClinician(write: Write): Promise<Write> {

@@ -47,7 +47,7 @@ interface MatchOptions {
   readonly chart?: OpenChart
   /** The only candidates. */
   readonly among?: readonly Served[]
-  /** An earlier answer in this request is good enough. */
+  /** The condition is that of a reference, so an earlier answer in this request is good enough. */
   readonly isRepeated?: boolean
   /** It is for a patch or a deletion. The hospital then finds an application's record, if no other matches. */
   readonly createsNothing?: boolean
@@ -147,7 +147,7 @@ export class Lookups {
       const { client, door: custodian } = this.#context.institution
       const id = (await this.alias('Patient', name)) ?? name
       if (!isLedgerId(id) || id === toHex(client.signer().id)) return undefined
-      // The write will need the accounts, and need not wait for them then.
+      // The write will need the merged accounts, so their lookup starts now too.
       const [tagKey] = await Promise.all([
         retry(
           client,
@@ -220,9 +220,10 @@ export class Lookups {
   ): Promise<string | undefined> {
     const reading = await this.reading('s')
     requireScope(reading.caller, type, 's')
-    const parameters = new URLSearchParams(query)
-    // A search ignores these, so the condition would match more than its sender meant.
-    const hasIgnored = [...parameters].some(
+    const searchParams = new URLSearchParams(query)
+    // A search ignores empty values and result parameters, so the condition would match more than
+    // its sender meant. They are refused, as is any name with `_` but `_id` and `_lastUpdated`.
+    const hasIgnored = [...searchParams].some(
       ([name, value]) => value === '' || /^_(?!id$|lastUpdated$)/.test(name),
     )
     if (hasIgnored) throw badRequest('a condition takes only search parameters, each with a value')
@@ -231,36 +232,48 @@ export class Lookups {
     return this.#once(`match ${options.chart?.account} ${type}?${query}`, search)
   }
 
+  /**
+   * Runs a condition, and narrows its matches to those in the chart that this caller may match.
+   * Returns the id of the only one, and throws if there are several.
+   */
   async #search(
     reading: RequestReading,
     type: string,
     query: string,
     { chart, among, isRepeated, createsNothing }: MatchOptions,
   ): Promise<string | undefined> {
-    const parameters = new URLSearchParams(query)
+    const searchParams = new URLSearchParams(query)
     if (chart !== undefined && isEmpty(chart)) return undefined
-    if (chart?.isInstitutionChart === false) parameters.append('patient', chart.account)
-    // A scan would miss an application's own records that it cannot read.
+    if (chart?.isInstitutionChart === false) searchParams.append('patient', chart.account)
+    // A scan would miss an application's own records that it cannot read, so applications get none.
     const scans = createsNothing && !this.#caller.grant.author ? this.#scans : undefined
     const options = { isLocal: true, scans, listsCharts: this.#matches >= PROPOSED_MATCHES_MAX }
-    const known = await parametersOf(type)
-    const parsed = parseQuery(type, parameters, known)
+    const parameters = await parametersOf(type)
+    const parsed = parseQuery(type, searchParams, parameters)
     const found = among
-      ? await keepMatches(reading, among, parsed, known)
-      : await findMatches(reading, parsed, known, options)
+      ? await keepMatches(reading, among, parsed, parameters)
+      : await findMatches(reading, parsed, parameters, options)
     // A record that did not open must not count as absent.
     reading.requireSettled()
     if (chart?.isInstitutionChart === false) this.#matches += found.length
-    // A reference may lead into a merged account. A write has gone to its match already.
+    // A reference may lead into a merged account, so those count for it. A write has been placed in
+    // the chart of its match already, so only that chart counts.
     let accounts = chart && [chart.account]
     if (isRepeated && chart?.isInstitutionChart === false)
       accounts = await this.accounts(chart.account)
-    const all = found.filter(({ subject }) => accounts?.includes(toHex(subject)) ?? true)
-    // A patch or a deletion would reach only one of a provider's records.
-    const distinct = createsNothing ? all : withoutTwins(parsed, all)
-    const own = distinct.filter((each) => this.#mayMatch(each))
-    const takesAny = parameters.has('_id') || (createsNothing && !this.#caller.grant.author)
-    const readable = (own.length === 0 && takesAny ? all : own).map(({ id }) => id)
+    const inChart = found.filter(({ subject }) => accounts?.includes(toHex(subject)) ?? true)
+    // Duplicates of one provider count as one match, except for a patch or a deletion, which would
+    // reach only one of them.
+    const distinct = createsNothing ? inChart : withoutTwins(parsed, inChart)
+    const eligible = distinct.filter((each) => this.#mayMatch(each))
+    // If `#mayMatch` leaves nothing, it is waived for a condition by id, and for the hospital's
+    // patch or deletion.
+    const mayFallBackOnAll =
+      searchParams.has('_id') || (createsNothing && !this.#caller.grant.author)
+    const readable = (eligible.length === 0 && mayFallBackOnAll ? inChart : eligible).map(
+      ({ id }) => id,
+    )
+    // An application also finds its own records that it cannot read, by their tags.
     const tagged = new Set(await findOwnMatches(this.#caller, this, parsed, chart))
     const [match, other] = [...readable.filter((id) => !tagged.has(id)), ...tagged]
     if (other !== undefined) throw severalMatches()

@@ -26,7 +26,7 @@ import type { Caller } from '../../../auth/caller.ts'
 import type { GatewayContext } from '../../../core/context.ts'
 import { Refusal } from '../../../core/refusal.ts'
 import type { Store } from '../../../core/store.ts'
-import { asRefusal } from './refusals.ts'
+import { translateWriteError } from './refusals.ts'
 
 export const MISMATCHES_MAX = 5
 /** As long as an invitation can last. */
@@ -88,7 +88,9 @@ export async function resolveFor(
         return countMismatch(context, callerAccount, account, claim, async () => differs)
       },
     })
-    return 'doubt' in result ? { ...result, refusal: asRefusal(errorOf(result.doubt))! } : result
+    return 'doubt' in result
+      ? { ...result, refusal: translateWriteError(errorOf(result.doubt))! }
+      : result
   } catch (error) {
     if (!(error instanceof Refusal)) throw error
     return { ...doubted('limit', compared), refusal: error }

@@ -1,26 +1,27 @@
 /**
  * How the steps of a write report a refusal.
  *
- * A function that checks one write throws a `Refusal`. A step that checks all writes of a request
- * collects those, and returns `Refused` in place of its result.
+ * A `Refusal` is an error with the HTTP status and message for the caller. A function that checks
+ * one write throws it. A step that checks all writes of a request collects those in a
+ * `RefusalsByWrite`, and returns a `RefusedStep` in place of its result.
  */
 import { forEachBounded } from '../../../../primitives/bounded.ts'
 import { Refusal } from '../../../core/refusal.ts'
-import { asRefusal } from './refusals.ts'
+import { translateWriteError } from './refusals.ts'
 import type { Write } from './write.ts'
 
-export type Refusals = ReadonlyMap<Write, Refusal>
+export type RefusalsByWrite = ReadonlyMap<Write, Refusal>
 
 /** The outcome of a step that has refused at least one write. */
-export class Refused {
-  readonly refusals: Refusals
+export class RefusedStep {
+  readonly refusals: RefusalsByWrite
 
-  constructor(refusals: Refusals) {
+  constructor(refusals: RefusalsByWrite) {
     this.refusals = refusals
   }
 
-  static ifAny(refusals: Refusals): Refused | undefined {
-    return refusals.size > 0 ? new Refused(refusals) : undefined
+  static ifAny(refusals: RefusalsByWrite): RefusedStep | undefined {
+    return refusals.size > 0 ? new RefusedStep(refusals) : undefined
   }
 }
 
@@ -29,7 +30,7 @@ export async function catchRefusal<T>(check: () => T | Promise<T>): Promise<T | 
   try {
     return await check()
   } catch (error) {
-    const refusal = asRefusal(error)
+    const refusal = translateWriteError(error)
     if (refusal === undefined) throw error
     return refusal
   }
@@ -38,7 +39,7 @@ export async function catchRefusal<T>(check: () => T | Promise<T>): Promise<T | 
 /** The result of each write that passed a check, and the refusal of each other write. */
 export interface CheckResults<T> {
   readonly passed: ReadonlyMap<Write, T>
-  readonly refusals: Refusals
+  readonly refusals: RefusalsByWrite
 }
 
 /** Runs a check on each write, `atOnce` at a time. A refusal does not stop the other checks. */
@@ -57,11 +58,11 @@ export async function checkEach<T>(
   return { passed, refusals }
 }
 
-export const refuseAll = (writes: readonly Write[], refusal: Refusal): Refusals =>
+export const refuseAll = (writes: readonly Write[], refusal: Refusal): RefusalsByWrite =>
   new Map(writes.map((write) => [write, refusal]))
 
 /** Joins several sets of refusals. A write that is in more than one keeps its first refusal. */
-export function mergeRefusals(sets: readonly Refusals[]): Refusals {
+export function mergeRefusals(sets: readonly RefusalsByWrite[]): RefusalsByWrite {
   const merged = new Map<Write, Refusal>()
   for (const refusals of sets) {
     for (const [write, refusal] of refusals) if (!merged.has(write)) merged.set(write, refusal)

@@ -48,9 +48,10 @@ export const notWritable = (message: string): Refusal =>
 const CALLER_FAULT = /^(?:FHIR_|CCDA_|HL7|IMPORT_CHART_FULL$|IMPORT_RESOURCE_TOO_LARGE$)/
 
 /**
- * Turns an error into the refusal to send. Returns undefined if it is not the caller's to correct.
+ * Translates an error that the caller of a write can correct, and passes a `Refusal` through.
+ * Returns undefined for any other error, which is left to the gateway's general `refusalOf`.
  */
-export function asRefusal(error: unknown): Refusal | undefined {
+export function translateWriteError(error: unknown): Refusal | undefined {
   if (error instanceof Refusal) return error
   if (!(error instanceof SteleError)) return undefined
   const { code, message, details } = error

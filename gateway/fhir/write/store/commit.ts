@@ -85,20 +85,21 @@ export class Committer {
     const changing = byChart
       .filter(({ changed }) => changed.length > 0)
       .map(({ chart, changed }) => ({ account: chart.account, resources: changed, by }))
-    const hasSteps = changing.length > 1 || changes.some(({ mayBeSplit }) => mayBeSplit)
+    const hasSeveralSteps = changing.length > 1 || changes.some(({ mayBeSplit }) => mayBeSplit)
     const storeAll = (): Promise<void> =>
       forEachBounded(byChart, CHARTS_AT_ONCE, async ({ chart, parts, resources, changed }) => {
-        // A repeated request also finishes what follows a patient's packs, such as relabelling.
+        // A patient's chart is imported even if nothing changes, so that a repeated request
+        // finishes what follows the packs, such as relabelling.
         if (changed.length > 0 || (resources.length > 0 && !chart.isInstitutionChart))
           await this.#store(chart, { resources }).catch(async (error: unknown) => {
-            const mayStartAgain = changed.length > 0 && !hasSteps
+            const mayStartAgain = changed.length > 0 && !hasSeveralSteps
             if (!(error instanceof Overtaken) || mayStartAgain) throw error
             for (const part of parts) await this.#completeOvertaken(part)
           })
         for (const part of parts) await this.#addUnreported(chart, part.changed)
         release(chartLock(chart.account))
       })
-    if (hasSteps) await this.#context.service(Journal).cover(changing, storeAll)
+    if (hasSeveralSteps) await this.#context.service(Journal).cover(changing, storeAll)
     else await storeAll()
     return { versions: this.#versions, replaced: this.#replaced }
   }
@@ -187,7 +188,7 @@ export async function replay(context: GatewayContext, change: ChartChange): Prom
   await context.locks
     .run(chartLock(change.account), () => new Committer(context).complete(change, () => false))
     .catch((error: unknown) => {
-      // The patient has been erased since.
+      // The patient has been erased since, so there is nothing left to finish.
       if (errorCode(error) !== 'GATEWAY_NO_PATIENT') throw error
     })
   await flushIndex(context.institution.door)

@@ -8,7 +8,7 @@ import { badRequest } from '../../../core/refusal.ts'
 import { noteDeletion } from '../../deletions.ts'
 import { Unfiled } from '../../unfiled.ts'
 import { OpenCharts } from '../shared/chart.ts'
-import { checkEach, Refused } from '../shared/outcome.ts'
+import { checkEach, RefusedStep } from '../shared/outcome.ts'
 import { staleVersion } from '../shared/refusals.ts'
 import { allTargets, type WriteTargets } from '../shared/targets.ts'
 import type { Write, Deleted } from '../shared/write.ts'
@@ -21,7 +21,7 @@ export async function checkDeletions(
   { institution }: GatewayContext,
   writes: readonly Write[],
   targets: WriteTargets,
-): Promise<Refused | undefined> {
+): Promise<RefusedStep | undefined> {
   const deletions = writes.filter(({ deletes }) => deletes?.served)
   if (deletions.length === 0) return undefined
   const charts = new OpenCharts(institution)
@@ -29,7 +29,7 @@ export async function checkDeletions(
   const { refusals } = await checkEach(deletions, ({ deletes }) =>
     checkWithdrawal(charts, deletes!.served!, written),
   )
-  return Refused.ifAny(refusals)
+  return RefusedStep.ifAny(refusals)
 }
 
 async function checkWithdrawal(
