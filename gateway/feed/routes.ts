@@ -158,6 +158,7 @@ const personOf = ({ names, birthDates, identifiers }: HeldPerson): HeldPerson =>
 function identifyingText(message: Uint8Array): string {
   if (!looksLikeHl7v2(message)) return ''
   const text = new TextDecoder(detectCharset(message, '').charset).decode(message)
+  // A segment is a line that starts with a name of three characters and the field separator.
   return (text.match(/(?<=^\v?)[A-Z][A-Z0-9]{2}[^\w\s].*/gm) ?? [])
     .map((line) => (/^(?:MSH|EVN|PID|MRG|NK1)/.test(line) ? line : `${line.slice(0, 4)}…`))
     .join('\n')

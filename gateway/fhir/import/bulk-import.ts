@@ -28,7 +28,7 @@ export async function bulkImport(
 ): Promise<FastifyReply> {
   const receivedMs = context.institution.client.nowMs()
   const caller = await authenticate(context, request)
-  // Otherwise a client that only reads could fill the disk with lines that are all refused.
+  // Refuse a client that only reads now, or it could fill the disk with lines that are all refused.
   if (!mayWriteSomething(caller)) throw forbidden('the token has no scope to write a record')
   const jobs = context.service(ImportJobs)
   const owner = caller.grant.profile.id
@@ -69,7 +69,8 @@ export async function resumeImport(
   job.progress = SORTING
   const caller = await throughOutage(() => callerOf(context, grant), signal)
   if (!mayWriteSomething(caller)) throw forbidden('the client has lost its scopes to write records')
-  // In data that has gone back in time, a job may run that has long ended or been cancelled.
+  // If the gateway's data was restored from an older copy, this job may have long ended or been
+  // cancelled, so it does not resume.
   const position = context.service(Position)
   await throughOutage(() => position.require(), signal)
   if ((position.wentBackMs ?? 0) > job.receivedMs) throw interrupted()
@@ -109,7 +110,8 @@ async function store(
     const key = JSON.stringify([caller.grant.profile.id, caller.grant.scope, size])
     const isResumable = job !== undefined || size.lines >= RESUMED_LINES_MIN
     const found = { key, saved: isResumable ? await checkpoints.get(key) : undefined }
-    // A resumed job passes over its own checkpoints, which lack the issues that its journal has.
+    // A job keeps the checkpoint that it found at its first start. After a restart it ignores its
+    // own later ones, which lack the issues that its journal has.
     if (job) job.earlier ??= found
     const earlier = job?.earlier ?? found
     const report = await run.store(size, {

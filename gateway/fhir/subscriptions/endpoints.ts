@@ -7,6 +7,7 @@ import { Refusal } from '../../core/refusal.ts'
 const ANY_LOOPBACK = 'loopback'
 const URL_LENGTH_MAX = 2048
 const HEADERS_MAX = 16
+/** `Name: value`, with an HTTP token as the name and printable ASCII as the value. */
 const HEADER = /^([\w!#$%&'*+.^`|~-]{1,100}):[ \t]*([!-~][ -~]{0,4095})$/
 /** The headers that would change where a request goes, or how it is read. */
 const RESERVED =
@@ -22,7 +23,8 @@ export const invalidSubscription = (message: string): Refusal =>
 function safeUrl(text: string): URL | undefined {
   const url = text.length > URL_LENGTH_MAX || text.includes('#') ? null : URL.parse(text)
   if (url === null || url.username !== '' || url.password !== '') return undefined
-  // A receiver that decodes these before it routes could be led out of the allowed prefix.
+  // Refuse an escaped `/`, `\`, `.` or `%`, and `..;`. A receiver that decodes these before it
+  // routes could be led out of the allowed prefix.
   if (/%(?:2f|5c|2e|25)|\.\.;/i.test(url.pathname)) return undefined
   const isSafe = url.protocol === 'https:' || (url.protocol === 'http:' && isLoopback(url.hostname))
   return isSafe ? url : undefined

@@ -101,10 +101,10 @@ export async function authorize(
     throw invalidSubscription("criteria must be about patients' records, not the directory")
   requireScope(caller, query.type, 'r')
   if (query.patientIdentifiers.length > 0) requireScope(caller, 'Patient', 's')
-  const own = query.filters.filter(
+  const idFilters = query.filters.filter(
     ({ parameter, modifier }) => query.type === 'Patient' && parameter.name === '_id' && !modifier,
   )
-  const patients = [...query.patients, ...own.map(({ values }) => values)].map((values) =>
+  const patients = [...query.patients, ...idFilters.map(({ values }) => values)].map((values) =>
     values.map((each) => each.replace(`${config.fhir!.url}/fhir/`, '').replace(/^Patient\//, '')),
   )
   if (patients.flat().length > SEARCH_LIMITS.placesMax || !patients.flat().every(isFhirId))

@@ -57,7 +57,8 @@ export function planLocks(
   if (standalone.length > 0) accounts.add(institutionChart)
   const isSingle =
     pending.length === 1 && writesInCharts.length === 1 && !writesInCharts[0]!.unfiled
-  // Patients and providers are found by their identifiers, so each must see the one before.
+  // Patients and providers are found by their identifiers, so each must see the one before, and
+  // joins no group.
   const mayJoinGroup = isSingle && patients.size === 0 && !accounts.has(institutionChart)
   const position = pending[0]!.condition === undefined ? 'anywhere' : 'first'
   return { accounts: [...accounts], groupPosition: mayJoinGroup ? position : undefined }
@@ -109,7 +110,8 @@ export class ChartWriteQueue {
       onLocked?.()
       const isAlone = group.length === 1
       for (let left = group; left.length > 0;) {
-        // One request's early read may be older than the start of another.
+        // One request's early read of the log may be older than the start of another, so a group
+        // reads anew.
         const charts = new OpenCharts(institution, isAlone ? logs : undefined)
         const { ready, later } = await checkAll(left, charts)
         const mayRelease = isAlone && ready[0]?.checked.afterCommit === undefined
@@ -130,7 +132,8 @@ export class ChartWriteQueue {
     } catch (error) {
       // Only a single write can still be refused. Of any other request, a part may be stored.
       const refusal = groupPosition === undefined ? undefined : translateCommitError(error)
-      // The fault may be one write's. Each keeps its record id, so none is stored twice.
+      // The fault may be one write's, so each is committed alone. Each keeps its record id, so none
+      // is stored twice.
       if (refusal !== undefined && all.length > 1)
         for (const each of all) await this.#commit([each], committer, KEEP_LOCKS)
       else for (const { reject } of all) reject(refusal ?? error)
@@ -145,7 +148,7 @@ const translateCommitError = (error: unknown): Refusal | undefined =>
   resultOf(error) === 'COLLECTION_REFUSED' ? notCollected() : translateWriteError(error)
 
 /**
- * Checks a group, and settles the requests that fail. A second write to one record is left for
+ * Checks a group, and answers the requests that fail. A second write to one record is left for
  * `later`.
  */
 async function checkAll(

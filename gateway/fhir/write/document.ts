@@ -52,6 +52,8 @@ export async function fileDocument(
   const parsed = await parseEntries(caller, body, bundle, warnings.add).catch((error: unknown) => {
     throw translateWriteError(error) ?? error
   })
+  // A missing scope stops the whole document, as does an unreadable entry that the others depend
+  // on. Any other refusal leaves out only its entry.
   const fatal = parsed.find(
     ({ refusal }) => refusal?.status === 403 || refusal?.code === 'FHIR_BAD_ENTRY',
   )
@@ -152,11 +154,13 @@ async function parseEntries(
   const entries: Entry[] = []
   const taken = new Set<string>()
   for (const { resourceType, bytes, entry, bundle, fullUrl = '' } of resources) {
+    // An entry is recognized again by its `fullUrl`, if that is a UUID or a web address and is not
+    // repeated. Any other is named by the document's digest and its position.
     const hasLastingUrl =
       !taken.has(fullUrl) && (UUID_URN.test(fullUrl) || /^https?:/.test(fullUrl))
     taken.add(fullUrl)
     const name = hasLastingUrl ? fullUrl : `${digest} ${entries.length}`
-    // Two senders may both call their server localhost.
+    // Two senders may both call their server localhost, so a URL counts only for its caller.
     const scoped = hasLastingUrl ? JSON.stringify([caller.grant.profile.id, name]) : name
     const uuid = UUID_URN.test(name) ? undefined : uuidFrom(Buffer.from(scoped))
     const toWrite = (url: string, resource: JsonObject): ParsedWrite => {

@@ -1,4 +1,9 @@
-/** Drafts the new version of each write: the resource with the server's id, time and references. */
+/**
+ * Drafts the new version of each write: the resource with the server's id, time and references.
+ *
+ * A target is a write's record in one chart. A level is a confidentiality, which passes from a
+ * record to those that cite it.
+ */
 import { lateAmong } from '../../../../institution/ingest/store-fhir.ts'
 import { forEachBounded } from '../../../../primitives/bounded.ts'
 import { toHex } from '../../../../primitives/bytes.ts'
@@ -113,6 +118,10 @@ export function keepStored(
   return { targets, drafts, warnings }
 }
 
+/**
+ * Warns of each unconditional write that leaves its record as it is, for lack of the scope to
+ * update.
+ */
 function missingScopeWarnings(targets: WriteTargets): Warning[] {
   return [...targets.keys()]
     .filter((write) => targets.get(write)![0]!.keepsStored && write.condition === undefined)
@@ -122,6 +131,7 @@ function missingScopeWarnings(targets: WriteTargets): Warning[] {
     }))
 }
 
+/** Resolves the references of each target that gets a new version, and drafts that version. */
 async function rewriteAll(
   targets: WriteTargets,
   { request, charts, unfiledPlaces }: CheckParts,

@@ -1,4 +1,9 @@
-/** Works out what each reference of a resource becomes once its target has a server id. */
+/**
+ * Works out what each reference of a resource becomes once its target has a server id.
+ *
+ * A file is called judged if its content has been given its labels already. A `place` is the
+ * write's record in its chart, and has no `packed` versions if it is new.
+ */
 import { asText, type JsonObject } from '../../../../interop/fhir/json.ts'
 import { parseSearch } from '../../../../interop/fhir/search.ts'
 import { PROVIDER_TYPES } from '../../../../interop/labels/elements.ts'
@@ -51,12 +56,12 @@ export async function resolveReferences(
   for (const { target, isUrl } of links) {
     const patient = patients.get(target)
     const given = asText(target['reference'])
-    const known =
+    const inRequest =
       patient === undefined
         ? given && resolveInRequest(given, parts, from.chart)
         : `Patient/${patient}`
-    if (known !== undefined) references.set(target, { reference: known })
-    if (known !== undefined || given === undefined) continue
+    if (inRequest !== undefined) references.set(target, { reference: inRequest })
+    if (inRequest !== undefined || given === undefined) continue
     const reference = parts.bundle.relative(given)
     if (isUrl) {
       if (!reference.startsWith('Binary/')) continue
@@ -147,12 +152,14 @@ async function resolveLiteral(
   }
   const [, type, id, version = ''] = LITERAL.exec(reference) ?? []
   if (type === undefined || id === undefined) return undefined
-  // A bulk import may have stored a record under an id that looks like the server's.
+  // A bulk import may have stored a record under an id that looks like the server's, so the name is
+  // tried first.
   const name = await lookups.qualify(type, id, `${type}/${id}`)
   const own = findNamed(from.chart, name)
   if (own !== undefined) return `${type}/${toHex(own.record)}`
   const alias = await lookups.alias(type, id)
   if (isLedgerId(id) && alias === undefined) return `${type}/${id}${version}`
+  // An alias may lead into a merged account's chart, so look there before this one.
   const accounts =
     alias && !from.chart.isInstitutionChart ? await lookups.accounts(from.chart.account) : []
   for (const account of accounts.filter((each) => each !== from.chart.account))
@@ -173,6 +180,7 @@ async function resolveConditional(
   const isInInstitutionChart = PROVIDER_TYPES.has(type)
   const chart = isInInstitutionChart ? await institutionChart() : from.chart
   let id: string | undefined
+  // Patients were resolved when the write was placed. Providers are searched only with the scope.
   if (type !== 'Patient' && (!isInInstitutionChart || lookups.maySearch(type))) {
     const name = isInInstitutionChart ? identifierNameOf(reference) : undefined
     const tagged = name === undefined ? undefined : chart.tagged(name)

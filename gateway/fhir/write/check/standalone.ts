@@ -1,6 +1,8 @@
 /**
  * Handles the writes that go to no chart: entries of the hospital's catalogue, and uploaded files
  * that no record cites yet. `Unfiled` keeps both. A chart takes its own copy of each that it cites.
+ *
+ * A write's place is its stored entry, or the id and version 0 for a new one.
  */
 import { randomUUID } from 'node:crypto'
 import { asObject, asText, type JsonObject } from '../../../../interop/fhir/json.ts'
@@ -45,9 +47,9 @@ interface DraftedStandalone {
 export async function placeStandalone(
   request: AdmittedRequest,
   writes: readonly Write[],
-  known: UnfiledPlaces,
+  earlierPlaces: UnfiledPlaces,
 ): Promise<PlacedStandalone> {
-  const unfiledPlaces = new Map(known)
+  const unfiledPlaces = new Map(earlierPlaces)
   const repeats = findRepeats(writes)
   const distinct = writes.filter((write) => !repeats.has(write))
   const checked = await checkEach(distinct, async (write) => {
@@ -120,7 +122,8 @@ async function draftEntry(
   const unfiled = context.service(Unfiled)
   const before = parts.unfiledPlaces.get(write)!
   const { type } = write
-  // References within the request are rewritten now. Chosen ids stay, with their targets beside them.
+  // References within the request are rewritten now. One by a chosen id stays, and `references`
+  // notes the server's id for it, for readers in another id space.
   const replaced = new Map<JsonObject, JsonObject>()
   const references: Record<string, string> = {}
   for (const { target } of linksIn(write)) {
@@ -136,9 +139,9 @@ async function draftEntry(
   }
   const id = unfiled.shownId(caller, before)
   const timeMs = Date.now()
-  const stamp = { id: before.id, lastUpdated: new Date(timeMs).toISOString() }
+  const serverFields = { id: before.id, lastUpdated: new Date(timeMs).toISOString() }
   const replacements = { references: replaced, url: () => undefined }
-  const { resource: draft, digest } = rewrite(write.resource, stamp, replacements)
+  const { resource: draft, digest } = rewrite(write.resource, serverFields, replacements)
   const isNew = before.text === undefined
   const isChanged = isNew || (write.isUpdate && digest !== before.digest)
   const version = isChanged ? before.version + 1 : before.version

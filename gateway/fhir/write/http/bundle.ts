@@ -108,7 +108,8 @@ async function parseEntries(
   const validate = (json: unknown): Issue[] => validator.validate(json, { takesLongIds: true })
   const isBatch = bundle['type'] === 'batch'
   const plainEntries = asList(plain['entry']).map(asObject)
-  // In a batch, an invalid resource fails only its own entry.
+  // In a batch, an invalid resource fails only its own entry, so the bundle is validated without
+  // its resources.
   const envelopes = plainEntries.map((entry) => entry && { ...entry, resource: undefined })
   const hasList = isBatch && Array.isArray(plain['entry'])
   const refusal = validationRefusal(validate(hasList ? { ...plain, entry: envelopes } : plain))
@@ -154,7 +155,8 @@ async function parseEntries(
     parsedEntries.push(parsed)
   }
   const reads = parsedEntries.filter((parsed) => typeof parsed === 'string')
-  // Reads come after the commit, when it is too late to refuse the transaction.
+  // Reads come after the commit, when it is too late to refuse the transaction. So check their
+  // scopes now.
   if (!isBatch && parsedEntries.some(isWrite)) await requireReadScopes(context, caller, reads)
   return parsedEntries
 }

@@ -57,7 +57,7 @@ function checkAttachments(documents: readonly FhirJson[], entries: readonly Fhir
     if (!content) continue
     if ((attachment['size'] ?? content.size) !== content.size)
       throw refused('XDSRepositoryMetadataError', `attachment.size must be ${content.size}`)
-    // XDS writes the hash in hexadecimal, and some sources encode that text.
+    // XDS writes the hash in hexadecimal, and some sources encode that text, so both forms pass.
     const stated = Buffer.from(hash, 'base64')
     const spellings = [stated.toString('hex'), stated.toString().toLowerCase()]
     if (hash !== '' && !spellings.includes(content.digest.toString('hex')))
@@ -110,7 +110,7 @@ async function makeSupersedingEntry(
     .filter(([, value]) => value !== undefined)
     .map(([name, value]) => ({ op: 'add', path: `/${name}`, value }))
   const data = Buffer.from(JSON.stringify(patch)).toString('base64')
-  // An update would drop a level that the content does not show.
+  // It is a patch, since an update would drop a confidentiality that the content does not show.
   return {
     resource: { resourceType: 'Binary', contentType: 'application/json-patch+json', data },
     request: { method: 'PATCH', url: `${type}/${id}`, ifMatch: `W/"${old.version}"` },
@@ -150,7 +150,7 @@ export async function prepareSubmission(
   const entries = objectsAt(bundle, 'entry')
   const resources = objectsAt(bundle, 'entry.resource')
   const sets = resources.filter(isSubmissionSet)
-  // The validator refuses a malformed list of entries.
+  // The validator refuses a malformed list of entries, so that is passed on unchanged too.
   if (sets.length !== 1 || !Array.isArray(bundle['entry'])) return body
   refuseApplications(caller)
   const relative = (url: string): string =>
@@ -174,16 +174,18 @@ export async function prepareSubmission(
   )
   if (replacements.length > REPLACED_MAX)
     throw tooLarge(`a submission replaces at most ${REPLACED_MAX} documents`)
-  const stored = bundle['entry'].map(tagAsSubmitted)
-  const checked = [...(plain['entry'] as unknown[])]
+  const toStore = bundle['entry'].map(tagAsSubmitted)
+  const toValidate = [...(plain['entry'] as unknown[])]
   for (const { successor, name } of replacements) {
     const id = /^DocumentReference\/([^/]+)$/.exec(name)?.[1]
-    const own = stored.find((each) => relative(textAt(each, 'request.url')) === name)
-    // The source may update the old document itself, or send MHD's FHIRPath Patch, or do neither.
-    if (id === undefined || (own !== undefined && !isSupersedingPatch(own))) continue
-    const at = own === undefined ? stored.length : stored.indexOf(own)
-    stored[at] = await makeSupersedingEntry(context, caller, id, successor)
-    checked[at] = JSON.parse(JSON.stringify(stored[at]))
+    const sourcesEntry = toStore.find((each) => relative(textAt(each, 'request.url')) === name)
+    // The source's own update of the old document stays. MHD's FHIRPath Patch is replaced with the
+    // gateway's patch, which is also added if the source has sent neither.
+    if (id === undefined || (sourcesEntry !== undefined && !isSupersedingPatch(sourcesEntry)))
+      continue
+    const at = sourcesEntry === undefined ? toStore.length : toStore.indexOf(sourcesEntry)
+    toStore[at] = await makeSupersedingEntry(context, caller, id, successor)
+    toValidate[at] = JSON.parse(JSON.stringify(toStore[at]))
   }
-  return { json: { ...bundle, entry: stored }, plain: { ...plain, entry: checked } }
+  return { json: { ...bundle, entry: toStore }, plain: { ...plain, entry: toValidate } }
 }

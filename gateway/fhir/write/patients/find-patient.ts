@@ -1,4 +1,8 @@
-/** Finds the account of a Patient resource, and checks that the resource does not contradict it. */
+/**
+ * Finds the account of a Patient resource, and checks that the resource does not contradict it.
+ *
+ * A shared alias is an id from release 0.2.0, which the clients of that time still have in common.
+ */
 import { randomBytes } from 'node:crypto'
 import {
   toIdentity,
@@ -50,7 +54,7 @@ export async function extractIdentity(
   const { identifiers, names, birthDates, deceased = false, roles = {} } = personOf(write.resource)
   // Without an identifier, the sender's id is what finds the account when a request is repeated.
   const id = identifierNames(write).length > 0 ? undefined : (write.id ?? uuidOf(write))
-  const isOwn = id !== undefined && !isLedgerId(id)
+  const isSendersId = id !== undefined && !isLedgerId(id)
   const sourceOf = async (own: string): Promise<string> =>
     hidesSharedAlias ? lookups.ownName(SOURCE) : lookups.qualify('Patient', own, SOURCE)
   return toIdentity({
@@ -59,7 +63,7 @@ export async function extractIdentity(
     birthDates,
     deceased,
     notes: roles,
-    sourceIds: isOwn ? [{ source: await sourceOf(id), id }] : [],
+    sourceIds: isSendersId ? [{ source: await sourceOf(id), id }] : [],
   })
 }
 
@@ -74,44 +78,46 @@ export async function findPatient(
 ): Promise<PatientTarget> {
   const { client } = context.institution
   const { id, condition, isUpdate } = write
-  const usual = { isProvisional: false, keepsStored: false, hidesSharedAlias }
+  const defaults = { isProvisional: false, keepsStored: false, hidesSharedAlias }
   const identity = await extractIdentity(lookups, write, hidesSharedAlias)
   const isSearched = condition !== undefined && !isOwnIdentifier(write)
-  const matched = isSearched ? await lookups.match('Patient', condition) : undefined
-  const named = id === undefined || hidesSharedAlias ? undefined : await lookups.patient(id)
-  if (named === undefined && isLedgerId(id ?? '') && !options.isImport) throw unknownPatient()
-  if (matched !== undefined && named !== undefined && matched !== named)
+  const byCondition = isSearched ? await lookups.match('Patient', condition) : undefined
+  const byId = id === undefined || hidesSharedAlias ? undefined : await lookups.patient(id)
+  if (byId === undefined && isLedgerId(id ?? '') && !options.isImport) throw unknownPatient()
+  if (byCondition !== undefined && byId !== undefined && byCondition !== byId)
     throw badRequest('the id of the resource is not that of the match')
-  if (matched !== undefined && (await lookups.patient(matched)) === undefined)
+  if (byCondition !== undefined && (await lookups.patient(byCondition)) === undefined)
     throw unknownPatient()
-  if (matched !== undefined && !isUpdate) return { ...usual, account: matched, keepsStored: true }
+  if (byCondition !== undefined && !isUpdate)
+    return { ...defaults, account: byCondition, keepsStored: true }
 
-  const known = enrolled?.account ?? matched ?? named
-  const found = known
-    ? { account: fromHex(known) }
+  const givenAccount = enrolled?.account ?? byCondition ?? byId
+  const found = givenAccount
+    ? { account: fromHex(givenAccount) }
     : await retry(client, () => lookUpAccount(context.institution, identity))
   if (!('account' in found)) {
     if (found.reason === 'several') throw noAccountError(found)
     if (write.ifMatch !== undefined) throw preconditionFailed('the resource does not exist')
-    return { ...usual, account: toHex(randomBytes(32)), isProvisional: true }
+    return { ...defaults, account: toHex(randomBytes(32)), isProvisional: true }
   }
   const { account } = found
-  // An alias that older clients share may be another system's, and so corrects nobody.
-  if (isUpdate && named !== undefined && !(await lookups.isShared('Patient', id!))) {
+  // An update by id may correct her name or birth date. But a shared alias may be another system's,
+  // and so corrects nobody.
+  if (isUpdate && byId !== undefined && !(await lookups.isShared('Patient', id!))) {
     const fields = await retry(client, () =>
-      correctedFields(context.institution, account, identity, id === named),
+      correctedFields(context.institution, account, identity, id === byId),
     )
     if (fields !== undefined) {
       await countMismatch(context, caller, account, identity, async () =>
         fields.includes('birthDate'),
       )
-      return { ...usual, account: toHex(account), corrects: true }
+      return { ...defaults, account: toHex(account), corrects: true }
     }
   }
-  // An account that this write has enrolled was given these very details.
+  // An account that this write has enrolled was given these very details, so it needs no check.
   if (enrolled?.isNew !== true) await lookups.checkIdentity(account, identity)
   const keepsStored = !isUpdate && (condition !== undefined || !lookups.mayUpdate('Patient'))
-  return { ...usual, account: toHex(account), keepsStored }
+  return { ...defaults, account: toHex(account), keepsStored }
 }
 
 /**

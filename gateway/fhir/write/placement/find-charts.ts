@@ -1,4 +1,9 @@
-/** Decides which chart each write goes to: a patient's, or the institution chart. */
+/**
+ * Decides which chart each write goes to: a patient's, or the institution chart.
+ *
+ * To place a write is to give it the accounts of its charts. A sibling is another entry of the same
+ * request. A provider is labelled if its confidentiality is above U, and open otherwise.
+ */
 import { UUID_URN } from '../../../../interop/fhir/import/names.ts'
 import { asText, type JsonObject } from '../../../../interop/fhir/json.ts'
 import { saysPatient } from '../../../../interop/fhir/references.ts'
@@ -79,6 +84,7 @@ async function placeByPatient(
     chartAccounts: new Set([account]),
   })
   if (write.type === 'Patient') return inChart(parts.accounts.get(write)!)
+  // The patient whom it is about decides. A possible relative counts only if it is about nobody.
   const [account, other] = about.size > 0 ? about : relatives
   if (other !== undefined) throw noPatient('the resource is about more than one patient')
   if (account !== undefined) return inChart(account)
@@ -94,7 +100,11 @@ interface CitedPatients extends Pick<PlacedWrite, 'patients'> {
   readonly relatives: ReadonlySet<string>
 }
 
-/** Finds the account behind each of a write's references to a patient. */
+/**
+ * Finds the account behind each of a write's references to a patient. A patient who is not found
+ * refuses the write, unless she may be a relative, or is named only by an identifier outside the
+ * subject.
+ */
 async function resolvePatients(
   { write, links }: PlacedWrite,
   parts: ChartFinderParts,
@@ -113,6 +123,7 @@ async function resolvePatients(
     if (sibling === undefined && !mayBePatient(target, isSubject)) continue
     const isRelative = write.type === 'Patient' || (!isSubject && RELATIVE_ROLES.has(root))
     const isExported = isSubject && mayNameExported(bundle.relative(reference ?? ''))
+    // Prefer a Patient of this request or import to a stored one.
     const sent = sibling ?? (isExported ? bundle.exportedPatientOf(write) : undefined)
     const account = sent ? parts.accounts.get(sent) : await lookUpPatient(target, parts)
     if (account === undefined) {
@@ -130,7 +141,8 @@ async function resolvePatients(
 /** Throws if a cited entry of the request was refused. */
 function requireCitable(cited: Write, refusals: RefusalsByWrite): void {
   const refusal = refusals.get(cited)
-  // A practitioner's details do not decide the label of a resource that names them.
+  // A practitioner's details do not decide the label of a resource that names them, so a refused
+  // provider stops nothing.
   if (refusal === undefined || PROVIDER_TYPES.has(cited.type)) return
   if (cited.isCopy) throw refusal
   const message = `it refers to this request's ${cited.type}, which was refused`
@@ -161,6 +173,10 @@ function citesLabelled(
     .some((cited) => PROVIDER_TYPES.has(cited.type) && !refusals.has(cited) && !isUnlabelled(cited))
 }
 
+/**
+ * Whether a Reference may name a Patient. A URL tells by itself. For a URN or an identifier the
+ * stated `type` tells, and without one, only a subject is taken for a Patient.
+ */
 function mayBePatient(target: JsonObject, isSubject: boolean): boolean {
   const reference = asText(target['reference'])
   if (reference !== undefined && !reference.startsWith('urn:')) return saysPatient(reference)
@@ -181,6 +197,7 @@ async function lookUpPatient(
   const reference = asText(target['reference']) ?? `Patient?identifier=${token.join('|')}`
   const sibling = bundle.find(reference)
   if (sibling !== undefined) return accounts.get(sibling)
+  // The reference is `Patient/ID`, perhaps with a version, or `Patient?query`.
   const [, id, query] =
     /^Patient(?:\/([^/?]+)(?:\/_history\/.*)?|\?(.+))$/s.exec(bundle.relative(reference)) ?? []
   const found =

@@ -70,6 +70,7 @@ class CitationGraph {
     this.#onlyPatient = patients.size === 1 ? [...patients][0] : undefined
   }
 
+  /** Places the writes in three passes: by what cites them, by their own links, and by default. */
   async place(): Promise<FoundCharts> {
     for (const each of this.#all) this.#spreadFrom(each)
     for (const each of this.#found.keys()) await this.#placeByOwnLinks(each)
@@ -81,6 +82,7 @@ class CitationGraph {
   /** Gives a write's charts to the unplaced writes that it cites, directly or through others. */
   #spreadFrom(start: PlacedWrite): void {
     const queue = [start]
+    // The loop also visits what it adds, so the charts pass along chains of citations.
     for (const citing of queue) {
       for (const cited of this.#citations.get(citing)!) {
         const charts = this.#found.get(cited)
@@ -97,12 +99,13 @@ class CitationGraph {
     const { bundle, lookups } = this.#parts
     const { type, id, inExport } = each.write
     const charts = this.#chartsOf(each)
-    // An import brings a shared line only to a chart that cites it, be it by an identifier or a URL.
+    // An import brings a shared line only to a chart that cites it, if only by an identifier or a
+    // URL. So it goes to the request's patient.
     if (inExport && mayHaveCopies(each.write)) this.#addPatientCharts(each, [this.#onlyPatient])
     if (each.unfiled !== undefined && type !== 'Binary') return
     if (charts.size === 0 && id !== undefined)
       this.#addPatientCharts(each, [await lookups.chartOf(type, id)])
-    // A Provenance belongs with its targets.
+    // Otherwise it goes with what it cites, as a Provenance belongs with its targets.
     if (charts.size === 0 && !isShared(type)) {
       for (const cited of this.#citations.get(each)!)
         this.#addPatientCharts(each, this.#chartsOf(cited))
@@ -119,7 +122,8 @@ class CitationGraph {
   #placeByDefault(each: PlacedWrite): void {
     const { write, unfiled } = each
     const charts = this.#found.get(each)!
-    // A subject that is given in another way may be another person.
+    // A subject that is given in another way may be another person, so only a write without any
+    // gets the default.
     if (charts.size === 0 && subjectsOf(write.resource).length === 0 && unfiled === undefined)
       this.#addPatientCharts(each, [this.#onlyPatient])
     // A later check refuses this provider if it inherits a label after all.
@@ -127,6 +131,10 @@ class CitationGraph {
       charts.add(this.#parts.institutionChart)
   }
 
+  /**
+   * Refuses each write that names another person than its chart's, has several charts but cannot be
+   * copied, or has none and may not be stored without one.
+   */
   #findRefusals(): RefusalsByWrite {
     const refusals = new Map(this.#parts.refusals)
     const cited = new Set([...this.#citations.values()].flat())

@@ -1,4 +1,9 @@
-/** Sorts a request's writes into those that go to charts and those that are stored outside any. */
+/**
+ * Sorts a request's writes into those that go to charts and those that are stored outside any.
+ *
+ * Those outside are called standalone, or unfiled: entries of the hospital's catalogue, and uploads
+ * that no record cites yet. A provisional account stands in for a patient who is not enrolled yet.
+ */
 import { collectionRule } from '../../../../institution/writes/collection.ts'
 import { asText, valuesAt } from '../../../../interop/fhir/json.ts'
 import { fromHex } from '../../../../primitives/bytes.ts'
@@ -27,7 +32,7 @@ export interface Placement {
 }
 
 /** What the earlier steps have found. */
-interface Known {
+interface EarlierFindings {
   readonly patients: Patients
   readonly refusals: RefusalsByWrite
   readonly unfiledPlaces: UnfiledPlaces
@@ -40,10 +45,10 @@ export const allChartAccounts = (placed: readonly PlacedWrite[]): Set<string> =>
 export async function placeWrites(
   request: AdmittedRequest,
   pending: readonly Write[],
-  known: Known,
+  findings: EarlierFindings,
 ): Promise<{ readonly placed: readonly PlacedWrite[]; readonly outcome: Placement | RefusedStep }> {
-  const { patients } = known
-  const parts = chartFinderParts(request, known)
+  const { patients } = findings
+  const parts = chartFinderParts(request, findings)
   const found = await findCharts(
     pending.filter(({ deletes }) => deletes === undefined),
     parts,
@@ -88,12 +93,12 @@ export function withEnrolledAccounts(placement: Placement, enrolled: Patients): 
 
 function chartFinderParts(
   request: AdmittedRequest,
-  { patients, refusals, unfiledPlaces }: Known,
+  { patients, refusals, unfiledPlaces }: EarlierFindings,
 ): ChartFinderParts {
   const { context, caller, bundle, lookups, institutionChart } = request
   const { security = [] } = request.options
   const labeller = labellerOf(context)
-  const isBundleOpen = labeller.judgeLabels({ meta: { security } }).confidentiality === 'U'
+  const isBundleUnlabelled = labeller.judgeLabels({ meta: { security } }).confidentiality === 'U'
   const provisional = provisionalAccounts(patients)
   return {
     bundle,
@@ -102,11 +107,14 @@ function chartFinderParts(
     refusals,
     unfiledPlaces,
     accounts: new Map([...patients].map(([write, { account }]) => [write, account])),
-    mayStandAlone: standaloneRule(request, unfiledPlaces, isBundleOpen),
+    mayStandAlone: standaloneRule(request, unfiledPlaces, isBundleUnlabelled),
     isUnlabelled: ({ type, resource, inExport }) =>
-      isBundleOpen && !inExport?.floor && labeller.judge(type, resource).confidentiality === 'U',
+      isBundleUnlabelled &&
+      !inExport?.floor &&
+      labeller.judge(type, resource).confidentiality === 'U',
     async moveAfterMerge(placed) {
-      // What a patient adds stays hers if a merge is undone.
+      // What a patient adds must stay hers if a merge is undone, so it is not moved to the
+      // survivor.
       if (caller.grant.author?.isPatient) return placed
       const isNewPatient = [...placed.chartAccounts].some((account) => provisional.has(account))
       return isNewPatient ? placed : followMerge(placed, lookups)
@@ -121,7 +129,7 @@ function chartFinderParts(
 function standaloneRule(
   { context, bundle, options }: AdmittedRequest,
   unfiledPlaces: UnfiledPlaces,
-  isBundleOpen: boolean,
+  isBundleUnlabelled: boolean,
 ): ChartFinderParts['mayStandAlone'] {
   // Built at first use. After any later refusal, the writes are placed again with a new rule.
   let citedByRefused: Set<Write | undefined> | undefined
@@ -133,9 +141,10 @@ function standaloneRule(
         .map(({ target }) => bundle.find(asText(target['reference']) ?? '')),
     )
     if (isCopy) return true
-    if (!isBundleOpen || citedByRefused.has(write) || isLedgerId(id ?? '')) return false
+    if (!isBundleUnlabelled || citedByRefused.has(write) || isLedgerId(id ?? '')) return false
     if (write.isPersonal || (type === 'Device' && write.inExport?.floor)) return false
-    // A record may cite a chosen id already, and would never fetch the upload.
+    // A record may cite a chosen id already, and would never fetch the upload. So a file with such
+    // an id is taken only if it is among the uploads already.
     if (type === 'Binary')
       return !options.isImport && (!id || unfiledPlaces.get(write) !== undefined)
     const { confidentiality } = labellerOf(context).judgeLabels(resource)
@@ -148,7 +157,7 @@ function standaloneRule(
 /** Whether a write that a chart takes is also an update of a catalogue entry. */
 function updatesCatalogue({ write, unfiled, patients }: PlacedWrite): boolean {
   if (unfiled === undefined || patients.size > 0 || write.type === 'Binary') return false
-  // A Device sent with a patient's records may be hers, whatever its id.
+  // A Device sent with a patient's records may be hers, whatever its id, so only a patch counts.
   return write.type !== 'Device' || write.patches !== undefined
 }
 

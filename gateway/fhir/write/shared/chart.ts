@@ -1,4 +1,9 @@
-/** A chart that a request writes to, as it was when the request read it. */
+/**
+ * A chart that a request writes to, as it was when the request read it.
+ *
+ * A chart's tag key is the secret from which its records' ids and tags are derived. A place is a
+ * record that may have no version yet.
+ */
 import { randomBytes } from 'node:crypto'
 import { provenCustodian } from '../../../../client/charts/sources.ts'
 import { custodyPassed } from '../../../../custodian-api/succession.ts'
@@ -80,7 +85,8 @@ export class OpenChart {
       isInstitutionChart ? undefined : collectionRule(institution, subject),
     ]).catch(async (error: unknown) => {
       if (errorCode(error) !== 'RPC_NOT_FOUND') throw error
-      // Custody may have passed a moment ago. The sender must then keep its data.
+      // Custody may have passed a moment ago. The sender must then keep its data, so it is told
+      // that, and not that the patient is unknown.
       const keeper = await provenCustodian(client, institution.member, {})
       throw keeper === institution.member ? unknownPatient() : custodyPassed(keeper)
     })

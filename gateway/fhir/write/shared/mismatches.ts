@@ -39,7 +39,7 @@ type Mismatches = Readonly<Record<string, number>>
 export const mismatchStore = (context: GatewayContext): Promise<Store<Mismatches>> =>
   context.store('mismatches', {
     patientsOf: (_known, key) => key.split(' ').slice(1),
-    expiresAt: (known) => Math.max(...Object.values(known)) + KEPT_MS,
+    expiresAt: (earlier) => Math.max(...Object.values(earlier)) + KEPT_MS,
   })
 
 /**
@@ -97,7 +97,11 @@ export async function resolveFor(
   }
 }
 
-/** Counts the identity if `differs` says so or throws `PATIENT_MISMATCH`. Throws over the limit. */
+/**
+ * Runs the comparison `differs`, and counts the identity if that returns true or throws
+ * `PATIENT_MISMATCH`. Over the limit it throws without comparing, unless this identity was counted
+ * before.
+ */
 export async function countMismatch(
   context: GatewayContext,
   caller: Caller | string,
@@ -114,15 +118,15 @@ export async function countMismatch(
     .digest('hex')
   await store.exclusive(key, async () => {
     const { byKey } = context.service(MismatchCache)
-    const known = recent(byKey.get(key) ?? (await store.get(key)))
-    byKey.set(key, known)
-    const count = Object.keys(known).length
-    const isNew = !(digest in known)
-    if (isNew && count >= MISMATCHES_MAX) throw limitReached(known)
+    const earlier = recent(byKey.get(key) ?? (await store.get(key)))
+    byKey.set(key, earlier)
+    const count = Object.keys(earlier).length
+    const isNew = !(digest in earlier)
+    if (isNew && count >= MISMATCHES_MAX) throw limitReached(earlier)
     const record = async (): Promise<void> => {
       if (!isNew) return
       byKey.delete(key)
-      await store.put(key, { ...known, [digest]: Date.now() })
+      await store.put(key, { ...earlier, [digest]: Date.now() })
       const fields = { ...who, code: 'PATIENT_MISMATCH', count: count + 1 }
       context.logger.warn(fields, "a caller's patient details contradict the account")
     }
@@ -135,8 +139,8 @@ export async function countMismatch(
   })
 }
 
-function limitReached(known: Mismatches): Refusal {
-  const day = new Date(Math.min(...Object.values(known)) + KEPT_MS + DAY_MS).toISOString()
+function limitReached(earlier: Mismatches): Refusal {
+  const day = new Date(Math.min(...Object.values(earlier)) + KEPT_MS + DAY_MS).toISOString()
   return new Refusal(
     403,
     'GATEWAY_MISMATCH_LIMIT',

@@ -2,6 +2,9 @@
  * Records the ids that a request's caller chose: as aliases at the gateway, and as sealed memos in
  * the charts, from which `AliasRecovery` can rebuild them. A memo travels in its record's
  * descriptor, so it costs no further transaction and is erased with the record.
+ *
+ * A memo is an encrypted copy of one alias. An alias is one-way if the record is served under it,
+ * but the alias does not lead to that record.
  */
 import { randomBytes } from 'node:crypto'
 import { latestVersion } from '../../../../institution/charts/stored-chart.ts'
@@ -73,11 +76,13 @@ export class ChosenIds {
     const { id, place } = target
     // Each chart's copy from the catalogue is served under the id by which it was cited.
     const isOneWay = unfiled !== undefined && entryMovedBy(target.placed) === undefined
+    // An ordinary alias can lead to only one record, so only the write's first target gets it.
     if (alias === undefined || alias === id || (!isOneWay && target !== all[0])) return undefined
     const lookups = this.#lookups
     const chosen = { type, alias, id, isOneWay, target, isNew: true }
     if (isOneWay) return latestVersion(place) === 0 ? chosen : undefined
     if (this.#patients.get(write)?.hidesSharedAlias || (await lookups.isFree(chosen))) return chosen
+    // The id is taken. That is fine if it is the caller's alias of this very record.
     const isOwn =
       (await lookups.alias(type, alias)) === id && !(await lookups.isShared(type, alias))
     return isOwn ? { ...chosen, isNew: false } : undefined
