@@ -58,6 +58,9 @@ export interface LostRecord {
   readonly state: 'unreachable' | 'lost' | 'accepted'
 }
 
+/** How long the nodes may take to check one page of packs. */
+const SCAN_PAGE_MS = 30_000
+
 /** Has every pack of the institution checked. `onProgress` gets a ratio from 0 to 1. */
 export async function findDamagedPacks(
   client: Client,
@@ -68,7 +71,7 @@ export async function findDamagedPacks(
   for (;;) {
     const isFirstPage = position.after === undefined
     const params = { ...position, consistency: 'linearizable' } as const
-    const ask = () => client.callSigned('custody_damage', params, { timeoutMs: 30_000 })
+    const ask = () => client.callSigned('custody_damage', params, { timeoutMs: SCAN_PAGE_MS })
     // The first page is not retried, so that a wrong URL shows at once. The others are, so that a
     // long scan survives an election.
     const { items, next }: RpcDamagedPacks = await (isFirstPage ? ask() : retry(client, ask))
@@ -92,13 +95,15 @@ export async function assessLoss(
   damaged: DamagedPack,
 ): Promise<Loss> {
   const { chart } = await followChartLog(client, fromHex(damaged.subject))
-  const all = damaged.entries.map((each) => ({
+  const damagedEntries = damaged.entries.map((each) => ({
     ...each,
     entry: historyOf(chart, fromHex(each.record)).find(({ version }) => version === each.version)!,
   }))
-  const logEntries = all.map(({ entry }) => entry)
+  const logEntries = damagedEntries.map(({ entry }) => entry)
   const lacksKeys = damaged.lacksShares && (await isAnyKeyMissing(custodian, logEntries))
-  const entries = all.filter(({ slot }) => lacksKeys || damaged.withoutCiphertext.includes(slot))
+  const entries = damagedEntries.filter(
+    ({ slot }) => lacksKeys || damaged.withoutCiphertext.includes(slot),
+  )
   return { damaged, lacksKeys, entries }
 }
 
@@ -120,10 +125,11 @@ async function isAnyKeyMissing(
  * is no longer missed. Nor is an internal entry, such as a backup copy, unless it is a message that
  * is held for staff.
  */
-const isMissed = (entry: ChartEntry): boolean =>
-  entry.state === 'live' &&
-  newestOf(entry) === entry &&
-  (!isInternal(flagsOf(entry)) || isInternalOf('held', entry))
+function isMissed(entry: ChartEntry): boolean {
+  const isCurrent = entry.state === 'live' && newestOf(entry) === entry
+  if (!isCurrent) return false
+  return !isInternal(flagsOf(entry)) || isInternalOf('held', entry)
+}
 
 /**
  * A record is only `unreachable` while a silent node may have what it lacks, or while the packs
@@ -169,14 +175,14 @@ export async function describeLosses(
     meaning: writtenBy(toHex(account)),
   }))
   const types = RESOURCE_TYPES.map((type) => ({ name: type, meaning: typeAndCodes(type, [])[0]! }))
-  const imported = (value: string): NamedTag => ({
+  const importerTag = (value: string): NamedTag => ({
     name: value,
     meaning: { kind: 'source', ...IMPORTER, value },
   })
   const sources = [
-    ...[...importers, 'FHIR gateway', 'portal'].map(imported),
+    ...[...importers, 'FHIR gateway', 'portal'].map(importerTag),
     { name: 'HL7 v2 or C-CDA', meaning: HAS_KEYS },
-    imported(IMPORTER.value),
+    importerTag(IMPORTER.value),
   ]
   const records: LostRecord[] = []
   // Readers get the entries of a moved pack from a compacted one, so its damage costs no record.
@@ -189,7 +195,9 @@ export async function describeLosses(
   )) {
     const { chart, rows } = await followChartLog(client, fromHex(subject))
     const tagKey = await custodian.tagKey(chart.subject)
-    const identity = tagKey && (await custodian.identity(chart.subject))
+    // Without a tag key there is no patient file to ask.
+    const identity = tagKey === undefined ? undefined : await custodian.identity(chart.subject)
+    const identifiers = identity?.identifiers ?? []
     const typeOf = createTagNamer(tagKey, types)
     const sourceOf = createTagNamer(tagKey, sources)
     const writerOf = createTagNamer(tagKey, writers)
@@ -197,7 +205,7 @@ export async function describeLosses(
       for (const { entry, accepted } of entries.filter((each) => isMissed(each.entry))) {
         records.push({
           subject,
-          identifiers: identity?.identifiers.map(({ system, value }) => `${system}|${value}`) ?? [],
+          identifiers: identifiers.map(({ system, value }) => `${system}|${value}`),
           record: toHex(recordIdOf(chart, entry)),
           version: entry.version,
           pack: damaged.pack,

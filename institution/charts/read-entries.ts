@@ -64,6 +64,9 @@ export async function* readEntries(
   }
 }
 
+/**
+ * Opens an entry. Content in a separate file is downloaded only if it is a resource and not large.
+ */
 async function readContent(
   { client, signal }: ReadParts,
   open: () => OpenedEntry,
@@ -73,7 +76,8 @@ async function readContent(
   const { content } = opened.body!
   if (content.kind === 'inline') return { descriptor, bytes: content.value }
   // The descriptor of a scan or another plain file has none of these.
-  const isResource = (descriptor.id ?? descriptor.title ?? descriptor.date) !== undefined
+  const { id, title, date } = descriptor
+  const isResource = [id, title, date].some((field) => field !== undefined)
   if (!isResource || content.value.size > RESOURCE_BYTES_MAX)
     return { descriptor, bytes: undefined }
   return { descriptor, bytes: await entryContent(client, opened, RESOURCE_BYTES_MAX, { signal }) }
@@ -92,25 +96,25 @@ export async function* findEntries(
   entries: readonly ChartEntry[],
 ): AsyncGenerator<FoundEntry> {
   const { client, packs, signal } = parts
-  const lists = [...groupBy(entries, (entry) => toHex(entry.pack.pack))]
+  const entriesByPack = [...groupBy(entries, (entry) => toHex(entry.pack.pack))]
   // Packs that follow each other are usually in the same compacted pack, so the last downloads are
   // kept.
   const blobs = new LRUCache<string, Promise<EntryFinder | undefined>>({ max: DOWNLOADS_AT_ONCE })
   /**
    * Downloads one pack, and returns those of its entries in `list` that have a key and ciphertext.
    */
-  const load = async (list: readonly ChartEntry[], row: PackBlobs | null | undefined) => {
+  const loadPack = async (list: readonly ChartEntry[], row: PackBlobs | null | undefined) => {
     const packKeys = await packs.getIntact(list[0]!.pack.pack)
     if (!packKeys || !row) return []
-    const { blob } = row.compacted ?? row
+    const { blob } = currentBlobOf(row)
     if (!blobs.has(blob)) blobs.set(blob, downloadPack(parts, row).catch(unlessDamaged))
-    const find = await blobs.get(blob)
+    const findInPack = await blobs.get(blob)
     const { pack } = packKeys
     const keys = new Map(packKeys.entries.map(({ slot, key }) => [slot, key]))
     return list.flatMap((entry) => {
       const { slot, version } = entry
       const key = keys.get(slot)
-      const sealed = find?.(entry)
+      const sealed = findInPack?.(entry)
       if (key === undefined || sealed === undefined) return []
       const location = { record: sealed.record, version, pack, slot, key }
       const open = (): OpenedEntry => ({ ...openEntry(pack, sealed, 'body', key), ...location })
@@ -119,13 +123,13 @@ export async function* findEntries(
       return [{ entry, open, openDescriptor }]
     })
   }
-  for (let from = 0; from < lists.length; from += PACKS_PER_REQUEST) {
-    const page = lists.slice(from, from + PACKS_PER_REQUEST)
+  for (let from = 0; from < entriesByPack.length; from += PACKS_PER_REQUEST) {
+    const page = entriesByPack.slice(from, from + PACKS_PER_REQUEST)
     const params = { packs: page.map(([pack]) => pack) }
     const { items } = await client.callSigned('index_packs', params, { signal })
     for (let at = 0; at < page.length; at += DOWNLOADS_AT_ONCE) {
       const batch = page.slice(at, at + DOWNLOADS_AT_ONCE)
-      const found = await Promise.all(batch.map(([, list], i) => load(list, items[at + i])))
+      const found = await Promise.all(batch.map(([, list], i) => loadPack(list, items[at + i])))
       yield* found.flat()
     }
   }
@@ -134,12 +138,15 @@ export async function* findEntries(
 type PackBlobs = NonNullable<RpcIndexPacks['items'][number]>
 type EntryFinder = (entry: ChartEntry) => ServedEntry | undefined
 
+/** The blob that holds a pack's entries now: the compacted one if there is one, or else its own. */
+const currentBlobOf = (row: PackBlobs): Pick<PackBlobs, 'blob' | 'size'> => row.compacted ?? row
+
 /**
  * Downloads a pack, and returns a function that finds an entry in it. In a compacted pack an entry
  * has another slot, and is found by its record and version.
  */
 async function downloadPack({ client, signal }: ReadParts, row: PackBlobs): Promise<EntryFinder> {
-  const { blob, size } = row.compacted ?? row
+  const { blob, size } = currentBlobOf(row)
   const stored = { blob: bytesOf('blob', blob, 32), size: BigInt(size) }
   const bySlot = entriesInPack(await download(client, stored, signal))
   if (row.compacted === undefined) return ({ slot }) => bySlot.get(slot)

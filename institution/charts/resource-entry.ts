@@ -36,16 +36,17 @@ export type Tagger = (meaning: TagMeaning) => Uint8Array
  */
 export function taggerOf(tags: TagDictionary): Tagger {
   // By system, kind and value. Joining them into one key would cost more than the look-ups.
-  const known = new Map<string, Partial<Record<TagMeaning['kind'], Map<string, Uint8Array>>>>()
-  const clean = (text: string): string => text.toWellFormed().replaceAll('\0', '\uFFFD')
+  const cache = new Map<string, Partial<Record<TagMeaning['kind'], Map<string, Uint8Array>>>>()
+  const toEncodable = (text: string): string => text.toWellFormed().replaceAll('\0', '\uFFFD')
   return ({ kind, system, value }) => {
-    const found = known.get(system)?.[kind]?.get(value)
-    if (found !== undefined) return found
-    const meaning = { kind, system: clean(system), value: clean(value) }
+    const cachedTag = cache.get(system)?.[kind]?.get(value)
+    if (cachedTag !== undefined) return cachedTag
+    const meaning = { kind, system: toEncodable(system), value: toEncodable(value) }
     const tag = kind === 'type' || kind === 'code' ? tags.add(meaning) : tags.tagOf(meaning)
-    const byKind = known.get(system) ?? {}
-    byKind[kind] = (byKind[kind] ?? new Map()).set(value, tag)
-    known.set(system, byKind)
+    const byKind = cache.get(system) ?? {}
+    byKind[kind] ??= new Map()
+    byKind[kind].set(value, tag)
+    cache.set(system, byKind)
     return tag
   }
 }
@@ -73,10 +74,12 @@ export const addedBy = (account: string): TagMeaning => ({
 
 /** The type, and every code in its written and its canonical spelling. */
 export function typeAndCodes(resourceType: string, codes: readonly Coding[]): TagMeaning[] {
-  const written = codes.map(({ system, code }) => ({ kind: 'code', system, value: code }) as const)
+  const codesAsWritten = codes.map(
+    ({ system, code }) => ({ kind: 'code', system, value: code }) as const,
+  )
   return [
     { kind: 'type', system: SYSTEM.resourceType, value: resourceType },
-    ...withCanonicalCodes(written, Infinity),
+    ...withCanonicalCodes(codesAsWritten, Infinity),
   ]
 }
 
@@ -101,6 +104,7 @@ function underOtherNames(facet: TagMeaning, { otherNames }: FhirResource): TagMe
   return Array.isArray(names) ? names.map((value: string) => ({ ...facet, value })) : []
 }
 
+/** Returns the tag of the month in which the resource says that a pregnancy ended, if it does. */
 function pregnancyEndTags({ resourceType, bytes }: FhirResource): TagMeaning[] {
   if (!PREGNANCY_TYPES.includes(resourceType)) return []
   const month = findEndMonth(resourceOf(bytes) ?? {})

@@ -37,20 +37,20 @@ const QUEUE_MS = 20
 const UNSUPPORTED = ['RPC_PARAMS_INVALID', 'RPC_METHOD_UNKNOWN', 'RPC_FORBIDDEN']
 const UNSUPPORTED_MS = 60_000
 
-const shared = new WeakMap<Client, RowRounds>()
+const roundsByClient = new WeakMap<Client, RowRounds>()
 
 /** From now on, the client's writes read their charts in these rounds. */
 export function shareRows(client: Client, ask: AskNode = (call) => call(client, {})): RowRounds {
   const rounds = new RowRounds(client, ask)
-  shared.set(client, rounds)
+  roundsByClient.set(client, rounds)
   return rounds
 }
 
-export const sharesRows = (client: Client): boolean => shared.has(client)
+export const sharesRows = (client: Client): boolean => roundsByClient.has(client)
 
 /** As `followChartLog`. A log that came in a round also has `collection`. */
 export const readLog = (client: Client, subject: Uint8Array): Promise<ChartLog> =>
-  shared.get(client)?.log(subject) ?? followChartLog(client, subject)
+  roundsByClient.get(client)?.log(subject) ?? followChartLog(client, subject)
 
 /**
  * Every answer includes all blocks that were committed before its question: a question joins only
@@ -78,30 +78,32 @@ export class RowRounds {
    * be asked.
    */
   async values(keys: readonly string[]): Promise<Answer | undefined> {
+    const fromRound = await this.#join({ keys })
     return (
-      (await this.#join({ keys })) ??
-      this.#ask((node, options) => node.callSigned('visit_rows', { keys }, options))
+      fromRound ?? this.#ask((node, options) => node.callSigned('visit_rows', { keys }, options))
     )
   }
 
   /** Whether the node confirms the account's read-back approval. False if it did not say. */
   async confirmsReadBack(account: string): Promise<boolean> {
-    return (await this.#join({ readBack: [account] }))?.readBack?.includes(account) === true
+    const answer = await this.#join({ readBack: [account] })
+    const confirmedAccounts = answer?.readBack ?? []
+    return confirmedAccounts.includes(account)
   }
 
   /** Follows a chart's log. Callers share one read until its question leaves. */
   log(id: Uint8Array): Promise<ChartLog> {
     const subject = toHex(id)
-    const log: Promise<ChartLog> =
-      this.#unsent.get(subject) ??
-      followWith(this.#client, id, async (from) => {
-        const answer = await this.#join({ charts: [{ subject, from }] }, () =>
-          this.#unsent.delete(subject),
-        )
-        const chart = answer?.charts?.[0]
-        if (!chart) return fetchRows(this.#client, id, from, {})
-        return { ...fetchedRowsOf(chart), collection: chart.collection }
-      })
+    if (this.#unsent.has(subject)) return this.#unsent.get(subject)!
+    const stopSharing = (): void => {
+      this.#unsent.delete(subject)
+    }
+    const log = followWith(this.#client, id, async (from) => {
+      const answer = await this.#join({ charts: [{ subject, from }] }, stopSharing)
+      const chart = answer?.charts?.[0]
+      if (!chart) return fetchRows(this.#client, id, from, {})
+      return { ...fetchedRowsOf(chart), collection: chart.collection }
+    })
     this.#unsent.set(subject, log)
     return log
   }
@@ -116,6 +118,7 @@ export class RowRounds {
     return performance.now() < this.#unsupportedUntilMs ? undefined : this.#rounds.join(question, 0)
   }
 
+  /** Asks all questions in one call, and gives each its part of the answer. Empty if none came. */
   async #send(questions: readonly Question[]): Promise<Answer[]> {
     const keys = [...new Set(questions.flatMap((each) => each.keys ?? []))]
     const charts = questions.flatMap((each) => each.charts ?? [])

@@ -40,6 +40,7 @@ import type { ClosedVersion, StoredVersion } from './version-rules.ts'
 
 /** Format 1 moves on to the next id of a name when someone else has taken one. */
 const FORMAT_ONE_IDS = 8
+const ENTRY_KEY_HEX_DIGITS = 32
 
 /** Why a chart's log cannot be read. A node of release 0.1.0 does not know the method. */
 export const NO_PACKS = ['UPGRADE_VOTE_MISSING', 'RPC_METHOD_UNKNOWN', 'RPC_NOT_FOUND']
@@ -61,8 +62,13 @@ export interface ChartRecord {
   readonly packed: readonly ChartEntry[]
 }
 
-export const latestVersion = ({ original, packed }: ChartRecord): number =>
-  packed.at(-1)?.version ?? original?.versions.length ?? 0
+/**
+ * The number of a record's newest version, or 0 if it has none. Packed versions follow format 1.
+ */
+export function latestVersion({ original, packed }: ChartRecord): number {
+  if (packed.length > 0) return packed.at(-1)!.version
+  return original === undefined ? 0 : original.versions.length
+}
 
 export const levelOf = (entry: ChartEntry): Confidentiality =>
   decodeFlags(flagsOf(entry)).confidentiality
@@ -125,10 +131,10 @@ export function forgetStoredChart({ answers }: PackParts, subject: Uint8Array): 
 async function fetchChart(
   parts: PackParts,
   subject: Uint8Array,
-  given?: ChartLog,
+  givenLog?: ChartLog,
 ): Promise<StoredChart> {
   const { client } = parts
-  const log = given ?? (await retry(client, () => readLog(client, subject)))
+  const log = givenLog ?? (await retry(client, () => readLog(client, subject)))
   const originals: Original[] = []
   while (originals.length < log.originals) {
     const asked = {
@@ -148,20 +154,21 @@ export class StoredChart {
   readonly originals: ReadonlyMap<string, Original>
   readonly parts: PackParts
   /** This institution's account, in hex. */
-  readonly #self: string
+  readonly #ownAccount: string
   /**
    * The ids of this institution's format 1 records, by their first half, which is their entry key.
    */
-  readonly #ownByKey = new Map<string, string>()
+  readonly #ownOriginalIds = new Map<string, string>()
   readonly #notes = new Map<string, Promise<Map<number, Uint8Array>>>()
 
   constructor(parts: PackParts, log: ChartLog, originals: readonly Original[]) {
     this.parts = parts
-    this.#self = toHex(parts.client.signer().id)
+    this.#ownAccount = toHex(parts.client.signer().id)
     this.log = log
     this.originals = new Map(originals.map((each) => [each.record, each]))
     for (const { record, versions } of originals) {
-      if (versions[0]!.registrar === this.#self) this.#ownByKey.set(record.slice(0, 32), record)
+      if (versions[0]!.registrar === this.#ownAccount)
+        this.#ownOriginalIds.set(record.slice(0, ENTRY_KEY_HEX_DIGITS), record)
     }
   }
 
@@ -185,18 +192,19 @@ export class StoredChart {
     const named = this.#namedById(scope, name)
     if (named !== undefined) return named
     const key = entryKeyOf(scope, name)
-    const first = this.log.chart.histories.get(bytesToText(key))?.[0]
+    const firstEntry = this.log.chart.histories.get(bytesToText(key))?.[0]
     // A record that began in format 1 keeps that id.
-    const formatOneId = first === undefined ? this.#formatOneId(scope, name) : first.original
+    const formatOneId =
+      firstEntry === undefined ? this.#formatOneId(scope, name) : firstEntry.original
     return this.byId(formatOneId ?? idInChart(scope.subject, key))
   }
 
   /** The record that has this entry key, or this institution's format 1 record whose id begins so. */
   byKey(key: Uint8Array): ChartRecord | undefined {
-    const first = this.log.chart.histories.get(bytesToText(key))?.[0]
-    if (first !== undefined)
-      return this.byId(first.original ?? idInChart(this.log.chart.subject, key))
-    const id = this.#ownByKey.get(toHex(key))
+    const firstEntry = this.log.chart.histories.get(bytesToText(key))?.[0]
+    if (firstEntry !== undefined)
+      return this.byId(firstEntry.original ?? idInChart(this.log.chart.subject, key))
+    const id = this.#ownOriginalIds.get(toHex(key))
     return id === undefined ? undefined : this.byId(fromHex(id))
   }
 
@@ -207,7 +215,10 @@ export class StoredChart {
     if (id === undefined) return this.byName(scope, name)
     const found = this.byId(id)
     const original = found.original!
-    const newest = original.versions.findLastIndex(({ registrar }) => registrar === this.#self)
+    const newest = original.versions.findLastIndex(
+      ({ registrar }) => registrar === this.#ownAccount,
+    )
+    // Unless the former name was unique, this institution's newest version must have the content.
     const isSameResource =
       former.isUnique || hasDigest(scope, original, newest + 1, [former.digest])
     return isSameResource ? found : this.byName(scope, name)
@@ -225,35 +236,46 @@ export class StoredChart {
   ): { readonly live: StoredVersion[]; readonly closed: ClosedVersion[] } {
     const { client, door: custodian } = this.parts
     const digests = former === undefined ? [digest] : [digest, former.digest]
-    const live: StoredVersion[] = []
-    const closed: ClosedVersion[] = []
-    const add = (state: ChartEntry['state'], version: StoredVersion): void => {
-      if (state === 'live') live.push(version)
-      // No version may be added while the erasure waits, however new it is.
-      else if (this.log.chart.waiting.has(bytesToText(record)))
-        closed.push({ ...version, state: 'erased', closedMs: Infinity })
-      else closed.push({ ...version, state, closedMs: closedMsOf(this.log, record) ?? Infinity })
-    }
+    const versions: { readonly state: ChartEntry['state']; readonly version: StoredVersion }[] = []
     original?.versions.forEach(({ registrar, confidentiality, commitments }, i) => {
-      if (registrar !== this.#self) return
+      if (registrar !== this.#ownAccount) return
       const sections = commitments.map((commitment) => ({ commitment }))
       const asked = { record: original.record, version: i + 1, sections }
-      add(original.state, {
+      const version = {
         level: confidentiality,
         isSame: async () => hasDigest(scope, original, i + 1, digests),
         findKeys: () => retry(client, () => custodian.findKeys(asked)),
-      })
+      }
+      versions.push({ state: original.state, version })
     })
-    const isSame = ({ content }: EntryNote): boolean =>
-      content.kind === 'digest'
-        ? equalBytes(content.value, fromHex(digest)) ||
-          equalBytes(content.value, keyedDigest(scope.tags, fromHex(digest)))
-        : original !== undefined && hasDigest(scope, original, content.value, digests)
-    // Closed versions are the oldest of their record, so all before the first live one are kept.
-    const firstLive = isCurrent ? packed.findIndex(({ state }) => state === 'live') : -1
-    const compared = firstLive < 0 ? packed : [...packed.slice(0, firstLive), packed.at(-1)!]
-    for (const entry of compared) add(entry.state, this.#packedVersion(entry, isSame))
+
+    // A note has the content's digest, plain or keyed, or else the number of a format 1 version.
+    const hasSameContent = ({ content }: EntryNote): boolean => {
+      if (content.kind !== 'digest')
+        return original !== undefined && hasDigest(scope, original, content.value, digests)
+      if (equalBytes(content.value, fromHex(digest))) return true
+      return equalBytes(content.value, keyedDigest(scope.tags, fromHex(digest)))
+    }
+    for (const entry of isCurrent ? closedAndNewest(packed) : packed)
+      versions.push({ state: entry.state, version: this.#packedVersion(entry, hasSameContent) })
+
+    const live: StoredVersion[] = []
+    const closed: ClosedVersion[] = []
+    for (const { state, version } of versions) {
+      if (state === 'live') live.push(version)
+      else closed.push({ ...version, ...this.#closureOf(record, state) })
+    }
     return { live, closed }
+  }
+
+  /** Says how and when a record was closed. No version may be added while its erasure waits. */
+  #closureOf(
+    record: Uint8Array,
+    state: ClosedVersion['state'],
+  ): Pick<ClosedVersion, 'state' | 'closedMs'> {
+    const awaitsErasure = this.log.chart.waiting.has(bytesToText(record))
+    if (awaitsErasure) return { state: 'erased', closedMs: Infinity }
+    return { state, closedMs: closedMsOf(this.log, record) ?? Infinity }
   }
 
   /** Describes an entry for the version rules. Its note is read only if they ask. */
@@ -322,10 +344,16 @@ export class StoredChart {
   #formatOneId(scope: RecordScope, name: string): Uint8Array | undefined {
     for (let attempt = 0; this.originals.size > 0 && attempt < FORMAT_ONE_IDS; attempt++) {
       const id = recordIdOf(scope, name, attempt)
-      if (this.originals.get(toHex(id))?.versions[0]!.registrar === this.#self) return id
+      if (this.originals.get(toHex(id))?.versions[0]!.registrar === this.#ownAccount) return id
     }
     return undefined
   }
+}
+
+/** Leaves out the live versions but for the newest. Closed versions are the oldest of a record. */
+function closedAndNewest(packed: readonly ChartEntry[]): readonly ChartEntry[] {
+  const firstLive = packed.findIndex(({ state }) => state === 'live')
+  return firstLive < 0 ? packed : [...packed.slice(0, firstLive), packed.at(-1)!]
 }
 
 /** Whether a format 1 version was stored from content with one of these digests. */

@@ -76,9 +76,9 @@ export class TaggedChart {
   /** The live records that were stored as `Type/id`, or that the gateway shows so. */
   named(reference: string): ChartEntry[] {
     const [, type, id] = REFERENCE_BY_RECORD_ID.exec(reference) ?? []
-    const byId = id === undefined ? [] : this.stored.byId(fromHex(id)).packed.slice(-1)
-    const own = byId.filter((entry) => this.has(entry, typed(type!)))
-    return newest([this.tagged(instanceOf(reference)), own], 1)
+    const byRecordId = id === undefined ? [] : this.stored.byId(fromHex(id)).packed.slice(-1)
+    const ofStatedType = byRecordId.filter((entry) => this.has(entry, typed(type!)))
+    return newest([this.tagged(instanceOf(reference)), ofStatedType], 1)
   }
 
   /**
@@ -125,7 +125,8 @@ export class TaggedChart {
    */
   async wasStored(reference: string): Promise<boolean> {
     const entry = this.tagged(instanceOf(reference)).at(-1)
-    if (entry?.state !== 'live') return entry !== undefined
+    if (entry === undefined) return false
+    if (entry.state !== 'live') return true
     return (await this.stored.noteOf(entry)) !== undefined
   }
 
@@ -181,12 +182,13 @@ export const jsonOf = ({ bytes }: { readonly bytes: Uint8Array }): Resource =>
  * under each name by which it is cited, so that the custodian raises all that cites it.
  */
 export function atLeast<T extends PlannedResource>(given: T, floor: number): T {
+  // If the floor closes a stay, its copy for studies keeps only the principal reason.
   const stayCopy = given.stayCopy && isClosed(floor) ? carriedCopy(given.stayCopy) : undefined
   const resource = stayCopy ? { ...given, stayCopy } : given
-  const bits = packLevel(resource) | floor
-  if (bits === packLevel(resource)) return resource
-  const level = unpackLevel(bits)
-  const leaves = isClosed(bits) ? resource.citedAs.map((name) => ({ name, ...level })) : []
+  const raisedLevel = packLevel(resource) | floor
+  if (raisedLevel === packLevel(resource)) return resource
+  const level = unpackLevel(raisedLevel)
+  const leaves = isClosed(raisedLevel) ? resource.citedAs.map((name) => ({ name, ...level })) : []
   const topics = topicsOf(level.sensitivities)
   return { ...resource, ...level, topics, leaves: [...resource.leaves, ...leaves] }
 }

@@ -28,6 +28,9 @@ export interface ClosedVersion extends StoredVersion {
   readonly closedMs: number
 }
 
+/** The time of a stored version whose sender gave none. */
+const NO_TIME = 0
+
 type Resource = Pick<FhirResource, 'confidentiality' | 'changedMs'>
 
 /** The versions of each resource, oldest first. Without times, a history lists the newest first. */
@@ -54,18 +57,20 @@ export function versionsByName(resources: readonly KnownResource[]): KnownResour
  */
 export async function hasPlace(
   { confidentiality, changedMs = Infinity }: Resource,
-  own: readonly StoredVersion[],
+  storedVersions: readonly StoredVersion[],
   isLast: boolean,
 ): Promise<boolean> {
   let newest: StoredVersion | undefined
-  for (const known of own.toReversed()) {
-    const isSame = await known.isSame()
-    const kept = newest === undefined || isSame ? await known.findKeys() : undefined
-    // Pass over a version whose keys are lost, and an earlier one with other content.
-    if (kept === undefined) continue
-    if (newest === undefined && changedMs < (kept.changedMs ?? 0)) return true
-    if (isSame && isWithinConfidentiality(confidentiality, known.level)) return true
-    newest ??= known
+  for (const version of storedVersions.toReversed()) {
+    const isSame = await version.isSame()
+    // Pass over an earlier version with other content, and any version whose keys are lost.
+    if (newest !== undefined && !isSame) continue
+    const keys = await version.findKeys()
+    if (keys === undefined) continue
+    const isOlderThanNewest = newest === undefined && changedMs < (keys.changedMs ?? NO_TIME)
+    if (isOlderThanNewest) return true
+    if (isSame && isWithinConfidentiality(confidentiality, version.level)) return true
+    newest ??= version
     if (isLast && isWithinConfidentiality(newest.level, confidentiality)) return false
   }
   return false
@@ -81,14 +86,24 @@ export async function findBar(
   closed: readonly ClosedVersion[],
   nowMs: number,
 ): Promise<ClosedVersion | undefined> {
-  for (const known of closed.toReversed()) {
-    if (await known.isSame()) return known
-    const kept = known.state === 'erased' ? undefined : await known.findKeys()
-    const isLater =
-      kept === undefined
-        ? changedMs !== undefined && changedMs > known.closedMs && changedMs <= nowMs
-        : (changedMs ?? Infinity) >= (kept.changedMs ?? 0)
-    if (!isLater) return known
+  for (const version of closed.toReversed()) {
+    if (await version.isSame()) return version
+    if (!(await isLaterThanClosed(changedMs, version, nowMs))) return version
   }
   return undefined
+}
+
+/**
+ * Whether a resource of this time is later than a closed version. If that version's own time of
+ * change is gone with its keys, the resource must be dated between the closing and now.
+ */
+async function isLaterThanClosed(
+  changedMs: number | undefined,
+  version: ClosedVersion,
+  nowMs: number,
+): Promise<boolean> {
+  const keys = version.state === 'erased' ? undefined : await version.findKeys()
+  if (keys !== undefined) return changedMs === undefined || changedMs >= (keys.changedMs ?? NO_TIME)
+  if (changedMs === undefined) return false
+  return changedMs > version.closedMs && changedMs <= nowMs
 }

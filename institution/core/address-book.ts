@@ -95,7 +95,8 @@ export class AddressBook {
     const { members } = decode(rosterTable.value, roster!)
     const rows = await prove(members.map((member) => addresses.keyOf(member)))
     const items = rows.flatMap((row, at) => {
-      const record = row && decode(addresses.value, row).record
+      if (row === undefined) return []
+      const { record } = decode(addresses.value, row)
       return record ? [{ member: members[at]!, record }] : []
     })
     // A proof from before the present snapshot could bring an old address back, so nothing changes.
@@ -116,15 +117,15 @@ export class AddressBook {
 
   /** The `given` nodes and then the announced ones, which `combine` joins anew after a change. */
   transport(given: readonly Transport[], combine: (all: Transport[]) => Transport): Transport {
-    let built: { readonly from: object; readonly transport: Transport } | undefined
+    let lastCombined: { readonly from: object; readonly transport: Transport } | undefined
     const current = (): Transport => {
-      if (built?.from === this.#entries) return built.transport
-      const further = this.#announced()
+      if (lastCombined?.from === this.#entries) return lastCombined.transport
+      const announcedNodes = this.#announced()
         .filter(({ address }) => address.member !== this.#options.own)
         .map(({ transport }) => transport)
         .filter(({ name }) => given.every((each) => each.name !== name))
-      built = { from: this.#entries, transport: combine([...given, ...further]) }
-      return built.transport
+      lastCombined = { from: this.#entries, transport: combine([...given, ...announcedNodes]) }
+      return lastCombined.transport
     }
     return {
       get name() {
@@ -137,6 +138,7 @@ export class AddressBook {
     }
   }
 
+  /** The entries of the members for which the configuration gives no address. */
   #announced(): Entry[] {
     return [...this.#entries.values()].filter(({ address }) =>
       this.configured.every(({ member }) => member !== address.member),
@@ -151,7 +153,8 @@ export class AddressBook {
       const key = toHex(encode(item, each))
       entries.set(key, this.#entries.get(key) ?? this.#createEntry(each.member, each.record))
     }
-    if (String([...entries.keys()]) === String([...this.#entries.keys()])) return false
+    const hasSameRecords = [...entries.keys()].join() === [...this.#entries.keys()].join()
+    if (hasSameRecords) return false
     this.#entries = entries
     return true
   }
@@ -168,11 +171,15 @@ export class AddressBook {
 
   #createEntry(member: number, { node, portal, authorities }: AddressRecord): Entry {
     const { chain, ca } = this.#options
-    const to = (kind: 'node' | 'portal', origin: string): typeof fetch =>
+    const fetchFor = (kind: 'node' | 'portal', origin: string): typeof fetch =>
       memberFetch({ kind, origin, chain: toHex(chain), member, authorities }, ca)
     return {
-      address: { member, node, ...(portal !== null && { portal, fetch: to('portal', portal) }) },
-      transport: http(node, { fetch: to('node', node) }),
+      address: {
+        member,
+        node,
+        ...(portal !== null && { portal, fetch: fetchFor('portal', portal) }),
+      },
+      transport: http(node, { fetch: fetchFor('node', node) }),
     }
   }
 }

@@ -58,6 +58,7 @@ function findEarlierChange(
   isPlanned: boolean,
 ): string | undefined {
   const { underWay, plan } = membership
+  // A change that is under way comes before one that is only planned.
   const earlier = underWay ?? plan
   if (earlier === undefined) return undefined
   const reason = `an earlier change is not complete: ${earlier.stage} of node ${earlier.node}`
@@ -75,23 +76,23 @@ function findEarlierChange(
   return removesAnother && membership.voters.length <= 2 ? reason : undefined
 }
 
-function quorums(voters: readonly number[], up: ReadonlySet<number>): Quorums {
+function quorums(voters: readonly number[], workingNodes: ReadonlySet<number>): Quorums {
   return {
     voters,
-    reachable: voters.filter((node) => up.has(node)).length,
+    reachable: voters.filter((node) => workingNodes.has(node)).length,
     commit: commitQuorum(voters.length),
     finality: certificateQuorum(voters.length),
   }
 }
 
-/** Says why the present voters, of which `up` answer, might not make the change final. */
+/** Says why the present voters, of which `workingNodes` answer, might not make the change final. */
 function findFinalityObstacle(
   change: MembershipChange,
   membership: RpcMembership,
   status: Reachability,
-  up: ReadonlySet<number>,
+  workingNodes: ReadonlySet<number>,
 ): string | undefined {
-  const { voters, reachable, finality } = quorums(membership.voters, up)
+  const { voters, reachable, finality } = quorums(membership.voters, workingNodes)
   if (reachable < finality)
     return `the change cannot become final: ${reachable} of ${voters.length} voters answer, finality needs ${finality}`
   if (status.finalHeight < membership.asOf.height)
@@ -101,11 +102,11 @@ function findFinalityObstacle(
   // The present voters certify a removal, and no later block is final before it. The removed node
   // may never attest, so the others must suffice. With two voters, both are needed in any case.
   const leaving = leavingNode(change, membership)
-  const others = voters.filter((node) => node !== leaving && up.has(node)).length
-  if (others >= Math.min(finality, voters.length - 1)) return undefined
+  const othersWorking = voters.filter((node) => node !== leaving && workingNodes.has(node)).length
+  if (othersWorking >= Math.min(finality, voters.length - 1)) return undefined
   return (
     `the change becomes final only if node ${leaving} itself attests to it: ` +
-    `${others} of the others answer, finality needs ${finality}; ` +
+    `${othersWorking} of the others answer, finality needs ${finality}; ` +
     'first start, replace or remove those that are down'
   )
 }
@@ -128,12 +129,12 @@ export function preflight(
   const refused = new Set(
     membership.nodes.filter((node) => node.refused !== null).map(({ node }) => node),
   )
-  const up = new Set(
+  const workingNodes = new Set(
     status.nodes
       .filter(({ node, reachable }) => reachable && !refused.has(node))
       .map(({ node }) => node),
   )
-  const before = quorums(membership.voters, up)
+  const before = quorums(membership.voters, workingNodes)
   const joining =
     change.kind === 'add' || change.kind === 'replace' ? change.value.node.node : undefined
   const leaving = leavingNode(change, membership)
@@ -141,10 +142,13 @@ export function preflight(
     ...membership.voters.filter((node) => node !== leaving),
     ...(joining === undefined ? [] : [joining]),
   ]
-  const after = quorums(voters, joining === undefined ? up : new Set([...up, joining]))
+  const after = quorums(
+    voters,
+    joining === undefined ? workingNodes : new Set([...workingNodes, joining]),
+  )
 
   const reasons: string[] = []
-  const obstacle = findFinalityObstacle(change, membership, status, up)
+  const obstacle = findFinalityObstacle(change, membership, status, workingNodes)
   if (obstacle !== undefined) reasons.push(obstacle)
   if (voters.length === 0) reasons.push('no voter would be left')
   else if (after.reachable < Math.max(after.commit, after.finality))
@@ -162,7 +166,7 @@ export function preflight(
     reasons,
     before,
     after,
-    down: membership.voters.filter((node) => !up.has(node)),
+    down: membership.voters.filter((node) => !workingNodes.has(node)),
     learners,
   }
 }

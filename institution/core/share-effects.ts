@@ -61,8 +61,27 @@ export function affectedNode(
 ): number | undefined {
   if (change.kind !== 'rotateNode') return leavingNode(change, membership)
   const { node, attestationKey } = change.value
-  const before = membership.nodes.find((each) => each.node === node)?.attestationKey
-  return before === toHex(attestationKey) ? undefined : node
+  const formerKey = membership.nodes.find((each) => each.node === node)?.attestationKey
+  return formerKey === toHex(attestationKey) ? undefined : node
+}
+
+/** Whether these packs are inherited from a departed member, whose succession has not finished. */
+function awaitsSuccession(
+  group: Group,
+  membership: RpcMembership,
+  custody: RpcCustodyStatus,
+): boolean {
+  const isKeeper = ({ successor }: { readonly successor?: number | null }): boolean =>
+    successor === group.custodian
+  // A node of an earlier release reports neither successions nor which packs are inherited, so then
+  // all packs of a successor count as inherited.
+  const isInherited = custody.successions
+    ? group.inherited === true
+    : custody.members.some(isKeeper)
+  if (!isInherited) return false
+  if (membership.successions?.some(isKeeper)) return true
+  const hasLeft = (holder: number): boolean => membership.nodes.every(({ node }) => node !== holder)
+  return group.holders.some(hasLeft)
 }
 
 /** Says why no custodian could deal these packs again, and what to do about it. */
@@ -76,15 +95,7 @@ function whyUnrepairable(
     return 'no custodian would be left to repair them: first let that member deal them to the nodes that stay, as a planned departure on protocol 5 does'
   if (!keeper.present)
     return 'that member has left: first name its successor with `stele custody vote-successor`'
-  const isSucceeding =
-    membership.successions?.some(({ successor }) => successor === keeper.member) === true ||
-    group.holders.some((holder) => membership.nodes.every(({ node }) => node !== holder))
-  // A node of an earlier release reports neither successions nor which packs are inherited, so then
-  // all packs of a successor count as inherited.
-  const isInherited = custody.successions
-    ? group.inherited === true
-    : custody.members.some(({ successor }) => successor === keeper.member)
-  if (isInherited && isSucceeding)
+  if (awaitsSuccession(group, membership, custody))
     return "they are a departed member's, whose succession has not finished: first let the successor recover and repair them"
   if (keeper.recovery !== null && nowMs < keeper.recovery.until)
     return 'its custodian is still recovering its keys: first finish `stele custody recover` there, or run `stele custody cancel` if it has its keys'
@@ -109,22 +120,25 @@ function discardEffects(
   situation: ShareSituation,
 ): ShareEffects {
   const { voters } = situation.custody
-  const going = [discard.node, nodeAboutToGo(situation.membership)]
-  const stays = (node: number): boolean => !going.includes(node) && voters.includes(node)
-  const spare = ({ live, threshold }: Group): number => live.filter(stays).length - threshold
+  const departingNodes = [discard.node, nodeAboutToGo(situation.membership)]
+  const stays = (node: number): boolean => !departingNodes.includes(node) && voters.includes(node)
+  const spareHolders = ({ live, threshold }: Group): number => live.filter(stays).length - threshold
   const affected = groups.filter(
     ({ lost, holders, custodian }) =>
       !lost && (holders.includes(discard.node) || custodian === discard.leaver),
   )
-  const short = affected.filter((group) => spare(group) < 0)
+  const belowThreshold = affected.filter((group) => spareHolders(group) < 0)
   const obstacle = (group: Group): string | undefined => whyUnrepairable(group, discard, situation)
   const losses: Loss[] = []
   const risks: string[] = []
-  for (const alike of groupBy(short, (group) => `${group.custodian} ${obstacle(group)}`).values()) {
-    const member = alike[0]!.custodian
-    const why = obstacle(alike[0]!)
-    const packs = `${packsIn(alike)} packs of member ${member} would have too few holders to open`
-    const isUncertain = alike.every(
+  for (const sameCause of groupBy(
+    belowThreshold,
+    (group) => `${group.custodian} ${obstacle(group)}`,
+  ).values()) {
+    const member = sameCause[0]!.custodian
+    const why = obstacle(sameCause[0]!)
+    const packs = `${packsIn(sameCause)} packs of member ${member} would have too few holders to open`
+    const isUncertain = sameCause.every(
       ({ holders, threshold }) => holders.filter(stays).length >= threshold,
     )
     if (why !== undefined) losses.push({ member, text: `${packs}, and ${why}`, isUncertain })
@@ -133,7 +147,7 @@ function discardEffects(
         `${packs} until its custodian has dealt them again, which can take hours; meanwhile only that custodian's folder has their keys`,
       )
   }
-  const withoutSpare = packsIn(affected.filter((group) => spare(group) === 0))
+  const withoutSpare = packsIn(affected.filter((group) => spareHolders(group) === 0))
   const votersAfter = discard.leaver === undefined ? voters.length : voters.length - 1
   if (withoutSpare > 0 && canSpareHolder(votersAfter))
     risks.push(
@@ -142,6 +156,7 @@ function discardEffects(
   return { losses, risks, notes: [] }
 }
 
+/** Returns a risk for the nodes that still check their shares, and for those that still copy. */
 function unfinishedWork({ checking, copying = [] }: RpcCustodyStatus): string[] {
   const risks: string[] = []
   if (checking.length > 0)
@@ -155,20 +170,22 @@ function unfinishedWork({ checking, copying = [] }: RpcCustodyStatus): string[] 
   return risks
 }
 
+/** Returns a risk if the leaver keeps packs, which would need a successor. */
 function missingSuccessor(
   leaver: number | undefined,
   { membership, custody }: ShareSituation,
 ): string[] {
-  const kept = packsIn(custody.groups.filter(({ custodian }) => custodian === leaver))
-  if (kept === 0) return []
-  const better = runsProtocol(membership, PLANS_PROTOCOL)
+  const packsKept = packsIn(custody.groups.filter(({ custodian }) => custodian === leaver))
+  if (packsKept === 0) return []
+  const inProposal = runsProtocol(membership, PLANS_PROTOCOL)
     ? 'in the proposal with --successor, or '
     : ''
   return [
-    `member ${leaver} keeps ${kept} packs, which nobody could repair after it has left; name a successor ${better}afterwards with \`stele custody vote-successor\``,
+    `member ${leaver} keeps ${packsKept} packs, which nobody could repair after it has left; name a successor ${inProposal}afterwards with \`stele custody vote-successor\``,
   ]
 }
 
+/** Returns a note for each keeper of packs whose custodian is not running. */
 function absentCustodians({ groups, members }: RpcCustodyStatus): string[] {
   return members
     .filter(

@@ -27,6 +27,7 @@ import { SharedSearch, type Matches, type Searched } from './shared-search.ts'
 export interface CheckParts {
   readonly member: number
   readonly client: Client
+  /** The connection to the institution's custodian. */
   readonly door: Pick<CustodianDoorClient, 'reviews' | 'identity'>
   /** A height that a quorum confirmed after the request arrived. It spares the search that wait. */
   readonly minHeight?: number | undefined
@@ -56,137 +57,200 @@ const searches = new WeakMap<Client, SharedSearch>()
 
 /** Searches for the identifiers that were not checked for her account, if she has one. A failure only defers. */
 export async function lookElsewhere(
-  { member: own, client, door: custodian, signal, minHeight }: CheckParts,
+  { member: ownMember, client, door: custodian, signal, minHeight }: CheckParts,
   account: Uint8Array | undefined,
   identity: PatientIdentity,
 ): Promise<Lookup> {
-  const checked = account ? (await custodian.reviews('check', { account })).terms : []
-  const terms = identity.deceased ? [] : identityTerms(identity).filter((t) => !checked.includes(t))
+  const checkedTerms = account ? (await custodian.reviews('check', { account })).terms : []
+  const terms = termsToSearch(identity, checkedTerms)
   if (terms.length === 0) return { terms, living: [], isDead: false, deferred: undefined }
-  const shared =
-    searches.get(client) ?? new SharedSearch((...asked) => searchOthers(client, own, ...asked))
-  searches.set(client, shared)
-  const late = new AbortController()
-  const timer = setTimeout(() => late.abort(), LOOKUP_MS)
-  const limit = signal === undefined ? late.signal : AbortSignal.any([late.signal, signal])
-  const matches = await shared.find(terms, limit, minHeight).finally(() => clearTimeout(timer))
+  const sharedSearch = sharedSearchOf(client, ownMember)
+  const timeout = new AbortController()
+  const timer = setTimeout(() => timeout.abort(), LOOKUP_MS)
+  const lookupSignal =
+    signal === undefined ? timeout.signal : AbortSignal.any([timeout.signal, signal])
+  const matches = await sharedSearch
+    .find(terms, lookupSignal, minHeight)
+    .finally(() => clearTimeout(timer))
   return { terms, ...matches }
 }
 
+/** Lists the identifiers that are not checked yet. A patient who has died is not searched for. */
+function termsToSearch(identity: PatientIdentity, checkedTerms: readonly string[]): string[] {
+  if (identity.deceased) return []
+  return identityTerms(identity).filter((term) => !checkedTerms.includes(term))
+}
+
+/** Returns the client's shared search, which the first call creates. */
+function sharedSearchOf(client: Client, ownMember: number): SharedSearch {
+  if (!searches.has(client))
+    searches.set(client, new SharedSearch((...asked) => searchOthers(client, ownMember, ...asked)))
+  return searches.get(client)!
+}
+
+type Hospital = Awaited<ReturnType<typeof provenHospitals>>[number]
+/** The matches of one batch of terms, and the institutions at which that batch failed. */
+type BatchResult = Awaited<ReturnType<typeof allHandles>>
+
+/** Whether the institution has records that its index does not cover yet. */
+const isIndexBehind = ({ gap }: Hospital): boolean => gap === 'backlog'
+
+/** Lists the other institutions whose index has entries, or is still being built. */
+async function listOtherIndexes(
+  client: Client,
+  ownMember: number,
+  signal: AbortSignal,
+  minHeight: number,
+): Promise<Hospital[]> {
+  const anyMember = undefined
+  const isByName = false
+  const hospitals = await provenHospitals(client, anyMember, { signal }, isByName, minHeight)
+  const hasEntries = ({ index }: Hospital): boolean => Boolean(index?.segments.length)
+  return hospitals
+    .filter(({ source }) => source.member !== ownMember)
+    .filter((hospital) => hasEntries(hospital) || isIndexBehind(hospital))
+}
+
 /**
- * Searches the other institutions' indexes for these identifiers. Matches from before a failure are
- * kept.
+ * Searches the other institutions' indexes for these identifiers, in batches. Matches from before a
+ * failure are kept. A search that several patients share is refused while an index is behind.
  */
 async function searchOthers(
   client: Client,
-  own: number,
+  ownMember: number,
   terms: readonly string[],
   signal: AbortSignal,
   isShared = false,
   minHeight = Infinity,
 ): Promise<Searched> {
-  const handles: SearchHandle[] = []
-  const failedAt: number[] = []
-  let isRefused = false
+  const batches: BatchResult[] = []
   let lookupsLeft: number | undefined
-
-  /** Collects the matches, and returns why the search is incomplete, if it is. */
-  async function collectMatches(): Promise<string | undefined> {
+  try {
     signal.throwIfAborted()
-    const others = (await provenHospitals(client, undefined, { signal }, false, minHeight)).filter(
-      ({ source, index, gap }) =>
-        source.member !== own && (index?.segments.length || gap === 'backlog'),
-    )
-    if (others.length === 0) return NO_OTHER_INDEX
-    isRefused = isShared && others.some(({ gap }) => gap === 'backlog')
-    if (isRefused) return 'SEARCH_INDEX_INCOMPLETE'
+    const others = await listOtherIndexes(client, ownMember, signal, minHeight)
+    if (others.length === 0) return notSearched(NO_OTHER_INDEX, { isRefused: false })
+    if (isShared && others.some(isIndexBehind))
+      return notSearched('SEARCH_INDEX_INCOMPLETE', { isRefused: true })
+
     const hospitals = others.map(({ source }) => source.member)
     const { runSteps } = await import('../../client/search/steps.ts')
-    let failure: string | undefined
     for (let at = 0; at < terms.length; at += SEARCH_LIMITS.termsMax) {
       const where = [{ identifier: terms.slice(at, at + SEARCH_LIMITS.termsMax) }]
-      const asked = { kind: 'enrolment', purpose: 'TREAT', where, hospitals } as const
-      const opened = await runSteps(client, asked, { signal }, others)
-      lookupsLeft = opened.remaining ?? undefined
-      const found = await allHandles(opened)
-      handles.push(...found.handles)
-      failedAt.push(...found.failed.map(({ member }) => member))
-      failure ??= found.failed[0]?.code
+      const query = { kind: 'enrolment', purpose: 'TREAT', where, hospitals } as const
+      const search = await runSteps(client, query, { signal }, others)
+      lookupsLeft = search.remaining ?? undefined
+      batches.push(await allHandles(search))
     }
-    return failure
+  } catch (error) {
+    const deferred = failureCodeOf(error, signal)
+    return { ...joinBatches(batches), deferred, isRefused: true, lookupsLeft }
   }
-  const onFailure = (error: unknown): string => {
-    isRefused = true
-    if (signal.aborted) return 'CLIENT_TIMED_OUT'
-    if (error instanceof SteleError) return causeOf(error)
-    throw error
-  }
-  const deferred = await collectMatches().catch(onFailure)
+  return { ...joinBatches(batches), isRefused: false, lookupsLeft }
+}
+
+/** The result of a search that was not made, for the reason `deferred`. */
+function notSearched(deferred: string, { isRefused }: { readonly isRefused: boolean }): Searched {
+  return { ...joinBatches([]), deferred, isRefused, lookupsLeft: undefined }
+}
+
+/** Sorts the batches' matches into living and dead. The first failure, if any, defers the check. */
+function joinBatches(batches: readonly BatchResult[]): Searched {
+  const handles = batches.flatMap((batch) => batch.handles)
+  const failures = batches.flatMap((batch) => batch.failed)
   // The index flags the entry of a patient who is recorded as dead.
   const living = handles.filter(({ flagged }) => !flagged)
   const deadAt = handles.filter(({ flagged }) => flagged).map(({ member }) => member)
-  return { living, isDead: deadAt.length > 0, deferred, isRefused, deadAt, failedAt, lookupsLeft }
+  const failedAt = failures.map(({ member }) => member)
+  return { living, isDead: deadAt.length > 0, deferred: failures[0]?.code, deadAt, failedAt }
+}
+
+/**
+ * Returns the code under which a failed search is deferred. An unexpected error is thrown again.
+ */
+function failureCodeOf(error: unknown, signal: AbortSignal): string {
+  if (signal.aborted) return 'CLIENT_TIMED_OUT'
+  if (error instanceof SteleError) return causeOf(error)
+  throw error
 }
 
 /** Sends a claim for each living match, and records the identifiers as checked if nothing failed. */
 export async function tellPatients(
-  { client, door: custodian, signal }: CheckParts,
+  parts: CheckParts,
   account: Uint8Array,
-  { terms, living, deferred: unsearched }: Lookup,
+  { terms, living, deferred: searchFailure }: Lookup,
 ): Promise<CheckResult> {
-  if (living.length === 0 && (unsearched !== undefined || terms.length === 0))
-    return { claims: 0, deferred: unsearched }
-  /**
-   * Changes the account's check. It reads first, because the custodian and staff may check one
-   * account at once.
-   */
-  async function update(change: (stored: IdentityCheck) => IdentityCheck): Promise<IdentityCheck> {
-    const check = change(await custodian.reviews('check', { account }))
-    await custodian.reviews('keepCheck', { account, check })
-    return check
-  }
   let claimsSent = 0
-  let deferred = unsearched
-  for (const { search, member, handle } of living) {
-    const call = { contract: 'search', call: 'claim', args: { search, member, handle } } as const
-    const sender = { chain: client.chain.id, account: client.signer() }
-    const transaction = buildTransaction({ ...sender, ...call }, client)
-    const sent = { claim: transaction.id, member }
-    const remove = (check: IdentityCheck): IdentityCheck => ({
-      ...check,
-      claims: check.claims.filter(({ claim }) => !equalBytes(claim, sent.claim)),
-    })
-    const add = (check: IdentityCheck): IdentityCheck => ({
-      ...check,
-      claims: [...remove(check).claims, sent],
-    })
-    // The claim is noted before it is sent, so that a dispute finds the account even if this
-    // process dies.
-    const before = remove(await update(add))
-    try {
-      await sendRawTransaction(client, transaction, signal && { signal })
-      await waitForReceipt(client, transaction.id, {
-        resend: transaction,
-        ...(signal && { signal }),
-      })
-      // Again, because a check that began at the same moment may have overwritten it.
-      await update(add)
-      claimsSent++
-    } catch (error) {
-      if (!(error instanceof SteleError)) throw error
-      // Only a result from the ledger proves that the claim was not made, so only then is it
-      // removed.
-      if (resultOf(error) !== undefined) await update(remove)
-      const wasTold =
-        causeOf(error) === 'CLAIM_PENDING' && before.claims.some((each) => each.member === member)
-      if (!wasTold) deferred ??= causeOf(error)
-    }
+  let deferred = searchFailure
+  for (const match of living) {
+    const outcome = await sendClaim(parts, account, match)
+    if (outcome.kind === 'sent') claimsSent++
+    if (outcome.kind === 'failed') deferred ??= outcome.code
   }
   if (deferred === undefined && terms.length > 0)
-    await update((check) => ({ ...check, terms: [...new Set([...check.terms, ...terms])] }))
+    await updateCheck(parts, account, (check) => ({
+      ...check,
+      terms: [...new Set([...check.terms, ...terms])],
+    }))
   return { claims: claimsSent, deferred }
 }
 
+type ClaimOutcome =
+  | { readonly kind: 'sent' | 'told before' }
+  | { readonly kind: 'failed'; readonly code: string }
+
+/** Sends the claim for one match, and notes it in the account's check. */
+async function sendClaim(
+  parts: CheckParts,
+  account: Uint8Array,
+  { search, member, handle }: SearchHandle,
+): Promise<ClaimOutcome> {
+  const { client, signal } = parts
+  const call = { contract: 'search', call: 'claim', args: { search, member, handle } } as const
+  const sender = { chain: client.chain.id, account: client.signer() }
+  const transaction = buildTransaction({ ...sender, ...call }, client)
+  const withoutClaim = (check: IdentityCheck): IdentityCheck => ({
+    ...check,
+    claims: check.claims.filter(({ claim }) => !equalBytes(claim, transaction.id)),
+  })
+  const withClaim = (check: IdentityCheck): IdentityCheck => ({
+    ...check,
+    claims: [...withoutClaim(check).claims, { claim: transaction.id, member }],
+  })
+  // The claim is noted before it is sent, so that a dispute finds the account even if this
+  // process dies.
+  const notedCheck = await updateCheck(parts, account, withClaim)
+  try {
+    await sendRawTransaction(client, transaction, signal && { signal })
+    await waitForReceipt(client, transaction.id, { resend: transaction, ...(signal && { signal }) })
+    // It is noted again, because a check that began at the same moment may have overwritten it.
+    await updateCheck(parts, account, withClaim)
+    return { kind: 'sent' }
+  } catch (error) {
+    if (!(error instanceof SteleError)) throw error
+    // Only a result from the ledger proves that the claim was not made, so only then is it removed.
+    if (resultOf(error) !== undefined) await updateCheck(parts, account, withoutClaim)
+    const code = causeOf(error)
+    const hasEarlierClaim = withoutClaim(notedCheck).claims.some((each) => each.member === member)
+    if (code === 'CLAIM_PENDING' && hasEarlierClaim) return { kind: 'told before' }
+    return { kind: 'failed', code }
+  }
+}
+
+/**
+ * Changes the account's check, and returns the new one. It reads first, because the custodian and
+ * staff may check one account at once.
+ */
+async function updateCheck(
+  { door: custodian }: CheckParts,
+  account: Uint8Array,
+  change: (stored: IdentityCheck) => IdentityCheck,
+): Promise<IdentityCheck> {
+  const check = change(await custodian.reviews('check', { account }))
+  await custodian.reviews('keepCheck', { account, check })
+  return check
+}
+
+/** Builds the doubt for a patient whom another institution has recorded as dead. */
 export const deathElsewhere = (
   about: Uint8Array,
   account: Uint8Array | null,
@@ -198,21 +262,22 @@ export async function checkElsewhere(
   parts: CheckParts & { readonly door: Pick<CustodianDoorClient, 'patient'> },
   account: Uint8Array,
 ): Promise<CheckResult & Pick<Matches, 'lookupsLeft'> & { readonly review: Review | undefined }> {
-  const { identity } = await parts.door.patient(account)
+  const { door: custodian } = parts
+  const { identity } = await custodian.patient(account)
   const lookup = await lookElsewhere(parts, account, identity)
-  const covers = (review: Review): boolean =>
+  const isAboutThisDeath = (review: Review): boolean =>
     review.reason === 'deceased-elsewhere' &&
     review.account !== null &&
     equalBytes(review.account, account) &&
     lookup.terms.every((term) => identityTerms(review.identity).includes(term))
   let review: Review | undefined
   if (lookup.isDead) {
-    const reviews = await parts.door.reviews('list', {})
-    review = reviews.find(covers)
-    review ??= await parts.door.reviews('open', deathElsewhere(account, account, identity))
+    const reviews = await custodian.reviews('list', {})
+    review = reviews.find(isAboutThisDeath)
+    review ??= await custodian.reviews('open', deathElsewhere(account, account, identity))
   }
-  const told = await tellPatients(parts, account, lookup)
-  return { ...told, review, lookupsLeft: lookup.lookupsLeft }
+  const checkResult = await tellPatients(parts, account, lookup)
+  return { ...checkResult, review, lookupsLeft: lookup.lookupsLeft }
 }
 
 /**
@@ -228,13 +293,14 @@ export async function collectDisputes({
   const answers = (await listNotices(client, signal && { signal })).notices.flatMap(
     ({ kind, event }) => (kind === 'search.answered' && event.claimant === member ? [event] : []),
   )
-  const newest = new Map(answers.map((event) => [toHex(event.claim), event]))
-  for (const { about } of await custodian.reviews('list', {})) newest.delete(toHex(about))
-  const unknown: Uint8Array[] = []
-  for (const { claim, answer } of newest.values()) {
+  const unreviewedAnswers = new Map(answers.map((event) => [toHex(event.claim), event]))
+  for (const { about } of await custodian.reviews('list', {}))
+    unreviewedAnswers.delete(toHex(about))
+  const unmappedClaims: Uint8Array[] = []
+  for (const { claim, answer } of unreviewedAnswers.values()) {
     if (answer !== 'disputed') continue
     const account = await custodian.reviews('claimant', { claim })
-    if (account === null) unknown.push(claim)
+    if (account === null) unmappedClaims.push(claim)
     else {
       const identity = await custodian.identity(account)
       await custodian.reviews('open', {
@@ -246,5 +312,5 @@ export async function collectDisputes({
       })
     }
   }
-  return unknown
+  return unmappedClaims
 }

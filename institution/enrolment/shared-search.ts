@@ -53,6 +53,10 @@ const LIMITS = {
 /** A repeated term counts twice in the day's budget. So after a match, this many terms go alone. */
 const UNSHARED_TERMS_AFTER_MATCH = 16 * SEARCH_LIMITS.termsMax
 
+/** The `isShared` of a search for one patient. */
+const NOT_SHARED = false
+
+/** Whether a search has run and found nobody, living or dead. */
 const clearsAllPatients = ({ living, isDead, isRefused }: Searched): boolean =>
   living.length === 0 && !isDead && isRefused !== true
 
@@ -88,7 +92,7 @@ export class SharedSearch {
     // A death that the first of several searches finds must outlast a timeout in a later one. So a
     // patient with more terms than one search takes is searched alone, as all are after a match.
     if (this.#unsharedTermsLeft > 0 || terms.length > LIMITS.bytesMax)
-      return this.#search(terms, signal, false, minHeight)
+      return this.#search(terms, signal, NOT_SHARED, minHeight)
     const shared = await this.#rounds
       .join({ terms, minHeight }, terms.length, signal)
       .catch((error: unknown) => {
@@ -96,12 +100,20 @@ export class SharedSearch {
       })
     if (shared && (shared.isOwn || clearsAllPatients(shared.found))) return shared.found
     // The shared search has not cleared her, or has not run, so she is searched alone.
-    const own = await this.#search(terms, signal)
-    // A death that the shared search found may be hers, until the members that reported it have
-    // cleared her.
-    const isUncleared =
-      own.isRefused || own.failedAt?.some((at) => shared?.found.deadAt?.includes(at))
-    const mayBeDead = shared?.found.isDead === true && isUncleared === true
-    return { ...own, isDead: own.isDead || mayBeDead }
+    const ownResult = await this.#search(terms, signal)
+    const mayBeDead = shared ? mayBeHerDeath(shared.found, ownResult) : false
+    return { ...ownResult, isDead: ownResult.isDead || mayBeDead }
   }
+}
+
+/**
+ * Whether a death that the shared search found may be this patient's. That is so until the members
+ * that reported it have cleared her in her own search.
+ */
+function mayBeHerDeath(sharedResult: Searched, ownResult: Searched): boolean {
+  if (!sharedResult.isDead) return false
+  if (ownResult.isRefused) return true
+  const { deadAt = [] } = sharedResult
+  const { failedAt = [] } = ownResult
+  return failedAt.some((member) => deadAt.includes(member))
 }

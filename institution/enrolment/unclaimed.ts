@@ -22,7 +22,7 @@ import { retry } from '../core/retry.ts'
 type Parts = Pick<Institution, 'client' | 'door' | 'member'> & Pick<CheckParts, 'minHeight'>
 
 /** How many enrolments each client has under way. */
-const running = new WeakMap<Client, number>()
+const enrolmentsRunning = new WeakMap<Client, number>()
 
 /**
  * Enrols a patient, backs up her file, and returns her account. The same details give the same
@@ -33,13 +33,13 @@ export async function enrolUnclaimed(
   identity: PatientIdentity,
   isConfirmed: boolean,
 ): Promise<Uint8Array> {
-  const decided = utf8Bytes(identity.notes?.decided.join() ?? '')
+  const staffDecisions = utf8Bytes(identity.notes?.decided.join() ?? '')
   const isNamed = identity.identifiers.length + identity.sourceIds.length > 0
   // The id comes from her details, so that a repetition finds the same account. Without a number or
   // a source id, it is random.
-  const about = isNamed ? encode(identitySchema, splitNotes(identity).identity) : randomBytes(32)
+  const idSource = isNamed ? encode(identitySchema, splitNotes(identity).identity) : randomBytes(32)
   const card = {
-    id: sha256(concatBytes(utf8Bytes('stele/unclaimed/v1\0'), about, decided)),
+    id: sha256(concatBytes(utf8Bytes('stele/unclaimed/v1\0'), idSource, staffDecisions)),
     // Readers must seal their details to a key of the patient. Nobody keeps this one's secret.
     sealKey: sealPublicKey(new Uint8Array(randomBytes(32))),
     tagKey: new Uint8Array(randomBytes(32)),
@@ -51,17 +51,17 @@ export async function enrolUnclaimed(
     return height
   }
   const { client } = institution
-  const others = running.get(client) ?? 0
-  running.set(client, others + 1)
+  const othersRunning = enrolmentsRunning.get(client) ?? 0
+  enrolmentsRunning.set(client, othersRunning + 1)
   // A backup that is staged early takes a round of its own. So it is staged only if no other
   // enrolment runs, and concurrent newcomers share one round instead.
   const stage =
-    others > 0
+    othersRunning > 0
       ? undefined
       : (enrolment: Transaction) => stageEarly(institution, enrolment, card.tagKey, identity)
   const { account } = await enrolPatient(institution, card, identity, isConfirmed, inRound, stage)
     .catch(explainMissingVote)
-    .finally(() => running.set(client, running.get(client)! - 1))
+    .finally(() => enrolmentsRunning.set(client, enrolmentsRunning.get(client)! - 1))
   await carryRefusals(institution, account)
   // Records that came before the patient file would be nobody's after the loss of the custodian. So
   // if no round has backed the file up, that is done before the caller can store any.

@@ -39,6 +39,8 @@ export interface Statement {
 /** The events that introduce a person. In them, other details under a used number are no correction. */
 const ADMISSION = /^(?:A0[145]|A14|A28)$/
 
+const MOVE_VISIT_EVENT = 'A45'
+
 /** The trigger events of ADT messages. */
 const ADT_EVENT = /^A\d\d$/
 
@@ -65,14 +67,15 @@ export function identify(
   likely: readonly Candidate[],
 ): Candidate | 'new' | Doubted {
   const { claim, leads } = statement
-  const main = mainNumber(claim)
+  const mainRecordNumber = mainNumber(claim)
   const isDescribed = !isUnnamed(claim) && claim.birthDates.length > 0
-  if (!main && claim.sourceIds.length === 0 && !isDescribed) return doubted('unidentified', likely)
+  const hasIdentifier = Boolean(mainRecordNumber) || claim.sourceIds.length > 0
+  if (!hasIdentifier && !isDescribed) return doubted('unidentified', likely)
   // Registration has given this person another record number, and will send the merge. So she gets
   // a new account, as does a patient whom no account matches.
   const isDuplicate = ({ identity }: Candidate): boolean =>
     leads &&
-    !holds(identity, main) &&
+    !holds(identity, mainRecordNumber) &&
     hasOtherNumber(identity, claim) &&
     differences(identity, claim).length === 0
   if (likely.every(isDuplicate)) return 'new'
@@ -84,34 +87,39 @@ export function identify(
  * Compares a message with its one likely account. A differing detail is a doubt, unless
  * registration corrects it under the patient's own record number.
  */
-function acceptOrDoubt(statement: Statement, found: Candidate): Candidate | Doubted {
+function acceptOrDoubt(statement: Statement, candidate: Candidate): Candidate | Doubted {
   const { claim, leads, event } = statement
-  const known = found.identity
-  const fields = differences(known, claim)
+  const known = candidate.identity
+  const differingFields = differences(known, claim)
+  // A missing name contradicts none.
   const isSameName =
     known.names.length === 0 || claim.names.length === 0 || hasSameName(known, claim)
   const isHolder = holds(known, mainNumber(claim))
   // A conflicting number is accepted only if the main number and all details agree.
-  const agreesOtherwise = isHolder && isSameName && fields.length === 0
+  const agreesOtherwise = isHolder && isSameName && differingFields.length === 0
   if (hasOtherNumber(known, claim) && !agreesOtherwise)
-    return doubted('mismatch', [found], ['identifier', ...fields])
+    return doubted('mismatch', [candidate], ['identifier', ...differingFields])
   // Without the main number, a name that is only similar is not enough.
-  if (!isHolder && !isSameName && fields.length === 0) return doubted('mismatch', [found], ['name'])
+  if (!isHolder && !isSameName && differingFields.length === 0)
+    return doubted('mismatch', [candidate], ['name'])
 
-  // In an A45, other details may mean that the visit is about to be misfiled a second time, so it
-  // corrects nothing.
-  const mayCorrect = leads && isHolder && ADT_EVENT.test(event) && event !== 'A45'
+  // In the move of a visit, other details may mean that the visit is about to be misfiled a second
+  // time, so it corrects nothing.
+  const mayCorrect = leads && isHolder && ADT_EVENT.test(event) && event !== MOVE_VISIT_EVENT
   if (mayCorrect) {
     const getsHerName = isUnnamed(known) && !isUnnamed(claim)
-    if (!ADMISSION.test(event) || getsHerName) return found
+    if (!ADMISSION.test(event) || getsHerName) return candidate
     // A late admission may predate her naming or the correction of one detail, so it is accepted.
-    if (isLate(statement, known) && (isUnnamed(claim) || fields.length < 2)) return found
+    const mayBeEarlierDetails = isUnnamed(claim) || differingFields.length <= 1
+    if (isLate(statement, known) && mayBeEarlierDetails) return candidate
     // The placeholder of a patient who has been named since is in use again.
     const isPlaceholderReused =
       statement.atMs > notesOf(known).asOfMs && isUnnamed(claim) && hasOtherBirthDate(known, claim)
-    if (isPlaceholderReused) return doubted('mismatch', [found], ['birthDate'])
+    if (isPlaceholderReused) return doubted('mismatch', [candidate], ['birthDate'])
   }
-  return fields.length === 0 ? found : doubted('mismatch', [found], fields)
+  return differingFields.length === 0
+    ? candidate
+    : doubted('mismatch', [candidate], differingFields)
 }
 
 /** Whether it gives a name or birth date that a FHIR create would be refused for. */
@@ -138,9 +146,9 @@ export function mayBeOnePerson(one: PatientIdentity[], other: PatientIdentity[])
   const b = combine(other)
   if (a.names.length === 0 || b.names.length === 0 || hasSameName(a, b)) return true
   const { differing } = compareIdentities(a, b)
-  const fields = differences(a, b)
-  if (fields.includes('birthDate') || differing.includes('name')) return false
-  if (fields.length === 0) return true
+  const differingFields = differences(a, b)
+  if (differingFields.includes('birthDate') || differing.includes('name')) return false
+  if (differingFields.length === 0) return true
   // What still differs counts as a typing error if the names begin with the same letter.
   const initialOf = ({ names }: PatientIdentity): string => names[0]![0]!.toLowerCase()
   return initialOf(a) === initialOf(b)

@@ -68,7 +68,7 @@ export interface Routing {
 export async function findRoutes(
   parts: Parts,
   plan: Pick<ImportPlan, 'patients' | 'requireOnePatient'>,
-  { subject: given, source }: RoutingOptions,
+  { subject: namedAccount, source }: RoutingOptions,
 ): Promise<Omit<Routing, 'warnings'>> {
   const { client, door: custodian } = parts
   const routes: Route[] = []
@@ -76,9 +76,9 @@ export async function findRoutes(
   const addRoute = async (subject: Uint8Array, patient?: PlannedPatient): Promise<void> => {
     routes.push({ subject, patient, tagKey: await requireTagKey(custodian, subject) })
   }
-  if (given !== undefined) {
-    requirePatient(client, given)
-    await addRoute(given, plan.requireOnePatient())
+  if (namedAccount !== undefined) {
+    requirePatient(client, namedAccount)
+    await addRoute(namedAccount, plan.requireOnePatient())
   } else if (plan.patients.length === 0) {
     const message = 'the input names no patient; give the account with --subject'
     throw new SteleError({ code: 'PATIENT_NO_ACCOUNT', message })
@@ -104,26 +104,28 @@ export async function routePatients(
   enrolment?: Enrolment,
 ): Promise<Routing> {
   const { client, door: custodian } = parts
-  const { subject: given, samePerson, source, receivedMs } = options
+  const { subject: namedAccount, samePerson, source, receivedMs } = options
   // A refused export teaches no account anything and enrols nobody, so all are checked first.
-  const known = await findRoutes(parts, plan, options)
+  const existing = await findRoutes(parts, plan, options)
   const warnings: string[] = []
   // `confirm` accepts the details even if they contradict the account, and `add` refuses them then.
-  const mode = given !== undefined && samePerson === true ? 'confirm' : 'add'
-  const remember = async (subject: Uint8Array, patient: PlannedPatient): Promise<void> => {
+  const mode = namedAccount !== undefined && samePerson === true ? 'confirm' : 'add'
+  /** Has the custodian accept a patient's details for her account, and adds to `warnings`. */
+  const rememberPatient = async (subject: Uint8Array, patient: PlannedPatient): Promise<void> => {
     const identity = withoutAccountId(identityOf(patient, source.value), subject)
     const result = await retry(client, () => claimIdentity(custodian, subject, identity, mode))
     const isFirst = !result.wasKnown && !(await hasRecords(client, subject))
     const warning = warningFor(result, isFirst)
     if (warning !== undefined) warnings.push(`account ${toHex(subject)}: ${warning}`)
   }
-  for (const { subject, patient } of known.routes) if (patient) await remember(subject, patient)
-  if (enrolment === undefined) return { ...known, warnings }
+  for (const { subject, patient } of existing.routes)
+    if (patient) await rememberPatient(subject, patient)
+  if (enrolment === undefined) return { ...existing, warnings }
 
-  const routes = [...known.routes]
+  const routes = [...existing.routes]
   const unrouted: (UnroutedPatient & NoAccount)[] = []
   const { lock = (_identity, enrol) => enrol() } = enrolment
-  for (const { patient } of known.unrouted) {
+  for (const { patient } of existing.unrouted) {
     const identity = identityOf(patient, source.value)
     const resources = (): JsonObject[] => enrolment.plan.resourcesOf(patient).map(parseResource)
     const found = await lock(identity, () =>
@@ -132,7 +134,7 @@ export async function routePatients(
     if ('reason' in found) unrouted.push({ patient, ...found })
     else {
       if (found.isNew) enrolment.onEnrolled()
-      else await remember(found.account, patient)
+      else await rememberPatient(found.account, patient)
       routes.push({
         subject: found.account,
         patient,
@@ -190,13 +192,14 @@ function withPatientLabel(chart: readonly PlannedResource[]): PlannedResource[] 
   const floor = chart
     .flatMap(({ leaves }) => leaves.filter(({ name }) => name === PATIENT_LABEL))
     .reduce((level, label) => level | packLevel(label), 0)
-  return chart.map((each) =>
-    each.owner === 'nobody' && !DIRECTORY_TYPES.has(each.resourceType)
-      ? atLeast({ ...each, cites: [...each.cites, PATIENT_LABEL] }, floor)
-      : each,
-  )
+  return chart.map((each) => {
+    const followsPatient = each.owner === 'nobody' && !DIRECTORY_TYPES.has(each.resourceType)
+    if (!followsPatient) return each
+    return atLeast({ ...each, cites: [...each.cites, PATIENT_LABEL] }, floor)
+  })
 }
 
+/** Converts a patient of the input into the identity that the custodian compares. */
 export function identityOf(patient: PlannedPatient, source: string): PatientIdentity {
   const { identifiers, names, birthDates, deceased } = patient
   const inSource = (ids: readonly string[]): SourceId[] => ids.map((id) => ({ source, id }))

@@ -47,17 +47,18 @@ export async function rememberIdentity(
   flush?: () => Promise<void>,
 ): Promise<void> {
   const { account, identity: known } = patient
+  const { door: custodian } = parts
   const changes = await findChanges(parts, patient, statement, facts, flush)
   const learnt = buildLearntIdentity(known, statement, changes)
   // The custodian's mode `alive` takes back a death, `correct` makes the name and birth date the
   // current ones, and `confirm` only adds to what it knows.
-  if (changes.revives) await parts.door.claimIdentity(account, NO_IDENTITY, 'alive')
+  if (changes.revives) await custodian.claimIdentity(account, NO_IDENTITY, 'alive')
   if (changes.changesName || changes.changesBirthDate) {
-    await parts.door.claimIdentity(account, learnt, 'correct')
+    await custodian.claimIdentity(account, learnt, 'correct')
     return
   }
   const isKnown = isDeepStrictEqual(storedForm(mergeIdentities(known, learnt)), storedForm(known))
-  if (!isKnown) await parts.door.claimIdentity(account, learnt, 'confirm')
+  if (!isKnown) await custodian.claimIdentity(account, learnt, 'confirm')
 }
 
 /**
@@ -85,20 +86,18 @@ async function findChanges(
   }
   const isOtherDate = hasOtherBirthDate(known, claim)
   const isOtherName = hasOtherName(known, claim)
-  const isCurrent = leads && !isLate(statement, known)
-  const mayChange = isCurrent && !isResend(statement, known)
+  const isUpToDateRegistration = leads && !isLate(statement, known)
+  const mayChange = isUpToDateRegistration && !isResend(statement, known)
   const changesName = mayChange && isOtherName && (await isNewest('name'))
   const changesBirthDate = mayChange && isOtherDate && (await isNewest('birthDate'))
-  const revives =
-    isCurrent &&
-    (isAlive || readmits !== undefined) &&
-    known.deceased &&
-    (await isNewest('deceased'))
-  const dies =
-    claim.deceased &&
-    !known.deceased &&
-    !(isLate(statement, known) && wasRevived) &&
-    (await isNewest('deceased'))
+  // A message shows her alive if it says so, or cancels a discharge (`readmits`).
+  const showsAlive = isAlive || readmits !== undefined
+  const takesBackDeath = isUpToDateRegistration && showsAlive && known.deceased
+  const revives = takesBackDeath && (await isNewest('deceased'))
+  // A late report of her death does not count once a death has been taken back.
+  const isRetractedDeath = isLate(statement, known) && wasRevived
+  const reportsDeath = claim.deceased && !known.deceased && !isRetractedDeath
+  const dies = reportsDeath && (await isNewest('deceased'))
   return { changesName, changesBirthDate, revives, dies }
 }
 
@@ -110,14 +109,15 @@ function buildLearntIdentity(
 ): PatientIdentity {
   const { claim, leads, event, atMs } = statement
   const { asOfMs } = notesOf(known)
-  const isCurrent = leads && !isLate(statement, known)
+  const isUpToDateRegistration = leads && !isLate(statement, known)
   // The details get the message's time if it changes them, if it is an update of the person (A31),
   // or if they have no time yet.
   const hasChanges = changesName || changesBirthDate || revives || dies
-  const renewsTime = hasChanges || (isCurrent && (event === 'A31' || asOfMs === 0n))
+  const confirmsDetails = isUpToDateRegistration && (event === 'A31' || asOfMs === 0n)
+  const renewsTime = leads && (hasChanges || confirmsDetails)
   let learnt = withNotes(
     { ...claim, deceased: dies },
-    { asOfMs: BigInt(renewsTime && leads ? atMs : 0), wasRevived: revives },
+    { asOfMs: BigInt(renewsTime ? atMs : 0), wasRevived: revives },
   )
   // A birth date or name that does not take effect must not become the current one.
   if (hasOtherBirthDate(known, claim) && !changesBirthDate)

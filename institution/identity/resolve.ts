@@ -4,7 +4,7 @@
  * The claim is the identity that a message states for its patient, and a holder is an account that
  * has one of its record numbers. A message `leads` if its sender is the registration system, which
  * alone may correct and merge patients. A doubt holds the message until staff make a decision: they
- * name the account, or say that the patient is new.
+ * name the account, or say that the patient is new. `parts.door` is the institution's custodian.
  */
 import { getMergeStatus, mergedAccounts } from '../../client/actions/merges.ts'
 import {
@@ -41,6 +41,9 @@ import { rememberIdentity } from './remember.ts'
 import { withFullName } from './short-name.ts'
 
 type Parts = Pick<Institution, 'client' | 'door' | 'member' | 'senders'>
+
+/** The ADT event that undoes a merge. */
+const UNMERGE_EVENT = 'A37'
 
 const REFUSALS_KEPT =
   'refusals of the other patient still close this chart; see `stele patient release-refusals`'
@@ -121,13 +124,14 @@ export async function resolvePatient(
   if (isMoveInDoubt && !decision) return doubted(moves, likely)
 
   const { match, isTrusted } = await applyDecision(parts, evidence, matched, decision)
-  const own = match === 'new' ? await enrolIfAllowed(parts, conversion, evidence, options) : match
-  if (isDoubt(own)) return own
+  const ownAccount =
+    match === 'new' ? await enrolIfAllowed(parts, conversion, evidence, options) : match
+  if (isDoubt(ownAccount)) return ownAccount
 
-  const merged = await applyMerges(parts, evidence, own, options)
+  const merged = await applyMerges(parts, evidence, ownAccount, options)
   if (isDoubt(merged)) return merged
 
-  const { identity, foreignNumbers } = separateNumbers(evidence, own, decision)
+  const { identity, foreignNumbers } = separateNumbers(evidence, ownAccount, decision)
   // If the details are not trusted, the account learns only the numbers and the notes.
   const claim = isTrusted
     ? identity
@@ -135,7 +139,7 @@ export async function resolvePatient(
   const leads = statement.leads && isTrusted
   await rememberIdentity(
     parts,
-    own,
+    ownAccount,
     { ...statement, claim, leads },
     conversion.patient,
     options.flush,
@@ -143,7 +147,11 @@ export async function resolvePatient(
 
   const withFacts = { ...evidence.conversion, patient: { ...conversion.patient, leads } }
   const resolved = isMoveInDoubt ? withFacts : { ...withFacts, moves }
-  return { account: own.account, conversion: withoutNumbers(resolved, foreignNumbers), ...merged }
+  return {
+    account: ownAccount.account,
+    conversion: withoutNumbers(resolved, foreignNumbers),
+    ...merged,
+  }
 }
 
 /** Reads the message's claim, and asks the custodian for the accounts that it may mean. */
@@ -155,22 +163,27 @@ async function gatherEvidence(parts: Parts, conversion: Conversion): Promise<Evi
   const asSent = { claim: sent, conversion }
   // A name that was cut short is completed, unless registration announces a change of the person:
   // it may then mean the shorter name.
-  const named =
+  const completed =
     leads && facts?.announcesChange ? asSent : await withFullName(parts, asSent, candidates)
-  const { claim, likely } = narrow(named.claim, candidates, leads || conversion.type === 'CDA')
-  // A `Statement` has the time 0 if the message gives no usable one.
-  const atMs = Math.max(0, Date.parse(facts?.time ?? '') || 0)
+  const { claim, likely } = narrow(completed.claim, candidates, leads || conversion.type === 'CDA')
+  const atMs = statementTimeMs(facts?.time)
   const others = await findOthers(parts, conversion)
   const digest = notesOf(sent).decided[0]!
   return {
     statement: { claim, leads, event, atMs },
-    conversion: named.conversion,
+    conversion: completed.conversion,
     candidates,
     likely,
     decided: candidates.find(({ identity }) => notesOf(identity).decided.includes(digest)),
     others,
     otherAccounts: others.flatMap((each) => each.holders),
   }
+}
+
+/** Parses a message's time. A `Statement` has the time 0 if the message gives no usable one. */
+function statementTimeMs(time: string | undefined): number {
+  const parsedMs = Date.parse(time ?? '')
+  return parsedMs > 0 ? parsedMs : 0
 }
 
 /** Picks the patient's account, and tells `onCompared` of each account that it has compared. */
@@ -182,11 +195,12 @@ async function matchAccount(
   if (decided !== undefined) return decided
   const { claim } = statement
   let match = await chooseAccount(parts, statement, likely, otherAccounts)
-  if (match !== 'new' && !isDoubt(match) && !mayCorrect && isCorrection(statement, match.identity))
+  if (isAccount(match) && !mayCorrect && isCorrection(statement, match.identity))
     match = doubted('correction-forbidden', [match], differences(match.identity, claim))
 
   for (const { account, identity } of [...likely, ...otherAccounts]) {
     const fields = differences(identity, claim)
+    // Another birth date is always reported. Other fields are only if the match is in doubt.
     const differs = fields.includes('birthDate') || (isDoubt(match) && fields.length > 0)
     await onCompared?.(account, claim, differs)
   }
@@ -207,11 +221,14 @@ async function applyDecision(
     requirePatient(parts.client, decision.account)
     await requireTagKey(parts.door, decision.account)
     const chosen = await parts.door.patient(decision.account)
-    const isTrusted = leads && (likely.length === 0 || holds(chosen.identity, mainNumber(claim)))
-    return { match: chosen, isTrusted }
+    // Registration is trusted if it matched nobody, or the chosen account has its main number.
+    const fitsChoice = likely.length === 0 || holds(chosen.identity, mainNumber(claim))
+    return { match: chosen, isTrusted: leads && fitsChoice }
   }
-  const isTrusted = !decided || (leads && holds(decided.identity, mainNumber(claim)))
-  return { match: decision === 'new' && isDoubt(match) ? 'new' : match, isTrusted }
+  const finalMatch = decision === 'new' && isDoubt(match) ? 'new' : match
+  if (decided === undefined) return { match: finalMatch, isTrusted: true }
+  // Staff have assigned these details before, so only registration is trusted, by its main number.
+  return { match: finalMatch, isTrusted: leads && holds(decided.identity, mainNumber(claim)) }
 }
 
 /** Returns a claim's notes. The digest of its details stays only if staff have decided on them. */
@@ -243,7 +260,7 @@ async function enrolIfAllowed(
 async function applyMerges(
   parts: Parts,
   { statement, others }: Evidence,
-  own: Candidate,
+  ownAccount: Candidate,
   { decision, mayMerge = true }: ResolveOptions,
 ): Promise<Pick<Resolved, 'merges' | 'warnings'> | Doubted> {
   const merges: MergeDone[] = []
@@ -251,28 +268,30 @@ async function applyMerges(
   if (!statement.leads) return { merges, warnings }
 
   async function applyOne({ holders }: OtherPatient): Promise<MergeDone | Doubted | undefined> {
-    const [other, second] = holders.filter(({ account }) => !equalBytes(account, own.account))
+    const [other, second] = holders.filter(
+      ({ account }) => !equalBytes(account, ownAccount.account),
+    )
     if (other === undefined) return undefined
     if (second !== undefined) return doubted('several', holders)
-    if (!mayMerge) return doubted('merge-forbidden', [own, other])
-    return mergeOrUnmerge(parts, statement, own, other)
+    if (!mayMerge) return doubted('merge-forbidden', [ownAccount, other])
+    return mergeOrUnmerge(parts, statement, ownAccount, other)
   }
 
   for (const other of others) {
-    const done = await applyOne(other)
-    if (done === undefined) continue
-    if (!isDoubt(done)) merges.push(done)
-    else if (decision === undefined) return done
-    else warnings.push(`filed without a merge or unmerge: ${done.doubt.message}`)
+    const outcome = await applyOne(other)
+    if (outcome === undefined) continue
+    if (!isDoubt(outcome)) merges.push(outcome)
+    else if (decision === undefined) return outcome
+    else warnings.push(`filed without a merge or unmerge: ${outcome.doubt.message}`)
   }
   if (merges.some(({ isWaiting }) => isWaiting))
     warnings.push('the merge waits until the patient has agreed with both wallets')
-  // An unmerge (A37) has a part for each of its two accounts, so this warns only about its own.
-  if (statement.event === 'A37') {
-    const { kept } = await getMergeStatus(parts.client, own.account, {
+  // An unmerge has a part for each of its two accounts, so this warns only about its own.
+  if (statement.event === UNMERGE_EVENT) {
+    const { kept: refusalsKept } = await getMergeStatus(parts.client, ownAccount.account, {
       consistency: 'linearizable',
     })
-    if (kept > 0) warnings.push(REFUSALS_KEPT)
+    if (refusalsKept > 0) warnings.push(REFUSALS_KEPT)
   }
   return { merges, warnings }
 }
@@ -283,40 +302,44 @@ async function applyMerges(
  */
 function separateNumbers(
   { statement, candidates, others }: Evidence,
-  own: Candidate,
+  ownAccount: Candidate,
   decision: PatientDecision | undefined,
 ): { readonly identity: PatientIdentity; readonly foreignNumbers: Identifier[] } {
   const { claim, leads, event } = statement
-  const isOther = ({ account }: Candidate): boolean => !equalBytes(account, own.account)
-  const former = event === 'A37' ? [] : others
+  const isOther = ({ account }: Candidate): boolean => !equalBytes(account, ownAccount.account)
+  const formerIdentities = event === UNMERGE_EVENT ? [] : others
   const heldByOthers = candidates
     .filter(isOther)
     .flatMap(({ identity }) => identifying(claim).filter(isAmong(identifying(identity))))
-  const notTakenOver = former
+  const notTakenOver = formerIdentities
     .filter(({ holders }) => !leads || holders.some(isOther))
     .flatMap(({ numbers }) => numbers.identifiers)
     .filter((each) => !isAmong(claim.identifiers)(each))
   const isTaken = isAmong([...heldByOthers, ...notTakenOver])
   const isForeign = (number: Identifier): boolean =>
-    isTaken(number) && !isAmong(own.identity.identifiers)(number)
+    isTaken(number) && !isAmong(ownAccount.identity.identifiers)(number)
 
-  let all: PatientIdentity = { ...claim, notes: notesToKeep(claim, decision) }
-  for (const { numbers } of former) all = mergeIdentities(all, numbers)
-  const identifiers = all.identifiers.filter((each) => !isForeign(each))
+  let combined: PatientIdentity = { ...claim, notes: notesToKeep(claim, decision) }
+  for (const { numbers } of formerIdentities) combined = mergeIdentities(combined, numbers)
+  const identifiers = combined.identifiers.filter((each) => !isForeign(each))
   return {
-    identity: { ...all, identifiers, notes: notesOf(all) },
-    foreignNumbers: all.identifiers.filter(isForeign),
+    identity: { ...combined, identifiers, notes: notesOf(combined) },
+    foreignNumbers: combined.identifiers.filter(isForeign),
   }
 }
 
 const isDoubt = (result: object | 'new'): result is Doubted => result !== 'new' && 'doubt' in result
+
+const isAccount = (match: Match): match is Candidate => match !== 'new' && !isDoubt(match)
 
 /**
  * Whether the sender is the registration system. Until the settings name one, every sender of ADT
  * is.
  */
 export function isRegistration(senders: Senders, { sender, type }: Conversion): boolean {
-  return sender.registration ?? (type === 'ADT' && !senders.some((each) => each.registration))
+  if (sender.registration !== undefined) return sender.registration
+  const isRegistrationNamed = senders.some((each) => each.registration)
+  return type === 'ADT' && !isRegistrationNamed
 }
 
 /** The accounts that MRG, or the other PID of an unmerge, names. */
@@ -326,11 +349,13 @@ async function findOthers(
 ): Promise<OtherPatient[]> {
   const found = []
   for (const numbers of readOtherPatients(conversion)) {
-    const wanted = [mainNumber(numbers), ...recordNumbers(numbers)]
+    const wantedNumbers = [mainNumber(numbers), ...recordNumbers(numbers)]
     const candidates = await custodian.matchPatients(numbers)
     found.push({
       numbers,
-      holders: candidates.filter(({ identity }) => wanted.some((each) => holds(identity, each))),
+      holders: candidates.filter(({ identity }) =>
+        wantedNumbers.some((each) => holds(identity, each)),
+      ),
     })
   }
   return found
@@ -352,7 +377,8 @@ async function chooseAccount(
   const holders = likely.filter(({ identity }) => holds(identity, main))
   const isNamedAsOther = ({ account }: Candidate): boolean =>
     others.some((each) => equalBytes(each.account, account))
-  if (event === 'A37') {
+  const isUnmerge = event === UNMERGE_EVENT
+  if (isUnmerge) {
     // An unmerge needs two accounts. It is in doubt if the other patient's account has this main
     // number as a further one.
     const isAdded = ({ identity }: Candidate): boolean => !isAmong([mainNumber(identity)!])(main!)
@@ -409,7 +435,7 @@ async function enrol(
   try {
     // Numbers that other accounts have are allowed if those accounts were compared, or staff have
     // decided.
-    const isConfirmed = likely.length + notesOf(identity).decided.length > 0
+    const isConfirmed = likely.length > 0 || notesOf(identity).decided.length > 0
     return await parts.door.patient(await enrolUnclaimed(parts, identity, isConfirmed))
   } catch (error) {
     if (errorCode(error) !== 'PATIENT_MISMATCH') throw error

@@ -147,6 +147,7 @@ async function routeFhirPatients(job: ImportJob): ReturnType<typeof routePatient
   )
 }
 
+/** Stores each route's FHIR resources, in packs where its chart takes them and else in format 1. */
 async function storeFhirPatients(job: ImportJob, routes: readonly Route[]): Promise<void> {
   const { institution, run, plan, options, isPacked, hasUpdates } = job
   const { client } = institution
@@ -185,12 +186,13 @@ async function warnOfErased(
  */
 async function storeShared({ run, shared, isPacked }: ImportJob): Promise<string[]> {
   const warnings: string[] = []
-  const rest = shared.filter(({ name }) => !run.placed.has(name))
-  const listed = isPacked ? rest.filter(isForInstitutionChart) : []
-  const refusal = listed.length === 0 ? undefined : await run.storeProviders(listed)
+  // `run.placed` names the shared resources that went into a patient's chart.
+  const inNoChart = shared.filter(({ name }) => !run.placed.has(name))
+  const providers = isPacked ? inNoChart.filter(isForInstitutionChart) : []
+  const refusal = providers.length === 0 ? undefined : await run.storeProviders(providers)
   if (refusal !== undefined)
-    warnings.push(`${listed.length} resources such as practitioners were not stored: ${refusal}`)
-  const leftOut = rest.length - listed.length
+    warnings.push(`${providers.length} resources such as practitioners were not stored: ${refusal}`)
+  const leftOut = inNoChart.length - providers.length
   if (leftOut > 0) {
     const kind = isPacked ? 'medications that nobody cites' : 'practitioners and organizations'
     warnings.push(
@@ -215,9 +217,10 @@ export async function previewRefusals(
   for (const route of routes) {
     const { subject, tagKey } = route
     const format = isPacked && (await canPack(client, { subject })) ? 2 : 1
-    const own = select(route).filter((each) => format === 1 || !isForInstitutionChart(each))
+    const offered = select(route).filter((each) => format === 1 || !isForInstitutionChart(each))
     const scope = { subject, tags: createTagDictionary(tagKey), source: options.source }
-    refused += own.length - (await collectable(institution, scope, own, { format, resolve })).length
+    const allowed = await collectable(institution, scope, offered, { format, resolve })
+    refused += offered.length - allowed.length
   }
   return { refused, unrouted: unrouted.length }
 }

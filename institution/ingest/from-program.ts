@@ -56,6 +56,7 @@ function requireValidator(): Promise<Validator> {
   throw new SteleError({ code: 'USAGE_CHOICE', message })
 }
 
+/** Validates and plans the input, and calls `use` while the plan's scratch store is open. */
 async function withPlan<T>(
   fhir: object,
   labelLists: readonly string[],
@@ -112,6 +113,7 @@ export function storeFhir(
   })
 }
 
+/** Returns the identity of a single Patient with an identifier. Throws `USAGE_INPUT` otherwise. */
 async function readIdentity(patient: object, source: string): Promise<PatientIdentity> {
   const [first, ...others] = await withPlan(patient, [], async (plan) => plan.patients)
   if (first?.hasResource && first.identifiers.length > 0 && others.length === 0)
@@ -144,13 +146,14 @@ export async function enrolPatient(
   if (!equalBytes(wallet.chain, chain.id)) throw clientError('CLIENT_CHAIN_MISMATCH')
   const identity = await readIdentity(patient, source)
 
-  const relation =
-    wallet.relations.find((each) => each.member === member && each.tagKey) ??
-    wallet.addRelation(member)
+  // A repetition finds the relation that the first call has added to the wallet.
+  const earlierRelation = wallet.relations.find((each) => each.member === member && each.tagKey)
+  const relation = earlierRelation ?? wallet.addRelation(member)
   const { index } = relation
   const card = makeCard(wallet, relation)
+  const allowsTakenNumbers = false
   const { account } = await withEnrolmentLock(institution, () =>
-    enrolCard(institution, card, identity, false),
+    enrolCard(institution, card, identity, allowsTakenNumbers),
   )
   wallet.setAccount(index, account)
   await carryRefusals(institution, account)

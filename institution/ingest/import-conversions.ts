@@ -66,7 +66,7 @@ export async function importConversions(
 ): Promise<{ readonly unrouted: UnroutedPatient[]; readonly warnings: string[] }> {
   const warnings = new WarningList()
   const warn = (message: string): void => warnings.add({ kind: 'converted', message })
-  const accepted = await checkSubject(run, plan, options, warn)
+  const subjectsPatient = await checkSubject(run, plan, options, warn)
   const unrouted = new Map<PlannedPatient, UnroutedPatient>()
   const batches = new Batches(run, plan, warn)
   const { subject } = options
@@ -82,7 +82,7 @@ export async function importConversions(
         conversion: found.conversion,
         patient,
       })
-    } else if (patient === accepted) {
+    } else if (patient === subjectsPatient) {
       await batches.add({ account: subject!, conversion, patient })
     } else if (subject === undefined && SKIPPING_DOUBTS.includes(found.doubt.reason)) {
       unrouted.set(patient, { patient, accounts: found.doubt.candidates.map(fromHex) })
@@ -113,7 +113,9 @@ async function findAccount(
     flush,
   })
   const isUnknown = 'doubt' in found && found.doubt.reason === 'unknown'
-  if (!isUnknown || subject !== undefined || !enrol) return found
+  if (!isUnknown) return found
+  // Nobody is enrolled if the caller has named the account.
+  if (subject !== undefined || !enrol) return found
   const enrolled = await enrol(conversion)
   if (!('doubt' in enrolled)) run.countEnrolled()
   return enrolled
@@ -137,8 +139,8 @@ async function checkSubject(
   if (plan.patients.some(({ reference }) => reference !== first.reference)) plan.requireOnePatient()
   const owners = await parts.door.findAccounts(recordNumbersOf(plan.conversions[0]!.read()))
   if (samePerson !== true && owners.some((each) => equalBytes(each, subject))) return undefined
-  const only = { patients: [first], requireOnePatient: () => first }
-  for (const warning of (await routePatients(parts, only, options)).warnings) warn(warning)
+  const onlyPatient = { patients: [first], requireOnePatient: () => first }
+  for (const warning of (await routePatients(parts, onlyPatient, options)).warnings) warn(warning)
   return first
 }
 
@@ -160,6 +162,14 @@ function withFloors(conversion: Conversion, labeller: Labeller): SentConversion 
   return { ...conversion, floors }
 }
 
+/** Whether a conversion may join a batch, which is for one patient and account and has limits. */
+function fitsInBatch({ patient, account }: Routed, batch: readonly Routed[]): boolean {
+  const first = batch[0]!
+  if (first.patient !== patient || !equalBytes(first.account, account)) return false
+  const bytes = batch.reduce((sum, each) => sum + each.conversion.bundle.length, 0)
+  return batch.length < BATCH.conversions && bytes < BATCH.bytes
+}
+
 /** Collects conversions by patient, and sends them to the custodian in batches. */
 class Batches {
   readonly #run: ImportRun
@@ -169,11 +179,11 @@ class Batches {
    * The batches by surviving account, because the messages of merged accounts must keep their
    * order.
    */
-  readonly #waiting = new Map<string, Routed[][]>()
+  readonly #queuedBatches = new Map<string, Routed[][]>()
   readonly #survivors = new Map<string, string>()
   /** Each patient's account, and the names of the versions that were made. */
-  readonly #done = new Map<PlannedPatient, { account: Uint8Array; names: string[] }>()
-  #bytes = 0
+  readonly #resultsByPatient = new Map<PlannedPatient, { account: Uint8Array; names: string[] }>()
+  #queuedBytes = 0
 
   constructor(run: ImportRun, plan: ImportPlan, warn: (message: string) => void) {
     this.#run = run
@@ -185,7 +195,8 @@ class Batches {
   async add(routed: Routed): Promise<void> {
     const { client } = this.#run.parts
     const { account, conversion, patient } = routed
-    if (!this.#done.has(patient)) this.#done.set(patient, { account, names: [] })
+    if (!this.#resultsByPatient.has(patient))
+      this.#resultsByPatient.set(patient, { account, names: [] })
     if (!this.#survivors.has(toHex(account))) {
       // `finish` stores the resources of a chart that takes no packs.
       if (!(await canPack(client, { subject: account }))) return
@@ -193,30 +204,30 @@ class Batches {
       this.#survivors.set(toHex(account), toHex(survivor))
     }
     const survivor = this.#survivors.get(toHex(account))!
-    const batches = this.#waiting.get(survivor) ?? []
-    this.#waiting.set(survivor, batches)
-    const last = batches.at(-1) ?? []
-    const bytes = last.reduce((sum, each) => sum + each.conversion.bundle.length, 0)
-    const isAlike = last[0]?.patient === patient && equalBytes(last[0].account, account)
-    if (isAlike && last.length < BATCH.conversions && bytes < BATCH.bytes) last.push(routed)
+    if (!this.#queuedBatches.has(survivor)) this.#queuedBatches.set(survivor, [])
+    const batches = this.#queuedBatches.get(survivor)!
+    const lastBatch = batches.at(-1)
+    if (lastBatch !== undefined && fitsInBatch(routed, lastBatch)) lastBatch.push(routed)
     else batches.push([routed])
-    this.#bytes += conversion.bundle.length
-    if (this.#bytes > WAITING_BYTES_MAX) await this.store()
+    this.#queuedBytes += conversion.bundle.length
+    if (this.#queuedBytes > WAITING_BYTES_MAX) await this.store()
     if (!conversion.moves?.length) return
     await this.store()
     const asker = { run: this.#run, subject: account, labelling: optionsOf(this.#plan.labeller) }
     for (const warning of await moveVisits(asker, conversion)) this.#warn(warning)
   }
 
+  /** Stores all queued batches, and empties the queue. */
   async store(): Promise<void> {
-    await forEachBounded([...this.#waiting.values()], PATIENTS_AT_ONCE, (batches) =>
+    await forEachBounded([...this.#queuedBatches.values()], PATIENTS_AT_ONCE, (batches) =>
       this.#storeInOrder(batches).catch(this.#run.defer),
     )
-    this.#waiting.clear()
+    this.#queuedBatches.clear()
     this.#survivors.clear()
-    this.#bytes = 0
+    this.#queuedBytes = 0
   }
 
+  /** Has the custodian apply one surviving account's batches, and notes the versions they made. */
   async #storeInOrder(batches: readonly Routed[][]): Promise<void> {
     const run = this.#run
     const { labeller } = this.#plan
@@ -231,7 +242,7 @@ class Batches {
         batch.map(({ conversion }) => withFloors(withoutTables(conversion), labeller)),
       )
       warnings.forEach(this.#warn)
-      for (const name of names) this.#done.get(patient)!.names.push(name)
+      for (const name of names) this.#resultsByPatient.get(patient)!.names.push(name)
     }
   }
 
@@ -242,21 +253,25 @@ class Batches {
   async finish(): Promise<void> {
     await this.store()
     const run = this.#run
-    await forEachBounded([...this.#done], PATIENTS_AT_ONCE, async ([patient, done]) => {
-      const subject = done.account
-      const made = new Set(done.names)
-      const route = { subject, tagKey: await requireTagKey(run.parts.door, subject) }
-      const sent = this.#plan.resourcesOf(patient).filter(({ isConverted }) => isConverted)
-      if (!(await canPack(run.parts.client, { subject }))) return run.storeFormatOne(route, sent)
-      const rest = sent.filter(({ name }) => !made.has(name))
-      const unchangedCount = Math.max(sent.length - done.names.length, 0)
-      run.countOffered(subject, rest.slice(0, unchangedCount))
-      const needs = rest
-        .filter((each) => isClosed(packLevel(each)))
-        .map((each) => ({ ...each, source: run.options.source.value, keys: [] }))
-      await closeEntries(run.parts, run.scopeOf(route), needs, (count) => {
-        run.relabelled += count
-      }).catch(run.defer)
-    })
+    await forEachBounded(
+      [...this.#resultsByPatient],
+      PATIENTS_AT_ONCE,
+      async ([patient, result]) => {
+        const subject = result.account
+        const changedNames = new Set(result.names)
+        const route = { subject, tagKey: await requireTagKey(run.parts.door, subject) }
+        const sent = this.#plan.resourcesOf(patient).filter(({ isConverted }) => isConverted)
+        if (!(await canPack(run.parts.client, { subject }))) return run.storeFormatOne(route, sent)
+        const unchanged = sent.filter(({ name }) => !changedNames.has(name))
+        const unchangedCount = Math.max(sent.length - result.names.length, 0)
+        run.countOffered(subject, unchanged.slice(0, unchangedCount))
+        const needs = unchanged
+          .filter((each) => isClosed(packLevel(each)))
+          .map((each) => ({ ...each, source: run.options.source.value, keys: [] }))
+        await closeEntries(run.parts, run.scopeOf(route), needs, (count) => {
+          run.relabelled += count
+        }).catch(run.defer)
+      },
+    )
   }
 }

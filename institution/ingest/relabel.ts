@@ -70,7 +70,7 @@ async function matchRecords(
   resources: readonly PlannedResource[],
   withoutTopic: boolean,
 ): Promise<Omit<RelabelResult, 'changed'> & { matched: Map<ChartEntry, PlannedResource> }> {
-  const levels = new Map(
+  const levelsByTopicTag = new Map(
     SENSITIVITIES.map((each) => [toHex(topicTags(scope, [each])[0]!), LEVEL_BY_SENSITIVITY[each]]),
   )
   const matched = new Map<ChartEntry, PlannedResource>()
@@ -79,16 +79,20 @@ async function matchRecords(
   for (const resource of resources) {
     const found = chart.find(scope, resource)
     const { live } = chart.compare(scope, found, resource)
-    const [entry, later] = found.packed
     if (live.length === 0) continue
-    const isOnlyVersion = entry && !later && (found.original?.versions.length ?? 0) <= 1
+    // The only version must be in a pack. It may repeat the single version of a format 1 record.
+    const [entry, laterEntry] = found.packed
+    const hasFormatOneHistory = found.original !== undefined && found.original.versions.length > 1
+    const isOnlyVersion = entry !== undefined && laterEntry === undefined && !hasFormatOneHistory
     if (!isOnlyVersion || !(await live.at(-1)!.isSame())) {
       different++
       continue
     }
-    const falls = compareConfidentiality(resource.confidentiality, levelOf(entry)) < 0
-    const isExplained = tagsOf(entry).some((tag) => levels.get(toHex(tag)) === levelOf(entry))
-    if (falls && !isExplained && !withoutTopic) unexplained++
+    const wouldFall = compareConfidentiality(resource.confidentiality, levelOf(entry)) < 0
+    const isExplained = tagsOf(entry).some(
+      (tag) => levelsByTopicTag.get(toHex(tag)) === levelOf(entry),
+    )
+    if (wouldFall && !isExplained && !withoutTopic) unexplained++
     else matched.set(entry, resource)
   }
   return { matched, different, unexplained }
@@ -129,17 +133,17 @@ function planLabels(
     const flags = decodeFlags(flagsOf(entry))
     if (entry.state !== 'live' || flags.internal || newestOf(entry) !== entry) continue
     // The resource with the labels that it would get today, if the files have this record.
-    const now = judged.get(entry)
+    const todays = judged.get(entry)
     const { kinds } = entry.labels
     const record = recordIdOf(chart.log.chart, entry)
     const from = flags.confidentiality
-    const to = (now ?? flags).confidentiality
+    const to = todays === undefined ? from : todays.confidentiality
     // A matched record's topic tags are replaced with today's. Every record loses a revoked copy's
     // tag.
     const tags = tagsOf(entry)
-      .filter((tag) => !now || !topics.has(toHex(tag)))
+      .filter((tag) => !todays || !topics.has(toHex(tag)))
       .filter((tag) => !revoked.has(toHex(tag)))
-    tags.push(...topicTags(scope, now?.sensitivities ?? []))
+    tags.push(...topicTags(scope, todays?.sensitivities ?? []))
     // A restricted record needs a tag of its own, by which the patient can share it alone.
     const isRestricted = to === 'R' || to === 'V'
     if (!kinds.includes('instance') && isRestricted) tags.push(scope.tags.padding(record)[0]!)
@@ -147,10 +151,11 @@ function planLabels(
 
     const isSame = from === to && tagSetKey(next.tags) === tagSetKey(tagsOf(entry))
     if (!isSame) plan.due.push({ ...next, tags: withoutCurrentMark(next.tags) })
-    const change = { record: toHex(record), resource: now?.resourceType ?? '', from, to }
-    if (now?.stayCopy && isClosed(now) && !hasStayCopy(scope.tags, entry)) {
+    const change = { record: toHex(record), resource: todays?.resourceType ?? '', from, to }
+    const lacksStayCopy = todays?.stayCopy && isClosed(todays) && !hasStayCopy(scope.tags, entry)
+    if (lacksStayCopy) {
       // A descriptor cannot change, so the copy needs a new version of the same content.
-      plan.lackingCopy.push({ ...now, isChange: true, onlyAfter: entry.version })
+      plan.lackingCopy.push({ ...todays, isChange: true, onlyAfter: entry.version })
       plan.changed.push({ ...change, getsStayCopy: true })
     } else if (!isSame) plan.changed.push(change)
   }
@@ -168,7 +173,7 @@ export async function relabelChart(
   { isPreview, withoutTopic }: RelabelOptions,
 ): Promise<RelabelResult> {
   const labels = new EarlierLabels(scope, parts)
-  const { outcome, stays } = await changeChart(parts, scope.subject, async (chart) => {
+  const { outcome, staysLackingCopy } = await changeChart(parts, scope.subject, async (chart) => {
     const revoked = revokedCopies(chart, scope, resources)
     const { matched, different, unexplained } = await matchRecords(
       chart,
@@ -181,14 +186,14 @@ export async function relabelChart(
     const byEntry = new Map([...matched.keys()].map((entry, at) => [entry, judged[at]!]))
     const { changed, due, lackingCopy } = planLabels(chart, scope, byEntry, revoked)
     if (!isPreview) await sendLabels(parts, chart, due)
-    return { outcome: { changed, different, unexplained }, stays: lackingCopy }
+    return { outcome: { changed, different, unexplained }, staysLackingCopy: lackingCopy }
   })
   if (isPreview || resources.length === 0) return outcome
-  if (stays.length > 0) {
+  if (staysLackingCopy.length > 0) {
     const { subject, source } = scope
     const tagKey = await requireTagKey(parts.door, subject)
     const run = new ImportRun(parts, { source, indexSoon: true }, resolverOf(resources))
-    await run.storePacks({ subject, tagKey }, stays)
+    await run.storePacks({ subject, tagKey }, staysLackingCopy)
   }
   // What cites a record whose level has risen follows it.
   await closeEntries(parts, scope, await labels.needs(), () => {})

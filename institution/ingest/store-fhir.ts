@@ -49,17 +49,19 @@ export async function lateAmong<T extends { place: ChartRecord; resource: Resour
   given: readonly T[],
 ): Promise<T[]> {
   const run = new ImportRun(parts, { source, indexSoon: false })
-  const due = given.filter(({ place, resource }) => place.packed.length > 0 && mayBeLate(resource))
-  const late: T[] = []
-  while (due.length > 0) {
-    const page = due.splice(0, RESULTS_PER_REQUEST)
+  const toCheck = given.filter(
+    ({ place, resource }) => place.packed.length > 0 && mayBeLate(resource),
+  )
+  const outdated: T[] = []
+  while (toCheck.length > 0) {
+    const page = toCheck.splice(0, RESULTS_PER_REQUEST)
     const asked = page.map(({ place: { record }, resource }) => {
       return { record, bytes: Buffer.from(JSON.stringify(resource)) }
     })
     const isLate = await inCustodian({ run, subject }, 'findLate', asked)
-    late.push(...page.filter((_, at) => isLate[at]))
+    outdated.push(...page.filter((_, at) => isLate[at]))
   }
-  return late
+  return outdated
 }
 
 type ChartOptions = Pick<RunOptions, 'source' | 'by' | 'onStored' | 'onLateFailure'> &
@@ -99,12 +101,14 @@ export async function storeExport(
   const changed = []
   for (const planned of given.filter(({ resourceType }) => RESULTS.includes(resourceType))) {
     const place = stored.find(scope, planned)
-    const isSame = await stored.compare(scope, place, planned, true).live.at(-1)?.isSame()
-    if (isSame === false) changed.push({ planned, place, resource: jsonOf(planned) })
+    const isCurrent = true
+    const newestVersion = stored.compare(scope, place, planned, isCurrent).live.at(-1)
+    if (newestVersion === undefined) continue
+    if (!(await newestVersion.isSame())) changed.push({ planned, place, resource: jsonOf(planned) })
   }
-  const late = (await lateAmong(parts, scope, changed)).map(({ planned }) => planned)
-  if (late.length > 0) run.countOffered(subject, late)
-  const done = new Set(late)
+  const outdated = (await lateAmong(parts, scope, changed)).map(({ planned }) => planned)
+  if (outdated.length > 0) run.countOffered(subject, outdated)
+  const handled = new Set(outdated)
 
   const [patient, ...others] = given.filter(({ resourceType }) => resourceType === 'Patient')
   const hasPatient = new TaggedChart(stored, scope).ofType('Patient').length > 0
@@ -117,13 +121,13 @@ export async function storeExport(
       patient,
     )
     if (isMerged) {
-      done.add(patient)
+      handled.add(patient)
       forgetStoredChart(parts, subject)
     }
   }
-  const rest = given.filter((each) => !done.has(each))
-  await run.storePacks(route, rest, { parts })
-  await settleOthers(run, subject, rest)
+  const remaining = given.filter((each) => !handled.has(each))
+  await run.storePacks(route, remaining, { parts })
+  await settleOthers(run, subject, remaining)
 }
 
 const namingOf = ({ name, digest, former }: Naming): Naming => ({
@@ -142,18 +146,18 @@ async function settleOthers(
   subject: Uint8Array,
   written: readonly ResourceDraft[],
 ): Promise<void> {
-  const all = written.filter(
+  const affecting = written.filter(
     (each) => AFFECTING_TYPES.has(each.resourceType) && mayAffectOthers(jsonOf(each)),
   )
   // The writes of several callers may share a pack.
-  const byCaller = groupBy(all, ({ by, mayChange }) => JSON.stringify([by, mayChange]))
+  const byCaller = groupBy(affecting, ({ by, mayChange }) => JSON.stringify([by, mayChange]))
   for (const causes of byCaller.values()) {
     const { source, indexSoon } = options
     const { by = options.by, mayChange } = causes[0]!
-    const cancels = causes.some(({ resourceType }) => resourceType !== 'AllergyIntolerance')
+    const mayCancel = causes.some(({ resourceType }) => resourceType !== 'AllergyIntolerance')
     // A file lists the newest version of a record first, and that one counts. The custodian takes
     // the last of each record, so the list is reversed.
-    const together = (cancels ? written : causes).map(namingOf).reverse()
+    const together = (mayCancel ? written : causes).map(namingOf).reverse()
     const run = new ImportRun(parts, { source, by, indexSoon })
     await inCustodian({ run, subject }, 'settle', {
       causes: causes.map(namingOf),

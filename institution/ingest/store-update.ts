@@ -141,12 +141,14 @@ async function offerToCustodian(
   if ('together' in applied)
     return applied.together.map((each) => ({ ...each, refused: 0, closed: 0 }))
   // Only the first message was applied, and `applied` is its warnings. It may also move visits.
-  const sources = conversion.moves?.flatMap(({ account }) => account ?? []) ?? []
-  const moveWarnings = conversion.moves?.length
-    ? await lock([subject, ...sources].map(toHex), () =>
-        moveVisits({ run, subject, labelling }, conversion),
-      )
-    : []
+  const { moves = [] } = conversion
+  let moveWarnings: readonly string[] = []
+  if (moves.length > 0) {
+    const formerAccounts = moves.flatMap(({ account }) => account ?? [])
+    moveWarnings = await lock([subject, ...formerAccounts].map(toHex), () =>
+      moveVisits({ run, subject, labelling }, conversion),
+    )
+  }
   const stored = {
     stored: run.counts.stored,
     refused: run.refused,

@@ -29,10 +29,15 @@ const CLINICAL_TYPES = [
   ...new Set(['Observation', 'DiagnosticReport', 'Encounter', 'Condition', ...RESOURCE_TYPES]),
 ].filter(isClinicalType)
 
-export const fitsInEntry = (tags: readonly Uint8Array[]): boolean =>
-  tags.length +
-    ENTRY_LIMITS.perCitation * tags.filter((tag) => isLinkTag(tag, 'citation')).length <=
-  ENTRY_LIMITS.tags
+/** The order in which an original lists its records if not all fit, the highest first. */
+const LISTING_PRIORITY = { erased: 2, withdrawn: 1, live: 0 } as const
+/** The most link tags that a file or drug takes over from its stored version. */
+const STORED_LINK_TAGS_MAX = 4 * ENTRY_LIMITS.names
+
+export function fitsInEntry(tags: readonly Uint8Array[]): boolean {
+  const citationCount = tags.filter((tag) => isLinkTag(tag, 'citation')).length
+  return tags.length + ENTRY_LIMITS.perCitation * citationCount <= ENTRY_LIMITS.tags
+}
 
 /** Settles ambiguous names when linking stored resources, whose writer can no longer be asked. */
 export interface StoredNameResolver<Resource extends Linkable> {
@@ -88,17 +93,20 @@ export class ChartLinks<Resource extends Linkable> {
     const hadLinks = given.some((tag) => isLinkTag(tag))
     if (!hadLinks && citations.length + marks.length + keys.length === 0) return given
     const { histories } = this.#chart.log.chart
-    const others = given.filter((tag) => !isLinkTag(tag) && !histories.has(bytesToText(tag)))
-    const tags = [...others, ...marks, ...citations]
+    const ordinaryTags = given.filter((tag) => !isLinkTag(tag) && !histories.has(bytesToText(tag)))
+    const tags = [...ordinaryTags, ...marks, ...citations]
     if (keys.length === 0) return tags
-    const freeTags =
+    const tagsLeft =
       ENTRY_LIMITS.tags - tags.length - ENTRY_LIMITS.perCitation * citations.length - 1
     // If not all keys fit, the mark shows that. Erased and then withdrawn records are listed first,
     // since they decide whether the original closes.
-    const rank = (key: Uint8Array): number =>
-      ['withdrawn', 'erased'].indexOf(histories.get(bytesToText(key))?.at(-1)!.state ?? '')
-    const ranked = keys.length <= freeTags ? keys : keys.toSorted((a, b) => rank(b) - rank(a))
-    const listed = ranked.slice(0, Math.max(freeTags, 0))
+    const rank = (key: Uint8Array): number => {
+      const history = histories.get(bytesToText(key))
+      // A record that is not stored yet will be live.
+      return LISTING_PRIORITY[history === undefined ? 'live' : history.at(-1)!.state]
+    }
+    const ranked = keys.length <= tagsLeft ? keys : keys.toSorted((a, b) => rank(b) - rank(a))
+    const listed = ranked.slice(0, Math.max(tagsLeft, 0))
     return [...tags, originalMark(keys.length, listed), ...listed]
   }
 
@@ -109,12 +117,12 @@ export class ChartLinks<Resource extends Linkable> {
       ['Binary', 'DocumentReference'].includes(resource.resourceType) ||
       (resource.resourceType === 'Composition' && made?.inside.length === 0)
     if (made === undefined && !mayRepeat) return []
-    const own = this.#recordOf(resource)
+    const ownRecord = this.#recordOf(resource)
     const records = [...(made?.inside ?? []).map(this.#recordOf), ...this.storedRecordsOf(resource)]
-    const keys = records.filter((record) => !equalBytes(record, own)).map(firstHalf)
+    const keys = records.filter((record) => !equalBytes(record, ownRecord)).map(firstHalf)
     // A new status or title comes without the records, and the content still holds them. So the
     // keys of the stored version are kept.
-    const entry = mayRepeat ? this.#chart.byId(own).packed.at(-1) : undefined
+    const entry = mayRepeat ? this.#chart.byId(ownRecord).packed.at(-1) : undefined
     if (entry?.state === 'live') {
       const chart = linkedFold(this.#chart.log.chart)
       for (const each of madeFrom({ chart, entry }, () => [])) keys.push(each.entry.key)
@@ -133,10 +141,12 @@ export class ChartLinks<Resource extends Linkable> {
     const isOwnId = (name: string): boolean => equalBytes(fromHex(recordIdIn(name) ?? ''), record)
     const names = citableNames(resource).filter((name) => !isOwnId(name))
     const values = [record, ...names.slice(0, ENTRY_LIMITS.names).map((name) => this.#hashOf(name))]
-    const before = this.#chart.byId(record).packed.at(-1)
-    const kept = before ? tagsOf(before).filter((tag) => isLinkTag(tag, kind)) : []
+    const storedVersion = this.#chart.byId(record).packed.at(-1)
+    const storedTags = storedVersion
+      ? tagsOf(storedVersion).filter((tag) => isLinkTag(tag, kind))
+      : []
     return distinct([
-      ...kept.slice(0, 4 * ENTRY_LIMITS.names),
+      ...storedTags.slice(0, STORED_LINK_TAGS_MAX),
       ...values.map((value) => linkTag(kind, value)),
     ])
   }
@@ -167,6 +177,16 @@ export class ChartLinks<Resource extends Linkable> {
     )
   }
 
+  /**
+   * Picks one of the entries with the same name. The resolver of stored names decides first. Two
+   * sources may both have a Condition/1, so this source's own comes next, and then the newest.
+   */
+  #chooseAmong(entries: readonly ChartEntry[], sourceTag: Uint8Array): ChartEntry | undefined {
+    const chosen = this.#storedResolver?.choose(entries)
+    if (chosen !== undefined) return chosen
+    return entries.findLast((each) => hasTag(each, sourceTag)) ?? entries.at(-1)
+  }
+
   #hashOf(name: string): Uint8Array {
     return this.#tagOf(secretOf('link', [name]))
   }
@@ -175,8 +195,8 @@ export class ChartLinks<Resource extends Linkable> {
   #find(name: string, types: readonly string[]): Uint8Array | undefined {
     // A name is `urn:uuid:ID`, which may be of any type, or else `Type/ID` or `Type?search`.
     const id = /^urn:uuid:(.+)$/.exec(name)?.[1]
-    const stated = /^(\w+)[/?]/.exec(name)?.[1] ?? ''
-    if (id === undefined && !types.includes(stated)) return undefined
+    const statedType = /^(\w+)[/?]/.exec(name)?.[1] ?? ''
+    if (id === undefined && !types.includes(statedType)) return undefined
     const { log } = this.#chart
     const hex = recordIdIn(id === undefined ? name : `Resource/${id}`)
     // A record id ends with the first half of its account's id.
@@ -186,19 +206,16 @@ export class ChartLinks<Resource extends Linkable> {
     if (log.merged?.some(isInOtherAccount)) return fromHex(hex!)
     const byId = hex === undefined ? undefined : this.#chart.byId(fromHex(hex)).packed.at(-1)
     const source = this.#tagOf({ kind: 'source', ...this.#scope.source })
-    for (const type of id === undefined ? [stated] : types) {
+    for (const type of id === undefined ? [statedType] : types) {
       const isOfType = (entry: ChartEntry): boolean =>
         hasTag(entry, this.#tagOf(typeAndCodes(type, [])[0]!))
       if (byId !== undefined && isOfType(byId)) return recordIdOf(log.chart, byId)
       const tagged = everTagged(log, this.#tagOf(instanceOf(id ? `${type}/${id}` : name)))
-      // Two sources may both have a Condition/1, so this source's own is preferred.
-      const entry =
-        this.#storedResolver?.choose(tagged) ??
-        tagged.findLast((each) => hasTag(each, source)) ??
-        tagged.at(-1)
+      const entry = this.#chooseAmong(tagged, source)
       if (entry !== undefined) return recordIdOf(log.chart, entry)
     }
-    return this.#storedResolver?.merged.flatMap((other) => other.#find(name, types) ?? [])[0]
+    const mergedCharts = this.#storedResolver?.merged ?? []
+    return mergedCharts.map((other) => other.#find(name, types)).find(Boolean)
   }
 }
 

@@ -39,6 +39,7 @@ export interface Targets<Resource> {
   readonly outside: readonly string[]
 }
 
+const UUID_LENGTH = 36
 const NONE: Targets<never> = { inside: [], outside: [] }
 /** A reference to a file or a drug, by id or by search. */
 const CITED_NAME = /^(?:Binary|Medication)[/?]/
@@ -53,23 +54,35 @@ const jsonOf = ({ bytes }: Linkable): JsonObject => parseOnce(bytes)
 
 /** The names by which others may cite a resource. */
 export function citableNames({ resourceType, id, reference, citedAs = [] }: Linkable): string[] {
-  const own = id === undefined ? [] : [`${resourceType}/${id}`]
+  const byTypeAndId = id === undefined ? [] : [`${resourceType}/${id}`]
   // An id with the length of a UUID may be cited as a URN too.
-  const urn = id?.length === 36 ? [`urn:uuid:${id.toLowerCase()}`] : []
+  const urn = id?.length === UUID_LENGTH ? [`urn:uuid:${id.toLowerCase()}`] : []
   return [
-    ...new Set([...own, ...urn, ...referenceNames(reference), ...citedAs.filter(isUnqualified)]),
+    ...new Set([
+      ...byTypeAndId,
+      ...urn,
+      ...referenceNames(reference),
+      ...citedAs.filter(isUnqualified),
+    ]),
   ]
+}
+
+/** The names that a resource cites: those that the planner found, or else those in its content. */
+function citedNames(resource: Linkable): string[] {
+  if (resource.cites !== undefined) return resource.cites.filter(isUnqualified)
+  const links = linksOf(jsonOf(resource))
+  return links.flatMap(({ target }) => referenceNames(asText(target['reference'])))
 }
 
 export class InputLinks<Resource extends Linkable> {
   readonly #resources: readonly Resource[]
-  readonly #cited: readonly Resource[]
-  #names: Map<string, { readonly resource: Resource }[]> | undefined
+  readonly #filesAndDrugs: readonly Resource[]
+  #resourcesByName: Map<string, { readonly resource: Resource }[]> | undefined
   #made: Map<Resource, Targets<Resource>> | undefined
 
   constructor(resources: readonly Resource[]) {
     this.#resources = resources
-    this.#cited = resources.filter(({ resourceType }) => CITED_TYPES.has(resourceType))
+    this.#filesAndDrugs = resources.filter(({ resourceType }) => CITED_TYPES.has(resourceType))
   }
 
   /** The records of each original, and of each letter or file that repeats some of them. */
@@ -94,58 +107,56 @@ export class InputLinks<Resource extends Linkable> {
   readonly citedBy = memoize((resource: Resource): Targets<Resource> => {
     const { resourceType } = resource
     if (TRAIL_TYPES.has(resourceType) || resourceType === 'Binary') return NONE
-    const names =
-      resource.cites?.filter(isUnqualified) ??
-      linksOf(jsonOf(resource)).flatMap(({ target }) => referenceNames(asText(target['reference'])))
+    const names = citedNames(resource)
     const mayBeCited = (name: string): boolean =>
       CITED_NAME.test(name) || (UNTYPED_NAME.test(name) && CITING_TYPE.test(resourceType))
-    if (this.#cited.length === 0 && !names.some(mayBeCited)) return NONE
-    const inside = [...new Set(names.flatMap((name) => this.#named(name)))]
+    if (this.#filesAndDrugs.length === 0 && !names.some(mayBeCited)) return NONE
+    const inside = [...new Set(names.flatMap((name) => this.#findByName(name)))]
     return {
       inside: inside.filter((each) => each !== resource && CITED_TYPES.has(each.resourceType)),
-      outside: names.filter((name) => mayBeCited(name) && this.#named(name).length === 0),
+      outside: names.filter((name) => mayBeCited(name) && this.#findByName(name).length === 0),
     }
   })
 
   /**
    * What must stay out of the chart with these resources: their originals, and the files and drugs
-   * that nothing else in the input cites. Each maps to the one of `out` that it follows.
+   * that nothing else in the input cites. Each maps to the one of `excluded` that it follows.
    */
-  following(out: Iterable<Resource>): Map<Resource, Resource> {
-    const causes = new Map([...out].map((each) => [each, each]))
+  following(excluded: Iterable<Resource>): Map<Resource, Resource> {
+    const causes = new Map([...excluded].map((each) => [each, each]))
     if (causes.size === 0) return causes
-    const possibleCiters = this.#cited.length === 0 ? [] : this.#resources
+    const possibleCiters = this.#filesAndDrugs.length === 0 ? [] : this.#resources
     const citations = possibleCiters.flatMap((citer) =>
       this.citedBy(citer).inside.map((cited) => ({ citer, cited })),
     )
     const citers = groupBy(citations, ({ cited }) => cited)
-    const follow = (resource: Resource, cause: Resource | undefined): void => {
+    const addFollower = (resource: Resource, cause: Resource | undefined): void => {
       if (cause !== undefined && !causes.has(resource)) causes.set(resource, causes.get(cause)!)
     }
     // Repeat until a pass adds nothing.
-    for (let before = 0; before < causes.size;) {
-      before = causes.size
+    for (let sizeBefore = 0; sizeBefore < causes.size;) {
+      sizeBefore = causes.size
       for (const [original, { inside }] of this.made)
-        follow(
+        addFollower(
           original,
           inside.find((each) => causes.has(each)),
         )
       for (const [cited, list] of citers)
-        if (list.every(({ citer }) => causes.has(citer))) follow(cited, list[0]!.citer)
+        if (list.every(({ citer }) => causes.has(citer))) addFollower(cited, list[0]!.citer)
     }
     return new Map([...causes].filter(([resource, cause]) => resource !== cause))
   }
 
   /** Finds the resources with a name. There are several if the input has several versions. */
-  #named(name: string): Resource[] {
-    if (this.#names === undefined) {
+  #findByName(name: string): Resource[] {
+    if (this.#resourcesByName === undefined) {
       const named = this.#resources.flatMap((resource) => {
         const names = [resource.reference, `urn:uuid:${resource.id}`, ...citableNames(resource)]
-        return [...new Set(names)].map((own) => ({ own, resource }))
+        return [...new Set(names)].map((citedAs) => ({ citedAs, resource }))
       })
-      this.#names = groupBy(named, ({ own }) => own)
+      this.#resourcesByName = groupBy(named, ({ citedAs }) => citedAs)
     }
-    return this.#names.get(name)?.map(({ resource }) => resource) ?? []
+    return this.#resourcesByName.get(name)?.map(({ resource }) => resource) ?? []
   }
 
   /** Resolves what an original lists into clinical resources of the input, and names of others. */
@@ -156,8 +167,8 @@ export class InputLinks<Resource extends Linkable> {
     // The iteration also visits what it adds.
     for (const reference of references) {
       const names = referenceNames(reference)
-      const exact = this.#named(reference)
-      const found = exact.length > 0 ? exact : names.flatMap((name) => this.#named(name))
+      const exact = this.#findByName(reference)
+      const found = exact.length > 0 ? exact : names.flatMap((name) => this.#findByName(name))
       if (found.length === 0) outside.push(names[0] ?? reference)
       for (const each of found) {
         if (each === original || !isClinicalType(each.resourceType)) continue
@@ -176,15 +187,15 @@ export class InputLinks<Resource extends Linkable> {
     { inside }: Targets<Resource>,
   ): Generator<{ letter: Resource; quoted: Targets<Resource> }> {
     const isLetter = ({ resourceType }: Resource): boolean => resourceType === 'DocumentReference'
-    const facts = inside.filter(({ resourceType }) => !ORIGINAL_TYPES.has(resourceType))
-    if (facts.length === 0) return
+    const clinicalRecords = inside.filter(({ resourceType }) => !ORIGINAL_TYPES.has(resourceType))
+    if (clinicalRecords.length === 0) return
     const files = [original, ...inside]
       .flatMap((each) => this.citedBy(each).inside)
       .filter(({ resourceType }) => resourceType === 'Binary')
     const contentOf = memoize(jsonOf)
     for (const letter of new Set([...inside.filter(isLetter), ...files])) {
       const words = wordsOfFile(jsonOf(letter))
-      const quoted = facts.filter((fact) => quotes(words, contentOf(fact)))
+      const quoted = clinicalRecords.filter((fact) => quotes(words, contentOf(fact)))
       if (quoted.length > 0) yield { letter, quoted: { inside: quoted, outside: [] } }
     }
   }

@@ -50,6 +50,8 @@ const HOLDERS_MAX = 32
 const PROVIDER_LINES = 5000
 /** Each link of a chain of lines that name no patient may cost one pass over all such lines. */
 const ORPHAN_CHAIN_MAX = 8
+/** The most neighbours that are noted for a line without a patient. */
+const WITNESSES_MAX = 8
 /** The most lines of other patients that one part may cite. */
 const FOREIGN_MAX = 10_000
 /** SQLITE_IOERR, SQLITE_FULL and SQLITE_CANTOPEN. */
@@ -85,15 +87,16 @@ const firstRow = (text: string, ...values: (bigint | number)[]): Row | undefined
   sql(text).get(...values) as Row | undefined
 
 /** Puts two names of a patient into one part. Whether they are one person is decided there. */
-function join(own: bigint, other: bigint): void {
-  const find = (name: bigint, chart: bigint): Row => {
+function join(ownName: bigint, other: bigint): void {
+  const findOrAdd = (name: bigint, chart: bigint): Row => {
     sql('INSERT OR IGNORE INTO person VALUES (?, ?, 0)').run(name, chart)
     return firstRow('SELECT chart, holders FROM person WHERE name = ?', name)!
   }
-  const { chart } = find(own, own)
-  const found = find(other, chart)
-  if (found.chart === chart || found.holders >= HOLDERS_MAX) return
-  sql('UPDATE person SET chart = ? WHERE chart = ?').run(found.chart, chart)
+  const { chart } = findOrAdd(ownName, ownName)
+  const otherPerson = findOrAdd(other, chart)
+  const isPlaceholder = otherPerson.holders >= HOLDERS_MAX
+  if (otherPerson.chart === chart || isPlaceholder) return
+  sql('UPDATE person SET chart = ? WHERE chart = ?').run(otherPerson.chart, chart)
   sql('UPDATE person SET holders = holders + 1 WHERE name = ?').run(other)
 }
 
@@ -111,7 +114,8 @@ function adoptOrphans(): boolean {
   const neighbours = `SELECT id, chart FROM (
     SELECT id, chart FROM ${CITING} WHERE offer.line = ? UNION
     SELECT id, chart FROM ${CITED} WHERE need.line = ?
-  ) WHERE chart IS NOT NULL ORDER BY row_number() OVER (PARTITION BY chart ORDER BY id), id LIMIT 8`
+  ) WHERE chart IS NOT NULL ORDER BY row_number() OVER (PARTITION BY chart ORDER BY id), id
+  LIMIT ${WITNESSES_MAX}`
   for (let orphan = firstRow(next, 0); orphan !== undefined; orphan = firstRow(next, orphan.id)) {
     const found = [...rows(neighbours, orphan.id, orphan.id)]
     if (found[0]) sql('UPDATE line SET chart = ? WHERE id = ?').run(found[0].chart, orphan.id)
@@ -151,22 +155,78 @@ const LIST_PARTS = `
  */
 function ownLines({ kind, chart, position, length }: Row): Iterable<Row> {
   if (chart !== null) return rows('SELECT * FROM line WHERE chart = ?', chart)
-  if (kind !== 0n) return rows('SELECT * FROM line WHERE id = ?', position)
+  if (STAGES[Number(kind)] !== 'directory') return rows('SELECT * FROM line WHERE id = ?', position)
   const page = `chart IS NULL AND kind = ${KIND.directory} AND id >= ? ORDER BY id LIMIT ?`
   return rows(`SELECT * FROM line WHERE ${page}`, position, length)
 }
 
-let dropped = 0
+/** Collects the lines of one part, until it has too many, or too many of other patients. */
+class PartLines {
+  readonly #byId = new Map<bigint, Row & { role: Role }>()
+  readonly #linesMax: number
+  #foreignCount = 0
+
+  constructor(linesMax: number) {
+    this.#linesMax = linesMax
+  }
+
+  get isCutShort(): boolean {
+    return this.#foreignCount > FOREIGN_MAX || this.#byId.size > this.#linesMax
+  }
+
+  addOwn(lines: Iterable<Row>): void {
+    for (const row of lines) {
+      this.#byId.set(row.id, { ...row, role: 'own' })
+      if (this.isCutShort) return
+    }
+  }
+
+  addCited(lines: Iterable<Row>): void {
+    for (const row of lines) {
+      if (this.#byId.has(row.id)) continue
+      const role = row.kind >= KIND.shared ? 'shared' : 'foreign'
+      if (role === 'foreign') this.#foreignCount++
+      if (this.isCutShort) return
+      this.#byId.set(row.id, { ...row, role })
+    }
+  }
+
+  /** Adds what the lines cite, and their witnesses. The iteration also visits what it adds. */
+  followCitations(): void {
+    const witnesses = 'SELECT line.* FROM witness JOIN line ON id = other WHERE witness.line = ?'
+    const patientLines = `SELECT * FROM line WHERE chart = ? AND kind = ${KIND.patient}`
+    for (const { id, chart, role } of this.#byId.values()) {
+      this.addCited(rows(`SELECT line.* FROM ${CITED} WHERE need.line = ?`, id))
+      this.addCited(rows(witnesses, id))
+      // The label of a Patient holds for all her resources, so a foreign line brings its Patient.
+      if (role === 'foreign') this.addCited(rows(patientLines, chart))
+      if (this.isCutShort) return
+    }
+  }
+
+  inInputOrder(): IndexedPart['lines'] {
+    return [...this.#byId.values()]
+      .sort((a, b) => Number(a.id - b.id))
+      .map(({ position, length, role }) => ({
+        position: Number(position),
+        length: Number(length),
+        role,
+      }))
+  }
+}
+
+let droppedRepeats = 0
 
 const index = {
-  countDropped: (): number => dropped,
+  countDropped: (): number => droppedRepeats,
 
+  /** Enters the lines with their names and citations. A repeated content is dropped and counted. */
   add(lines: readonly (Ties & Location)[]): void {
     for (const { kind, people, nicknames = [], content, offers, needs, ...at } of lines) {
       if (content !== undefined) {
         const { changes } = sql('INSERT OR IGNORE INTO content VALUES (?)').run(hashName(content))
         if (Number(changes) === 0) {
-          dropped++
+          droppedRepeats++
           continue
         }
       }
@@ -185,8 +245,8 @@ const index = {
 
   /** Divides the lines into parts. Returns the number of parts, and of their own lines. */
   finish(): { parts: number; lines: number } {
-    const used = 'SELECT * FROM nickname WHERE name IN (SELECT chart FROM line)'
-    for (const { chart, name } of rows(used)) join(chart, name)
+    const usedNicknames = 'SELECT * FROM nickname WHERE name IN (SELECT chart FROM line)'
+    for (const { chart, name } of rows(usedNicknames)) join(chart, name)
     database.exec(`
       UPDATE line SET chart = (SELECT chart FROM person WHERE name = line.chart)
         WHERE chart IN (SELECT name FROM person WHERE name != chart);
@@ -205,51 +265,16 @@ const index = {
   /** Lists a part's own lines and all that they cite, through any chain, in the order of the input. */
   part(number: number, linesMax: number): IndexedPart {
     const part = firstRow('SELECT * FROM part WHERE id = ?', number + 1)!
-    const found = new Map<bigint, Row & { role: Role }>()
-    for (const row of ownLines(part)) {
-      found.set(row.id, { ...row, role: 'own' })
-      if (found.size > linesMax) break
-    }
     const stage = STAGES[Number(part.kind)]!
-    let foreign = 0
-    const isCutShort = (): boolean => foreign > FOREIGN_MAX || found.size > linesMax
-    const addCited = (cited: Iterable<Row>): void => {
-      for (const row of cited) {
-        if (found.has(row.id)) continue
-        const role = row.kind >= KIND.shared ? 'shared' : 'foreign'
-        if (role === 'foreign') foreign++
-        if (isCutShort()) return
-        found.set(row.id, { ...row, role })
-      }
-    }
-    // The iteration also visits what it adds, so it follows chains of citations. A part of the
-    // stage `rest` follows none, or its lines could pass for one patient's resources.
-    for (const { id, chart, role } of stage === 'rest' ? [] : found.values()) {
-      addCited(rows(`SELECT line.* FROM ${CITED} WHERE need.line = ?`, id))
-      addCited(
-        rows('SELECT line.* FROM witness JOIN line ON id = other WHERE witness.line = ?', id),
-      )
-      // The label of a Patient holds for all her resources, so a foreign line brings its Patient.
-      if (role === 'foreign')
-        addCited(rows(`SELECT * FROM line WHERE chart = ? AND kind = ${KIND.patient}`, chart))
-      if (isCutShort()) break
-    }
-    // One cited line is enough to show that it says something about a patient.
-    if (stage === 'rest')
-      addCited(
-        rows(
-          `SELECT line.* FROM ${CITED} WHERE need.line = ? AND chart NOT NULL LIMIT 1`,
-          part.position,
-        ),
-      )
-    const lines = [...found.values()]
-      .sort((a, b) => Number(a.id - b.id))
-      .map(({ position, length, role }) => ({
-        position: Number(position),
-        length: Number(length),
-        role,
-      }))
-    return { stage, lines, isCutShort: isCutShort() }
+    const lines = new PartLines(linesMax)
+    lines.addOwn(ownLines(part))
+    // A part of the stage `rest` follows no chain, or its lines could pass for one patient's
+    // resources. One cited line is enough to show that it says something about a patient.
+    if (stage === 'rest') {
+      const oneCited = `SELECT line.* FROM ${CITED} WHERE need.line = ? AND chart NOT NULL LIMIT 1`
+      lines.addCited(rows(oneCited, part.position))
+    } else lines.followCitations()
+    return { stage, lines: lines.inInputOrder(), isCutShort: lines.isCutShort }
   },
 }
 

@@ -72,7 +72,7 @@ class Load {
   readonly #startedMs = performance.now()
   readonly #linesAtStart: number
   /** By number, the stored parts that are ahead of an unfinished one. */
-  readonly #ahead = new Map<number, Omit<Totals, 'next'>>()
+  readonly #storedAhead = new Map<number, Omit<Totals, 'next'>>()
   readonly #failures: unknown[] = []
   readonly #inFlight = { parts: 0, bytes: 0, stage: '' }
   /** The sums up to the first unfinished part. */
@@ -91,19 +91,21 @@ class Load {
 
   async run(): Promise<Counts> {
     this.#reportProgress()
-    let ticking: Promise<void> | undefined
+    let runningProbe: Promise<void> | undefined
     const timer = setInterval(() => {
       this.#reportProgress()
-      ticking ??= this.#probeAndSave()
+      // A tick starts no probe while the last one is still running.
+      if (runningProbe !== undefined) return
+      runningProbe = this.#probeAndSave()
         .catch(this.#noteFailure)
         .finally(() => {
-          ticking = undefined
+          runningProbe = undefined
         })
     }, this.#job.tickMs ?? TICK_MS)
     await this.#startParts().catch(this.#noteFailure)
     await this.#waitUntil(() => this.#inFlight.parts === 0)
     clearInterval(timer)
-    await ticking
+    await runningProbe
     if (this.#failures.length > 0) throw this.#failures[0]
     return this.#totals.counts
   }
@@ -138,13 +140,13 @@ class Load {
 
   /** Stores a part, and advances the totals over all parts that are now stored without a gap. */
   async #store(number: number, part: IndexedPart): Promise<void> {
-    const own = part.lines.filter(({ role }) => role === 'own')
+    const ownLines = part.lines.filter(({ role }) => role === 'own')
     const partCounts = await this.#job.store(part)
-    this.#ahead.set(number, { counts: partCounts, lines: own.length })
-    while (this.#ahead.has(this.#totals.next)) {
+    this.#storedAhead.set(number, { counts: partCounts, lines: ownLines.length })
+    while (this.#storedAhead.has(this.#totals.next)) {
       const { next, lines, counts } = this.#totals
-      const stored = this.#ahead.get(next)!
-      this.#ahead.delete(next)
+      const stored = this.#storedAhead.get(next)!
+      this.#storedAhead.delete(next)
       this.#totals = {
         next: next + 1,
         lines: lines + stored.lines,
@@ -156,7 +158,7 @@ class Load {
   /** Times a request to the node and the custodian, and saves a checkpoint with the node's block. */
   async #probeAndSave(): Promise<void> {
     const { client, door: custodian } = this.#parts
-    const reached = this.#totals
+    const totalsAtProbe = this.#totals
     const askedMs = performance.now()
     try {
       const account = client.signer().id
@@ -166,9 +168,9 @@ class Load {
       ])
       this.#pace.observe(performance.now() - askedMs)
       const { height, hash } = committed
-      if (reached.next > this.#savedNext)
-        await this.#job.save({ ...reached, block: { height, hash } })
-      this.#savedNext = reached.next
+      if (totalsAtProbe.next > this.#savedNext)
+        await this.#job.save({ ...totalsAtProbe, block: { height, hash } })
+      this.#savedNext = totalsAtProbe.next
     } catch (error) {
       if (!isRetryable(error)) throw error
       this.#pace.observe(Infinity)
@@ -216,8 +218,11 @@ export async function isOnChain(
   }
 }
 
-export const progressText = ({ done, total, remainingMs }: Progress): string =>
-  `${done} of ${total} resources (${Math.floor((100 * done) / (total || 1))}%)${remainingText(remainingMs)}`
+export function progressText({ done, total, remainingMs }: Progress): string {
+  // An empty export shows 0%.
+  const percent = Math.floor((100 * done) / (total || 1))
+  return `${done} of ${total} resources (${percent}%)${remainingText(remainingMs)}`
+}
 
 export function remainingText(ms: number): string {
   if (!Number.isFinite(ms)) return ''

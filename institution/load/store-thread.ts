@@ -62,6 +62,7 @@ class PartImport {
     this.#part = part
   }
 
+  /** Stores the part, and adds its counts, warnings and skipped patients to `outcome`. */
   async run(): Promise<void> {
     const warn = (warning: ImportWarning): void => {
       this.outcome.warnings.push(warning)
@@ -70,7 +71,8 @@ class PartImport {
     if (this.#part.stage === 'directory') return this.#storeProviders(plan)
     if (this.#part.stage === 'rest') return this.#count('withoutPatient', 1)
     this.#count('withoutPatient', plan.unassigned().length)
-    const select = resourceSelector(plan, true)
+    const hasInstitutionChart = true
+    const select = resourceSelector(plan, hasInstitutionChart)
     for (const patient of plan.patients.filter((each) => plan.countOf(each) > 0)) {
       const singlePatientPlan = { patients: [patient], requireOnePatient: () => patient }
       await this.#attempt(plan, async (run) => {
@@ -98,10 +100,11 @@ class PartImport {
   skip(error: unknown, patient?: PlannedPatient): void {
     if (!(error instanceof SteleError) || !OF_ONE_PATIENT.test(error.code)) throw error
     const { code, message, details } = error
-    const places = placesOf(this.#part)
-    for (const place of patient ? places.slice(0, 1) : places) {
+    const positions = placesOf(this.#part)
+    // A patient is reported once, and a whole part at each of its positions in the input.
+    for (const position of patient ? positions.slice(0, 1) : positions) {
       const named = patient && { patient: patient.reference }
-      this.outcome.skipped.push({ ...place, ...named, code, message, details })
+      this.outcome.skipped.push({ ...position, ...named, code, message, details })
       this.#count('skipped', 1)
     }
   }
@@ -125,8 +128,14 @@ class PartImport {
       )
     } finally {
       const { counts, skipped, refused, relabelled, stillOpen } = run
-      const all = { ...counts, ...skipped, refused, relabelled, stillOpen: stillOpen.flat().length }
-      for (const [name, count] of Object.entries(all)) this.#count(name, count)
+      const countsByName = {
+        ...counts,
+        ...skipped,
+        refused,
+        relabelled,
+        stillOpen: stillOpen.flat().length,
+      }
+      for (const [name, count] of Object.entries(countsByName)) this.#count(name, count)
     }
   }
 

@@ -25,6 +25,8 @@ const RECORDED = ['issued', 'recordedDate', 'recorded', 'dateAsserted', 'authore
 const SPAN_MS: Readonly<Record<number, number>> = { 4: 366 * DAY_MS, 7: 31 * DAY_MS, 10: DAY_MS }
 /** Such a date has no offset either. In the last time zone it ends this much later than in UTC. */
 const WESTMOST_MS = DAY_MS / 2
+/** A minute, a second and a millisecond. */
+const TIME_UNITS_MS = [60_000, 1_000, 1]
 const YEAR_MS = 366 * DAY_MS
 
 export interface Arrival extends Fingerprints, Pick<FhirResource, 'codes'> {
@@ -91,10 +93,17 @@ export function ageRelativeTo(time: string | undefined, closedMs: number): Age {
   const fromMs = msOf(time)
   if (time === undefined || fromMs === undefined) return 'unknown'
   if (fromMs > closedMs) return 'after'
-  // Messages often give whole minutes, so a time is taken to span the largest unit that divides it.
-  const spanMs = SPAN_MS[time.length] ?? [60_000, 1_000, 1].find((step) => fromMs % step === 0)!
-  const untilMs = fromMs + spanMs + (time.length in SPAN_MS ? WESTMOST_MS : 0)
-  return untilMs > closedMs ? 'around' : 'before'
+  return fromMs + spanMsOf(time, fromMs) > closedMs ? 'around' : 'before'
+}
+
+/**
+ * How long after its start `fromMs` a date or time may still last. Messages often give whole
+ * minutes, so a time is taken to span the largest unit that divides it.
+ */
+function spanMsOf(time: string, fromMs: number): number {
+  const dateSpanMs = SPAN_MS[time.length]
+  if (dateSpanMs !== undefined) return dateSpanMs + WESTMOST_MS
+  return TIME_UNITS_MS.find((unitMs) => fromMs % unitMs === 0)!
 }
 
 /** As `ageRelativeTo`, for the latest of the times at which the care took place, ended or was recorded. */
@@ -103,6 +112,7 @@ export function ageOfCare({ json, type, date }: Arrival, closedMs: number): Age 
   const ages = [date, ...paths.map((path) => textAt(json, path))].map((at) =>
     ageRelativeTo(at, closedMs),
   )
+  // The latest age that occurs decides.
   return (['after', 'around', 'before'] as const).find((age) => ages.includes(age)) ?? 'unknown'
 }
 

@@ -67,7 +67,8 @@ async function readErasedCharts(
   return Promise.all(
     found.map(async ({ account, fingerprintKey, erasedMs }) => {
       const log = await retry(client, () => followChartLog(client, account))
-      return new ErasedChart(log, fingerprintKey, Number(erasedMs), sinceMs > erasedMs)
+      const barsByAge = sinceMs > erasedMs
+      return new ErasedChart(log, fingerprintKey, Number(erasedMs), barsByAge)
     }),
   )
 }
@@ -110,6 +111,7 @@ async function readTombstones(
     const tagKey = await retry(client, async () => custodian.tagKey?.(account))
     if (tagKey) all.push(new ClosedRecords(other, createTagDictionary(tagKey)))
   }
+  // The account began with the first row of its log. Without one, it is newer than any erasure.
   const sinceMs = Number(log.rows[0]?.timeMs ?? Infinity)
   const accounts = [subject, ...others]
   const erased = await askOnce(
@@ -136,22 +138,23 @@ export async function findErasedLevels(
   const { client, door: custodian } = chart.parts
   const found = new Map<string, number>()
   const tombstones = await readTombstones(chart, scope)
-  const names = tombstones.length === 0 ? [] : [...new Set(listNames())]
+  if (tombstones.length === 0) return found
+  const names = [...new Set(listNames())]
   if (names.length === 0) return found
-  const lists = tombstones.map((each) => each.levels(names))
+  const levelLists = tombstones.map((each) => each.levels(names))
   for (const { account } of tombstones.filter((each) => each instanceof ErasedChart)) {
     const asked = { account, names: names.map(termOf) }
-    lists.push(await retry(client, async () => custodian.erasedLevels?.(asked) ?? []))
+    levelLists.push(await retry(client, async () => custodian.erasedLevels?.(asked) ?? []))
   }
   for (const [at, name] of names.entries()) {
-    const level = lists.reduce((all, levels) => all | (levels[at] ?? 0), 0)
+    const level = levelLists.reduce((all, levels) => all | (levels[at] ?? 0), 0)
     if (level !== 0) found.set(name, level)
   }
   return found
 }
 
 /** What the gateway adds to a resource. An application's write has an `addedBy` tag, and no system's has. */
-interface Sent {
+interface GatewayAdditions {
   readonly sentUpdated?: string
   readonly moreTags?: readonly TagMeaning[]
 }
@@ -185,24 +188,30 @@ export async function findBarred(
   resources: readonly KnownResource[],
 ): Promise<Barred> {
   const barred = new Map<KnownResource, Closure>()
-  if (resources.length === 0 || equalBytes(scope.subject, chart.parts.client.signer().id))
-    return barred
+  if (resources.length === 0) return barred
+  const isInstitutionChart = equalBytes(scope.subject, chart.parts.client.signer().id)
+  if (isInstitutionChart) return barred
   const tombstones = await readTombstones(chart, scope)
-  const former = await formerTombstones(chart, resources[0]!.resource as Moved)
-  if (tombstones.length === 0 && !former) return barred
+  const formerChart = await formerTombstones(chart, resources[0]!.resource as Moved)
+  if (tombstones.length === 0 && !formerChart) return barred
   const accessories: KnownResource[] = []
   const devices: KnownResource[] = []
   const binaries = resources.filter(({ resource }) => resource.resourceType === 'Binary')
+  const hasOnlyFiles = binaries.length === resources.length
   for (const known of resources) {
-    const { record, packed, original } = chart.find(scope, known)
-    if ((packed.at(-1) ?? original)?.state === 'live') continue
+    const { record, packed, original: formatOneRecord } = chart.find(scope, known)
+    const newestVersion = packed.at(-1) ?? formatOneRecord
+    if (newestVersion?.state === 'live') continue
     const { resource } = known
     if (isAccessory(resource.resourceType)) accessories.push(known)
     if (resource.resourceType === 'Device') devices.push(known)
     if (isReusable(resource.resourceType)) continue
     // The first tombstone that bars any form of the resource decides.
-    const closure = listArrivalForms(resource, binaries, binaries.length === resources.length)
-      .flatMap((form) => [...tombstones.map((each) => each.bars(form, record)), former?.bars(form)])
+    const closure = listArrivalForms(resource, binaries, hasOnlyFiles)
+      .flatMap((form) => [
+        ...tombstones.map((each) => each.bars(form, record)),
+        formerChart?.bars(form),
+      ])
       .find(Boolean)
     if (closure !== undefined) barred.set(known, closure)
   }
@@ -212,7 +221,7 @@ export async function findBarred(
 
 /** Lists the forms in which a resource is checked. `binaries` are those that came with it. */
 function listArrivalForms(
-  resource: KnownResource['resource'] & Moved & Sent,
+  resource: KnownResource['resource'] & Moved & GatewayAdditions,
   binaries: readonly KnownResource[],
   isLoneFile: boolean,
 ): Arrival[] {
@@ -220,8 +229,12 @@ function listArrivalForms(
   const files = (): Fingerprints[] => citedFiles(arrival.json, binaries)
   const asSent = { ...arrival, files, isLoneFile, isMoved: resource.isMoved === true }
   const isByApplication = resource.moreTags?.some(({ system }) => system === addedBy('').system)
-  return isByApplication ? [asSent] : withUntagged(asSent).flatMap(withIdentityForm)
+  return isByApplication ? [asSent] : listAllForms(asSent)
 }
+
+/** Lists an arrival and the variants of it that arrival.ts derives, any of which may be barred. */
+const listAllForms = (arrival: Arrival): Arrival[] =>
+  withUntagged(arrival).flatMap(withIdentityForm)
 
 /** Says why a plain file stays out, if it does. It has no date, so only its fingerprints count. */
 export async function findFileBar(
@@ -239,6 +252,7 @@ const citedAs = ({ resource: { resourceType, id, reference } }: KnownResource) =
   localName(reference),
 ]
 
+/** Returns the fingerprints of those files of the input that a resource cites. */
 function citedFiles(json: JsonObject, binaries: readonly KnownResource[]): Fingerprints[] {
   const cited = new Set(linksOf(json).map(({ target }) => localName(String(target['reference']))))
   return binaries
@@ -332,13 +346,9 @@ function showsNewCare(
   charts: readonly ErasedChart[],
   erasedMs: number,
 ): boolean {
-  const admitted = care.filter(
-    (each) =>
-      !mayBeResent(each, erasedMs) &&
-      !withUntagged(each)
-        .flatMap(withIdentityForm)
-        .some((form) => charts.some((chart) => chart.bars(form))),
-  )
+  const isBarred = (arrival: Arrival): boolean =>
+    listAllForms(arrival).some((form) => charts.some((chart) => chart.bars(form)))
+  const admitted = care.filter((each) => !mayBeResent(each, erasedMs) && !isBarred(each))
   // Beside erased data, a resource without a date is no sign of new care.
   const isDated = admitted.some((each) => ageOfCare(each, erasedMs) !== 'unknown')
   // But an ADT message often has no time of admission, and always repeats her allergies. So its

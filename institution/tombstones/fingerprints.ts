@@ -35,8 +35,10 @@ const RECURRING_TYPES = ['Encounter', 'MedicationAdministration']
 /** How far a result has come, in order. Its entry has the stage as a tag, unless that is `final`. */
 export const STAGES = ['preliminary', 'final', 'corrected'] as const
 
+/** Gives an Observation's stage by its status. Every other type counts as final. */
 export function stageOf(json: JsonObject): (typeof STAGES)[number] {
-  const status = typeOf(json) === 'Observation' ? textAt(json, 'status') : ''
+  if (typeOf(json) !== 'Observation') return 'final'
+  const status = textAt(json, 'status')
   if (status === 'corrected' || status === 'amended') return 'corrected'
   return status === 'preliminary' || status === 'registered' ? 'preliminary' : 'final'
 }
@@ -67,6 +69,7 @@ export const isReusable = (type: string): boolean =>
 export const isOriginal = (json: JsonObject): boolean =>
   typeOf(json) === 'DocumentReference' && originOf(json) !== undefined && isFixed(json)
 
+/** Makes the tags of a resource's entry: the marker, its fingerprints, and any stage but final. */
 export function fingerprintTags(key: Uint8Array, resource: FhirResource): Uint8Array[] {
   const texts = [HAS_FINGERPRINTS]
   if (!isReusable(resource.resourceType)) {
@@ -87,8 +90,10 @@ export function computeFingerprints(resource: JsonObject, codes: readonly Coding
   const type = typeOf(json)
   const date = recordDate(type, json)
   // Senders use the control ids of their messages again, so an original's identifiers do not count.
-  const numbers = isOriginal(json) ? [] : IDENTIFIERS.flatMap((name) => identifiersOf(json[name]))
-  const identifiers = [...new Set(numbers.map(identifierKey))].slice(0, IDENTIFIERS_MAX)
+  const allIdentifiers = isOriginal(json)
+    ? []
+    : IDENTIFIERS.flatMap((name) => identifiersOf(json[name]))
+  const identifiers = [...new Set(allIdentifiers.map(identifierKey))].slice(0, IDENTIFIERS_MAX)
   const isResult = type === 'Observation' && date !== undefined && Object.keys(json).some(isValue)
   const content = isResult ? canonicalResult(json, date) : canonicalContent(json, date, codes)
   // An application's records get fingerprints of their own. Otherwise it could keep the hospital's
@@ -117,14 +122,31 @@ export async function fileFingerprints(
  * result, in whichever format they were written.
  */
 function canonicalResult(json: JsonObject, date: string): unknown[] {
-  const measurements = [json, ...valuesAt(json, 'component')].map((each) => {
-    const part = asObject(each) ?? {}
-    const value = part[Object.keys(part).find((name) => name.startsWith('value')) ?? '']
-    const amount = asObject(value)?.['value']
-    if (amount !== undefined) return [codeOf(part), amount, textAt(value, 'code', 'unit')]
-    return [codeOf(part), textAt(value, 'coding.code', 'text') || withoutLinks(value, true)]
-  })
+  const measurements = [json, ...valuesAt(json, 'component')].map(canonicalMeasurement)
   return [msOf(date) ?? date, textAt(json, 'bodySite.coding.code', 'bodySite.text'), measurements]
+}
+
+/**
+ * Reduces a result or a component to its code and value. A quantity gives its amount and unit, a
+ * concept its code or text, and any other value its whole JSON.
+ */
+function canonicalMeasurement(element: unknown): unknown[] {
+  const measurement = asObject(element) ?? {}
+  const code = codeOf(measurement)
+  const valueName = Object.keys(measurement).find((name) => name.startsWith('value')) ?? ''
+  const value = measurement[valueName]
+  const amount = asObject(value)?.['value']
+  if (amount !== undefined) return [code, amount, textAt(value, 'code', 'unit')]
+  const concept = textAt(value, 'coding.code', 'text')
+  if (concept) return [code, concept]
+  const keepsUrls = true
+  return [code, withoutLinks(value, keepsUrls)]
+}
+
+/** Names a cited drug by its first code, or else by its reference's display or target. */
+function canonicalDrug(reference: unknown, codes: readonly Coding[]): unknown {
+  if (!reference) return reference
+  return codes[0]?.code ?? textAt(reference, 'display', 'reference')
 }
 
 /**
@@ -141,11 +163,12 @@ function canonicalContent(
     date === undefined || (!hasTimeOfDay && RECURRING_TYPES.includes(typeOf(json)))
   const keepsUrls = !hasTimeOfDay
   const ignored = needsNumbers ? INCIDENTAL : [...INCIDENTAL, ...IDENTIFIERS]
-  const rest = Object.entries(withClaimedNames(json)).filter(([name]) => !ignored.includes(name))
-  const drug = json['medicationReference']
+  const keptElements = Object.entries(withClaimedNames(json)).filter(
+    ([name]) => !ignored.includes(name),
+  )
   return [
-    withoutLinks(Object.fromEntries(rest), keepsUrls),
-    drug && (codes[0]?.code ?? textAt(drug, 'display', 'reference')),
+    withoutLinks(Object.fromEntries(keptElements), keepsUrls),
+    canonicalDrug(json['medicationReference'], codes),
   ]
 }
 

@@ -85,7 +85,8 @@ export function loggedLevels(log: ChartLog, keys: LogKeys, names: readonly strin
   return names.map((name) => {
     const qualifier = qualifierOf(name)
     const isLabel = qualifier === 'labelled ' && keys.tagOf !== undefined
-    if (entries.size === 0 || (qualifier !== '' && !isLabel)) return 0
+    const passesLevel = qualifier === '' || isLabel
+    if (entries.size === 0 || !passesLevel) return 0
     return entriesNamed(log, keys, types, name.slice(qualifier.length))
       .filter((entry) => entries.has(newestOf(entry)))
       .map((entry) => packedLevelOf(newestOf(entry), keys.tagOf))
@@ -114,16 +115,18 @@ export function entriesNamed(
   if (value !== undefined) {
     if (fingerprintKey === null) return []
     // A name drops the scheme of its system, and a fingerprint keeps it. So both are tried.
-    const numbers = [system!, `http://${system}`].map((each) =>
+    const identifierKeys = [system!, `http://${system}`].map((each) =>
       identifierKey({ system: each, value }),
     )
     return (type ? [type] : types)
-      .flatMap((each) => numbers.map((number) => `${each} ${number}`))
+      .flatMap((each) => identifierKeys.map((number) => `${each} ${number}`))
       .flatMap((text) => everTagged(log, fingerprintTag(fingerprintKey, text)))
   }
   const key = entryKeyIn(name)
-  const history = key && log.chart.histories.get(bytesToText(fromHex(key)))
-  if (history) return history
+  if (key) {
+    const history = log.chart.histories.get(bytesToText(fromHex(key)))
+    if (history) return history
+  }
   if (tagOf === undefined) return []
   const spellings = new Set([name, ...types.map((each) => name.replace(/^urn:uuid:/, `${each}/`))])
   return [...spellings].flatMap((each) => everTagged(log, tagOf(instanceOf(each))))

@@ -85,27 +85,33 @@ export class ClosedRecords implements Tombstones {
     // A match by anything but content bars the arrival only if that is not dated after the closing.
     const barsUnlessNewer = (entry: ChartEntry): boolean =>
       appliesHere(entry) && !isOwnVersion(entry) && !isDatedAfter(arrival, this.#closedMs(entry))
-    const sameContent = this.#withFingerprint(arrival.content)
-      .filter(isClosed)
-      .filter(appliesHere)
-      .filter((entry) => !this.#isCorrectedBy(entry, arrival))
-      .filter((entry) => isOneEvent(arrival) || !this.#mayBeCorrected(entry))
     const barsItsFile = (citer: ChartEntry): boolean =>
       appliesHere(citer) && (arrival.isLoneFile || !this.#mayBeCorrected(citer))
 
-    // The first rule that finds a closed entry decides.
-    const found =
-      sameContent.find((entry) => entry.state === 'erased' || !isOwnVersion(entry)) ??
+    const barsByContent = (entry: ChartEntry): boolean =>
+      entry.state === 'erased' || !isOwnVersion(entry)
+
+    // Each line is one rule, and the first that finds a closed entry decides.
+    const barringEntry =
+      this.#closedWithSameContent(arrival).filter(appliesHere).find(barsByContent) ??
       this.#closedCiters(arrival).find(barsItsFile) ??
       this.#withIdentifier(arrival).find(barsUnlessNewer) ??
       this.#mergedFrom(arrival).find(barsUnlessNewer) ??
       this.#erasedVersions(arrival, record).find(barsUnlessNewer) ??
       this.#alikeWithoutFingerprints(arrival).find(barsUnlessNewer)
-    return found && this.#closureOf(found)
+    return barringEntry === undefined ? undefined : this.#closureOf(barringEntry)
   }
 
   levels(names: readonly string[]): number[] {
     return loggedLevels(this.#log, { fingerprintKey: this.#key, tagOf: this.#tagOf }, names)
+  }
+
+  /** Lists the closed entries that the arrival repeats, and neither corrects nor states anew. */
+  #closedWithSameContent(arrival: Arrival): ChartEntry[] {
+    return this.#withFingerprint(arrival.content)
+      .filter(isClosed)
+      .filter((entry) => !this.#isCorrectedBy(entry, arrival))
+      .filter((entry) => isOneEvent(arrival) || !this.#mayBeCorrected(entry))
   }
 
   /**
@@ -117,7 +123,7 @@ export class ClosedRecords implements Tombstones {
     if (originOf(json) !== 'message' || CORRECTED_TYPES.includes(type)) return []
     const isOrder = type.endsWith('Request')
     const tags = identityKeys(json).map((key) => this.#tagOf(keyed(`${type} ${key}`)))
-    const isSame = (entry: ChartEntry): boolean => {
+    const isSameRecord = (entry: ChartEntry): boolean => {
       if (!isOrder) return this.#isAlike(entry, arrival)
       // A pharmacy has its own codes, and gives each drug a number beside the prescriber's. So a
       // prescription also matches by both numbers, whatever its code.
@@ -126,12 +132,13 @@ export class ClosedRecords implements Tombstones {
     }
     // An order's date is that of its last change, and the caller compares it. Any other correction
     // shows only in its message's time, so that is compared here.
+    const isDatedOrder = isOrder && date !== undefined
     const isOld = (entry: ChartEntry): boolean =>
-      (isOrder && date !== undefined) || ageRelativeTo(updated, this.#closedMs(entry)) !== 'after'
+      isDatedOrder || ageRelativeTo(updated, this.#closedMs(entry)) !== 'after'
     return tags
       .flatMap((tag) => everTagged(this.#log, tag))
       .filter((entry) => entry.history.length > 1 && isClosed(newestOf(entry)))
-      .filter((entry) => entry.reason !== 'duplicate' && isSame(entry) && isOld(entry))
+      .filter((entry) => entry.reason !== 'duplicate' && isSameRecord(entry) && isOld(entry))
   }
 
   /**
@@ -139,7 +146,8 @@ export class ClosedRecords implements Tombstones {
    * closed with the last record that cites it, although its own entry lives.
    */
   #closedCiters({ type, content }: Arrival): ChartEntry[] {
-    const citers = (type === 'Binary' ? this.#withFingerprint(content) : [])
+    if (type !== 'Binary') return []
+    const citers = this.#withFingerprint(content)
       .flatMap((file) => marksOf(file)?.citedBy ?? [])
       .flatMap((tag) => everTagged(this.#log, tag))
     return citers.every(isClosed) ? citers : []
@@ -150,10 +158,10 @@ export class ClosedRecords implements Tombstones {
    * erased result, such as its final value, has a new `meta.lastUpdated` but is no new care.
    */
   #erasedVersions(arrival: Arrival, record: Uint8Array | undefined): ChartEntry[] {
-    const own = record === undefined ? [] : historyOf(this.#log.chart, record)
+    const recordHistory = record === undefined ? [] : historyOf(this.#log.chart, record)
     // A moved record has another name in each chart but keeps its id, so it is found by that.
     const name = instanceOf(`${arrival.type}/${arrival.json['id']}`)
-    const versions = arrival.isMoved ? everTagged(this.#log, this.#tagOf(name)) : own
+    const versions = arrival.isMoved ? everTagged(this.#log, this.#tagOf(name)) : recordHistory
     return versions.filter(
       (entry) => this.#closureOf(entry) === 'erased' && this.#isAlike(entry, arrival),
     )
@@ -164,8 +172,8 @@ export class ClosedRecords implements Tombstones {
    * nothing against the record itself, so its visit can bring it back.
    */
   #wasMisplaced(entry: ChartEntry): boolean {
-    const isForPlace = entry.reason === 'wrong-patient' || entry.reason === 'duplicate'
-    return isForPlace && this.#closureOf(entry) === 'withdrawn'
+    const isMisfiled = entry.reason === 'wrong-patient' || entry.reason === 'duplicate'
+    return isMisfiled && this.#closureOf(entry) === 'withdrawn'
   }
 
   /** A withdrawal for any other reason than the wrong patient leaves room for a correction. */
@@ -179,9 +187,14 @@ export class ClosedRecords implements Tombstones {
    */
   #isCorrectedBy(entry: ChartEntry, { json, files }: Arrival): boolean {
     if (!this.#mayBeCorrected(entry)) return false
-    const stage = STAGES.find((each) => hasTag(entry, fingerprintTag(this.#key, each))) ?? 'final'
-    if (STAGES.indexOf(stageOf(json)) > STAGES.indexOf(stage)) return true
-    return files?.().some(({ content }) => this.#withFingerprint(content).length === 0) ?? false
+    if (STAGES.indexOf(stageOf(json)) > STAGES.indexOf(this.#storedStageOf(entry))) return true
+    if (files === undefined) return false
+    return files().some(({ content }) => this.#withFingerprint(content).length === 0)
+  }
+
+  /** Reads a result's stage from its entry's tags. An entry without such a tag is final. */
+  #storedStageOf(entry: ChartEntry): (typeof STAGES)[number] {
+    return STAGES.find((stage) => hasTag(entry, fingerprintTag(this.#key, stage))) ?? 'final'
   }
 
   /**
@@ -213,10 +226,10 @@ export class ClosedRecords implements Tombstones {
     if (type === 'Binary' || applicationOf(json) !== undefined) return []
     if (isOriginal(json)) return this.#alikeDocuments(arrival)
     const mayOverrule = !isConverted || (codes.length === 0 && date === undefined)
+    const isOverruled = (entry: ChartEntry): boolean =>
+      mayOverrule && ageRelativeTo(updated, this.#closedMs(entry)) === 'after'
     return this.#listLegacyClosed(type).filter(
-      (entry) =>
-        this.#isAlike(entry, arrival) &&
-        !(mayOverrule && ageRelativeTo(updated, this.#closedMs(entry)) === 'after'),
+      (entry) => this.#isAlike(entry, arrival) && !isOverruled(entry),
     )
   }
 
@@ -233,6 +246,7 @@ export class ClosedRecords implements Tombstones {
     )
   }
 
+  /** Lists a type's legacy entries that were erased, or withdrawn other than as duplicates. */
   #listLegacyClosed(type: string): ChartEntry[] {
     if (!this.#legacyByType.has(type)) {
       const marker = fingerprintTag(this.#key, HAS_FINGERPRINTS)
@@ -255,6 +269,7 @@ export class ClosedRecords implements Tombstones {
     )
   }
 
+  /** Whether the entry has one of the arrival's codes. An arrival without codes matches any. */
   #hasCode(entry: ChartEntry, { type, codes, json }: Arrival): boolean {
     // Release 0.3.0 stored each half of a blood pressure under its own code, so those codes count
     // too.
@@ -272,6 +287,7 @@ export class ClosedRecords implements Tombstones {
     return recordIdOf(this.#log.chart, entry)
   }
 
+  /** When the entry's record was closed. If the log has no time, no arrival counts as later. */
   #closedMs(entry: ChartEntry): number {
     return closedMsOf(this.#log, this.#recordOf(entry)) ?? Infinity
   }
@@ -281,9 +297,10 @@ export class ClosedRecords implements Tombstones {
    * erasure waits as withdrawn.
    */
   #closureOf(entry: ChartEntry): Closure {
-    const { waiting, isClosed: waitsWhole } = this.#log.chart
-    const waits = waitsWhole || waiting.has(bytesToText(this.#recordOf(entry)))
-    return waits || entry.state === 'erased' ? 'erased' : 'withdrawn'
+    if (entry.state === 'erased') return 'erased'
+    const { waiting: recordsAwaitingErasure, isClosed: chartAwaitsErasure } = this.#log.chart
+    if (chartAwaitsErasure) return 'erased'
+    return recordsAwaitingErasure.has(bytesToText(this.#recordOf(entry))) ? 'erased' : 'withdrawn'
   }
 }
 
@@ -313,14 +330,21 @@ export class ErasedChart implements Tombstones {
   }
 
   bars(arrival: Arrival): Closure | undefined {
-    const isNewer = isDatedAfter(arrival, this.erasedMs)
-    const texts = [arrival.content, ...(isNewer ? [] : arrival.identifiers)]
-    const key = this.#key
-    const hasErasedFingerprint =
-      key !== null &&
-      texts.some((text) => everTagged(this.#log, fingerprintTag(key, text)).length > 0)
-    if (hasErasedFingerprint) return 'erased'
+    if (this.#hasErasedFingerprint(arrival)) return 'erased'
     return this.#barsByAge && this.#isOld(arrival) ? 'erased' : undefined
+  }
+
+  /**
+   * Whether the chart held the arrival's content. An identifier counts too, unless the arrival is
+   * dated after the erasure.
+   */
+  #hasErasedFingerprint(arrival: Arrival): boolean {
+    const key = this.#key
+    if (key === null) return false
+    const identifiers = isDatedAfter(arrival, this.erasedMs) ? [] : arrival.identifiers
+    return [arrival.content, ...identifiers].some(
+      (text) => everTagged(this.#log, fingerprintTag(key, text)).length > 0,
+    )
   }
 
   get account(): Uint8Array {
@@ -337,22 +361,22 @@ export class ErasedChart implements Tombstones {
    */
   #isOld(arrival: Arrival): boolean {
     if (arrival.type === 'Binary') return false
-    const care = ageOfCare(arrival, this.erasedMs)
-    if (care === 'before' || care === 'after') return care === 'before'
-    const update = ageRelativeTo(arrival.updated, this.erasedMs)
-    if (update !== 'unknown') return update === 'before'
+    const careAge = ageOfCare(arrival, this.erasedMs)
+    if (careAge === 'before' || careAge === 'after') return careAge === 'before'
+    const updateAge = ageRelativeTo(arrival.updated, this.erasedMs)
+    if (updateAge !== 'unknown') return updateAge === 'before'
     return (
       this.#log.originals > 0 || this.#hadLegacyRecords(coarseClass(arrival.type, arrival.json))
     )
   }
 
-  #hadLegacyRecords(wanted: string): boolean {
+  #hadLegacyRecords(recordClass: string): boolean {
     const marker = this.#key && fingerprintTag(this.#key, HAS_FINGERPRINTS)
     this.#legacyClasses ??= new Set(
       this.#log.chart.entries
         .filter((entry) => lacksFingerprints(entry, marker))
         .map((entry) => decodeFlags(flagsOf(entry)).class),
     )
-    return this.#legacyClasses.has(wanted)
+    return this.#legacyClasses.has(recordClass)
   }
 }

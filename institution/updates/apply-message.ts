@@ -68,14 +68,18 @@ async function applyInOnePack(
   for (const [at, drafted] of drafts.entries()) {
     const { conversion, by } = messages[at]!
     // Providers are stored after a resend too, since the first delivery may have ended before that.
-    const candidates = drafted?.fresh ?? (await planAsSent(update, conversion)).shared()
+    const isResend = drafted === undefined
+    const candidates = isResend ? (await planAsSent(update, conversion)).shared() : drafted.fresh
+    // `run.placed` names those that went into the patient's own chart.
     const providers = candidates
       .filter((each) => isForInstitutionChart(each) && !run.placed.has(each.name))
       .map((each) => (by ? { ...each, by } : each))
     const storedBefore = run.counts.stored
     const refusal = await storeProvidersUnlessRecent(run, providers)
-    const inChart = drafted?.changed.filter(({ draft }) => storedNames.has(draft.name)) ?? []
-    const stored = inChart.length + run.counts.stored - storedBefore
+    const providersStored = run.counts.stored - storedBefore
+    const changed = isResend ? [] : drafted.changed
+    const inChart = changed.filter(({ draft }) => storedNames.has(draft.name))
+    const stored = inChart.length + providersStored
     applied.push({ stored, warnings: listWarnings(run, conversion, refusal) })
   }
   return applied
@@ -93,10 +97,7 @@ async function draftPack(
   if (!(await takesEveryDraft(view))) return drafts
   for (const { conversion, by } of following) {
     if (!isOrdinaryMessage(conversion)) break
-    // The next message must not take the last one's providers for records of this patient, so the
-    // view forgets them.
-    for (const { resource, draft, record } of drafts.at(-1)?.changed ?? [])
-      if (record === undefined && isForInstitutionChart(draft)) view.forget(nameOf(resource))
+    forgetNewProviders(view, drafts.at(-1))
     // Yield, so that the custodian's other work does not wait for a whole batch.
     await setImmediate()
     const next = await draftUnlessResent(run, conversion, view, labeller)
@@ -105,6 +106,16 @@ async function draftPack(
     drafts.push(next && by ? withAuthor(next, by) : next)
   }
   return drafts
+}
+
+/**
+ * Takes a message's new providers out of the view, so that the next message does not take them for
+ * records of this patient.
+ */
+function forgetNewProviders(view: WorkingView, drafted: DraftedMessage | undefined): void {
+  if (drafted === undefined) return
+  for (const { resource, draft, record } of drafted.changed)
+    if (record === undefined && isForInstitutionChart(draft)) view.forget(nameOf(resource))
 }
 
 function withAuthor(drafted: DraftedMessage, by: AuthoredUpdate['by']): DraftedMessage {
@@ -132,9 +143,9 @@ function listWarnings(run: ImportRun, conversion: Conversion, refusal?: string):
   const warnings = new WarningList()
   warningsOf(conversion).forEach(warnings.add)
   if (refusal !== undefined) warnings.add({ kind: 'left-out', message: refusal })
-  const closed = run.skipped.withdrawn + run.skipped.erased
-  const message = `${closed} resources were not stored, because their records were withdrawn or erased`
-  if (closed > 0) warnings.add({ kind: 'left-out', message })
+  const barredCount = run.skipped.withdrawn + run.skipped.erased
+  const message = `${barredCount} resources were not stored, because their records were withdrawn or erased`
+  if (barredCount > 0) warnings.add({ kind: 'left-out', message })
   return warnings.groups().flatMap(groupLines)
 }
 

@@ -78,11 +78,12 @@ export async function isOutdated(
 ): Promise<boolean> {
   const { chart } = await openChart(run, subject)
   const [patient] = await chart.read(chart.ofType('Patient'))
-  const isRegistration = source.leads && !isFromNonRegistrar(patient?.resource, source)
   const isOfDeath = field === 'deceased'
   // A cancelled discharge (`readmits` names its visit) takes back only a death in that visit.
   if (isOfDeath && source.readmits !== undefined && !diedIn(patient?.resource, source.readmits))
     return true
+  // `leads` says that the sender counts as the registration system.
+  const isRegistration = source.leads && !isFromNonRegistrar(patient?.resource, source)
   if (!isRegistration) {
     // Another sender may only report a death, and not once a death has been taken back.
     const mayReportDeath = isOfDeath && !source.isAlive && !wasRevived(patient?.resource)
@@ -115,22 +116,17 @@ export async function applyUpdates<Input>(
 
 /**
  * Opens the charts, drafts and stores, until no other writer comes between. Returns the last
- * attempt's drafts, and the names of the records that got a version.
+ * attempt's drafts, and the names of the records that got a version. It also counts in `run` what
+ * was stored, and the documents that the patient's collection rule kept out.
  */
 export function storeDrafts<Draft extends Drafted | undefined>(
   { run, subject }: UpdateContext,
   draftAll: (view: WorkingView) => Promise<Draft[]>,
 ): Promise<{ readonly drafts: Draft[]; readonly storedNames: ReadonlySet<string> }> {
   return untilStored(run.parts.client, async () => {
+    // Each attempt has a new cache of the node's answers, which its steps share.
     const parts = withAnswers(run.parts)
-    // Storing will need the patient's collection rule, so it is fetched meanwhile.
-    const [first] = await Promise.all([
-      openChart(run, subject, parts),
-      collectionRule(parts, subject),
-    ])
-    const accounts = [first]
-    const others = await otherAccounts(parts, subject)
-    for (const other of others) accounts.push(await openChart(run, other, parts))
+    const { accounts, mergedSubjects } = await openMergedCharts(run, subject, parts)
 
     const view = new WorkingView(accounts.map(({ chart }) => chart))
     const drafts = await draftAll(view)
@@ -139,23 +135,46 @@ export function storeDrafts<Draft extends Drafted | undefined>(
     const forbidden = await findForbiddenDocuments(parts, view.receivingChart, drafted, resolve)
     const changed = drafted.flatMap((each) => each.changed)
 
-    // The receiving chart takes the original messages. It is sorted last, because they make a
-    // second delivery a resend.
-    accounts.sort(
-      (a, b) => Number(a.chart === view.receivingChart) - Number(b.chart === view.receivingChart),
-    )
     const storedNames = new Set<string>()
-    for (const account of accounts) {
+    for (const account of withReceiverLast(accounts, view.receivingChart)) {
       const names = await storeInChart(run, account, { changed, forbidden, resolve })
       for (const name of names) storedNames.add(name)
     }
     run.refused += forbidden.size
-    await run.shareLabels([subject, ...others])
+    await run.shareLabels([subject, ...mergedSubjects])
     return { drafts, storedNames }
   })
 }
 
 type OpenedChart = Awaited<ReturnType<typeof openChart>>
+
+/** Opens the patient's chart, and then those of the accounts that are merged with it. */
+async function openMergedCharts(
+  run: ImportRun,
+  subject: Uint8Array,
+  parts: OpenedChart['parts'],
+): Promise<{ readonly accounts: OpenedChart[]; readonly mergedSubjects: readonly Uint8Array[] }> {
+  // Storing will need the patient's collection rule, so it is fetched meanwhile.
+  const [ownChart] = await Promise.all([
+    openChart(run, subject, parts),
+    collectionRule(parts, subject),
+  ])
+  const accounts = [ownChart]
+  const mergedSubjects = await otherAccounts(parts, subject)
+  for (const merged of mergedSubjects) accounts.push(await openChart(run, merged, parts))
+  return { accounts, mergedSubjects }
+}
+
+/**
+ * Orders the accounts for storing. The chart that receives the original messages comes last,
+ * because they make a second delivery a resend.
+ */
+function withReceiverLast(accounts: readonly OpenedChart[], receiver: CurrentChart): OpenedChart[] {
+  return [
+    ...accounts.filter(({ chart }) => chart !== receiver),
+    ...accounts.filter(({ chart }) => chart === receiver),
+  ]
+}
 
 interface Changes extends Pick<Drafted, 'changed'> {
   readonly forbidden: ReadonlySet<ResourceDraft>
@@ -190,9 +209,9 @@ async function storeInChart(
   { parts, route, chart }: OpenedChart,
   { changed, forbidden, resolve }: Changes,
 ): Promise<Set<string>> {
-  const own = changed.filter((each) => each.chart === chart).map(({ draft }) => draft)
-  const kept = own.filter((draft) => !forbidden.has(draft))
-  const newestFirst = [...groupBy(kept, ({ name }) => name).values()].flatMap((versions) =>
+  const chartDrafts = changed.filter((each) => each.chart === chart).map(({ draft }) => draft)
+  const allowedDrafts = chartDrafts.filter((draft) => !forbidden.has(draft))
+  const newestFirst = [...groupBy(allowedDrafts, ({ name }) => name).values()].flatMap((versions) =>
     versions.reverse(),
   )
   const storedNames = new Set<string>()
@@ -201,7 +220,7 @@ async function storeInChart(
     parts,
     scope: chart.scope,
     sharesLater: true,
-    forbidden: own.filter((draft) => forbidden.has(draft)),
+    forbidden: chartDrafts.filter((draft) => forbidden.has(draft)),
     atRevision: chart.stored.log.head.revision,
     resolve: (reference) => resolve(reference) ?? chart.authorOf(reference),
     onStored(resource, stored) {

@@ -43,7 +43,7 @@ class LegacyKeyIndex {
   /** The imports with a DocumentReference. No other holds a converted message or document. */
   readonly imports = new Set<string>()
   /** How many DocumentReferences, and how many entries of the type, have been scanned. */
-  readonly done = { documents: 0, entries: 0 }
+  readonly scanned = { documents: 0, entries: 0 }
 }
 
 /**
@@ -54,7 +54,7 @@ const legacyIndexes = new WeakMap<Chart, Map<string, LegacyKeyIndex>>()
 export class CurrentChart extends TaggedChart {
   readonly #parts: BodyParts
   /** A current version → the one that stands in for it during a resend, if there is one. */
-  readonly #rewound = new Map<ChartEntry, ChartEntry | undefined>()
+  readonly #standIns = new Map<ChartEntry, ChartEntry | undefined>()
   readonly #scans = new Map<string, Promise<LegacyKeyIndex>>()
 
   constructor(parts: BodyParts, stored: StoredChart, scope: RecordScope, tagOf?: Tagger) {
@@ -71,8 +71,8 @@ export class CurrentChart extends TaggedChart {
     }
     const meaning = keyed(`${type} ${key}`)
     if (!this.#scans.has(type)) this.#scans.set(type, this.#updateLegacyIndex(type))
-    const older = (await this.#scans.get(type)!).byTag.get(bytesToText(this.tagOf(meaning)))
-    return newest([this.tagged(meaning), older ?? []], limit)
+    const legacyEntries = (await this.#scans.get(type)!).byTag.get(bytesToText(this.tagOf(meaning)))
+    return newest([this.tagged(meaning), legacyEntries ?? []], limit)
   }
 
   /**
@@ -105,20 +105,27 @@ export class CurrentChart extends TaggedChart {
    */
   rewindFor(original: string): boolean {
     const { stored } = this
-    this.#rewound.clear()
-    const first = stored.log.lost && this.tagged(instanceOf(original))[0]
-    if (first?.state !== 'live') return false
-    const isOwn = ({ pack }: ChartEntry): boolean => equalBytes(pack.import, first.pack.import)
-    const own = stored.log.chart.entries.filter((entry) => entry.state === 'live' && isOwn(entry))
-    if (!own.some((entry) => stored.isLost(entry) && stored.isLost(newestOf(entry)))) return false
+    this.#standIns.clear()
+    if (!stored.log.lost) return false
+    const originalEntry = this.tagged(instanceOf(original))[0]
+    if (originalEntry?.state !== 'live') return false
+    const isOfSameImport = ({ pack }: ChartEntry): boolean =>
+      equalBytes(pack.import, originalEntry.pack.import)
+    const importEntries = stored.log.chart.entries.filter(
+      (entry) => entry.state === 'live' && isOfSameImport(entry),
+    )
+    const isStillLost = (entry: ChartEntry): boolean =>
+      stored.isLost(entry) && stored.isLost(newestOf(entry))
+    if (!importEntries.some(isStillLost)) return false
     // A large message has several packs, and the rules would take what survived for another's
     // results. So its surviving versions are undone too. But if the import had other messages,
     // their versions cannot be told apart, and must stay.
-    const isAlone = own.filter((entry) => this.has(entry, typed('DocumentReference'))).length === 1
+    const isOnlyMessage =
+      importEntries.filter((entry) => this.has(entry, typed('DocumentReference'))).length === 1
     const isUndone = (entry: ChartEntry): boolean =>
-      stored.isLost(entry) || (isAlone && isOwn(entry))
-    for (const entry of own.map(newestOf).filter(isUndone))
-      this.#rewound.set(
+      stored.isLost(entry) || (isOnlyMessage && isOfSameImport(entry))
+    for (const entry of importEntries.map(newestOf).filter(isUndone))
+      this.#standIns.set(
         entry,
         entry.history.findLast((each) => !isUndone(each)),
       )
@@ -131,12 +138,14 @@ export class CurrentChart extends TaggedChart {
    */
   async read(entries: readonly ChartEntry[]): Promise<CurrentRecord[]> {
     const found = await this.#open(entries)
-    const bases = found.map((each) => this.#beforeFhirWrite(each))
-    const opened = await this.#open(bases.filter((each) => each !== undefined))
+    const earlierEntries = found.map((each) => this.#beforeFhirWrite(each))
+    const opened = await this.#open(earlierEntries.filter((each) => each !== undefined))
     const byEntry = new Map(opened.map((each) => [each.entry, each]))
     return found.map((each, at) => {
-      const { resource, fullUrl } = byEntry.get(bases[at]!) ?? {}
-      if (resource === undefined || !originOf(resource) || isFixed(resource)) return each
+      const { resource, fullUrl } = byEntry.get(earlierEntries[at]!) ?? {}
+      if (resource === undefined) return each
+      const hasUpdateState = originOf(resource) && !isFixed(resource)
+      if (!hasUpdateState) return each
       const recordOf = (name: string): string =>
         this.named(name)
           .map((entry) => toHex(recordIdOf(this.stored.log.chart, entry)))
@@ -158,20 +167,19 @@ export class CurrentChart extends TaggedChart {
     const hasOwnId = resource['id'] === toHex(record)
     if (!hasOwnId && this.isMerged(entry)) return undefined
     const name = instanceOf(`${resource['resourceType']}/${toHex(record)}`)
-    return this.stored
-      .byId(record)
-      .packed.findLast(
-        (each) =>
-          each.version < entry.version &&
-          !this.has(each, name) &&
-          (hasOwnId || this.isMerged(each)),
-      )
+    const isByUpdateRules = (each: ChartEntry): boolean =>
+      !this.has(each, name) && (hasOwnId || this.isMerged(each))
+    const { packed } = this.stored.byId(record)
+    return packed.findLast((each) => each.version < entry.version && isByUpdateRules(each))
   }
 
+  /**
+   * Decrypts the entries, or their stand-ins during a resend. It skips any that gives no resource.
+   */
   async #open(entries: readonly ChartEntry[]): Promise<CurrentRecord[]> {
     const { log } = this.stored
     const sourceOf = (entry: ChartEntry): ChartEntry | undefined =>
-      this.#rewound.has(entry) ? this.#rewound.get(entry) : entry
+      this.#standIns.has(entry) ? this.#standIns.get(entry) : entry
     const bodies = await readBodies(
       this.#parts,
       log,
@@ -191,27 +199,28 @@ export class CurrentChart extends TaggedChart {
   async #updateLegacyIndex(type: string): Promise<LegacyKeyIndex> {
     const { chart } = this.stored.log
     if (!legacyIndexes.has(chart)) legacyIndexes.set(chart, new Map())
-    const index = legacyIndexes.get(chart)!.get(type) ?? new LegacyKeyIndex()
-    legacyIndexes.get(chart)!.set(type, index)
-    const { byTag, imports, done } = index
+    const indexesByType = legacyIndexes.get(chart)!
+    if (!indexesByType.has(type)) indexesByType.set(type, new LegacyKeyIndex())
+    const index = indexesByType.get(type)!
+    const { byTag, imports, scanned } = index
     const importOf = ({ pack }: ChartEntry): string => bytesToText(pack.import)
     for (;;) {
-      for (const entry of this.tagged(typed('DocumentReference')).slice(done.documents)) {
+      for (const entry of this.tagged(typed('DocumentReference')).slice(scanned.documents)) {
         if (!this.isMerged(entry)) imports.add(importOf(entry))
-        done.documents++
+        scanned.documents++
       }
-      const from = done.entries
+      const from = scanned.entries
       const page = this.tagged(typed(type)).slice(from, from + READ_AT_ONCE)
       if (page.length === 0) return index
-      const due = page.filter((entry) => imports.has(importOf(entry))).map(newestOf)
-      for (const { entry, resource } of await this.read(due)) {
+      const fromConversions = page.filter((entry) => imports.has(importOf(entry))).map(newestOf)
+      for (const { entry, resource } of await this.read(fromConversions)) {
         const tags = keyTagsOf(resource).slice(1).map(this.tagOf).map(bytesToText)
         for (const tag of tags) {
           if (!byTag.has(tag)) byTag.set(tag, [])
           byTag.get(tag)!.push(entry)
         }
       }
-      done.entries = Math.max(done.entries, from + page.length)
+      scanned.entries = Math.max(scanned.entries, from + page.length)
     }
   }
 }

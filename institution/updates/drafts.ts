@@ -65,7 +65,7 @@ interface Sent {
 }
 
 /** A version that the rules made, and the chart that takes it. */
-interface PlacedVersion {
+interface ChartVersion {
   readonly resource: Resource
   readonly chart: CurrentChart
 }
@@ -86,42 +86,50 @@ export async function draftUpdate(
   const [patient = sent.patient] = await view.all('Patient')
   const update = await applyUpdate(conversion, view)
 
+  // A stored record is cited as it was stored, and any other resource by its URN.
   const referenceOf = (each: Resource): string => {
     const known = view.known.get(nameOf(each))
-    return known?.entry === undefined ? urnOf(each) : (known.fullUrl ?? nameOf(each))
+    if (known?.entry === undefined) return urnOf(each)
+    return known.fullUrl ?? nameOf(each)
   }
-  const versions = placeVersions(update.resources, sent, referenceOf(patient), view)
+  const versions = assignCharts(update.resources, sent, referenceOf(patient), view)
   const resources = versions.map(({ resource }) => resource)
 
   // What is not stored still lends its codes, authors and labels to what cites it, so it is planned
   // too. The new versions come first, and so keep their positions in `planned`.
   const context = [patient, ...update.resources, ...update.unchanged, ...clinical]
-  const all = [...groupBy([...resources, ...context], nameOf).values()].map(([first]) => first!)
+  const allResources = [...groupBy([...resources, ...context], nameOf).values()].map(
+    ([first]) => first!,
+  )
   const judged = planResources(
-    all,
+    allResources,
     referenceOf,
     referenceOf(patient),
     forSentText(labeller, sent.resources),
   )
-  const planned = withPredecessors(judged, all)
+  const planned = withPredecessors(judged, allResources)
 
   const replaced = findReplaced(resources, update, view)
   const originalLevel = levelOfOriginal(sent, planned, view, labeller)
   const drafts = versions.map((version, at) => {
-    const own = planned[at]!
-    const name = own.owner === 'nobody' ? own.name : stableName(sent, version.resource)
-    let floor = inheritedLevel(version, own, name, replaced, view)
-    floor |= conversion.floors?.get(own.resourceType) ?? 0
+    const ownPlan = planned[at]!
+    const hasNoPatient = ownPlan.owner === 'nobody'
+    const name = hasNoPatient ? ownPlan.name : stableName(sent, version.resource)
+    let floor = inheritedLevel(version, ownPlan, name, replaced, view)
+    floor |= conversion.floors?.get(ownPlan.resourceType) ?? 0
     if (nameOf(version.resource) === nameOf(sent.original)) floor |= originalLevel
-    return draftVersion(version, own, { name, floor, movedFrom: conversion.movedFrom }, view)
+    return draftVersion(version, ownPlan, { name, floor, movedFrom: conversion.movedFrom }, view)
   })
 
   for (const each of drafts) view.put(each)
   const changed = linkDrafts(drafts, planned, view)
-  const fresh = planned.filter((_, at) => findSourceRecord(all[at]!, view)?.entry === undefined)
+  const fresh = planned.filter(
+    (_, at) => findSourceRecord(allResources[at]!, view)?.entry === undefined,
+  )
   return { changed, planned, fresh, warnings: update.warnings, original: sent.original }
 }
 
+/** Parses a conversion's bundle, whose last entry is the original. */
 function parseSent(conversion: SentConversion): Sent {
   const bundle: unknown = JSON.parse(Buffer.from(conversion.bundle).toString())
   const resources = valuesAt(bundle, 'entry.resource') as Resource[]
@@ -145,9 +153,9 @@ async function isResend(sent: Sent, view: WorkingView): Promise<boolean> {
   for (const chart of view.charts) {
     const inFormatOne = chart.stored.byName(chart.scope, stableName(sent, original)).original
     if (inFormatOne !== undefined || (await chart.isResend(original))) return true
-    const same = await chart.sameDocument(original)
-    if (!same || nameOf(same) === name) continue
-    const hasLostRecords = chart.rewindFor(nameOf(same))
+    const sameDocument = await chart.sameDocument(original)
+    if (!sameDocument || nameOf(sameDocument) === name) continue
+    const hasLostRecords = chart.rewindFor(nameOf(sameDocument))
     if (!hasLostRecords) return true
   }
   return false
@@ -156,17 +164,20 @@ async function isResend(sent: Sent, view: WorkingView): Promise<boolean> {
 /**
  * Gives each version its chart and its subject. Leaves out those that then equal the known version.
  */
-function placeVersions(
+function assignCharts(
   versions: readonly Resource[],
   sent: Sent,
   patientReference: string,
   view: WorkingView,
-): PlacedVersion[] {
+): ChartVersion[] {
   const charts = new Map(versions.map((each) => [nameOf(each), chooseChart(each, sent, view)]))
   const chartOf = (name: string): CurrentChart | undefined =>
     charts.get(name) ?? view.known.get(name)?.chart
   return versions.flatMap((each) => {
-    const subject = subjectOf(findSourceRecord(each, view)?.resource ?? {}) ?? patientReference
+    // A version keeps the subject of its record, and a new record gets the patient.
+    const source = findSourceRecord(each, view)
+    const storedSubject = source === undefined ? undefined : subjectOf(source.resource)
+    const subject = storedSubject ?? patientReference
     const resource = withSubject(withoutForeignParentName(each, chartOf), subject)
     const known = view.known.get(nameOf(each))
     if (known && canonical(known.resource) === canonical(resource)) return []
@@ -178,36 +189,36 @@ function placeVersions(
 function chooseChart(resource: Resource, sent: Sent, view: WorkingView): CurrentChart {
   const source = findSourceRecord(resource, view)
   if (source) return source.chart
-  const named = view.charts[0]!
-  if (named === view.receivingChart || isPatient(resource)) return named
+  const namedChart = view.charts[0]!
+  if (namedChart === view.receivingChart || isPatient(resource)) return namedChart
   // A withdrawn or erased record keeps its versions out only in its own account, so a version goes
   // there if that account ever had its record.
-  const earlier = named.stored.byName(named.scope, stableName(sent, resource))
-  return latestVersion(earlier) > 0 ? named : view.receivingChart
+  const earlier = namedChart.stored.byName(namedChart.scope, stableName(sent, resource))
+  return latestVersion(earlier) > 0 ? namedChart : view.receivingChart
 }
 
 /**
  * Makes the draft of a version. It is named so that storing adds it to its record, if it has one.
  */
 function draftVersion(
-  { resource, chart }: PlacedVersion,
-  { former: _former, ...own }: PlannedResource,
+  { resource, chart }: ChartVersion,
+  { former: _former, ...ownPlan }: PlannedResource,
   { name, floor, movedFrom }: { name: string; floor: number; movedFrom: Uint8Array | undefined },
   view: WorkingView,
 ): ChangedRecord {
   const known = view.known.get(nameOf(resource))
-  const { draft: before, record } = known ?? {}
+  const { draft: earlierDraft, record } = known ?? {}
   const nameFindsRecord =
     !record || equalBytes(chart.stored.byName(chart.scope, name).record, record)
-  const recordName = nameFindsRecord ? name : `${own.resourceType}/${toHex(record)}`
+  const recordName = nameFindsRecord ? name : `${ownPlan.resourceType}/${toHex(record)}`
   // The importer orders a record's versions by this time, so it must not be before that of the
   // earlier draft. It is 0 if neither has a time.
-  const changedMs = Math.max(own.changedMs ?? 0, before?.changedMs ?? 0)
+  const changedMs = Math.max(ownPlan.changedMs ?? 0, earlierDraft?.changedMs ?? 0)
   const draft: ResourceDraft = {
-    ...atLeast(own, floor),
-    name: before?.name ?? recordName,
+    ...atLeast(ownPlan, floor),
+    name: earlierDraft?.name ?? recordName,
     ...(changedMs > 0 && { changedMs }),
-    ...(own.owner !== 'nobody' && { moreTags: keyTagsOf(resource) }),
+    ...(ownPlan.owner !== 'nobody' && { moreTags: keyTagsOf(resource) }),
     ...(movedFrom && { isMoved: true, movedFrom }),
     isCurrent: true,
     isChange: known !== undefined,
@@ -255,7 +266,7 @@ function levelOfOriginal(
  * record.
  */
 function inheritedLevel(
-  { resource, chart }: PlacedVersion,
+  { resource, chart }: ChartVersion,
   planned: PlannedResource,
   name: string,
   { retired, marked }: Replaced,
@@ -264,8 +275,10 @@ function inheritedLevel(
   const source = findSourceRecord(resource, view)
   const level = source ? currentLevel(source) : chart.levelUnder(name)
   if (view.known.has(nameOf(resource))) return level | levelOfParts(resource, retired)
-  const parts = isPossibleDuplicate(resource) ? [...retired, ...marked] : retired
-  return level | levelOfClosed(planned, resource, view.charts) | levelOfParts(resource, parts)
+  const replacedParts = isPossibleDuplicate(resource) ? [...retired, ...marked] : retired
+  return (
+    level | levelOfClosed(planned, resource, view.charts) | levelOfParts(resource, replacedParts)
+  )
 }
 
 const currentLevel = ({ draft, chart, entry }: KnownRecord): number =>
@@ -275,11 +288,11 @@ const currentLevel = ({ draft, chart, entry }: KnownRecord): number =>
  * Combines the levels of the lines or single pressures that a whole text or a blood pressure panel
  * replaces, or of which it may be a version.
  */
-function levelOfParts(whole: Resource, parts: readonly KnownRecord[]): number {
-  if (parts.length === 0) return 0
+function levelOfParts(whole: Resource, replacedParts: readonly KnownRecord[]): number {
+  if (replacedParts.length === 0) return 0
   if (stateOf(whole)?.text !== 'whole' && codeOf(whole) !== PANEL) return 0
   const codes = [whole, ...halvesOf(whole)].map(codeOf)
-  return parts
+  return replacedParts
     .filter(({ resource }) => codes.includes(codeOf(resource)))
     .map(currentLevel)
     .reduce((bits, each) => bits | each, 0)
@@ -290,8 +303,9 @@ function levelOfParts(whole: Resource, parts: readonly KnownRecord[]): number {
  * That is its own, or for the part that is split off a long report, the report's.
  */
 function findSourceRecord(resource: Resource, { known }: WorkingView): KnownRecord | undefined {
-  const own = known.get(nameOf(resource))
-  if (own !== undefined || !isReport(resource)) return own
+  const ownRecord = known.get(nameOf(resource))
+  if (ownRecord !== undefined) return ownRecord
+  if (!isReport(resource)) return undefined
   const group = stateOf(resource)?.group
   if (group === undefined) return undefined
   return [...known.values()].find(

@@ -10,7 +10,7 @@ import type { Resource } from '../../interop/updates/view.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { Overtaken, untilStored } from '../writes/chart-writes.ts'
 import { instanceOf } from '../charts/resource-entry.ts'
-import { findBar } from '../charts/version-rules.ts'
+import { findBar, type StoredVersion } from '../charts/version-rules.ts'
 import { openChart, type UpdateContext } from './apply-updates.ts'
 import type { CurrentChart } from './current-chart.ts'
 import { atLeast, jsonOf, keyTagsOf } from '../charts/tagged-chart.ts'
@@ -87,6 +87,22 @@ export function joinPatient(
   })
 }
 
+/** Whether the sender changed it before the newest stored version. One without a time never is. */
+async function predatesNewest(
+  { changedMs }: PlannedResource,
+  versions: readonly StoredVersion[],
+): Promise<boolean> {
+  const keys = await versions.at(-1)?.findKeys()
+  const storedMs = keys?.changedMs ?? 0
+  return changedMs !== undefined && changedMs < storedMs
+}
+
+/** Whether one of the stored versions has the content with which they were compared. */
+async function hasSameVersion(versions: readonly StoredVersion[]): Promise<boolean> {
+  for (const version of versions) if (await version.isSame()) return true
+  return false
+}
+
 /**
  * Drafts the merge of a file's Patient, if the chart would lose something by storing it as it was
  * sent.
@@ -117,20 +133,19 @@ async function mergeImportedPatient(
   // If a withdrawn or erased version keeps it out, the importer finds that too.
   if (!needsMerge || (await findBar(sent, closed, nowMs))) return 'as sent'
 
-  const floor = chart.levelOf(current.entry)
+  const storedLevel = chart.levelOf(current.entry)
   // Levels are sets of bits, so the sent one is stricter if it adds any.
-  const isStricter = (packLevel(sent) | floor) !== floor
+  const isStricter = (packLevel(sent) | storedLevel) !== storedLevel
   // A Patient that is older than the stored one, or was stored before, can only raise the level.
-  const storedMs = (await live.at(-1)?.findKeys())?.changedMs ?? 0
+  const isEarlier = await predatesNewest(sent, live)
   const versions = [...live, ...stored.compare(scope, stored.byId(current.record), sent).live]
-  let isOld = (sent.changedMs ?? Infinity) < storedMs
-  for (const version of versions) if (!isOld) isOld = await version.isSame()
+  const isOld = isEarlier || (await hasSameVersion(versions))
   const merged = isOld
     ? current.resource
     : mergePatient(current.resource, incoming, { fhir: isSameRecord ? 'update' : 'create' })
   if (merged === current.resource && !isStricter) return 'unchanged'
 
-  const { former: _former, ...raised } = atLeast(sent, floor)
+  const { former: _former, ...raised } = atLeast(sent, storedLevel)
   const id = String(current.resource['id'] ?? toHex(scope.subject))
   return {
     ...raised,

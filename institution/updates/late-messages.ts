@@ -29,7 +29,7 @@ import {
   visitName,
 } from './move-notes.ts'
 
-const FOLLOWED = 'its visit was moved to another patient, in whose chart it is stored'
+const FOLLOWED_VISIT_WARNING = 'its visit was moved to another patient, in whose chart it is stored'
 /** The types that bear the number of an order or a document. */
 const NUMBERED_TYPES = [
   'ServiceRequest',
@@ -54,9 +54,9 @@ export async function applyMessageAfterMoves(
     return together.length > 1 ? { together } : [...together[0]!.warnings]
   }
   const warnings = new Set<string>()
-  await forEachPart(update, conversion, async (own, part) => {
-    if (part.movedFrom) warnings.add(FOLLOWED)
-    const [applied] = await applyMessages(own, [{ conversion: part }])
+  await forEachPart(update, conversion, async (partContext, part) => {
+    if (part.movedFrom) warnings.add(FOLLOWED_VISIT_WARNING)
+    const [applied] = await applyMessages(partContext, [{ conversion: part }])
     for (const warning of applied!.warnings) warnings.add(warning)
   })
   return [...warnings]
@@ -68,21 +68,22 @@ export async function applyConversionsAfterMoves(
   conversions: readonly SentConversion[],
 ): ReturnType<typeof applyConversions> {
   if (!(await hasMoves(update))) return applyConversions(update, conversions)
-  const all = { names: [] as string[], warnings: [] as string[] }
+  const outcome = { names: [] as string[], warnings: [] as string[] }
   for (const conversion of conversions) {
-    await forEachPart(update, conversion, async (own, part) => {
-      const { names, warnings } = await applyConversions(own, [part])
-      all.names.push(...names)
-      all.warnings.push(...warnings)
-      if (part.movedFrom) all.warnings.push(FOLLOWED)
+    await forEachPart(update, conversion, async (partContext, part) => {
+      const { names, warnings } = await applyConversions(partContext, [part])
+      outcome.names.push(...names)
+      outcome.warnings.push(...warnings)
+      if (part.movedFrom) outcome.warnings.push(FOLLOWED_VISIT_WARNING)
     })
   }
-  return all
+  return outcome
 }
 
 /**
  * Calls `apply` for each account that gets a part of the message. What a late message says of the
- * person stays with her, and the rest goes to the visit.
+ * person stays with her, and the rest goes to the visit. If the visit's account is erased, that
+ * part is only counted in `run.skipped`.
  */
 async function forEachPart(
   update: UpdateContext,
@@ -135,15 +136,13 @@ async function findDestination(
   if (visit) return findVisitDestination(run.parts, subject, visitName(visit))
 
   // A correction often has no PV1, and then its order tells the visit.
-  const numbers = new Set(sent.flatMap(orderNumbersOf))
-  if (numbers.size === 0) return undefined
+  const orderNumbers = new Set(sent.flatMap(orderNumbersOf))
+  if (orderNumbers.size === 0) return undefined
   for (const move of await readMoves(run.parts, [subject])) {
     const destination = await findVisitDestination(run.parts, subject, move.visit)
-    if (
-      destination &&
-      (await wasOrderMoved(update, numbers, { from: chart, to: destination, visit: move.visit }))
-    )
-      return destination
+    if (destination === undefined) continue
+    const movedVisit = { from: chart, to: destination, visit: move.visit }
+    if (await wasOrderMoved(update, orderNumbers, movedVisit)) return destination
   }
   return undefined
 }
@@ -151,19 +150,21 @@ async function findDestination(
 /** Whether an order with one of these numbers went along with a moved visit. */
 async function wasOrderMoved(
   update: UpdateContext,
-  numbers: ReadonlySet<string>,
+  orderNumbers: ReadonlySet<string>,
   { from, to, visit }: { from: CurrentChart; to: Uint8Array; visit: string },
 ): Promise<boolean> {
   const { run } = update
-  if (await isErased(update, to)) return hasClosedOrder(from, numbers)
+  // An erased chart cannot be searched, so a closed order in the old chart must do.
+  if (await isErased(update, to)) return hasClosedOrder(from, orderNumbers)
   const charts: CurrentChart[] = []
   for (const account of [to, ...(await otherAccounts(run.parts, to))])
     charts.push((await openChart(run, account)).chart)
-  if (hasClosedOrder(from, numbers) && charts.some((each) => hasClosedOrder(each, numbers)))
-    return true
+  const isClosedInBoth =
+    hasClosedOrder(from, orderNumbers) && charts.some((each) => hasClosedOrder(each, orderNumbers))
+  if (isClosedInBoth) return true
   const view = new WorkingView(charts)
   const orders: Resource[] = []
-  for (const number of numbers)
+  for (const number of orderNumbers)
     for (const each of NUMBERED_TYPES) orders.push(...(await view.find(each, `message ${number}`)))
   return orders.flatMap(visitsNamedIn).some((each) => isSameVisit(each, visit))
 }
@@ -172,13 +173,17 @@ async function wasOrderMoved(
  * Whether the chart had such an order, and all of it is withdrawn or erased. Its tags outlast that,
  * so they are searched.
  */
-function hasClosedOrder({ stored, scope }: CurrentChart, numbers: ReadonlySet<string>): boolean {
-  const entries = [...numbers]
+function hasClosedOrder(
+  { stored, scope }: CurrentChart,
+  orderNumbers: ReadonlySet<string>,
+): boolean {
+  const entries = [...orderNumbers]
     .flatMap((number) => NUMBERED_TYPES.map((type) => keyed(`${type} message ${number}`)))
     .flatMap((meaning) => everTagged(stored.log, taggerOf(scope.tags)(meaning)))
   return entries.length > 0 && entries.every(({ state }) => state !== 'live')
 }
 
+/** Whether an account's chart is erased, or waits for its erasure. */
 async function isErased({ run }: UpdateContext, account: Uint8Array): Promise<boolean> {
   const { head, chart } = (await readStoredChart(run.parts, account)).log
   return head.erased || chart.isClosed

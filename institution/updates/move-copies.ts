@@ -2,7 +2,7 @@
  * Drafts the records of a visit for their new chart. They keep their ids, which corrections find.
  *
  * A counterpart is a record of the new chart that is the same fact as a moved one. A result's
- * `group` is the digest of its report's id.
+ * `group` is the digest of its report's id. interop/updates/state.ts defines a record's state.
  */
 import { textAt } from '../../clinical/json.ts'
 import { latestVersion } from '../charts/stored-chart.ts'
@@ -62,7 +62,7 @@ interface MovedVisit {
 
 /**
  * Drafts the copies that the new chart lacks. A copy is merged into its counterpart, if there is
- * one.
+ * one. The drafts are also put into the view.
  */
 export async function draftCopies(
   moved: MovedVisit,
@@ -74,37 +74,37 @@ export async function draftCopies(
   const patients = await view.all('Patient')
   const referenceOf = (each: Resource): string => {
     const known = view.known.get(nameOf(each))
-    return known ? (known.fullUrl ?? nameOf(each)) : `urn:uuid:${idOf(each)}`
+    if (known === undefined) return `urn:uuid:${idOf(each)}`
+    return known.fullUrl ?? nameOf(each)
   }
+  // A chart without a Patient is cited by its account.
   const patient =
     patients.map(referenceOf).at(-1) ?? `Patient/${toHex(receivingChart.scope.subject)}`
 
-  // A result is found through its report, so the reports come first.
-  const isResult = ({ resource }: RecordInChart): number =>
-    Number(stateOf(resource)?.group !== undefined)
-  const due = [...copies.keys()]
-    .filter(
-      (each) =>
-        latestVersion(receivingChart.stored.byName(receivingChart.scope, copyName(each))) === 0,
-    )
-    .sort((a, b) => isResult(a) - isResult(b))
-  const renaming = await matchCounterparts(due, moved, patient, view)
-  const resources = due
+  const isUncopied = (each: RecordInChart): boolean =>
+    latestVersion(receivingChart.stored.byName(receivingChart.scope, copyName(each))) === 0
+  const isResult = ({ resource }: RecordInChart): boolean => stateOf(resource)?.group !== undefined
+  const uncopied = [...copies.keys()].filter(isUncopied)
+  // A result is found through its report, so the results come last.
+  const toCopy = [...uncopied.filter((each) => !isResult(each)), ...uncopied.filter(isResult)]
+  const renaming = await matchCounterparts(toCopy, moved, patient, view)
+  const resources = toCopy
     .map((source) => rewrite(source, moved, renaming))
     .map((copy) => mergeCopy(view.known.get(nameOf(copy))?.resource, copy))
   const planned = planResources([...resources, ...patients], referenceOf, patient, labeller)
 
-  const changed = due.map((source, at) => {
+  const changed = toCopy.map((source, at) => {
     const resource = resources[at]!
     const counterpart = view.known.get(nameOf(resource))
-    const { former: _former, ...own } = planned[at]!
+    const { former: _former, ...plannedCopy } = planned[at]!
     // A copy is no less restricted than its source or its counterpart. Levels are bit sets.
-    const floor =
-      source.chart.levelOf(source.entry) |
-      (counterpart ? counterpart.chart.levelOf(counterpart.entry!) : 0)
+    let floor = source.chart.levelOf(source.entry)
+    if (counterpart) floor |= counterpart.chart.levelOf(counterpart.entry!)
     const draft = {
-      ...atLeast(own, floor),
-      name: counterpart ? `${own.resourceType}/${toHex(counterpart.record!)}` : copyName(source),
+      ...atLeast(plannedCopy, floor),
+      name: counterpart
+        ? `${plannedCopy.resourceType}/${toHex(counterpart.record!)}`
+        : copyName(source),
       moreTags: keyTagsOf(resource),
       isCurrent: true,
       isMoved: true,
@@ -126,19 +126,19 @@ export async function draftCopies(
 
 /** Gives each record the id of its counterpart in the new chart, or else its `copyId`. */
 async function matchCounterparts(
-  due: readonly RecordInChart[],
+  toCopy: readonly RecordInChart[],
   moved: MovedVisit,
   patient: string,
   view: WorkingView,
 ): Promise<Renaming> {
   const ids = new Map([...moved.copies.keys()].map((each) => [each, copyId(each)]))
   const groups = new Map<string | undefined, string>()
-  const taken = new Set(ids.values())
-  for (const source of due) {
+  const takenIds = new Set(ids.values())
+  for (const source of toCopy) {
     const copy = rewrite(source, moved, { ids, groups, patient })
-    const counterpart = await findCounterpart(copy, view, moved.visit, taken)
+    const counterpart = await findCounterpart(copy, view, moved.visit, takenIds)
     if (counterpart === undefined) continue
-    taken.add(idOf(counterpart))
+    takenIds.add(idOf(counterpart))
     ids.set(source, idOf(counterpart))
     groups.set(digestOf(String(source.resource['id'])), digestOf(idOf(counterpart)))
   }
@@ -171,9 +171,10 @@ function relinked(
       return id ? `urn:uuid:${id}` : value
     }
     const reference = Array.isArray(value) ? '' : textAt(value, 'reference')
+    const target = visit.find(reference)
     const isPatient =
       reference.startsWith('Patient/') ||
-      typeOf(visit.find(reference)?.resource ?? {}) === 'Patient'
+      (target !== undefined && typeOf(target.resource) === 'Patient')
     const isSubject = value === resource['subject'] || value === resource['patient']
     return value && (isPatient || isSubject) ? { reference: patient } : value
   }
@@ -188,10 +189,12 @@ async function findCounterpart(
   copy: Resource,
   view: WorkingView,
   visit: VisitRecords,
-  taken: ReadonlySet<string>,
+  takenIds: ReadonlySet<string>,
 ): Promise<Resource | undefined> {
-  const named = await view.get(nameOf(copy))
-  if (named || isFixed(copy) || originOf(copy) !== 'message') return named
+  const sameName = await view.get(nameOf(copy))
+  if (sameName) return sameName
+  // Only what the rules merge from messages can have a counterpart under another id.
+  if (isFixed(copy) || originOf(copy) !== 'message') return undefined
   const type = typeOf(copy)
   const { group, subId } = stateOf(copy) ?? {}
   const isSame = (other: Resource): boolean =>
@@ -199,12 +202,25 @@ async function findCounterpart(
     isSameTime(other, copy) &&
     stateOf(other)?.subId === subId &&
     (visitsNamedIn(other).length === 0 || visit.isOwn(other))
-  for (const key of group ? [timeKey(group, copy)] : identityKeys(copy)) {
-    const free = (await view.find(type, key)).filter((each) => !taken.has(idOf(each)))
-    const counterpart = type === 'Encounter' ? free[0] : free.find(isSame)
+  // A result is looked up by its report and time, and any other record by its identity keys.
+  const lookupKeys = group ? [timeKey(group, copy)] : identityKeys(copy)
+  for (const key of lookupKeys) {
+    const unmatched = (await view.find(type, key)).filter((each) => !takenIds.has(idOf(each)))
+    const counterpart = type === 'Encounter' ? unmatched[0] : unmatched.find(isSame)
     if (counterpart) return counterpart
   }
   return undefined
+}
+
+/**
+ * Chooses a copy's stamp, which says which message wrote a field, and when. It is that of its
+ * value, or else of its status, or else its first.
+ */
+function stampOfCopy(copy: Resource): NonNullable<ReturnType<typeof lastWriterStamp>> {
+  const fieldStamp = lastWriterStamp(copy, 'value') ?? lastWriterStamp(copy, 'status')
+  if (fieldStamp !== undefined) return fieldStamp
+  const [firstWrite] = inferState(copy).written ?? []
+  return firstWrite?.[0] ?? {}
 }
 
 /**
@@ -212,18 +228,15 @@ async function findCounterpart(
  */
 function mergeCopy(counterpart: Resource | undefined, copy: Resource): Resource {
   if (counterpart === undefined || isFixed(copy)) return copy
-  const { written, facts, claims = [] } = inferState(copy)
-  // A stamp says which message wrote a field, and when. The copy takes that of its value, or else
-  // of its status, or else its first.
-  const stamp =
-    lastWriterStamp(copy, 'value') ?? lastWriterStamp(copy, 'status') ?? written?.[0]?.[0] ?? {}
+  const { facts, claims = [] } = inferState(copy)
+  const stamp = stampOfCopy(copy)
   const hints = facts ? { facts: facts as Record<string, boolean> } : {}
   const state = inferState(counterpart)
-  const informed =
+  const withCopyClaims =
     claims.length > 0
       ? withState(counterpart, { ...state, claims: [...(state.claims ?? []), ...claims] })
       : counterpart
-  const merged = mergeVersion(informed, { resource: copy, stamp, hints })
+  const merged = mergeVersion(withCopyClaims, { resource: copy, stamp, hints })
   const results = new Set([counterpart, copy].flatMap((each) => valuesAt(each, 'result.reference')))
   return results.size === 0
     ? merged

@@ -81,6 +81,8 @@ export function moveVisit(update: UpdateContext, move: Move): Promise<string[]> 
 
 /**
  * Opens every current record, because earlier releases did not tag all that ties one to a visit.
+ * `hasUnread` says that a live record is in format 1, or was made by the update rules and did not
+ * open.
  */
 async function readAll(
   { run }: UpdateContext,
@@ -98,7 +100,8 @@ async function readAll(
     const hasFormatOne = [...chart.stored.originals.values()].some(
       ({ record, state }) => state === 'live' && !all.some((each) => toHex(each.record) === record),
     )
-    if (hasFormatOne || [...unread].some((entry) => chart.isMerged(entry))) hasUnread = true
+    const hasUnreadFromMessage = [...unread].some((entry) => chart.isMerged(entry))
+    if (hasFormatOne || hasUnreadFromMessage) hasUnread = true
   }
   return { all, hasUnread }
 }
@@ -125,11 +128,12 @@ function planCopies(
     const { resource, entry } = source
     const linked = [...madeFrom({ chart: charts.get(source.chart)!, entry }, () => charts.values())]
     const linkedRecords = linked.map((each) => byEntry.get(newestOf(each.entry)))
-    const repeated = [...new Set([...visit.listedBy(source), ...linkedRecords])]
-    if (!repeated.every((each) => each !== undefined)) continue
+    const repeatedRecords = [...new Set([...visit.listedBy(source), ...linkedRecords])]
+    // A record that is withdrawn or erased is undefined here.
+    if (!repeatedRecords.every((each) => each !== undefined)) continue
 
-    const repeats = repeated.filter((each) => visit.members.has(each))
-    const staying = repeated.filter((each) => !visit.members.has(each))
+    const repeats = repeatedRecords.filter((each) => visit.members.has(each))
+    const staying = repeatedRecords.filter((each) => !visit.members.has(each))
     const isDivisible = isMessage(resource) && staying.every((each) => isOfPerson(each.resource))
     if (staying.length > 0) leftBehind.add(isDivisible ? WARNINGS.allergies : WARNINGS.mixed)
     if (staying.length > 0 && !isDivisible) continue
@@ -152,11 +156,11 @@ function renumbered(resource: Resource, visit: VisitRecords, move: Move): Resour
   if (typeOf(resource) !== 'Encounter') return resource
   if (visitsNamedIn(resource).some((each) => isSameVisit(each, visitName(newNumber))))
     return resource
-  const former = valuesAt(resource, 'identifier').map((each) => ({
+  const formerNumbers = valuesAt(resource, 'identifier').map((each) => ({
     ...(each as Resource),
     use: 'old',
   }))
-  return { ...resource, identifier: [newNumber, ...former] }
+  return { ...resource, identifier: [newNumber, ...formerNumbers] }
 }
 
 /**
@@ -178,9 +182,11 @@ async function withdraw(
     .flatMap((each) => visit.supportingRecords(each))
     .filter((each) => typeOf(each.resource) === 'Binary' && !stillCited.has(each))
   const byChart = groupBy([...visit.members, ...files].reverse(), ({ chart }) => chart)
-  for (const [{ scope }, rest] of byChart) {
-    while (rest.length > 0) {
-      const records = rest.splice(0, CHART_LIMITS.recordsPerCallMax).map(({ record }) => record)
+  for (const [{ scope }, toWithdraw] of byChart) {
+    while (toWithdraw.length > 0) {
+      const records = toWithdraw
+        .splice(0, CHART_LIMITS.recordsPerCallMax)
+        .map(({ record }) => record)
       await retry(client, () =>
         withdrawRecords(client, { subject: scope.subject, records, reason: 'wrong-patient' }),
       )

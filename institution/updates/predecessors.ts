@@ -53,6 +53,23 @@ function identityCodes(resource: Resource, { codes }: PlannedResource): PlannedR
 const hash = (...parts: string[]): string => termOfKey(JSON.stringify(parts))
 
 /**
+ * The code in a resource's name: its own, or else the first that identifies it. It may be empty.
+ */
+function codeInName(resource: Resource, planned: PlannedResource): string {
+  if (!needsCode(resource)) return ''
+  const ownCode = codeOf(resource)
+  if (ownCode) return ownCode
+  return identityCodes(resource, planned)[0]?.code ?? ''
+}
+
+/** What tells apart records with one key and code: a document's part, or a recurring type's day. */
+function dayOrPartInName(resource: Resource): string {
+  const type = typeOf(resource)
+  if (type === 'DocumentReference') return stateOf(resource)?.subId ?? ''
+  return KNOWN_BY_DAY.includes(type) ? timeOf(resource).slice(0, 'YYYY-MM-DD'.length) : ''
+}
+
+/**
  * Hashes the names of a resource (`own`), and those of the records that it may follow (`sought`). A
  * name is made of the type, a match key, the code, and the day or the part of a document. What the
  * type does not need is left empty.
@@ -63,12 +80,11 @@ function hashIdentities(
 ): Record<'own' | 'sought', string[]> {
   if (isFixed(resource)) return { own: [], sought: [] }
   const type = typeOf(resource)
-  const codes = identityCodes(resource, planned)
-  const code = needsCode(resource) ? codeOf(resource) || (codes[0]?.code ?? '') : ''
-  const day = KNOWN_BY_DAY.includes(type) ? timeOf(resource).slice(0, 10) : ''
-  const part = type === 'DocumentReference' ? (stateOf(resource)?.subId ?? '') : day
+  const code = codeInName(resource, planned)
+  const part = dayOrPartInName(resource)
   const keys = identityKeys(resource)
-  const own = (keys.length > 0 ? keys : [idOf(resource)]).map((key) => hash(type, key, code, part))
+  const keysOrId = keys.length > 0 ? keys : [idOf(resource)]
+  const own = keysOrId.map((key) => hash(type, key, code, part))
   const sought = [
     ...own,
     ...orderKeys(resource).map((key) => hash('ServiceRequest', key, code, '')),
@@ -76,10 +92,10 @@ function hashIdentities(
   if (type !== 'MedicationRequest') return { own, sought }
   // A pharmacy answers a prescription under its own code for the drug. So a prescription is also
   // named by its numbers alone, and the answer, which has a filler number, seeks those.
-  const numbers = keys.map((key) => hash(type, key))
+  const numberOnlyNames = keys.map((key) => hash(type, key))
   return hasFillerNumber(resource)
-    ? { own, sought: [...sought, ...numbers] }
-    : { own: [...own, ...numbers], sought }
+    ? { own, sought: [...sought, ...numberOnlyNames] }
+    : { own: [...own, ...numberOnlyNames], sought }
 }
 
 /** Adds the names by which each resource meets its remnant, and a report the remnant of its order. */
@@ -90,11 +106,11 @@ export function withPredecessors(
   const identities = planned.map((each) => hashIdentities(resources[each.entry]!, each))
   // Vendors give many entries one id, which then identifies none of them. So only unique names
   // count.
-  const uses = Map.groupBy(
+  const occurrences = Map.groupBy(
     identities.flatMap(({ own }) => [...new Set(own)]),
     (name) => name,
   )
-  const isUnique = (name: string): boolean => (uses.get(name)?.length ?? 0) <= 1
+  const isUnique = (name: string): boolean => (occurrences.get(name)?.length ?? 0) <= 1
   return planned.map((each, at) => ({
     ...each,
     alsoCitedAs: identities[at]!.own.filter(isUnique).map((name) => IDENTITY + name),
@@ -113,6 +129,7 @@ export function levelOfClosed(
   const type = typeOf(resource)
   const codes = identityCodes(resource, planned)
   const date = recordDate(type, identityForm(resource))
+  // Each of these two is one tag, or none where the type does not need it.
   const code = needsCode(resource) ? typeAndCodes(type, codes).slice(1, 2) : []
   const day = date && KNOWN_BY_DAY.includes(type) ? dateFacets(date).slice(0, 1) : []
   // The ids in a document are too often a template's, so only a message's keys are searched.

@@ -48,12 +48,14 @@ export const orderNumbersOf = (resource: Resource): string[] => [
 /** The visits that a record is, or cites by number. */
 export function visitsNamedIn(resource: Resource): string[] {
   const cited = VISIT_PATHS.flatMap((path) => valuesAt(resource, path))
-  return (typeOf(resource) === 'Encounter' ? [resource] : cited)
-    .flatMap(
-      (each): readonly unknown[] =>
-        parseSearch(textAt(each, 'reference'))?.identifiers ?? valuesAt(each, 'identifier'),
-    )
-    .map(visitName)
+  const visits = typeOf(resource) === 'Encounter' ? [resource] : cited
+  return visits.flatMap(visitIdentifiersOf).map(visitName)
+}
+
+/** The identifiers in a conditional reference (`Encounter?identifier=…`), or else its own. */
+function visitIdentifiersOf(visit: unknown): readonly unknown[] {
+  const search = parseSearch(textAt(visit, 'reference'))
+  return search?.identifiers ?? valuesAt(visit, 'identifier')
 }
 
 export class VisitRecords {
@@ -66,12 +68,12 @@ export class VisitRecords {
   readonly members: Set<RecordInChart>
   readonly #byName = new Map<string, RecordInChart>()
   readonly #charts: readonly CurrentChart[]
-  readonly #key: string
+  readonly #visitNumberKey: string
 
   constructor(all: readonly RecordInChart[], number: Identifier) {
     const visit = visitName(number)
     this.#charts = [...new Set(all.map(({ chart }) => chart))]
-    this.#key = `message ${numberOf(number)}`
+    this.#visitNumberKey = `message ${numberOf(number)}`
     for (const each of all) this.#index(each)
 
     // The given number finds the Encounters, which then tell the visit's other numbers.
@@ -90,6 +92,7 @@ export class VisitRecords {
     const records = movable.filter(
       ({ resource }) => listedIn(resource) === undefined && typeOf(resource) !== 'Patient',
     )
+    // The four rules of this file's header follow in their order.
     this.members = new Set([...visits, ...records.filter(({ resource }) => this.isOwn(resource))])
     const withoutVisit = new Set(
       records.filter(
@@ -134,11 +137,13 @@ export class VisitRecords {
    */
   isClosedVisit(reference: string): boolean {
     const name = reference.replace('urn:uuid:', 'Encounter/')
+    // The Encounter is closed, and no longer counts as closed once this visit's number is excepted.
     const wasVisit = (chart: CurrentChart): boolean =>
-      chart.isRetired(name, []) && !chart.isRetired(name, [this.#key])
+      chart.isRetired(name, []) && !chart.isRetired(name, [this.#visitNumberKey])
     return !this.find(reference) && this.#charts.some(wasVisit)
   }
 
+  /** Enters a record in `#byName` under each name by which another may cite it. */
   #index(stored: RecordInChart): void {
     const { resource, record, fullUrl } = stored
     const names = [
@@ -155,15 +160,17 @@ export class VisitRecords {
    * does.
    */
   #listedOnlyBy(
-    own: ReadonlySet<RecordInChart>,
+    ownOriginals: ReadonlySet<RecordInChart>,
     originals: readonly RecordInChart[],
   ): RecordInChart[] {
-    const elsewhere = new Set(originals.filter((each) => !own.has(each)).flatMap(this.listedBy))
-    const messages = [...own].filter(({ resource }) => isMessage(resource))
+    const listedElsewhere = new Set(
+      originals.filter((each) => !ownOriginals.has(each)).flatMap(this.listedBy),
+    )
+    const messages = [...ownOriginals].filter(({ resource }) => isMessage(resource))
     return messages
       .flatMap(this.listedBy)
       .filter((each) => each !== undefined)
-      .filter((each) => !elsewhere.has(each))
+      .filter((each) => !listedElsewhere.has(each))
   }
 
   #hasName(visit: string): boolean {
@@ -192,10 +199,10 @@ export class VisitRecords {
    */
   #isOwnOriginal(original: RecordInChart): boolean {
     if (!isMessage(original.resource)) return this.isOwn(original.resource)
-    const charted = this.listedBy(original).flatMap((each) =>
+    const storedVisits = this.listedBy(original).flatMap((each) =>
       each ? this.#visitsOf(each.resource) : [],
     )
-    if (charted.length > 0) return charted.some((each) => this.#hasName(each))
+    if (storedVisits.length > 0) return storedVisits.some((each) => this.#hasName(each))
     return visitNumbersIn(original.resource).some((value) => this.#hasName(visitName({ value })))
   }
 
@@ -211,21 +218,21 @@ export class VisitRecords {
         .map((each) => each.resource)
       return [...[resource, ...cited].map(nameOf), ...orderNumbersOf(resource)]
     })
-    let count = 0
-    while (count < this.members.size) {
-      count = this.members.size
+    let memberCount = 0
+    while (memberCount < this.members.size) {
+      memberCount = this.members.size
       // An application's record follows others, but takes none along.
-      const leading = [...this.members].filter(({ resource }) => !applicationOf(resource))
-      const ties = new Set(leading.flatMap(tiesOf))
+      const linkingMembers = [...this.members].filter(({ resource }) => !applicationOf(resource))
+      const ties = new Set(linkingMembers.flatMap(tiesOf))
       const reports = new Set(
         [...this.members].map(({ resource }) => digestOf(String(resource['id']))),
       )
+      const isTied = (record: RecordInChart): boolean => tiesOf(record).some((tie) => ties.has(tie))
+      // A result's `group` is the digest of its report's id.
+      const isResultOfMember = ({ resource }: RecordInChart): boolean =>
+        reports.has(stateOf(resource)?.group ?? '')
       for (const each of withoutVisit)
-        if (
-          tiesOf(each).some((tie) => ties.has(tie)) ||
-          reports.has(stateOf(each.resource)?.group ?? '')
-        )
-          this.members.add(each)
+        if (isTied(each) || isResultOfMember(each)) this.members.add(each)
     }
   }
 }

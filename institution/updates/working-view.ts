@@ -26,9 +26,9 @@ export class WorkingView implements ChartView {
   /** All that the rules have seen or made, by `Type/id`. */
   readonly known = new Map<string, KnownRecord>()
   /** The key in `known` of each entry that was opened. */
-  readonly #names = new Map<ChartEntry, string>()
+  readonly #namesByEntry = new Map<ChartEntry, string>()
   /** The names of the changed resources, by type and by key, in the order of their last change. */
-  readonly #changed = new Map<string, Set<string>>()
+  readonly #changedNames = new Map<string, Set<string>>()
 
   constructor(charts: readonly CurrentChart[]) {
     this.charts = charts
@@ -51,10 +51,10 @@ export class WorkingView implements ChartView {
   }
 
   async get(reference: string): Promise<Resource | undefined> {
-    const name = this.known.has(reference)
-      ? reference
-      : (await this.#read(this.charts, (chart) => chart.named(reference))).at(-1)
-    return this.known.get(name ?? '')?.resource
+    if (this.known.has(reference)) return this.known.get(reference)!.resource
+    const names = await this.#read(this.charts, (chart) => chart.named(reference))
+    const name = names.at(-1)
+    return name === undefined ? undefined : this.known.get(name)?.resource
   }
 
   async find(type: string, key: string, limit = Infinity): Promise<Resource[]> {
@@ -81,7 +81,9 @@ export class WorkingView implements ChartView {
   async previous(reference: string): Promise<Resource | undefined> {
     const { chart, record } = this.known.get(reference) ?? {}
     if (chart === undefined || record === undefined) return undefined
-    return (await chart.read(chart.stored.byId(record).packed.slice(-2, -1)))[0]?.resource
+    const secondNewest = chart.stored.byId(record).packed.slice(-2, -1)
+    const [previous] = await chart.read(secondNewest)
+    return previous?.resource
   }
 
   /** Adds a drafted version, which lookups then return in place of the stored one. */
@@ -90,22 +92,23 @@ export class WorkingView implements ChartView {
     const type = String(known.resource['resourceType'])
     this.known.set(name, known)
     for (const term of [type, ...keysOf(known.resource).map((key) => `${type} ${key}`)]) {
-      const names = this.#changed.get(term) ?? new Set<string>()
+      const names = this.#changedNames.get(term) ?? new Set<string>()
       // Adding the name anew moves it to the end.
       names.delete(name)
       names.add(name)
-      this.#changed.set(term, names)
+      this.#changedNames.set(term, names)
     }
   }
 
   /** Takes back the `put` of a new record that will not be stored in these accounts. */
   forget(name: string): void {
     this.known.delete(name)
-    for (const names of this.#changed.values()) names.delete(name)
+    for (const names of this.#changedNames.values()) names.delete(name)
   }
 
+  /** Returns the stored resources of these names, and then the drafts under this type or key. */
   #withChanged(stored: readonly string[], term: string): Resource[] {
-    const changed = this.#changed.get(term) ?? new Set()
+    const changed = this.#changedNames.get(term) ?? new Set()
     const names = [...stored.filter((name) => !changed.has(name)), ...changed]
     return names.map((name) => this.known.get(name)!.resource)
   }
@@ -120,19 +123,21 @@ export class WorkingView implements ChartView {
     let names: string[] = []
     for (const chart of charts) {
       const entries = await select(chart)
-      for (const found of await chart.read(entries.filter((each) => !this.#names.has(each)))) {
+      for (const found of await chart.read(
+        entries.filter((each) => !this.#namesByEntry.has(each)),
+      )) {
         // Only the first chart's Patient counts.
         const isOtherPatient =
           chart !== this.charts[0] && found.resource['resourceType'] === 'Patient'
-        if (isOtherPatient || this.#names.has(found.entry)) continue
+        if (isOtherPatient || this.#namesByEntry.has(found.entry)) continue
         // Two sources may use one id, so a resource whose id is taken or missing gets its record
         // id.
         const hasName = 'id' in found.resource && !this.known.has(nameOf(found.resource))
         const resource = hasName ? found.resource : { ...found.resource, id: toHex(found.record) }
-        this.#names.set(found.entry, nameOf(resource))
+        this.#namesByEntry.set(found.entry, nameOf(resource))
         this.known.set(nameOf(resource), { ...found, resource, chart })
       }
-      names = [...entries.flatMap((entry) => this.#names.get(entry) ?? []), ...names]
+      names = [...entries.flatMap((entry) => this.#namesByEntry.get(entry) ?? []), ...names]
     }
     return names
   }

@@ -73,8 +73,9 @@ export async function untilStored<T>(
   attempt: () => Promise<T>,
   kind: typeof Overtaken = Overtaken,
 ): Promise<T> {
-  let progress = { rows: -1, atMs: 0 }
-  let overtaken = 0
+  // The greatest length of the chart's log that an attempt has seen, and since when.
+  let lastGrowth = { rows: -1, atMs: 0 }
+  let timesOvertaken = 0
   for (;;) {
     const startMs = client.nowMs()
     try {
@@ -85,11 +86,11 @@ export async function untilStored<T>(
         // A failure with a cause has spent its time on retries, so its wait counts from the start
         // of the attempt. A slow batch has had no retry yet, so its wait counts from now.
         const atMs = error.cause === undefined ? client.nowMs() : startMs
-        if (error.rows > progress.rows) progress = { rows: error.rows, atMs }
-        if (client.nowMs() < progress.atMs + IMPORT_DEFAULTS.patienceMs) continue
+        if (error.rows > lastGrowth.rows) lastGrowth = { rows: error.rows, atMs }
+        if (client.nowMs() < lastGrowth.atMs + IMPORT_DEFAULTS.patienceMs) continue
       } else {
-        overtaken++
-        if (overtaken < OVERTAKEN_MAX) continue
+        timesOvertaken++
+        if (timesOvertaken < OVERTAKEN_MAX) continue
       }
       throw error.cause ?? updatePending('other writers keep changing the chart')
     }
@@ -128,6 +129,7 @@ export function changeChart<T>(
   return atRevision === undefined ? untilStored(parts.client, attempt, Outdated) : attempt()
 }
 
+/** Reads a chart. Throws `IMPORT_CHART_ERASED` if it is erased, or waits for its erasure. */
 async function readWritable(parts: PackParts, subject: Uint8Array): Promise<StoredChart> {
   const chart = await readStoredChart(parts, subject)
   if (!chart.log.head.erased && !chart.log.chart.isClosed) return chart
@@ -142,8 +144,8 @@ async function prepareRetry(parts: PackParts, chart: StoredChart, error: unknown
   const { subject } = chart.log.chart
   const result = resultOf(error)
   // Waiting would only add to an overload, so `CLIENT_BUSY` is thrown like a lasting error.
-  if (errorCode(error) === 'CLIENT_BUSY' || !(isRetryable(error) || OUTDATED.has(result)))
-    throw error
+  if (errorCode(error) === 'CLIENT_BUSY') throw error
+  if (!isRetryable(error) && !OUTDATED.has(result)) throw error
   if (result === 'CHART_FULL') {
     if (await hasChartLimit(client)) throw chartFull(chart.log)
     await retry(client, () => catchUpIndex(client, subject))
@@ -153,7 +155,8 @@ async function prepareRetry(parts: PackParts, chart: StoredChart, error: unknown
     if (revision > chart.log.head.revision && pending === null) return
   }
   // A random pause keeps two importers from displacing each other in step.
-  await sleep(IMPORT_DEFAULTS.pauseMs * (0.5 + client.random.bytes(1)[0]! / 128))
+  const halfToTwoAndAHalf = 0.5 + client.random.bytes(1)[0]! / 128
+  await sleep(IMPORT_DEFAULTS.pauseMs * halfToTwoAndAHalf)
   forgetStoredChart(parts, subject)
 }
 
@@ -188,7 +191,7 @@ export interface Appended<Entry extends EntryInput> extends Pick<
 
 /** Stores entries as one import, or as several if they are too many for one. */
 export async function appendEntries<Entry extends EntryInput>(
-  { client, door, member: custodian }: PackParts,
+  { client, door: keyStore, member: custodian }: PackParts,
   chart: StoredChart,
   { kinds, entries: all, importId, onStored, onProgress, spool, keepPack }: Appended<Entry>,
 ): Promise<void> {
@@ -201,21 +204,21 @@ export async function appendEntries<Entry extends EntryInput>(
   await requireRoom(client, chart.log, packs, kinds)
   const attempt = <T>(step: () => Promise<T>): Promise<T> => retry(client, step)
   const needsCatchUp = await leavesBacklog(client, chart.log, packs, kinds)
-  let done = 0
+  let entriesStored = 0
   let { revision } = head
   for (const plan of await divideImports(client, packs, kinds)) {
     const entries = plan.flat()
     const id = importId?.(entries, revision) ?? client.random.bytes(16)
     // An interrupted attempt may have put the first packs on the ledger, and those are not sent
     // again.
-    const pending = done === 0 ? await pendingPacks(chart, id) : 0
+    const pending = entriesStored === 0 ? await pendingPacks(chart, id) : 0
     const sent = await storeEntries(
       client,
       { subject, custodian, revision, kinds, entries, id, pending },
-      { keepPack: keepPack ?? ((...pack) => door.keepPack(...pack)), isConcurrent: true },
+      { keepPack: keepPack ?? ((...pack) => keyStore.keepPack(...pack)), isConcurrent: true },
       {
         attempt,
-        onProgress: (count) => onProgress?.(done + count, all.length),
+        onProgress: (count) => onProgress?.(entriesStored + count, all.length),
         ...(spool && { spool }),
       },
     )
@@ -226,7 +229,7 @@ export async function appendEntries<Entry extends EntryInput>(
       for (const entry of pack)
         onStored(entry, { record: entry.record, version: entry.version, transaction, height })
     })
-    done += entries.length
+    entriesStored += entries.length
     revision += plan.length
     if (needsCatchUp) await attempt(() => catchUpIndex(client, subject))
   }

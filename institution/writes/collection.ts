@@ -48,7 +48,7 @@ export type Rules = readonly { readonly owner: Uint8Array; readonly isRefused: I
  * The errors that mean that no directives can be listed: the network has none yet, or the patient
  * is another institution's. The ledger then decides alone.
  */
-const UNLISTED = ['UPGRADE_VOTE_MISSING', 'RPC_METHOD_UNKNOWN', 'RPC_NOT_FOUND']
+const NO_DIRECTIVES_LISTED = ['UPGRADE_VOTE_MISSING', 'RPC_METHOD_UNKNOWN', 'RPC_NOT_FOUND']
 
 type OwnedTerms = DirectiveTerms & { readonly owner: string }
 
@@ -61,7 +61,7 @@ const decodeTerms = ({ patient, terms }: Record<'patient' | 'terms', string>): O
 export async function directivesOf({ client }: Asker, subject: Uint8Array): Promise<OwnedTerms[]> {
   const patient = toHex(subject)
   let inherited: readonly { patient: string; terms: string }[] = []
-  const own = await retry(client, () =>
+  const ownDirectives = await retry(client, () =>
     collectPages(async (page) => {
       const asked = { ...page, patient, consistency: 'linearizable' } as const
       const answer = await client.callSigned('consent_directives', asked)
@@ -69,25 +69,34 @@ export async function directivesOf({ client }: Asker, subject: Uint8Array): Prom
       return answer
     }),
   ).catch((error: unknown) => {
-    if (!UNLISTED.includes(errorCode(error) ?? '')) throw error
+    if (!NO_DIRECTIVES_LISTED.includes(errorCode(error) ?? '')) throw error
     return []
   })
-  return own
-    .flatMap(({ status, keepsLimits, terms }) =>
-      status === 'active' || keepsLimits ? [{ patient, terms }] : [],
-    )
+  return ownDirectives
+    .filter(({ status, keepsLimits }) => status === 'active' || keepsLimits)
+    .map(({ terms }) => ({ patient, terms }))
     .concat(inherited)
     .map(decodeTerms)
 }
 
+/** Returns the directives that came with the chart, if the client batches its reads of charts. */
+async function directivesWithChart(
+  parts: Asker,
+  subject: Uint8Array,
+): Promise<OwnedTerms[] | undefined> {
+  if (!sharesRows(parts.client)) return undefined
+  const chart = await askedChart(parts, subject)
+  return chart?.log.collection?.map(decodeTerms)
+}
+
+/** Reads the directives that limit collection, and makes one rule for each account that has any. */
 async function readRules(parts: Asker, subject: Uint8Array): Promise<Rules> {
-  // A client that batches its reads of charts gets the directives along with the chart.
-  const asked = sharesRows(parts.client) ? askedChart(parts, subject) : undefined
-  const sent = (await asked)?.log.collection?.map(decodeTerms)
-  const listed = (sent ?? (await directivesOf(parts, subject))).filter(({ rules }) =>
+  const inForce =
+    (await directivesWithChart(parts, subject)) ?? (await directivesOf(parts, subject))
+  const collectionLimits = inForce.filter(({ rules }) =>
     rules.some(({ actions }) => actions.includes('collect')),
   )
-  return [...groupBy(listed, ({ owner }) => owner)].map(([owner, directives]) => ({
+  return [...groupBy(collectionLimits, ({ owner }) => owner)].map(([owner, directives]) => ({
     owner: fromHex(owner),
     isRefused: refusalOf(parts, directives),
   }))
@@ -148,12 +157,12 @@ export async function collectable(
   const others = format === 2 ? await otherAccounts(parts, scope.subject) : []
   const chart = format === 2 ? await readStoredChart(parts, scope.subject) : undefined
   const citing = chart ? await withErasedLevels(chart, scope, resources) : resources
-  const final = await new EarlierLabels(scope, parts, others).preview(citing)
+  const asStored = await new EarlierLabels(scope, parts, others).preview(citing)
   // For each rule, a list that says of each resource whether the rule forbids it.
   const refusalsByRule = rules.map(async ({ owner, isRefused }) => {
     const tagOf = await taggerFor(parts, scope, owner)
     const labelling = { source: scope.source, tagOf, resolve }
-    return final.map((resource) => {
+    return asStored.map((resource) => {
       if (format === 2)
         return isRefused(resourceEntry(withMessageCodes(resource), labelling), LABEL_KINDS)
       const { resourceType, codes, class: coarse, confidentiality } = resource
@@ -182,8 +191,8 @@ export async function taggerFor(
 
 /** Resolves references among `resources`, including those that are then left out. */
 export function resolverAmong(resources: readonly PlannedResource[], outer: Resolver): Resolver {
-  const own = resolverOf(resources)
-  return (reference) => own(reference) ?? outer(reference)
+  const resolveAmong = resolverOf(resources)
+  return (reference) => resolveAmong(reference) ?? outer(reference)
 }
 
 /**

@@ -94,6 +94,10 @@ export interface Need extends Level {
  */
 export const KEEPS_REMNANTS = 'remnants kept'
 
+/** The packed level that adds nothing to another. */
+const NO_LEVEL = 0
+
+/** Asks the custodian about the resources of all imports, and not only those of this one. */
 const EVERY_RESOURCE = { packed: NO_LABELS, others: null, indexSoon: false }
 
 type Parts = Pick<Institution, 'client' | 'door'>
@@ -104,15 +108,15 @@ export class EarlierLabels {
   resources: readonly PlannedResource[] = []
   readonly #scope: RecordScope
   readonly #parts: Parts
-  readonly #others: readonly Uint8Array[]
+  readonly #mergedAccounts: readonly Uint8Array[]
   /** What the custodian was told of each of `resources`. */
   #sentLabels = new Map<object, RememberedLabels>()
   /** The resources whose descriptors have a memo. */
-  readonly #withMemo = new Set<object>()
-  /** Those of `#withMemo` that are committed. */
-  readonly #packed = new Set<object>()
+  readonly #resourcesWithMemo = new Set<object>()
+  /** Those of `#resourcesWithMemo` that are committed. */
+  readonly #committedWithMemo = new Set<object>()
   /** Names that every resource cites beside its own citations. See `markResources`. */
-  #marks: readonly string[] = []
+  #extraCitations: readonly string[] = []
   /**
    * The resources are assumed to inherit nothing, and their labels are sent with the pack's keys.
    */
@@ -125,7 +129,7 @@ export class EarlierLabels {
 
   /** `others` are the merged accounts, whose records a resource may cite too. */
   constructor(scope: RecordScope, parts: Parts, others: readonly Uint8Array[] = []) {
-    this.#others = others
+    this.#mergedAccounts = others
     this.#scope = scope
     this.#parts = parts
   }
@@ -136,7 +140,7 @@ export class EarlierLabels {
    */
   async apply(resources: readonly PlannedResource[]): Promise<readonly PlannedResource[]> {
     this.assumePlain(resources)
-    this.#inherit(await this.#add(this.#items()))
+    this.#inherit(await this.#sendLabels(this.#sentItems()))
     return this.resources
   }
 
@@ -154,7 +158,11 @@ export class EarlierLabels {
   readonly keepPack = async (keys: PackKeys, entries: readonly EntryInput[]): Promise<void> => {
     const { door: custodian } = this.#parts
     if (!this.#isAssumed) return custodian.keepPack(keys, entries)
-    const { added, isSettled } = await custodian.keepWrite(keys, entries, labelsOf(this.#items()))
+    const { added, isSettled } = await custodian.keepWrite(
+      keys,
+      entries,
+      labelsOf(this.#sentItems()),
+    )
     this.#wasSettled = isSettled && inheritsNothing(added)
     if (inheritsNothing(added)) return
     this.#inherit(added)
@@ -165,15 +173,15 @@ export class EarlierLabels {
    * Raises `resources` by the custodian's answer, and keys the sent labels by the raised copies.
    */
   #inherit(added: LabelsAdded): void {
-    const told = this.resources.map((each) => this.#sentLabels.get(each)!)
+    const labelsInOrder = this.resources.map((each) => this.#sentLabels.get(each)!)
     noteAnswer(this.#scope.subject, this.resources, added)
     this.resources = this.#raise(this.resources, added)
-    this.#sentLabels = new Map(this.resources.map((each, at) => [each, told[at]!]))
-    this.#packed.clear()
+    this.#sentLabels = new Map(this.resources.map((each, at) => [each, labelsInOrder[at]!]))
+    this.#committedWithMemo.clear()
     this.#isAssumed = false
   }
 
-  #items(): Item[] {
+  #sentItems(): Item[] {
     return [...this.#sentLabels.values()].flatMap(itemsOf)
   }
 
@@ -183,7 +191,7 @@ export class EarlierLabels {
    * raises a level since then commits later, and finds these records when it finishes.
    */
   get isSettled(): boolean {
-    return this.#wasSettled === true && this.#packed.size === this.#sentLabels.size
+    return this.#wasSettled === true && this.#committedWithMemo.size === this.#sentLabels.size
   }
 
   /**
@@ -191,7 +199,7 @@ export class EarlierLabels {
    * on collection.
    */
   markResources(): void {
-    this.#marks = [KEEPS_REMNANTS]
+    this.#extraCitations = [KEEPS_REMNANTS]
   }
 
   /**
@@ -199,10 +207,12 @@ export class EarlierLabels {
    * ones, which hold for their stored versions too.
    */
   async leaveOut(resources: readonly PlannedResource[]): Promise<Need[]> {
-    const passing = resources.filter(mayPassLevel)
-    if (passing.length === 0) return []
-    const closed = (await this.preview(passing)).filter((each) => isClosed(packLevel(each)))
-    await this.#add(passing.flatMap((each) => itemsOf(toRemnants(this.#toLabels(each)))))
+    const passingLevels = resources.filter(mayPassLevel)
+    if (passingLevels.length === 0) return []
+    const closed = (await this.preview(passingLevels)).filter((each) => isClosed(packLevel(each)))
+    await this.#sendLabels(
+      passingLevels.flatMap((each) => itemsOf(toRemnants(this.#toLabels(each)))),
+    )
     return closed.map((each) =>
       toNeed({ resource: this.#toLabels(each).resources[0]!, level: packLevel(each) }),
     )
@@ -211,7 +221,7 @@ export class EarlierLabels {
   /** As `apply`, but the custodian learns nothing. */
   async preview(resources: readonly PlannedResource[]): Promise<PlannedResource[]> {
     const items = resources.flatMap((each) => itemsOf(this.#toLabels(each)))
-    return this.#raise(resources, await this.#add(items, true))
+    return this.#raise(resources, await this.#sendLabels(items, { isPreview: true }))
   }
 
   /** As `apply`, but what earlier imports said of these same resources no longer counts. */
@@ -229,13 +239,13 @@ export class EarlierLabels {
   describe(resource: object, entry: MemoEntry, tagKey: Uint8Array): Uint8Array {
     const items = itemsOf(this.#sentLabels.get(resource)!)
     const descriptor = withMemo(entry, items, tagKey, this.#parts.client.random)
-    if (descriptor !== undefined) this.#withMemo.add(resource)
+    if (descriptor !== undefined) this.#resourcesWithMemo.add(resource)
     return descriptor ?? entry.descriptor
   }
 
   /** Notes that a resource's entry is committed. */
   stored(resource: object): void {
-    if (this.#withMemo.has(resource)) this.#packed.add(resource)
+    if (this.#resourcesWithMemo.has(resource)) this.#committedWithMemo.add(resource)
   }
 
   /**
@@ -247,13 +257,14 @@ export class EarlierLabels {
     close: (needs: Need[]) => Promise<OpenRecord[]>,
   ): Promise<{ readonly open: OpenRecord[]; readonly isBackedUp: boolean }> {
     const { client, door: custodian } = this.#parts
-    // There was no pack to take the labels along.
-    if (this.#isAssumed && this.#wasSettled === undefined) await this.#add(this.#items())
+    // Assumed labels go along with a pack's keys. If there was no pack, they are sent now.
+    const areLabelsUnsent = this.#isAssumed && this.#wasSettled === undefined
+    if (areLabelsUnsent) await this.#sendLabels(this.#sentItems())
     const packed = labelsOf(
-      [...this.#packed].flatMap((each) => itemsOf(this.#sentLabels.get(each)!)),
+      [...this.#committedWithMemo].flatMap((each) => itemsOf(this.#sentLabels.get(each)!)),
     )
     const others = [...this.#sentLabels]
-      .flatMap(([each, { resources }]) => (this.#packed.has(each) ? [] : resources))
+      .flatMap(([each, { resources }]) => (this.#committedWithMemo.has(each) ? [] : resources))
       .map(({ source, name }) => ({ source, name }))
     const { inherited, isBackedUp } = await this.#finish({ packed, others, indexSoon })
     const open = await close(inherited.map(toNeed))
@@ -267,14 +278,16 @@ export class EarlierLabels {
   #toLabels(planned: PlannedResource): RememberedLabels {
     const { name, former, citedAs, cites, leaves, alsoCitedAs = [], alsoCites = [] } = planned
     const level = packLevel(planned)
-    const more = isClosed(level) ? alsoCitedAs.map((each) => verdictUnder(each, level)) : []
+    const aliasVerdicts = isClosed(level)
+      ? alsoCitedAs.map((each) => verdictUnder(each, level))
+      : []
     const resource = {
-      ...this.#entry(name, null),
+      ...this.#rememberedResource(name, null),
       keys: [...new Set([name, former?.name ?? name])].flatMap((each) => this.#possibleKeys(each)),
       citedAs: [...citedAs, ...alsoCitedAs].map(wellFormed),
-      cites: [...cites, ...alsoCites, ...this.#marks].map(wellFormed),
+      cites: [...cites, ...alsoCites, ...this.#extraCitations].map(wellFormed),
     }
-    return { verdicts: [...leaves.map(toRemembered), ...more], resources: [resource] }
+    return { verdicts: [...leaves.map(toRemembered), ...aliasVerdicts], resources: [resource] }
   }
 
   /** Lists the entry keys that the record of a name may have. */
@@ -291,24 +304,24 @@ export class EarlierLabels {
   /**
    * Returns the resources at their inherited levels. Packed levels are bit sets, so `|` joins them.
    */
-  #raise(resources: readonly PlannedResource[], known: LabelsAdded): PlannedResource[] {
-    if (inheritsNothing(known)) return [...resources]
+  #raise(resources: readonly PlannedResource[], answer: LabelsAdded): PlannedResource[] {
+    if (inheritsNothing(answer)) return [...resources]
     const inherited = new Map<string, number>()
     const byKey = new Map<string, number>()
-    const names = new RecordNames(known.named)
-    for (const { resource, level } of known.inherited) {
+    const names = new RecordNames(answer.named)
+    for (const { resource, level } of answer.inherited) {
       const { source, name, keys } = resource
-      for (const key of keys.map(toHex)) byKey.set(key, level | (byKey.get(key) ?? 0))
+      for (const key of keys.map(toHex)) byKey.set(key, level | (byKey.get(key) ?? NO_LEVEL))
       if (source === wellFormed(this.#scope.source.value))
-        inherited.set(name, level | (inherited.get(name) ?? 0))
+        inherited.set(name, level | (inherited.get(name) ?? NO_LEVEL))
     }
     return resources.map((given) => {
       const resource = names.withFormerNames(given)
       const planned = packLevel(resource)
-      const raised =
-        planned |
-        (inherited.get(wellFormed(resource.name)) ?? 0) |
-        (byKey.get(entryKeyIn(resource.name) ?? '') ?? 0)
+      const levelByName = inherited.get(wellFormed(resource.name)) ?? NO_LEVEL
+      const entryKey = entryKeyIn(resource.name)
+      const levelByKey = byKey.get(entryKey ?? '') ?? NO_LEVEL
+      const raised = planned | levelByName | levelByKey
       if (raised === planned) return resource
       const level = unpackLevel(raised)
       const topics = topicsOf(level.sensitivities)
@@ -321,7 +334,9 @@ export class EarlierLabels {
    * are too open.
    */
   async finish(stored: ReadonlyMap<string, Confidentiality>): Promise<OpenRecord[]> {
-    await this.#add([...stored].map(([name, level]) => this.#entry(name, level)))
+    await this.#sendLabels(
+      [...stored].map(([name, level]) => this.#rememberedResource(name, level)),
+    )
     const { inherited } = await this.#finish(EVERY_RESOURCE)
     const open: OpenRecord[] = []
     const closed: RememberedResource[] = []
@@ -340,7 +355,7 @@ export class EarlierLabels {
         open.push({ subject, resource: name, source, record, confidentiality, needed })
       }
     })
-    if (closed.length > 0) await this.#add(closed)
+    if (closed.length > 0) await this.#sendLabels(closed)
     return open.sort((a, b) => (a.resource < b.resource ? -1 : 1))
   }
 
@@ -349,7 +364,7 @@ export class EarlierLabels {
     return (await this.#finish(EVERY_RESOURCE)).inherited.map(toNeed)
   }
 
-  #entry(name: string, storedAt: Confidentiality | null): RememberedResource {
+  #rememberedResource(name: string, storedAt: Confidentiality | null): RememberedResource {
     const source = wellFormed(this.#scope.source.value)
     return { source, name: wellFormed(name), citedAs: [], cites: [], storedAt, keys: [] }
   }
@@ -357,10 +372,13 @@ export class EarlierLabels {
   /**
    * Sends labels to the custodian, and returns what they inherit in this and the merged accounts.
    */
-  async #add(items: readonly Item[], isPreview = false): Promise<LabelsAdded> {
+  async #sendLabels(items: readonly Item[], { isPreview = false } = {}): Promise<LabelsAdded> {
     const { client, door: custodian } = this.#parts
     const asked = { subject: this.#scope.subject, labels: labelsOf(items), isPreview }
-    const all = [asked, ...this.#others.map((subject) => ({ ...asked, subject, isPreview: true }))]
+    const all = [
+      asked,
+      ...this.#mergedAccounts.map((subject) => ({ ...asked, subject, isPreview: true })),
+    ]
     const answers = await Promise.all(
       all.map((each) => retry(client, () => custodian.addLabels(each))),
     )

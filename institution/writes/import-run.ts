@@ -5,7 +5,8 @@
  * A record's level is its confidentiality and topics, and it inherits the level of what it cites.
  * To close a record is to raise its level, and one whose level is too low is still open. A need is
  * the level to which a record must be raised. Only in a plan of versions does `closed` mean
- * withdrawn or erased. earlier-labels.ts explains memos and remnants.
+ * withdrawn or erased. earlier-labels.ts explains memos and remnants. `parts` are the
+ * institution's connections, and `parts.door` is the one to its custodian.
  */
 import type { Resolver } from '../../interop/fhir/facets.ts'
 import type { PlannedResource } from '../../interop/fhir/import/plan.ts'
@@ -72,9 +73,21 @@ interface KnownToCaller extends Partial<
   readonly sharesLater?: boolean
 }
 
+/** Identifies an open record by its id, or by its resource's name if the ledger lacks it. */
+const openRecordKey = ({ record, resource }: OpenRecord): string => record ?? resource
+
 function without<T>(all: readonly T[], some: readonly T[]): T[] {
   const excluded = new Set(some)
   return all.filter((each) => !excluded.has(each))
+}
+
+/** Whether a stored record may display another's name. Merged charts are assumed to, unread. */
+function mayHoldDisplays(
+  chart: StoredChart,
+  scope: RecordScope,
+  mergedAccounts: readonly Uint8Array[],
+): boolean {
+  return mergedAccounts.length > 0 || keepsDisplays(chart, scope)
 }
 
 export class ImportRun {
@@ -96,10 +109,10 @@ export class ImportRun {
   readonly parts: Parts
   readonly options: RunOptions
   readonly #resolve: Resolver
-  readonly #made = { enrolled: 0, stored: 0, newVersions: 0, inDirectory: 0, closed: 0 }
-  readonly #sentTo = new Map<string, number>()
+  readonly #totals = { enrolled: 0, stored: 0, newVersions: 0, inDirectory: 0, closed: 0 }
+  readonly #sentByAccount = new Map<string, number>()
   #offered = 0
-  #sent = 0
+  #sentTotal = 0
 
   constructor(parts: Parts, options: RunOptions, resolve: Resolver = () => undefined) {
     this.parts = parts
@@ -109,12 +122,12 @@ export class ImportRun {
 
   get counts(): ImportCounts {
     const { withdrawn, erased, directory } = this.skipped
-    const rest = this.#offered - this.#made.stored - withdrawn - erased - directory
-    return { ...this.#made, alreadyStored: Math.max(rest, 0) }
+    const unchanged = this.#offered - this.#totals.stored - withdrawn - erased - directory
+    return { ...this.#totals, alreadyStored: Math.max(unchanged, 0) }
   }
 
   readonly countEnrolled = (): void => {
-    this.#made.enrolled++
+    this.#totals.enrolled++
   }
 
   /**
@@ -127,16 +140,16 @@ export class ImportRun {
   }
 
   countSent(subject: Uint8Array, sent: number, total: number): void {
-    this.#sent += sent - (this.#sentTo.get(toHex(subject)) ?? 0)
-    this.#sentTo.set(toHex(subject), sent)
+    this.#sentTotal += sent - (this.#sentByAccount.get(toHex(subject)) ?? 0)
+    this.#sentByAccount.set(toHex(subject), sent)
     this.options.onProgress?.(subject, sent, total, this.#progress())
   }
 
   countStored(subject: Uint8Array, resource: PlannedResource, stored: StoredRecord): void {
-    this.#made.stored++
-    if (stored.version > 1) this.#made.newVersions++
-    if (equalBytes(subject, this.parts.client.signer().id)) this.#made.inDirectory++
-    if (isClosed(resource)) this.#made.closed++
+    this.#totals.stored++
+    if (stored.version > 1) this.#totals.newVersions++
+    if (equalBytes(subject, this.parts.client.signer().id)) this.#totals.inDirectory++
+    if (isClosed(resource)) this.#totals.closed++
     this.options.onStored?.(subject, resource, stored, this.#progress())
   }
 
@@ -152,7 +165,7 @@ export class ImportRun {
   }
 
   #progress(): ImportProgress {
-    return { offered: this.#offered, sent: this.#sent, stored: this.#made.stored }
+    return { offered: this.#offered, sent: this.#sentTotal, stored: this.#totals.stored }
   }
 
   /** Keeps an error that concerns only one account for later, and throws any other. */
@@ -166,7 +179,7 @@ export class ImportRun {
     const { client, door: custodian, member } = this.parts
     const scope = this.scopeOf(route)
     const labels = new EarlierLabels(scope, this.parts)
-    const allowed = await this.#allowed(scope, selected, 1)
+    const allowed = await this.#selectCollectable(scope, selected, 1)
     await labels.leaveOut(without(selected, allowed))
     await noteRefused(this.parts, scope.subject, without(selected, allowed))
     const resources = await labels.apply(allowed)
@@ -184,7 +197,7 @@ export class ImportRun {
 
   /**
    * Stores one account's resources in packs, and brings the labels of its earlier records up to
-   * date.
+   * date. The outcome is added to this run's counts and to `stillOpen`.
    */
   async storePacks(
     route: ChartKeys,
@@ -196,37 +209,38 @@ export class ImportRun {
     const { subject } = scope
 
     // 1. Leave out what belongs to the institution chart, and what the patient has forbidden.
-    const before = await readStoredChart(parts, subject)
-    const own = await this.#withoutProviders(parts, scope, selected)
+    const chartBefore = await readStoredChart(parts, subject)
+    const ofPatient = await this.#withoutProviders(parts, scope, selected)
     const others = await otherAccounts(parts, subject)
     const labels = new EarlierLabels(scope, this.parts, others)
-    const offered = await withErasedLevels(before, scope, own)
+    const offered = await withErasedLevels(chartBefore, scope, ofPatient)
     const { forbidden = [] } = basis
     const forbiddenNeeds = await labels.leaveOut(forbidden)
     const { allowed, needs } = await this.#withoutForbidden(scope, labels, offered, basis)
     const refused = [...forbidden, ...without(offered, allowed)]
     await noteRefused(parts, subject, refused)
+    const hasLeftOut = allowed.length < ofPatient.length
 
     // 2. Raise each resource to the level of what it cites, even if that is left out.
     const rules = await collectionRule(parts, subject)
-    if (rules.length > 0 || before.log.chart.lastErasure >= 0) labels.markResources()
-    const isPartial = allowed.length < own.length || forbiddenNeeds.length > 0
+    const hasErasure = chartBefore.log.chart.lastErasure >= 0
+    if (rules.length > 0 || hasErasure) labels.markResources()
+    const mayInheritFromOutside = others.length > 0 || hasLeftOut || forbiddenNeeds.length > 0
     const assumesNoInheritance =
-      others.length === 0 &&
-      !isPartial &&
-      (await this.#mayAssumeNoInheritance(parts, scope, allowed))
+      !mayInheritFromOutside && (await this.#mayAssumeNoInheritance(parts, scope, allowed))
     if (assumesNoInheritance) labels.assumePlain(allowed)
     else await labels.apply(allowed)
+    // The resources are counted once: now if their levels are final, and otherwise after step 4.
     const areLevelsFinal = atRevision === undefined && !assumesNoInheritance
     if (areLevelsFinal) this.countOffered(subject, labels.resources)
 
-    let hasDisplaysToRemove =
-      refused.length > 0 && (others.length > 0 || keepsDisplays(before, scope))
+    // `write` may run several times, and each attempt can add a reason for step 6.
+    let hasDisplaysToRemove = refused.length > 0 && mayHoldDisplays(chartBefore, scope, others)
     const write = async (chart: StoredChart): Promise<VersionPlan['closed']> => {
       // 3. Plan the versions that the chart lacks, unless a preview has done so.
       const planned = await planEntries(chart, scope, recognise(labels.resources), {
         ...this.#callbacks(subject),
-        resolve: allowed.length < own.length ? resolverAmong(own, resolve) : resolve,
+        resolve: hasLeftOut ? resolverAmong(ofPatient, resolve) : resolve,
         findRefused: refusedFinder(parts, { ...scope, rules, others }),
         describe: (resource, entry) => labels.describe(resource, entry, route.tagKey),
         onStored: (resource, stored) => {
@@ -235,23 +249,21 @@ export class ImportRun {
           this.countStored(subject, resource as PlannedResource, stored)
         },
       })
-      const added = planned.entries.filter(({ version }) => version === 1)
-      hasDisplaysToRemove ||= areDisplayedEarlier(
-        chart,
-        scope,
-        added.map(({ known }) => known.resource),
-      )
+      const newRecords = planned.entries
+        .filter(({ version }) => version === 1)
+        .map(({ known }) => known.resource)
+      hasDisplaysToRemove ||= areDisplayedEarlier(chart, scope, newRecords)
       // 4. Send the keys to the custodian and the ciphertext to the nodes, and commit.
       await appendEntries(parts, chart, { ...planned, keepPack: labels.keepPack })
       return planned.closed
     }
-    const closed = await changeChart(parts, subject, write, atRevision)
-    for (const { state } of closed) this.skipped[state]++
-    this.refused += own.length - allowed.length
+    const barred = await changeChart(parts, subject, write, atRevision)
+    for (const { state } of barred) this.skipped[state]++
+    this.refused += ofPatient.length - allowed.length
     if (!areLevelsFinal) this.countOffered(subject, labels.resources)
 
     // 5. Close the earlier records that cite what is closed now, and back up what no memo holds.
-    const erased = closed.filter(({ state }) => state === 'erased').map(({ resource }) => resource)
+    const erased = barred.filter(({ state }) => state === 'erased').map(({ resource }) => resource)
     await this.#closeStoredVersions(scope, [...forbiddenNeeds, ...needs])
     // If nothing is left to raise, the caller need not wait for the labels to be finished.
     if (labels.isSettled)
@@ -274,7 +286,7 @@ export class ImportRun {
     resources: readonly PlannedResource[],
     basis: KnownToCaller,
   ): Promise<{ readonly allowed: readonly PlannedResource[]; readonly needs: Need[] }> {
-    const allowed = await this.#allowed(scope, resources, 2, basis)
+    const allowed = await this.#selectCollectable(scope, resources, 2, basis)
     const needs = await labels.leaveOut(without(resources, allowed))
     if (needs.length === 0) return { allowed, needs }
     const resolve = resolverAmong(resources, basis.resolve ?? this.#resolve)
@@ -289,7 +301,7 @@ export class ImportRun {
     const others = await otherAccounts(this.parts, scope.subject)
     const labels = new EarlierLabels(scope, this.parts, others)
     const needs = await labels.leaveOut(await withErasedLevels(chart, scope, resources))
-    const refused = without(resources, await this.#allowed(scope, resources, 2))
+    const refused = without(resources, await this.#selectCollectable(scope, resources, 2))
     await noteRefused(this.parts, scope.subject, refused)
     // A remnant without a level closes nothing yet and is backed up in the background, so only
     // needs call for work now.
@@ -297,7 +309,7 @@ export class ImportRun {
       await this.#closeStoredVersions(scope, needs)
       await this.closeCiters(route)
     }
-    if (refused.length > 0 && (others.length > 0 || keepsDisplays(chart, scope)))
+    if (refused.length > 0 && mayHoldDisplays(chart, scope, others))
       await retry(this.parts.client, () => this.parts.door.removeNames({ subject: scope.subject }))
   }
 
@@ -341,8 +353,8 @@ export class ImportRun {
       const scope = this.scopeOf({ subject, tagKey })
       forgetStoredChart(this.parts, subject)
       const open = await this.#finishLabels(scope, new EarlierLabels(scope, this.parts))
-      const known = new Set(this.stillOpen.flat().map(({ record, resource }) => record ?? resource))
-      this.stillOpen.push(open.filter(({ record, resource }) => !known.has(record ?? resource)))
+      const reported = new Set(this.stillOpen.flat().map(openRecordKey))
+      this.stillOpen.push(open.filter((each) => !reported.has(openRecordKey(each))))
     }
   }
 
@@ -426,7 +438,7 @@ export class ImportRun {
   /**
    * Returns the resources that may be collected, and notes in `placed` those that name no patient.
    */
-  #allowed(
+  #selectCollectable(
     scope: RecordScope,
     selected: readonly PlannedResource[],
     format: 1 | 2,

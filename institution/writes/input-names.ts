@@ -1,6 +1,7 @@
 /**
  * Takes the displays of other records out of the resources of one write, so that a reference cannot
- * reveal a record that is closed to its reader (ADR 0145).
+ * reveal a record that is closed to its reader (ADR 0145). A display is the `Reference.display` of
+ * FHIR, and a title is the name that a reader of the record can take from the record itself.
  *
  * A display goes only if its record can give a reader the name, or is closed. Any other is stored
  * as it came, and `custodian/links/stored-names.ts` deals with it once its record is there.
@@ -71,7 +72,7 @@ export interface WithoutDisplays {
   readonly marks: readonly TagMeaning[]
 }
 
-type Written = FhirResource & { readonly by?: Authorship }
+type AuthoredResource = FhirResource & { readonly by?: Authorship }
 
 /**
  * What a reference leads to, which decides whether its display goes. It goes for `replace`, and for
@@ -83,41 +84,54 @@ type Outcome =
   | { readonly kind: 'replace' | 'untitled'; readonly record: Uint8Array }
   | ({ readonly kind: 'stored' } & StoredTarget)
 
-/** Returns what to store for each of `written` that names another record. */
+/** Returns what to store for each of `toStore` that names another record. */
 export async function removeDisplays(
   input: NamingInput,
-  written: readonly Written[],
+  toStore: readonly AuthoredResource[],
 ): Promise<Map<FhirResource, WithoutDisplays>> {
-  const naming = written.flatMap((resource) => {
+  const withDisplays = toStore.flatMap((resource) => {
     if (resource.resourceType === 'Binary') return []
     const json = parseResource(resource)
     const references = findNamedReferences(json)
     return references.length === 0 ? [] : [{ resource, json, references }]
   })
   const results = new Map<FhirResource, WithoutDisplays>()
-  if (naming.length === 0) return results
+  if (withDisplays.length === 0) return results
 
   const judge = outcomeFinder(input, await openAccounts(input))
-  const judged = naming.map(({ resource, json, references }) => {
-    const linked = new Set(input.findLinks(resource).map(toHex))
+  const judged = withDisplays.map(({ resource, json, references }) => {
+    const linkedKeys = new Set(input.findLinks(resource).map(toHex))
+    // A resource opens only with the records that it is linked to, so their displays may stay.
+    const isLinked = (outcome: Outcome): boolean =>
+      'record' in outcome && linkedKeys.has(toHex(firstHalf(outcome.record)))
     const outcomes = references
       .map((named) => ({ ...named, ...judge(named, resource) }))
-      .filter(({ kind }) => kind !== 'not clinical')
-      .filter((each) => !('record' in each && linked.has(toHex(firstHalf(each.record)))))
+      .filter((each) => each.kind !== 'not clinical' && !isLinked(each))
     return { resource, json, outcomes }
   })
-  const stored = judged.flatMap(({ outcomes }) => outcomes.filter((each) => each.kind === 'stored'))
-  const titled = await findTitled(input.chart, stored)
-  const unknown = judged.flatMap(({ outcomes }) =>
+  const storedTargets = judged.flatMap(({ outcomes }) =>
+    outcomes.filter((each) => each.kind === 'stored'),
+  )
+  const titledIds = await findTitled(input.chart, storedTargets)
+  const notFound = judged.flatMap(({ outcomes }) =>
     outcomes.filter(({ kind }) => kind === 'not found'),
   )
-  // The ids of an erased chart's records are gone, so any missing record may be one of them.
-  const mayBeErased = unknown.length > 0 && (await hasErasedChart(input.chart, input.scope))
-  const refused = mayBeErased
-    ? new Set<NamedReference>(unknown)
-    : await input.findRefused?.(unknown)
-  for (const each of judged) results.set(each.resource, replaceDisplays(each, titled, refused))
+  const refused = await findErasedOrRefused(input, notFound)
+  for (const each of judged) results.set(each.resource, replaceDisplays(each, titledIds, refused))
   return results
+}
+
+/**
+ * Of the references that lead to no record, returns those that may mean an erased or refused one.
+ */
+async function findErasedOrRefused(
+  input: NamingInput,
+  notFound: readonly NamedReference[],
+): Promise<ReadonlySet<NamedReference> | undefined> {
+  // The ids of an erased chart's records are gone, so any missing record may be one of them.
+  const mayBeErased = notFound.length > 0 && (await hasErasedChart(input.chart, input.scope))
+  if (mayBeErased) return new Set(notFound)
+  return input.findRefused?.(notFound)
 }
 
 interface JudgedResource {
@@ -129,13 +143,13 @@ interface JudgedResource {
 /** Puts placeholders for the displays that can go, and tags the resource if any others stay. */
 function replaceDisplays(
   { resource, json, outcomes }: JudgedResource,
-  titled: ReadonlySet<string>,
+  titledIds: ReadonlySet<string>,
   refused: ReadonlySet<NamedReference> | undefined,
 ): WithoutDisplays {
   const replaced = outcomes.flatMap((each): NamedRecord[] => {
     if (refused?.has(each)) return [{ ...each, record: UNKNOWN_RECORD }]
     if (!('record' in each)) return []
-    return each.kind === 'replace' || titled.has(toHex(each.record)) ? [each] : []
+    return each.kind === 'replace' || titledIds.has(toHex(each.record)) ? [each] : []
   })
   const missing = outcomes.filter(
     (each) => !('record' in each) && each.reference && !refused?.has(each),
@@ -178,10 +192,14 @@ async function openAccounts({ chart, scope }: NamingInput): Promise<NamedTargets
   return accounts
 }
 
+/**
+ * Returns a function that says what a reference leads to. It looks among the resources of the same
+ * write first, and then in the stored charts.
+ */
 function outcomeFinder(
   { chart, scope, resources, closed, resolve, by }: NamingInput,
   accounts: readonly NamedTargets[],
-): (named: NamedReference, from: Written) => Outcome {
+): (named: NamedReference, from: AuthoredResource) => Outcome {
   const findInInput = inputFinder(resources)
   const judgeInInput = memoize((known: KnownResource): Outcome => {
     const { resource } = known
@@ -193,10 +211,12 @@ function outcomeFinder(
   return (named, from) => {
     const inInput = findInInput(named, from)
     if (inInput !== undefined) return judgeInInput(inInput)
+    // A reference that states no type takes it from the "Type/id" to which it resolves.
     const type = named.type ?? resolve(named.reference)?.split('/')[0]
     if (type !== undefined && !hasPrivateName(type)) return { kind: 'not clinical' }
 
-    const account = (from.by ?? by)?.writerAccount
+    const author = from.by ?? by
+    const account = author?.writerAccount
     const writer = account ? writtenBy(account) : ({ kind: 'source', ...scope.source } as const)
     const [target] = findInAccounts(accounts, named, { writer, fullUrl: from.reference })
     if (target === undefined) return { kind: 'not found' }
@@ -224,9 +244,11 @@ function inputFinder(
     return groupBy(pairs, ({ each }) => identifierKey(each))
   })
   return ({ reference, identifier, type }, from) => {
-    const full = fullName(reference, from.reference)
-    const found = resources[indexOf(full) ?? -1]
-    if (found !== undefined && !areTwoServers(full, found.resource.reference)) return found
+    const targetName = fullName(reference, from.reference)
+    const position = indexOf(targetName)
+    const found = position === undefined ? undefined : resources[position]
+    if (found !== undefined && !areTwoServers(targetName, found.resource.reference)) return found
+    // Otherwise its identifier decides, if exactly one other resource of that type has it.
     if (identifier === undefined) return undefined
     const matches = (byIdentifier(resources).get(identifierKey(identifier)) ?? [])
       .map(({ known }) => known)
@@ -241,14 +263,14 @@ async function findTitled(
   { parts: { client, door: custodian } }: StoredChart,
   targets: readonly StoredTarget[],
 ): Promise<Set<string>> {
-  const titled = new Set<string>()
-  for (const [subject, own] of groupBy(targets, (each) => toHex(each.subject))) {
-    const ids = [...new Set(own.map(({ record }) => toHex(record)))].map(fromHex)
+  const titledIds = new Set<string>()
+  for (const [subject, accountTargets] of groupBy(targets, (each) => toHex(each.subject))) {
+    const ids = [...new Set(accountTargets.map(({ record }) => toHex(record)))].map(fromHex)
     for (let at = 0; at < ids.length; at += TITLES_PER_REQUEST) {
       const asked = { subject: fromHex(subject), records: ids.slice(at, at + TITLES_PER_REQUEST) }
       const found = await retry(client, async () => custodian.titledRecords?.(asked) ?? [])
-      for (const record of found) titled.add(toHex(record))
+      for (const record of found) titledIds.add(toHex(record))
     }
   }
-  return titled
+  return titledIds
 }

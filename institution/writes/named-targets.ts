@@ -72,7 +72,7 @@ export class NamedTargets {
     const name = localName(reference)
     const id = RECORD_ID.exec(name)?.[1]
     const byId = id === undefined ? undefined : historyOf(this.#log.chart, fromHex(id)).at(-1)
-    if (byId !== undefined) return this.#describe([byId], true)
+    if (byId !== undefined) return this.#describe([byId], { isUniqueName: true })
 
     const types = named.type === undefined ? this.#findStoredTypes() : [named.type]
     const names = new Set([name, ...types.map((type) => name.replace(/^urn:uuid:/, `${type}/`))])
@@ -81,23 +81,28 @@ export class NamedTargets {
       .filter((entry) => types.some((type) => hasTag(entry, this.#typeTag(type))))
     if (byName.length === 0) return this.#findByIdentifier(named, types)
     const ofSameWriter = byName.filter((entry) => hasTag(entry, this.#tagOf(writer)))
-    if (ofSameWriter.length === 0) return this.#describe(byName, UUID.test(name))
+    if (ofSameWriter.length === 0) return this.#describe(byName, { isUniqueName: UUID.test(name) })
     const isOwnServer =
       !reference.startsWith('http') ||
       (fullUrl.startsWith('http') && !areTwoServers(reference, fullUrl))
-    return this.#describe(ofSameWriter, isOwnServer || UUID.test(name))
+    return this.#describe(ofSameWriter, { isUniqueName: isOwnServer || UUID.test(name) })
   }
 
+  /** Finds records by the fingerprint of an identifier. One without a system is never certain. */
   #findByIdentifier({ identifier }: NamedReference, types: readonly string[]): StoredTarget[] {
     if (identifier === undefined) return []
     const key = fingerprintKeyOf(this.#tags)
     const entries = types.flatMap((type) =>
       everTagged(this.#log, fingerprintTag(key, `${type} ${identifierKey(identifier)}`)),
     )
-    return this.#describe(entries, identifier.system !== '')
+    return this.#describe(entries, { isUniqueName: identifier.system !== '' })
   }
 
-  #describe(entries: readonly ChartEntry[], isUniqueName: boolean): StoredTarget[] {
+  /** Lists the entries' records. One is certain if the name is unique and finds no other. */
+  #describe(
+    entries: readonly ChartEntry[],
+    { isUniqueName }: { isUniqueName: boolean },
+  ): StoredTarget[] {
     const { chart } = this.#log
     const newest = [...new Set(entries.map(newestOf))]
     return newest.map((entry) => ({
@@ -112,6 +117,10 @@ export class NamedTargets {
     return this.#tagOf(typeAndCodes(type, [])[0]!)
   }
 
+  /**
+   * The types with private names that the chart has ever had. A reference without a type tries
+   * each.
+   */
   #findStoredTypes(): string[] {
     this.#storedTypes ??= RESOURCE_TYPES.filter(
       (type) => hasPrivateName(type) && everTagged(this.#log, this.#typeTag(type)).length > 0,

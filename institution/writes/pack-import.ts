@@ -116,16 +116,16 @@ export const entryMakerOf = (
   askOnce(parts, `entries ${toHex(subject)}`, (): EntryMaker => {
     const tagOf = taggerOf(tags)
     const fingerprintKey = fingerprintKeyOf(tags)
-    const made = new WeakMap<FhirResource, EntryContent>()
+    const entryCache = new WeakMap<FhirResource, EntryContent>()
     return {
       tagOf,
       entryOf(resource, resolve, by) {
-        if (!made.has(resource)) {
+        if (!entryCache.has(resource)) {
           const entry = resourceEntry(resource, { source, tagOf, resolve, by: resource.by ?? by })
-          const prints = fingerprintTags(fingerprintKey, resource)
-          made.set(resource, { ...entry, tags: [...entry.tags, ...prints] })
+          const fingerprints = fingerprintTags(fingerprintKey, resource)
+          entryCache.set(resource, { ...entry, tags: [...entry.tags, ...fingerprints] })
         }
-        return made.get(resource)!
+        return entryCache.get(resource)!
       },
     }
   })
@@ -185,8 +185,10 @@ interface JudgingParts {
 }
 
 /** The source's time of change, if it gives one, but no later than now. */
-const clampChangedMs = ({ changedMs }: FhirResource, nowMs: number): number | undefined =>
-  changedMs && Math.min(changedMs, nowMs)
+function clampChangedMs({ changedMs }: FhirResource, nowMs: number): number | undefined {
+  if (!changedMs) return changedMs
+  return Math.min(changedMs, nowMs)
+}
 
 /** Compares each version that an input has of one record with the stored ones and those before it. */
 async function judgeVersions(
@@ -206,14 +208,15 @@ async function judgeVersions(
       continue
     }
     const stored = chart.compare(scope, found, known, resource.isCurrent)
-    const planned = judged
+    const plannedBefore = judged
       .filter(({ verdict }) => verdict === 'new')
       .map(({ known: earlier }) => ({
         level: earlier.resource.confidentiality,
         isSame: async () => earlier.digest === known.digest,
         findKeys: async () => timeOf(clampChangedMs(earlier.resource, nowMs)),
       }))
-    const history = [...stored.live, ...planned]
+    const history = [...stored.live, ...plannedBefore]
+    // A resource that is known to be current is compared with the newest version only.
     const compared = resource.isCurrent === true ? history.slice(-1) : history
     const current = {
       confidentiality: resource.confidentiality,
@@ -224,11 +227,13 @@ async function judgeVersions(
       revokesStayCopy(scope.tags, resource, found.packed.at(-1)) &&
       (await stored.live.at(-1)?.isSame())
     const isLast = at === versions.length - 1
-    const isCovered = !isChange && !revokesStay && (await hasPlace(current, compared, isLast))
+    const needsVersion = isChange || revokesStay
+    const isCovered = !needsVersion && (await hasPlace(current, compared, isLast))
     // A closed version of its own record may keep it out, and so may another record's tombstone.
     const ownClosed = isCovered ? undefined : await findBar(resource, stored.closed, nowMs)
     const closedState = ownClosed?.state ?? barred.get(known)
-    judged.push({ known, found, verdict: closedState ?? (isCovered ? 'not needed' : 'new') })
+    if (closedState !== undefined) judged.push({ known, found, verdict: closedState })
+    else judged.push({ known, found, verdict: isCovered ? 'not needed' : 'new' })
   }
   return judged
 }
@@ -240,12 +245,12 @@ function numberVersions(
   nowMs: number,
 ): NewVersion[] {
   const rounds: NewVersion[][] = []
-  const counts = new Map<string, number>()
+  const versionsPerRecord = new Map<string, number>()
   for (const { known, found } of toStore) {
     const { record, original, packed } = found
     // Counted by record, because two names can lead to one record of release 0.1.0.
-    const round = counts.get(toHex(record)) ?? 0
-    counts.set(toHex(record), round + 1)
+    const round = versionsPerRecord.get(toHex(record)) ?? 0
+    versionsPerRecord.set(toHex(record), round + 1)
     const continues = round === 0 && original !== undefined && packed.length === 0
     const version = latestVersion(found) + round + 1
     rounds[round] ??= []
@@ -271,12 +276,12 @@ export async function planOnce(
   resources: readonly KnownResource[],
 ): Promise<VersionPlan> {
   const { answers } = afterTombstones(chart.parts, scope.subject)
-  const last = answers?.get('plan') as LastPlan | undefined
+  const lastPlan = answers?.get('plan') as LastPlan | undefined
   const isSame =
-    last?.chart === chart &&
-    last.resources.length === resources.length &&
-    last.resources.every(({ resource }, at) => resource === resources[at]!.resource)
-  if (isSame) return last.plan
+    lastPlan?.chart === chart &&
+    lastPlan.resources.length === resources.length &&
+    lastPlan.resources.every(({ resource }, at) => resource === resources[at]!.resource)
+  if (isSame) return lastPlan.plan
   const plan = await planVersions(chart, scope, resources, chart.parts.client.nowMs())
   answers?.set('plan', { chart, resources, plan } satisfies LastPlan)
   return plan
@@ -290,12 +295,14 @@ export async function isStored(
   version: number,
 ): Promise<boolean> {
   const { record, packed } = chart.find(scope, resource)
-  const only = {
+  const thatVersion = {
     record,
     original: undefined,
     packed: packed.filter((each) => each.version === version),
   }
-  return (await chart.compare(scope, only, resource).live[0]?.isSame()) === true
+  const [liveVersion] = chart.compare(scope, thatVersion, resource).live
+  if (liveVersion === undefined) return false
+  return (await liveVersion.isSame()) === true
 }
 
 const timeOf = (changedMs: number | undefined): { readonly changedMs?: number } =>
@@ -313,10 +320,11 @@ export async function planEntries(
   resources: readonly KnownResource[],
   options: PackImportOptions,
 ): Promise<Appended<PlannedEntry> & Pick<VersionPlan, 'closed'>> {
-  const { onStored, onProgress, resolve: outer } = options
-  const own = resolverOf(resources.map(({ resource }) => resource))
-  const resolve: Resolver = (reference) => own(reference) ?? outer?.(reference)
+  const { onStored, onProgress, resolve: resolveOutside } = options
+  const resolveInInput = resolverOf(resources.map(({ resource }) => resource))
+  const resolve: Resolver = (reference) => resolveInInput(reference) ?? resolveOutside?.(reference)
   const plan = await planOnce(chart, scope, resources)
+  // A resource that was checked against a version, and is now kept out, must be checked again.
   if (plan.closed.some(({ resource }) => 'onlyAfter' in resource)) throw new Overtaken()
   const withoutDisplays = await removeDisplays(
     {
@@ -415,13 +423,13 @@ function withFirstTags(
   tagOf: Tagger,
 ): readonly Uint8Array[] {
   if (first === undefined || recordIdIn(name) === undefined) return tags
-  const own = `${resourceType}/${id}`
-  const before = new Set(withoutCurrentMark(tagsOf(first)).map(toHex))
-  const names = [own, ...(otherNames?.[own] ?? [])]
-  if (names.some((each) => before.has(toHex(tagOf(instanceOf(each)))))) return tags
+  const ownName = `${resourceType}/${id}`
+  const firstVersionTags = new Set(withoutCurrentMark(tagsOf(first)).map(toHex))
+  const names = [ownName, ...(otherNames?.[ownName] ?? [])]
+  if (names.some((each) => firstVersionTags.has(toHex(tagOf(instanceOf(each)))))) return tags
   // The tag of the summary's rule held for the first version only, so it is not carried on.
-  before.delete(toHex(tagOf(SUMMARY_RULE)))
-  return [...new Set([...tags.map(toHex), ...before])].map(fromHex)
+  firstVersionTags.delete(toHex(tagOf(SUMMARY_RULE)))
+  return [...new Set([...tags.map(toHex), ...firstVersionTags])].map(fromHex)
 }
 
 /**
