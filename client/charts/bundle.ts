@@ -99,14 +99,15 @@ export function* bundlePieces(chart: Parameters<typeof chartBundle>[0]): Generat
   // FHIR allows no empty list, so an empty chart has no `entry`.
   if (items.length === 0) return yield utf8Bytes(`${head}\n`)
   yield utf8Bytes(`${head.slice(0, -1)},"entry":[`)
-  const taken = new Set<string>()
+  const usedUrls = new Set<string>()
   for (const [i, { resource, isFhir, name }] of items.entries()) {
-    const fullUrl =
-      candidateFullUrls(resource, name, cited).find((url) => !taken.has(url)) ??
-      deriveFullUrl(resource)
-    taken.add(fullUrl)
+    // No two entries may share a `fullUrl`, so one is derived if all candidates are in use.
+    const unusedUrl = candidateFullUrls(resource, name, cited).find((url) => !usedUrls.has(url))
+    const fullUrl = unusedUrl ?? deriveFullUrl(resource)
+    usedUrls.add(fullUrl)
     const fields = JSON.stringify({ extension: sourceExtensions(resource), fullUrl }).slice(0, -1)
-    yield utf8Bytes(`${i === 0 ? '' : '},'}\n${fields},"resource":`)
+    const endOfPrevious = i === 0 ? '' : '},'
+    yield utf8Bytes(`${endOfPrevious}\n${fields},"resource":`)
     yield* isFhir ? [resource.bytes!] : documentOf(resource.descriptor, resource.bytes!)
   }
   yield utf8Bytes('}\n]}\n')
@@ -152,6 +153,7 @@ function deriveFullUrl({ record, section }: ChartResource): string {
   return hex.replace(/^(.{8})(.{4}).(.{3}).(.{3})(.{12}).*$/, 'urn:uuid:$1-$2-8$3-8$4-$5')
 }
 
+/** Builds the extensions that name an entry's hospital, record and version. */
 function sourceExtensions({ source, record, version }: ChartResource): object[] {
   const identifier = { system: CHART_URLS.member, value: String(source.member) }
   return [

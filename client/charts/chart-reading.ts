@@ -55,10 +55,10 @@ export class ChartReading {
   readonly #missing: MissingRecord[] = []
   /** The chart's institution and its format 1 records are fetched under the first permit. */
   #source: ChartSource | undefined
-  #older: Map<string, OlderRecord> | undefined
-  #fetching: Promise<OlderAndSource> | undefined
+  #olderRecords: Map<string, OlderRecord> | undefined
+  #firstPermitFetch: Promise<OlderAndSource> | undefined
   #mergedInto: Uint8Array | undefined
-  #bytes = 0
+  #bytesRead = 0
   /** Gets the name of each record that the reader may open, by its id in hex. */
   readonly #names: Map<string, string | undefined> | undefined
 
@@ -95,7 +95,7 @@ export class ChartReading {
 
   async *#readAll(part: EntryPart): AsyncGenerator<ChartResource[]> {
     yield* this.#readPacked({ part })
-    const older = [...this.#older!.values()]
+    const older = [...this.#olderRecords!.values()]
     if (older.length > 0)
       yield await this.#readOlder(part === 'body' ? older : descriptorsOf(older))
   }
@@ -105,24 +105,27 @@ export class ChartReading {
    * Descriptors are requested with the action of the bodies, so a consent need not allow `query`.
    */
   async *#readFiltered(part: EntryPart): AsyncGenerator<ChartResource[]> {
-    const passing = (page: readonly ChartResource[]): ChartResource[] =>
+    const keepMatching = (page: readonly ChartResource[]): ChartResource[] =>
       applyFilter(page, { ...this.#input, latest: false })
     const { onReport } = this.#options
-    const found = new Map<string, ChartResource>()
+    const descriptorsById = new Map<string, ChartResource>()
     for await (const page of this.#readAll('descriptor')) {
-      for (const { record } of page) found.delete(toHex(record))
-      for (const each of onReport ? page : passing(page)) found.set(toHex(each.record), each)
+      // A later page replaces what an earlier one said of a record.
+      for (const { record } of page) descriptorsById.delete(toHex(record))
+      // Reports are chosen among all records, so with `onReport` none is dropped yet.
+      const retained = onReport ? page : keepMatching(page)
+      for (const each of retained) descriptorsById.set(toHex(each.record), each)
     }
-    for (const { record } of this.#missing) found.delete(toHex(record))
-    const wanted = applyFilter([...found.values()], this.#input)
+    for (const { record } of this.#missing) descriptorsById.delete(toHex(record))
+    const wanted = applyFilter([...descriptorsById.values()], this.#input)
     if (part === 'descriptor' || wanted.length === 0) return yield wanted
-    const reports = onReport ? reportsFor(wanted, [...found.values()]) : []
+    const reports = onReport ? reportsFor(wanted, [...descriptorsById.values()]) : []
     const asked = [...new Set([...wanted, ...reports])]
     const wantedIds = new Set(wanted.map(({ record }) => toHex(record)))
     /** Hands the supporting reports to `onReport`, and returns the resources that were asked for. */
     const divertReports = (page: readonly ChartResource[]): ChartResource[] => {
       for (const each of page) if (!wantedIds.has(toHex(each.record))) onReport?.(each)
-      return passing(page.filter(({ record }) => wantedIds.has(toHex(record))))
+      return keepMatching(page.filter(({ record }) => wantedIds.has(toHex(record))))
     }
     const records = asked.filter(({ format }) => format === 2).map(({ record }) => record)
     for (let at = 0; at < records.length; at += PAGE_LIMITS.entriesMax) {
@@ -130,10 +133,11 @@ export class ChartReading {
       // A record may have been corrected since its descriptor was read, so it is filtered again.
       for await (const page of this.#readPacked({ part, records: batch })) yield divertReports(page)
     }
-    const older = asked.flatMap(({ record }) => this.#older!.get(toHex(record)) ?? [])
+    const older = asked.flatMap(({ record }) => this.#olderRecords!.get(toHex(record)) ?? [])
     if (older.length > 0) yield divertReports(await this.#readOlder(older))
   }
 
+  /** Returns the format 1 records that open, and adds the others to `#missing`. */
   async #readOlder(records: readonly OlderRecord[]): Promise<ChartResource[]> {
     const { resources, missing } = await readOlderRecords(this.#client, records, {
       input: this.#input,
@@ -145,18 +149,19 @@ export class ChartReading {
     return resources
   }
 
+  /** Yields the packed entries as resources, and ends a page early after `PAGE_BYTES`. */
   async *#readPacked(selection: Selection): AsyncGenerator<ChartResource[]> {
     for await (const entries of this.#entries(selection)) {
       const resources: ChartResource[] = []
-      let bytesBefore = this.#bytes
+      let bytesBefore = this.#bytesRead
       for (const entry of entries) {
-        if (this.#bytes - bytesBefore >= PAGE_BYTES) {
+        if (this.#bytesRead - bytesBefore >= PAGE_BYTES) {
           yield resources.splice(0)
-          bytesBefore = this.#bytes
+          bytesBefore = this.#bytesRead
         }
         // A record that was repacked during the reading is in both lists, so its older copy is
         // dropped.
-        if (this.#older!.size > 0) this.#older!.delete(toHex(entry.record))
+        if (this.#olderRecords!.size > 0) this.#olderRecords!.delete(toHex(entry.record))
         const resource = await this.#loadResource(entry)
         if (resource !== undefined) resources.push(resource)
       }
@@ -164,6 +169,7 @@ export class ChartReading {
     }
   }
 
+  /** Requests and opens the pages, and notes the requests and the surviving account on the way. */
   #entries(selection: Selection): AsyncGenerator<OpenedEntry[]> {
     const {
       subject,
@@ -194,11 +200,11 @@ export class ChartReading {
       },
       onDecided: ({ request, decision }) => {
         this.#requests.push(request)
-        const isFirstPermit = decision.decision === 'permit' && !this.#older
-        this.#fetching = isFirstPermit ? this.#fetchOlderAndSource(request) : undefined
+        const isFirstPermit = decision.decision === 'permit' && !this.#olderRecords
+        this.#firstPermitFetch = isFirstPermit ? this.#fetchOlderAndSource(request) : undefined
         // The fetch runs while the page is being opened. `#open` throws its failure, so it is
         // ignored here.
-        this.#fetching?.catch(() => {})
+        this.#firstPermitFetch?.catch(() => {})
       },
       open: (decided) => this.#open(decided),
     })
@@ -213,23 +219,27 @@ export class ChartReading {
     return { older, source }
   }
 
+  /**
+   * Opens a permitted page, and notes its faults and missing records. With the first page it also
+   * takes over the chart's source and its format 1 records.
+   */
   async #open(decided: ChartDecision): Promise<OpenedEntry[]> {
     const { subject } = this.#input
     const { keyWaitMs, partial = false } = this.#options
     const opening = { ...this.#signed, partial, ...(keyWaitMs !== undefined && { keyWaitMs }) }
     const [{ entries, faults, missing = [] }, fetched] = await Promise.all([
       openChartPage(this.#client, decided, opening),
-      this.#fetching,
+      this.#firstPermitFetch,
     ])
     if (fetched !== undefined) {
       const { older, source } = fetched
-      this.#older = new Map(older.map((each) => [toHex(each.record), each]))
+      this.#olderRecords = new Map(older.map((each) => [toHex(each.record), each]))
       this.#source = source
     }
     for (const fault of faults) this.#faults.set(`${fault.node} ${fault.code}`, fault)
     for (const { record, code } of missing) {
       // Its version in format 1 must not stand in for the newer one.
-      this.#older!.delete(toHex(record))
+      this.#olderRecords!.delete(toHex(record))
       this.#missing.push({ subject, record, format: 2, source: this.#source!, code })
     }
     return entries
@@ -262,10 +272,11 @@ export class ChartReading {
     }
   }
 
+  /** Adds to the bytes read, and throws `CLIENT_CHART_TOO_LARGE` beyond `bytesMax`. */
   #countAgainstLimit(bytes: number): void {
     const { bytesMax = Infinity } = this.#options
-    this.#bytes += bytes
-    if (this.#bytes > bytesMax)
+    this.#bytesRead += bytes
+    if (this.#bytesRead > bytesMax)
       throw clientError('CLIENT_CHART_TOO_LARGE', { details: { bytesMax } })
   }
 }

@@ -47,12 +47,13 @@ export function isDate(text: string): boolean {
 export function applyFilter<T extends Described>(items: readonly T[], filter: ChartFilter): T[] {
   const { codes, since, latest } = filter
   const types = filter.types?.map((type) => type.toLowerCase())
-  const passing = items.filter(
-    ({ descriptor }) =>
-      (types === undefined || types.includes(descriptor.resourceType?.toLowerCase() ?? '')) &&
-      (codes === undefined || matchingCodes(descriptor, filter).length > 0) &&
-      (since === undefined || isSince(descriptor.date, since)),
-  )
+  const passes = ({ descriptor }: T): boolean => {
+    const type = descriptor.resourceType?.toLowerCase() ?? ''
+    if (types !== undefined && !types.includes(type)) return false
+    if (codes !== undefined && matchingCodes(descriptor, filter).length === 0) return false
+    return since === undefined || isSince(descriptor.date, since)
+  }
+  const passing = items.filter(passes)
   return latest === true ? newest(passing, filter) : passing
 }
 
@@ -78,13 +79,15 @@ export function timeOf({ date = '' }: Descriptor): number {
 
 const canonical = (system: string): string => codeSystemUri(system) ?? system
 
+/** Returns the record's codes that the filter asks for, or all if it names none. */
 function matchingCodes({ codes }: Descriptor, filter: ChartFilter): readonly DescriptorCode[] {
   const wanted = filter.codes
   if (wanted === undefined) return codes
-  return codes.filter((own) =>
+  return codes.filter((recordCode) =>
     wanted.some(
       ({ system, code }) =>
-        code === own.code && (system === undefined || canonical(system) === canonical(own.system)),
+        code === recordCode.code &&
+        (system === undefined || canonical(system) === canonical(recordCode.system)),
     ),
   )
 }
@@ -100,7 +103,7 @@ function isSince(date: string | undefined, since: string): boolean {
  * newest for any of them.
  */
 function newest<T extends Described>(items: readonly T[], filter: ChartFilter): T[] {
-  const keyed = items.map((item) => {
+  const withKinds = items.map((item) => {
     const { descriptor } = item
     const codes = matchingCodes(descriptor, filter).map((c) => [canonical(c.system), c.code])
     // Only the title tells uncoded resources apart.
@@ -108,11 +111,11 @@ function newest<T extends Described>(items: readonly T[], filter: ChartFilter): 
     const keys = kinds.map((kind) => JSON.stringify([descriptor.resourceType, ...kind]))
     return { item, keys, time: timeOf(descriptor) }
   })
-  const times = new Map<string, number>()
-  for (const { keys, time } of keyed) {
-    for (const key of keys) times.set(key, Math.max(time, times.get(key) ?? time))
+  const newestTimes = new Map<string, number>()
+  for (const { keys, time } of withKinds) {
+    for (const key of keys) newestTimes.set(key, Math.max(time, newestTimes.get(key) ?? time))
   }
-  return keyed
-    .filter(({ keys, time }) => keys.some((key) => times.get(key) === time))
+  return withKinds
+    .filter(({ keys, time }) => keys.some((key) => newestTimes.get(key) === time))
     .map(({ item }) => item)
 }

@@ -33,7 +33,7 @@ class FollowedLog {
   #rows: ChartRow[] = []
   #revision = 0
   /** The last row in force, as fetched. A ledger that was recovered without it has another. */
-  #last: string | undefined
+  #lastRowInForce: string | undefined
   #queue: Promise<unknown> = Promise.resolve()
   #callers = 0
 
@@ -51,11 +51,12 @@ class FollowedLog {
     // The last known row is fetched again, to check that the node's log still has it.
     const from = this.#revision - 1
     const asksEarly = from >= 0 && this.#callers > 0 && this.#callers < CONCURRENT_FETCHES_MAX
-    const early = asksEarly ? fetch(from) : undefined
+    const earlyFetch = asksEarly ? fetch(from) : undefined
     this.#callers++
-    const turn = Promise.allSettled([this.#queue, early])
+    const turn = Promise.allSettled([this.#queue, earlyFetch])
       .then(async () => {
-        const log = early && this.#appendEarly(from, await early)
+        if (earlyFetch === undefined) return this.#fetchAndAppend(fetch)
+        const log = this.#appendEarly(from, await earlyFetch)
         return log ?? this.#fetchAndAppend(fetch)
       })
       .finally(() => this.#callers--)
@@ -68,18 +69,18 @@ class FollowedLog {
    * appends nothing, if an earlier caller may have seen a newer or a different log.
    */
   #appendEarly(from: number, fetched: FetchedRows): ChartLog | undefined {
-    const known = this.#revision - from
+    const overlap = this.#revision - from
     const hasPendingRows = this.#rows.length > this.#revision
-    if (hasPendingRows || known < 1 || fetched.head.revision < this.#revision) return undefined
-    if (fetched.rows[known - 1] !== this.#last) return undefined
-    return this.#append({ ...fetched, rows: fetched.rows.slice(known) })
+    if (hasPendingRows || overlap < 1 || fetched.head.revision < this.#revision) return undefined
+    if (fetched.rows[overlap - 1] !== this.#lastRowInForce) return undefined
+    return this.#append({ ...fetched, rows: fetched.rows.slice(overlap) })
   }
 
   /** Appends the rows after the last known one. If the node's log has diverged, it starts over. */
   async #fetchAndAppend(fetch: (from: number) => Promise<FetchedRows>): Promise<ChartLog> {
     if (this.#revision > 0) {
       const { head, rows, ...rest } = await fetch(this.#revision - 1)
-      if (head.revision >= this.#revision && rows[0] === this.#last) {
+      if (head.revision >= this.#revision && rows[0] === this.#lastRowInForce) {
         return this.#append({ head, rows: rows.slice(1), ...rest })
       }
       this.#fold = startFold(this.#subject, compactEntry)
@@ -89,6 +90,7 @@ class FollowedLog {
     return this.#append(await fetch(0))
   }
 
+  /** Puts the fetched rows after those in force, updates the fold, and returns the whole log. */
   #append({ head, rows: encoded, ...rest }: FetchedRows): ChartLog {
     const added = encoded.map((row) => compactRow(bytesOf('rows', row)))
     const inForce = head.revision - this.#revision
@@ -96,11 +98,12 @@ class FollowedLog {
     rows.length = this.#revision
     for (const row of added) rows.push(row)
     // If the fold cannot take the new rows, as after an undo, it is built again from all.
-    if (!this.#fold.add(added.slice(0, inForce))) {
+    const wasFolded = this.#fold.add(added.slice(0, inForce))
+    if (!wasFolded) {
       this.#fold = startFold(this.#subject, compactEntry)
       this.#fold.add(rows.slice(0, head.revision))
     }
-    if (inForce > 0) this.#last = encoded[inForce - 1]
+    if (inForce > 0) this.#lastRowInForce = encoded[inForce - 1]
     this.#revision = head.revision
     return { head, rows, chart: this.#fold.chart, ...rest }
   }

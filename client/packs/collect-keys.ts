@@ -55,17 +55,17 @@ export interface Permit {
 export class ShareCollection {
   readonly #permit: Permit
   /** For each pack, the valid shares by their root. */
-  readonly #valid: Map<string, ReleasedShares>[]
+  readonly #validShares: Map<string, ReleasedShares>[]
   readonly #faults = new Map<number, string>()
   /** Holders whose answer is final, valid or not. */
-  readonly #done = new Set<number>()
+  readonly #finalHolders = new Set<number>()
   /** Holders whose answer had no valid signature in this attempt. */
-  readonly #unsigned = new Set<number>()
+  readonly #unsignedHolders = new Set<number>()
   #dealings: readonly Dealing[] = []
 
   constructor(permit: Permit) {
     this.#permit = permit
-    this.#valid = permit.opened.packs.map(() => new Map())
+    this.#validShares = permit.opened.packs.map(() => new Map())
   }
 
   get faults(): ShareFault[] {
@@ -74,26 +74,29 @@ export class ShareCollection {
 
   /** The positions in the permit of the packs that lack shares. */
   get lacking(): number[] {
-    return this.#valid.flatMap(({ size }, i) => (size < this.#needed(i) ? i : []))
+    return this.#validShares.flatMap(({ size }, i) => (size < this.#thresholdOf(i) ? i : []))
   }
 
   /** Whether the holders that have yet to answer could complete a pack that lacks shares. */
   get mayGrow(): boolean {
     return this.lacking.some((i) => {
-      const awaited = this.#dealings[i]?.holders.filter(({ node }) => !this.#done.has(node))
-      return awaited === undefined || this.#valid[i]!.size + awaited.length >= this.#needed(i)
+      const dealing = this.#dealings[i]
+      // Before the dealings are known, any holder may still answer.
+      if (dealing === undefined) return true
+      const awaited = dealing.holders.filter(({ node }) => !this.#finalHolders.has(node))
+      return this.#validShares[i]!.size + awaited.length >= this.#thresholdOf(i)
     })
   }
 
   /** Asks for the shares that are lacking. Throws `CLIENT_SHARES_TOO_FEW`, or what the node throws. */
   async collect(client: Client, signed: SignedOptions): Promise<void> {
     const request = toHex(this.#permit.opened.request)
-    this.#unsigned.clear()
+    this.#unsignedHolders.clear()
     // The node stops at the first answers that seem enough. If one is wrong, it is asked again
     // without the holders that have answered, until a request brings no new answer.
     let answeredBefore: number | undefined
     while (this.lacking.length > 0) {
-      const without = [...new Set([...this.#done, ...this.#unsigned])]
+      const without = [...new Set([...this.#finalHolders, ...this.#unsignedHolders])]
       if (without.length === answeredBefore || without.length > HOLDERS_MAX) break
       answeredBefore = without.length
       await this.#recordResponse(
@@ -101,9 +104,12 @@ export class ShareCollection {
         await client.callSigned('chart_shares', { request, without }, signed),
       )
     }
-    const [first] = this.lacking
-    if (first !== undefined) {
-      const shortfall = { answered: this.#valid[first]!.size, needed: this.#needed(first) }
+    const [firstLacking] = this.lacking
+    if (firstLacking !== undefined) {
+      const shortfall = {
+        answered: this.#validShares[firstLacking]!.size,
+        needed: this.#thresholdOf(firstLacking),
+      }
       throw clientError('CLIENT_SHARES_TOO_FEW', {
         retryable: true,
         details: { request, ...shortfall, faults: this.faults },
@@ -114,10 +120,10 @@ export class ShareCollection {
   /** The keys of each pack, or undefined where shares are lacking. */
   keys(): Promise<(Uint8Array[] | undefined)[]> {
     return Promise.all(
-      this.#valid.map(async (shares, i) =>
-        shares.size < this.#needed(i)
+      this.#validShares.map(async (shares, i) =>
+        shares.size < this.#thresholdOf(i)
           ? undefined
-          : combineKeys([...shares.values()].slice(0, this.#needed(i))),
+          : combineKeys([...shares.values()].slice(0, this.#thresholdOf(i))),
       ),
     )
   }
@@ -126,7 +132,7 @@ export class ShareCollection {
    * How many shares give a pack's keys. It is 1 until the dealings are known, so that all packs
    * lack some.
    */
-  #needed(pack: number): number {
+  #thresholdOf(pack: number): number {
     return this.#dealings[pack]?.threshold ?? 1
   }
 
@@ -137,14 +143,13 @@ export class ShareCollection {
   ): Promise<void> {
     const { packs } = this.#permit.opened
     const reported = dealings.map((hex) => decode(dealingSchema, bytesOf('dealings', hex)))
-    if (
-      reported.length !== packs.length ||
-      !reported.every((each, i) => equalBytes(dealingHash(each), packs[i]!.dealing))
-    ) {
-      throw invalidResponse('dealings', 'must be those of the decision')
-    }
+    const matchesPermit =
+      reported.length === packs.length &&
+      reported.every((each, i) => equalBytes(dealingHash(each), packs[i]!.dealing))
+    if (!matchesPermit) throw invalidResponse('dealings', 'must be those of the decision')
     this.#dealings = reported
-    for (const { node, code } of refusals) if (!this.#done.has(node)) this.#faults.set(node, code)
+    for (const { node, code } of refusals)
+      if (!this.#finalHolders.has(node)) this.#faults.set(node, code)
     await Promise.all(
       answers.map((hex) =>
         this.#recordAnswer(client, decode(shareAnswer, bytesOf('answers', hex))),
@@ -155,7 +160,7 @@ export class ShareCollection {
   /** Verifies one holder's answer, and keeps its valid shares or records its fault. */
   async #recordAnswer({ chain }: Client, { node, sealed, signature }: ShareAnswer): Promise<void> {
     const { opened, part, readerKeys } = this.#permit
-    const place = {
+    const releaseContext = {
       chain: chain.id,
       request: opened.request,
       readerKey: readerKeys.publicKey,
@@ -165,17 +170,17 @@ export class ShareCollection {
       .flatMap(({ set }) => set.voters)
       .findLast((each) => each.node === node)
     // Without the holder's signature, a fault may be that of the node that passed the answer on.
-    if (
-      voter === undefined ||
-      !verify(voter.attestationKey, shareAnswerBytes(place, sealed), signature)
-    ) {
+    const isSigned =
+      voter !== undefined &&
+      verify(voter.attestationKey, shareAnswerBytes(releaseContext, sealed), signature)
+    if (!isSigned) {
       this.#faults.set(node, 'SHARE_UNSIGNED')
-      this.#unsigned.add(node)
+      this.#unsignedHolders.add(node)
       return
     }
-    this.#done.add(node)
+    this.#finalHolders.add(node)
     this.#faults.delete(node)
-    const released = await openRelease(readerKeys.secretKey, place, sealed).catch(
+    const released = await openRelease(readerKeys.secretKey, releaseContext, sealed).catch(
       (error: unknown) => {
         if (errorCode(error) === undefined) throw error
         this.#faults.set(node, 'SHARE_WRONG')
@@ -189,7 +194,7 @@ export class ShareCollection {
       if (shares === undefined || shares === null) {
         if (root !== undefined && !this.#faults.has(node)) this.#faults.set(node, 'SHARE_MISSING')
       } else if (areSharesValid(pack, dealing, node, part, shares))
-        this.#valid[i]!.set(toHex(root!), shares)
+        this.#validShares[i]!.set(toHex(root!), shares)
       else this.#faults.set(node, 'SHARE_WRONG')
     })
   }

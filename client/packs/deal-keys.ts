@@ -41,6 +41,8 @@ import { atOwnNode } from './own-node.ts'
 
 /** Holders in one request. Their sealed shares must fit in a request body of 1 MiB. */
 const HOLDERS_PER_REQUEST = 12
+const SEALING_KEY_BYTES = 32
+const SIGNATURE_BYTES = 64
 
 /** The keys of a pack's entries, by ascending slot. */
 export interface PackKeys {
@@ -75,10 +77,10 @@ export interface Holders {
 /** Whether a node's answer names other voters, or another planned change, than `holders` are for. */
 export function areHoldersOutdated(
   { voters, planned }: Holders,
-  told: { readonly voters: readonly number[]; readonly plan?: string },
+  nodeAnswer: { readonly voters: readonly number[]; readonly plan?: string },
 ): boolean {
   const present = planned?.presentVoters ?? voters.map(({ node }) => node)
-  return String(told.voters) !== String(present) || told.plan !== planned?.proposal
+  return String(nodeAnswer.voters) !== String(present) || nodeAnswer.plan !== planned?.proposal
 }
 
 /**
@@ -87,19 +89,18 @@ export function areHoldersOutdated(
  * holder. Throws `CLIENT_HOLDERS_TOO_FEW`.
  */
 export async function findHolders(client: Client, signed: SignedOptions = {}): Promise<Holders> {
-  const told = await atOwnNode(client, (node) => node.callSigned('chart_holders', {}, signed))
-  let holders = verifiedHolders(client, told)
+  const nodeAnswer = await atOwnNode(client, (node) => node.callSigned('chart_holders', {}, signed))
+  let holders = verifiedHolders(client, nodeAnswer)
   // A key that does not verify, or another number of voters, may mean a change of members.
-  if (
-    holders.nodes.length < told.items.length ||
-    client.chain.members.voters.length !== told.voters
-  ) {
+  const hasUnverifiedKey = holders.nodes.length < nodeAnswer.items.length
+  const hasOtherVoterCount = client.chain.members.voters.length !== nodeAnswer.voters
+  if (hasUnverifiedKey || hasOtherVoterCount) {
     await followMembers(client, signed)
-    holders = verifiedHolders(client, told)
+    holders = verifiedHolders(client, nodeAnswer)
   }
-  if (told.plan !== undefined) holders = await underPlan(client, holders, signed)
+  if (nodeAnswer.plan !== undefined) holders = await underPlan(client, holders, signed)
   if (holders.nodes.length < holders.threshold)
-    throw tooFew(holders.nodes.length, holders.threshold, told.refusals)
+    throw tooFew(holders.nodes.length, holders.threshold, nodeAnswer.refusals)
   return holders
 }
 
@@ -134,13 +135,14 @@ export function withIncoming<Part extends Voter>(
   return [...dealt, copy].sort((a, b) => a.node - b.node)
 }
 
+/** Returns the voters, and as `nodes` those whose sealing key bears their signature. */
 function verifiedHolders({ chain }: Client, { items }: RpcShareHolders): Holders {
   const { voters } = chain.members
   const nodes = voters.flatMap(({ node, attestationKey }) => {
     const item = items.find((each) => each.node === node)
     if (item === undefined) return []
-    const key = bytesOf('key', item.key, 32)
-    const signature = bytesOf('signature', item.signature, 64)
+    const key = bytesOf('key', item.key, SEALING_KEY_BYTES)
+    const signature = bytesOf('signature', item.signature, SIGNATURE_BYTES)
     return verify(attestationKey, holderKeyBytes(chain.id, node, key), signature)
       ? [{ node, key, attestationKey }]
       : []
@@ -181,7 +183,7 @@ export function checkReceipts(
     const receipt = answer.receipts.find((each) => each.node === node)
     if (receipt === undefined) continue
     const { root } = rootsOf(set)
-    const signature = bytesOf('signature', receipt.signature, 64)
+    const signature = bytesOf('signature', receipt.signature, SIGNATURE_BYTES)
     if (verify(attestationKey, shareReceiptBytes(chain.id, set.pack, set, root), signature))
       signers.push({ node, root, signature })
     else refusals.push({ node, code: 'RECEIPT_INVALID' })
@@ -194,10 +196,10 @@ export async function dealKeys(
   client: Client,
   keys: PackKeys,
   number: number,
-  to: Holders,
+  holders: Holders,
   signed: SignedOptions = {},
 ): Promise<SignedDealing> {
-  const { dealt, deliveries } = await sealShares(client, keys, number, to)
+  const { dealt, deliveries } = await sealShares(client, keys, number, holders)
   const answers: RpcShareReceipts[] = []
   for (let first = 0; first < deliveries.length; first += HOLDERS_PER_REQUEST) {
     const batch = deliveries.slice(first, first + HOLDERS_PER_REQUEST)
@@ -209,7 +211,7 @@ export async function dealKeys(
     receipts: answers.flatMap((each) => each.receipts),
     refusals: answers.flatMap((each) => each.refusals),
   })
-  if (signers.length < to.threshold) throw tooFew(signers.length, to.threshold, refusals)
+  if (signers.length < holders.threshold) throw tooFew(signers.length, holders.threshold, refusals)
   const send: SendBox = async (offer) => (await sendBoxes(client, [offer], signed))[0]
   return completeDealing(client, { dealt, signers }, send, signed)
 }
@@ -255,15 +257,17 @@ export async function completeDealing(
     if (signer !== undefined) return [signer]
     if (!canTakeBox(voter)) return []
     const box = await sealBox(client.chain.id, voter, set, client.random)
-    const kept = await send(toBase64(encode(boxOffer, { pack, dealing, box })))
-    if (kept === undefined) return []
+    const boxAnswer = await send(toBase64(encode(boxOffer, { pack, dealing, box })))
+    if (boxAnswer === undefined) return []
     // An absent voter has signed no receipt, so its signature is all zeros.
-    if (kept.keepers.length >= threshold)
-      return [{ node: voter.node, root: rootsOf(set).root, signature: new Uint8Array(64) }]
+    if (boxAnswer.keepers.length >= threshold)
+      return [
+        { node: voter.node, root: rootsOf(set).root, signature: new Uint8Array(SIGNATURE_BYTES) },
+      ]
     // The voter may have been replaced, or have a new key. So the member set is refreshed for
     // the next attempt.
     await followMembers(client, signed)
-    throw tooFew(kept.keepers.length, threshold, kept.refusals)
+    throw tooFew(boxAnswer.keepers.length, threshold, boxAnswer.refusals)
   })
   return { number, threshold, holders: (await Promise.all(completing)).flat() }
 }

@@ -81,6 +81,7 @@ function buildRequest(
     if (input[path]?.length === 0) throw invalidCall(path, 'must not be empty')
   }
   const salt = client.random.bytes(32)
+  // A cursor with an empty pack id is the start of a volume.
   const selection = {
     classes: [...(input.classes ?? [])],
     keys: (input.records ?? []).map(firstHalf),
@@ -119,30 +120,38 @@ export async function decideChart(
   const { volume, failure } = after
     ? { volume: after.volume }
     : await firstVolume(client, args, signed, onAccounts)
-  const final = { ...options, until: 'final' } as const
+  const untilFinal = { ...options, until: 'final' } as const
   const sending = volume
     ? sendAndWait(
         client,
         { contract: 'access', call: 'requestVolume', args: { request: args, volume } },
-        final,
+        untilFinal,
       )
-    : sendAndWait(client, { contract: 'access', call: 'requestChart', args }, final)
-  const receipt = await sending.catch((error: unknown) =>
-    explainMissingVote(resultOf(error) === 'CHART_IN_VOLUMES' ? (failure ?? error) : error),
-  )
+    : sendAndWait(client, { contract: 'access', call: 'requestChart', args }, untilFinal)
+  const receipt = await sending.catch((error: unknown) => {
+    // If the chart needed a volume, the real cause is why no node could name one.
+    const lackedVolume = resultOf(error) === 'CHART_IN_VOLUMES' && failure !== undefined
+    return explainMissingVote(lackedVolume ? failure : error)
+  })
   const decision = decisionOf(receipt)
   const opened = openedOf(receipt)
   if (opened === undefined || !equalBytes(decision.request, receipt.id)) {
     throw clientError('CLIENT_PROOF_MISMATCH', { details: { asked: toHex(receipt.id) } })
   }
-  const last = opened.more ? opened.packs.at(-1) : undefined
+  const lastPackOfPage = opened.more ? opened.packs.at(-1) : undefined
   const deposit = (): Promise<void> =>
     depositDetails(client, decision, receipt, salt, input, options)
   // The next page goes on after this page's last entry, or else starts the next volume.
+  const hasReadVolume =
+    volume !== undefined && volume !== NO_VOLUME && decision.decision === 'permit'
   let next: ChartCursor | null = null
-  if (last !== undefined)
-    next = { pack: last.pack, slot: last.slots.at(-1)!, ...(volume && { volume }) }
-  else if (volume !== undefined && volume !== NO_VOLUME && decision.decision === 'permit') {
+  if (lastPackOfPage !== undefined)
+    next = {
+      pack: lastPackOfPage.pack,
+      slot: lastPackOfPage.slots.at(-1)!,
+      ...(volume && { volume }),
+    }
+  else if (hasReadVolume) {
     const previous = { volume, decidedAt: receipt.height }
     next = await afterVolume(client, args, previous, signed).catch(async (error: unknown) => {
       await deposit()

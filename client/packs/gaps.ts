@@ -48,10 +48,27 @@ interface Collection {
 /** An entry of the permit as a node lists it. `accepted` means that its loss was accepted. */
 type ListedEntry = Readonly<{ record: string; version: number; accepted: boolean }>
 
+/** The entries of each pack of the permit. Undefined if the node cannot tell. */
+type ListedPacks = readonly (readonly ListedEntry[])[] | undefined
+
+/** Whether the loss of every entry of the pack at this position is known to be accepted. */
+function isGivenUp(listedPacks: ListedPacks, at: number): boolean {
+  if (listedPacks === undefined) return false
+  return listedPacks[at]!.every(({ accepted }) => accepted)
+}
+
+/**
+ * Picks the error to report: a refusal, which names the cause, then a pack's fault, then the first.
+ */
+function mostTellingError(errors: readonly unknown[]): unknown {
+  const refusal = errors.find((each) => errorCode(each) === 'RELEASE_REFUSED')
+  return refusal ?? errors.find(isPackFault) ?? errors[0]
+}
+
 /** Retries the packs of one permit, and keeps track of those that did not open. */
 export class Gaps {
   readonly #client: Client
-  readonly #opened: OpenedEvent
+  readonly #permit: OpenedEvent
   readonly #waitMs: number | undefined
   readonly #isPartial: boolean
   readonly #signed: SignedOptions
@@ -61,7 +78,7 @@ export class Gaps {
   constructor(client: Client, opened: OpenedEvent, options: OpenOptions) {
     const { keyWaitMs, partial = false, ...signed } = options
     this.#client = client
-    this.#opened = opened
+    this.#permit = opened
     this.#waitMs = keyWaitMs
     this.#isPartial = partial
     this.#signed = signed
@@ -75,13 +92,13 @@ export class Gaps {
 
   /**
    * Fills a collection as far as it can. A node may be faulty, so each gets a turn. The rounds go on
-   * until the time is up, or until another cannot help.
+   * until the time is up, or until another cannot help. The packs that still lack are then noted.
    */
   async fill(collection: Collection): Promise<void> {
     const client = this.#client
     const nodes = client.transport.nodes()
     const startMs = client.nowMs()
-    const isLate = (error: unknown): boolean => {
+    const isTimeUp = (error: unknown): boolean => {
       const isGap = this.#isPartial && isPackFault(error)
       const waitMs = this.#waitMs ?? OPEN_DEFAULTS[isGap ? 'gapWaitMs' : 'waitMs']
       return client.nowMs() >= startMs + waitMs
@@ -97,17 +114,14 @@ export class Gaps {
           errors.push(error)
           // A frozen holder delays every node's answer. So once the time is up, a reader that can
           // do without some packs stops after the second node.
-          if (this.#isPartial && turn > 0 && isPackFault(error) && isLate(error)) break
+          if (this.#isPartial && turn > 0 && isPackFault(error) && isTimeUp(error)) break
         }
       }
-      // A refusal is preferred as the error, because it names the cause.
-      const error =
-        errors.find((each) => errorCode(each) === 'RELEASE_REFUSED') ??
-        errors.find(isPackFault) ??
-        errors[0]
-      const mayHelp = errors.some(isRetryable) && collection.mayGrow && !isLate(error)
-      if (!mayHelp || (isPackFault(error) && (await this.#areLost(collection.lacking))))
-        return this.add(collection.lacking, error)
+      const error = mostTellingError(errors)
+      const mayHelp = errors.some(isRetryable) && collection.mayGrow && !isTimeUp(error)
+      if (!mayHelp) return this.add(collection.lacking, error)
+      const isLossAccepted = isPackFault(error) && (await this.#areLost(collection.lacking))
+      if (isLossAccepted) return this.add(collection.lacking, error)
       await sleep(OPEN_DEFAULTS.pauseMs, this.#signed.signal)
     }
   }
@@ -116,16 +130,16 @@ export class Gaps {
   async missing(): Promise<MissingEntry[]> {
     const failed = [...this.#errors]
     if (failed.length === 0) return []
-    const named = await this.#fetchEntries()
-    if (named === undefined || !this.#isPartial) {
+    const listedPacks = await this.#fetchEntries()
+    if (listedPacks === undefined || !this.#isPartial) {
       // An outage is reported before an accepted loss, since trying again may cure it.
       for (const [at, error] of failed) {
-        if (!named?.[at]!.every(({ accepted }) => accepted)) throw error
+        if (!isGivenUp(listedPacks, at)) throw error
       }
       throw clientError(RECORD_LOST)
     }
     return failed.flatMap(([at, { code }]) =>
-      named[at]!.map(({ record, version, accepted }) => ({
+      listedPacks[at]!.map(({ record, version, accepted }) => ({
         record: bytesOf('record', record, 32),
         version,
         code: accepted ? RECORD_LOST : code,
@@ -135,15 +149,15 @@ export class Gaps {
 
   /** The error to throw for a large file of the permit, whose download failed with `cause`. */
   async explain({ record, version }: Omit<MissingEntry, 'code'>, cause: unknown): Promise<unknown> {
-    const named = isPackFault(cause) ? await this.#fetchEntries() : undefined
+    const listedPacks = isPackFault(cause) ? await this.#fetchEntries() : undefined
     const id = toHex(record)
-    const entry = named?.flat().find((each) => each.record === id && each.version === version)
+    const entry = listedPacks?.flat().find((each) => each.record === id && each.version === version)
     return entry?.accepted ? clientError(RECORD_LOST, { cause }) : cause
   }
 
   async #areLost(packs: readonly number[]): Promise<boolean> {
-    const named = await this.#fetchEntries()
-    return packs.every((at) => named?.[at]!.every(({ accepted }) => accepted))
+    const listedPacks = await this.#fetchEntries()
+    return packs.every((at) => isGivenUp(listedPacks, at))
   }
 
   /**
@@ -151,11 +165,11 @@ export class Gaps {
    * tell: it runs an earlier release, or the permit has ended. The reading then fails with its
    * first error, so a revocation never passes for damage.
    */
-  async #fetchEntries(): Promise<readonly (readonly ListedEntry[])[] | undefined> {
-    const params = { request: toHex(this.#opened.request) }
+  async #fetchEntries(): Promise<ListedPacks> {
+    const params = { request: toHex(this.#permit.request) }
     try {
       const { packs } = await this.#client.callSigned('chart_gaps', params, this.#signed)
-      const fits = this.#opened.packs.every(({ slots }, at) => packs[at]?.length === slots.length)
+      const fits = this.#permit.packs.every(({ slots }, at) => packs[at]?.length === slots.length)
       return fits ? packs : undefined
     } catch (error) {
       if (this.#signed.signal?.aborted === true || !(error instanceof SteleError)) throw error

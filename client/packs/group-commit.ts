@@ -67,6 +67,13 @@ const ROUND_FAILED = ['CLIENT_TX_FAILED', 'TX_COST_TOO_HIGH', 'TX_PROOF_INVALID'
 /** How long a staged round waits for the first item's keys to be kept, and then for the others. */
 const KEYS_WAIT_MS = { first: 10_000, others: 1_000 } as const
 
+/** The dealings of a pack are numbered from 1. */
+const FIRST_DEALING = 1
+const SIGNATURE_BYTES = 64
+
+const hasCodeIn = (codes: readonly string[], error: unknown): boolean =>
+  codes.includes(errorCode(error) ?? '')
+
 export interface Registration extends RoundOffer {
   /** Resolves once the key store has the keys. */
   readonly kept: Promise<void>
@@ -97,16 +104,16 @@ export function groupOf(
 ): GroupCommit {
   // A call's own timeout or retries must not apply to others.
   if (Object.keys(limits).length > 0) return new GroupCommit(client, { account, ...limits })
-  const byAccount = groups.get(client) ?? new WeakMap<Account, GroupCommit>()
-  const group = byAccount.get(account) ?? new GroupCommit(client, { account })
-  groups.set(client, byAccount.set(account, group))
-  return group
+  if (!groups.has(client)) groups.set(client, new WeakMap())
+  const byAccount = groups.get(client)!
+  if (!byAccount.has(account)) byAccount.set(account, new GroupCommit(client, { account }))
+  return byAccount.get(account)!
 }
 
 export class GroupCommit {
   readonly #client: Client
   readonly #signed: SignedOptions
-  readonly #finding = new Rounds<null, Holders>(LIMITS, async (callers, signal) => {
+  readonly #holderLookups = new Rounds<null, Holders>(LIMITS, async (callers, signal) => {
     const holders = this.#holders ?? (await this.#findHolders(signal))
     return callers.map(() => holders)
   })
@@ -118,7 +125,7 @@ export class GroupCommit {
     { ...LIMITS, gatherMs: GATHER_MS },
     (offers, signal) => this.#stageAll(offers, signal),
   )
-  readonly #keeping = new Rounds<string, RpcKeptBox | undefined>(LIMITS, (offers, signal) =>
+  readonly #boxDeliveries = new Rounds<string, RpcKeptBox | undefined>(LIMITS, (offers, signal) =>
     sendBoxes(this.#client, offers, { ...this.#signed, signal }),
   )
   readonly #committing = new Rounds<Transaction, number | undefined>(
@@ -128,7 +135,7 @@ export class GroupCommit {
   /** Kept only while every voter is among them. */
   #holders: Holders | undefined
   /** Until this time, the node is taken not to know `chart_stage` and `chart_commit`. */
-  #oldUntilMs = 0
+  #nodeOldUntilMs = 0
   /** Until this time, the node or the network is taken not to have protocol 4. */
   #noRoundsUntilMs = 0
 
@@ -142,7 +149,7 @@ export class GroupCommit {
    * `findHolders` does.
    */
   async holders(signal?: AbortSignal): Promise<Holders> {
-    return this.#holders ?? this.#finding.join(null, 0, signal)
+    return this.#holders ?? this.#holderLookups.join(null, 0, signal)
   }
 
   /** Makes the next call of `holders` ask the node. */
@@ -173,11 +180,12 @@ export class GroupCommit {
       return attempts === 1 ? position.sent : commitRound(this.#client, position.round, signed)
     }
     const outcome = await attempt(awaitOrResend).catch((error: unknown) => {
-      if (!ROUND_FAILED.includes(errorCode(error) ?? '')) throw error
+      if (!hasCodeIn(ROUND_FAILED, error)) throw error
       this.#holders = undefined
     })
-    const result = outcome?.results[position.at]
-    if (outcome === undefined || result === 'ALONE') return undefined
+    if (outcome === undefined) return undefined
+    const result = outcome.results[position.at]
+    if (result === 'ALONE') return undefined
     const { id, key } = position.round.transaction
     if (result === 'OK') return { transaction: id, height: outcome.height }
     throw clientError('CLIENT_TX_FAILED', { details: { id: key, result, height: outcome.height } })
@@ -193,7 +201,7 @@ export class GroupCommit {
     blob: Uint8Array | undefined,
     signal?: AbortSignal,
   ): Promise<Partial<Pick<RegisterPackArgs, 'dealing' | 'receipts'>>> {
-    const { dealt, deliveries } = await sealShares(this.#client, keys, 1, holders)
+    const { dealt, deliveries } = await sealShares(this.#client, keys, FIRST_DEALING, holders)
     const shares = deliveries.map(({ node, sealed }) => ({ node, sealed: toBase64(sealed) }))
     const offer = {
       subject: toHex(keys.subject),
@@ -217,33 +225,34 @@ export class GroupCommit {
     if (isOutdated || signers.length < holders.voters.length) this.#holders = undefined
     const receipts = staged.copies.map(({ node, signature }) => ({
       node,
-      signature: bytesOf('copies.signature', signature, 64),
+      signature: bytesOf('copies.signature', signature, SIGNATURE_BYTES),
     }))
     const stored = receipts.length > 0 ? { receipts } : {}
     if (isOutdated || signers.length < holders.threshold) return stored
-    const send = (box: string) => this.#keeping.join(box, box.length, signal)
+    const send = (box: string) => this.#boxDeliveries.join(box, box.length, signal)
     const signed = { ...this.#signed, ...(signal && { signal }) }
     try {
       const dealing = await completeDealing(this.#client, { dealt, signers }, send, signed)
       return { ...stored, dealing }
     } catch (error) {
-      if (!GOES_ON_ALONE.includes(errorCode(error) ?? '')) throw error
+      if (!hasCodeIn(GOES_ON_ALONE, error)) throw error
       return stored
     }
   }
 
   /** Commits a transaction, in one request with others if possible, and returns its block height. */
   async commit(transaction: Transaction, signal?: AbortSignal): Promise<number> {
-    const height = this.#isNodeOld
-      ? undefined
-      : await this.#committing.join(transaction, 2 * transaction.bytes.length, signal)
+    if (this.#isNodeOld) return commitTransaction(this.#client, transaction, signal)
+    const hexLength = 2 * transaction.bytes.length
+    const height = await this.#committing.join(transaction, hexLength, signal)
     return height ?? commitTransaction(this.#client, transaction, signal)
   }
 
   get #isNodeOld(): boolean {
-    return this.#client.nowMs() < this.#oldUntilMs
+    return this.#client.nowMs() < this.#nodeOldUntilMs
   }
 
+  /** Asks the node for the holders, and caches them if every voter is among them. */
   async #findHolders(signal: AbortSignal): Promise<Holders> {
     const holders = await findHolders(this.#client, { ...this.#signed, signal })
     if (holders.nodes.length === holders.voters.length) this.#holders = holders
@@ -264,9 +273,11 @@ export class GroupCommit {
       const { args, refused } = await this.#stageRound(items, signal)
       // A staged round goes on with the items whose keys are kept, and a failed one with those that
       // were not at fault.
-      const left = args ? await withKeysKept(items) : items.filter((_, i) => !refused.includes(i))
-      if (left.length < items.length) {
-        items = left
+      const remaining = args
+        ? await withKeysKept(items)
+        : items.filter((_, i) => !refused.includes(i))
+      if (remaining.length < items.length) {
+        items = remaining
         continue
       }
       if (args === undefined) break
@@ -275,15 +286,19 @@ export class GroupCommit {
       const round = { args, transaction: buildTransaction(call, client) }
       const sent = commitRound(client, round, { ...this.#signed, signal })
       await Promise.allSettled([sent])
-      const positions = all.map((each) => left.indexOf(each))
+      const positions = all.map((each) => remaining.indexOf(each))
       return positions.map((at) => (at < 0 ? undefined : { round, at, sent }))
     }
     return []
   }
 
+  /**
+   * Stages one round. The result has no `args` if it failed. If a voter did not sign and no item
+   * was at fault, the cached holders are dropped.
+   */
   async #stageRound(offers: readonly RoundOffer[], signal: AbortSignal): Promise<StagedRound> {
     const holders = await this.holders(signal)
-    const sendBox = (box: string) => this.#keeping.join(box, box.length, signal)
+    const sendBox = (box: string) => this.#boxDeliveries.join(box, box.length, signal)
     try {
       const signed = { ...this.#signed, signal }
       const staged = await stageRound(this.#client, offers, { holders, sendBox }, signed)
@@ -292,12 +307,13 @@ export class GroupCommit {
       return staged
     } catch (error) {
       if (isBeforeHandoff(error)) this.#noRoundsUntilMs = this.#client.nowMs() + OLD_NODE_MS
-      else if (GOES_ON_ALONE.includes(errorCode(error) ?? '')) this.#holders = undefined
+      else if (hasCodeIn(GOES_ON_ALONE, error)) this.#holders = undefined
       else throw error
       return { refused: [] }
     }
   }
 
+  /** Stages the packs in one request. An empty result sends each on alone, as at an old node. */
   async #stageAll(packs: readonly Offer[], signal: AbortSignal): Promise<Staged[]> {
     const options = { timeoutMs: GROUP_LIMITS.stageMsMax, ...this.#signed, signal }
     try {
@@ -307,12 +323,13 @@ export class GroupCommit {
       return items.map((item) => ({ ...item, ...holders }))
     } catch (error) {
       const code = errorCode(error)
-      if (code === 'RPC_METHOD_UNKNOWN') this.#oldUntilMs = this.#client.nowMs() + OLD_NODE_MS
+      if (code === 'RPC_METHOD_UNKNOWN') this.#nodeOldUntilMs = this.#client.nowMs() + OLD_NODE_MS
       else if (code !== 'RPC_BODY_TOO_LARGE' && code !== 'RPC_PARAMS_INVALID') throw error
       return []
     }
   }
 
+  /** Commits the transactions in one request. One without a height must be sent again alone. */
   async #commitAll(
     all: readonly Transaction[],
     signal: AbortSignal,
@@ -349,5 +366,8 @@ async function settledWithin(ms: number, all: readonly Promise<unknown>[]): Prom
   clearTimeout(timer)
 }
 
-const committedHeight = (told: RpcTxStatus | null): number | undefined =>
-  told?.status === 'committed' || told?.status === 'final' ? (told.height ?? undefined) : undefined
+/** Returns the block height of a transaction that is committed, and otherwise undefined. */
+function committedHeight(txStatus: RpcTxStatus | null): number | undefined {
+  if (txStatus?.status !== 'committed' && txStatus?.status !== 'final') return undefined
+  return txStatus.height ?? undefined
+}

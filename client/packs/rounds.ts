@@ -40,14 +40,14 @@ export class Rounds<T, R> {
   readonly #send: Send<T, R>
   readonly #queue = new Set<Ticket<T, R>>()
   #queuedBytes = 0
-  #running = 0
+  #runningRounds = 0
   /** The round for which the queue waits. */
-  #awaited: object | undefined
+  #blockingRound: object | undefined
   /**
    * Once that round has ended, the number of items that the queue gathers. Infinity while it
    * gathers none.
    */
-  #expected = Infinity
+  #gatherTarget = Infinity
 
   constructor(limits: RoundLimits, send: Send<T, R>) {
     this.#limits = limits
@@ -82,28 +82,35 @@ export class Rounds<T, R> {
   #dequeue(ticket: Ticket<T, R>): void {
     if (this.#queue.delete(ticket)) this.#queuedBytes -= ticket.bytes
     // Gathering ends when the queue is empty, so that the next item does not wait alone.
-    if (this.#queue.size > 0 || this.#expected === Infinity) return
-    this.#awaited = undefined
-    this.#expected = Infinity
+    if (this.#queue.size > 0 || this.#gatherTarget === Infinity) return
+    this.#blockingRound = undefined
+    this.#gatherTarget = Infinity
   }
 
   /** Starts as many rounds as the limits allow. */
   #advance(): void {
     const { itemsMax, bytesMax, runningMax } = this.#limits
-    while (this.#queue.size > 0 && this.#running < runningMax) {
+    while (this.#queue.size > 0 && this.#runningRounds < runningMax) {
       const isFull =
-        this.#queue.size >= Math.min(itemsMax, this.#expected) || this.#queuedBytes >= bytesMax
-      if (this.#awaited !== undefined && !isFull) return
-      const round: Ticket<T, R>[] = []
-      let bytes = 0
-      for (const ticket of this.#queue) {
-        bytes += ticket.bytes
-        if (round.length === itemsMax || (round.length > 0 && bytes > bytesMax)) break
-        round.push(ticket)
-        this.#dequeue(ticket)
-      }
-      void this.#run(round)
+        this.#queue.size >= Math.min(itemsMax, this.#gatherTarget) || this.#queuedBytes >= bytesMax
+      if (this.#blockingRound !== undefined && !isFull) return
+      void this.#run(this.#takeRound())
     }
+  }
+
+  /** Takes as many items out of the queue as fit in one round, and at least one. */
+  #takeRound(): Ticket<T, R>[] {
+    const { itemsMax, bytesMax } = this.#limits
+    const round: Ticket<T, R>[] = []
+    let bytes = 0
+    for (const ticket of this.#queue) {
+      bytes += ticket.bytes
+      const isTooLarge = round.length > 0 && bytes > bytesMax
+      if (round.length === itemsMax || isTooLarge) break
+      round.push(ticket)
+      this.#dequeue(ticket)
+    }
+    return round
   }
 
   /**
@@ -111,22 +118,22 @@ export class Rounds<T, R> {
    */
   async #run(round: readonly Ticket<T, R>[]): Promise<void> {
     const abandoned = new AbortController()
-    let callers = round.length
+    let callersWaiting = round.length
     const leave = (): void => {
-      callers--
-      if (callers === 0) abandoned.abort()
+      callersWaiting--
+      if (callersWaiting === 0) abandoned.abort()
     }
     for (const ticket of round) ticket.leave = leave
     const unblockQueue = (): void => {
-      if (this.#awaited === round) this.#awaited = undefined
+      if (this.#blockingRound === round) this.#blockingRound = undefined
       this.#advance()
     }
     const { patienceMs, gatherMs = 0 } = this.#limits
     const timer = setTimeout(unblockQueue, patienceMs)
     const startMs = performance.now()
-    this.#awaited = round
-    this.#expected = Infinity
-    this.#running++
+    this.#blockingRound = round
+    this.#gatherTarget = Infinity
+    this.#runningRounds++
     try {
       const results = await this.#send(
         round.map(({ item }) => item),
@@ -137,12 +144,12 @@ export class Rounds<T, R> {
       for (const { reject } of round) reject(error)
     } finally {
       clearTimeout(timer)
-      this.#running--
+      this.#runningRounds--
       const isUnderLoad = round.length > 1 && this.#queue.size > 0
-      if (gatherMs > 0 && this.#awaited === round && isUnderLoad) {
+      if (gatherMs > 0 && this.#blockingRound === round && isUnderLoad) {
         // The last caller is not awaited. It queues behind the next round, which shows that the
         // load goes on. Otherwise the first caller to come back would look lone, and leave alone.
-        this.#expected = this.#queue.size + round.length - 1
+        this.#gatherTarget = this.#queue.size + round.length - 1
         setTimeout(unblockQueue, Math.min(gatherMs, 2 * (performance.now() - startMs)))
         this.#advance()
       } else unblockQueue()

@@ -45,6 +45,7 @@ export interface RoundOffer {
   readonly blob: Uint8Array
 }
 
+const SIGNATURE_BYTES = 64
 /** The most bytes that each part takes in the transaction's arguments. */
 const ARGUMENT_BYTES = {
   round: 256,
@@ -71,14 +72,14 @@ export function shareOfRound(
   const { tags, keys, indexes } = item.labels
   const indexBytes = indexes.flat().reduce((sum, index) => sum + (index < 128 ? 1 : 3), 0)
   const labelBytes = tag * tags.length + entry * keys.length + indexBytes
-  const room = TRANSACTION_LIMITS.argumentBytesMax - round - holder * voters
+  const argumentRoom = TRANSACTION_LIMITS.argumentBytesMax - round - holder * voters
   const shareBytes = voters * (REQUEST_BYTES.set + REQUEST_BYTES.entry * keys.length)
-  const fixed = (bytes: { item: number; newcomer: number }): number =>
+  const fixedBytesOf = (bytes: { item: number; newcomer: number }): number =>
     bytes.item + (item.newcomer ? bytes.newcomer : 0)
   // The request is in base64, which takes 4 characters for 3 bytes.
   return Math.max(
-    (fixed(ARGUMENT_BYTES) + root * voters + labelBytes) / room,
-    (4 * (fixed(REQUEST_BYTES) + blob.length + shareBytes)) / (3 * requestMax),
+    (fixedBytesOf(ARGUMENT_BYTES) + root * voters + labelBytes) / argumentRoom,
+    (4 * (fixedBytesOf(REQUEST_BYTES) + blob.length + shareBytes)) / (3 * requestMax),
   )
 }
 
@@ -105,8 +106,8 @@ async function prepareRound(
   const ofVoters = voters.map((voter, v) => ({ ...voter, sets: sets.map((each) => each[v]!) }))
   const dealt = withIncoming(ofVoters, planned)
   const sealing = nodes.map(async ({ node, key }) => {
-    const own = dealt.find((each) => each.node === node)!
-    return { node, sealed: toBase64(await sealRound(chain.id, key, own.sets)) }
+    const holder = dealt.find((each) => each.node === node)!
+    return { node, sealed: toBase64(await sealRound(chain.id, key, holder.sets)) }
   })
   const params = {
     items: offers.map(({ item, blob }) => ({
@@ -126,34 +127,36 @@ async function prepareRound(
 export async function stageRound(
   client: Client,
   offers: readonly RoundOffer[],
-  { holders: to, sendBox }: { holders: Holders; sendBox: SendBox },
+  { holders: currentHolders, sendBox }: { holders: Holders; sendBox: SendBox },
   signed: SignedOptions,
 ): Promise<StagedRound> {
   const { chain, random } = client
-  const { threshold } = to
+  const { threshold } = currentHolders
   const items = offers.map(({ item }) => item)
-  const { dealt, params } = await prepareRound(client, offers, to)
+  const { dealt, params } = await prepareRound(client, offers, currentHolders)
   const options = { timeoutMs: GROUP_LIMITS.stageMsMax, ...signed }
   const response = await atOwnNode(client, (node) =>
     node.callSigned('chart_round', params, options),
   )
 
   const shared = { member: response.member, threshold, packs: items.map(({ pack }) => pack) }
-  const checked = dealt.map(({ node, attestationKey, sets: own }) => {
-    const roots = own.map((set) => rootsOf(set).root)
+  const checked = dealt.map(({ node, attestationKey, sets: holderSets }) => {
+    const roots = holderSets.map((set) => rootsOf(set).root)
     const receipt = response.receipts.find((each) => each.node === node)
     const keepsBlobs = receipt?.keepsBlobs === true
-    const signature = receipt ? bytesOf('signature', receipt.signature, 64) : new Uint8Array(64)
-    const held = { ...shared, roots, blobs: keepsBlobs ? items : [] }
-    const isSigned = receipt && verify(attestationKey, roundReceiptBytes(chain.id, held), signature)
+    // A holder without a receipt gets a signature of zeros.
+    const signature = receipt
+      ? bytesOf('signature', receipt.signature, SIGNATURE_BYTES)
+      : new Uint8Array(SIGNATURE_BYTES)
+    const receiptContent = { ...shared, roots, blobs: keepsBlobs ? items : [] }
+    const isSigned =
+      receipt && verify(attestationKey, roundReceiptBytes(chain.id, receiptContent), signature)
     return { holder: { node, keepsBlobs, roots, signature }, isSigned }
   })
   const signers = checked.filter(({ isSigned }) => isSigned).map(({ holder }) => holder)
-  // The round fails if the voters have changed, too few have signed, or any receipt is invalid.
-  if (
-    areHoldersOutdated(to, response) ||
-    signers.length < Math.max(threshold, response.receipts.length)
-  )
+  const hasInvalidReceipt = signers.length < response.receipts.length
+  const hasTooFewSigners = signers.length < threshold
+  if (areHoldersOutdated(currentHolders, response) || hasInvalidReceipt || hasTooFewSigners)
     return { refused: response.refused }
   // Holders keep a box of an absent voter's shares only for an account that exists. So while a
   // voter is absent, newcomers cannot be in a round.
@@ -163,7 +166,7 @@ export async function stageRound(
   // The signers keep a box of shares for each absent voter. If none is absent, this sends nothing.
   const completing = items.map((_, at) => {
     const dealing = {
-      dealt: dealt.map(({ sets: own, ...holder }) => ({ ...holder, set: own[at]! })),
+      dealt: dealt.map(({ sets: holderSets, ...holder }) => ({ ...holder, set: holderSets[at]! })),
       signers: signers.map(({ node, roots, signature }) => ({ node, root: roots[at]!, signature })),
     }
     return completeDealing(client, dealing, sendBox, signed)
@@ -204,13 +207,13 @@ export async function commitRound(
     if (!(error instanceof SteleError)) throw error
   })
   if (response?.round !== undefined) {
-    const hidden = bytesOf('round.results', response.round.results, 64)
-    return { height: response.round.height, results: revealResults(args, hidden) }
+    const maskedResults = bytesOf('round.results', response.round.results, 64)
+    return { height: response.round.height, results: revealResults(args, maskedResults) }
   }
   const abort = signed.signal && { signal: signed.signal }
   await sendRawTransaction(client, transaction, abort)
-  const waiting = { until: 'committed', resend: transaction, ...abort } as const
-  const { height, events } = await waitForReceipt(client, transaction.id, waiting)
+  const waitOptions = { until: 'committed', resend: transaction, ...abort } as const
+  const { height, events } = await waitForReceipt(client, transaction.id, waitOptions)
   const { results } = events[0]!.data as Infer<typeof chartsEvents.round>
   return { height, results: revealResults(args, results) }
 }
