@@ -40,7 +40,8 @@ const awaitKey = (config: GatewayConfig, passphrase: string, logger: Logger): Pr
   retry(() => gatewayKeyOf(config, passphrase), {
     pauseMs: 2_000,
     when(error) {
-      if (!(config.database && error instanceof SteleError && error.retryable)) return false
+      const isTemporary = error instanceof SteleError && error.retryable
+      if (!config.database || !isTemporary) return false
       logger.warn({ reason: error.message }, 'waiting for the database')
       return true
     },
@@ -57,8 +58,8 @@ export async function startGateway(
   const stop = (): Promise<void> => undo.disposeAsync()
   try {
     const custodian = loadCustodianConfig(config.file(config.custodian))
-    const others = config.institutions.filter(({ member }) => member !== custodian.member)
-    const nodes = others.map(({ node }) => node)
+    const otherMembers = config.institutions.filter(({ member }) => member !== custodian.member)
+    const nodes = otherMembers.map(({ node }) => node)
     const institution = await openInstitution(custodian, passphrase, nodes, { silenceMs: 6_000 })
     undo.defer(() => institution.close())
     const masterKey = await awaitKey(config, passphrase, logger)
@@ -66,19 +67,19 @@ export async function startGateway(
     const parts = { institution, rpc: custodian.rpc, masterKey, logger }
     const context = new GatewayContext(config, parts)
     undo.defer(() => context.stop())
-    const own = { client: institution.client, logger, signal: context.signal }
-    context.repeat(operatorKeyTask({ config: custodian, passphrase }, own))
+    const rotationContext = { client: institution.client, logger, signal: context.signal }
+    context.repeat(operatorKeyTask({ config: custodian, passphrase }, rotationContext))
     const options = { metrics, addOns }
     if (config.database) {
       const { serveShared } = await import('./shared.ts')
       return { context, health: await serveShared(context, parts, options, undo), stop }
     }
     const health = await startWork(context, options, undo)
-    const measure = createGatewayMetrics(metrics)
+    const measureRequests = createGatewayMetrics(metrics)
     for (const { name, listener, errors, serve } of servicesOf(config, addOns)) {
       const app = createListener(config, listener, errors)
       undo.defer(() => app.close())
-      measure(app, name)
+      measureRequests(app, name)
       await serve(app, context)
       await listen(app, listener)
     }

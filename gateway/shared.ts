@@ -23,18 +23,24 @@ import { fencedInstitution } from './core/fence.ts'
 import { answerFrames, forwardFrames, forwardHttp } from './failover/forward.ts'
 
 const STANDBY_CHECK_MS = 2_000
-const nothing = async (): Promise<undefined> => {}
-const EMPTY: Table = { get: nothing, put: nothing, delete: nothing, async *entries() {} }
+const doNothing = async (): Promise<undefined> => {}
+const EMPTY_TABLE: Table = {
+  get: doNothing,
+  put: doNothing,
+  delete: doNothing,
+  async *entries() {},
+}
 
 /** Finds mistakes in the configuration and loads the large modules, before a takeover needs them. */
-async function prepare(
+async function rehearseTerm(
   { config }: GatewayContext,
   parts: ContextParts,
   { addOns }: WorkOptions,
 ): Promise<void> {
   // A rehearsal, with no data and in a term that is over, so that it has no effect.
-  const institution = fencedInstitution(parts.institution, new Term('', BigInt64Array.of(0n)))
-  const storage = { has: async () => false, open: async () => EMPTY }
+  const endedTerm = new Term('', BigInt64Array.of(0n))
+  const institution = fencedInstitution(parts.institution, endedTerm)
+  const storage = { has: async () => false, open: async () => EMPTY_TABLE }
   const context = new GatewayContext(config, { ...parts, institution, storage })
   await context.stop()
   await followAddresses(context)
@@ -57,14 +63,14 @@ function createActivator(
   options: WorkOptions,
 ): Activate {
   const { metrics, addOns } = options
-  return async ({ term, storage }, ending) => {
+  return async ({ term, storage }, undoAtTermEnd) => {
     const institution = fencedInstitution(parts.institution, term)
     const context = new GatewayContext(config, { ...parts, institution, term, storage })
-    ending.defer(() => context.stop())
+    undoAtTermEnd.defer(() => context.stop())
     const health = await startWork(
       context,
       { ...options, metrics: gaugesUntil(metrics, term.signal) },
-      ending,
+      undoAtTermEnd,
     )
     const handlers: Handlers = {
       ...(config.mllp && { mllp: answerFrames(context), 'mllp-as': answerFrames(context) }),
@@ -75,7 +81,7 @@ function createActivator(
     }
     for (const { name, listener, errors, serve } of servicesOf(config, addOns)) {
       const app = createRelayedApp(listener, errors)
-      ending.defer(() => app.close())
+      undoAtTermEnd.defer(() => app.close())
       await serve(app, context)
       await app.ready()
       handlers[name] = app.routing
@@ -94,21 +100,22 @@ export async function serveShared(
   const { config } = local
   const { metrics, addOns } = options
   const activate = createActivator(config, parts, options)
-  await prepare(local, parts, options)
+  await rehearseTerm(local, parts, options)
   const { lease, relay, health } = await startFailover(local, activate, undo)
-  const show = createLeaseMetrics(metrics)
-  local.service(Availability).start(undefined)
+  const updateLeaseMetrics = createLeaseMetrics(metrics)
+  const noDataFolder = undefined
+  local.service(Availability).start(noDataFolder)
   local.every('checking this gateway', STANDBY_CHECK_MS, async () => {
     const failed = (await gatewayHealth(local)).filter(({ ok }) => !ok)
     if (lease.isHealthy && failed.length > 0) local.logger.warn({ failed }, 'checks have failed')
     lease.isHealthy = failed.length === 0
-    show({ isActive: lease.view.deadline !== undefined, isHealthy: lease.isHealthy })
+    updateLeaseMetrics({ isActive: lease.view.deadline !== undefined, isHealthy: lease.isHealthy })
   })
-  const measure = createGatewayMetrics(metrics)
+  const measureRequests = createGatewayMetrics(metrics)
   for (const { name, listener, errors } of servicesOf(config, addOns)) {
     const app = createListener(config, listener, errors)
     undo.defer(() => app.close())
-    measure(app, name)
+    measureRequests(app, name)
     forwardHttp(app, name, relay, local)
     await listen(app, listener)
   }

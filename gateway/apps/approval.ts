@@ -100,20 +100,30 @@ function hasConsent(
 /** Whether the linked account has the clinician's consents, refusals and role, and no more rights. */
 function isValidStandIn(sources: Sources, approval: Approval): boolean {
   const { reader, timeMs } = sources
-  const own = fromHex(approval.owner.account)
-  const linked = fromHex(approval.reader.account)
-  const clinician = personRowOf(sources, own)
-  const standIn = personRowOf(sources, linked)
-  const refusing = new Set([linked, ...standIn.links.map(({ account }) => account)].map(toHex))
-  const { member } = reader.get(accounts, own)!
-  const roles = [own, linked].map((id) => certifiedValue(reader, id, 'role', member, timeMs))
+  const clinicianAccount = fromHex(approval.owner.account)
+  const standInAccount = fromHex(approval.reader.account)
+  const clinician = personRowOf(sources, clinicianAccount)
+  const standIn = personRowOf(sources, standInAccount)
+  const accountsBindingStandIn = new Set(
+    [standInAccount, ...standIn.links.map(({ account }) => account)].map(toHex),
+  )
+  const { member } = reader.get(accounts, clinicianAccount)!
+  const roles = [clinicianAccount, standInAccount].map((id) =>
+    certifiedValue(reader, id, 'role', member, timeMs),
+  )
+  const usesHerConsents = lendersTo(sources, standInAccount, standIn).some((each) =>
+    equalBytes(each, clinicianAccount),
+  )
+  if (!usesHerConsents) return false
+  // It must be linked to all her other accounts, so that the refusals which name them bind it.
+  const isBoundByHerRefusals = clinician.links.every(({ account }) =>
+    accountsBindingStandIn.has(toHex(account)),
+  )
+  const haveApprovedRole = roles.every((role) => role === ROLES[approval.reader.profile.role!])
   return (
-    // In order: it uses her consents, it is linked to all her other accounts and so bound by their
-    // refusals, both have the approved role, and the policy allows it no more.
-    lendersTo(sources, linked, standIn).some((each) => equalBytes(each, own)) &&
-    clinician.links.every(({ account }) => refusing.has(toHex(account))) &&
-    roles.every((role) => role === ROLES[approval.reader.profile.role!]) &&
-    isWithinPolicyOf(sources, own, linked)
+    isBoundByHerRefusals &&
+    haveApprovedRole &&
+    isWithinPolicyOf(sources, clinicianAccount, standInAccount)
   )
 }
 
@@ -121,12 +131,16 @@ function isValidStandIn(sources: Sources, approval: Approval): boolean {
  * Whether the network's policy allows the linked account nothing that it denies the clinician. It
  * judges each account by its own licence, specialty and other attributes.
  */
-function isWithinPolicyOf(sources: Sources, own: Uint8Array, linked: Uint8Array): boolean {
+function isWithinPolicyOf(
+  sources: Sources,
+  clinicianAccount: Uint8Array,
+  standInAccount: Uint8Array,
+): boolean {
   const uses = sources.members.flatMap((custodian) =>
     (['query', 'read'] as const).map((action) => ({ custodian, action, emergency: false })),
   )
   return uses.every((use) => {
-    const [clinician, standIn] = [own, linked].map((requester) =>
+    const [clinician, standIn] = [clinicianAccount, standInAccount].map((requester) =>
       policyJudge(sources, { ...use, requester, purpose: 'TREAT' }),
     )
     return COARSE_CLASSES.every((coarse) =>

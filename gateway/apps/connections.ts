@@ -32,7 +32,7 @@ interface Connection extends Approval {
 const CONNECTIONS_MAX = 64
 const LIST_BYTES_MAX = CONNECTIONS_MAX * 32 * 1024
 
-const listOf = (id: string): string => id.split('.', 1)[0]!
+const listNameOf = (id: string): string => id.split('.', 1)[0]!
 /** Whether a patient approved. Only then does the application read under a service account. */
 const isOfPatient = ({ reader }: Approval): boolean => reader.profile.kind === 'service'
 
@@ -50,10 +50,10 @@ const isForAnyPatient = ({ scope }: Approval): boolean =>
 function supersedes(approval: Approval, earlier: Approval): boolean {
   if (!isOfPatient(approval) || earlier.client !== approval.client) return false
   const approved = new ApplicationScopes(approval.scope)
-  const chosen = earlier.scope
+  const earlierScopes = earlier.scope
     .split(' ')
     .filter((word) => word === 'offline_access' || parseScope(word))
-  return chosen.some((word) => approved.narrow(word) !== word)
+  return earlierScopes.some((word) => approved.narrow(word) !== word)
 }
 
 /** Drops one connection from a full list: the same application's oldest, or else the oldest. */
@@ -70,7 +70,8 @@ const accountsIn = ({ owner, charts }: Approval): string[] =>
  * Removes erased patients from a connection. A connection ends with its owner or its first chart.
  */
 function withoutErased(connection: Connection, ended: Ended): Connection[] {
-  if (accountsIn(connection).slice(0, 2).some(ended.hasPatient)) return []
+  const ownerAndFirstChart = accountsIn(connection).slice(0, 2)
+  if (ownerAndFirstChart.some(ended.hasPatient)) return []
   const charts = connection.charts.filter(({ account }) => !ended.hasPatient(account))
   return [{ ...connection, charts }]
 }
@@ -87,7 +88,8 @@ export class Connections {
   /** Stores an approval, and returns the connection's id. Throws unless all of it is valid. */
   async open(given: Approval): Promise<string> {
     const approval = { ...given, resumptions: await this.#readResumptions(given) }
-    if ((await this.#findValidCharts(approval))?.length !== approval.charts.length) {
+    const validCharts = await this.#findValidCharts(approval)
+    if (validCharts?.length !== approval.charts.length) {
       throw forbidden(
         isOfPatient(approval)
           ? 'each account needs a consent of its own to this application'
@@ -95,7 +97,7 @@ export class Connections {
       )
     }
     const id = `${this.#pseudonym(approval.owner.account)}.${randomUUID()}`
-    await this.#change(listOf(id), (before) => {
+    await this.#changeList(listNameOf(id), (before) => {
       const list = before.filter((each) => !supersedes(approval, each))
       return [...withRoomFor(approval, list), { ...approval, id }]
     })
@@ -107,34 +109,33 @@ export class Connections {
    * Returns undefined if the connection has ended, and throws if the ledger cannot be asked.
    */
   async grantOf(id: string, asked: string): Promise<Grant | undefined> {
-    const found = await this.#revalidate(id)
-    const client = found && this.#context.service(Clients).get(found.client)
-    if (found === undefined || client === undefined) return undefined
-    const isPatient = isOfPatient(found)
+    const connection = await this.#revalidate(id)
+    if (connection === undefined) return undefined
+    const client = this.#context.service(Clients).get(connection.client)
+    if (client === undefined) return undefined
+    const isPatient = isOfPatient(connection)
     // The scope is what was asked for, cut down to the approval, then to the client's registration,
     // and then to the writes that the gateway allows.
     const approved = new ApplicationScopes(client.scopes).narrow(
-      new ApplicationScopes(found.scope).narrow(asked),
+      new ApplicationScopes(connection.scope).narrow(asked),
     )
-    const scope = withinLimit(
-      client.mayWrite ? widestWriteScopes(this.#context.config, isPatient) : '',
-      approved,
-    )
+    const writeLimit = client.mayWrite ? widestWriteScopes(this.#context.config, isPatient) : ''
+    const scope = withinLimit(writeLimit, approved)
     const isStillApproved = async (): Promise<boolean> =>
       (await this.grantOf(id, asked))?.author?.scope === scope
     const author = hasWriteScope(scope)
-      ? { account: found.owner.account, isPatient, client: client.id, scope, isStillApproved }
+      ? { account: connection.owner.account, isPatient, client: client.id, scope, isStillApproved }
       : undefined
-    const shared = { ...found.reader.profile, ...(isPatient && { name: client.name }) }
-    const { keys } = callerKeys((label) => this.#context.secret(label), shared.id)
-    const signer = this.#context.clientOf({ id: fromHex(found.reader.account), ...keys })
-    const charts = found.charts.map(({ account }) => ({
+    const readerProfile = { ...connection.reader.profile, ...(isPatient && { name: client.name }) }
+    const { keys } = callerKeys((label) => this.#context.secret(label), readerProfile.id)
+    const signer = this.#context.clientOf({ id: fromHex(connection.reader.account), ...keys })
+    const charts = connection.charts.map(({ account }) => ({
       subject: fromHex(account),
       client: signer,
     }))
     // Paging cursors are bound to a profile's id, so each connection gets its own.
-    const profile = { ...shared, id: `connection ${id}`, accountOf: shared.id }
-    const copyHolder = `application ${client.id} of ${found.owner.account}`
+    const profile = { ...readerProfile, id: `connection ${id}`, accountOf: readerProfile.id }
+    const copyHolder = `application ${client.id} of ${connection.owner.account}`
     const grant = {
       profile,
       scope,
@@ -144,7 +145,8 @@ export class Connections {
       application: client.name,
       author,
     }
-    if (!isPatient) return { ...grant, purpose: 'TREAT', isForAnyPatient: isForAnyPatient(found) }
+    if (!isPatient)
+      return { ...grant, purpose: 'TREAT', isForAnyPatient: isForAnyPatient(connection) }
     // A patient's `fhirUser` is her Patient resource, so these scopes must let it be read.
     const namesUser = scope.split(' ').some((each) => each === 'fhirUser' || each === 'profile')
     return { ...grant, scope: namesUser ? `${scope} patient/Patient.r` : scope, purpose: 'PATRQT' }
@@ -154,24 +156,27 @@ export class Connections {
   async contextOf(
     id: string,
   ): Promise<{ sub: string; patient?: string; fhirUser: string } | undefined> {
-    const found = await this.#stored(id)
-    if (found === undefined) return undefined
-    const patient = found.charts[0]?.account
+    const connection = await this.#readConnection(id)
+    if (connection === undefined) return undefined
+    const patient = connection.charts[0]?.account
     return {
-      sub: this.#pseudonym(`${found.owner.account} ${found.client}`),
+      sub: this.#pseudonym(`${connection.owner.account} ${connection.client}`),
       ...(patient !== undefined && { patient }),
-      fhirUser: isOfPatient(found) ? `Patient/${patient}` : `Practitioner/${found.reader.account}`,
+      fhirUser: isOfPatient(connection)
+        ? `Patient/${patient}`
+        : `Practitioner/${connection.reader.account}`,
     }
   }
 
   end(id: string): Promise<void> {
-    return this.#change(listOf(id), (list) => list.filter((each) => each.id !== id))
+    return this.#changeList(listNameOf(id), (list) => list.filter((each) => each.id !== id))
   }
 
   endAllOf(account: string): Promise<void> {
-    return this.#change(this.#pseudonym(account), () => [])
+    return this.#changeList(this.#pseudonym(account), () => [])
   }
 
+  /** Updates `isForPatientsOnly` from the network's protocol. */
   async checkProtocol(): Promise<void> {
     const { institution, signal } = this.#context
     const { protocol = 1 } = await institution.client.call('node_info', {}, { signal })
@@ -186,21 +191,24 @@ export class Connections {
   }
 
   /**
-   * Checks a connection against the ledger. What has ended is deleted, so nothing brings it back.
+   * Returns a connection with the charts that are still valid on the ledger, or undefined if it has
+   * ended. What has ended is deleted, so nothing brings it back.
    */
   async #revalidate(id: string): Promise<Connection | undefined> {
-    const found = await this.#stored(id)
-    if (found === undefined) return undefined
-    const charts =
-      this.#context.service(Clients).get(found.client) && (await this.#findValidCharts(found))
+    const connection = await this.#readConnection(id)
+    if (connection === undefined) return undefined
+    const isRegistered = this.#context.service(Clients).get(connection.client) !== undefined
+    const charts = isRegistered ? await this.#findValidCharts(connection) : undefined
     if (charts === undefined) {
       await this.end(id)
       return undefined
     }
-    const live = { ...found, charts }
-    if (charts.length < found.charts.length)
-      await this.#change(listOf(id), (list) => list.map((each) => (each.id === id ? live : each)))
-    return live
+    const trimmed = { ...connection, charts }
+    if (charts.length < connection.charts.length)
+      await this.#changeList(listNameOf(id), (list) =>
+        list.map((each) => (each.id === id ? trimmed : each)),
+      )
+    return trimmed
   }
 
   #readResumptions({ owner, charts }: Approval): Promise<Record<string, number>> {
@@ -227,13 +235,13 @@ export class Connections {
     })
   }
 
-  async #stored(id: string): Promise<Connection | undefined> {
+  async #readConnection(id: string): Promise<Connection | undefined> {
     const store = await this.#store()
-    const list = await store.get(listOf(id))
+    const list = await store.get(listNameOf(id))
     return list?.find((each) => each.id === id)
   }
 
-  async #change(name: string, change: (list: Connection[]) => Connection[]): Promise<void> {
+  async #changeList(name: string, change: (list: Connection[]) => Connection[]): Promise<void> {
     const store = await this.#store()
     await store.exclusive(name, async () => {
       const list = change((await store.get(name)) ?? [])

@@ -24,10 +24,10 @@ import { withinLimit, widestWriteScopes } from './write-scopes.ts'
 
 const PROTOCOL_PAUSE_MS = 60_000
 const SWEEP_PAUSE_MS = 3_600_000
-const LAUNCHES = { max: 10_000, ttl: 600_000 }
+const LAUNCH_CACHE = { max: 10_000, ttl: 600_000 }
 /** The longest life of a connection. A patient's also ends with her consent. */
 const LIFETIME_MS = { patient: 367 * DAY_MS, clinician: DAY_MS / 2 }
-const CHARTS = { maxItems: 32, uniqueItems: true }
+const CHART_LIST_LIMITS = { maxItems: 32, uniqueItems: true }
 /** The limit of write scopes that allows none. */
 const NO_WRITES = ''
 const KNOWN_TYPES = new Set(['*', ...RESOURCE_TYPES])
@@ -38,17 +38,17 @@ const provenConsent = Type.Object(
   { consent: hex32, proof: Type.String({ maxLength: 1024 }) },
   CLOSED,
 )
-const approval = Type.Object(
+const approvalParams = Type.Object(
   {
     request: name,
     scope: Type.String({ maxLength: 16_384 }),
-    consents: Type.Optional(Type.Array(provenConsent, CHARTS)),
-    accounts: Type.Optional(Type.Array(hex32, CHARTS)),
+    consents: Type.Optional(Type.Array(provenConsent, CHART_LIST_LIMITS)),
+    accounts: Type.Optional(Type.Array(hex32, CHART_LIST_LIMITS)),
   },
   CLOSED,
 )
 const newLaunch = Type.Object(
-  { client: name, accounts: Type.Array(hex32, { ...CHARTS, minItems: 1 }) },
+  { client: name, accounts: Type.Array(hex32, { ...CHART_LIST_LIMITS, minItems: 1 }) },
   CLOSED,
 )
 
@@ -64,6 +64,9 @@ function requirePerson(signer: Signer): void {
 /** Whether the scopes include `launch/patient` or any `patient/` scope. */
 const needsPatient = (scope: string): boolean => /(?:^| )(?:launch\/patient|patient\/)/.test(scope)
 
+/**
+ * Lists the resource scopes of known types for the approval page, with the values that limit each.
+ */
 const describeScopes = (scope: string): AppRead[] =>
   scope.split(' ').flatMap((word) => {
     const { type = '', conditions = [] } = parseScope(word) ?? {}
@@ -75,11 +78,14 @@ export function serveApps(api: PortalApi, context: GatewayContext): void {
   const connections = context.service(Connections)
   const clients = context.service(Clients)
   const authorizations = context.service(Authorizations)
-  const launches = new LRUCache<string, Static<typeof newLaunch> & { owner: string }>(LAUNCHES)
+  const launches = new LRUCache<string, Static<typeof newLaunch> & { owner: string }>(LAUNCH_CACHE)
   context.every('checking the protocol', PROTOCOL_PAUSE_MS, () => connections.checkProtocol())
   context.every('dropping connections that have ended', SWEEP_PAUSE_MS, () => connections.sweep())
 
-  /** Checks that the signer may answer this authorization request, and returns what it asks for. */
+  /**
+   * Checks that the signer may answer this authorization request, and returns what it asks for.
+   * With `spendsLaunch`, it also deletes the request's launch, which serves only once.
+   */
   function checkRequest(request: string, signer: Signer, { spendsLaunch = false } = {}) {
     requirePerson(signer)
     const { client, scope, launch, redirectUri } = authorizations.describe(request)
@@ -89,12 +95,12 @@ export function serveApps(api: PortalApi, context: GatewayContext): void {
         throw notFound('this launch has ended, or is of another person or application')
       if (spendsLaunch) launches.delete(launch)
     }
-    // `limit` is the scopes that may write. Before protocol 3 there are none, because a chart then
-    // has a fixed size, which a patient's application could use up.
-    const limit = connections.isForPatientsOnly
+    // `writeLimit` is the scopes that may write. Before protocol 3 there are none, because a chart
+    // then has a fixed size, which a patient's application could use up.
+    const writeLimit = connections.isForPatientsOnly
       ? NO_WRITES
       : widestWriteScopes(context.config, signer.kind === 'patient')
-    return { client, scope, limit, launched, redirectUri }
+    return { client, scope, writeLimit, launched, redirectUri }
   }
 
   /**
@@ -102,7 +108,7 @@ export function serveApps(api: PortalApi, context: GatewayContext): void {
    * owner, so its proof serves nobody else.
    */
   function verifyCharts(
-    { request, consents = [] }: Static<typeof approval>,
+    { request, consents = [] }: Static<typeof approvalParams>,
     { account, member }: Signer,
   ): Promise<ApprovedChart[]> {
     const signatures = context.service(Signatures)
@@ -116,7 +122,7 @@ export function serveApps(api: PortalApi, context: GatewayContext): void {
   }
 
   api.signed('app_describe', byRequest, async ({ request }, signer): Promise<AppRequest> => {
-    const { client, scope, limit, launched, redirectUri } = checkRequest(request, signer)
+    const { client, scope, writeLimit, launched, redirectUri } = checkRequest(request, signer)
     const words = scope.split(' ').filter(Boolean)
     const { host, protocol } = new URL(redirectUri)
     const withoutLaunch = needsPatient(scope) ? 'wanted' : 'none'
@@ -126,7 +132,7 @@ export function serveApps(api: PortalApi, context: GatewayContext): void {
       returnsTo: protocol.startsWith('http') ? host : protocol.slice(0, -1),
       context: words.filter((word) => parseScope(word) === undefined),
       reads: describeScopes(withinLimit(NO_WRITES, scope)),
-      writes: describeScopes(new ApplicationScopes(limit).narrow(scope)).map((each) => ({
+      writes: describeScopes(new ApplicationScopes(writeLimit).narrow(scope)).map((each) => ({
         ...each,
         permissions: parseScope(each.scope)!.permissions.join(''),
       })),
@@ -146,19 +152,20 @@ export function serveApps(api: PortalApi, context: GatewayContext): void {
     return { account, mustConfirm: !isConfirmed }
   })
 
-  api.signed('app_approve', approval, async (params, signer) => {
+  api.signed('app_approve', approvalParams, async (params, signer) => {
     const {
       client,
       scope: asked,
-      limit,
+      writeLimit,
       launched,
     } = checkRequest(params.request, signer, { spendsLaunch: true })
-    const scope = new ApplicationScopes(withinLimit(limit, asked)).narrow(params.scope)
+    const scope = new ApplicationScopes(withinLimit(writeLimit, asked)).narrow(params.scope)
     const isPatient = signer.kind === 'patient'
     // A patient proves each account as hers. A clinician's come from the launch, or her choice.
+    const { accounts: chosenAccounts = [] } = launched ?? params
     const charts = isPatient
       ? await verifyCharts(params, signer)
-      : (launched?.accounts ?? params.accounts ?? []).map((account) => ({ account }))
+      : chosenAccounts.map((account) => ({ account }))
     if (charts.length === 0 && (isPatient || needsPatient(scope)))
       throw badRequest("the approval needs a patient's account")
     if (new Set(charts.map(({ account }) => account)).size < charts.length)

@@ -11,7 +11,7 @@ import type { Client } from '../../client/create-client.ts'
 import { provenPeople, withLinked } from '../../client/staff/people.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import { ROLES, type Role } from '../../primitives/calls/attributes.ts'
-import { Clients } from '../clients/clients.ts'
+import { Clients, type ClientConfig } from '../clients/clients.ts'
 import { GatewayMark } from '../clients/mark.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { barred, forbidden, unauthenticated } from '../core/refusal.ts'
@@ -70,56 +70,56 @@ export class CallerAccounts {
    * time. Throws `GATEWAY_FORBIDDEN` if an administrator has suspended the account, or has ended its
    * role or licence.
    */
-  async admit(asked: Profile): Promise<Admitted> {
+  async admit(requested: Profile): Promise<Admitted> {
     const clients = this.#context.service(Clients)
-    if (clients.wasRemoved(asked)) throw unauthenticated('the client is no longer registered')
-    // Work that began before a client was changed must not certify its former role again, so a
-    // registered client's present settings replace those asked for.
-    const system = clients.ofProfile(asked)
-    await this.#context.service(GatewayMark).require(system?.isRegistered)
-    const stated = system?.isRegistered
-      ? { ...asked, name: system.name, role: system.role, readBack: system.readBack }
-      : asked
-    const { id, accountOf } = stated
+    if (clients.wasRemoved(requested)) throw unauthenticated('the client is no longer registered')
+    const configured = clients.ofProfile(requested)
+    await this.#context.service(GatewayMark).require(configured?.isRegistered)
+    const effective = withPresentSettings(requested, configured)
+    const { id, accountOf } = effective
     // A profile without an account of its own is admitted as the one whose account it uses.
     if (accountOf !== undefined) {
-      const shared = await this.admit({ ...stated, id: accountOf, accountOf: undefined })
+      const shared = await this.admit({ ...effective, id: accountOf, accountOf: undefined })
       return { ...shared, profile: { ...shared.profile, id, accountOf } }
     }
-    const caller = this.#callers.get(stated.id) ?? (await this.#load(stated))
-    if (isAtLeastAsNew(stated, caller.newest)) caller.newest = stated
-    const approving = stated.readBack
+    const caller = this.#callers.get(effective.id) ?? (await this.#loadCaller(effective))
+    if (isAtLeastAsNew(effective, caller.newest)) caller.newest = effective
+
+    const readBackApproval = effective.readBack
       ? this.#context.service(ReadBackApprovals).require(caller.client.signer().id)
       : undefined
     // Both are asked together to save round trips. A missing approval is thrown below, after the
     // name is published.
-    const [checked] = await Promise.all([
+    const [onLedger] = await Promise.all([
       this.#readAndPlan(caller),
-      Promise.allSettled([approving]),
+      Promise.allSettled([readBackApproval]),
     ])
     // Declare the sign-in before certifying a role, so that the account never reads without the
     // refusals that name its colleagues.
-    if (stated.kind === 'clinician' && !stated.isStandIn && !caller.isDeclaredSignIn)
-      await this.#declareSignIn(caller)
+    if (isStaffSignIn(effective) && !caller.isDeclaredSignIn) await this.#declareSignIn(caller)
     if (hasNewName(caller)) await this.#publishName(caller)
-    await approving
-    const isUnchanged = needsNoChange(caller, checked.plan)
-    const held = isUnchanged ? checked.held : await this.#certify(caller)
-    if (stated.kind === 'clinician') await this.#refreshName(caller)
+    await readBackApproval
+
+    const isUnchanged = needsNoChange(caller, onLedger.plan)
+    const held = isUnchanged ? onLedger.held : await this.#certify(caller)
+    if (effective.kind === 'clinician') await this.#refreshName(caller)
+
     const nowMs = Date.now()
-    const hasReadBack = nowMs < (held.readBack?.untilMs ?? 0)
+    const hasReadBack = held.readBack !== undefined && nowMs < held.readBack.untilMs
     // An administrator alone can replace this client's keys, so its account must not read back.
-    if (system?.isRegistered && !system.readBack && hasReadBack) throw forbidden(UNSIGNED_READ_BACK)
+    const wasAddedWithoutReadBack = configured?.isRegistered && !configured.readBack
+    if (wasAddedWithoutReadBack && hasReadBack) throw forbidden(UNSIGNED_READ_BACK)
     const profile = {
-      ...stated,
+      ...effective,
       name: caller.enrolled.name,
       role: roleInForce(held, nowMs),
-      readBack: stated.readBack && hasReadBack,
+      readBack: effective.readBack && hasReadBack,
     }
-    return { client: caller.client, profile, height: isUnchanged ? checked.height : undefined }
+    return { client: caller.client, profile, height: isUnchanged ? onLedger.height : undefined }
   }
 
-  #load(profile: Profile): Promise<CachedCaller> {
+  /** Returns the cached caller. The first call finds or enrols its account, and fills the cache. */
+  #loadCaller(profile: Profile): Promise<CachedCaller> {
     const context = this.#context
     return this.#exclusive(profile.id, async () => {
       const opened = this.#callers.get(profile.id)
@@ -204,16 +204,19 @@ export class CallerAccounts {
 
   /** Takes a person's name from the staff directory, so that audit entries and records state it. */
   async #refreshName(caller: CachedCaller): Promise<void> {
-    if (performance.now() - (caller.namedAtMs ?? -Infinity) < NAME_AGE_MS_MAX) return
+    const { namedAtMs } = caller
+    if (namedAtMs !== undefined && performance.now() - namedAtMs < NAME_AGE_MS_MAX) return
     const own = [caller.client.signer().id]
     const linked = withLinked(await provenPeople(this.#context.institution.client, own), own)
     const entries = await Promise.all(linked.map((account) => entryOf(this.#context, account)))
+    // The first of her linked accounts that is listed gives the name.
     const { name } = entries.find(Boolean) ?? caller.enrolled
     if (name !== caller.enrolled.name)
       await this.#exclusive(caller.enrolled.id, () => this.#save(caller, { name }))
     caller.namedAtMs = performance.now()
   }
 
+  /** Stores a change of the caller's row, and then puts it into `caller.enrolled`. */
   async #save(caller: CachedCaller, change: Partial<Enrolled>): Promise<void> {
     const changed = { ...caller.enrolled, ...change }
     const store = await callersOf(this.#context)
@@ -225,6 +228,18 @@ export class CallerAccounts {
     return (await callersOf(this.#context)).exclusive(id, task)
   }
 }
+
+/**
+ * Replaces a registered client's name, role and read-back with its present settings. Otherwise work
+ * that began before the client was changed would certify its former role again.
+ */
+function withPresentSettings(profile: Profile, client: ClientConfig | undefined): Profile {
+  if (!client?.isRegistered) return profile
+  return { ...profile, name: client.name, role: client.role, readBack: client.readBack }
+}
+
+/** Whether a member of staff herself signs in, rather than a system or her applications. */
+const isStaffSignIn = ({ kind, isStandIn }: Profile): boolean => kind === 'clinician' && !isStandIn
 
 /**
  * Whether the directory needs the caller's name. Only a system's later names count, since the

@@ -69,21 +69,21 @@ export function planCertifications(
     (untilMs === history.unmarked.untilMs && value === history.unmarked.values[fact])
   /** Whether an administrator lapsed the licence, or withdrew a wanted fact or let it expire. */
   const hasEnded = (fact: Fact): boolean => {
-    const row = held[fact]
-    if (fact === 'licence' && row?.value === LICENCES.lapsed) return true
+    const certified = held[fact]
+    if (fact === 'licence' && certified?.value === LICENCES.lapsed) return true
     if (wanted[fact] === undefined) return false
-    if (row === undefined) return history.granted.includes(fact)
-    return row.untilMs <= nowMs && !isByGateway(fact, row)
+    if (certified === undefined) return history.granted.includes(fact)
+    return certified.untilMs <= nowMs && !isByGateway(fact, certified)
   }
   /**
    * Whether a wanted fact must be written. A missing one is written unless it was withdrawn. The
    * gateway's own is written again if its value differs, or half of its time is over.
    */
   const isDue = (fact: Fact, value: number): boolean => {
-    const row = held[fact]
-    if (row === undefined) return !history.granted.includes(fact)
-    if (!isByGateway(fact, row)) return false
-    return row.value !== value || row.untilMs - nowMs < CERTIFIED_MS / 2
+    const certified = held[fact]
+    if (certified === undefined) return !history.granted.includes(fact)
+    if (!isByGateway(fact, certified)) return false
+    return certified.value !== value || certified.untilMs - nowMs < CERTIFIED_MS / 2
   }
   const ended = (['role', 'licence'] as const).find(hasEnded)
   if (ended !== undefined) return { ended, changes: [], granted: history.granted }
@@ -91,12 +91,13 @@ export function planCertifications(
   const changes: [Fact, Certification | undefined][] = []
   const granted = new Set(history.granted)
   for (const fact of FACTS) {
-    const row = held[fact]
+    const certified = held[fact]
     const value = wanted[fact]
     if (value === undefined) {
       // Turning `readBack` off must also end a membership that an administrator has restored.
       const isTurnedOff = fact === 'readBack' && granted.has(fact)
-      if (row === undefined || !(isByGateway(fact, row) || isTurnedOff)) continue
+      const mustRemove = certified !== undefined && (isByGateway(fact, certified) || isTurnedOff)
+      if (!mustRemove) continue
       changes.push([fact, undefined])
       granted.delete(fact)
       continue

@@ -59,6 +59,9 @@ export function callerKeys(
   return { keys, card: { signKey, sealKey: keys.sealKeys.publicKey, tagKey: new Uint8Array(32) } }
 }
 
+/**
+ * Returns what was certified for a caller. A row without `granted` had all that its profile wants.
+ */
 export function historyOf({ role, readBack, untilMs, granted }: Enrolled): History {
   const values = wantedFor(role, readBack)
   return {
@@ -73,7 +76,8 @@ const enrolmentMark = (id: string): string => `caller ${id}`
 /** Whether the caller was ever enrolled. It works even after the gateway has lost its store. */
 export async function wasEnrolled(context: GatewayContext, id: string): Promise<boolean> {
   const { card } = callerKeys((label) => context.secret(label), id)
-  if ((await context.institution.door.enrolment(cardId(card))) !== undefined) return true
+  const { door: custodian } = context.institution
+  if ((await custodian.enrolment(cardId(card))) !== undefined) return true
   return context.service(NetworkMarks).has(enrolmentMark(id))
 }
 
@@ -87,9 +91,8 @@ export async function enrolCaller(
   // A recovered custodian has forgotten all enrolments, so we look for the account on the network
   // before we enrol another.
   if ((await institution.door.enrolment(cardId(card))) === undefined) {
-    const account =
-      (await context.service(NetworkMarks).read<string>(enrolmentMark(id))) ??
-      (readBack ? await findReadBackAccount(context, card) : undefined)
+    let account = await context.service(NetworkMarks).read<string>(enrolmentMark(id))
+    if (account === undefined && readBack) account = await findReadBackAccount(context, card)
     if (account !== undefined) return { account: fromHex(account), isNew: false }
   }
   return enrol(institution, kind, card, () => {
@@ -122,21 +125,22 @@ export async function findOrEnrol(context: GatewayContext, profile: Profile): Pr
   const stored = await store.get(id)
   if (stored !== undefined && stored.account !== '') return stored
   // Without `granted`, the caller's facts count as granted before (see `historyOf`).
-  const afterLoss = { id, kind, name, role, readBack, account: '', untilMs: 0 }
-  const fresh = { ...afterLoss, granted: [], isUnlisted: true }
+  const rebuiltRow = { id, kind, name, role, readBack, account: '', untilMs: 0 }
+  const newRow = { ...rebuiltRow, granted: [], isUnlisted: true }
   // A first enrolment stores its row before it begins, so that an interrupted one is not taken for
   // one whose row was lost. A stored row without an account is such an interrupted one.
-  const isFirst = stored !== undefined || !(await wasEnrolled(context, id))
-  if (isFirst) await store.put(id, fresh)
+  const isFirstEnrolment = stored !== undefined || !(await wasEnrolled(context, id))
+  if (isFirstEnrolment) await store.put(id, newRow)
   const { account, isNew } = await enrolCaller(context, profile)
   await context.service(NetworkMarks).add(enrolmentMark(id), toHex(account))
   // An account that exists without a row means that the row was lost, and whatever the account
   // lacks then counts as withdrawn. The exception is one that only the approval of read-back made.
-  const hadAccount = !isFirst && !isNew
+  const hadAccount = !isFirstEnrolment && !isNew
   const isOnlyApproved = hadAccount && readBack && (await isBlank(context, account))
-  const isLost = hadAccount && !isOnlyApproved
-  const enrolled = { ...(isLost ? afterLoss : fresh), account: toHex(account) }
-  if (isLost && kind === 'clinician') enrolled.name = (await entryOf(context, account))?.name ?? ''
+  const wasRowLost = hadAccount && !isOnlyApproved
+  const enrolled = { ...(wasRowLost ? rebuiltRow : newRow), account: toHex(account) }
+  if (wasRowLost && kind === 'clinician')
+    enrolled.name = (await entryOf(context, account))?.name ?? ''
   await store.put(id, enrolled)
   return enrolled
 }
@@ -147,9 +151,11 @@ export async function findOrEnrol(context: GatewayContext, profile: Profile): Pr
  */
 async function isBlank(context: GatewayContext, account: Uint8Array): Promise<boolean> {
   const { held } = await readStanding(context, account)
-  return (held.role ?? held.licence ?? (await entryOf(context, account))) === undefined
+  if (held.role !== undefined || held.licence !== undefined) return false
+  return (await entryOf(context, account)) === undefined
 }
 
+/** Reads the account's entry in this institution's staff directory. */
 export async function entryOf(
   { institution: { client, member } }: GatewayContext,
   account: Uint8Array,

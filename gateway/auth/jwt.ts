@@ -14,6 +14,7 @@ import { remoteKeySet } from './key-set.ts'
  */
 export const ALGORITHMS = ['RS384', 'ES384', 'RS256', 'ES256', 'PS256', 'EdDSA']
 export const CLOCK_TOLERANCE_S = 30
+const QUOTE_LENGTH_MAX = 200
 
 export const isUrl = (source: string): boolean => /^https?:\/\//.test(source)
 
@@ -39,10 +40,10 @@ export function loadKeySet(
   // The file is read for each token, so that a removed key stops working at once.
   return (header, token) => {
     try {
-      const now = readText(config.file(source))
-      if (now !== text) {
-        keys = parseKeySet(key, now)
-        text = now
+      const currentText = readText(config.file(source))
+      if (currentText !== text) {
+        keys = parseKeySet(key, currentText)
+        text = currentText
       }
     } catch (error) {
       const message = 'the key file is unreadable, or is not a JWK Set'
@@ -80,9 +81,10 @@ export async function verifyJwt(
     if (error instanceof errors.JWTClaimValidationFailed) {
       if (error.claim !== 'aud')
         throw unauthenticated(`the token's claim ${error.claim} is missing or wrong`)
-      const stated = JSON.stringify(error.payload.aud)?.slice(0, 200) ?? 'missing'
+      const statedAudience =
+        JSON.stringify(error.payload.aud)?.slice(0, QUOTE_LENGTH_MAX) ?? 'missing'
       throw unauthenticated(
-        `the token's audience (aud) is ${stated}, and must include ${JSON.stringify(options.audience)}`,
+        `the token's audience (aud) is ${statedAudience}, and must include ${JSON.stringify(options.audience)}`,
       )
     }
     if (error instanceof errors.JWKSNoMatchingKey)

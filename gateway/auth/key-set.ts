@@ -16,7 +16,7 @@ const FETCH_MS_MAX = 5_000
 const BYTES_MAX = 1024 * 1024
 const UNTRUSTED = /SELF_SIGNED|UNABLE_TO_(?:GET_ISSUER|VERIFY)|CERT_UNTRUSTED/
 
-interface Fetched {
+interface FetchedKeySet {
   readonly keys: JWTVerifyGetKey
   readonly askedMs: number
   readonly lifetimeMs: number
@@ -31,19 +31,22 @@ export function remoteKeySet(
   onFailure: (cause: string) => void,
   get: typeof fetchPublic = (at, init) => fetch(at, { ...init, redirect: 'manual' }),
 ): JWTVerifyGetKey {
-  let cached: Fetched | undefined
-  let fetching: Promise<Fetched | Refusal> | undefined
+  let cached: FetchedKeySet | undefined
+  let runningFetch: Promise<FetchedKeySet | Refusal> | undefined
   /** Set while the latest fetch has failed. */
-  let failed: { readonly refusal: Refusal; readonly atMs: number } | undefined
+  let lastFailure: { readonly refusal: Refusal; readonly atMs: number } | undefined
 
   const ageMs = (): number => performance.now() - (cached?.askedMs ?? 0)
-  const unexpired = (): Fetched | undefined =>
+  const unexpiredSet = (): FetchedKeySet | undefined =>
     cached && ageMs() < cached.lifetimeMs ? cached : undefined
 
-  async function fetchOnce(): Promise<Fetched | Refusal> {
+  /**
+   * Fetches the set, and records the outcome in `cached` and `lastFailure`. A failure is returned.
+   */
+  async function fetchOnce(): Promise<FetchedKeySet | Refusal> {
     try {
       cached = await fetchKeySet(url, get)
-      failed = undefined
+      lastFailure = undefined
       return cached
     } catch (error) {
       const cause = describeFailure(error)
@@ -51,38 +54,39 @@ export function remoteKeySet(
       if (error instanceof Withdrawn) cached = undefined
       const message = `the key set at ${url.origin} could not be fetched: ${cause}`
       const refusal = new Refusal(503, 'GATEWAY_KEYS_UNAVAILABLE', message)
-      failed = { refusal, atMs: performance.now() }
+      lastFailure = { refusal, atMs: performance.now() }
       return refusal
     }
   }
 
   /** Fetches the set again, unless a fetch has just failed. Concurrent calls share one fetch. */
-  async function refetch(): Promise<Fetched | Refusal> {
-    const hasKeys = unexpired() !== undefined
+  async function refetch(): Promise<FetchedKeySet | Refusal> {
+    const hasKeys = unexpiredSet() !== undefined
     const pauseMs = hasKeys ? REFETCH_PAUSE_MS : KEYLESS_PAUSE_MS
-    if (failed && performance.now() - failed.atMs < pauseMs) return failed.refusal
+    if (lastFailure && performance.now() - lastFailure.atMs < pauseMs) return lastFailure.refusal
     // During an outage, only one request waits for the server.
-    if (failed && fetching && hasKeys) return failed.refusal
-    fetching ??= fetchOnce().finally(() => {
-      fetching = undefined
+    if (lastFailure && runningFetch && hasKeys) return lastFailure.refusal
+    runningFetch ??= fetchOnce().finally(() => {
+      runningFetch = undefined
     })
-    return fetching
+    return runningFetch
   }
 
   return async (header, token) => {
     // Try the cached set while it is fresh. If it is old or lacks the key, fetch it again. If that
     // fails, fall back to the cached set until it expires.
-    const current = unexpired()
+    const current = unexpiredSet()
     if (current && ageMs() < REFRESH_MS) {
       try {
         return await current.keys(header, token)
       } catch (error) {
-        if (!(error instanceof errors.JWKSNoMatchingKey) || ageMs() < REFETCH_PAUSE_MS) throw error
+        const mayBeNewKey = error instanceof errors.JWKSNoMatchingKey && ageMs() >= REFETCH_PAUSE_MS
+        if (!mayBeNewKey) throw error
       }
     }
     const fetched = await refetch()
     if (!(fetched instanceof Refusal)) return fetched.keys(header, token)
-    const lastGood = unexpired()
+    const lastGood = unexpiredSet()
     if (lastGood === undefined) throw fetched
     try {
       return await lastGood.keys(header, token)
@@ -101,18 +105,21 @@ export function lifetimeMsOf(headers: Headers): number {
   const expires = headers.get('expires')
   let statedMs = REFRESH_MS
   if (maxAges.length > 0) statedMs = 1000 * Math.min(...maxAges.map(([, text]) => Number(text)))
-  else if (expires !== null)
-    statedMs = Date.parse(expires) - (Date.parse(headers.get('date') ?? '') || Date.now())
+  else if (expires !== null) statedMs = Date.parse(expires) - responseTimeMs(headers)
   const leftMs = statedMs - 1000 * Math.max(Number(headers.get('age')), 0)
   // A value that cannot be read makes this NaN, and the response stale.
   return leftMs > 0 ? Math.min(leftMs, LIFETIME_MS_MAX) : 0
 }
 
+/** The time in a response's `Date` header, or the present if that is missing or unreadable. */
+const responseTimeMs = (headers: Headers): number =>
+  Date.parse(headers.get('date') ?? '') || Date.now()
+
 class BadAnswer extends Error {}
 /** The owner has taken the set down, which is no outage. */
 class Withdrawn extends BadAnswer {}
 
-async function fetchKeySet(url: URL, get: typeof fetchPublic): Promise<Fetched> {
+async function fetchKeySet(url: URL, get: typeof fetchPublic): Promise<FetchedKeySet> {
   const askedMs = performance.now()
   const { status, headers, body } = await get(url, {
     headers: { accept: 'application/json, application/jwk-set+json' },

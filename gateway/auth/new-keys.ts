@@ -17,7 +17,7 @@ import { NO_PATIENTS } from '../core/lifetime.ts'
 import { callersOf, enrolCaller, wasEnrolled } from './enrolled.ts'
 import { fingerprintOf, fingerprintCredentials, hasKeysAtUrl } from './key-fingerprints.ts'
 
-interface Seen {
+interface KnownCredentials {
   /** The fingerprints of the client's settings and files. */
   readonly stated: readonly string[]
   /** The keys at its URL that have signed an assertion, oldest first. */
@@ -34,15 +34,19 @@ const LOOK_MS = 60_000
  * Updates what was seen of a client, and flags a new credential for reporting. A client's first
  * keys are not new, and neither is the first key that its URL serves.
  */
-function compare(before: Seen | undefined, stated: string[], fetched: string | undefined): Seen {
+function mergeCredentials(
+  before: KnownCredentials | undefined,
+  stated: string[],
+  keyFromUrl: string | undefined,
+): KnownCredentials {
   const isChanged = before !== undefined && stated.some((each) => !before.stated.includes(each))
   // New settings may name another URL, so the list of its keys starts again.
   const used = before === undefined || isChanged ? [] : before.used
-  const isUnknown = fetched !== undefined && !used.includes(fetched)
+  const isUnknown = keyFromUrl !== undefined && !used.includes(keyFromUrl)
   const isFurtherKeyAtUrl = isUnknown && used.length > 0
   return {
     stated,
-    used: isUnknown ? [...used, fetched].slice(-USED_MAX) : used,
+    used: isUnknown ? [...used, keyFromUrl].slice(-USED_MAX) : used,
     isUnreported: before?.isUnreported === true || isChanged || isFurtherKeyAtUrl,
   }
 }
@@ -79,26 +83,31 @@ export class NewKeys {
    */
   async report(client: ClientConfig, key?: KeyObject): Promise<void> {
     const { config, logger } = this.#context
-    const store = await this.#context.store<Seen>('client-keys', {
+    const store = await this.#context.store<KnownCredentials>('client-keys', {
       ...NO_PATIENTS,
       bytesMax: SEEN_BYTES_MAX,
     })
     await store.exclusive(client.id, async () => {
       const stated = fingerprintCredentials(config, client)
-      const signing = key && fingerprintOf(key)
-      const isFetched = hasKeysAtUrl(client)
+      const signingFingerprint = key && fingerprintOf(key)
+      const usesKeyUrl = hasKeysAtUrl(client)
       // A key file may have been changed back since it verified the assertion, so the key that
       // signed is counted too.
-      if (signing && !isFetched && !stated.includes(signing)) stated.push(signing)
+      if (signingFingerprint && !usesKeyUrl && !stated.includes(signingFingerprint))
+        stated.push(signingFingerprint)
       const before = await store.get(client.id)
-      const seen = compare(before, stated, isFetched ? signing : undefined)
-      if (!isDeepStrictEqual(seen, before)) {
-        await store.put(client.id, seen)
-        if (seen.isUnreported) logger.info({ client: client.id }, 'a client has a new key')
+      const credentials = mergeCredentials(
+        before,
+        stated,
+        usesKeyUrl ? signingFingerprint : undefined,
+      )
+      if (!isDeepStrictEqual(credentials, before)) {
+        await store.put(client.id, credentials)
+        if (credentials.isUnreported) logger.info({ client: client.id }, 'a client has a new key')
       }
-      if (!seen.isUnreported) return
+      if (!credentials.isUnreported) return
       const isReported = await this.#send(client)
-      if (isReported) await store.put(client.id, { ...seen, isUnreported: false })
+      if (isReported) await store.put(client.id, { ...credentials, isUnreported: false })
     })
   }
 

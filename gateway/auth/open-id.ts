@@ -13,7 +13,7 @@ import { claimAt, type StaffIds } from './staff-ids.ts'
 export type OpenIdConfig = NonNullable<GatewayConfig['openId']>
 
 /** The values of the claim `typ` in Keycloak's tokens that are not access tokens. */
-const OTHER_TYPES = ['ID', 'Serialized-ID', 'Refresh', 'Offline', 'Logout']
+const NON_ACCESS_TOKEN_TYPES = ['ID', 'Serialized-ID', 'Refresh', 'Offline', 'Logout']
 /** Entra ID, Okta and Auth0 put one of these into an ID token, and scopes into a person's access token. */
 const SIGN_IN_CLAIMS = ['tid', 'amr', 'auth_time', 'sid', 'updated_at']
 
@@ -38,11 +38,15 @@ export async function verifyStaffToken(
   }
 }
 
-/** No standard marks an ID token, so this goes by what each provider puts into its tokens. */
+/**
+ * Whether this is an ID token, or another that is no access token. No standard marks one, so this
+ * goes by what each provider puts into its tokens.
+ */
 function isIdToken(headerType: string | undefined, claims: JWTPayload): boolean {
-  const has = (claim: string): boolean => claims[claim] !== undefined
-  if (['at_hash', 'c_hash', 's_hash'].some(has)) return true
-  if (OTHER_TYPES.includes(String(claims['typ'])) || claims['token_use'] === 'id') return true
+  const hasClaim = (claim: string): boolean => claims[claim] !== undefined
+  if (['at_hash', 'c_hash', 's_hash'].some(hasClaim)) return true
+  if (NON_ACCESS_TOKEN_TYPES.includes(String(claims['typ'])) || claims['token_use'] === 'id')
+    return true
   // Okta starts the `jti` of an ID token with this prefix.
   if (String(claims.jti).startsWith('ID.')) return true
   // RFC 9068 and Keycloak declare an access token. That must count before the nonce does, which
@@ -50,9 +54,9 @@ function isIdToken(headerType: string | undefined, claims: JWTPayload): boolean 
   const isDeclaredAccessToken =
     /^(?:application\/)?at\+jwt$/i.test(headerType ?? '') || claims['typ'] === 'Bearer'
   if (isDeclaredAccessToken) return false
-  if (has('nonce')) return true
-  const hasScopes = has('scope') || has('scp')
-  return !hasScopes && SIGN_IN_CLAIMS.some(has)
+  if (hasClaim('nonce')) return true
+  const hasScopes = hasClaim('scope') || hasClaim('scp')
+  return !hasScopes && SIGN_IN_CLAIMS.some(hasClaim)
 }
 
 /**
@@ -62,6 +66,7 @@ const hasGroupOverage = (claims: JWTPayload, roleClaim: string): boolean =>
   claimAt(claims, `_claim_names.${roleClaim}`) !== undefined ||
   (roleClaim === 'groups' && claims['hasgroups'] !== undefined)
 
+/** Returns the first configured role that the token's role claim names, or throws. */
 function requireRole(claims: JWTPayload, { roleClaim, roles }: OpenIdConfig): Role {
   const stated = claimAt(claims, roleClaim)
   if (stated === undefined) {
@@ -82,6 +87,7 @@ function requireRole(claims: JWTPayload, { roleClaim, roles }: OpenIdConfig): Ro
  * configured ones, unless `smartScopes` demands some.
  */
 function requireScopes(claims: JWTPayload, { scopes, smartScopes }: OpenIdConfig): string {
+  // Providers put scopes into `scope` or `scp`, as one string or as a list.
   const words = [claims['scope'] ?? [], claims['scp'] ?? []].flat().join(' ').split(/\s+/)
   const stated = words.filter((word) => /^(?:patient|user|system)[/.]/.test(word))
   if (stated.length === 0) {
@@ -103,9 +109,9 @@ const inSmartSpelling = (scope: string): string =>
 
 function requireName({ name }: JWTPayload): string {
   const line = typeof name === 'string' ? printable(name) : ''
-  const short = line.slice(0, DIRECTORY_LIMITS.charactersMax).toWellFormed().trim()
-  if (short === '') throw unauthenticated('the token needs the claim name, which patients see')
-  return short
+  const shortName = line.slice(0, DIRECTORY_LIMITS.charactersMax).toWellFormed().trim()
+  if (shortName === '') throw unauthenticated('the token needs the claim name, which patients see')
+  return shortName
 }
 
 export function purposeOf({ purpose_of_use: purpose }: JWTPayload): Purpose | undefined {

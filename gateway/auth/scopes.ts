@@ -70,7 +70,10 @@ const grants = (scope: ResourceScope, type: string, permission: Permission): boo
 /** Whether all that meets the conditions of `narrow` meets those of `wide`. */
 const implies = (narrow: ResourceScope, wide: ResourceScope): boolean =>
   wide.conditions.every(([name, values]) =>
-    narrow.conditions.some(([own, some]) => own === name && some.every((v) => values.includes(v))),
+    narrow.conditions.some(
+      ([narrowName, narrowValues]) =>
+        narrowName === name && narrowValues.every((value) => values.includes(value)),
+    ),
   )
 
 export class Scopes {
@@ -153,8 +156,10 @@ export class WriteScopes {
 
   /** Scopes that read just what this permission may write, so that one filter serves both. */
   asReading(permission: Permission): ReadScopes {
-    const own = this.#scopes.filter(({ permissions }) => permissions.includes(permission))
-    return new ReadScopes(own.map(({ type, query }) => `user/${type}.r${query}`).join(' '), false)
+    const writing = this.#scopes.filter(({ permissions }) => permissions.includes(permission))
+    const reading = writing.map(({ type, query }) => `user/${type}.r${query}`)
+    const isConfined = false
+    return new ReadScopes(reading.join(' '), isConfined)
   }
 }
 
@@ -189,9 +194,10 @@ export class ReadScopes {
    */
   limitsOn(type: string, permission: 'r' | 's'): (readonly Condition[])[] | undefined {
     const inOrderOfPreference = [permission, 'r', 's'] as const
-    const used = inOrderOfPreference.find((each) => this.allows(type, each))
-    if (used === undefined) return undefined
-    const own = this.#scopes.filter((each) => grants(each, type, used))
-    return own.some(({ query }) => query === '') ? undefined : own.map((each) => each.conditions)
+    const deciding = inOrderOfPreference.find((each) => this.allows(type, each))
+    if (deciding === undefined) return undefined
+    const granting = this.#scopes.filter((each) => grants(each, type, deciding))
+    const isAllowedWhole = granting.some(({ query }) => query === '')
+    return isAllowedWhole ? undefined : granting.map((each) => each.conditions)
   }
 }

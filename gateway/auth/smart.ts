@@ -10,8 +10,9 @@ import { purposeOf } from './open-id.ts'
 import { profileOf, systemScope, TOKEN_LIFETIME_S, Tokens } from './tokens.ts'
 
 export const FORM_BYTES_MAX = 32 * 1024
+const RETRY_AFTER_S = 2
 /** HTTP status → OAuth's error code. */
-const ERRORS: Readonly<Record<number, string>> = {
+const OAUTH_ERRORS: Readonly<Record<number, string>> = {
   401: 'invalid_client',
   403: 'unauthorized_client',
   429: 'temporarily_unavailable',
@@ -46,8 +47,8 @@ export function prepareOAuthError(
   reply.code(status)
   if (status === 401 && scheme) reply.header('www-authenticate', `${scheme} realm="stele"`)
   if (refusal.retryable && !reply.hasHeader('retry-after'))
-    reply.header('retry-after', refusal.retryAfter(2))
-  return { error: ERRORS[status] ?? 'invalid_request', error_description: message }
+    reply.header('retry-after', refusal.retryAfter(RETRY_AFTER_S))
+  return { error: OAUTH_ERRORS[status] ?? 'invalid_request', error_description: message }
 }
 
 /** What SMART App Launch adds to the two routes. */

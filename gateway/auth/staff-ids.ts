@@ -24,7 +24,7 @@ export const claimAt = (claims: JWTPayload, path: string): unknown =>
 
 export class StaffIds {
   readonly #context: GatewayContext
-  readonly #profiles = new Map<string, string>()
+  readonly #profileByClaimKey = new Map<string, string>()
 
   constructor(context: GatewayContext) {
     this.#context = context
@@ -34,9 +34,9 @@ export class StaffIds {
     const { idClaim } = this.#context.config.openId!
     const currentKey = this.#requireClaimKey(claims, idClaim, 'which openId.idClaim names')
     const profile =
-      this.#profiles.get(currentKey) ??
+      this.#profileByClaimKey.get(currentKey) ??
       (await this.#context.locks.run('staff ids', () => this.#resolve(claims, currentKey)))
-    this.#profiles.set(currentKey, profile)
+    this.#profileByClaimKey.set(currentKey, profile)
     return profile
   }
 
@@ -46,33 +46,35 @@ export class StaffIds {
     const { issuer, idClaim } = context.config.openId!
     // Issuer → the claims that have identified its people, newest first.
     const history = await context.store<string[]>('id-claims', NO_PATIENTS)
-    const used = (await history.get(issuer)) ?? ['sub']
+    const usedClaims = (await history.get(issuer)) ?? ['sub']
     // If only `sub` has ever identified people, there is nothing to join.
-    if (idClaim === 'sub' && used.length === 1) return currentKey
-    const earlier = used.filter((claim) => claim !== idClaim)
-    if (used[0] !== idClaim) await history.put(issuer, [idClaim, ...earlier])
+    if (idClaim === 'sub' && usedClaims.length === 1) return currentKey
+    const earlierClaims = usedClaims.filter((claim) => claim !== idClaim)
+    if (usedClaims[0] !== idClaim) await history.put(issuer, [idClaim, ...earlierClaims])
 
     const entries = await context.store<ClaimEntry>('staff-ids', NO_PATIENTS)
-    const known = await this.#find(currentKey)
-    if (known !== undefined) return known.profile
+    const currentEntry = await this.#findEntry(currentKey)
+    if (currentEntry !== undefined) return currentEntry.profile
     // She takes over the profile of the newest earlier claim that nobody else has taken over.
     // Without one, she gets a new profile.
     let profile = currentKey
-    for (const claim of earlier) {
+    for (const claim of earlierClaims) {
       const formerKey = this.#requireClaimKey(claims, claim, 'which identified people here before')
-      const found = await this.#find(formerKey)
-      if (found === undefined) continue
-      const isTakenByAnother = found.successor !== undefined && found.successor !== currentKey
+      const formerEntry = await this.#findEntry(formerKey)
+      if (formerEntry === undefined) continue
+      const isTakenByAnother =
+        formerEntry.successor !== undefined && formerEntry.successor !== currentKey
       if (isTakenByAnother) continue
-      await entries.put(formerKey, { ...found, successor: currentKey })
-      profile = found.profile
+      await entries.put(formerKey, { ...formerEntry, successor: currentKey })
+      profile = formerEntry.profile
       break
     }
     await entries.put(currentKey, { profile })
     return profile
   }
 
-  async #find(claimKey: string): Promise<ClaimEntry | undefined> {
+  /** Finds a claim key's entry. A caller that was enrolled under the key is its own profile. */
+  async #findEntry(claimKey: string): Promise<ClaimEntry | undefined> {
     const context = this.#context
     const entries = await context.store<ClaimEntry>('staff-ids', NO_PATIENTS)
     const stored = await entries.get(claimKey)
@@ -82,10 +84,11 @@ export class StaffIds {
     return isCaller || (await wasEnrolled(context, claimKey)) ? { profile: claimKey } : undefined
   }
 
+  /** Builds the claim key from the token, or throws. `why` ends the message of that error. */
   #requireClaimKey(claims: JWTPayload, claim: string, why: string): string {
     const { issuer } = this.#context.config.openId!
-    const stated = claimAt(claims, claim)
-    const value = Number.isSafeInteger(stated) ? String(stated) : stated
+    const claimValue = claimAt(claims, claim)
+    const value = Number.isSafeInteger(claimValue) ? String(claimValue) : claimValue
     if (typeof value !== 'string' || value === '' || value.length > VALUE_CHARACTERS_MAX)
       throw unauthenticated(`the token needs one value in the claim ${claim}, ${why}`)
     return claim === 'sub' ? `staff ${issuer} ${value}` : `staff:${claim} ${issuer} ${value}`

@@ -33,15 +33,15 @@ export interface Standing {
 const READ_BACK_ID = groupId(groupReference(READ_BACK_GROUP))
 
 /** A standing, and the ledger rows from which it was read. */
-interface Proven {
+interface ProvenStanding {
   readonly standing: Standing
   readonly rows: ProvenRows
 }
 
 interface CachedStanding {
   /** Lets concurrent callers share one proven read. */
-  readonly proofs: Rounds<null, Proven>
-  last?: Proven
+  readonly proofs: Rounds<null, ProvenStanding>
+  last?: ProvenStanding
 }
 
 class Standings {
@@ -73,8 +73,10 @@ export async function readStanding(
   }
   byAccount.set(toHex(account), cached)
   const { last } = cached
-  const height = last && (await confirmedAt(context, last.rows))
-  if (last && height !== undefined) return { ...last.standing, height }
+  if (last !== undefined) {
+    const height = await confirmedAt(context, last.rows)
+    if (height !== undefined) return { ...last.standing, height }
+  }
   cached.last = await cached.proofs.join(null, 0)
   return cached.last.standing
 }
@@ -89,7 +91,7 @@ export async function requireLicence(context: GatewayContext, account: Uint8Arra
 async function proveStanding(
   { institution: { client, member }, signal }: GatewayContext,
   account: Uint8Array,
-): Promise<Proven> {
+): Promise<ProvenStanding> {
   const state = remoteState(client, 'linearizable', { signal })
   const rows = await state.read((reader) => ({
     values: keysOf(account, member).map(

@@ -32,10 +32,10 @@ export const profileOf = ({ id, name, role, readBack }: ClientConfig): Profile =
  * spell its scopes with `user/`. For any other client, those need an approval.
  */
 export function systemScope(client: ClientConfig, scope: string): string {
-  const isLenient = !client.isRegistered && client.redirectUris === undefined
-  const level = isLenient ? SYSTEM_OR_USER_SCOPES : SYSTEM_SCOPES
-  const usable = (text: string): string => text.match(level)?.join(' ') ?? ''
-  return new Scopes(usable(client.scopes)).narrow(usable(scope))
+  const maySpellAsUser = !client.isRegistered && client.redirectUris === undefined
+  const level = maySpellAsUser ? SYSTEM_OR_USER_SCOPES : SYSTEM_SCOPES
+  const systemScopesIn = (text: string): string => text.match(level)?.join(' ') ?? ''
+  return new Scopes(systemScopesIn(client.scopes)).narrow(systemScopesIn(scope))
 }
 
 const systemGrant = (client: ClientConfig, scope: string): Grant => ({
@@ -54,18 +54,18 @@ export class Tokens {
   readonly #clients: Clients
   readonly #config: GatewayConfig
   /** The issuer and audience of this gateway's own tokens. */
-  readonly #self: string
+  readonly #ownIssuer: string
   readonly #secret: Uint8Array
   readonly #staffKeys: JWTVerifyGetKey | undefined
   readonly #staffIds: StaffIds
   /** The clients with a fixed development token, by that token's digest. */
-  readonly #fixed = new Map<string, ClientConfig>()
+  readonly #clientsByFixedToken = new Map<string, ClientConfig>()
 
   constructor(context: GatewayContext) {
     const { config, isDevelopment } = context
     this.#config = config
     this.#clients = context.service(Clients)
-    this.#self = `${config.fhir?.url}/fhir`
+    this.#ownIssuer = `${config.fhir?.url}/fhir`
     this.#secret = context.secret('access tokens')
     this.#staffKeys = config.openId && loadKeySet(context, 'openId.keys', config.openId.keys)
     this.#staffIds = context.service(StaffIds)
@@ -78,15 +78,18 @@ export class Tokens {
       if (client.tokenFile === undefined) continue
       if (!isDevelopment)
         throw invalidConfig(`clients.${at}.tokenFile`, 'is only for development networks')
-      this.#fixed.set(digestOf(readText(config.file(client.tokenFile)).trim()), client)
+      this.#clientsByFixedToken.set(
+        digestOf(readText(config.file(client.tokenFile)).trim()),
+        client,
+      )
     }
   }
 
   issue(client: ClientConfig, scope: string, purpose: Purpose | undefined): Promise<string> {
     return new SignJWT({ scope, purpose_of_use: purpose })
       .setProtectedHeader({ alg: 'HS256', typ: 'at+jwt' })
-      .setIssuer(this.#self)
-      .setAudience(this.#self)
+      .setIssuer(this.#ownIssuer)
+      .setAudience(this.#ownIssuer)
       .setSubject(client.id)
       .setExpirationTime(`${TOKEN_LIFETIME_S}s`)
       .sign(this.#secret)
@@ -103,24 +106,21 @@ export class Tokens {
     const approved = await this.ofApplication?.(token)
     if (approved !== undefined) return approved
     const { openId } = this.#config
-    if (
-      openId &&
-      !this.#fixed.has(digestOf(token)) &&
-      readUnverifiedIssuer(token) === openId.issuer
-    )
+    const isFixedToken = this.#clientsByFixedToken.has(digestOf(token))
+    if (openId && !isFixedToken && readUnverifiedIssuer(token) === openId.issuer)
       return verifyStaffToken(token, openId, { keys: this.#staffKeys!, ids: this.#staffIds })
     return (await this.ofSystem(token)).grant
   }
 
   /** Verifies a system's token, or throws `GATEWAY_UNAUTHENTICATED`. A fixed token has no `exp`. */
   async ofSystem(token: string): Promise<{ client: ClientConfig; grant: Grant; exp?: number }> {
-    const fixed = this.#fixed.get(digestOf(token))
+    const fixed = this.#clientsByFixedToken.get(digestOf(token))
     if (fixed !== undefined) return { client: fixed, grant: systemGrant(fixed, fixed.scopes) }
-    if (readUnverifiedIssuer(token) !== this.#self)
+    if (readUnverifiedIssuer(token) !== this.#ownIssuer)
       throw unauthenticated(
         "the token's issuer is not trusted here; its iss must equal openId.issuer",
       )
-    const options = { algorithms: ['HS256'], audience: this.#self, clockTolerance: 0 }
+    const options = { algorithms: ['HS256'], audience: this.#ownIssuer, clockTolerance: 0 }
     const claims = await verifyJwt(token, () => this.#secret, options)
     const client = this.#clients.get(claims.sub!)
     if (client === undefined) throw unauthenticated("the token's client is no longer registered")

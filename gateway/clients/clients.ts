@@ -66,7 +66,8 @@ export class Clients {
   }
 
   ofProfile(profile: { readonly id: string }): ClientConfig | undefined {
-    return this.get(clientIdOf(profile) ?? '')
+    const id = clientIdOf(profile)
+    return id === undefined ? undefined : this.get(id)
   }
 
   /** The registered clients by id, removed ones included. */
@@ -75,7 +76,8 @@ export class Clients {
   }
 
   wasRemoved(profile: { readonly id: string }): boolean {
-    return this.#registrations.get(clientIdOf(profile) ?? '')?.state === 'removed'
+    const id = clientIdOf(profile)
+    return id !== undefined && this.#registrations.get(id)?.state === 'removed'
   }
 
   async wasConfigured(id: string): Promise<boolean> {
@@ -97,6 +99,7 @@ export class Clients {
     await Promise.all(this.#listeners.map((listener) => listener(id)))
   }
 
+  /** Puts a registration in force in memory. A removed client stays among the registrations. */
   #apply(entry: FhirClient): void {
     const { id, readBack = false, endpoints = [] } = entry.settings
     const client = { ...entry.settings, readBack, endpoints, idSpace: privateSpaceOf(id) }

@@ -28,18 +28,18 @@ export const IN_USE = 'mark-in-use'
 /** Says which stores were checked since the last restore. Backups leave it out. */
 export const COMPARED = 'mark-compared'
 /** The stores that only requests fill. A row in one shows that a release without marks ran here. */
-const WORKED_IN = ['callers', 'invitations', 'wallet-copies', 'aliases']
+const REQUEST_STORES = ['callers', 'invitations', 'wallet-copies', 'aliases']
 
 const CHECK_MS = 2_000
-const COMPARE_MS = 60_000
-const LOST =
+const SYNC_MS = 60_000
+const DATA_LOST_TEXT =
   "the gateway's data is missing; mount it, or stop the gateway and run `stele backup restore-gateway`"
-const WAITING = "the custodian has yet to confirm the gateway's data; try again"
+const UNCONFIRMED_TEXT = "the custodian has yet to confirm the gateway's data; try again"
 
 export class GatewayMark {
   readonly #context: GatewayContext
   readonly #position: Position
-  readonly #exchangeOnce = once(() => exchangeClientMarks(this.#context))
+  readonly #exchangeClientMarksOnce = once(() => exchangeClientMarks(this.#context))
   #hasAppliedClientMarks = true
   /**
    * What is known of the data.
@@ -48,13 +48,13 @@ export class GatewayMark {
    * - `own`: it is the institution's data.
    * - `lost`: it is empty although this gateway has run before.
    */
-  #state: 'new' | 'own' | 'lost' = 'own'
+  #dataState: 'new' | 'own' | 'lost' = 'own'
   /** Whether the clients were compared with the custodian's copy since the last restore. */
   #areClientsCompared = true
   /**
    * When the comparison with the custodian last succeeded. `-Infinity` unless the latest one did.
    */
-  #comparedAtMs = -Infinity
+  #syncedAtMs = -Infinity
 
   constructor(context: GatewayContext) {
     this.#context = context
@@ -77,23 +77,25 @@ export class GatewayMark {
     await context.service(Clients).load()
     const compared = await context.store(COMPARED, NO_PATIENTS)
     this.#areClientsCompared = (await compared.get('clients')) !== undefined
-    if (!this.#areClientsCompared || this.#state === 'new') await this.#tryToCompare()
+    if (!this.#areClientsCompared || this.#dataState === 'new') await this.#tryToSyncWithCustodian()
     this.requireData()
     context.every('mark', CHECK_MS, () => this.#checkPeriodically())
   }
 
+  /** Throws a 503 if the data is known to be lost, or to have gone back. It reads nothing. */
   requireData(): void {
-    if (this.#state === 'lost') throw new Refusal(503, 'GATEWAY_DATA_LOST', LOST)
+    if (this.#dataState === 'lost') throw new Refusal(503, 'GATEWAY_DATA_LOST', DATA_LOST_TEXT)
     if (this.#position.refusal) throw this.#position.refusal
   }
 
   /** Throws a 503 unless the data can be trusted to enrol or admit a caller. */
   async require(isRegisteredClient = false): Promise<void> {
-    if (this.#state === 'new') await this.#tryToCompare()
+    if (this.#dataState === 'new') await this.#tryToSyncWithCustodian()
     this.requireData()
-    if (this.#state === 'new' || (isRegisteredClient && !this.#areClientsCompared))
-      throw new Refusal(503, 'GATEWAY_UNAVAILABLE', WAITING)
+    if (this.#dataState === 'new') throw new Refusal(503, 'GATEWAY_UNAVAILABLE', UNCONFIRMED_TEXT)
     if (!isRegisteredClient) return
+    // A restored backup may still list a client that has been removed since.
+    if (!this.#areClientsCompared) throw new Refusal(503, 'GATEWAY_UNAVAILABLE', UNCONFIRMED_TEXT)
     // The caller was authenticated before, perhaps with keys that a client mark has just replaced,
     // so after a change it must try again.
     const hasChanged = await this.followClientMarks()
@@ -105,14 +107,15 @@ export class GatewayMark {
    */
   async followClientMarks(): Promise<boolean> {
     if (this.#hasAppliedClientMarks) return false
-    const hasChanged = await this.#exchangeOnce()
+    const hasChanged = await this.#exchangeClientMarksOnce()
     this.#hasAppliedClientMarks = true
     return hasChanged
   }
 
   /** Copies a change of clients to the network and the custodian, which may learn of it later. */
   async clientsChanged(): Promise<void> {
-    if (this.#comparedAtMs !== -Infinity) await this.#tryToCompare()
+    const hasLastSyncSucceeded = this.#syncedAtMs !== -Infinity
+    if (hasLastSyncSucceeded) await this.#tryToSyncWithCustodian()
     await exchangeClientMarks(this.#context)
   }
 
@@ -123,8 +126,8 @@ export class GatewayMark {
   faults(): HealthCheck[] {
     const check = (ok: boolean, text: string): HealthCheck[] => [{ name: 'data', ok, text }]
     const { refusal, wentBackMs, isRebuilding } = this.#position
-    if (this.#state === 'lost') return check(false, `GATEWAY_DATA_LOST: ${LOST}`)
-    if (this.#state === 'new') return check(false, WAITING)
+    if (this.#dataState === 'lost') return check(false, `GATEWAY_DATA_LOST: ${DATA_LOST_TEXT}`)
+    if (this.#dataState === 'new') return check(false, UNCONFIRMED_TEXT)
     if (refusal) return check(false, `${refusal.code}: ${refusal.message}`)
     if (isRebuilding) return check(false, `GATEWAY_DATA_OLD: ${WENT_BACK}, and is being rebuilt`)
     if (wentBackMs === undefined) return []
@@ -139,7 +142,9 @@ export class GatewayMark {
    */
   async #noticeRestore(): Promise<void> {
     const compared = await this.#context.store(COMPARED, NO_PATIENTS)
-    if ((await compared.get('position')) ?? (await compared.get('clients'))) return
+    // Backups leave this store out, so either entry shows that there was no restore since.
+    const wasChecked = (await compared.get('position')) ?? (await compared.get('clients'))
+    if (wasChecked) return
     if (await this.#context.storage.has(IN_USE))
       await this.#position.notice('it was restored from a backup')
     await compared.put('position', true)
@@ -149,41 +154,43 @@ export class GatewayMark {
   async #checkPeriodically(): Promise<void> {
     const position = this.#position
     const stored = await this.#readState()
-    if (stored === undefined) this.#state = 'lost'
+    if (stored === undefined) this.#dataState = 'lost'
     // A table is empty for a moment while a dump is loaded, so we hand over only once it is back.
-    const isBackAfterFault = stored === 'own' && (position.refusal || this.#state === 'lost')
-    if (isBackAfterFault) await position.handOver()
+    const hasHadFault = position.refusal !== undefined || this.#dataState === 'lost'
+    if (hasHadFault && stored === 'own') await position.handOver()
     this.requireData()
     await position.require()
     await position.advance()
-    if (performance.now() - this.#comparedAtMs > COMPARE_MS)
-      await this.#context.locks.run('registering clients', () => this.#compare())
+    if (performance.now() - this.#syncedAtMs > SYNC_MS)
+      await this.#context.locks.run('registering clients', () => this.#syncWithCustodian())
     this.requireData()
   }
 
-  #tryToCompare(): Promise<void> {
+  #tryToSyncWithCustodian(): Promise<void> {
     const { logger } = this.#context
-    return this.#compare().catch((error: unknown) =>
-      logger.warn({ code: errorCode(error) }, WAITING),
+    return this.#syncWithCustodian().catch((error: unknown) =>
+      logger.warn({ code: errorCode(error) }, UNCONFIRMED_TEXT),
     )
   }
 
   /**
    * Asks the custodian whether an empty gateway is really new, and syncs the clients with its copy.
    */
-  #compare(): Promise<void> {
+  #syncWithCustodian(): Promise<void> {
     const context = this.#context
     const clients = context.service(Clients)
     const { door: custodian } = context.institution
     const gateway = context.secret('mark')
     return context.locks.run('mark', async () => {
-      this.#comparedAtMs = -Infinity
-      if (this.#state === 'new') {
-        if ((await custodian.gatewayMark({ gateway, keep: null })).hasAny) this.#state = 'lost'
+      this.#syncedAtMs = -Infinity
+      if (this.#dataState === 'new') {
+        const { hasAny: hasRunBefore } = await custodian.gatewayMark({ gateway, keep: null })
+        if (hasRunBefore) this.#dataState = 'lost'
         // Store the state first, or a crash would leave the custodian with a mark for empty data.
         else await this.#setState('own')
       }
-      if (this.#state === 'lost') return
+      if (this.#dataState === 'lost') return
+      // The custodian keeps our registrations, and answers with those of which it has a newer one.
       const keep = [...clients.registrations].map(([id, entry]) => ({
         name: sha256(utf8Bytes(id)),
         revision: rankOf(entry),
@@ -197,7 +204,7 @@ export class GatewayMark {
         await compared.put('clients', true)
       }
       this.#areClientsCompared = true
-      this.#comparedAtMs = performance.now()
+      this.#syncedAtMs = performance.now()
     })
   }
 
@@ -205,14 +212,20 @@ export class GatewayMark {
     return (await this.#context.store<'new' | 'own'>('mark', NO_PATIENTS)).get('state')
   }
 
+  /**
+   * Stores the state. The institution's own data is also flagged as in use, and may be compared.
+   */
   async #setState(state: 'new' | 'own'): Promise<void> {
     if (state !== (await this.#readState())) {
       const store = await this.#context.store('mark', NO_PATIENTS)
       await store.put('state', state)
     }
-    if (state === 'own') await this.#context.store(IN_USE, NO_PATIENTS)
-    if (state === 'own') this.#position.allowComparison()
-    this.#state = state
+    if (state === 'own') {
+      // Opening the store creates it.
+      await this.#context.store(IN_USE, NO_PATIENTS)
+      this.#position.allowComparison()
+    }
+    this.#dataState = state
   }
 
   async #withRows<T>(read: (rows: Rows) => Promise<T>): Promise<T> {
@@ -221,12 +234,12 @@ export class GatewayMark {
   }
 }
 
-/** Whether a gateway has served requests with this data, as a row in `WORKED_IN` shows. */
+/** Whether a gateway has served requests with this data, as a row in `REQUEST_STORES` shows. */
 export async function hasWorked(rows: Rows): Promise<boolean> {
   // A request may have written a row just after the database was emptied, so rows count only beside
   // the key file.
   if ((await rows.get('key.json')) === undefined) return false
-  const others = { has: (store: string) => !WORKED_IN.includes(store) }
-  for await (const { path } of rows.list(others)) if (path.includes('/files/')) return true
+  const skippedStores = { has: (store: string) => !REQUEST_STORES.includes(store) }
+  for await (const { path } of rows.list(skippedStores)) if (path.includes('/files/')) return true
   return false
 }

@@ -41,18 +41,18 @@ interface Fault {
 }
 
 /** One thing that requests depend on. */
-class Watch {
+class DependencyWatch {
   fault: Fault | undefined
   /** The fault's text, once requests are refused for it. */
   outage: string | undefined
   /** Refuses each request in progress, if an outage begins. */
-  readonly waiting = new Set<(outage: string) => void>()
-  readonly #find: () => Promise<Fault | undefined>
-  #sinceMs: number | undefined
+  readonly refusers = new Set<(outage: string) => void>()
+  readonly #findFault: () => Promise<Fault | undefined>
+  #faultSinceMs: number | undefined
   #checking: Promise<void> | undefined
 
   constructor(find: () => Promise<Fault | undefined>) {
-    this.#find = find
+    this.#findFault = find
   }
 
   /** Checks for a fault. Concurrent calls share one check. */
@@ -64,16 +64,17 @@ class Watch {
   }
 
   async #check(): Promise<void> {
-    const fault = await this.#find()
+    const fault = await this.#findFault()
     this.fault = fault
-    this.#sinceMs = fault && (this.#sinceMs ?? performance.now())
-    const mayStillPass = fault?.mayBeBrief && performance.now() - this.#sinceMs! < OUTAGE_MS
+    if (fault === undefined) this.#faultSinceMs = undefined
+    else this.#faultSinceMs ??= performance.now()
+    const mayStillPass = fault?.mayBeBrief && performance.now() - this.#faultSinceMs! < OUTAGE_MS
     this.outage = mayStillPass ? undefined : fault?.text
-    if (this.outage !== undefined) for (const refuse of this.waiting) refuse(this.outage)
+    if (this.outage !== undefined) for (const refuse of this.refusers) refuse(this.outage)
   }
 }
 
-const checkAgain = (watches: readonly Watch[], waitMs: number): Promise<unknown> =>
+const checkAgain = (watches: readonly DependencyWatch[], waitMs: number): Promise<unknown> =>
   Promise.race([Promise.all(watches.map((each) => each.check())), sleep(waitMs, 0, { ref: false })])
 
 const unavailable = (outage: string): Refusal =>
@@ -81,7 +82,10 @@ const unavailable = (outage: string): Refusal =>
 
 export class Availability {
   readonly #context: GatewayContext
-  readonly #needs: Record<'reads' | 'writes', Watch[]> = { reads: [], writes: [] }
+  readonly #dependenciesOf: Record<'reads' | 'writes', DependencyWatch[]> = {
+    reads: [],
+    writes: [],
+  }
 
   constructor(context: GatewayContext) {
     this.#context = context
@@ -91,28 +95,35 @@ export class Availability {
   start(folder: string | undefined): void {
     const context = this.#context
     const { institution, signal, logger } = context
-    const state = watchNetwork(institution.client.transport, signal)
-    const node = new Watch(() => nodeFault(context))
-    const network = new Watch(async () => {
-      const found = await state()
+    const readNetworkState = watchNetwork(institution.client.transport, signal)
+    const node = new DependencyWatch(() => nodeFault(context))
+    const network = new DependencyWatch(async () => {
+      const found = await readNetworkState()
       if (found === 'up') return undefined
       if (found === 'down') return { text: NETWORK_DOWN }
-      return node.fault && { text: `${node.fault.text}, and no other node can be reached` }
+      // The network's state is unknown, which is a fault only if the own node has one too.
+      if (node.fault === undefined) return undefined
+      return { text: `${node.fault.text}, and no other node can be reached` }
     })
-    const disk = new Watch(async () =>
+    const disk = new DependencyWatch(async () =>
       folder === undefined ? undefined : diskFault('gateway', await checkStorage(folder)),
     )
-    this.#needs.reads = [network]
-    this.#needs.writes = [network, node, disk, new Watch(() => custodianFault(context))]
+    this.#dependenciesOf.reads = [network]
+    this.#dependenciesOf.writes = [
+      network,
+      node,
+      disk,
+      new DependencyWatch(() => custodianFault(context)),
+    ]
     const failure = 'availability could not be checked'
-    for (const watch of this.#needs.writes) {
-      let logged: string | undefined
+    for (const watch of this.#dependenciesOf.writes) {
+      let loggedReason: string | undefined
       const checkAndLog = async (): Promise<void> => {
         await watch.check()
         const reason = watch.fault?.text
-        if (reason !== undefined && reason !== logged && !signal.aborted)
+        if (reason !== undefined && reason !== loggedReason && !signal.aborted)
           logger.warn({ reason }, 'writes are not possible')
-        logged = reason
+        loggedReason = reason
       }
       context.repeat({ schedule: SCHEDULE, failure, pass: checkAndLog })
     }
@@ -120,8 +131,9 @@ export class Availability {
 
   /** Throws in an outage. It looks again first, so that work resumes as soon as it can. */
   async require(kind: 'reads' | 'writes'): Promise<void> {
-    const failing = this.#needs[kind].filter(({ outage }) => outage !== undefined)
+    const failing = this.#dependenciesOf[kind].filter(({ outage }) => outage !== undefined)
     if (failing.length > 0) await checkAgain(failing, RECHECK_MS)
+    // A final fault explains the others, so it is the one that the caller is told of.
     const final = failing.filter(({ fault }) => fault?.isFinal)
     for (const { outage } of [...final, ...failing])
       if (outage !== undefined) throw unavailable(outage)
@@ -135,11 +147,11 @@ export class Availability {
     await this.require(kind)
     const { promise, reject } = Promise.withResolvers<never>()
     const refuse = (outage: string): void => reject(unavailable(outage))
-    for (const { waiting } of this.#needs[kind]) waiting.add(refuse)
+    for (const { refusers } of this.#dependenciesOf[kind]) refusers.add(refuse)
     try {
       return await Promise.race([work(), promise])
     } finally {
-      for (const { waiting } of this.#needs[kind]) waiting.delete(refuse)
+      for (const { refusers } of this.#dependenciesOf[kind]) refusers.delete(refuse)
     }
   }
 
@@ -147,11 +159,12 @@ export class Availability {
   async check(): Promise<HealthCheck> {
     // Only health probes test the custodian's link: that costs a signed read, and only updates need
     // it.
-    const link = new Watch(async () => {
-      const isLinked = await this.#context.institution.door.reachesNode().catch(unlessCustodianDown)
+    const link = new DependencyWatch(async () => {
+      const { door: custodian } = this.#context.institution
+      const isLinked = await custodian.reachesNode().catch(unlessCustodianDown)
       return isLinked === false ? { text: 'the custodian cannot read from its node' } : undefined
     })
-    const watches = [...this.#needs.writes, link]
+    const watches = [...this.#dependenciesOf.writes, link]
     await checkAgain(watches, PROBE_WAIT_MS)
     const faults = watches.flatMap(({ fault }) => fault?.text ?? [])
     return { name: 'writes', ok: faults.length === 0, text: faults.join('; ') || 'possible' }

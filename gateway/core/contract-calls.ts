@@ -62,9 +62,9 @@ export async function closedAmong(
 ): Promise<Set<string>> {
   // In this order, an erasure that becomes final in between is still seen.
   const keys = patients.map((patient) => erasureKeys.closed(fromHex(patient)))
-  const waiting = await prove(context, transactionId, keys, 'final')
+  const pendingErasures = await prove(context, transactionId, keys, 'final')
   const erased = await erasedAmong(context, patients)
-  return new Set(patients.filter((patient, at) => waiting[at] || erased.has(patient)))
+  return new Set(patients.filter((patient, at) => pendingErasures[at] || erased.has(patient)))
 }
 
 /** Sends a call of one contract, and returns once the call is final. */

@@ -26,13 +26,13 @@ const PER_ACCOUNT_MAX = 2
  */
 const TRIES_PER_HOUR = 30
 
-interface Counted {
+interface ChargedDocument {
   readonly id: string
   readonly size: number
   readonly untilMs: number
 }
 
-const total = (list: readonly { readonly size: number }[]): number =>
+const totalBytes = (list: readonly { readonly size: number }[]): number =>
   list.reduce((sum, { size }) => sum + size, 0)
 
 function choosePool({ kind }: Signer, size: number): string {
@@ -42,8 +42,12 @@ function choosePool({ kind }: Signer, size: number): string {
 
 export class DocumentLimits {
   readonly #context: GatewayContext
-  readonly #running = new Set<{ account: string; pool: string; size: number }>()
-  readonly #tries = new LRUCache<string, number>({ max: 10_000, ttl: 3_600_000, noUpdateTTL: true })
+  readonly #runningUploads = new Set<{ account: string; pool: string; size: number }>()
+  readonly #triesThisHour = new LRUCache<string, number>({
+    max: 10_000,
+    ttl: 3_600_000,
+    noUpdateTTL: true,
+  })
 
   constructor(context: GatewayContext) {
     this.#context = context
@@ -52,22 +56,23 @@ export class DocumentLimits {
   /** Reserves memory for an upload while `task` runs, or throws a 429. */
   async inMemory<T>(signer: Signer, size: number, task: () => Promise<T>): Promise<T> {
     const pool = choosePool(signer, size)
+    // Even a tiny upload reserves `SMALL_BYTES`, which bounds how many run at once.
     const upload = { account: toHex(signer.account), pool, size: Math.max(size, SMALL_BYTES) }
-    const all = [...this.#running, upload]
+    const all = [...this.#runningUploads, upload]
     const ofAccount = all.filter(({ account }) => account === upload.account)
     const inPool = all.filter((each) => each.pool === pool)
-    if (ofAccount.length > PER_ACCOUNT_MAX || total(inPool) > POOL_BYTES_MAX)
+    if (ofAccount.length > PER_ACCOUNT_MAX || totalBytes(inPool) > POOL_BYTES_MAX)
       throw new Refusal(429, 'GATEWAY_RATE_LIMITED', 'other uploads are running; try again later')
-    this.#running.add(upload)
-    return task().finally(() => this.#running.delete(upload))
+    this.#runningUploads.add(upload)
+    return task().finally(() => this.#runningUploads.delete(upload))
   }
 
   /** Counts one attempt of a patient, or throws a 429 if she has used up the hour's. */
   countTry(patient: string): void {
-    const tries = (this.#tries.get(patient) ?? 0) + 1
+    const tries = (this.#triesThisHour.get(patient) ?? 0) + 1
     if (tries > TRIES_PER_HOUR)
       throw new Refusal(429, 'GATEWAY_RATE_LIMITED', 'too many uploads; try again in an hour')
-    this.#tries.set(patient, tries)
+    this.#triesThisHour.set(patient, tries)
   }
 
   /**
@@ -79,22 +84,27 @@ export class DocumentLimits {
     const store = await this.store()
     return store.exclusive(patient, async () => {
       const nowMs = this.#context.institution.client.nowMs()
-      const before = ((await store.get(patient)) ?? []).filter(({ untilMs }) => untilMs > nowMs)
-      if (before.some((each) => each.id === id)) return task()
-      const after = [...before, { id, size, untilMs: nowMs + 365 * DAY_MS }]
-      if (after.length > LIMITS.patientDocumentsMax || total(after) > LIMITS.patientBytesMax) {
+      const chargedBefore = ((await store.get(patient)) ?? []).filter(
+        ({ untilMs }) => untilMs > nowMs,
+      )
+      if (chargedBefore.some((each) => each.id === id)) return task()
+      const chargedAfter = [...chargedBefore, { id, size, untilMs: nowMs + 365 * DAY_MS }]
+      if (
+        chargedAfter.length > LIMITS.patientDocumentsMax ||
+        totalBytes(chargedAfter) > LIMITS.patientBytesMax
+      ) {
         const message = `a patient may add ${LIMITS.patientDocumentsMax} documents and ${LIMITS.patientBytesMax} bytes in 365 days`
         throw new Refusal(409, 'DOCUMENT_LIMIT_REACHED', message)
       }
-      await store.put(patient, after)
+      await store.put(patient, chargedAfter)
       return task().catch(async (error: unknown) => {
-        if (error instanceof Refusal) await store.put(patient, before)
+        if (error instanceof Refusal) await store.put(patient, chargedBefore)
         throw error
       })
     })
   }
 
-  store(): Promise<Store<Counted[]>> {
+  store(): Promise<Store<ChargedDocument[]>> {
     return this.#context.store('patient-uploads', { bytesMax: 64 * 1024, patientsOf: BY_ACCOUNT })
   }
 }

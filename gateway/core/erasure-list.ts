@@ -31,7 +31,7 @@ interface Page {
   readonly erasures: readonly (readonly [patient: string, timeMs: number, ...records: string[]])[]
 }
 
-const START: Page = { count: 0, last: '', erasures: [] }
+const EMPTY_PAGE: Page = { count: 0, last: '', erasures: [] }
 
 export const LEDGER_ERASURES = {
   /**
@@ -60,7 +60,7 @@ export class ErasureList implements Erased {
    */
   readonly #erasedAtMs = new Map<string, number>()
   /** The page that is being filled. It is stored under `#pageKey`. */
-  #page = START
+  #page = EMPTY_PAGE
   #pageKey = ''
   #isLoaded = false
 
@@ -71,9 +71,12 @@ export class ErasureList implements Erased {
 
   hasPatient = (patient: string): boolean => this.erasedAtMs(patient) === Infinity
 
+  /**
+   * Returns when the record, or without one anything of the patient, was last erased, or else 0.
+   */
   erasedAtMs = (patient: string, record?: string): number => {
-    const anyMs = this.#erasedAtMs.get(patient) ?? 0
-    if (record === undefined || anyMs === Infinity) return anyMs
+    const patientErasedMs = this.#erasedAtMs.get(patient) ?? 0
+    if (record === undefined || patientErasedMs === Infinity) return patientErasedMs
     return this.#erasedAtMs.get(`${patient} ${record}`) ?? 0
   }
 
@@ -82,7 +85,7 @@ export class ErasureList implements Erased {
     if (!this.#isLoaded) await this.#load()
     const last = await this.#ledger.last(this.#context)
     if (last === this.#page.last) return
-    if (await this.#wasReplaced()) this.#reset()
+    if (await this.#wasChainReplaced()) this.#reset()
     // Batches start small, because few erasures are new as a rule, and an absent row costs a proof too.
     for (let size = 2; last !== this.#page.last; size = Math.min(BATCH, 4 * size)) {
       const found = await this.#readNext(size)
@@ -109,7 +112,7 @@ export class ErasureList implements Erased {
    * Whether a recovery of the chain has discarded the end of this copy. A lagging node looks the
    * same, so a mismatch is confirmed by a linearizable read.
    */
-  async #wasReplaced(): Promise<boolean> {
+  async #wasChainReplaced(): Promise<boolean> {
     const { count, last } = this.#page
     if (count === 0) return false
     const keys = [erasureKeys.listed(count - 1)]
@@ -137,8 +140,11 @@ export class ErasureList implements Erased {
     for (const [at, row] of logRows.entries()) {
       const { subject, all, records, timeMs } = erasureScope(rows[at]!.subject, row)
       // The first four bytes of a record's id tell whether its erasure is a routine one.
-      const named = records.map(toHex).filter((id) => !ROUTINE_PREFIXES.includes(id.slice(0, 8)))
-      if (all || named.length > 0) erasures.push([toHex(subject), timeMs, ...named])
+      const nonRoutineRecords = records
+        .map(toHex)
+        .filter((id) => !ROUTINE_PREFIXES.includes(id.slice(0, 8)))
+      if (all || nonRoutineRecords.length > 0)
+        erasures.push([toHex(subject), timeMs, ...nonRoutineRecords])
     }
     const page = { count: count + ids.length, last: toHex(ids.at(-1)!), erasures }
     const store = await this.#store()
@@ -154,15 +160,17 @@ export class ErasureList implements Erased {
       this.#erasedAtMs.set(patient, records.length === 0 ? Infinity : timeMs)
       this.charts.push(patient)
     }
+    this.#page = page
     const isFull = page.erasures.flat().length >= PAGE_IDS
-    this.#page = isFull ? { ...page, erasures: [] } : page
-    if (isFull) this.#pageKey = page.last
+    if (!isFull) return
+    this.#page = { ...page, erasures: [] }
+    this.#pageKey = page.last
   }
 
   #reset(): void {
     this.charts = []
     this.#erasedAtMs.clear()
-    this.#page = START
+    this.#page = EMPTY_PAGE
     this.#pageKey = ''
   }
 

@@ -75,7 +75,7 @@ export class JobTable<J extends Job, Row = J> {
   readonly #jobs = new Map<string, J>()
   readonly #running = new Map<string, { cancel: AbortController; ended: Promise<void> }>()
   /** Work inside a request, which counts towards the limits but has no row. */
-  readonly #requests = new Set<Pick<Job, 'owner'>>()
+  readonly #inlineTasks = new Set<Pick<Job, 'owner'>>()
   /**
    * Resolves once the rows are read. A sweep can begin before that, as soon as the store is open.
    */
@@ -120,13 +120,14 @@ export class JobTable<J extends Job, Row = J> {
    */
   async start(job: J, receive: (signal: AbortSignal) => Promise<Work>): Promise<void> {
     this.#checkLimits(job.owner)
-    const ended = this.#kept().filter(({ expiresMs }) => expiresMs !== undefined)
+    const ended = this.#unexpiredJobs().filter(({ expiresMs }) => expiresMs !== undefined)
     const [oldest] = ended.sort((a, b) => a.expiresMs! - b.expiresMs!)
     this.#jobs.set(job.id, job)
     const { signal, endRunning } = this.#beginRunning(job)
     try {
       await this.save(job)
-      if (ended.length >= (this.#kind.endedMax ?? Infinity)) await this.cancel(oldest!.id)
+      const { endedMax = Infinity } = this.#kind
+      if (ended.length >= endedMax) await this.cancel(oldest!.id)
       const work = await receive(signal)
       this.#context.spawn(this.#kind.name, () => this.#run(job, work, signal).finally(endRunning))
     } catch (error) {
@@ -140,8 +141,8 @@ export class JobTable<J extends Job, Row = J> {
   async during<T>(owner: string, task: () => Promise<T>): Promise<T> {
     this.#checkLimits(owner)
     const request = { owner }
-    this.#requests.add(request)
-    return task().finally(() => this.#requests.delete(request))
+    this.#inlineTasks.add(request)
+    return task().finally(() => this.#inlineTasks.delete(request))
   }
 
   /** Returns one of the owner's jobs. Another owner's job is refused as if it did not exist. */
@@ -158,14 +159,15 @@ export class JobTable<J extends Job, Row = J> {
 
   /** Stores the job as it is now, unless it has been removed. */
   save(job: J): Promise<void> {
-    return this.#change(job, {})
+    return this.#storeChange(job, {})
   }
 
   /** Keeps a stored job as if it had ended now. One that has expired or was cancelled stays gone. */
   async extend(job: J): Promise<void> {
     const expiresMs = Date.now() + this.#kind.keptMs
-    if (!isExpired(job) && expiresMs - (job.expiresMs ?? Infinity) >= EXTENSION_MS_MIN)
-      await this.#change(job, { expiresMs })
+    // A job that still runs has no expiry to move.
+    if (job.expiresMs === undefined || isExpired(job)) return
+    if (expiresMs - job.expiresMs >= EXTENSION_MS_MIN) await this.#storeChange(job, { expiresMs })
   }
 
   /** Changes and stores a job, if it still exists. An erasure takes data out of a job in this way. */
@@ -193,29 +195,31 @@ export class JobTable<J extends Job, Row = J> {
     await this.#markCancelled(id).finally(() => this.#delete(id))
   }
 
-  #kept(): J[] {
+  #unexpiredJobs(): J[] {
     return [...this.#jobs.values()].filter((job) => !isExpired(job))
   }
 
+  /** Throws if one more job would pass a limit of the gateway or of this owner. */
   #checkLimits(owner: string): void {
     // A cancelled job holds its memory until its work has stopped, so it counts as running.
     const running = [...this.#jobs.values()].filter(
       (job) => isUnendedOrCancelled(job) && this.#running.has(job.id),
     )
-    const lists = { kept: this.#kept(), running: [...running, ...this.#requests] }
+    const countedJobs = { kept: this.#unexpiredJobs(), running: [...running, ...this.#inlineTasks] }
     for (const limit of this.#kind.limits) {
-      const jobs = lists[limit.of]
-      const own = jobs.filter((job) => job.owner === owner)
-      if (jobs.length >= limit.gateway || own.length >= (limit.owner ?? Infinity))
-        throw limit.refusal()
+      const jobs = countedJobs[limit.of]
+      const ownersJobs = jobs.filter((job) => job.owner === owner)
+      const isOwnerAtLimit = limit.owner !== undefined && ownersJobs.length >= limit.owner
+      if (jobs.length >= limit.gateway || isOwnerAtLimit) throw limit.refusal()
     }
   }
 
+  /** Runs a job again after a restart, or ends it as interrupted if it cannot resume. */
   async #resume(job: J): Promise<void> {
     const restarts = (job.restarts ?? 0) + 1
     const work = restarts <= RESTARTS_MAX ? this.#kind.resume(job) : undefined
     if (!work) return this.#end(job, this.#kind.interrupted())
-    await this.#change(job, { restarts })
+    await this.#storeChange(job, { restarts })
     const { signal, endRunning } = this.#beginRunning(job)
     this.#context.spawn(this.#kind.name, () => this.#run(job, work, signal).finally(endRunning))
   }
@@ -246,15 +250,16 @@ export class JobTable<J extends Job, Row = J> {
     await this.#end(job, refusal).finally(() => this.#discardLeftovers(job))
   }
 
+  /** Ends a job: stores its expiry, and its failure if there is a `refusal`. */
   #end(job: J, refusal: Refusal | undefined): Promise<void> {
     const { name, keptMs } = this.#kind
     // No sweep reaches a table without a store.
     if (this.#store === undefined)
       setTimeout(() => this.#context.spawn(name, () => this.remove(job.id)), keptMs).unref()
     const expiresMs = Date.now() + keptMs
-    if (refusal === undefined) return this.#change(job, { expiresMs })
+    if (refusal === undefined) return this.#storeChange(job, { expiresMs })
     const { code, message, retryable } = refusal
-    return this.#change(job, { expiresMs, failure: { code, message, retryable } })
+    return this.#storeChange(job, { expiresMs, failure: { code, message, retryable } })
   }
 
   /** Deletes an ended job's working data, and its results too if it has failed. */
@@ -265,14 +270,15 @@ export class JobTable<J extends Job, Row = J> {
   async #markCancelled(id: string): Promise<void> {
     const job = this.#jobs.get(id)
     this.#running.get(id)?.cancel.abort(notFound('the job was cancelled'))
-    if (job !== undefined) await this.#change(job, { expiresMs: CANCELLED })
+    if (job !== undefined) await this.#storeChange(job, { expiresMs: CANCELLED })
   }
 
   async #delete(id: string): Promise<void> {
     await this.stopped(id)
     const job = this.#jobs.get(id)
     if (job === undefined) return
-    await this.#kind.discard(job, true)
+    const withResults = true
+    await this.#kind.discard(job, withResults)
     await this.#context.locks.run(`job ${id}`, async () => {
       await this.#store?.delete(id)
       this.#jobs.delete(id)
@@ -283,16 +289,16 @@ export class JobTable<J extends Job, Row = J> {
    * Stores a change of a job, and applies it. If the write fails, the change still holds in memory,
    * or the job would seem to run for ever.
    */
-  #change(job: J, change: Partial<Job>): Promise<void> {
+  #storeChange(job: J, change: Partial<Job>): Promise<void> {
     const { toRow = (each) => each as unknown as Row } = this.#kind
     return this.#context.locks.run(`job ${job.id}`, async () => {
       if (!this.#jobs.has(job.id)) return
       // Work that ends after its cancellation must not bring the job back.
-      const allowed = job.expiresMs === CANCELLED ? {} : change
+      const allowedChange = job.expiresMs === CANCELLED ? {} : change
       try {
-        await this.#store?.put(job.id, toRow({ ...job, ...allowed }))
+        await this.#store?.put(job.id, toRow({ ...job, ...allowedChange }))
       } finally {
-        Object.assign(job, allowed)
+        Object.assign(job, allowedChange)
       }
     })
   }

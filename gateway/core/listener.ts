@@ -12,7 +12,7 @@ const REQUEST_MS_MAX = 600_000
 export const HANDSHAKE_MS_MAX = 10_000
 
 type EarlyErrors = Pick<FastifyServerOptions, 'frameworkErrors' | 'clientErrorHandler'>
-const routing = () => ({
+const routingOptions = () => ({
   bodyLimit: BODY_BYTES_MAX,
   routerOptions: { maxParamLength: 256, ignoreTrailingSlash: true },
 })
@@ -30,8 +30,8 @@ function stripMountPath(url: string): Pick<FastifyServerOptions, 'rewriteUrl'> {
   const path = mountPathOf(url)
   if (path === '') return {}
   return {
-    rewriteUrl: ({ url: asked = '/' }) =>
-      asked.startsWith(`${path}/`) ? asked.slice(path.length) : asked,
+    rewriteUrl: ({ url: requestUrl = '/' }) =>
+      requestUrl.startsWith(`${path}/`) ? requestUrl.slice(path.length) : requestUrl,
   }
 }
 
@@ -64,7 +64,7 @@ export function createListener(
   const defaultProxy = isLoopback(host) && !isLoopback(hostname) ? 'loopback' : false
   const settings = {
     ...errors,
-    ...routing(),
+    ...routingOptions(),
     ...stripMountPath(url),
     requestTimeout: REQUEST_MS_MAX,
     forceCloseConnections: true,
@@ -80,7 +80,7 @@ export function createListener(
  * a request has put the caller's address into a header.
  */
 export function createRelayedApp({ url }: ListenerConfig, errors: EarlyErrors): FastifyInstance {
-  const app = Fastify({ ...errors, ...routing(), trustProxy: (_address, hop) => hop === 0 })
+  const app = Fastify({ ...errors, ...routingOptions(), trustProxy: (_address, hop) => hop === 0 })
   // Closing the link while a refused body still arrives could lose the refusal.
   app.addHook('onSend', (_request, reply, _payload, done) => {
     reply.removeHeader('connection')
@@ -101,8 +101,8 @@ function addSecurityHook(app: FastifyInstance, url: string): FastifyInstance {
     })
     // We refuse other host names, or a page of another site could reach a loopback listener by DNS
     // rebinding.
-    const asked = (request.headers.host ?? '').replace(/:\d+$/, '').toLowerCase()
-    if (asked !== hostname && !isLoopback(asked))
+    const requestedHost = (request.headers.host ?? '').replace(/:\d+$/, '').toLowerCase()
+    if (requestedHost !== hostname && !isLoopback(requestedHost))
       throw new Refusal(421, 'GATEWAY_HOST_REFUSED', 'this host name is not served')
   })
   return app

@@ -18,27 +18,28 @@ import { FeedOrder } from './feed-order.ts'
 import { chartLock, withLocks } from './locks.ts'
 import { Refusal } from './refusal.ts'
 
-const LISTED = 25
-const REASONS: Readonly<Record<string, string>> = {
+const PAIRS_LISTED_MAX = 25
+const REFUSAL_TEXTS: Readonly<Record<string, string>> = {
   MERGE_INVALID: 'these must be two patients of this institution, and neither may be erased',
   MERGES_TOO_MANY: 'the patient has too many merged accounts, or too many merges that wait',
   KEPT_REFUSALS_TOO_MANY: 'earlier unmerges have left too many refusals; release them first',
   UPGRADE_VOTE_MISSING: "merges need protocol 3, for which the network's members must vote",
 }
 
-type Recorded = PatientPair & MergeAction
+type MergeLogEntry = PatientPair & MergeAction
 
 const openMergeStore = (context: GatewayContext) =>
-  context.store<Recorded>('merges', { patientsOf: 'kept' })
+  context.store<MergeLogEntry>('merges', { patientsOf: 'kept' })
 const pairName = ({ from, into }: PatientPair): string => [from, into].sort().join()
 
+/** Stores who asked for a merge or unmerge, and returns the key of that entry. */
 export async function recordMerge(
   context: GatewayContext,
-  asked: Omit<Recorded, 'timeMs'>,
+  request: Omit<MergeLogEntry, 'timeMs'>,
 ): Promise<string> {
   const key = randomUUID()
   const store = await openMergeStore(context)
-  await store.put(key, { ...asked, timeMs: Date.now() })
+  await store.put(key, { ...request, timeMs: Date.now() })
   return key
 }
 
@@ -48,25 +49,26 @@ export async function recordMerge(
  */
 export async function changeMerge(
   context: GatewayContext,
-  asked: Omit<Recorded, 'timeMs'>,
+  request: Omit<MergeLogEntry, 'timeMs'>,
 ): Promise<ComparedPatients> {
   const { institution, locks, signal } = context
-  const { from, into } = asked
-  const send = asked.action === 'merge' ? mergeAccounts : unmergeAccounts
+  const { from, into } = request
+  const send = request.action === 'merge' ? mergeAccounts : unmergeAccounts
   await context.service(FeedOrder).awaitQueued(() => ({ accounts: [from, into] }))
-  const key = await recordMerge(context, asked)
+  const key = await recordMerge(context, request)
   try {
     await withLocks(locks, [from, into].map(chartLock), async () => {
       await send(institution.client, { from: fromHex(from), into: fromHex(into) }, { signal })
     })
   } catch (error) {
     const code = resultOf(error) ?? errorCode(error) ?? ''
-    if (REASONS[code] === undefined) throw error
+    if (REFUSAL_TEXTS[code] === undefined) throw error
+    // The ledger has refused for good, so nothing happened that needs an author.
     const store = await openMergeStore(context)
     await store.delete(key)
-    throw new Refusal(422, code, REASONS[code])
+    throw new Refusal(422, code, REFUSAL_TEXTS[code])
   }
-  return comparePair(context, asked)
+  return comparePair(context, request)
 }
 
 /** Describes two of this institution's patients, and whether they are merged or a merge waits. */
@@ -81,6 +83,7 @@ export async function comparePair(
       consistency: 'linearizable',
     })
   const [from, into] = await Promise.all([statusOf(pair.from), statusOf(pair.into)])
+  // `merged` is absent for an account that stands alone, and `questions` are merges that wait.
   const mergedWithTarget = into.merged ?? [pair.into]
   const isMergeAsked = from.questions.some(({ other }) => mergedWithTarget.includes(other))
   const unmergedState = isMergeAsked ? 'waiting' : 'separate'
@@ -92,15 +95,16 @@ export async function comparePair(
   }
 }
 
+/** Reads a patient's identity from the custodian. It is empty if her chart is closed. */
 export async function patientDetails(
   context: GatewayContext,
   account: string,
 ): Promise<PatientDetails> {
   const isClosed = (await closedAmong(context, [account])).has(account)
-  const known = isClosed
+  const identity = isClosed
     ? NO_IDENTITY
     : await readShownIdentity(context.institution.door, fromHex(account))
-  const { names, birthDates, identifiers, deceased } = known
+  const { names, birthDates, identifiers, deceased } = identity
   return { account, names, birthDates, identifiers, deceased }
 }
 
@@ -109,15 +113,15 @@ export async function patientDetails(
  * also show what the patient or a sender did since.
  */
 export async function listMerges(context: GatewayContext): Promise<PatientMerge[]> {
-  const all: Recorded[] = []
+  const all: MergeLogEntry[] = []
   const store = await openMergeStore(context)
   for await (const [, each] of store.entries()) all.push(each)
   all.sort((a, b) => b.timeMs - a.timeMs)
-  const newest = [...Map.groupBy(all, pairName).values()].slice(0, LISTED)
+  const newestPairs = [...Map.groupBy(all, pairName).values()].slice(0, PAIRS_LISTED_MAX)
   return Promise.all(
-    newest.map(async (list) => ({
-      ...(await comparePair(context, list[0]!)),
-      actions: list.toReversed().map(({ action, by, timeMs }) => ({ action, by, timeMs })),
+    newestPairs.map(async (pairHistory) => ({
+      ...(await comparePair(context, pairHistory[0]!)),
+      actions: pairHistory.toReversed().map(({ action, by, timeMs }) => ({ action, by, timeMs })),
     })),
   )
 }

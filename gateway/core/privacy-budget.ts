@@ -50,14 +50,15 @@ export class PrivacyBudget<State extends Spent = Spent> {
     onNew?: (state: State) => void,
   ): Promise<number> {
     const { name, refusal } = this.#options
-    const asked = await this.#context.store<string[]>(`${name}-questions`, NO_PATIENTS)
+    const askersByQuestion = await this.#context.store<string[]>(`${name}-questions`, NO_PATIENTS)
     const cost = ppmOf(epsilon)
     return this.withState(async (state, save) => {
-      const askers = (await asked.get(question)) ?? []
-      const left = ppmOf(clientBudget) - (state.clients[client] ?? 0)
-      if (askers.includes(client)) return Math.max(0, left)
-      if (cost > 0 && left < cost) throw refusal('client')
-      if (askers.length === 0) {
+      const askers = (await askersByQuestion.get(question)) ?? []
+      const clientRemaining = ppmOf(clientBudget) - (state.clients[client] ?? 0)
+      if (askers.includes(client)) return Math.max(0, clientRemaining)
+      if (cost > 0 && clientRemaining < cost) throw refusal('client')
+      const isNewQuestion = askers.length === 0
+      if (isNewQuestion) {
         if (cost > 0 && state.total + cost > ppmOf(totalBudget)) throw refusal('total')
         state.total += cost
         onNew?.(state)
@@ -65,8 +66,8 @@ export class PrivacyBudget<State extends Spent = Spent> {
       state.clients[client] = (state.clients[client] ?? 0) + cost
       // In this order, a crash can charge twice but never leave a question unpaid.
       await save()
-      await asked.put(question, [...askers, client])
-      return left - cost
+      await askersByQuestion.put(question, [...askers, client])
+      return clientRemaining - cost
     })
   }
 
@@ -75,6 +76,7 @@ export class PrivacyBudget<State extends Spent = Spent> {
     return this.#context.store(name, { ...lifetime, bytesMax: STATE_BYTES_MAX })
   }
 
+  /** Runs `task` under the budget's lock. What it changes in `state` is stored only by `save`. */
   async withState<T>(task: (state: State, save: () => Promise<void>) => Promise<T>): Promise<T> {
     const store = await this.store()
     return store.exclusive(STATE, async () => {

@@ -56,7 +56,7 @@ export const recordLost = (): Refusal =>
 const KEY_REFUSED =
   "the ledger refuses the institution's signature; if the operator key was rotated, install the new operator.json at the custodian and every gateway"
 /** What fails between the steps of a rotation of the operator key. */
-const ROTATION: ReadonlyMap<unknown, string> = new Map([
+const ROTATION_MESSAGES: ReadonlyMap<unknown, string> = new Map([
   ['RPC_UNAUTHENTICATED', KEY_REFUSED],
   ['SIGNER_NOT_ACTIVE', KEY_REFUSED],
   ['CUSTODIAN_NOT_OPERATOR', KEY_REFUSED],
@@ -107,11 +107,12 @@ function translateExpected(error: unknown): Refusal | undefined {
 function logAndTranslate(error: unknown, logger: Logger): Refusal {
   const code = errorCode(error)
   const trace = randomBytes(8).toString('hex')
-  const inner = error instanceof SteleError ? Object.values(error.details) : []
-  const cause = [code, ...inner].find((each) => ROTATION.has(each))
+  const nestedCodes = error instanceof SteleError ? Object.values(error.details) : []
+  // The code that shows a rotation may be the error's own, or one in its details.
+  const cause = [code, ...nestedCodes].find((each) => ROTATION_MESSAGES.has(each))
   if (cause !== undefined) {
     logger.warn({ trace, code: cause }, 'a request found a key out of date')
-    return new Refusal(503, 'GATEWAY_UNAVAILABLE', ROTATION.get(cause)!, { trace })
+    return new Refusal(503, 'GATEWAY_UNAVAILABLE', ROTATION_MESSAGES.get(cause)!, { trace })
   }
   if (isDiskFull(error)) {
     logger.error({ trace, code }, 'a request found a disk full')

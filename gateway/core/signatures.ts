@@ -46,7 +46,7 @@ const storedNonces = (context: GatewayContext): Promise<Store<number>> =>
 export class Signatures {
   readonly #context: GatewayContext
   /** Nonce → when it can be forgotten, oldest first. */
-  readonly #used = new Map<string, number>()
+  readonly #usedNonces = new Map<string, number>()
   /** When this process started. Earlier signatures are refused, as only a database keeps nonces. */
   readonly #startedMs = Date.now() - performance.now()
 
@@ -78,26 +78,27 @@ export class Signatures {
         isOwn: true,
       }
     }
-    const found = worksWithoutQuorum
+    const standing = worksWithoutQuorum
       ? await provenStanding(client, auth.account)
       : await this.#context
           .service(Availability)
           .during('reads', () => currentStanding(this.#context, auth.account))
-    const hasKey = found?.signKeys.some(({ key }) => toHex(key) === toHex(auth.signer))
-    if (found === undefined || hasKey !== true)
+    const hasKey = standing?.signKeys.some(({ key }) => toHex(key) === toHex(auth.signer))
+    if (standing === undefined || hasKey !== true)
       throw unauthenticated('the key does not belong to an active account')
-    if (found.suspended) throw barred('suspended', 'the account is suspended')
+    if (standing.suspended) throw barred('suspended', 'the account is suspended')
     await this.#spendNonce(toHex(auth.account) + toHex(auth.nonce))
-    const { kind, role } = found
-    if (kind !== openTo && LIMITED_KINDS.some((each) => each === kind))
+    const { kind, role } = standing
+    const isLimited = LIMITED_KINDS.some((each) => each === kind)
+    if (isLimited && kind !== openTo)
       throw forbidden('a coin account or an anonymous account cannot do that')
     return {
       account: auth.account,
       key: auth.signer,
       kind,
-      member: found.member,
+      member: standing.member,
       role,
-      isOwn: await isInCareOf(client, found, member),
+      isOwn: await isInCareOf(client, standing, member),
     }
   }
 
@@ -113,6 +114,7 @@ export class Signatures {
     return isOperator && (await client.call('chain_head', {})).asOf.height === 0
   }
 
+  /** Decodes the header, and throws unless its signature is valid and recent. */
   #verifySignature(header: string | undefined, method: string, params: unknown): RequestAuth {
     if (header === undefined) throw unauthenticated('the request must be signed')
     try {
@@ -134,14 +136,14 @@ export class Signatures {
   /** Throws if the nonce was used before, and otherwise remembers it. */
   async #spendNonce(nonce: string): Promise<void> {
     const nowMs = Date.now()
-    for (const [each, untilMs] of this.#used) {
+    for (const [each, untilMs] of this.#usedNonces) {
       if (untilMs > nowMs) break
-      this.#used.delete(each)
+      this.#usedNonces.delete(each)
     }
-    if (this.#used.has(nonce)) throw unauthenticated('the request has been sent before')
-    if (this.#used.size >= NONCES_MAX)
+    if (this.#usedNonces.has(nonce)) throw unauthenticated('the request has been sent before')
+    if (this.#usedNonces.size >= NONCES_MAX)
       throw new Refusal(429, 'GATEWAY_RATE_LIMITED', 'too many signed requests')
-    this.#used.set(nonce, nowMs + 2 * REQUEST_TOLERANCE_MS)
+    this.#usedNonces.set(nonce, nowMs + 2 * REQUEST_TOLERANCE_MS)
     // Only a gateway with a database has a `term`. It stores the nonce too, so that a request
     // cannot be replayed at the standby that takes over.
     if (this.#context.term === undefined) return

@@ -21,12 +21,12 @@ export class StoreSweep<T> {
   readonly lifetime: Lifetime<T>
   readonly #store: Store<T>
   readonly #signal: AbortSignal
-  readonly #patients = new Map<string, readonly string[]>()
-  readonly #expiries = new Map<string, number>()
+  readonly #patientsByKey = new Map<string, readonly string[]>()
+  readonly #expiryByKey = new Map<string, number>()
   /** For a store with `keyOf`: the key of each erased patient → her account. */
   readonly #erasedKeys = new Map<string, string>()
   /** The keys that have yet to be compared with the erasures. */
-  readonly #unchecked = new Set<string>()
+  readonly #uncheckedKeys = new Set<string>()
   /** How far `erase` has got in which list of erasures. */
   #processed: { readonly charts: readonly string[]; readonly count: number } | undefined
   /**
@@ -38,12 +38,14 @@ export class StoreSweep<T> {
     this.lifetime = lifetime
     this.#store = store
     this.#signal = signal
-    this.#scanAtMs = typeof lifetime.patientsOf === 'function' || lifetime.expiresAt ? 0 : Infinity
+    // Only a store whose values name their patients, or expire, has anything to index.
+    const needsIndex = typeof lifetime.patientsOf === 'function' || lifetime.expiresAt !== undefined
+    this.#scanAtMs = needsIndex ? 0 : Infinity
     store.onChange = (key, value) => this.#index(key, value)
   }
 
   get patients(): string[] {
-    return [...new Set([...this.#patients.values()].flat())]
+    return [...new Set([...this.#patientsByKey.values()].flat())]
   }
 
   /** Reads the store, unless that is done. A damaged value must not keep the others from ending. */
@@ -53,7 +55,7 @@ export class StoreSweep<T> {
     for await (const [key, value] of this.#store.entries(onDamaged)) {
       this.#signal.throwIfAborted()
       // A write since the start is at least as new as this value, so a key in the index stays.
-      if (!this.#patients.has(key) && !this.#expiries.has(key)) this.#index(key, value)
+      if (!this.#patientsByKey.has(key) && !this.#expiryByKey.has(key)) this.#index(key, value)
     }
     this.#scanAtMs = Infinity
   }
@@ -64,26 +66,29 @@ export class StoreSweep<T> {
   async erase(erased: Erased, closed: ReadonlySet<string> = new Set()): Promise<void> {
     const { patientsOf } = this.lifetime
     const { charts } = erased
+    // Another array means that the list was read anew, so all of it counts as new.
     const processedCount = this.#processed?.charts === charts ? this.#processed.count : 0
-    const added = charts.slice(processedCount)
+    const newlyErased = charts.slice(processedCount)
     this.#processed = { charts, count: charts.length }
     // Find the keys that the new erasures concern: by `keyOf` if the store has it, and otherwise in
     // the index of patients.
     if (typeof patientsOf === 'object') {
-      for (const patient of added.filter(erased.hasPatient)) {
+      for (const patient of newlyErased.filter(erased.hasPatient)) {
         this.#erasedKeys.set(patientsOf.keyOf(patient), patient)
-        this.#unchecked.add(patientsOf.keyOf(patient))
+        this.#uncheckedKeys.add(patientsOf.keyOf(patient))
       }
-    } else if (added.length + closed.size > 0) {
-      const changed = new Set([...added, ...closed])
-      for (const [key, patients] of this.#patients)
-        if (patients.some((patient) => changed.has(patient))) this.#unchecked.add(key)
+    } else if (newlyErased.length + closed.size > 0) {
+      const changed = new Set([...newlyErased, ...closed])
+      for (const [key, patients] of this.#patientsByKey)
+        if (patients.some((patient) => changed.has(patient))) this.#uncheckedKeys.add(key)
     }
     const hasAnyErasure = (patient: string): boolean =>
       closed.has(patient) || erased.erasedAtMs(patient) > 0
-    const due = [...this.#unchecked].filter((key) => this.#patientsAt(key).some(hasAnyErasure))
-    this.#unchecked.clear()
-    await this.end(due, {
+    const dueKeys = [...this.#uncheckedKeys].filter((key) =>
+      this.#patientsAt(key).some(hasAnyErasure),
+    )
+    this.#uncheckedKeys.clear()
+    await this.end(dueKeys, {
       hasPatient: (patient) => closed.has(patient) || erased.hasPatient(patient),
       erasedAtMs: erased.erasedAtMs,
       hasTime: () => false,
@@ -91,7 +96,7 @@ export class StoreSweep<T> {
   }
 
   expiredAt(nowMs: number): string[] {
-    return [...this.#expiries].filter(([, atMs]) => atMs <= nowMs).map(([key]) => key)
+    return [...this.#expiryByKey].filter(([, atMs]) => atMs <= nowMs).map(([key]) => key)
   }
 
   /**
@@ -102,7 +107,7 @@ export class StoreSweep<T> {
     for (const key of keys) {
       this.#signal.throwIfAborted()
       await this.#endOne(key, ended).catch((error: unknown) => {
-        this.#unchecked.add(key)
+        this.#uncheckedKeys.add(key)
         failures.push(error)
       })
     }
@@ -116,27 +121,29 @@ export class StoreSweep<T> {
     if (value === undefined) return this.#index(key, undefined)
     const isOver =
       this.#patientsAt(key).some(ended.hasPatient) || ended.hasTime(expiresAt?.(value) ?? Infinity)
-    const restByDefault = isOver ? undefined : value
-    const rest = without ? await without(value, ended, key) : restByDefault
-    if (isDeepStrictEqual(rest, value)) return
-    if (rest === undefined && remove) await remove(key, value, ended)
+    const defaultRemainder = isOver ? undefined : value
+    const remainder = without ? await without(value, ended, key) : defaultRemainder
+    if (isDeepStrictEqual(remainder, value)) return
+    if (remainder === undefined && remove) await remove(key, value, ended)
     // If another write comes first, that write makes the key due again.
-    else await this.#store.swap(key, value, rest)
+    else await this.#store.swap(key, value, remainder)
   }
 
   #patientsAt(key: string): readonly string[] {
     const erased = this.#erasedKeys.get(key)
-    return erased === undefined ? (this.#patients.get(key) ?? []) : [erased]
+    return erased === undefined ? (this.#patientsByKey.get(key) ?? []) : [erased]
   }
 
+  /** Replaces a key's patients and expiry in memory, and queues it for a check against erasures. */
   #index(key: string, value: T | undefined): void {
     const { patientsOf, expiresAt } = this.lifetime
-    for (const index of [this.#patients, this.#expiries, this.#unchecked]) index.delete(key)
+    for (const index of [this.#patientsByKey, this.#expiryByKey, this.#uncheckedKeys])
+      index.delete(key)
     if (value === undefined) return
     const atMs = expiresAt?.(value)
-    if (atMs !== undefined) this.#expiries.set(key, atMs)
+    if (atMs !== undefined) this.#expiryByKey.set(key, atMs)
     if (typeof patientsOf === 'function')
-      this.#patients.set(key, [...new Set(patientsOf(value, key))])
-    if (this.#patientsAt(key).length > 0) this.#unchecked.add(key)
+      this.#patientsByKey.set(key, [...new Set(patientsOf(value, key))])
+    if (this.#patientsAt(key).length > 0) this.#uncheckedKeys.add(key)
   }
 }

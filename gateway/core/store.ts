@@ -58,8 +58,8 @@ export class Store<T> {
   }
 
   async get(key: string): Promise<T | undefined> {
-    const found = await this.#fileLocks.run(key, () => this.#files.get(idOf(key)))
-    return found && this.#parse(found)[1]
+    const storedBytes = await this.#fileLocks.run(key, () => this.#files.get(idOf(key)))
+    return storedBytes && this.#parse(storedBytes)[1]
   }
 
   put(key: string, value: T): Promise<void> {
@@ -86,13 +86,13 @@ export class Store<T> {
    * damaged file is reported and skipped.
    */
   async *entries(onDamaged?: () => void): AsyncGenerator<readonly [string, T]> {
-    let newest = this.#version
+    let newestVersion = this.#version
     for await (const { value } of this.#files.entries(onDamaged)) {
       const version = versionOf(value)
       if (version <= this.#version) yield this.#parse(value)
-      else newest = Math.max(newest, version)
+      else newestVersion = Math.max(newestVersion, version)
     }
-    this.#requireKnown(newest)
+    this.#requireKnownVersion(newestVersion)
   }
 
   /**
@@ -103,15 +103,15 @@ export class Store<T> {
     const id = idOf(key)
     const bytes = value === undefined ? undefined : this.#serialize(key, value)
     return this.#fileLocks.run(key, async () => {
-      const found = await this.#files.get(id).catch((error: unknown) => {
+      const storedBytes = await this.#files.get(id).catch((error: unknown) => {
         // No release can read a damaged file, and an erasure must be able to remove it, so it
         // counts as absent.
         const isBadSector = error instanceof Error && isUnreadable(error.cause)
         if (!isBadSector && errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
       })
-      if (found) this.#requireKnown(versionOf(found))
+      if (storedBytes) this.#requireKnownVersion(versionOf(storedBytes))
       if (onlyIf !== undefined) {
-        const current = found && this.#parse(found)[1]
+        const current = storedBytes && this.#parse(storedBytes)[1]
         if (!isDeepStrictEqual(current, onlyIf)) return
       }
       await (bytes ? this.#files.put(id, bytes) : this.#files.delete(id))
@@ -131,14 +131,14 @@ export class Store<T> {
 
   #parse(bytes: Uint8Array): [string, T] {
     const version = versionOf(bytes)
-    this.#requireKnown(version)
+    this.#requireKnownVersion(version)
     const json = new TextDecoder().decode(bytes).replace(VERSION_LINE, '')
     const [key, stored] = JSON.parse(json) as [string, unknown]
-    const due = this.#options.migrations?.slice(version - 1) ?? []
-    return [key, due.reduce((value, migrate) => migrate(value as never), stored) as T]
+    const dueMigrations = this.#options.migrations?.slice(version - 1) ?? []
+    return [key, dueMigrations.reduce((value, migrate) => migrate(value as never), stored) as T]
   }
 
-  #requireKnown(version: number): void {
+  #requireKnownVersion(version: number): void {
     if (version <= this.#version) return
     throw new SteleError({
       code: 'GATEWAY_STORE_TOO_NEW',

@@ -28,7 +28,8 @@ interface Holder {
   readonly lastDay: number
 }
 
-const refused = (message: string): Refusal => new Refusal(403, 'CREDENTIAL_REFUSED', message)
+const credentialRefused = (message: string): Refusal =>
+  new Refusal(403, 'CREDENTIAL_REFUSED', message)
 
 /**
  * Encodes as numbers those attributes of an account that stay certified until the day ends. The
@@ -37,13 +38,17 @@ const refused = (message: string): Refusal => new Refusal(403, 'CREDENTIAL_REFUS
 function certifiedOn(reader: Reader, account: Uint8Array, day: number): Certified {
   const declared = policyInForce(reader, readParameters(reader)).policy.attributes
   const timeMs = BigInt((day + 1) * DAY_MS - 1)
-  const facts = principalOf({ reader, timeMs, declared, uses: () => true }, account) ?? {}
+  const attributes = principalOf({ reader, timeMs, declared, uses: () => true }, account) ?? {}
   const standard = ATTRIBUTES.map((name) => {
     const table = attributeValues(name)
-    if (table === undefined) return Number(facts[name] ?? 0)
-    return table[facts[name]!] ?? 0
+    // An attribute without a table of words is a number already.
+    if (table === undefined) return Number(attributes[name] ?? 0)
+    return table[attributes[name]!] ?? 0
   })
-  const custom = declared.map(({ name, values: words }) => words.indexOf(String(facts[name])) + 1)
+  // A declared attribute is numbered from 1, by its value's position in the policy's list.
+  const custom = declared.map(
+    ({ name, values: words }) => words.indexOf(String(attributes[name])) + 1,
+  )
   const values = [...standard, ...custom]
   return { account, day, declared, values: Array.from({ length: SLOTS }, (_, i) => values[i] ?? 0) }
 }
@@ -60,18 +65,19 @@ export async function issue(
   const { client, member } = context.institution
   const { credential: key } = await context.service(Issuer).keys()
   if (!isOwn || !['clinician', 'researcher', 'auditor'].includes(kind))
-    throw refused("only this institution's staff get a credential")
+    throw credentialRefused("only this institution's staff get a credential")
   const [directory] = await getDirectories(client, { members: [member], accounts: [account] })
   if (directory?.staff[0]?.left !== false)
-    throw refused('you must be in the staff directory, so that a vote could name you')
+    throw credentialRefused('you must be in the staff directory, so that a vote could name you')
   if (!knowsSecret(secret, account)) throw badRequest('the proof of the secret does not hold')
 
   const today = Math.floor(Date.now() / DAY_MS)
   const days = await remoteState(client, 'final').read((reader) =>
     [today, today + 1].map((day) => certifiedOn(reader, account, day)),
   )
-  const withRole = days.filter(({ values }) => values[ATTRIBUTES.indexOf('role')]! > 0)
-  if (withRole.length === 0) throw refused('you have no role that is certified until the day ends')
+  const daysWithRole = days.filter(({ values }) => values[ATTRIBUTES.indexOf('role')]! > 0)
+  if (daysWithRole.length === 0)
+    throw credentialRefused('you have no role that is certified until the day ends')
 
   // A second secret for the same day would give a second pseudonym, and so a second budget. So her
   // secret may change only after her last credential has expired.
@@ -80,11 +86,12 @@ export async function issue(
   const commitment = toHex(secret.commitment)
   await holders.exclusive(id, async () => {
     const before = await holders.get(id)
-    if (before !== undefined && before.commitment !== commitment && before.lastDay >= today)
-      throw refused('your keys have changed; wait until your last credential has expired')
+    const hasLiveCredential = before !== undefined && before.lastDay >= today
+    if (hasLiveCredential && before.commitment !== commitment)
+      throw credentialRefused('your keys have changed; wait until your last credential has expired')
     await holders.put(id, { commitment, lastDay: today + 1 })
   })
-  return withRole.map((certified) => ({
+  return daysWithRole.map((certified) => ({
     day: certified.day,
     values: certified.values,
     signature: toHex(signCredential(key, secret.commitment, certified)),

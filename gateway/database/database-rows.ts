@@ -32,6 +32,7 @@ export async function* scan(
       [after, `${prefix}~`, valueBytesMax, PAGE.rows],
     )
     yield* page
+    // Only a full page has a row at this index, so a shorter one ends the loop.
     after = page[PAGE.rows - 1]?.path
   }
 }
@@ -56,25 +57,28 @@ export class DatabaseRows implements Rows {
         yield { path, bytes: bytes ?? (await readRow(client, path))! }
       }
     } finally {
-      client.release(true)
+      // The transaction is still open, so the connection must not return to the pool.
+      const shouldDestroy = true
+      client.release(shouldDestroy)
     }
   }
 
   /** Adds or replaces rows, in batches. It ignores the lease, so no gateway may be using them. */
   async write(rows: AsyncIterable<Row> | Iterable<Row>): Promise<void> {
     let batch = [] as Row[]
-    let size = 0
+    let batchBytes = 0
+    /** Writes the batch, and begins an empty one. */
     const flush = async (): Promise<void> => {
-      const places = batch.map((_, at) => `($${2 * at + 1}, $${2 * at + 2})`).join()
+      const placeholders = batch.map((_, at) => `($${2 * at + 1}, $${2 * at + 2})`).join()
       const values = batch.flatMap(({ path, bytes }) => [path, bytes])
-      await query(this.pool, `INSERT INTO stele_rows VALUES ${places} ${UPSERT}`, values)
+      await query(this.pool, `INSERT INTO stele_rows VALUES ${placeholders} ${UPSERT}`, values)
       batch = []
-      size = 0
+      batchBytes = 0
     }
     for await (const row of rows) {
-      size += row.bytes.length
+      batchBytes += row.bytes.length
       batch.push(row)
-      if (batch.length === PAGE.rows || size > SLICE_BYTES) await flush()
+      if (batch.length === PAGE.rows || batchBytes > SLICE_BYTES) await flush()
     }
     if (batch.length > 0) await flush()
   }

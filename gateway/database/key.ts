@@ -28,6 +28,9 @@ export const deriveSecret = (masterKey: Uint8Array, label: string): Uint8Array =
 export const misplaced = (message: string): SteleError =>
   new SteleError({ code: 'GATEWAY_DATA_MISPLACED', message })
 
+/**
+ * Reads the text of the folder's key file, which after a move is a note that starts with `MOVED`.
+ */
 export async function folderKey({ file, dataDir }: GatewayConfig): Promise<string | undefined> {
   const bytes = await folderRows(file(dataDir)).get(KEY)
   return bytes && decodeText(bytes)
@@ -60,18 +63,18 @@ export async function databaseKey(
   rows: DatabaseRows,
   passphrase: string,
 ): Promise<Uint8Array> {
-  const local = await folderKey(config)
-  const isStillInFolder = local !== undefined && !local.startsWith(MOVED)
+  const folderKeyFile = await folderKey(config)
+  const isStillInFolder = folderKeyFile !== undefined && !folderKeyFile.startsWith(MOVED)
   if (isStillInFolder || (await rows.get(MOVING_KEY)))
     throw misplaced("the gateway's folder is not in the database yet; run `stele gateway move`")
-  if (local === undefined && (await rows.get(KEY)) === undefined)
+  if (folderKeyFile === undefined && (await rows.get(KEY)) === undefined)
     await addFirstRow(rows, KEY, await sealNewMasterKey(passphrase))
-  const stored = await rows.get(KEY)
-  if (stored === undefined)
+  const storedKeyFile = await rows.get(KEY)
+  if (storedKeyFile === undefined)
     throw misplaced(
       "the database lacks this gateway's key; correct `database`, or run `stele backup restore-gateway`",
     )
-  return unlock(decodeText(stored), passphrase)
+  return unlock(decodeText(storedKeyFile), passphrase)
 }
 
 /** Inserts a row, but only if the database is empty. */
@@ -85,11 +88,12 @@ export const addFirstRow = ({ pool }: DatabaseRows, path: string, text: string) 
 /** Lends the database's key file to `edit` as a file, and stores what that has become. */
 export const editKeyFile = <T>(config: GatewayConfig, edit: (path: string) => Promise<T>) =>
   withDatabase(config, async (rows) => {
-    const stored = await rows.get(KEY)
-    if (stored === undefined) throw misplaced('the database has no key yet; start the gateway')
+    const storedKeyFile = await rows.get(KEY)
+    if (storedKeyFile === undefined)
+      throw misplaced('the database has no key yet; start the gateway')
     const folder = await mkdtemp(join(tmpdir(), 'stele-'))
     try {
-      await writeFile(join(folder, KEY), stored, { mode: 0o600 })
+      await writeFile(join(folder, KEY), storedKeyFile, { mode: 0o600 })
       const result = await edit(join(folder, KEY))
       await rows.write([{ path: KEY, bytes: await readFile(join(folder, KEY)) }])
       return result

@@ -22,7 +22,7 @@ const UNHEALTHY_MS = 3 * leaseMs
 /**
  * How long a renewal counts: 90% of the lease, so that the holder stops before another may start.
  */
-const HELD_NS = BigInt(0.9e6 * leaseMs)
+const RENEWAL_LIFETIME_NS = BigInt(0.9e6 * leaseMs)
 
 const READ = `SELECT *, session IN (SELECT pid FROM pg_stat_get_activity(NULL)) AS connected FROM stele_lease`
 const TAKE = `UPDATE stele_lease SET term = gen_random_uuid(), session = pg_backend_pid(),
@@ -37,11 +37,12 @@ type LeaseRow = Holder & { beat: string; millis: number; healthy: boolean; conne
 
 /** What the main thread last reported, and when. */
 const mainThread = { isStopping: false, isHealthy: true, heardMs: performance.now() }
-parentPort!.on('message', (said: boolean | 'stop') => {
-  if (said === 'stop') mainThread.isStopping = true
-  else Object.assign(mainThread, { isHealthy: said, heardMs: performance.now() })
+// The main thread says whether it is healthy, or asks this thread to stop.
+parentPort!.on('message', (message: boolean | 'stop') => {
+  if (message === 'stop') mainThread.isStopping = true
+  else Object.assign(mainThread, { isHealthy: message, heardMs: performance.now() })
 })
-const mayHold = (): boolean =>
+const mayHoldLease = (): boolean =>
   !mainThread.isStopping && performance.now() - mainThread.heardMs < HUNG_MS
 
 const probe = new CommitProbe(workerData as LeaseOptions)
@@ -52,12 +53,12 @@ function requireCommits(): void {
 }
 
 let ownTerm: string | undefined
-let reported: string | undefined
+let reportedState: string | undefined
 /** Tells the main thread of the lease, if its term or the failure has changed. */
 function report(view: LeaseView): void {
   const state = view.holder?.term ?? view.failure
-  if (state !== reported) parentPort!.postMessage(view)
-  reported = state
+  if (state !== reportedState) parentPort!.postMessage(view)
+  reportedState = state
 }
 
 function refusesConnections({ host, port }: Holder): Promise<boolean> {
@@ -70,19 +71,20 @@ function refusesConnections({ host, port }: Holder): Promise<boolean> {
 
 /** Returns once the lease is free, has run out, or belongs to a process that is gone. */
 async function awaitVacancy(client: pg.Client): Promise<LeaseRow | undefined> {
-  let last = undefined as LeaseRow | undefined
+  let previousRow = undefined as LeaseRow | undefined
   let renewedMs = 0
   let healthyMs = 0
   for (; !mainThread.isStopping; await sleep(PAUSE_MS)) {
     requireCommits()
     const row = (await client.query<LeaseRow>(READ)).rows[0]!
     const nowMs = performance.now()
-    const isNewTerm = row.term !== last?.term
-    if (isNewTerm || row.beat !== last?.beat) renewedMs = nowMs
+    const isNewTerm = row.term !== previousRow?.term
+    if (isNewTerm || row.beat !== previousRow?.beat) renewedMs = nowMs
+    // The holder's ill health counts only while this gateway could do better.
     if (isNewTerm || row.healthy || !mainThread.isHealthy) healthyMs = nowMs
-    last = row
+    previousRow = row
     report(row.port ? { holder: row } : {})
-    if (!mayHold()) continue
+    if (!mayHoldLease()) continue
     const isFree = !row.port
     const hasRunOut = nowMs - renewedMs > row.millis
     if (isFree || hasRunOut) return row
@@ -96,22 +98,22 @@ async function awaitVacancy(client: pg.Client): Promise<LeaseRow | undefined> {
 
 /** Tries to take the lease, and renews it for as long as this gateway may hold it. */
 async function takeAndRenew(client: pg.Client, { term, beat }: LeaseRow): Promise<void> {
-  let until = process.hrtime.bigint() + HELD_NS
+  let deadlineNs = process.hrtime.bigint() + RENEWAL_LIFETIME_NS
   const [holder] = (await client.query<Holder>(TAKE, [term, beat, host, port, leaseMs])).rows
   if (holder === undefined) return
   ownTerm = holder.term
-  const deadline = new BigInt64Array(new SharedArrayBuffer(8)).fill(until)
+  const deadline = new BigInt64Array(new SharedArrayBuffer(8)).fill(deadlineNs)
   report({ holder, deadline })
   try {
-    for (; mayHold(); await sleep(PAUSE_MS)) {
+    for (; mayHoldLease(); await sleep(PAUSE_MS)) {
       requireCommits()
-      const next = process.hrtime.bigint() + HELD_NS
+      const nextDeadlineNs = process.hrtime.bigint() + RENEWAL_LIFETIME_NS
       const renewal = await client.query(RENEW, [ownTerm, mainThread.isHealthy])
       if (renewal.rowCount === 0) break
       // The main thread ends a term by setting its deadline to 0, so we move only an unchanged one.
-      const previous = Atomics.compareExchange(deadline, 0, until, next)
-      if (previous !== until) break
-      until = next
+      const previous = Atomics.compareExchange(deadline, 0, deadlineNs, nextDeadlineNs)
+      if (previous !== deadlineNs) break
+      deadlineNs = nextDeadlineNs
     }
   } finally {
     Atomics.store(deadline, 0, 0n)

@@ -48,11 +48,12 @@ export class Term {
     this.signal.throwIfAborted()
   }
 
+  /** Ends the term in both threads, and aborts `signal` with `GATEWAY_INTERRUPTED`. */
   end(cause?: unknown): void {
     Atomics.store(this.#deadline, 0, 0n)
-    const known = cause instanceof SteleError ? cause : undefined
-    const message = known?.message ?? 'the lease has ended'
-    const details = known?.details ?? {}
+    const steleCause = cause instanceof SteleError ? cause : undefined
+    const message = steleCause?.message ?? 'the lease has ended'
+    const details = steleCause?.details ?? {}
     this.#ended.abort(new SteleError({ code: 'GATEWAY_INTERRUPTED', message, details }))
   }
 }
@@ -64,7 +65,7 @@ export class Lease {
   /** Each is called when `view` changes. */
   readonly watchers = new Set<() => void>()
   readonly #worker: Worker
-  readonly #pulse = setInterval(() => this.#worker.postMessage(this.isHealthy), 500)
+  readonly #healthReportTimer = setInterval(() => this.#worker.postMessage(this.isHealthy), 500)
   #term: Term | undefined
   #isStopping = false
 
@@ -75,13 +76,15 @@ export class Lease {
     this.#worker.on('message', (view: LeaseView) => {
       this.view = view
       this.#term?.end()
-      this.#term = view.deadline && new Term(view.holder!.term, view.deadline)
+      // A view has a deadline only if this gateway has just taken the lease.
+      this.#term =
+        view.deadline === undefined ? undefined : new Term(view.holder!.term, view.deadline)
       if (this.#term) onTerm(this.#term)
       for (const watcher of this.watchers) watcher()
     })
     onThreadEnd(this.#worker, (cause) => {
       if (this.#isStopping) return
-      clearInterval(this.#pulse)
+      clearInterval(this.#healthReportTimer)
       this.#term?.end()
       // Without the thread, a gateway can neither work nor find the active one. This ends the process.
       throw new Error('the thread that holds the lease has ended', { cause })
@@ -92,7 +95,7 @@ export class Lease {
   async stop(): Promise<void> {
     if (this.#worker.threadId === -1) return
     this.#isStopping = true
-    clearInterval(this.#pulse)
+    clearInterval(this.#healthReportTimer)
     this.#term?.end()
     this.#worker.removeAllListeners('message').ref()
     this.#worker.postMessage('stop')

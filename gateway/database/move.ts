@@ -33,9 +33,9 @@ export async function moveIntoDatabase(
 ): Promise<{ rows: number; earlierReleases: number }> {
   if (config.database === undefined) throw invalidConfig('database', 'must be set for a move')
   const folder = config.file(config.dataDir)
-  const earlier = join(folder, EARLIER_RELEASES.folder)
-  const nothing = misplaced(`${folder} holds no gateway's data; check \`dataDir\``)
-  if (!existsSync(join(folder, KEY)) && !existsSync(earlier)) throw nothing
+  const earlierFolder = join(folder, EARLIER_RELEASES.folder)
+  const noDataError = misplaced(`${folder} holds no gateway's data; check \`dataDir\``)
+  if (!existsSync(join(folder, KEY)) && !existsSync(earlierFolder)) throw noDataError
   const release = await takeLock(join(folder, 'lock')).catch((error: unknown) => {
     throw errorCode(error) === 'LEDGER_LOCKED' ? misplaced('stop the gateway first') : error
   })
@@ -46,19 +46,21 @@ export async function moveIntoDatabase(
     // Step 1: copy the rows, and replace the folder's key file with a note that holds its digest.
     if (key !== undefined && !key.startsWith(MOVED)) {
       await unlock(key, passphrase)
-      rows = await copy(folder, key, database, onProgress)
+      rows = await copyRows(folder, key, database, onProgress)
       const note = utf8Bytes(MOVED + digestOf(utf8Bytes(key)))
       await replaceFile(join(folder, KEY), join(folder, `${KEY}.new`), note)
     }
     // Step 2: if the note is about the key that was copied, put that key in force.
-    const moving = await database.get(MOVING_KEY)
-    if (moving && (await folderKey(config)) === MOVED + digestOf(moving))
+    const copiedKeyFile = await database.get(MOVING_KEY)
+    const isNoteAboutCopy =
+      copiedKeyFile !== undefined && (await folderKey(config)) === MOVED + digestOf(copiedKeyFile)
+    if (isNoteAboutCopy)
       await query(database.pool, 'UPDATE stele_rows SET path = $1 WHERE path = $2', [
         KEY,
         MOVING_KEY,
       ])
     const masterKey = await databaseKey(config, database, passphrase)
-    return { rows, earlierReleases: await copyEarlier(earlier, database, masterKey) }
+    return { rows, earlierReleases: await copyEarlierReleases(earlierFolder, database, masterKey) }
   }).finally(release)
 }
 
@@ -67,47 +69,55 @@ export async function moveIntoDatabase(
  * have been used since an earlier try. The first pass copies and deletes, and the second must find
  * no difference.
  */
-async function copy(folder: string, key: string, database: DatabaseRows, onProgress: Progress) {
+async function copyRows(folder: string, key: string, database: DatabaseRows, onProgress: Progress) {
   await addFirstRow(database, MOVING_KEY, key)
-  const moving = await database.get(MOVING_KEY)
-  if (!moving || digestOf(moving) !== digestOf(utf8Bytes(key)) || (await database.get(KEY)))
+  const copiedKeyFile = await database.get(MOVING_KEY)
+  const isOwnMove =
+    copiedKeyFile !== undefined && digestOf(copiedKeyFile) === digestOf(utf8Bytes(key))
+  if (!isOwnMove || (await database.get(KEY)))
     throw misplaced("the database already holds a gateway's data; move into an empty one")
   let copied = 0
   for (let pass = 0; pass < 2; pass++) {
-    const stored = new Map<string, string>()
-    const before = copied
+    const unmatchedDigests = new Map<string, string>()
+    const copiedBeforePass = copied
     for await (const { path, bytes } of database.list(new Set([MOVING_KEY])))
-      stored.set(path, digestOf(bytes))
-    async function* differing(): AsyncGenerator<Row> {
+      unmatchedDigests.set(path, digestOf(bytes))
+    /**
+     * Yields the folder's rows that the database lacks or has otherwise, and counts them as copied.
+     */
+    async function* differingRows(): AsyncGenerator<Row> {
       for await (const row of folderRows(folder).list()) {
-        const isSame = row.path === KEY || stored.get(row.path) === digestOf(row.bytes)
-        stored.delete(row.path)
+        const isSame = row.path === KEY || unmatchedDigests.get(row.path) === digestOf(row.bytes)
+        unmatchedDigests.delete(row.path)
         if (isSame) continue
         yield row
         copied += 1
         onProgress(copied)
       }
     }
-    // Reading the rows takes each out of `stored`, which is left with those that the folder lacks.
-    await database.write(differing())
-    if (copied === before && stored.size === 0) return copied
-    await query(database.pool, 'DELETE FROM stele_rows WHERE path = ANY($1)', [[...stored.keys()]])
+    // Reading the rows takes each out of `unmatchedDigests`, which is left with those that the
+    // folder lacks.
+    await database.write(differingRows())
+    if (copied === copiedBeforePass && unmatchedDigests.size === 0) return copied
+    await query(database.pool, 'DELETE FROM stele_rows WHERE path = ANY($1)', [
+      [...unmatchedDigests.keys()],
+    ])
   }
   throw misplaced('the copy in the database differs from the folder, which is unchanged')
 }
 
-/** Makes the table equal to the folder, if there is one. */
-async function copyEarlier(folder: string, { pool }: DatabaseRows, masterKey: Uint8Array) {
+/** Makes the table equal to the folder, if there is one, and returns how many files it holds. */
+async function copyEarlierReleases(folder: string, { pool }: DatabaseRows, masterKey: Uint8Array) {
   if (!existsSync(folder)) return 0
   const { table: label } = EARLIER_RELEASES
   const table = await databaseStorage(pool).open(label, deriveSecret(masterKey, label))
-  const kept = new Set<string>()
+  const folderDigests = new Set<string>()
   for (const name of await readdir(folder)) {
     const value = Buffer.concat([utf8Bytes(`${name}/`), await readFile(join(folder, name))])
     await table.put(sha256(value), value)
-    kept.add(digestOf(value))
+    folderDigests.add(digestOf(value))
   }
   for await (const { value } of table.entries())
-    if (!kept.has(digestOf(value))) await table.delete(sha256(value))
-  return kept.size
+    if (!folderDigests.has(digestOf(value))) await table.delete(sha256(value))
+  return folderDigests.size
 }

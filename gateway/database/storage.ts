@@ -44,38 +44,39 @@ export const folderStorage = (folder: string): Storage => ({
  */
 export function databaseStorage(pool: Pool, term?: Term): Storage {
   /**
-   * Ends the term after any failure. A failed write may still arrive. Only a new term shuts it out
-   * and reads everything anew.
+   * Ends the term after any failure, and throws the error again. A failed write may still arrive.
+   * Only a new term shuts it out and reads everything anew.
    */
-  const fail = (error: unknown): never => {
+  const endTermAndThrow = (error: unknown): never => {
     term?.end(error)
     throw error
   }
   async function read(path: string): Promise<Uint8Array | undefined> {
     term?.require()
-    return readRow(pool, path).catch(fail)
+    return readRow(pool, path).catch(endTermAndThrow)
   }
   /**
    * Runs a write together with a lock on the lease's row, which is found only while the term is
    * this gateway's. `statement` must join `lease`, so that it changes nothing otherwise.
    */
-  async function change(statement: string, ...values: unknown[]): Promise<void> {
+  async function writeUnderLease(statement: string, ...values: unknown[]): Promise<void> {
     term?.require()
     const text = `WITH lease AS (SELECT FROM stele_lease WHERE term = coalesce($1, term) FOR KEY SHARE),
       changed AS (${statement}) SELECT FROM lease`
-    const leases = await query(pool, text, [term?.id, ...values]).catch(fail)
+    const leases = await query(pool, text, [term?.id, ...values]).catch(endTermAndThrow)
     if (leases.length === 0) term?.end()
     term?.require()
   }
   const write = (path: string, bytes: Uint8Array) =>
-    change(`INSERT INTO stele_rows SELECT $2, $3 FROM lease ${UPSERT}`, path, bytes)
+    writeUnderLease(`INSERT INTO stele_rows SELECT $2, $3 FROM lease ${UPSERT}`, path, bytes)
 
   async function open(name: string, key: Uint8Array): Promise<Table> {
     const { mac, encrypt, decrypt } = fileCipher(key, valueBytesMax)
-    const check = mac('check', new Uint8Array(0))
-    const found = await read(`${name}/check`)
-    if (found === undefined) await write(`${name}/check`, check)
-    else if (!equalBytes(found, check)) {
+    // The row `check` holds a MAC of nothing, which shows under which key the table was made.
+    const keyCheck = mac('check', new Uint8Array(0))
+    const storedCheck = await read(`${name}/check`)
+    if (storedCheck === undefined) await write(`${name}/check`, keyCheck)
+    else if (!equalBytes(storedCheck, keyCheck)) {
       const message = "a store in the database was made under another gateway's key"
       throw new SteleError({ code: 'KEY_STORE_WRONG_KEY', message, details: { store: name } })
     }
@@ -85,7 +86,8 @@ export function databaseStorage(pool: Pool, term?: Term): Storage {
     }
     return {
       put: (id, value) => write(pathOf(id), encrypt(id, value)),
-      delete: (id) => change('DELETE FROM stele_rows USING lease WHERE path = $2', pathOf(id)),
+      delete: (id) =>
+        writeUnderLease('DELETE FROM stele_rows USING lease WHERE path = $2', pathOf(id)),
       async get(id) {
         const path = pathOf(id)
         const raw = await read(path)

@@ -44,6 +44,7 @@ export async function startFailover(
   const database = settingsOf(config)
   let ownTerm: { term: Term; handlers: Promise<Handlers> } | undefined
   const server = createRelayServer(psk, async (id, service) => {
+    // A request is served only in the term that it names, and only while that term lasts.
     const { term, handlers } = ownTerm ?? {}
     const handle = term?.id === id ? (await handlers)![service] : undefined
     term?.require()
@@ -57,7 +58,7 @@ export async function startFailover(
   })
   undo.defer(() => server.close().closeAllConnections())
 
-  let fullUntilMs = 0
+  let diskFullUntilMs = 0
   /** Starts the work of a term that this gateway has won, and stops it when the term ends. */
   function beginTerm(term: Term): void {
     const work = new AsyncDisposableStack()
@@ -80,7 +81,7 @@ export async function startFailover(
       // At once, so that no caller gets an answer from work that the fence has broken.
       server.closeAllConnections()
       const { message: reason, details } = term.signal.reason as SteleError
-      if (details['reason'] === DISK_FULL.state) fullUntilMs = Date.now() + DISK_FULL.shownMs
+      if (details['reason'] === DISK_FULL.state) diskFullUntilMs = Date.now() + DISK_FULL.shownMs
       logger.warn({ reason }, 'this gateway is no longer the active one')
       local.spawn('ending a term', () => started.then(() => work.disposeAsync()))
     })
@@ -107,7 +108,7 @@ export async function startFailover(
   await ownTerm?.handlers.catch((error: unknown) => {
     if (!/^GATEWAY_(?:INTERRUPTED|DATABASE_UNAVAILABLE)$/.test(errorCode(error) ?? '')) throw error
   })
-  return { lease, relay, health: () => checkHealth(lease, relay, Date.now() < fullUntilMs) }
+  return { lease, relay, health: () => checkHealth(lease, relay, Date.now() < diskFullUntilMs) }
 }
 
 const addressTowardsDatabase = ({ config }: GatewayContext): Promise<string> =>
@@ -118,15 +119,20 @@ const addressTowardsDatabase = ({ config }: GatewayContext): Promise<string> =>
   })
 
 /** Checks the database, and fetches the active gateway's checks, since requests depend on those. */
-async function checkHealth(lease: Lease, relay: Relay, isFull: boolean): Promise<HealthCheck[]> {
-  const asked = { waitMs: PROBE_MS, signal: AbortSignal.timeout(HEALTH_MS_MAX) }
+async function checkHealth(
+  lease: Lease,
+  relay: Relay,
+  isDiskFull: boolean,
+): Promise<HealthCheck[]> {
+  const requestOptions = { waitMs: PROBE_MS, signal: AbortSignal.timeout(HEALTH_MS_MAX) }
   const { checks, fault } = await relay
-    .send('health', asked)
+    .send('health', requestOptions)
     .then(async (response) => ({ checks: (await json(response)) as HealthCheck[], fault: '' }))
     .catch(({ message }: Error) => ({ checks: [], fault: `: ${message}` }))
   const { holder, deadline } = lease.view
-  const failure = lease.view.failure ?? (isFull ? 'its disk is full' : undefined)
+  const failure = lease.view.failure ?? (isDiskFull ? 'its disk is full' : undefined)
   const holderAddress = holder ? `${holder.host} port ${holder.port}` : 'none'
+  // Only the holder of the lease has a deadline.
   const active = deadline ? 'this gateway' : holderAddress
   return [
     { name: 'database', ok: failure === undefined, text: failure ?? 'responds' },

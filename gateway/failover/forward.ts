@@ -39,20 +39,20 @@ export function forwardHttp(
   app.addHook('onRequest', async ({ raw: body, method, url: path, ip }, reply) => {
     const headers = endToEnd({ ...body.headers, 'x-forwarded-for': ip })
     if (headers['transfer-encoding'] === undefined) headers['content-length'] ??= '0'
-    const gone = new AbortController()
+    const callerGone = new AbortController()
     reply.raw.once('close', () => {
-      if (!reply.raw.writableFinished) gone.abort()
+      if (!reply.raw.writableFinished) callerGone.abort()
     })
     // An import may take hours to arrive, so it has no time limit here. The active gateway refuses
     // a stranger at once, and cuts off a sender who falls silent.
     const isImport =
       service === 'fhir' && method === 'POST' && /^\/fhir\/\$import(?:\?|$)/.test(path)
-    const end = isImport ? allowLongBody(body) : undefined
+    const endLongBody = isImport ? allowLongBody(body) : undefined
     const response = await relay
-      .send(service, { method, path, headers, body, signal: gone.signal })
-      .finally(end)
-    const { 'transfer-encoding': _, ...answered } = endToEnd(response.headers)
-    reply.hijack().raw.writeHead(response.statusCode!, answered)
+      .send(service, { method, path, headers, body, signal: callerGone.signal })
+      .finally(endLongBody)
+    const { 'transfer-encoding': _, ...responseHeaders } = endToEnd(response.headers)
+    reply.hijack().raw.writeHead(response.statusCode!, responseHeaders)
     // A cut connection tells the caller that the body is incomplete.
     await pipeline(response, reply.raw).catch(() => reply.raw.destroy())
   })
@@ -90,10 +90,12 @@ export const answerFrames =
   (request, response) => {
     async function* acknowledgements(): AsyncGenerator<Uint8Array> {
       const frame = { bytes: await buffer(request), isTooLarge: request.url === '/too-large' }
-      const named = request.headers[CLIENT_HEADER]
+      const clientHeader = request.headers[CLIENT_HEADER]
       // A gateway of release 0.3.0 names no client.
       const client =
-        typeof named === 'string' ? decodeURIComponent(named) : context.config.mllp!.client
+        typeof clientHeader === 'string'
+          ? decodeURIComponent(clientHeader)
+          : context.config.mllp!.client
       for await (const ack of receiveAs(context, client, frame)) yield frameOf(ack)
     }
     context.spawn('an MLLP frame', () => pipeline(acknowledgements, response))

@@ -50,7 +50,7 @@ type NewLink = Readonly<Record<'file' | 'salt' | 'passcode', string> & { validMs
 
 const LIVE_MAX = 10
 const LINKS_MAX = 100
-const ATTEMPTS = 10
+const PASSCODE_ATTEMPTS_MAX = 10
 const OPENINGS_MAX = 100
 const RECIPIENT_MAX = 100
 /** How long after its expiry a link's openings stay. */
@@ -87,12 +87,12 @@ const asEnded = (link: StoredLink, ended: NonNullable<StoredLink['ended']>): Sto
 
 /** One account's links, while its lock is held. Changes reach the store with the next `save`. */
 class AccountLinks {
-  readonly #parts: LinkParts
+  readonly #dependencies: LinkParts
   readonly #account: string
   readonly #byId: Map<string, StoredLink>
 
-  constructor(parts: LinkParts, account: string, stored: readonly StoredLink[] = []) {
-    this.#parts = parts
+  constructor(dependencies: LinkParts, account: string, stored: readonly StoredLink[] = []) {
+    this.#dependencies = dependencies
     this.#account = account
     this.#byId = new Map(stored.map((link) => [link.id, link]))
   }
@@ -115,20 +115,23 @@ class AccountLinks {
 
   /** Stores the list with `changed` in it. A link that has ended loses its file. */
   async save(changed?: StoredLink): Promise<void> {
-    const { lists, files, marks } = this.#parts
-    if (changed?.ended && changed.ended !== 'expired') await marks?.add(revocationKey(changed))
-    if (changed) this.#byId.set(changed.id, changed)
-    if (changed?.ended) await files.delete(changed.id)
+    const { lists, files, marks } = this.#dependencies
+    if (changed !== undefined) {
+      // A restored store cannot undo an expiry. Any other end needs a mark on the network.
+      if (changed.ended && changed.ended !== 'expired') await marks?.add(revocationKey(changed))
+      this.#byId.set(changed.id, changed)
+      if (changed.ended) await files.delete(changed.id)
+    }
     if (this.#byId.size > 0) await lists.put(this.#account, this.all)
     else await lists.delete(this.#account)
   }
 }
 
 export class HealthLinks {
-  readonly #parts: LinkParts
+  readonly #dependencies: LinkParts
 
-  constructor(parts: LinkParts) {
-    this.#parts = parts
+  constructor(dependencies: LinkParts) {
+    this.#dependencies = dependencies
   }
 
   /**
@@ -138,13 +141,13 @@ export class HealthLinks {
     { account, key }: Actor,
     { file, salt, passcode, validMs }: NewLink,
   ): Promise<HealthLinkState> {
-    const { files, standingOf, nowMs } = this.#parts
+    const { files, standingOf, nowMs } = this.#dependencies
     return this.#withCurrentLinks(account, async (links) => {
       const { keys, resumptions, logs } = await standingOf(account)
       if (!keys.includes(key)) throw forbidden('the account is closed')
       // A link that was opened stays, so that new links cannot push its openings out.
-      const unused = links.all.find(({ ended, openings }) => ended && openings.length === 0)
-      if (links.all.length >= LINKS_MAX && unused) links.drop(unused.id)
+      const endedUnopened = links.all.find(({ ended, openings }) => ended && openings.length === 0)
+      if (links.all.length >= LINKS_MAX && endedUnopened) links.drop(endedUnopened.id)
       const live = links.all.filter(({ ended }) => !ended)
       if (links.all.length >= LINKS_MAX || live.length >= LIVE_MAX)
         throw new Refusal(409, 'HEALTH_LINK_TOO_MANY', 'the account has too many links')
@@ -177,11 +180,11 @@ export class HealthLinks {
   }
 
   revoke(account: string, id: string): Promise<void> {
-    return this.#locked(account, async (links) => {
+    return this.#withLockedLinks(account, async (links) => {
       const link = links.get(id)
       if (link === undefined) throw notFound()
       await links.save(asEnded(link, 'revoked'))
-      await this.#parts.marks?.confirm()
+      await this.#dependencies.marks?.confirm()
     })
   }
 
@@ -194,22 +197,29 @@ export class HealthLinks {
     name: string,
     passcode: string,
   ): Promise<{ file: string; createdMs: number } | { remainingAttempts: number }> {
-    return this.#withLive(id, async (link, file, save) => {
+    return this.#withLiveLink(id, async (link, file, save) => {
       const { wrongPasscodes, openings, hash, createdMs } = link
       if (openings.length >= OPENINGS_MAX) {
         await save(asEnded(link, 'used'))
         throw notFound()
       }
       // A request without a passcode costs no attempt.
-      if (passcode === '') return { remainingAttempts: ATTEMPTS - wrongPasscodes }
+      if (passcode === '') return { remainingAttempts: PASSCODE_ATTEMPTS_MAX - wrongPasscodes }
       if (!timingSafeEqual(await hashPasscode(passcode, id), Buffer.from(hash, 'hex'))) {
-        const counted = { ...link, wrongPasscodes: wrongPasscodes + 1 }
-        await save(counted.wrongPasscodes < ATTEMPTS ? counted : asEnded(counted, 'locked'))
-        return { remainingAttempts: ATTEMPTS - counted.wrongPasscodes }
+        const withWrongGuess = { ...link, wrongPasscodes: wrongPasscodes + 1 }
+        await save(
+          withWrongGuess.wrongPasscodes < PASSCODE_ATTEMPTS_MAX
+            ? withWrongGuess
+            : asEnded(withWrongGuess, 'locked'),
+        )
+        return { remainingAttempts: PASSCODE_ATTEMPTS_MAX - withWrongGuess.wrongPasscodes }
       }
-      const plain = name.replaceAll(/[\s\p{Cc}\p{Bidi_Control}]+/gu, ' ').trim()
-      const recipient = plain.slice(0, RECIPIENT_MAX).toWellFormed()
-      await save({ ...link, openings: [...openings, { timeMs: this.#parts.nowMs(), recipient }] })
+      const oneLineName = name.replaceAll(/[\s\p{Cc}\p{Bidi_Control}]+/gu, ' ').trim()
+      const recipient = oneLineName.slice(0, RECIPIENT_MAX).toWellFormed()
+      await save({
+        ...link,
+        openings: [...openings, { timeMs: this.#dependencies.nowMs(), recipient }],
+      })
       return { file, createdMs }
     })
   }
@@ -218,22 +228,23 @@ export class HealthLinks {
    * Returns a link's file without a passcode. Call it only for an opening that `open` has recorded.
    */
   file(id: string): Promise<string> {
-    return this.#withLive(id, async (_link, file) => file)
+    return this.#withLiveLink(id, async (_link, file) => file)
   }
 
   /** Deletes the files of links that have ended unnoticed, such as with a lost key. */
   async sweep(signal: AbortSignal): Promise<void> {
-    for await (const [account] of this.#parts.lists.entries()) {
+    for await (const [account] of this.#dependencies.lists.entries()) {
       signal.throwIfAborted()
       await this.list(account)
     }
   }
 
-  async #withLive<T>(
+  /** Runs `task` on a link and its file, under the account's lock. Throws a 404 if it has ended. */
+  async #withLiveLink<T>(
     id: string,
     task: (link: StoredLink, file: string, save: (link: StoredLink) => Promise<void>) => Promise<T>,
   ): Promise<T> {
-    const found = await this.#parts.files.get(id)
+    const found = await this.#dependencies.files.get(id)
     if (found === undefined) throw notFound()
     return this.#withCurrentLinks(found.account, async (links) => {
       const link = links.get(id)
@@ -244,37 +255,39 @@ export class HealthLinks {
 
   /** Ends the links that may no longer work, and then runs `task`. */
   #withCurrentLinks<T>(account: string, task: (links: AccountLinks) => Promise<T>): Promise<T> {
-    const { standingOf, nowMs } = this.#parts
-    return this.#locked(account, async (links) => {
+    const { standingOf, nowMs } = this.#dependencies
+    return this.#withLockedLinks(account, async (links) => {
       const live = links.all.filter(({ ended }) => !ended)
-      const standing = live.length > 0 ? await standingOf(account) : undefined
+      // The ledger is asked only if there is a link to check.
+      const accountState = live.length > 0 ? await standingOf(account) : undefined
       for (const link of live) {
-        const cause = await this.#findEnding(link, standing!)
+        const cause = await this.#findEnding(link, accountState!)
         if (cause !== undefined) await links.save(asEnded(link, cause))
       }
-      const old = links.all.filter(({ untilMs }) => untilMs + HISTORY_MS <= nowMs())
-      for (const { id } of old) links.drop(id)
-      if (old.length > 0) await links.save()
+      const pastHistory = links.all.filter(({ untilMs }) => untilMs + HISTORY_MS <= nowMs())
+      for (const { id } of pastHistory) links.drop(id)
+      if (pastHistory.length > 0) await links.save()
       return task(links)
     })
   }
 
   /** Returns why a link must end now, if it must. */
-  async #findEnding(link: StoredLink, standing: LinkStanding): Promise<StoredLink['ended']> {
-    const { nowMs, marks } = this.#parts
+  async #findEnding(link: StoredLink, accountState: LinkStanding): Promise<StoredLink['ended']> {
+    const { nowMs, marks } = this.#dependencies
     const { untilMs, key, resumptions = 0, height } = link
     if (untilMs <= nowMs()) return 'expired'
-    if (resumptions !== standing.resumptions || !standing.keys.includes(key)) return 'account'
+    if (resumptions !== accountState.resumptions || !accountState.keys.includes(key))
+      return 'account'
     if (await marks?.has(revocationKey(link))) return 'revoked'
-    if (height !== undefined && hasClosedSince(standing.logs, height)) return 'record'
+    if (height !== undefined && hasClosedSince(accountState.logs, height)) return 'record'
     return undefined
   }
 
   /** Runs `task` on the account's links, under a lock so that parallel guesses all count. */
-  #locked<T>(account: string, task: (links: AccountLinks) => Promise<T>): Promise<T> {
-    const { lists } = this.#parts
+  #withLockedLinks<T>(account: string, task: (links: AccountLinks) => Promise<T>): Promise<T> {
+    const { lists } = this.#dependencies
     return lists.exclusive(account, async () =>
-      task(new AccountLinks(this.#parts, account, await lists.get(account))),
+      task(new AccountLinks(this.#dependencies, account, await lists.get(account))),
     )
   }
 }

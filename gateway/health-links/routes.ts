@@ -53,8 +53,8 @@ async function readLinkStanding(context: GatewayContext, account: string): Promi
   ])
   if (found === undefined || found.suspended || closed.size > 0)
     return { keys: [], resumptions, logs: [] }
-  const asking = { client: institution.client, signal }
-  const logs = (await mergedLogs(asking, fromHex(account)).catch(unlessBeforeUpgrade)) ?? []
+  const readOptions = { client: institution.client, signal }
+  const logs = (await mergedLogs(readOptions, fromHex(account)).catch(unlessBeforeUpgrade)) ?? []
   return { keys: found.signKeys.map(({ key }) => toHex(key)), resumptions, logs }
 }
 

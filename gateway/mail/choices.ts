@@ -16,7 +16,7 @@ import { deliveryMode } from './outbox.ts'
 import { MailQueue } from './queue.ts'
 
 /** The method name under which a voucher is signed. No node or gateway has such a method. */
-const VOUCHER = 'confirmed mail address'
+const VOUCHER_METHOD = 'confirmed mail address'
 
 /** The time for a new choice, which is always later than that of the one before. */
 const nextChoiceMs = (before: StoredChoice | undefined): number =>
@@ -31,6 +31,9 @@ export class MailChoices {
     this.#addresses = context.service(MailAddresses)
   }
 
+  /**
+   * Describes the account's address. It needs a review if another key than the owner's chose it.
+   */
   async status(owner: Owner): Promise<MailStatus> {
     const stored = await this.#addresses.get(owner.account)
     const pending = await this.#context.service(MailCodes).pending(owner)
@@ -47,7 +50,7 @@ export class MailChoices {
   /**
    * Notes the language and the portal that the person used last, which her messages then follow.
    */
-  prefer({ account, key }: Owner, { language, portal }: MailPreferences): Promise<void> {
+  updatePreferences({ account, key }: Owner, { language, portal }: MailPreferences): Promise<void> {
     return this.#addresses.change(account, (before) => {
       if (!before?.mailbox || before.key !== key) return before
       if (before.mailbox.language === language && before.mailbox.portal === portal) return before
@@ -68,7 +71,7 @@ export class MailChoices {
   }
 
   /** Confirms under the account's present key an address that an earlier key gave. */
-  keep({ account, key }: Owner, address: string): Promise<void> {
+  reconfirmAddress({ account, key }: Owner, address: string): Promise<void> {
     return this.#addresses.change(account, (before) => {
       if (before?.mailbox?.address !== address)
         throw notFound('the account does not have this address')
@@ -80,7 +83,8 @@ export class MailChoices {
    * Removes the address. With `chosenMs`, it repeats a removal that was made at another hospital.
    */
   remove({ account, key }: Owner, chosenMs: number | undefined): Promise<void> {
-    if (chosenMs !== undefined) return this.#copy(account, { mailbox: null, key, chosenMs })
+    if (chosenMs !== undefined)
+      return this.#storeIfLatest(account, { mailbox: null, key, chosenMs })
     return this.#addresses.change(account, (before) => ({
       mailbox: null,
       key,
@@ -96,25 +100,25 @@ export class MailChoices {
     const stored = await this.#addresses.get(account)
     if (!stored?.mailbox || stored.key !== key) throw notFound('this key has confirmed no address')
     const claim = { address: stored.mailbox.address, chosenMs: stored.chosenMs }
-    const headers = this.#context.institution.client.signedHeaders(VOUCHER, claim)
+    const headers = this.#context.institution.client.signedHeaders(VOUCHER_METHOD, claim)
     return { ...claim, signature: headers['stele-auth']! }
   }
 
   /** Stores an address for which a member has vouched. */
-  async adopt(
+  async acceptVoucher(
     { account, key }: Owner,
     { address, chosenMs, signature }: MailVoucher,
     preferences: MailPreferences,
   ): Promise<void> {
     const signer = await this.#context
       .service(Signatures)
-      .verify(signature, VOUCHER, { address, chosenMs })
+      .verify(signature, VOUCHER_METHOD, { address, chosenMs })
     if (signer.kind !== 'institution') throw forbidden('only a member can vouch for an address')
-    await this.#copy(account, { mailbox: { address, ...preferences }, key, chosenMs })
+    await this.#storeIfLatest(account, { mailbox: { address, ...preferences }, key, chosenMs })
   }
 
   /** Stores a choice from another account, unless this account has a later one. */
-  async #copy(account: string, choice: StoredChoice): Promise<void> {
+  async #storeIfLatest(account: string, choice: StoredChoice): Promise<void> {
     // A choice in the future would prevail over all that the person makes until then, so we refuse
     // it.
     if (choice.chosenMs > Date.now() + REQUEST_TOLERANCE_MS)

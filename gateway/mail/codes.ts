@@ -20,7 +20,7 @@ export interface Owner {
   readonly key: string
 }
 
-interface Pending {
+interface PendingCode {
   readonly mailbox: Mailbox
   readonly key: string
   readonly code: string
@@ -29,7 +29,7 @@ interface Pending {
 }
 
 /** One code that was sent. It counts until `untilMs`. */
-interface Sending {
+interface SentCode {
   readonly account: string
   readonly untilMs: number
 }
@@ -57,7 +57,7 @@ export class MailCodes {
   }
 
   /** The code that this key has asked for, while it can be entered. */
-  async pending({ account, key }: Owner): Promise<Pending | undefined> {
+  async pending({ account, key }: Owner): Promise<PendingCode | undefined> {
     const store = await this.store()
     const found = await store.get(account)
     const isOpen = found?.key === key && found.triesLeft > 0 && found.untilMs > Date.now()
@@ -83,16 +83,16 @@ export class MailCodes {
     })
   }
 
-  store(): Promise<Store<Pending>> {
-    return this.#context.store<Pending>('mail-codes', {
+  store(): Promise<Store<PendingCode>> {
+    return this.#context.store<PendingCode>('mail-codes', {
       patientsOf: BY_ACCOUNT,
       expiresAt: ({ untilMs }) => untilMs,
     })
   }
 
   /** Lists the codes of the last day under their account, and under a keyed hash of their mailbox. */
-  counts(): Promise<Store<Sending[]>> {
-    return this.#context.store<Sending[]>('mail-code-counts', {
+  counts(): Promise<Store<SentCode[]>> {
+    return this.#context.store<SentCode[]>('mail-code-counts', {
       patientsOf: (all) => all.map(({ account }) => account),
       expiresAt: (all) => Math.min(...all.map(({ untilMs }) => untilMs)),
       without: (all, ended) =>
@@ -105,22 +105,24 @@ export class MailCodes {
   /** Counts one more code for the account and the mailbox, or throws if a limit is reached. */
   async #chargeDailyLimits(account: string, address: string): Promise<void> {
     const counts = await this.counts()
-    const recent = async (key: string): Promise<Sending[]> =>
+    const sentInLastDay = async (key: string): Promise<SentCode[]> =>
       ((await counts.get(key)) ?? []).filter(({ untilMs }) => untilMs > Date.now())
     // Many providers ignore case, dots and a suffix after a plus, so such variants count as one
     // mailbox.
-    const folded = address.toLowerCase().replace(/\+.*@/, '@').replaceAll('.', '')
-    const mailbox = toHex(hmacSha256(this.#context.secret('mailboxes'), utf8Bytes(folded)))
-    const byAccount = await recent(account)
-    const toMailbox = await recent(mailbox)
+    const canonicalAddress = address.toLowerCase().replace(/\+.*@/, '@').replaceAll('.', '')
+    const mailbox = toHex(
+      hmacSha256(this.#context.secret('mailboxes'), utf8Bytes(canonicalAddress)),
+    )
+    const byAccount = await sentInLastDay(account)
+    const toMailbox = await sentInLastDay(mailbox)
     const isOverLimit =
       byAccount.length >= CODES_PER_DAY.account ||
       toMailbox.length >= CODES_PER_DAY.mailbox ||
       toMailbox.filter((each) => each.account === account).length >= CODES_PER_DAY.accountAndMailbox
     if (isOverLimit)
       throw new Refusal(429, 'GATEWAY_RATE_LIMITED', 'too many codes were sent; try tomorrow')
-    const sending = { account, untilMs: Date.now() + DAY_MS }
-    await counts.put(account, [...byAccount, sending])
-    await counts.put(mailbox, [...toMailbox, sending])
+    const sentCode = { account, untilMs: Date.now() + DAY_MS }
+    await counts.put(account, [...byAccount, sentCode])
+    await counts.put(mailbox, [...toMailbox, sentCode])
   }
 }

@@ -23,18 +23,21 @@ type Audience = Partial<
   Record<'contacts' | 'representatives' | 'former' | 'named', WardMessageKind>
 >
 
-const family = (kind: WardMessageKind): Audience => ({ contacts: kind, representatives: kind })
+const toWholeFamily = (kind: WardMessageKind): Audience => ({
+  contacts: kind,
+  representatives: kind,
+})
 
 /** Who else is told of each event. The patient always gets the message with the event's name. */
 const AUDIENCES = {
-  emergency: family('wardEmergency'),
+  emergency: toWholeFamily('wardEmergency'),
   emergencyExtended: {},
-  readingAsked: family('wardReadingAsked'),
-  recoveryAsked: family('wardRecoveryAsked'),
-  recoveryApproved: family('wardRecoveryApproved'),
-  handoverAsked: family('wardHandoverAsked'),
-  representativeAsked: family('wardRepresentativeAsked'),
-  newRepresentative: { ...family('wardNewRepresentative'), named: 'wardAppointed' },
+  readingAsked: toWholeFamily('wardReadingAsked'),
+  recoveryAsked: toWholeFamily('wardRecoveryAsked'),
+  recoveryApproved: toWholeFamily('wardRecoveryApproved'),
+  handoverAsked: toWholeFamily('wardHandoverAsked'),
+  representativeAsked: toWholeFamily('wardRepresentativeAsked'),
+  newRepresentative: { ...toWholeFamily('wardNewRepresentative'), named: 'wardAppointed' },
   representativeLimited: { named: 'wardLimited' },
   representativeEnded: { named: 'wardEnded' },
   requestStopped: {},
@@ -92,10 +95,10 @@ export function classifyNotice(
       const isNews = event.approvals === 1 || isLastApproval
       return isNews ? PETITION_EVENTS[event.aim] : undefined
     }
-    case 'guardians.nominated':
-      return event.approvals === 0 || event.approvals === event.needed
-        ? 'representativeAsked'
-        : undefined
+    case 'guardians.nominated': {
+      const isFirstOrLastStep = event.approvals === 0 || event.approvals === event.needed
+      return isFirstOrLastStep ? 'representativeAsked' : undefined
+    }
     case 'guardians.stopped':
       return 'requestStopped'
     case 'guardians.limited':
@@ -127,23 +130,25 @@ export function listRecipients(
   { reporter, nowMs }: { readonly reporter: number; readonly nowMs: bigint },
 ): Recipient[] {
   const subject = fromHex(event.subject)
-  if (servingMember(reader, subject) !== reporter || reader.get(heads, subject)?.erased) return []
+  if (servingMember(reader, subject) !== reporter) return []
+  if (reader.get(heads, subject)?.erased) return []
   const patient = { account: event.subject, member: reporter, kind: event.kind }
   // Her family is not told while she is suspended, because a thief may have chosen its members.
   if (event.kind === 'emergency' && isSuspended(reader, subject)) return [patient]
 
+  /** Addresses a group. Without a `kind`, the event has no message for that group. */
   const toRecipients = (ids: readonly Uint8Array[] = [], kind?: MessageKind): Recipient[] =>
     ids.flatMap((id) => {
       const member = servingMember(reader, id)
       return kind === undefined || member === undefined ? [] : { account: toHex(id), member, kind }
     })
   const audience: Audience = AUDIENCES[event.kind]
-  const row = familyOf(reader, subject)
+  const familyRow = familyOf(reader, subject)
   // A representative whom a refusal names does not see her requests in the portal either.
-  const representatives = actingRepresentatives(row, nowMs)
+  const representatives = actingRepresentatives(familyRow, nowMs)
     .map(({ account }) => account)
     .filter((account) => event.kind !== 'accessAsked' || oversees(reader, subject, account, nowMs))
-  const removed = reader.get(keyChanges, subject)
+  const lastKeyChange = reader.get(keyChanges, subject)
   const named = representatives.filter((id) => toHex(id) === event.representative)
   if (event.kind === 'representativeLimited' && named.length === 0) return []
   // A representative whose role has ended is no longer acting, so he is found by his appointment.
@@ -153,10 +158,10 @@ export function listRecipients(
   }
   const all = [
     patient,
-    ...toRecipients(row.circle?.guardians, audience.contacts),
+    ...toRecipients(familyRow.circle?.guardians, audience.contacts),
     ...toRecipients(representatives, audience.representatives),
-    ...toRecipients(removed?.guardians, audience.former),
-    ...toRecipients(removed?.representatives, audience.former),
+    ...toRecipients(lastKeyChange?.guardians, audience.former),
+    ...toRecipients(lastKeyChange?.representatives, audience.former),
     ...toRecipients(named, audience.named),
   ]
   // A person in several groups gets one message, that of the last group.

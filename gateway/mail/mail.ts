@@ -31,7 +31,7 @@ const eventName = ({ subject, kind, id, representative = '' }: MailEvent): strin
 export class Mail {
   readonly #context: GatewayContext
   readonly #queue: MailQueue
-  #hour = { endMs: 0, letters: new Map<string, number>() }
+  #currentHour = { endMs: 0, letters: new Map<string, number>() }
 
   constructor(context: GatewayContext) {
     this.#context = context
@@ -39,7 +39,7 @@ export class Mail {
   }
 
   /** Queues an event that is not on the ledger. It needs only the gateway's own storage. */
-  tell(event: MailEvent): Promise<void> {
+  queueEvent(event: MailEvent): Promise<void> {
     const work = { to: 'node', event } as const
     return this.#queue.add(`event ${eventName(event)}`, { work, accounts: [event.subject] })
   }
@@ -81,32 +81,33 @@ export class Mail {
     if (count <= LETTERS_PER_HOUR) return this.#queue.add(name, item)
     // Over the limit, the letter waits for the hour's end. Its name leaves out the event's id, so
     // the queue keeps one for all further events.
-    const fromMs = this.#hour.endMs
+    const fromMs = this.#currentHour.endMs
     await this.#queue.add(`${kind} ${letter.address} ${event.subject} ${fromMs}`, {
       ...item,
       fromMs,
     })
   }
 
-  /** Does one item of the queue. */
+  /** Does one item of the queue. Returns the failure if an e-mail could not be sent. */
   async perform(item: Item, key: string): Promise<Failure | undefined> {
     const { work } = item
     this.#context.term?.require()
     if (work.to === 'server') return this.#send(work.letter, item, key)
-    if (work.to === 'member') await this.#passOn(work.event, work.member)
+    if (work.to === 'member') await this.#forwardToMember(work.event, work.member)
     else await this.distribute(work.event, this.#context.institution.member)
     return undefined
   }
 
   /** Counts one more letter under this name, and returns the present hour's total. */
   #countLetter(name: string): number {
-    if (Date.now() >= this.#hour.endMs)
-      this.#hour = { endMs: Date.now() + HOUR_MS, letters: new Map() }
-    const count = (this.#hour.letters.get(name) ?? 0) + 1
-    this.#hour.letters.set(name, count)
+    if (Date.now() >= this.#currentHour.endMs)
+      this.#currentHour = { endMs: Date.now() + HOUR_MS, letters: new Map() }
+    const count = (this.#currentHour.letters.get(name) ?? 0) + 1
+    this.#currentHour.letters.set(name, count)
     return count
   }
 
+  /** Sends a letter by SMTP, or puts it into the outbox if no server is configured. */
   async #send(
     letter: Letter,
     { accounts, fromMs }: Item,
@@ -129,7 +130,7 @@ export class Mail {
    * Forwards an event to another member's gateway. A member without a portal, or with one of an
    * earlier release, has no addresses.
    */
-  async #passOn(event: MailEvent, member: number): Promise<void> {
+  async #forwardToMember(event: MailEvent, member: number): Promise<void> {
     const { institution, signal: stopping } = this.#context
     const at = portalOf(this.#context, member)
     if (at.portal === undefined) return

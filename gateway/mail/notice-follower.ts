@@ -44,8 +44,8 @@ export class NoticeFollower {
     for (;;) {
       const page = await this.#readPage(this.#cursor)
       if (page === undefined || page.items.length === 0) break
-      const own = this.#context.institution.client.signer().id
-      for (const notice of page.items.flatMap((item) => noticeOf(item, own) ?? []))
+      const institutionAccount = this.#context.institution.client.signer().id
+      for (const notice of page.items.flatMap((item) => noticeOf(item, institutionAccount) ?? []))
         await this.#handle(notice)
       this.#cursor = await saveCursor({ after: page.next })
     }
@@ -90,8 +90,8 @@ export class NoticeFollower {
     const state = remoteState(institution.client, { minHeight: BigInt(height) }, { signal })
     const account = await state.read((reader) => reader.get(accounts, subject))
     await this.#context.service(MailAddresses).change(toHex(subject), (choice) => {
-      const hasKey = account?.signKeys.some(({ key }) => toHex(key) === choice?.key)
-      return hasKey ? choice : undefined
+      const isByPresentKey = account?.signKeys.some(({ key }) => toHex(key) === choice?.key)
+      return isByPresentKey ? choice : undefined
     })
   }
 }

@@ -51,7 +51,7 @@ export interface Failure {
 export type Perform = (item: Item, key: string) => Promise<Failure | undefined>
 
 /** What is held in memory of an item. */
-interface Waiting {
+interface ScheduledItem {
   readonly destination: string
   readonly fromMs: number
   readonly dueMs: number
@@ -67,7 +67,7 @@ const LOG_PAUSE_MS = 60_000
 
 export class MailQueue {
   readonly #context: GatewayContext
-  readonly #waiting = new Map<string, Waiting>()
+  readonly #scheduled = new Map<string, ScheduledItem>()
   /** The destinations whose items are being performed now. */
   readonly #draining = new Set<string>()
   readonly #recentlyDone = new LRUCache<string, true>({ max: 4_096 })
@@ -86,7 +86,7 @@ export class MailQueue {
 
   /** Queues an item durably, unless one with the same `name` is waiting or was done recently. */
   async add(name: string, given: Pick<Item, 'work' | 'accounts'> & Partial<Item>): Promise<void> {
-    const key = this.#hash(name)
+    const key = this.#keyedHash(name)
     const store = await this.store()
     await store.exclusive(key, async () => {
       if (this.has(name)) return
@@ -98,28 +98,36 @@ export class MailQueue {
   }
 
   has(name: string): boolean {
-    const key = this.#hash(name)
-    return this.#waiting.has(key) || this.#recentlyDone.has(key)
+    const key = this.#keyedHash(name)
+    return this.#scheduled.has(key) || this.#recentlyDone.has(key)
   }
 
   /** Starts on the items that are due. From the first call on, a new item is started at once. */
   async work(perform: Perform): Promise<void> {
     await this.#load()
     this.#perform = perform
-    for (const { destination, dueMs } of this.#waiting.values())
+    for (const { destination, dueMs } of this.#scheduled.values())
       if (dueMs <= Date.now()) this.#startDraining(destination)
   }
 
+  /** Whether a queued e-mail waits because the server has no mailbox for this address. */
   isRefused(address: string): boolean {
-    const hash = this.#hash(address)
-    return [...this.#waiting.values()].some(({ refused }) => refused === hash)
+    const hash = this.#keyedHash(address)
+    return [...this.#scheduled.values()].some(({ refused }) => refused === hash)
   }
 
   /** Measures the backlog. Refused addresses are counted apart, as an operator cannot fix them. */
   measure(): { waiting: number; refused: number; oldestMs: number } {
-    const open = [...this.#waiting.values()].filter(({ refused }) => refused === undefined)
-    const oldestMs = open.reduce((most, { fromMs }) => Math.max(most, Date.now() - fromMs), 0)
-    return { waiting: open.length, refused: this.#waiting.size - open.length, oldestMs }
+    const deliverable = [...this.#scheduled.values()].filter(({ refused }) => refused === undefined)
+    const oldestMs = deliverable.reduce(
+      (most, { fromMs }) => Math.max(most, Date.now() - fromMs),
+      0,
+    )
+    return {
+      waiting: deliverable.length,
+      refused: this.#scheduled.size - deliverable.length,
+      oldestMs,
+    }
   }
 
   store(): Promise<Store<Item>> {
@@ -133,7 +141,7 @@ export class MailQueue {
   /** Adds an item to the schedule, and returns its destination. */
   #schedule(key: string, { work, fromMs }: Item): string {
     const destination = work.to === 'member' ? `member ${work.member}` : work.to
-    this.#waiting.set(key, { destination, fromMs, dueMs: fromMs, failures: 0 })
+    this.#scheduled.set(key, { destination, fromMs, dueMs: fromMs, failures: 0 })
     return destination
   }
 
@@ -141,7 +149,7 @@ export class MailQueue {
     const store = await this.store()
     await store.delete(key)
     this.#recentlyDone.set(key, true)
-    this.#waiting.delete(key)
+    this.#scheduled.delete(key)
   }
 
   #startDraining(destination: string): void {
@@ -176,7 +184,8 @@ export class MailQueue {
 
   #nextDue(destination: string): string | undefined {
     const nowMs = Date.now()
-    const [first] = [...this.#waiting]
+    // The item that has failed least often goes first, and among equals the oldest.
+    const [first] = [...this.#scheduled]
       .filter(([, each]) => each.destination === destination && each.dueMs <= nowMs)
       .sort(([, a], [, b]) => a.failures - b.failures || a.fromMs - b.fromMs)
     return first?.[0]
@@ -184,20 +193,20 @@ export class MailQueue {
 
   /** Schedules a failed item's next attempt, and logs each cause at most once a minute. */
   #postpone(key: string, work: Work | undefined, { of, reason }: Failure): void {
-    const before = this.#waiting.get(key)
+    const before = this.#scheduled.get(key)
     if (before === undefined) return
     const { destination, failures } = before
     const dueMs = Date.now() + Math.min(MAIL_RETRY.firstMs * 2 ** failures, MAIL_RETRY[of])
     const isRefused = of === 'address' && work?.to === 'server'
-    const refused = isRefused ? this.#hash(work.letter.address) : undefined
-    this.#waiting.set(key, { ...before, dueMs, failures: failures + 1, refused })
+    const refused = isRefused ? this.#keyedHash(work.letter.address) : undefined
+    this.#scheduled.set(key, { ...before, dueMs, failures: failures + 1, refused })
 
     if (this.#recentlyLogged.has(`${destination} ${reason}`)) return
     this.#recentlyLogged.set(`${destination} ${reason}`, true)
     this.#context.logger.warn({ destination, reason }, 'an e-mail was not sent, and stays queued')
   }
 
-  #hash(text: string): string {
+  #keyedHash(text: string): string {
     return toHex(hmacSha256(this.#context.secret('mail queue keys'), utf8Bytes(text)))
   }
 }

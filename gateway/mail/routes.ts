@@ -96,16 +96,22 @@ export function serveMail(api: PortalApi, context: GatewayContext): void {
   api.signed('mail_status', PARAMS.status, async (preferences, signer): Promise<MailStatus> => {
     const owner = requireOwner(signer)
     if (!(await isServed(owner))) return { delivery: 'none' }
-    await choices.prefer(owner, preferences)
+    await choices.updatePreferences(owner, preferences)
     return choices.status(owner)
   })
   serveChange('mail_sendCode', PARAMS.sendCode, (owner, { address, ...preferences }) =>
     codes.send(owner, { address: requireAddress(address), ...preferences }),
   )
   serveChange('mail_confirm', PARAMS.confirm, (owner, { code }) => choices.confirm(owner, code))
-  serveChange('mail_keep', PARAMS.keep, (owner, { address }) => choices.keep(owner, address))
+  serveChange('mail_keep', PARAMS.keep, (owner, { address }) =>
+    choices.reconfirmAddress(owner, address),
+  )
   serveChange('mail_adopt', PARAMS.adopt, (owner, { voucher, ...preferences }) =>
-    choices.adopt(owner, { ...voucher, address: requireAddress(voucher.address) }, preferences),
+    choices.acceptVoucher(
+      owner,
+      { ...voucher, address: requireAddress(voucher.address) },
+      preferences,
+    ),
   )
   serveChange('mail_remove', PARAMS.remove, async (owner, { chosenMs }) => {
     await choices.remove(owner, chosenMs)
@@ -113,7 +119,11 @@ export function serveMail(api: PortalApi, context: GatewayContext): void {
   })
   api.signed('mail_vouch', nothing, (_, signer) => choices.vouch(requireOwner(signer)))
   api.signed('mail_newDevice', nothing, async (_, signer) => {
-    await mail.tell({ subject: requireOwner(signer).account, kind: 'newDevice', id: randomUUID() })
+    await mail.queueEvent({
+      subject: requireOwner(signer).account,
+      kind: 'newDevice',
+      id: randomUUID(),
+    })
     return {}
   })
   api.signed('mail_tell', PARAMS.tell, async (event, { kind, member }) => {

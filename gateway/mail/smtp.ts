@@ -15,6 +15,8 @@ export type SmtpSettings = NonNullable<GatewayConfig['mail']> & Pick<GatewayConf
 const SUBMISSION_PORT = 587
 const IMPLICIT_TLS_PORT = 465
 const SESSION_MS_MAX = 60_000
+/** The replies to `RCPT TO` that blame the recipient's address or mailbox. */
+const BAD_ADDRESS_REPLIES = [501, 550, 551, 552, 553]
 
 /** Sends one message, and returns the failure if the server does not accept it. `id` is in hex. */
 export function sendBySmtp(
@@ -23,7 +25,7 @@ export function sendBySmtp(
   signal: AbortSignal,
 ): Promise<Failure | undefined> {
   const { from, fromName = '' } = settings
-  return inSession(settings, signal, (transport) =>
+  return withSmtpSession(settings, signal, (transport) =>
     transport.sendMail({
       from: { name: fromName.replaceAll(/[\p{Cc}\s]+/gu, ' '), address: from },
       to: { name: '', address: to },
@@ -41,13 +43,14 @@ export function sendBySmtp(
 export const probeSmtp = (
   settings: SmtpSettings,
   signal: AbortSignal,
-): Promise<Failure | undefined> => inSession(settings, signal, (transport) => transport.verify())
+): Promise<Failure | undefined> =>
+  withSmtpSession(settings, signal, (transport) => transport.verify())
 
 /**
  * Runs `work` in one SMTP session. It opens the socket itself, as nodemailer cannot abort a
  * session.
  */
-async function inSession(
+async function withSmtpSession(
   settings: SmtpSettings,
   stopping: AbortSignal,
   work: (transport: Transporter) => Promise<unknown>,
@@ -55,23 +58,23 @@ async function inSession(
   const { createTransport } = await import('nodemailer')
   const { host, port = SUBMISSION_PORT } = settings
   const connection = connect({ host, port, noDelay: true })
-  const broken = new Promise<never>((_, reject) => connection.on('error', reject))
-  const giveUp = (): void => {
+  const socketFailure = new Promise<never>((_, reject) => connection.on('error', reject))
+  const abortSession = (): void => {
     const timeout = Object.assign(new Error('no answer in time'), { code: 'ETIMEDOUT' })
     connection.destroy(timeout)
   }
-  const timer = setTimeout(giveUp, stopping.aborted ? 0 : SESSION_MS_MAX)
-  stopping.addEventListener('abort', giveUp)
+  const timer = setTimeout(abortSession, stopping.aborted ? 0 : SESSION_MS_MAX)
+  stopping.addEventListener('abort', abortSession)
   try {
-    await Promise.race([once(connection, 'connect'), broken])
+    await Promise.race([once(connection, 'connect'), socketFailure])
     const transport = createTransport({ host, port, connection, ...securityOptions(settings) })
-    await Promise.race([work(transport), broken])
+    await Promise.race([work(transport), socketFailure])
     return undefined
   } catch (error) {
     return classifyError(error as NodemailerError)
   } finally {
     clearTimeout(timer)
-    stopping.removeEventListener('abort', giveUp)
+    stopping.removeEventListener('abort', abortSession)
     connection.destroy()
   }
 }
@@ -109,6 +112,6 @@ function classifyError(error: NodemailerError): Failure {
   // A refusal by policy (status 5.7.x, or "relaying denied") is the operator's to fix, so it does
   // not count against the address.
   const isPolicy = /^\d+[ -]5\.7\.|\brelay(?:ing)?(?: |$)/i.test(String(response))
-  const isBadAddress = command === 'RCPT TO' && [501, 550, 551, 552, 553].includes(responseCode)
+  const isBadAddress = command === 'RCPT TO' && BAD_ADDRESS_REPLIES.includes(responseCode)
   return { of: isBadAddress && !isPolicy ? 'address' : 'item', reason }
 }

@@ -22,7 +22,7 @@ export interface Approval {
   readonly scope: string
 }
 
-interface Pending {
+interface PendingRequest {
   /** The provider's record of the request. */
   readonly payload: Payload & { readonly params?: Record<string, unknown> | undefined }
   /** Set once the person has answered: the digest of the secret that resumes the request. */
@@ -41,8 +41,10 @@ const withoutSystem = (scope: string): string => scope.replaceAll(/(?<!\S)system
  * a registration's scopes to write, so those count only with `mayWrite`.
  */
 export function personalScope(client: ClientConfig, scope: string): string {
-  const asked = withoutSystem(scope)
-  const usable = client.mayWrite ? asked : new ApplicationScopes(READ_ONLY_SCOPE).narrow(asked)
+  const requestedScope = withoutSystem(scope)
+  const usable = client.mayWrite
+    ? requestedScope
+    : new ApplicationScopes(READ_ONLY_SCOPE).narrow(requestedScope)
   return new ApplicationScopes(withoutSystem(client.scopes)).narrow(usable)
 }
 
@@ -51,7 +53,7 @@ export class Authorizations {
    * The waiting requests stay in memory. Anyone can make one without signing in, so storing them
    * would let a stranger keep the disk busy.
    */
-  readonly pending = new LRUCache<string, Pending>({
+  readonly pending = new LRUCache<string, PendingRequest>({
     max: 20_000,
     ttl: APPROVAL_S * 1000,
     maxSize: PENDING_BYTES_MAX,
@@ -71,7 +73,9 @@ export class Authorizations {
     const { payload, proofDigest } = this.pending.get(uid) ?? {}
     const params = (payload?.params ?? {}) as Record<string, string | undefined>
     const client = this.#context.service(Clients).get(params['client_id'] ?? '')
-    if (client === undefined || proofDigest !== undefined || payload!.exp! <= nowS())
+    // An unknown request names no client, so `payload` is read only if there is one.
+    const isAnswered = proofDigest !== undefined
+    if (client === undefined || isAnswered || payload!.exp! <= nowS())
       throw notFound('this request has ended; start again in the application')
     const scope = personalScope(client, params['smart_scope']!)
     return { client, scope, redirectUri: params['redirect_uri']!, launch: params['launch'] }
@@ -82,12 +86,12 @@ export class Authorizations {
    * learns that address, and it works only with the cookie of the browser that made the request.
    */
   async finish(uid: string, approval: Approval | undefined): Promise<string> {
-    const { client, scope: asked } = this.describe(uid)
+    const { client, scope: requestedScope } = this.describe(uid)
     const pending = this.pending.get(uid)!
     const proof = randomBytes(32).toString('base64url')
     pending.proofDigest = digestOf(proof)
     if (approval !== undefined) {
-      const scope = new ApplicationScopes(asked).narrow(withoutSystem(approval.scope))
+      const scope = new ApplicationScopes(requestedScope).narrow(withoutSystem(approval.scope))
       const terms = { client: client.id, connection: approval.connection, scope }
       pending.approved = { ...terms, rowId: await this.#context.service(Grants).create(terms) }
     }

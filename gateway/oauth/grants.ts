@@ -89,7 +89,7 @@ export class Grants {
 
   /** Makes a token: the row's id, a random part, and a MAC over both and the kind. */
   mint(kind: string, rowId: string): string {
-    return this.#sign(kind, rowId + randomBytes(32).toString('base64url'))
+    return this.#appendMac(kind, rowId + randomBytes(32).toString('base64url'))
   }
 
   /**
@@ -100,43 +100,48 @@ export class Grants {
     token: string,
   ): Promise<{ row: GrantRow; payload: Payload } | undefined> {
     const digest = digestOf(token)
-    if (digestOf(this.#sign(kind, token.slice(0, -PART_LENGTH))) !== digest) return undefined
+    if (digestOf(this.#appendMac(kind, token.slice(0, -PART_LENGTH))) !== digest) return undefined
     const store = await this.#store()
     const row = await store.get(rowIdOf(token))
     await this.#position.require()
     if (row === undefined || this.#hasEnded(row)) return undefined
-    const ofKind = row.tokens.filter(({ payload }) => payload.kind === kind)
-    let payload = ofKind.find((each) => each.digest === digest)?.payload
+    const tokensOfKind = row.tokens.filter(({ payload }) => payload.kind === kind)
+    let payload = tokensOfKind.find((each) => each.digest === digest)?.payload
     // The MAC shows that we issued it, so a refresh token that the row lacks has been replaced.
-    if (kind === 'RefreshToken' && ofKind[0]) payload ??= { ...ofKind[0].payload, consumed: true }
+    const [newest] = tokensOfKind
+    if (payload === undefined && kind === 'RefreshToken' && newest !== undefined)
+      payload = { ...newest.payload, consumed: true }
+    if (payload === undefined) return undefined
     // The provider would refuse an expired code before it noticed the reuse, so a consumed one is
     // shown as valid for as long as its row.
-    if (payload?.consumed) payload = { ...payload, exp: row.untilS }
-    return payload && { row, payload }
+    if (payload.consumed) payload = { ...payload, exp: row.untilS }
+    return { row, payload }
   }
 
   /** Adds a token to its row. Earlier ones of its kind are dropped, except a few access tokens. */
   put(token: string, payload: Payload): Promise<void> {
-    return this.#change(token, ({ tokens, untilS }) => {
-      const keptMax = payload.kind === 'AccessToken' ? ACCESS_TOKENS_MAX - 1 : 0
-      const dropped = tokens.filter((each) => each.payload.kind === payload.kind).slice(keptMax)
-      const kept = tokens.filter((each) => !dropped.includes(each))
+    return this.#changeLiveRow(token, ({ tokens, untilS }) => {
+      const earlierTokensMax = payload.kind === 'AccessToken' ? ACCESS_TOKENS_MAX - 1 : 0
+      const dropped = tokens
+        .filter((each) => each.payload.kind === payload.kind)
+        .slice(earlierTokensMax)
+      const remainingTokens = tokens.filter((each) => !dropped.includes(each))
       return {
-        tokens: [{ digest: digestOf(token), payload }, ...kept],
+        tokens: [{ digest: digestOf(token), payload }, ...remainingTokens],
         untilS: payload.kind === 'Grant' ? untilS : Math.max(untilS, payload.exp!),
       }
     })
   }
 
   remove(token: string): Promise<void> {
-    return this.#change(token, ({ tokens }) => ({
+    return this.#changeLiveRow(token, ({ tokens }) => ({
       tokens: tokens.filter(({ digest }) => digest !== digestOf(token)),
     }))
   }
 
   /** Ends all tokens of the row. The row stays until `close` has ended its connection. */
   revoke(token: string): Promise<void> {
-    return this.#change(token, () => ({ tokens: [], untilS: 0 }))
+    return this.#changeLiveRow(token, () => ({ tokens: [], untilS: 0 }))
   }
 
   /** If the row's tokens have all ended, ends its connection and deletes it. */
@@ -161,7 +166,7 @@ export class Grants {
     return untilS <= nowS() || wentBackMs !== this.#position.wentBackMs
   }
 
-  async #change(token: string, change: (row: GrantRow) => Partial<GrantRow>): Promise<void> {
+  async #changeLiveRow(token: string, change: (row: GrantRow) => Partial<GrantRow>): Promise<void> {
     const store = await this.#store()
     const id = rowIdOf(token)
     await store.exclusive(id, async () => {
@@ -170,7 +175,7 @@ export class Grants {
     })
   }
 
-  #sign(kind: string, body: string): string {
+  #appendMac(kind: string, body: string): string {
     const mac = createHmac('sha256', this.#secret).update(`${kind} ${body}`).digest('base64url')
     return body + mac.slice(0, PART_LENGTH)
   }

@@ -41,18 +41,26 @@ export class Introspection {
     this.#approvals = approvals
   }
 
-  /** Narrows `asked` by the present registration and consent. Undefined if the grant has ended. */
-  async ofRow(row: GrantRow, asked: string): Promise<ActiveToken | undefined> {
+  /**
+   * Narrows `requestedScope` by the present registration and consent. Undefined if the grant has
+   * ended.
+   */
+  async ofRow(row: GrantRow, requestedScope: string): Promise<ActiveToken | undefined> {
     const client = this.#context.service(Clients).get(row.client)
     if (!client?.redirectUris?.length) return undefined
-    const scope = personalScope(client, asked)
+    const scope = personalScope(client, requestedScope)
     const grant = await this.#approvals.grantOf(row.connection, scope)
-    const launch = grant && (await this.#approvals.contextOf(row.connection))
-    if (grant === undefined || launch === undefined) return undefined
+    if (grant === undefined) return undefined
+    const launch = await this.#approvals.contextOf(row.connection)
+    if (launch === undefined) return undefined
     const fhirUser = `${issuerUrlOf(this.#context)}/${launch.fhirUser}`
     const namesUser = hasScope(scope, 'fhirUser') || hasScope(scope, 'profile')
-    const user = namesUser ? { fhirUser } : {}
-    return { client, grant, claims: { scope, sub: launch.sub, patient: launch.patient, ...user } }
+    const userClaim = namesUser ? { fhirUser } : {}
+    return {
+      client,
+      grant,
+      claims: { scope, sub: launch.sub, patient: launch.patient, ...userClaim },
+    }
   }
 
   /** Describes an application's token, or returns undefined unless it is active. */
@@ -61,8 +69,11 @@ export class Introspection {
     if (found === undefined) return undefined
     const { iat, exp, consumed, extra } = found.payload
     if (consumed || exp! <= nowS()) return undefined
-    const active = await this.ofRow(found.row, String(extra?.['scope'] ?? found.row.scope))
-    return active && { ...active, claims: { ...active.claims, iat, exp } }
+    // A token with a scope of its own is limited to that. Any other has all that was approved.
+    const tokenScope = String(extra?.['scope'] ?? found.row.scope)
+    const active = await this.ofRow(found.row, tokenScope)
+    if (active === undefined) return undefined
+    return { ...active, claims: { ...active.claims, iat, exp } }
   }
 
   /** Throws if the account that reads is suspended or has lost its role, as the FHIR API would. */
@@ -76,28 +87,37 @@ export class Introspection {
    * server, learns of any access token.
    */
   async answer(request: FastifyRequest): Promise<object> {
-    const bearer = /^Bearer +(\S+)$/i.exec(request.headers.authorization ?? '')?.[1]
-    // The asker shows an access token of its own, or authenticates as at the token endpoint.
-    const asker =
-      bearer && !parseForm(request).has('client_assertion')
-        ? (await this.#ofAccessToken(bearer))?.client
-        : await authenticateClient(this.#context, request)
+    const asker = await this.#identifyAsker(request)
     if (asker === undefined) throw unauthenticated('the bearer token is not valid')
     const isSystem = !asker.redirectUris?.length
     // This throws if the system's account is shut out on the ledger.
     if (isSystem) await callerOf(this.#context, { profile: profileOf(asker), scope: '' })
     const token = required(parseForm(request), 'token')
-    const access = await this.#ofAccessToken(token).catch(unlessRefused)
+    const accessToken = await this.#ofAccessToken(token).catch(unlessRefused)
     const found =
-      access ?? (await this.ofToken('RefreshToken', token).then(this.admit).catch(unlessRefused))
+      accessToken ??
+      (await this.ofToken('RefreshToken', token).then(this.admit).catch(unlessRefused))
     if (!found) return { active: false }
-    const mayKnow = found.client.id === asker.id || (isSystem && access !== undefined)
+    const mayKnow = found.client.id === asker.id || (isSystem && accessToken !== undefined)
     if (!mayKnow) return { active: false }
     const iss = issuerUrlOf(this.#context)
-    const use = access && { token_type: 'Bearer', aud: iss }
-    return { active: true, client_id: found.client.id, iss, ...use, ...found.claims }
+    const accessTokenFields = accessToken && { token_type: 'Bearer', aud: iss }
+    return { active: true, client_id: found.client.id, iss, ...accessTokenFields, ...found.claims }
   }
 
+  /**
+   * Finds who asks: it shows an access token of its own, or authenticates as at the token endpoint.
+   */
+  async #identifyAsker(request: FastifyRequest): Promise<ClientConfig | undefined> {
+    const bearer = /^Bearer +(\S+)$/i.exec(request.headers.authorization ?? '')?.[1]
+    if (bearer === undefined || parseForm(request).has('client_assertion'))
+      return authenticateClient(this.#context, request)
+    return (await this.#ofAccessToken(bearer))?.client
+  }
+
+  /**
+   * Describes an application's or else a system's access token. Throws if its holder is refused.
+   */
   async #ofAccessToken(token: string): Promise<ActiveToken | undefined> {
     const found = await this.ofToken('AccessToken', token)
     if (found !== undefined) return this.admit(found)

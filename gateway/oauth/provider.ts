@@ -34,13 +34,13 @@ export const grantLifetimeS = (scope: string): number =>
  * Whether a redirect is a native application's: it has a scheme of its own, or a loopback address,
  * whose port may vary (RFC 8252).
  */
-const isNative = (uri: string): boolean =>
+const isNativeRedirect = (uri: string): boolean =>
   /^(?!https?:)|^http:\/\/(?:127\.0\.0\.1|\[::1\])\//.test(uri)
 
 const toClientMetadata = ({ id, redirectUris = [] }: ClientConfig): AdapterPayload => ({
   client_id: id,
   token_endpoint_auth_method: 'none',
-  application_type: redirectUris.some(isNative) ? 'native' : 'web',
+  application_type: redirectUris.some(isNativeRedirect) ? 'native' : 'web',
   redirect_uris: [...redirectUris],
   response_types: redirectUris.length > 0 ? ['code'] : [],
   grant_types: redirectUris.length > 0 ? ['authorization_code', 'refresh_token'] : [],
@@ -49,15 +49,15 @@ const toClientMetadata = ({ id, redirectUris = [] }: ClientConfig): AdapterPaylo
 const invalidScope = (description: string): Error =>
   new errors.CustomOIDCProviderError('invalid_scope', description)
 
-const nothing = async (): Promise<undefined> => undefined
+const doNothing = async (): Promise<undefined> => undefined
 const NO_STORAGE: Adapter = {
-  upsert: nothing,
-  find: nothing,
-  findByUid: nothing,
-  findByUserCode: nothing,
-  consume: nothing,
-  destroy: nothing,
-  revokeByGrantId: nothing,
+  upsert: doNothing,
+  find: doNothing,
+  findByUid: doNothing,
+  findByUserCode: doNothing,
+  consume: doNothing,
+  destroy: doNothing,
+  revokeByGrantId: doNothing,
 }
 
 /**
@@ -133,7 +133,10 @@ export async function createProvider(
   terms: () => Terms,
 ): Promise<Provider> {
   const issuer = issuerUrlOf(context)
-  const off = { enabled: false }
+  const disabled = { enabled: false }
+  /**
+   * Gives a token this lifetime, or what is left of its grant's if that is less, but at least 1.
+   */
   const withinGrant = (seconds: number) => () =>
     Math.max(1, Math.min(seconds, Provider.ctx!.oidc.entities.Grant!.remainingTTL))
   const provider = new Provider(issuer, {
@@ -145,12 +148,12 @@ export async function createProvider(
     },
     routes: { authorization: '/auth/authorize', revocation: '/revoke' },
     features: {
-      devInteractions: off,
-      dPoP: off,
-      pushedAuthorizationRequests: off,
-      resourceIndicators: off,
-      rpInitiatedLogout: off,
-      userinfo: off,
+      devInteractions: disabled,
+      dPoP: disabled,
+      pushedAuthorizationRequests: disabled,
+      resourceIndicators: disabled,
+      rpInitiatedLogout: disabled,
+      userinfo: disabled,
       revocation: {
         enabled: true,
         allowedPolicy: (_ctx, client, token) => token.clientId === client.clientId,

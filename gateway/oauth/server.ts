@@ -29,7 +29,10 @@ const refuse = (error: string, description: string): Answer => ({
   body: { error, error_description: description },
 })
 
-const ENDED = refuse('invalid_grant', 'the code or token is not valid, or its approval has ended')
+const INVALID_GRANT = refuse(
+  'invalid_grant',
+  'the code or token is not valid, or its approval has ended',
+)
 const PASSED_FIELDS = ['grant_type', 'code', 'code_verifier', 'redirect_uri', 'refresh_token']
 
 export class AuthorizationServer {
@@ -37,7 +40,7 @@ export class AuthorizationServer {
   readonly #approvals: Approvals
   readonly #grants: Grants
   readonly #terms = new AsyncLocalStorage<Terms>()
-  #created: Promise<Provider> | undefined
+  #providerPromise: Promise<Provider> | undefined
 
   constructor(context: GatewayContext, approvals: Approvals) {
     this.#context = context
@@ -46,7 +49,7 @@ export class AuthorizationServer {
   }
 
   keys(): Promise<Answer> {
-    return this.#call('/jwks')
+    return this.#callProvider('/jwks')
   }
 
   /**
@@ -57,13 +60,13 @@ export class AuthorizationServer {
     const text = method === 'POST' ? String(body ?? '') : url.replace(/^[^?]*/, '')
     const query = new URLSearchParams(text)
     const scopes = query.getAll('scope')
-    const asked = (scopes[0] ?? '').split(/\s+/)
-    const usable = asked.filter((each) => each !== 'launch' || query.get('launch'))
-    query.set('smart_scope', usable.join(' '))
+    const requested = (scopes[0] ?? '').split(/\s+/)
+    const usableScopes = requested.filter((each) => each !== 'launch' || query.get('launch'))
+    query.set('smart_scope', usableScopes.join(' '))
     // A repeated `scope` is left as it is, so that the provider refuses it.
     if (scopes.length < 2) query.set('scope', 'openid')
     if (!query.has('aud')) query.set('aud', query.get('resource') ?? '')
-    return this.#call(`/auth/authorize?${query}`)
+    return this.#callProvider(`/auth/authorize?${query}`)
   }
 
   /** Finishes an authorization when the browser is back from the portal, and redirects it. */
@@ -99,11 +102,12 @@ export class AuthorizationServer {
         ?.split(/; */)
         .find((each) => each.startsWith(`${RESUME_COOKIE}.sig=`))
       const cookie = `${RESUME_COOKIE}=${uid}; ${signature ?? ''}`
-      const answer = await this.#call(`/auth/authorize/${uid}`, undefined, cookie)
+      const answer = await this.#callProvider(`/auth/authorize/${uid}`, { cookie })
       pending.delete(uid)
       const isCookieRefused = answer.status === 400 && typeof answer.body !== 'string'
       if (!isCookieRefused) return answer
-      if (approved) await this.#exclusive(approved.rowId, () => this.#grants.revoke(approved.rowId))
+      if (approved)
+        await this.#withGrantLock(approved.rowId, () => this.#grants.revoke(approved.rowId))
       throw badRequest('this request was started in another browser')
     })
   }
@@ -118,30 +122,28 @@ export class AuthorizationServer {
     const namesClient =
       request.headers.authorization ?? form.get('client_id') ?? form.get('client_assertion')
     // With an unknown token and no client named, there is nobody to authenticate.
-    if (row === undefined && !namesClient) return ENDED
-    const client = await authenticateClient(
-      this.#context,
-      request,
-      isRefresh ? row?.client : undefined,
-    )
+    if (row === undefined && !namesClient) return INVALID_GRANT
+    const clientOfRefreshToken = isRefresh ? row?.client : undefined
+    const client = await authenticateClient(this.#context, request, clientOfRefreshToken)
     if (!client.redirectUris?.length)
       return refuse('unauthorized_client', 'this client has no redirect address')
-    if (row?.client !== client.id) return ENDED
+    if (row?.client !== client.id) return INVALID_GRANT
     if (!isRefresh) required(form, 'redirect_uri')
-    else if (!mayRefresh(personalScope(client, row.scope))) return ENDED
-    const narrowed = isRefresh ? form.get('scope')?.trim() : undefined
-    const asked = narrowed || row.scope
+    else if (!mayRefresh(personalScope(client, row.scope))) return INVALID_GRANT
+    // Only a refresh may ask for fewer scopes. Otherwise the tokens get all that were approved.
+    const refreshScope = isRefresh ? form.get('scope')?.trim() : undefined
+    const requested = refreshScope || row.scope
     const approved = new ApplicationScopes(row.scope)
-    if (asked.split(/\s+/).some((each) => approved.narrow(each) !== each))
+    if (requested.split(/\s+/).some((each) => approved.narrow(each) !== each))
       return refuse('invalid_scope', 'a refresh may ask only for scopes that were approved')
     // The ledger is asked first, so that an outage uses up no code and no refresh token.
     const introspection = new Introspection(this.#context, this.#approvals)
-    const active = await introspection
-      .ofRow(row, asked)
+    const admitted = await introspection
+      .ofRow(row, requested)
       .then(introspection.admit)
       .catch(unlessRefused)
-    if (active === undefined) return ENDED
-    return this.#issueTokens(token, form, client.id, active.claims)
+    if (admitted === undefined) return INVALID_GRANT
+    return this.#issueTokens(token, form, client.id, admitted.claims)
   }
 
   /** Lets the provider redeem a checked code or token, and adds SMART's fields to its response. */
@@ -152,8 +154,10 @@ export class AuthorizationServer {
     claims: Terms & { readonly patient?: string | undefined },
   ): Promise<Answer> {
     const fields = Object.fromEntries([...form].filter(([name]) => PASSED_FIELDS.includes(name)))
-    const answer = await this.#exclusive(token, () =>
-      this.#terms.run(claims, () => this.#call('/token', { ...fields, client_id: clientId })),
+    const answer = await this.#withGrantLock(token, () =>
+      this.#terms.run(claims, () =>
+        this.#callProvider('/token', { form: { ...fields, client_id: clientId } }),
+      ),
     )
     if (answer.status !== 200) return answer
     const { scope, patient } = claims
@@ -169,14 +173,16 @@ export class AuthorizationServer {
   async revoke(request: FastifyRequest): Promise<Answer> {
     const { id } = await authenticateClient(this.#context, request)
     const token = required(parseForm(request), 'token')
-    return this.#exclusive(token, () => this.#call('/revoke', { token, client_id: id }))
+    return this.#withGrantLock(token, () =>
+      this.#callProvider('/revoke', { form: { token, client_id: id } }),
+    )
   }
 
   /**
    * Runs `task` under the grant's lock, because the provider reads and consumes a token in two
    * steps. Afterwards it ends the connection if the task has revoked the grant.
    */
-  async #exclusive<T>(token: string, task: () => Promise<T>): Promise<T> {
+  async #withGrantLock<T>(token: string, task: () => Promise<T>): Promise<T> {
     const result = await this.#context.locks.run(`grant ${rowIdOf(token)}`, task)
     this.#context.spawn('ending a connection', () => this.#grants.close(token, this.#approvals))
     return result
@@ -184,18 +190,21 @@ export class AuthorizationServer {
 
   #provider(): Promise<Provider> {
     const terms = () => this.#terms.getStore()!
-    this.#created ??= createProvider(this.#context, terms).catch((error: unknown) => {
-      this.#created = undefined
+    this.#providerPromise ??= createProvider(this.#context, terms).catch((error: unknown) => {
+      this.#providerPromise = undefined
       throw error
     })
-    return this.#created
+    return this.#providerPromise
   }
 
   /**
    * Sends a request to the provider. No header of the caller or of a proxy reaches the provider, so
    * `fhir.url` decides its addresses.
    */
-  async #call(url: string, form?: Record<string, string>, cookie = ''): Promise<Answer> {
+  async #callProvider(
+    url: string,
+    { form, cookie = '' }: { form?: Record<string, string>; cookie?: string } = {},
+  ): Promise<Answer> {
     const { host, protocol } = new URL(this.#context.config.fhir!.url)
     const { statusCode, headers, body } = await inject((await this.#provider()).callback(), {
       url,
@@ -209,13 +218,15 @@ export class AuthorizationServer {
     })
     if (String(headers['content-type']).includes('json'))
       return { status: statusCode, body: JSON.parse(body) as object }
-    const passed = Object.entries(headers).filter(([name]) => /^(?:location$|content-)/.test(name))
+    const passedHeaders = Object.entries(headers).filter(([name]) =>
+      /^(?:location$|content-)/.test(name),
+    )
     const cookies = [headers['set-cookie'] ?? []]
       .flat()
       .filter((each) => each.startsWith(RESUME_COOKIE))
     return {
       status: statusCode,
-      headers: { ...Object.fromEntries(passed), 'set-cookie': cookies },
+      headers: { ...Object.fromEntries(passedHeaders), 'set-cookie': cookies },
       body,
     }
   }

@@ -30,11 +30,11 @@ export class NetworkMarks {
   /**
    * The marks' record ids in hex. Only the active gateway adds marks, so the chart is listed once.
    */
-  readonly #existing = new Set<string>()
+  readonly #knownRecords = new Set<string>()
   /** Record id → sealed value, as in the store `unsent-marks`. */
   readonly #unsent = new Map<string, string>()
   /**
-   * Loads `#existing`. Undefined in a context that does none of a gateway's work, such as a
+   * Loads `#knownRecords`. Undefined in a context that does none of a gateway's work, such as a
    * standby's.
    */
   #loadExisting: (() => Promise<void>) | undefined
@@ -55,7 +55,7 @@ export class NetworkMarks {
     const { institution, signal } = this.#context
     this.#loadExisting = once(async () => {
       for (const record of await this.#chart.listMarks(institution, signal))
-        this.#existing.add(record)
+        this.#knownRecords.add(record)
     })
   }
 
@@ -64,16 +64,16 @@ export class NetworkMarks {
     this.connect()
     const store = await this.#store()
     for await (const [record, sealed] of store.entries()) {
-      this.#existing.add(record)
+      this.#knownRecords.add(record)
       this.#unsent.set(record, sealed)
     }
-    this.#context.every('storing marks on the network', SEND.pauseMs, () => this.#send())
+    this.#context.every('storing marks on the network', SEND.pauseMs, () => this.#sendUnsent())
   }
 
   /** Whether the mark exists. The first call needs a node, and no call needs the custodian. */
   async has(name: string): Promise<boolean> {
     await this.#loadExisting?.()
-    return this.#existing.size > 0 && this.#existing.has(toHex(this.#deriveRecordId(name)))
+    return this.#knownRecords.size > 0 && this.#knownRecords.has(toHex(this.#deriveRecordId(name)))
   }
 
   /** Reads a mark's value. Returns undefined if there is no such mark, or its value is lost. */
@@ -88,9 +88,11 @@ export class NetworkMarks {
   async #fetchSealed(record: Uint8Array): Promise<string> {
     const { institution } = this.#context
     const id = toHex(record)
-    const [found] = await institution.door.readHeld({ records: [record], isContent: true })
-    const mayTurnUp = found === undefined && (await this.#chart.mayOpen(institution, record))
-    if (!mayTurnUp) {
+    const { door: custodian } = institution
+    const [found] = await custodian.readHeld({ records: [record], isContent: true })
+    const mayBecomeReadable =
+      found === undefined && (await this.#chart.mayOpen(institution, record))
+    if (!mayBecomeReadable) {
       this.#unreadSinceMs.delete(id)
       return new TextDecoder().decode(found?.bytes)
     }
@@ -112,11 +114,11 @@ export class NetworkMarks {
     if (this.#loadExisting === undefined) return
     const id = this.#deriveRecordId(name)
     const record = toHex(id)
-    if (!this.#existing.has(record)) {
+    if (!this.#knownRecords.has(record)) {
       const sealed = seal(this.#deriveKey(name), id, value)
       const store = await this.#store()
       await store.put(record, sealed)
-      this.#existing.add(record)
+      this.#knownRecords.add(record)
       this.#unsent.set(record, sealed)
     }
     await this.#trySending(SEND.waitMs)
@@ -127,22 +129,25 @@ export class NetworkMarks {
    * them. It covers all marks, because a repeated request no longer finds what it has ended.
    */
   async confirm(): Promise<void> {
-    const waiting = [...this.#unsent.keys()]
-    if (await this.#trySending(SEND.confirmMs)) return
-    if (!waiting.some((record) => this.#unsent.has(record))) return
+    const unsentBefore = [...this.#unsent.keys()]
+    const hasFinished = await this.#trySending(SEND.confirmMs)
+    if (hasFinished) return
+    // Marks that were added during the wait are not this caller's concern.
+    if (!unsentBefore.some((record) => this.#unsent.has(record))) return
     const message = 'the change is in force, but the network has not recorded it yet; try again'
     throw new Refusal(503, 'GATEWAY_UNAVAILABLE', message)
   }
 
+  /** Sends the unsent marks, and returns whether that ended in time and without an error. */
   #trySending(waitMs: number): Promise<boolean> {
-    return finishesWithin(waitMs, this.#send()).catch((error: unknown) => {
+    return finishesWithin(waitMs, this.#sendUnsent()).catch((error: unknown) => {
       this.#context.logger.warn({ code: errorCode(error) }, 'a mark is not on the network yet')
       return false
     })
   }
 
   /** Stores the unsent marks on the network in batches. They stay queued if it has no room. */
-  async #send(): Promise<void> {
+  async #sendUnsent(): Promise<void> {
     if (this.#unsent.size === 0) return
     const { institution, locks, signal } = this.#context
     await locks.run(chartLock(toHex(institution.client.signer().id)), async () => {

@@ -14,7 +14,7 @@ import { Refusal } from '../core/refusal.ts'
 import type { Table } from '../database/storage.ts'
 import { finishesWithin, once } from './once.ts'
 
-interface Stored {
+interface StoredPosition {
   readonly count: number
   /** When the last rollback was noticed. */
   readonly wentBackMs?: number
@@ -27,7 +27,7 @@ const COUNTED_AT_ONCE = /^(?:oauth-grants|connections|invitations|wallet-copies|
 /** These stores hold the gateway's bookkeeping, and nothing that it has acknowledged. */
 const NOT_COUNTED = /^(?:mark|addresses$|mail-(?:place|queue|outbox)$|served-copies$)/
 const CUSTODIAN_WAIT_MS = 1_000
-const RECENT = { rowsMax: 64, valueBytesMax: 65_536 } as const
+const RECENT_LIMITS = { rowsMax: 64, valueBytesMax: 65_536 } as const
 
 const CODE = 'GATEWAY_DATA_OLD'
 export const WENT_BACK = "the gateway's data went back in time"
@@ -38,11 +38,11 @@ export class Position {
   readonly #context: GatewayContext
   /** The first rows that were written since the count last rose, each with a way to read it. */
   readonly #recentRows = new Map<string, () => Promise<unknown>>()
-  #stored: Stored = { count: 0 }
+  #stored: StoredPosition = { count: 0 }
   #hasChanged = false
   /** The count that the custodian has. Undefined before the comparison. */
   #reportedCount: number | undefined
-  #compare: (() => Promise<void>) | undefined
+  #compareOnce: (() => Promise<void>) | undefined
 
   constructor(context: GatewayContext) {
     this.#context = context
@@ -68,11 +68,13 @@ export class Position {
    * call it only once the data is known to be the institution's.
    */
   allowComparison(): void {
-    this.#compare ??= once(async () => {
-      const highest = await this.#reportCount(this.#stored.count)
-      if (highest > this.#stored.count) await this.notice('the custodian has seen later changes')
-      await this.#save(() => ({ count: highest + 1 }))
-      this.#reportedCount = await this.#reportCount(highest + 1)
+    this.#compareOnce ??= once(async () => {
+      const custodianCount = await this.#reportCount(this.#stored.count)
+      if (custodianCount > this.#stored.count)
+        await this.notice('the custodian has seen later changes')
+      // Both sides continue from a count above any that either has had.
+      await this.#save(() => ({ count: custodianCount + 1 }))
+      this.#reportedCount = await this.#reportCount(custodianCount + 1)
     })
   }
 
@@ -80,14 +82,17 @@ export class Position {
    * Checks for a rollback, so that `wentBackMs` is up to date. The first call needs the custodian.
    */
   async require(): Promise<void> {
-    await this.#compare?.()
+    await this.#compareOnce?.()
     await this.requireIntact()
   }
 
   /** Throws a 503 if the data has gone back since the start. It costs one read. */
   async requireIntact(): Promise<void> {
     const { count } = this.#stored
-    if (this.refusal || (count > 0 && (await this.#read()).count < count)) throw this.#refuse()
+    if (this.refusal) throw this.#startRefusing()
+    if (count === 0) return
+    const hasCountFallen = (await this.#read()).count < count
+    if (hasCountFallen) throw this.#startRefusing()
   }
 
   /** Reports a rollback, and remembers that the rebuilding is due. */
@@ -129,7 +134,7 @@ export class Position {
 
   /**
    * Gives up after a rollback under a running gateway. Makes sure that the next start notices. With
-   * a database, that start follows at once.
+   * a database, it ends this gateway's term as the active one, so that start follows at once.
    */
   async handOver(): Promise<void> {
     // A volume that was only away for a while has lost nothing, so we look again first.
@@ -143,28 +148,42 @@ export class Position {
 
   /** Wraps a table, to note its changes and to detect a recent row that has vanished. */
   #watchTable(name: string, table: Table): Table {
-    const rowOf = (id: Uint8Array): string => `${name} ${toHex(id)}`
+    const rowName = (id: Uint8Array): string => `${name} ${toHex(id)}`
     const get = async (id: Uint8Array): Promise<Uint8Array | undefined> => {
-      const written = this.#recentRows.get(rowOf(id))
+      const entryBeforeRead = this.#recentRows.get(rowName(id))
       const found = await table.get(id)
       // A write during the read may have deleted the row, so only an unchanged entry counts.
-      const hasVanished = !found && written && written === this.#recentRows.get(rowOf(id))
-      if (hasVanished) throw this.#refuse()
+      const mustExist =
+        entryBeforeRead !== undefined && entryBeforeRead === this.#recentRows.get(rowName(id))
+      if (mustExist && !found) throw this.#startRefusing()
       return found
     }
-    const change = async (id: Uint8Array, value?: Uint8Array): Promise<void> => {
+    /** Writes the row, or deletes it if there is no value, and notes that the data has changed. */
+    const putOrDelete = async (id: Uint8Array, value?: Uint8Array): Promise<void> => {
       if (this.refusal) throw this.refusal
-      this.#recentRows.delete(rowOf(id))
+      this.#recentRows.delete(rowName(id))
       await (value ? table.put(id, value) : table.delete(id))
-      if (value && value.length <= RECENT.valueBytesMax && this.#recentRows.size < RECENT.rowsMax)
-        this.#recentRows.set(rowOf(id), () => get(id))
+      if (value && this.#hasRoomToWatch(value)) this.#recentRows.set(rowName(id), () => get(id))
       this.#hasChanged = true
       if (COUNTED_AT_ONCE.test(name)) await this.tryToAdvance()
     }
-    return { get, put: change, delete: change, entries: (onDamaged) => table.entries(onDamaged) }
+    return {
+      get,
+      put: putOrDelete,
+      delete: putOrDelete,
+      entries: (onDamaged) => table.entries(onDamaged),
+    }
   }
 
-  #refuse(): Refusal {
+  /** Whether a new row is small enough, and the recent rows few enough, to read it again later. */
+  #hasRoomToWatch(value: Uint8Array): boolean {
+    return (
+      value.length <= RECENT_LIMITS.valueBytesMax && this.#recentRows.size < RECENT_LIMITS.rowsMax
+    )
+  }
+
+  /** Sets and logs `refusal`, unless it is set already, and returns it. */
+  #startRefusing(): Refusal {
     const { term, logger } = this.#context
     const message = `${WENT_BACK} while it ran; ${term ? 'try again' : 'restart the gateway'}`
     if (this.refusal === undefined) logger.error({ code: CODE }, message)
@@ -176,21 +195,24 @@ export class Position {
   async #reportCount(count: number): Promise<number> {
     const gateway = this.#context.secret('position')
     const keep = [{ name: gateway, revision: count, value: new Uint8Array(0) }]
-    const { newer } = await this.#context.institution.door.gatewayMark({ gateway, keep })
+    const { door: custodian } = this.#context.institution
+    // `newer` has the custodian's entry only if its revision is higher than the one that we sent.
+    const { newer } = await custodian.gatewayMark({ gateway, keep })
     return newer[0]?.revision ?? count
   }
 
-  async #read(): Promise<Stored> {
-    const store = await this.#context.store<Stored>('mark', NO_PATIENTS)
+  async #read(): Promise<StoredPosition> {
+    const store = await this.#context.store<StoredPosition>('mark', NO_PATIENTS)
     return (await store.get('position')) ?? { count: 0 }
   }
 
-  #save(change: (stored: Stored) => Partial<Stored>): Promise<void> {
+  /** Applies a change to the position, first in the store and then in memory. */
+  #save(change: (stored: StoredPosition) => Partial<StoredPosition>): Promise<void> {
     return this.#context.locks.run('saving the position', async () => {
       // Writing over an older count would destroy the evidence of a rollback, so we check first.
       await this.requireIntact()
       const changed = { ...this.#stored, ...change(this.#stored) }
-      const store = await this.#context.store<Stored>('mark', NO_PATIENTS)
+      const store = await this.#context.store<StoredPosition>('mark', NO_PATIENTS)
       await store.put('position', changed)
       this.#stored = changed
     })

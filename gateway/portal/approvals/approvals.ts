@@ -95,16 +95,16 @@ export class Approvals {
       if (this.#requests.has(id)) return
       const { announcedAs } = this.#kindOf(request)
       if (announcedAs !== undefined)
-        await this.#context.service(Mail).tell({ subject: patient, kind: announcedAs, id })
-      await this.#put({ ...request, id, createdMs: Date.now() })
+        await this.#context.service(Mail).queueEvent({ subject: patient, kind: announcedAs, id })
+      await this.#saveRequest({ ...request, id, createdMs: Date.now() })
     })
     return id
   }
 
   /** Lists the requests that fit, newest first, without those of erased patients. */
-  async where(fits: (request: StoredRequest) => boolean): Promise<StoredRequest[]> {
+  async where(matches: (request: StoredRequest) => boolean): Promise<StoredRequest[]> {
     await this.store()
-    const found = [...this.#requests.values()].filter(fits)
+    const found = [...this.#requests.values()].filter(matches)
     if (found.length === 0) return []
     const closed = await closedAmong(
       this.#context,
@@ -120,7 +120,10 @@ export class Approvals {
     return this.#withLockedRequest(id, (request) => this.#syncWithLedger(request))
   }
 
-  /** Records that the staff account `confirmedBy` has typed the right code. */
+  /**
+   * Records that the staff account `confirmedBy` has typed the right code. For some kinds, that
+   * also withdraws the patient's earlier requests of the kind.
+   */
   async confirmCode(id: string, code: string, confirmedBy: string): Promise<StoredRequest> {
     const confirmed = await this.#withLockedRequest(id, async (request) => {
       if (parseFingerprint(code) !== fingerprintOf(keysFromHex(request.keys)))
@@ -131,7 +134,7 @@ export class Approvals {
       if (request.confirmedBy !== undefined) return request
       const next = { ...this.#requests.get(id)!, confirmedBy }
       await this.#kindOf(request).begin?.(this.#context, next)
-      await this.#put(next)
+      await this.#saveRequest(next)
       return next
     })
     if (!this.#kindOf(confirmed).replacesEarlier) return confirmed
@@ -149,10 +152,11 @@ export class Approvals {
     return this.#withLockedRequest(id, async (request) => {
       if ((await this.#syncWithLedger(request)).state !== 'code')
         throw badRequest('the request can no longer be changed')
-      await this.#put({ ...request, terms: await next(request) })
+      await this.#saveRequest({ ...request, terms: await next(request) })
     })
   }
 
+  /** Declines a request. Throws if it has taken effect, or can no longer be stopped. */
   async decline(id: string): Promise<void> {
     const isOver = await this.#withLockedRequest(id, (request) => this.#withdraw(request))
     if (!isOver)
@@ -165,8 +169,8 @@ export class Approvals {
     const { logger, signal } = this.#context
     for (const [key, atMs] of this.#failedAtMs)
       if (atMs + RETRY_MS < Date.now()) this.#failedAtMs.delete(key)
-    const open = await this.where(({ ended }) => ended === undefined)
-    await forEachBounded(open, REQUESTS_AT_ONCE, async (request) => {
+    const unended = await this.where(({ ended }) => ended === undefined)
+    await forEachBounded(unended, REQUESTS_AT_ONCE, async (request) => {
       try {
         const { readyMs = Infinity } = await this.progress(request)
         if (readyMs <= Date.now())
@@ -182,7 +186,7 @@ export class Approvals {
   async #complete(request: StoredRequest): Promise<void> {
     if (request.ended !== undefined) return
     const { institution, signal } = this.#context
-    for (const { id, state, readyMs } of await this.#petitions(request)) {
+    for (const { id, state, readyMs } of await this.#readPetitions(request)) {
       if (state !== 'ready') continue
       try {
         await sendFamilyCall(institution.client, 'complete', { petition: id }, { signal })
@@ -205,16 +209,17 @@ export class Approvals {
       return this.#end(request, 'declined')
     if (this.#kindOf(request).needsOnlyCode && request.confirmedBy !== undefined)
       return this.#end(request, 'completed')
-    let petitions = await this.#petitions(request)
+    let petitions = await this.#readPetitions(request)
     // A petition that completes between its proof and that of the family looks void, so we read a
     // void one a second time.
-    if (petitions.some(({ state }) => state === 'void')) petitions = await this.#petitions(request)
+    if (petitions.some(({ state }) => state === 'void'))
+      petitions = await this.#readPetitions(request)
     const progress = measureProgress(request, petitions, Date.now())
     const isFirstPetition = petitions.length > 0 && !request.hadPetition
-    const seen: StoredRequest = isFirstPetition ? { ...request, hadPetition: true } : request
+    const updated: StoredRequest = isFirstPetition ? { ...request, hadPetition: true } : request
     if (progress.state === 'completed') await this.#kindOf(request).finish?.(this.#context, request)
-    if (!isOpenRequest(progress)) return this.#end(seen, progress.state as Ending)
-    if (isFirstPetition) await this.#put(seen)
+    if (!isOpenRequest(progress)) return this.#end(updated, progress.state as Ending)
+    if (isFirstPetition) await this.#saveRequest(updated)
     return progress
   }
 
@@ -225,11 +230,15 @@ export class Approvals {
   async #withdraw(request: StoredRequest): Promise<boolean> {
     const progress = await this.#syncWithLedger(request)
     if (!isOpenRequest(progress)) return progress.state !== 'completed'
-    for (const petition of await this.#petitions(request)) {
+    for (const petition of await this.#readPetitions(request)) {
       if (!petition.open) continue
-      const isStopped = petition.by === 'officers' && (await this.#stop(petition))
-      // It has all its approvals and was not stopped, so anyone can complete it after the delay.
-      if (!isStopped && petition.readyMs !== null) return false
+      if (petition.by === 'officers') {
+        const isStopped = await this.#stop(petition)
+        if (isStopped) continue
+      }
+      // It was not stopped, so with all its approvals anyone can complete it after the delay.
+      const hasAllApprovals = petition.readyMs !== null
+      if (hasAllApprovals) return false
     }
     await this.#context.service(NetworkMarks).add(declinedMark(request.id))
     await this.#end(this.#requests.get(request.id)!, 'declined')
@@ -248,14 +257,16 @@ export class Approvals {
   }
 
   /** The request's petitions. One that lacks an approver is shown as collecting again. */
-  async #petitions(request: StoredRequest): Promise<PetitionView[]> {
+  async #readPetitions(request: StoredRequest): Promise<PetitionView[]> {
     const { institution, signal } = this.#context
     const { petitions } = await getFamily(institution.client, {
       subject: fromHex(request.patient),
       signal,
     })
-    const own = petitions.filter((each) => this.#kindOf(request).isPetitionFor(request, each))
-    return own.map((petition) =>
+    const ownPetitions = petitions.filter((each) =>
+      this.#kindOf(request).isPetitionFor(request, each),
+    )
+    return ownPetitions.map((petition) =>
       petition.state === 'ready' && this.#failedAtMs.has(attemptKey(petition))
         ? { ...petition, state: 'collecting', approvals: [] }
         : petition,
@@ -263,7 +274,7 @@ export class Approvals {
   }
 
   async #end(request: StoredRequest, state: Ending): Promise<ApprovalProgress> {
-    await this.#put({ ...request, ended: { state, atMs: Date.now() } })
+    await this.#saveRequest({ ...request, ended: { state, atMs: Date.now() } })
     return { state, approvals: [] }
   }
 
@@ -271,7 +282,7 @@ export class Approvals {
     return this.#kinds![kind]
   }
 
-  async #put(request: StoredRequest): Promise<void> {
+  async #saveRequest(request: StoredRequest): Promise<void> {
     const store = await this.store()
     await store.put(request.id, request)
     this.#requests.set(request.id, request)

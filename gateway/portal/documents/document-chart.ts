@@ -44,7 +44,8 @@ function rethrowAsRefusal(error: unknown): never {
 /** Loads the log and tags of a patient's chart. Undefined if it is erased, or not kept here. */
 async function openChart({ institution }: GatewayContext, account: string) {
   const subject = fromHex(account)
-  const tagKey = await institution.door.tagKey(subject)
+  const { door: custodian } = institution
+  const tagKey = await custodian.tagKey(subject)
   // The institution's own chart is open to every reader, so no document may go there.
   if (tagKey === undefined || equalBytes(subject, institution.client.signer().id)) return undefined
   const stored = await readStoredChart(institution, subject).catch(rethrowAsRefusal)
@@ -110,9 +111,10 @@ export async function storeDocument(
   signer: Signer,
   document: NewDocument,
 ): Promise<AddedDocument> {
-  const named = await openChart(context, document.patient)
-  if (named === undefined) throw noChart()
-  const { merged = [document.patient], home = merged[0]! } = named.stored.log
+  const namedChart = await openChart(context, document.patient)
+  if (namedChart === undefined) throw noChart()
+  // A chart that was never merged lists no accounts, and is its own home.
+  const { merged = [document.patient], home = merged[0]! } = namedChart.stored.log
   // A document goes to `home`, the one of her merged accounts that takes new records. What a
   // patient adds herself goes to her own account instead, so that it stays hers if the merge is
   // undone.
@@ -146,6 +148,16 @@ export async function storeDocument(
   })
 }
 
+type OpenedChart = NonNullable<Awaited<ReturnType<typeof openChart>>>
+
+/** Whether the record's newest entry in the chart carries the tag of this signer as its author. */
+function wasAddedBy({ account }: Signer, { stored, tags }: OpenedChart, record: string): boolean {
+  const newestEntry = stored.byId(fromHex(record)).packed.at(-1)
+  if (newestEntry === undefined) return false
+  const signerTag = tags.tagOf(addedBy(toHex(account)))
+  return tagsOf(newestEntry).some((tag) => equalBytes(tag, signerTag))
+}
+
 /** Withdraws a document that the signer has added. */
 export function withdrawOwn(
   context: GatewayContext,
@@ -154,10 +166,7 @@ export function withdrawOwn(
 ): Promise<void> {
   return context.locks.run(chartLock(subject), async () => {
     const chart = await openChart(context, subject)
-    const entry = chart?.stored.byId(fromHex(record)).packed.at(-1)
-    const signerTag = entry && chart?.tags.tagOf(addedBy(toHex(signer.account)))
-    const isAuthor = entry && signerTag && tagsOf(entry).some((tag) => equalBytes(tag, signerTag))
-    if (!chart || !isAuthor)
+    if (chart === undefined || !wasAddedBy(signer, chart, record))
       throw forbidden('only the person who added a document may withdraw it here')
     const withdrawal = { subject: chart.subject, records: [fromHex(record)], reason }
     await withdrawRecords(context.institution.client, withdrawal, { signal: context.signal })

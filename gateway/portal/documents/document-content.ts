@@ -12,7 +12,7 @@ import { CLOSED, hex32 } from '../../core/schemas.ts'
 /** The longest JSON line of an upload. JSON takes up to six bytes for a character of the text. */
 export const LINE_BYTES_MAX = 7 * LIMITS.textMax
 
-const details = Type.Object(
+const detailsSchema = Type.Object(
   {
     id: Type.String({ minLength: 1, maxLength: 64 }),
     patient: hex32,
@@ -55,13 +55,20 @@ const BINARY_CHARACTER = /[^\P{Cc}\s]/u
 /** Matches the start of a CDA document, or an XML declaration. */
 const XML_START = /^<[^]*\bClinicalDocument\b|^<\?xml/
 
+/** Finds a text's charset from its byte order mark. Text that is not UTF-8 counts as Windows's. */
+function detectCharset(file: Uint8Array, startInHex: string): string {
+  const markedCharset = BYTE_ORDERS[startInHex.slice(0, 4)]
+  if (markedCharset !== undefined) return markedCharset
+  return isUtf8(file) ? 'utf-8' : 'windows-1252'
+}
+
 /** Finds a file's media type from its content. Throws unless it is a known format or text. */
 export function detectContentType(file: Uint8Array): string {
   const start = Buffer.from(file.subarray(0, 8192))
   const hex = start.toString('hex', 0, 64)
-  const known = SIGNATURES.find(({ pattern }) => pattern.test(hex))
-  if (known !== undefined) return known.type
-  const charset = BYTE_ORDERS[hex.slice(0, 4)] ?? (isUtf8(file) ? 'utf-8' : 'windows-1252')
+  const signature = SIGNATURES.find(({ pattern }) => pattern.test(hex))
+  if (signature !== undefined) return signature.type
+  const charset = detectCharset(file, hex)
   // Old Windows programs end a text file with Ctrl-Z.
   const text = new TextDecoder(charset).decode(start).replace('\x1a', '').trim()
   if (text === '' || BINARY_CHARACTER.test(text))
@@ -83,7 +90,7 @@ export function readDocument(body: Buffer, nowMs: number): NewDocument {
   } catch {
     throw badRequest('the body must start with one line of JSON')
   }
-  const { sizes, text = '', ...rest } = checked(details, json)
+  const { sizes, text = '', ...fields } = checked(detailsSchema, json)
   if (body.length - at > LIMITS.bytesMax)
     throw tooLarge(`the files may have at most ${LIMITS.bytesMax} bytes`)
   const files: Buffer[] = []
@@ -93,22 +100,23 @@ export function readDocument(body: Buffer, nowMs: number): NewDocument {
   }
   if (at !== body.length) throw badRequest('sizes must add up to the rest of the body')
   // Control characters in a title could move or reverse the labels that are shown beside it.
-  const title = rest.title
+  const title = fields.title
     .toWellFormed()
     .replaceAll(/[\s\p{Cc}\p{Bidi_Control}]+/gu, ' ')
     .trim()
   const hasText = text.trim() !== ''
   if (title === '') throw badRequest('title must not be empty')
   if (!hasText && files.length === 0) throw badRequest('a document needs text or a file')
-  const isTyped = rest.kind === 'note' || rest.kind === 'letter'
+  const isTyped = fields.kind === 'note' || fields.kind === 'letter'
   if (hasText && !isTyped) throw badRequest('only a note or a letter has text')
-  if (rest.date && isTyped) throw badRequest('a note or a letter is dated by the gateway')
+  if (fields.date && isTyped) throw badRequest('a note or a letter is dated by the gateway')
   // It may be tomorrow already where the sender is, so one more day is allowed.
-  if (rest.date !== undefined && Date.parse(rest.date) > nowMs + DAY_MS)
+  if (fields.date !== undefined && Date.parse(fields.date) > nowMs + DAY_MS)
     throw badRequest('date must not be in the future')
-  return { ...rest, title, files, ...(hasText && { text }) }
+  return { ...fields, title, files, ...(hasText && { text }) }
 }
 
+/** Builds the DocumentReference. Typed text becomes the first attachment, before the files. */
 export function documentReference(
   { id, patient, kind, title, date, text, files = [] }: NewDocument,
   { writer, writerAccount }: Readonly<Record<'writer' | 'writerAccount', string>>,
@@ -117,8 +125,9 @@ export function documentReference(
   const subject = { reference: `Patient/${patient}` }
   const identifier = { system: 'urn:stele:account', value: writerAccount }
   const author = kind === 'own' ? subject : { type: 'Practitioner', identifier }
-  const parts = files.map((bytes) => ({ bytes, contentType: detectContentType(bytes) }))
-  if (text) parts.unshift({ bytes: Buffer.from(text), contentType: 'text/plain; charset=utf-8' })
+  const attachments = files.map((bytes) => ({ bytes, contentType: detectContentType(bytes) }))
+  if (text)
+    attachments.unshift({ bytes: Buffer.from(text), contentType: 'text/plain; charset=utf-8' })
   return {
     resourceType: 'DocumentReference',
     id,
@@ -132,10 +141,10 @@ export function documentReference(
     // The clerk who scans a paper is not its author, and is named only in the descriptor.
     ...(kind !== 'scan' && { author: [{ ...author, display: writer }] }),
     description: title,
-    content: parts.map(({ bytes, contentType }, at) => ({
+    content: attachments.map(({ bytes, contentType }, at) => ({
       attachment: {
         contentType,
-        title: parts.length === 1 ? title : `${title} (${at + 1}/${parts.length})`,
+        title: attachments.length === 1 ? title : `${title} (${at + 1}/${attachments.length})`,
         size: bytes.length,
         ...(date && { creation: date }),
         data: Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('base64'),

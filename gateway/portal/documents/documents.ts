@@ -51,10 +51,11 @@ const authorize = async (context: GatewayContext, signer: Signer): Promise<Docum
 async function authorizeAgain(context: GatewayContext, signer: Signer): Promise<DocumentKind[]> {
   const { client } = context.institution
   await catchUp(client, {})
-  const now = await provenStanding(client, signer.account)
-  if (!now || now.suspended || !now.signKeys.some(({ key }) => equalBytes(key, signer.key)))
+  const current = await provenStanding(client, signer.account)
+  const hasKey = current?.signKeys.some(({ key }) => equalBytes(key, signer.key))
+  if (!current || current.suspended || !hasKey)
     throw barred('suspended', 'the account or its key was shut out')
-  return authorize(context, { ...signer, role: now.role })
+  return authorize(context, { ...signer, role: current.role })
 }
 
 /**
@@ -108,12 +109,12 @@ async function findPatients(
   isOffice: boolean,
 ): Promise<NamedPatient[]> {
   const { door: custodian } = context.institution
-  const wanted = text.trim().toWellFormed()
+  const searchText = text.trim().toWellFormed()
   const found: NamedPatient[] = []
   // A search gives only its first few matches, so a common name needs the date with it.
   const byName =
-    isOffice && birthDate ? await custodian.searchPatients(`${wanted} born ${birthDate}`) : []
-  const matches = byName.length > 0 ? byName : await custodian.searchPatients(wanted)
+    isOffice && birthDate ? await custodian.searchPatients(`${searchText} born ${birthDate}`) : []
+  const matches = byName.length > 0 ? byName : await custodian.searchPatients(searchText)
   for (const { account, ...person } of matches) {
     // The chart may know only the year, so a prefix is enough. If it has no date, none may be
     // given.
@@ -121,9 +122,10 @@ async function findPatients(
       ? birthDate.startsWith(person.birthDate)
       : birthDate === ''
     if (!hasBirthDate) continue
+    // A clinician is shown only the record number that she typed.
     const numbers = (await custodian.identity(account)).identifiers
       .map(({ value }) => value)
-      .filter((value) => isOffice || value.toLowerCase() === wanted.toLowerCase())
+      .filter((value) => isOffice || value.toLowerCase() === searchText.toLowerCase())
     if (isOffice || numbers.length > 0) found.push({ ...person, account: toHex(account), numbers })
   }
   const closed = await closedAmong(

@@ -8,14 +8,17 @@ import { notFound, Refusal } from '../../core/refusal.ts'
 import type { Store } from '../../core/store.ts'
 
 const FILE_BYTES_MAX = 4 * 1024 * 1024
+/** A patient sees all her reports, also the private ones and those of sensitive records. */
+const PATIENT_SEES_PRIVATE = true
 
 /** What the ledger says now of a reported record. `hidden`: its erasure can still be undone. */
 export type RecordState = 'normal' | 'sensitive' | 'hidden' | 'erased'
 type ReadRecordState = (patient: string, report: NewReport) => Promise<RecordState>
-type Received = RecordReport & { readonly patient: string }
+type ReceivedReport = RecordReport & { readonly patient: string }
 
+/** Returns when a report is deleted. An unanswered one never expires. */
 const expiryOf = ({ answer }: RecordReport): number =>
-  (answer?.timeMs ?? Infinity) + LIMITS.keptDays * DAY_MS
+  answer === undefined ? Infinity : answer.timeMs + LIMITS.keptDays * DAY_MS
 
 export class ReportStore {
   readonly #context: GatewayContext
@@ -28,15 +31,19 @@ export class ReportStore {
 
   /** Stores a report. It replaces an unanswered one with the same id. */
   async add(patient: string, given: NewReport): Promise<void> {
-    const report = await this.#ifVisible(patient, { ...given, timeMs: this.#nowMs() }, true)
+    const report = await this.#ifVisible(
+      patient,
+      { ...given, timeMs: this.#nowMs() },
+      PATIENT_SEES_PRIVATE,
+    )
     if (report === undefined) throw notFound('the patient has no such record here')
     await this.#change(patient, (all) => {
       if (all.some(({ id, answer }) => id === report.id && answer)) return all
       // She may have changed her words, or who may read them, before she tried again, so the new
       // report replaces the old.
       const others = all.filter(({ id }) => id !== report.id)
-      const open = others.filter(({ answer }) => !answer)
-      if (open.length >= LIMITS.openMax || others.length >= LIMITS.keptMax)
+      const unanswered = others.filter(({ answer }) => !answer)
+      if (unanswered.length >= LIMITS.openMax || others.length >= LIMITS.keptMax)
         throw new Refusal(409, 'REPORT_LIMIT_REACHED', 'the patient has too many reports here')
       return [report, ...others]
     })
@@ -44,24 +51,24 @@ export class ReportStore {
 
   /** Lists a patient's own reports, newest first. */
   async own(patient: string): Promise<RecordReport[]> {
-    const shown = []
+    const visible = []
     for (const each of await this.#read(patient))
-      shown.push(await this.#ifVisible(patient, each, true))
-    return shown.filter((each) => each !== undefined)
+      visible.push(await this.#ifVisible(patient, each, PATIENT_SEES_PRIVATE))
+    return visible.filter((each) => each !== undefined)
   }
 
   /**
    * Lists the reports for staff: open ones oldest first, and then answered ones. Not even `hasMore`
    * reveals a report that the caller may not see.
    */
-  async received(seesPrivate: boolean): Promise<{ items: Received[]; hasMore: boolean }> {
-    const all = await this.#all()
-    const open = all.filter(({ answer }) => !answer).sort((a, b) => a.timeMs - b.timeMs)
+  async received(seesPrivate: boolean): Promise<{ items: ReceivedReport[]; hasMore: boolean }> {
+    const all = await this.#readAll()
+    const unanswered = all.filter(({ answer }) => !answer).sort((a, b) => a.timeMs - b.timeMs)
     const answered = all
       .filter(({ answer }) => answer)
       .sort((a, b) => b.answer!.timeMs - a.answer!.timeMs)
-    const items: Received[] = []
-    for (const each of [...open, ...answered]) {
+    const items: ReceivedReport[] = []
+    for (const each of [...unanswered, ...answered]) {
       const report = await this.#ifVisible(each.patient, each, seesPrivate)
       if (report === undefined) continue
       if (items.length === LIMITS.listedMax) return { items, hasMore: !report.answer }
@@ -87,17 +94,17 @@ export class ReportStore {
 
   /** Drops the reports that have expired, or whose patient or record was erased. */
   async #withoutEnded(all: RecordReport[], ended: Ended, patient: string): Promise<RecordReport[]> {
-    const left = []
+    const remaining = []
     for (const report of all) {
       if ([patient, report.subject].some(ended.hasPatient) || ended.hasTime(expiryOf(report)))
         continue
       // The report may be about a version that came after the erasure, so the record's present
       // state decides.
       const wasErased = ended.erasedAtMs(report.subject, report.record) > 0
-      if (!wasErased || (await this.#readRecordState(patient, report)) !== 'erased')
-        left.push(report)
+      const isStillErased = wasErased && (await this.#readRecordState(patient, report)) === 'erased'
+      if (!isStillErased) remaining.push(report)
     }
-    return left
+    return remaining
   }
 
   /**
@@ -128,8 +135,8 @@ export class ReportStore {
     })
   }
 
-  async #all(): Promise<Received[]> {
-    const all: Received[] = []
+  async #readAll(): Promise<ReceivedReport[]> {
+    const all: ReceivedReport[] = []
     const store = await this.store()
     for await (const [patient, reports] of store.entries())
       all.push(...reports.map((each) => ({ ...each, patient })))

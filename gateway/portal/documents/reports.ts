@@ -55,10 +55,12 @@ async function readRecordState(
   const awaitsErasure = recordChart.log.chart.waiting.has(bytesToText(fromHex(record)))
   // A record is stored in packs, or else in the original format, which has its own `versions`.
   const { packed, original } = recordChart.byId(fromHex(record))
-  const newest = packed.at(-1) ?? original
-  if (!newest || awaitsErasure || charts.some(({ log }) => log.chart.isClosed)) return 'hidden'
-  if (newest.state === 'erased') return 'erased'
-  const level = 'versions' in newest ? newest.versions.at(-1)!.confidentiality : levelOf(newest)
+  const newestEntry = packed.at(-1) ?? original
+  const isAnyChartClosed = charts.some(({ log }) => log.chart.isClosed)
+  if (!newestEntry || awaitsErasure || isAnyChartClosed) return 'hidden'
+  if (newestEntry.state === 'erased') return 'erased'
+  const level =
+    'versions' in newestEntry ? newestEntry.versions.at(-1)!.confidentiality : levelOf(newestEntry)
   return isWithinConfidentiality(level, 'N') ? 'normal' : 'sensitive'
 }
 
@@ -78,7 +80,8 @@ async function describePatient(
   { institution }: GatewayContext,
   account: string,
 ): Promise<NamedPatient> {
-  const { names, birthDates, identifiers } = await institution.door.identity(fromHex(account))
+  const { door: custodian } = institution
+  const { names, birthDates, identifiers } = await custodian.identity(fromHex(account))
   const numbers = identifiers.map(({ value }) => value)
   return { account, name: names[0] ?? '', birthDate: birthDates[0] ?? '', numbers }
 }
@@ -96,6 +99,7 @@ export function serveReports(api: PortalApi, context: GatewayContext): void {
       if (!merged?.includes(report.subject)) throw notFound('the patient has no such record here')
     }
     const { isSensitiveText } = await import('./document-chart.ts')
+    // Her own words can be sensitive too, and then make the report private.
     const isPrivate =
       report.isPrivate || (await isSensitiveText(context, `${report.about}.\n${report.message}`))
     await reports.add(patient, { ...report, isPrivate })

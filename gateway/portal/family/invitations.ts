@@ -38,14 +38,23 @@ interface StoredInvitation {
 }
 
 /** A patient's invitations of the last days, also the cancelled ones. */
-type Recent = readonly { readonly key: string; readonly untilMs: number }[]
+type RecentInvitations = readonly { readonly key: string; readonly untilMs: number }[]
+
+/** The helper has only the link, so his calls name no patient as the invitation's owner. */
+const ANY_OWNER = undefined
+/** What encryption adds to the terms: a nonce and a tag. */
+const BOX_OVERHEAD_BYTES = 28
 
 const byId = Type.Object({ id: hex32 }, CLOSED)
-const inviting = Type.Object(
-  { id: hex32, role: Type.Enum([...HELPER_ROLES]), box: hex(HELPER_LIMITS.termsBytes + 28) },
+const inviteParams = Type.Object(
+  {
+    id: hex32,
+    role: Type.Enum([...HELPER_ROLES]),
+    box: hex(HELPER_LIMITS.termsBytes + BOX_OVERHEAD_BYTES),
+  },
   CLOSED,
 )
-const answering = Type.Object(
+const answerParams = Type.Object(
   { id: hex32, answer: Type.Optional(Type.Union([hex32, hex(65)])) },
   CLOSED,
 )
@@ -70,7 +79,7 @@ export class HelperInvitations {
     })
   }
 
-  recentStore(): Promise<Store<Recent>> {
+  recentStore(): Promise<Store<RecentInvitations>> {
     return this.#context.store('helper-invitations-recent', {
       patientsOf: BY_ACCOUNT,
       expiresAt: (recent) => Math.max(...recent.map(({ untilMs }) => untilMs)),
@@ -90,7 +99,7 @@ export class HelperInvitations {
     const [store, recentStore] = await Promise.all([this.store(), this.recentStore()])
     const key = storeKey(id)
     await recentStore.exclusive(patient, async () => {
-      const recent = await this.#recent(patient)
+      const recent = await this.#readRecent(patient)
       if (recent.length >= invitationsMax)
         throw new Refusal(
           429,
@@ -106,47 +115,54 @@ export class HelperInvitations {
 
   async listOpen(patient: string): Promise<StoredInvitation[]> {
     const store = await this.store()
-    const found = await Promise.all((await this.#recent(patient)).map(({ key }) => store.get(key)))
-    return found.flatMap((each) => (each?.patient === patient && each.box ? [each] : []))
+    const stored = await Promise.all(
+      (await this.#readRecent(patient)).map(({ key }) => store.get(key)),
+    )
+    // An invitation loses its box when the patient finishes it.
+    return stored
+      .filter((each) => each !== undefined)
+      .filter((each) => each.patient === patient && each.box)
   }
 
   /** Records the helper's answer. Only the first counts, and he repeats it to learn the outcome. */
   answer(id: string, answer: string | undefined): Promise<InvitationStatus> {
-    return this.#withInvitation(id, undefined, async (found, store) => {
-      const { role, patient, account, box } = found
-      if (found.answer !== undefined && found.answer !== answer) throw alreadyUsed()
+    return this.#withInvitation(id, ANY_OWNER, async (invitation, store) => {
+      const { role, patient, account, box } = invitation
+      if (invitation.answer !== undefined && invitation.answer !== answer) throw alreadyUsed()
       if (answer === patient) throw badRequest('a patient cannot answer her own invitation')
-      if (answer !== undefined && found.answer === undefined) {
+      const isFirstAnswer = answer !== undefined && invitation.answer === undefined
+      if (isFirstAnswer) {
         const keys = keysInAnswer(answer)
         if (keys && keyIdToPublicKey(keys.signKey) === undefined)
           throw badRequest('answer must begin with a signing key')
-        await store.put(storeKey(id), { ...found, answer })
+        await store.put(storeKey(id), { ...invitation, answer })
       }
       if (account === undefined) return { role }
-      const isFinished = box === undefined || found.untilMs <= this.#nowMs()
+      const isFinished = box === undefined || invitation.untilMs <= this.#nowMs()
       return { role, admitted: { account, patient, isFinished } }
     })
   }
 
   /** Returns the helper's account, and enrols it if he answered with keys. Safe to repeat. */
   admit(patient: string, id: string): Promise<string> {
-    return this.#withInvitation(id, patient, async (found, store) => {
-      if (found.account !== undefined) return found.account
-      if (found.answer === undefined) throw badRequest('nobody has answered this invitation yet')
-      const keys = keysInAnswer(found.answer)
+    return this.#withInvitation(id, patient, async (invitation, store) => {
+      if (invitation.account !== undefined) return invitation.account
+      if (invitation.answer === undefined)
+        throw badRequest('nobody has answered this invitation yet')
+      const keys = keysInAnswer(invitation.answer)
       const account = keys
         ? toHex(await enrolActing(this.#context.institution, keys))
-        : found.answer
-      await store.put(storeKey(id), { ...found, account })
+        : invitation.answer
+      await store.put(storeKey(id), { ...invitation, account })
       return account
     })
   }
 
   /** Cancels an invitation, or marks it as finished if the helper was admitted. */
   close(patient: string, id: string): Promise<void> {
-    return this.#withInvitation(id, patient, async (found, store) => {
-      if (found.account === undefined) await store.delete(storeKey(id))
-      else await store.put(storeKey(id), { ...found, box: undefined })
+    return this.#withInvitation(id, patient, async (invitation, store) => {
+      if (invitation.account === undefined) await store.delete(storeKey(id))
+      else await store.put(storeKey(id), { ...invitation, box: undefined })
     })
   }
 
@@ -157,19 +173,20 @@ export class HelperInvitations {
   async #withInvitation<T>(
     id: string,
     owner: string | undefined,
-    step: (found: StoredInvitation, store: Store<StoredInvitation>) => Promise<T>,
+    step: (invitation: StoredInvitation, store: Store<StoredInvitation>) => Promise<T>,
   ): Promise<T> {
     const store = await this.store()
     return store.exclusive(storeKey(id), async () => {
-      const found = await store.get(storeKey(id))
-      if (found === undefined || (owner !== undefined && owner !== found.patient))
-        throw unknownInvitation()
-      if (found.account === undefined && found.untilMs <= this.#nowMs()) throw unknownInvitation()
-      return step(found, store)
+      const invitation = await store.get(storeKey(id))
+      if (invitation === undefined) throw unknownInvitation()
+      if (owner !== ANY_OWNER && owner !== invitation.patient) throw unknownInvitation()
+      const hasExpired = invitation.account === undefined && invitation.untilMs <= this.#nowMs()
+      if (hasExpired) throw unknownInvitation()
+      return step(invitation, store)
     })
   }
 
-  async #recent(patient: string): Promise<Recent> {
+  async #readRecent(patient: string): Promise<RecentInvitations> {
     const store = await this.recentStore()
     const recent = (await store.get(patient)) ?? []
     return recent.filter(({ untilMs }) => untilMs > this.#nowMs())
@@ -185,14 +202,14 @@ export function serveHelperInvitations(api: PortalApi, context: GatewayContext):
   context.keepSwept(invitations.store())
   context.keepSwept(invitations.recentStore())
 
-  api.signed('family_invite', inviting, async ({ id, ...terms }, signer) => {
+  api.signed('family_invite', inviteParams, async ({ id, ...terms }, signer) => {
     await invitations.create(await requireOwnChart(context, signer), id, terms)
     return {}
   })
   api.signed('family_invitations', nothing, async (_, signer) => ({
     items: await invitations.listOpen(await requireOwnChart(context, signer)),
   }))
-  api.open('family_answer', answering, ({ id, answer }) => invitations.answer(id, answer), {
+  api.open('family_answer', answerParams, ({ id, answer }) => invitations.answer(id, answer), {
     bodyBytesMax: 1024,
     perMinute: 600,
   })

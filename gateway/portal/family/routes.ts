@@ -25,7 +25,10 @@ import { remoteState } from '../../../datasets/remote-state.ts'
 import { serveHelperInvitations } from './invitations.ts'
 
 const aboutPatient = Type.Object({ subject: hex32 }, CLOSED)
-const naming = Type.Object({ account: hex32, name: Type.String({ maxLength: 256 }) }, CLOSED)
+const nameHelperParams = Type.Object(
+  { account: hex32, name: Type.String({ maxLength: 256 }) },
+  CLOSED,
+)
 const sealedNote = Type.Object(
   { note: Type.String({ pattern: '^(?:[0-9a-f]{2})+$', maxLength: 65_536 }) },
   CLOSED,
@@ -40,7 +43,7 @@ export function serveFamily(api: PortalApi, context: GatewayContext): void {
     listNames(context, signer, subject),
   )
 
-  api.signed('family_nameHelper', naming, async ({ account, name }, signer) => {
+  api.signed('family_nameHelper', nameHelperParams, async ({ account, name }, signer) => {
     const patient = await requireOwnChart(context, signer)
     if (name.trim() === '' || displayText.check(name.trim()) !== undefined)
       throw badRequest(`name must be one line of 1 to ${DIRECTORY_LIMITS.charactersMax} characters`)
@@ -66,14 +69,14 @@ async function listNames(
   const isLimited = relation === 'contact' || relation === 'restricted'
   const helpers = isLimited ? {} : await context.service(HelperNames).of(subject)
   const handedOverBy = isLimited ? [] : await findHandoverStaff(context, subject)
-  const known = { helpers, ...(handedOverBy.length > 0 && { handedOverBy }) }
+  const helperDetails = { helpers, ...(handedOverBy.length > 0 && { handedOverBy }) }
   // Her own screens need only the helpers, and so keep working while the custodian is down.
-  if (relation === 'patient') return known
+  if (relation === 'patient') return helperDetails
   const { names, birthDates } = await readShownIdentity(context.institution.door, fromHex(subject))
   const [name] = names
   const [birthDate] = birthDates
-  if (name === undefined) return known
-  return { ...known, patient: { name, ...(birthDate !== undefined && { birthDate }) } }
+  if (name === undefined) return helperDetails
+  return { ...helperDetails, patient: { name, ...(birthDate !== undefined && { birthDate }) } }
 }
 
 function readNote(hex: string): PatientNote {

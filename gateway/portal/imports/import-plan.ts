@@ -27,21 +27,21 @@ const LOCATION_DETAILS = ['line', 'entry', 'segment', 'path', 'rule']
 
 /** Passes on an error that is about the caller's own file. */
 export function asRefusal({ code, message, details }: SteleError): Refusal {
-  const stated = LOCATION_DETAILS.filter((key) =>
+  const presentKeys = LOCATION_DETAILS.filter((key) =>
     ['string', 'number'].includes(typeof details[key]),
   )
-  const location = stated.map((key) => `${key}: ${String(details[key])}`).join(', ')
+  const location = presentKeys.map((key) => `${key}: ${String(details[key])}`).join(', ')
   return new Refusal(422, code, location === '' ? message : `${message} (${location})`)
 }
 
 /**
- * Plans the import of a file, and runs `use` while the plan exists. What does not fit in memory
+ * Plans the import of a file, and runs `task` while the plan exists. What does not fit in memory
  * goes to a temporary file, encrypted under a key that is not stored.
  */
 export async function withUploadPlan<T>(
   context: GatewayContext,
   { name, bytes }: Upload,
-  use: (plan: ImportPlan) => Promise<T>,
+  task: (plan: ImportPlan) => Promise<T>,
   labeller = labellerOf(context),
 ): Promise<T> {
   async function* open(): AsyncGenerator<Uint8Array> {
@@ -66,7 +66,7 @@ export async function withUploadPlan<T>(
         throw isOfFile ? asRefusal(error) : error
       },
     )
-    return await use(plan)
+    return await task(plan)
   } finally {
     spool.close()
   }
@@ -95,10 +95,15 @@ export async function matchPatients(
     if ('reason' in found) matched[patient.index] = { patient, identity, match: found.reason }
     else {
       const { account } = found
-      const fits =
+      const isSamePerson =
         inAdmissions.has(patient) ||
         (await wouldAccept(custodian, account, withoutAccountId(identity, account)))
-      matched[patient.index] = { patient, identity, account, match: fits ? 'found' : 'mismatch' }
+      matched[patient.index] = {
+        patient,
+        identity,
+        account,
+        match: isSamePerson ? 'found' : 'mismatch',
+      }
     }
   })
   return matched

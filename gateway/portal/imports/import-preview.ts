@@ -18,6 +18,7 @@ import { findOwnPatients } from '../../core/own-patients.ts'
 
 const LISTED_MAX = 20
 const CAUSES_MAX = 1_000
+const QUOTE_LENGTH_MAX = 300
 const MOST_URGENT_FIRST = ['mismatch', 'several', 'unidentified', 'none', 'found']
 
 type Cause = ImportPreview['causes'][number]
@@ -28,8 +29,8 @@ export function previewFile(context: GatewayContext, file: Upload): Promise<Impo
     const matched = await matchPatients(institution, plan)
     const countOf = (match: Matched['match']): number =>
       matched.filter((each) => each.match === match).length
-    const rank = ({ match }: Matched): number => MOST_URGENT_FIRST.indexOf(match)
-    const listed = matched.toSorted((a, b) => rank(a) - rank(b)).slice(0, LISTED_MAX)
+    const urgencyRank = ({ match }: Matched): number => MOST_URGENT_FIRST.indexOf(match)
+    const listed = matched.toSorted((a, b) => urgencyRank(a) - urgencyRank(b)).slice(0, LISTED_MAX)
     const patients = listed.map(async ({ patient, identity, match, account }) => ({
       name: identity.names[0] ?? '',
       birthDate: identity.birthDates[0] ?? '',
@@ -62,12 +63,14 @@ const readJoinedState = async (
  */
 async function suggestAccounts(
   institution: Institution,
-  [only, ...others]: readonly Matched[],
+  matched: readonly Matched[],
 ): Promise<OwnPatient[]> {
-  const [name] = only?.identity.names ?? []
-  if (name === undefined || others.length > 0 || only!.account !== undefined) return []
+  if (matched.length !== 1) return []
+  const { identity, account } = matched[0]!
+  const [name] = identity.names
+  if (name === undefined || account !== undefined) return []
   const namesakes = await findOwnPatients(institution, name)
-  return namesakes.filter(({ birthDate }) => only!.identity.birthDates.includes(birthDate))
+  return namesakes.filter(({ birthDate }) => identity.birthDates.includes(birthDate))
 }
 
 /** Counts the records by type and level, and lists the commonest reasons why some are sensitive. */
@@ -102,18 +105,25 @@ function summarizeRecords(
   }
 }
 
+/** Gives a record's first reason, and the type of the record from which it inherits its label. */
 function describeWhySensitive({
   resourceType,
   topics,
   reasons,
   follows,
 }: ResourceSummary): Omit<Cause, 'count'> {
-  const [first] = reasons
+  const [firstReason] = reasons
   return {
     type: resourceType,
     topics,
-    reason: first === undefined ? '' : reasonText(first).slice(0, 300),
-    ...(first && { finding: { source: first.source, value: first.value.slice(0, 300) } }),
-    ...(follows !== undefined && { follows: /^[A-Z][A-Za-z]+/.exec(follows)?.[0] ?? resourceType }),
+    reason: firstReason === undefined ? '' : reasonText(firstReason).slice(0, QUOTE_LENGTH_MAX),
+    ...(firstReason && {
+      finding: { source: firstReason.source, value: firstReason.value.slice(0, QUOTE_LENGTH_MAX) },
+    }),
+    ...(follows !== undefined && { follows: referencedType(follows) ?? resourceType }),
   }
 }
+
+/** The resource type with which a reference such as `Encounter/1` begins, if it has one. */
+const referencedType = (reference: string): string | undefined =>
+  /^[A-Z][A-Za-z]+/.exec(reference)?.[0]

@@ -27,12 +27,12 @@ import { asRefusal, matchPatients, withUploadPlan } from './import-plan.ts'
 const INPUT_ERRORS = /^(?:FHIR|PATIENT|IMPORT|USAGE)_/
 
 /** The options of an import. `writer` is a name, or the account of the person who uploaded it. */
-type Choices = ImportChoices & {
+type ImportOptions = ImportChoices & {
   readonly writer: string | Uint8Array
   readonly receivedMs?: number | undefined
 }
 
-interface Control {
+interface ImportControl {
   readonly report: (progress: Partial<ImportStatus>) => void
   /** Stops the import before its next patient. */
   readonly signal: AbortSignal
@@ -41,8 +41,8 @@ interface Control {
 export function importFile(
   context: GatewayContext,
   file: Upload,
-  choices: Choices,
-  control: Control,
+  choices: ImportOptions,
+  control: ImportControl,
 ): Promise<ImportResult> {
   return withUploadPlan(context, file, (plan) =>
     storePlan(context, plan, choices, control).catch((error: unknown) => {
@@ -68,12 +68,13 @@ async function findAuthorship(
  * Throws if a patient differs from her account, or if no patient has one.
  */
 async function storePlan(
-  { institution: own, locks }: GatewayContext,
+  { institution: ownInstitution, locks }: GatewayContext,
   plan: ImportPlan,
-  { enrol = false, account, writer, receivedMs }: Choices,
-  { report, signal }: Control,
+  { enrol = false, account, writer, receivedMs }: ImportOptions,
+  { report, signal }: ImportControl,
 ): Promise<ImportResult> {
-  const institution = { ...own, door: waitingCustodian(own.door) }
+  // `door` is the client of the custodian.
+  const institution = { ...ownInstitution, door: waitingCustodian(ownInstitution.door) }
   report({ records: plan.count })
   const matched = account === undefined ? await matchPatients(institution, plan) : []
   // This check comes first, so that no account is made for a file that is then refused.
@@ -83,7 +84,7 @@ async function storePlan(
   for (const { identity, account: found } of matched)
     if (found !== undefined) names.set(toHex(found), identity.names[0])
 
-  const show = ({ sent, stored }: ImportProgress): void =>
+  const reportProgress = ({ sent, stored }: ImportProgress): void =>
     report({ stored: Math.max(sent, stored) })
   const enrolment: Pick<Parameters<typeof importFhir>[2], 'enrolUnder' | 'enrol'> = {
     enrolUnder(identity, task) {
@@ -103,19 +104,18 @@ async function storePlan(
     subject: account === undefined ? undefined : fromHex(account),
     ...(enrol && enrolment),
     onAccount: () => signal.throwIfAborted(),
-    onProgress: (_subject, _sent, _total, all) => show(all),
-    onStored: (_subject, _resource, _stored, all) => show(all),
+    onProgress: (_subject, _sent, _total, all) => reportProgress(all),
+    onStored: (_subject, _resource, _stored, all) => reportProgress(all),
   })
   const { counts, unrouted, warnings } = result
   report({ stored: counts.stored })
   const hasSkippedAll = unrouted.length > 0 && unrouted.length === plan.patients.length
-  if (hasSkippedAll)
-    throw new Refusal(
-      422,
-      'PATIENT_NO_ACCOUNT',
-      warnings.find((each) => each.endsWith(ERASED_PERSON)) ??
-        'no patient of the file has exactly one account',
-    )
+  if (hasSkippedAll) {
+    // If a patient was skipped because she was erased, that is the more useful message.
+    const erasureWarning = warnings.find((each) => each.endsWith(ERASED_PERSON))
+    const message = erasureWarning ?? 'no patient of the file has exactly one account'
+    throw new Refusal(422, 'PATIENT_NO_ACCOUNT', message)
+  }
   return summarize(result, names)
 }
 
@@ -129,9 +129,9 @@ function summarize(
     warning.replaceAll(/account ([0-9a-f]{64})/g, (_all, id: string) => {
       return `account of ${names.get(id) ?? 'a patient'}`
     })
-  const shown = warnings.map(withNames)
+  const namedWarnings = warnings.map(withNames)
   if (stillOpen.length > 0)
-    shown.push(
+    namedWarnings.push(
       `${stillOpen.length} earlier records belong with sensitive data, but are not closed; run \`stele record repack\``,
     )
   return {
@@ -139,6 +139,6 @@ function summarize(
     alreadyStored: counts.alreadyStored,
     leftOut: skipped.withdrawn + skipped.erased + skipped.directory + refused,
     skippedPatients: unrouted.length,
-    warnings: shown,
+    warnings: namedWarnings,
   }
 }

@@ -41,51 +41,56 @@ interface FileJob extends Job {
 }
 
 /** A job as release 0.3.0 stores it. During an upgrade, a gateway of that release may take over. */
-interface Row extends Pick<FileJob, 'params' | 'actor'> {
+interface StoredJob extends Pick<FileJob, 'params' | 'actor'> {
   readonly starts: number
   readonly end?: { readonly status: ImportStatus; readonly atMs: number }
 }
 
-const fromRow = ({ params, actor, starts, end }: Row, id: string): FileJob => ({
+const fromRow = ({ params, actor, starts, end }: StoredJob, id: string): FileJob => ({
   id,
   owner: actor.account,
   params,
   actor,
   restarts: starts - 1,
+  // Progress is not stored, so a job that has not ended counts from zero.
   status: end?.status ?? { records: 0, stored: 0 },
   ...(end && { expiresMs: end.atMs + RESULT_KEPT_MS }),
 })
 
-function toRow(job: FileJob): Row {
+function toRow(job: FileJob): StoredJob {
   const { params, actor, restarts = 0, expiresMs } = job
   const row = { params, actor, starts: restarts + 1 }
   if (expiresMs === undefined) return row
-  return { ...row, end: { status: statusOf(job), atMs: expiresMs - RESULT_KEPT_MS } }
+  return { ...row, end: { status: publicStatus(job), atMs: expiresMs - RESULT_KEPT_MS } }
 }
 
-function statusOf({ status, expiresMs, failure }: FileJob): ImportStatus {
+function publicStatus({ status, expiresMs, failure }: FileJob): ImportStatus {
   if (expiresMs === undefined) return { records: status.records, stored: status.stored }
   if (failure === undefined) return { ...status }
   return { ...status, error: { retryable: false, ...failure } }
 }
 
-const busy = (): Refusal =>
+const tooManyImports = (): Refusal =>
   new Refusal(429, 'GATEWAY_RATE_LIMITED', 'other imports are running; try again later')
 const interrupted = (): Refusal => notFound('the import was interrupted; import the file again')
 
 export async function serveImports(api: PortalApi, context: GatewayContext): Promise<void> {
   const { term, storage } = context
   // Only a gateway with a database has a `term`. It stores the files, so that a standby can resume.
-  const files = term && (await storage.open('import-files', context.secret('import files')))
-  const jobs = new JobTable<FileJob, Row>(context, {
+  const hasDatabase = term !== undefined
+  const files = hasDatabase
+    ? await storage.open('import-files', context.secret('import files'))
+    : undefined
+  const jobs = new JobTable<FileJob, StoredJob>(context, {
     name: 'importing a file',
-    limits: [{ of: 'running', gateway: UPLOADS_AT_ONCE, refusal: busy }],
+    limits: [{ of: 'running', gateway: UPLOADS_AT_ONCE, refusal: tooManyImports }],
     keptMs: RESULT_KEPT_MS,
     unknown: 'the gateway no longer knows this import; import the file again',
     interrupted,
-    open: (expiry) =>
-      term &&
-      context.store('imports', { bytesMax: UPLOAD_BYTES_MAX, patientsOf: 'kept', ...expiry }),
+    open: (expiry) => {
+      if (!hasDatabase) return undefined
+      return context.store('imports', { bytesMax: UPLOAD_BYTES_MAX, patientsOf: 'kept', ...expiry })
+    },
     fromRow,
     toRow,
     // With a database, the next gateway runs an unfinished import again, which skips what is stored.
@@ -99,7 +104,7 @@ export async function serveImports(api: PortalApi, context: GatewayContext): Pro
   await jobs.load()
 
   /** Checks the signed header, before the body is read. */
-  async function admit(request: FastifyRequest, method: string) {
+  async function authorizeUpload(request: FastifyRequest, method: string) {
     const params = signedParamsOf(request, uploadParams)
     const signer = await api.signerOf(request, method, params)
     requireRole(signer, RECORDS_OFFICE)
@@ -108,7 +113,10 @@ export async function serveImports(api: PortalApi, context: GatewayContext): Pro
     return { params, actor: actorOf(signer) }
   }
 
-  /** Runs an import, and stops it if the person who started it loses the right to import. */
+  /**
+   * Runs an import, and writes its progress and result into `job.status`. It stops if the person
+   * who started it loses the right to import.
+   */
   async function run(job: FileJob, bytes: Uint8Array, signal: AbortSignal): Promise<void> {
     const { params, actor } = job
     const report = (change: Partial<ImportStatus>): void => {
@@ -121,7 +129,7 @@ export async function serveImports(api: PortalApi, context: GatewayContext): Pro
     }
     await stopIfUnauthorized()
     const { importFile } = await import('./import-run.ts')
-    const watch = setInterval(
+    const recheckTimer = setInterval(
       () => context.spawn('checking an importer', stopIfUnauthorized),
       RECHECK_MS,
     )
@@ -130,7 +138,7 @@ export async function serveImports(api: PortalApi, context: GatewayContext): Pro
       { name: params.name, bytes },
       { ...params, writer: fromHex(actor.account) },
       { report, signal: AbortSignal.any([signal, stop.signal]) },
-    ).finally(() => clearInterval(watch))
+    ).finally(() => clearInterval(recheckTimer))
     report({ result })
   }
 
@@ -139,7 +147,7 @@ export async function serveImports(api: PortalApi, context: GatewayContext): Pro
     app.addContentTypeParser('application/octet-stream', (_request, _body, done) => done(null))
 
     app.post('/api/previewImport', async (request) => {
-      const { params, actor } = await admit(request, 'previewImport')
+      const { params, actor } = await authorizeUpload(request, 'previewImport')
       return jobs.during(actor.account, async () => {
         const file = { name: params.name, bytes: await readSignedBody(request, params) }
         return (await import('./import-preview.ts')).previewFile(context, file)
@@ -149,7 +157,7 @@ export async function serveImports(api: PortalApi, context: GatewayContext): Pro
     app.post('/api/startImport', async (request) => {
       const id = randomBytes(16).toString('hex')
       const receivedMs = context.institution.client.nowMs()
-      const { params, actor } = await admit(request, 'startImport')
+      const { params, actor } = await authorizeUpload(request, 'startImport')
       const job = fromRow({ params: { ...params, receivedMs }, actor, starts: 1 }, id)
       await jobs.start(job, async () => {
         const bytes = await readSignedBody(request, job.params)
@@ -164,7 +172,7 @@ export async function serveImports(api: PortalApi, context: GatewayContext): Pro
     requireRole(signer, RECORDS_OFFICE)
     const job = jobs.get(toHex(signer.account), params.job)
     await Promise.race([jobs.stopped(job.id), sleep(STATUS_WAIT_MS)])
-    return statusOf(job)
+    return publicStatus(job)
   })
 
   methodsFor(RECORDS_OFFICE, api)('numberSystems', Type.Object({}, CLOSED), async () => ({

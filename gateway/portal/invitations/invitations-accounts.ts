@@ -35,7 +35,7 @@ export type PublicKeys = Readonly<Record<'signKey' | 'sealKey', Uint8Array>>
 
 /** How long new staff are certified for. It is the default of `stele identity certify`. */
 const CERTIFIED_MS = 365 * DAY_MS
-const KINDS: Partial<Record<Role, EnrolledKind>> = {
+const ACCOUNT_KIND_BY_ROLE: Partial<Record<Role, EnrolledKind>> = {
   'privacy-officer': 'auditor',
   researcher: 'researcher',
 }
@@ -48,30 +48,34 @@ const notPatient = (): Refusal =>
 /** Finds the invited patient's account by its id or her identifier, or enrols an unclaimed one. */
 export async function findOrEnrolInvitedPatient(
   context: GatewayContext,
-  { name, birthDate, identifier, account: named }: InvitedPatient,
+  { name, birthDate, identifier, account: givenAccount }: InvitedPatient,
   { mayBeDead = false }: { readonly mayBeDead?: boolean } = {},
 ): Promise<Uint8Array> {
   const { institution, locks } = context
+  const { door: custodian } = institution
   const identifiers = identifier === undefined ? [] : [identifier]
   const identity = toIdentity({ names: [name], birthDates: [birthDate], identifiers })
-  const find = async (): Promise<Uint8Array> => {
-    if (named === undefined) return (await registerPatient(institution, identity)).account
-    await requireOwnPatient(institution, fromHex(named))
-    await claimIdentity(institution.door, fromHex(named), identity, 'check')
-    return fromHex(named)
+  const findOrRegister = async (): Promise<Uint8Array> => {
+    if (givenAccount === undefined) return (await registerPatient(institution, identity)).account
+    await requireOwnPatient(institution, fromHex(givenAccount))
+    await claimIdentity(custodian, fromHex(givenAccount), identity, 'check')
+    return fromHex(givenAccount)
   }
   // A queued message may be about to give this number to an existing account, so we wait for it.
-  if (named === undefined)
+  if (givenAccount === undefined)
     await context.service(FeedOrder).awaitQueued(() => ({ identities: [identity] }))
-  const account = await withLocks(locks, enrolmentLocks(identity), find).catch((error: unknown) => {
-    if (!(error instanceof SteleError) || error.code !== 'PATIENT_MISMATCH') throw error
-    const { fields } = error.details
-    throw new Refusal(409, error.code, error.message, fields === undefined ? {} : { fields })
-  })
+  const account = await withLocks(locks, enrolmentLocks(identity), findOrRegister).catch(
+    (error: unknown) => {
+      if (!(error instanceof SteleError) || error.code !== 'PATIENT_MISMATCH') throw error
+      const { fields } = error.details
+      throw new Refusal(409, error.code, error.message, fields === undefined ? {} : { fields })
+    },
+  )
   const invited = await nextToClaim(institution, account, identity)
   for (const id of new Set([account, invited])) {
-    if (!mayBeDead && (await institution.door.identity(id)).deceased) throw notPatient()
-    if ((await closedAmong(context, [toHex(id)])).size > 0) throw notPatient()
+    if (!mayBeDead && (await custodian.identity(id)).deceased) throw notPatient()
+    const isChartClosed = (await closedAmong(context, [toHex(id)])).size > 0
+    if (isChartClosed) throw notPatient()
   }
   return invited
 }
@@ -89,9 +93,10 @@ async function nextToClaim(
   const { accounts } = await mergedAccounts(client, account)
   if (accounts.length === 1 || (await isUnclaimed(client, account))) return account
   for (const id of accounts) {
-    const known = await custodian.identity(id)
-    const fits = known.birthDates.includes(invitee.birthDates[0]!) && hasSameName(known, invitee)
-    if (fits && (await isUnclaimed(client, id))) return id
+    const onRecord = await custodian.identity(id)
+    const isSamePerson =
+      onRecord.birthDates.includes(invitee.birthDates[0]!) && hasSameName(onRecord, invitee)
+    if (isSamePerson && (await isUnclaimed(client, id))) return id
   }
   return account
 }
@@ -130,10 +135,15 @@ export async function enrolStaff(
   const { client } = institution
   // The custodian keeps tag keys only for patients, so this one is a placeholder.
   const card = { ...keys, tagKey: new Uint8Array(32) }
-  const { account } = await enrol(institution, KINDS[role] ?? 'clinician', card, () => {
-    // Without the custodian's memory, a repeat would make a second account, so we refuse.
-    throw new Refusal(503, 'GATEWAY_UNAVAILABLE', 'the custodian is not available; try again')
-  })
+  const { account } = await enrol(
+    institution,
+    ACCOUNT_KIND_BY_ROLE[role] ?? 'clinician',
+    card,
+    () => {
+      // Without the custodian's memory, a repeat would make a second account, so we refuse.
+      throw new Refusal(503, 'GATEWAY_UNAVAILABLE', 'the custodian is not available; try again')
+    },
+  )
   // Link before certifying a role, so that refusals of the person bind the account from its first
   // read.
   if (sameAs !== undefined) await linkAccounts(client, { account, other: fromHex(sameAs) })

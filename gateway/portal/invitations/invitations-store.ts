@@ -36,12 +36,12 @@ import { INVITATION_KINDS } from './invitation-kinds.ts'
 
 const VALID_MS = 7 * DAY_MS
 /** After the expiry, a person whose joining was interrupted can finish it for this long. */
-const REPEAT_MS = 30 * DAY_MS
+const FINISH_JOINING_MS = 30 * DAY_MS
 const TRIES_MAX = 5
 const AUTHORS_AT_ONCE = 4
 
 /** An invitation, which is stored under the hash of its token. */
-interface Stored {
+interface StoredInvitation {
   readonly invitee: Invitee
   /** Release 0.2.0 stored none. Such an invitation lasts until it expires or is cancelled. */
   readonly author?: Actor
@@ -61,43 +61,43 @@ interface Stored {
 const hashToken = (token: string): string => toHex(sha256(utf8Bytes(token)))
 /** Names the network mark that revokes an invitation, or the redemption begun with `keys`. */
 const revocationKey = (id: string, keys = ''): string => `invitation ${id} ${keys}`
-const expiryOf = ({ createdMs }: Stored): number => createdMs + VALID_MS
-const deletionTimeMs = (stored: Stored): number =>
-  expiryOf(stored) + (stored.keys === undefined ? 0 : REPEAT_MS)
-const isOver = (stored: Stored): boolean => Date.now() >= deletionTimeMs(stored)
-const patientsOf = ({ invitee, account }: Stored): string[] =>
+const expiryOf = ({ createdMs }: StoredInvitation): number => createdMs + VALID_MS
+const deletionTimeMs = (stored: StoredInvitation): number =>
+  expiryOf(stored) + (stored.keys === undefined ? 0 : FINISH_JOINING_MS)
+const isPastDeletion = (stored: StoredInvitation): boolean => Date.now() >= deletionTimeMs(stored)
+const patientsOf = ({ invitee, account }: StoredInvitation): string[] =>
   invitee.kind === 'staff' ? [] : [account!]
-const inviteeLockKey = ({ invitee, account }: Stored): string =>
+const inviteeLockKey = ({ invitee, account }: StoredInvitation): string =>
   INVITATION_KINDS[invitee.kind].personKey(invitee, account)
 
 const unknownInvitation = (): Refusal =>
   new Refusal(404, 'INVITATION_UNKNOWN', 'the invitation has ended, or never existed')
 const alreadyUsed = (): Refusal =>
   new Refusal(409, 'INVITATION_USED', 'the invitation has been used')
-const locked = (): Refusal =>
+const lockedOut = (): Refusal =>
   new Refusal(403, 'INVITATION_LOCKED', 'the birth date was wrong too often')
 
 export class Invitations {
   readonly #context: GatewayContext
-  readonly #store: Store<Stored>
+  readonly #store: Store<StoredInvitation>
   /**
    * The ids of invitations from before a rollback whose patient the ledger showed as not joined.
    */
   readonly #unclaimedSinceRollback = new Set<string>()
   /** The invitations that can end with their author's role, by id. */
-  readonly #mayBecomeOrphaned = new Map<string, Stored>()
+  readonly #mayBecomeOrphaned = new Map<string, StoredInvitation>()
   readonly #loadOrphanCandidates = once(async (): Promise<void> => {
-    for (const [id, stored] of await this.#all())
+    for (const [id, stored] of await this.#readAll())
       if (stored.author !== undefined && !stored.hasJoined) this.#mayBecomeOrphaned.set(id, stored)
   })
 
-  private constructor(context: GatewayContext, store: Store<Stored>) {
+  private constructor(context: GatewayContext, store: Store<StoredInvitation>) {
     this.#context = context
     this.#store = store
   }
 
   static async open(context: GatewayContext): Promise<Invitations> {
-    const store: Store<Stored> = await context.store('invitations', {
+    const store: Store<StoredInvitation> = await context.store('invitations', {
       patientsOf,
       // After an undo, staff invite the patient again.
       endsWhenClosed: true,
@@ -116,7 +116,7 @@ export class Invitations {
   ): Promise<{ token: string; invitation: Invitation }> {
     const { client } = this.#context.institution
     const account = await INVITATION_KINDS[invitee.kind].prepare(this.#context, invitee, signer)
-    const stored: Stored = {
+    const stored: StoredInvitation = {
       invitee,
       author: actorOf(signer),
       ...(account && { account: toHex(account) }),
@@ -126,28 +126,28 @@ export class Invitations {
     return this.#store.exclusive(inviteeLockKey(stored), async () => {
       if (invitee.kind === 'patient' && !(await isUnclaimed(client, account!)))
         throw alreadyClaimed()
-      for (const [id, earlier] of await this.#all())
+      for (const [id, earlier] of await this.#readAll())
         if (inviteeLockKey(earlier) === inviteeLockKey(stored) && !earlier.hasJoined)
           await this.#revoke(id)
       await this.#context.service(NetworkMarks).confirm()
       const token = newLinkToken()
       await this.#store.put(hashToken(token), stored)
       this.#mayBecomeOrphaned.set(hashToken(token), stored)
-      return { token, invitation: describe(hashToken(token), stored) }
+      return { token, invitation: describeInvitation(hashToken(token), stored) }
     })
   }
 
   /** Lists the invitations that have neither ended nor expired, newest first. */
   async list(): Promise<Invitation[]> {
-    await this.#deleteErased(await this.#all())
+    await this.#deleteErased(await this.#readAll())
     await this.endOrphaned()
     const current = []
-    for (const [id, stored] of await this.#all()) {
+    for (const [id, stored] of await this.#readAll()) {
       // One that seems to have ended is read again under its lock, which deletes it if it has.
       const remaining = (await this.#hasEnded(id, stored))
         ? await this.#withLockedInvitation(id, async (it) => it)
         : stored
-      if (remaining !== undefined) current.push(describe(id, remaining))
+      if (remaining !== undefined) current.push(describeInvitation(id, remaining))
     }
     return current
       .filter(({ expiresMs }) => Date.now() < expiresMs)
@@ -174,7 +174,7 @@ export class Invitations {
     return this.#withLockedInvitation(id, async (found) => {
       const stored = requireUsable(found, undefined)
       if (await this.#endIfOrphaned(id, stored)) throw unknownInvitation()
-      const { kind, name, role, patientName, expiresMs } = describe(id, stored)
+      const { kind, name, role, patientName, expiresMs } = describeInvitation(id, stored)
       if ('birthDate' in stored.invitee && birthDate === undefined) return { kind, expiresMs }
       await this.#checkBirthDate(id, stored, birthDate)
       const isReplacement = 'replaces' in stored.invitee
@@ -198,7 +198,7 @@ export class Invitations {
     const keys = toHex(publicKeys.signKey) + toHex(publicKeys.sealKey)
     return this.#withLockedInvitation(id, async (found) => {
       const stored = requireUsable(found, keys)
-      if (stored.hasJoined) return stored.joinedAs === undefined ? stored.account! : stored.joinedAs
+      if (stored.hasJoined) return earlierOutcome(stored)
       if (await this.#endIfOrphaned(id, stored)) throw unknownInvitation()
       if (stored.keys === undefined) {
         await this.#checkBirthDate(id, stored, birthDate)
@@ -212,6 +212,7 @@ export class Invitations {
       const redemption = { invitee, author, patient, keys: publicKeys, representative }
       const joined = await INVITATION_KINDS[invitee.kind].redeem(this.#context, redemption)
       const joinedAs = joined === undefined ? null : toHex(joined)
+      // Only a staff invitation names no patient, and its redemption always returns an account.
       const account = patient ?? joinedAs!
       await this.#store.put(id, { ...stored, keys, account, joinedAs, hasJoined: true })
       this.#mayBecomeOrphaned.delete(id)
@@ -226,14 +227,16 @@ export class Invitations {
   async endRestored(): Promise<void> {
     const sinceRestore = await this.#context.store(COMPARED, NO_PATIENTS)
     if ((await sinceRestore.get('invitations')) !== undefined) return
-    for (const [id, { invitee, author, keys }] of await this.#all())
+    for (const [id, { invitee, author, keys }] of await this.#readAll())
       if (invitee.kind === 'staff' && author !== undefined && keys === undefined)
         await this.#removeFromStore(id)
     await sinceRestore.put('invitations', true)
   }
 
   /** Revokes the invitations of erased patients now, without waiting for the next sweep. */
-  async #deleteErased(entries: readonly (readonly [string, Stored | undefined])[]): Promise<void> {
+  async #deleteErased(
+    entries: readonly (readonly [string, StoredInvitation | undefined])[],
+  ): Promise<void> {
     const patients = entries.flatMap(([id, stored]) =>
       stored ? patientsOf(stored).map((account) => ({ id, account, stored })) : [],
     )
@@ -250,10 +253,7 @@ export class Invitations {
   /** Deletes the invitations of authors who may no longer invite, so that no later act revives them. */
   async endOrphaned(): Promise<void> {
     await this.#loadOrphanCandidates()
-    // Invitations with the same author and kind share one check, unless it depends on the invitee.
-    const byAuthor = Map.groupBy(this.#mayBecomeOrphaned, ([, { author, invitee }]) =>
-      JSON.stringify([author, invitee.kind, INVITATION_KINDS[invitee.kind].hasLapsed && invitee]),
-    )
+    const byAuthor = Map.groupBy(this.#mayBecomeOrphaned, ([, stored]) => orphanGroupKey(stored))
     await forEachBounded([...byAuthor.values()], AUTHORS_AT_ONCE, async (group) => {
       const [, sample] = group[0]!
       if (!(await this.#isOrphaned(sample))) return
@@ -266,20 +266,20 @@ export class Invitations {
     })
   }
 
-  async #endIfOrphaned(id: string, stored: Stored): Promise<boolean> {
+  async #endIfOrphaned(id: string, stored: StoredInvitation): Promise<boolean> {
     const isOrphaned = await this.#isOrphaned(stored)
     if (isOrphaned) await this.#revokeAndLog(id, stored)
     return isOrphaned
   }
 
-  async #isOrphaned({ author, invitee }: Stored): Promise<boolean> {
+  async #isOrphaned({ author, invitee }: StoredInvitation): Promise<boolean> {
     if (author === undefined) return false
     const kind = INVITATION_KINDS[invitee.kind]
     if (!(await mayStillAct(this.#context, author, kind.inviters))) return true
     return (await kind.hasLapsed?.(this.#context, invitee)) ?? false
   }
 
-  async #revokeAndLog(id: string, { author, account, invitee }: Stored): Promise<void> {
+  async #revokeAndLog(id: string, { author, account, invitee }: StoredInvitation): Promise<void> {
     await this.#revoke(id)
     const fields = {
       author: author?.account,
@@ -291,7 +291,8 @@ export class Invitations {
   /** Deletes an invitation so that no older copy of the store brings it back. */
   async #revoke(id: string): Promise<void> {
     const stored = await this.#store.get(id)
-    if (stored !== undefined && !stored.hasJoined && !isOver(stored)) {
+    const isRedeemable = stored !== undefined && !stored.hasJoined && !isPastDeletion(stored)
+    if (isRedeemable) {
       await this.#publishRevocation(id)
       if (stored.keys !== undefined) await this.#publishRevocation(id, stored.keys)
     }
@@ -303,14 +304,15 @@ export class Invitations {
   }
 
   /** Whether an invitation that looks open was ended or used after this copy of it was stored. */
-  async #hasEnded(id: string, stored: Stored): Promise<boolean> {
+  async #hasEnded(id: string, stored: StoredInvitation): Promise<boolean> {
     const context = this.#context
     const { account, keys, createdMs, wrongTries, hasJoined } = stored
     if (hasJoined || wrongTries >= TRIES_MAX) return false
     if (await context.service(NetworkMarks).has(revocationKey(id, keys))) return true
     if (stored.invitee.kind !== 'patient') return false
     // A patient's redemption leaves no mark, so after a rollback we ask the ledger, once.
-    const predatesRollback = createdMs < (context.service(Position).wentBackMs ?? 0)
+    const { wentBackMs } = context.service(Position)
+    const predatesRollback = wentBackMs !== undefined && createdMs < wentBackMs
     if (!predatesRollback || !account) return false
     const isBeingRedeemed = keys !== undefined
     if (isBeingRedeemed || this.#unclaimedSinceRollback.has(id)) return false
@@ -324,13 +326,18 @@ export class Invitations {
     this.#mayBecomeOrphaned.delete(id)
   }
 
-  async #checkBirthDate(id: string, stored: Stored, birthDate: string | undefined): Promise<void> {
+  /** Throws for a wrong birth date, and counts the try. The last wrong try locks the invitation. */
+  async #checkBirthDate(
+    id: string,
+    stored: StoredInvitation,
+    birthDate: string | undefined,
+  ): Promise<void> {
     if (!('birthDate' in stored.invitee) || stored.invitee.birthDate === birthDate) return
     const wrongTries = stored.wrongTries + 1
     await this.#store.put(id, { ...stored, wrongTries })
     if (wrongTries >= TRIES_MAX) {
       await this.#publishRevocation(id)
-      throw locked()
+      throw lockedOut()
     }
     const details = { triesLeft: TRIES_MAX - wrongTries }
     throw new Refusal(403, 'INVITATION_BIRTH_DATE', 'the birth date does not match', details)
@@ -342,7 +349,7 @@ export class Invitations {
    */
   async #withLockedInvitation<R>(
     id: string,
-    task: (stored: Stored | undefined) => Promise<R>,
+    task: (stored: StoredInvitation | undefined) => Promise<R>,
   ): Promise<R> {
     await this.#deleteErased([[id, await this.#store.get(id)]])
     const before = await this.#store.get(id)
@@ -355,7 +362,7 @@ export class Invitations {
     })
   }
 
-  async #all(): Promise<(readonly [string, Stored])[]> {
+  async #readAll(): Promise<(readonly [string, StoredInvitation])[]> {
     const all = []
     for await (const entry of this.#store.entries()) all.push(entry)
     return all
@@ -363,19 +370,36 @@ export class Invitations {
 }
 
 /** Throws if the invitation has ended, is locked, or is being redeemed with other keys. */
-function requireUsable(stored: Stored | undefined, keys: string | undefined): Stored {
-  if (stored === undefined || isOver(stored)) throw unknownInvitation()
+function requireUsable(
+  stored: StoredInvitation | undefined,
+  keys: string | undefined,
+): StoredInvitation {
+  if (stored === undefined || isPastDeletion(stored)) throw unknownInvitation()
   if (stored.keys !== undefined && stored.keys !== keys) throw alreadyUsed()
-  if (stored.wrongTries >= TRIES_MAX) throw locked()
+  if (stored.wrongTries >= TRIES_MAX) throw lockedOut()
   return stored
 }
 
-function stateOf({ hasJoined, wrongTries }: Stored): Invitation['state'] {
+/** Returns what a finished redemption returned. Earlier releases stored that only as `account`. */
+function earlierOutcome({ joinedAs, account }: StoredInvitation): string | null {
+  return joinedAs === undefined ? account! : joinedAs
+}
+
+/**
+ * Names the group of invitations that one check for orphans covers: those with the same author and
+ * kind. If the kind can also lapse with its invitee, the invitee must be the same too.
+ */
+function orphanGroupKey({ author, invitee }: StoredInvitation): string {
+  const dependsOnInvitee = INVITATION_KINDS[invitee.kind].hasLapsed !== undefined
+  return JSON.stringify([author, invitee.kind, dependsOnInvitee ? invitee : null])
+}
+
+function stateOf({ hasJoined, wrongTries }: StoredInvitation): Invitation['state'] {
   if (hasJoined) return 'joined'
   return wrongTries >= TRIES_MAX ? 'locked' : 'waiting'
 }
 
-function describe(id: string, stored: Stored): Invitation {
+function describeInvitation(id: string, stored: StoredInvitation): Invitation {
   const { invitee, author, account, createdMs } = stored
   return {
     id,

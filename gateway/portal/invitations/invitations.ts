@@ -25,15 +25,15 @@ import { INVITATION_KINDS } from './invitation-kinds.ts'
 const AUTHORS_PAUSE_MS = 5_000
 const UNSIGNED_LIMITS = { bodyBytesMax: 1024, perMinute: 120 }
 
-const secret = { token: Type.String({ maxLength: 64 }), birthDate: Type.Optional(dateField) }
-const person = Type.Object({ name: textField, birthDate: dateField }, CLOSED)
-const redemption = Type.Object(
+const secretFields = { token: Type.String({ maxLength: 64 }), birthDate: Type.Optional(dateField) }
+const personSchema = Type.Object({ name: textField, birthDate: dateField }, CLOSED)
+const redeemParams = Type.Object(
   {
-    ...secret,
+    ...secretFields,
     signKey: hex(33),
     sealKey: hex32,
     signature: hex(64),
-    representative: Type.Optional(person),
+    representative: Type.Optional(personSchema),
   },
   CLOSED,
 )
@@ -47,7 +47,7 @@ export async function serveInvitations(api: PortalApi, context: GatewayContext):
 
   async function invite(invitee: Invitee, signer: Signer): Promise<NewInvitation> {
     requireRole(signer, INVITATION_KINDS[invitee.kind].inviters)
-    const { token, invitation } = await invitations.create(checkedInvitee(invitee), signer)
+    const { token, invitation } = await invitations.create(validateInvitee(invitee), signer)
     // The log names an invited patient, because her inviter holds a link that can claim the
     // account.
     addToLog(signer, { invited: invitee.kind === 'patient' ? invitation.account! : invitee.kind })
@@ -74,24 +74,23 @@ export async function serveInvitations(api: PortalApi, context: GatewayContext):
 
   api.open(
     'previewInvitation',
-    Type.Object(secret, CLOSED),
-    (of) => invitations.preview(of),
+    Type.Object(secretFields, CLOSED),
+    (params) => invitations.preview(params),
     UNSIGNED_LIMITS,
   )
 
   api.open(
     'redeemInvitation',
-    redemption,
+    redeemParams,
     async (params) => {
       const keys = { signKey: fromHex(params.signKey), sealKey: fromHex(params.sealKey) }
       const publicKey = keyIdToPublicKey(keys.signKey)
       const signed = redemptionBytes(params.token, keys.sealKey)
       if (publicKey === undefined || !verify(publicKey, signed, fromHex(params.signature)))
         throw unauthenticated('the new key has not signed this invitation')
-      const acting = params.representative && {
-        representative: checkedPerson(params.representative),
-      }
-      return { account: await invitations.redeem({ ...params, ...acting }, keys) }
+      const representative = params.representative && validatePerson(params.representative)
+      const validated = representative === undefined ? params : { ...params, representative }
+      return { account: await invitations.redeem(validated, keys) }
     },
     UNSIGNED_LIMITS,
   )
@@ -104,9 +103,9 @@ async function withAuthorNames(
   const authors = new Set(items.flatMap(({ author }) => author?.account ?? []))
   // A network without a block can prove no directory. Only the institution has invited then, so we
   // read the directory only if there is another author.
-  const own = toHex(client.signer().id)
-  const names = new Map([[own, 'the operator']])
-  if ([...authors].some((account) => account !== own)) {
+  const operatorAccount = toHex(client.signer().id)
+  const names = new Map([[operatorAccount, 'the operator']])
+  if ([...authors].some((account) => account !== operatorAccount)) {
     const accounts = [...authors].map(fromHex)
     const [directory] = await getDirectories(client, { members: [member], accounts })
     for (const { account, name } of directory?.staff ?? []) names.set(toHex(account), name)
@@ -118,12 +117,13 @@ async function withAuthorNames(
   })
 }
 
-function checkedInvitee(invitee: Invitee): Invitee {
-  if (invitee.kind !== 'representative') return checkedPerson(invitee)
-  return { ...checkedPerson(invitee), patient: checkedPerson(invitee.patient) }
+function validateInvitee(invitee: Invitee): Invitee {
+  if (invitee.kind !== 'representative') return validatePerson(invitee)
+  return { ...validatePerson(invitee), patient: validatePerson(invitee.patient) }
 }
 
-function checkedPerson<P extends { name: string; birthDate?: string }>(invitee: P): P {
+/** Returns the person with her name trimmed. Throws for an invalid name or birth date. */
+function validatePerson<P extends { name: string; birthDate?: string }>(invitee: P): P {
   const name = invitee.name.trim()
   if (displayText.check(name) !== undefined)
     throw badRequest(

@@ -61,11 +61,14 @@ export const representativeInvitation: InvitationKind<Representative> = {
   personKey: ({ name }, patient) => `${patient} ${name.toLowerCase()}`,
   async redeem(context, { invitee, patient, author, keys }) {
     const { name, birthDate, patient: ward } = invitee
-    const typed = await attributeGrounds(context, invitee, author!.account)
-    const { lowerAtMs } = await findAgeLimits(context, patient!, { patient: ward, grounds: typed })
+    const typedGrounds = await attributeGrounds(context, invitee, author!.account)
+    const { lowerAtMs } = await findAgeLimits(context, patient!, {
+      patient: ward,
+      grounds: typedGrounds,
+    })
     // A child may have reached the age limit since the invitation, which lowers the level to
     // normal.
-    const grounds = { ...typed, level: Date.now() < lowerAtMs ? typed.level : 'N' }
+    const grounds = { ...typedGrounds, level: Date.now() < lowerAtMs ? typedGrounds.level : 'N' }
     return requestAppointment(context, patient!, keys, { name, birthDate, patient: ward, grounds })
   },
 }
@@ -78,8 +81,8 @@ async function findWard(
   const { institution } = context
   if (ward.account === undefined && ward.identifier === undefined) {
     // The second parent's invitation would otherwise give a newborn a second chart.
-    const found = await findOwnPatients(institution, ward.name)
-    const isOnFile = found.some(({ name, birthDate }) =>
+    const namesakes = await findOwnPatients(institution, ward.name)
+    const isOnFile = namesakes.some(({ name, birthDate }) =>
       mayBeSamePerson({ names: [name], birthDates: [birthDate] }, ward),
     )
     if (isOnFile)

@@ -23,9 +23,9 @@ const READ_LIMITS = { bodyBytesMax: 1024, perMinute: 30 }
 
 const hex = (bytesMax: number) => Type.String({ pattern: '^[0-9a-f]+$', maxLength: 2 * bytesMax })
 const byId = Type.Object({ id: hex32 }, CLOSED)
-const offer = Type.Object({ ...byId.properties, copy: hex(COPY_BYTES_MAX) }, CLOSED)
-const put = Type.Object(
-  { ...offer.properties, codeBox: hex(128), version: Type.Integer({ minimum: 0 }) },
+const offerParams = Type.Object({ ...byId.properties, copy: hex(COPY_BYTES_MAX) }, CLOSED)
+const putParams = Type.Object(
+  { ...offerParams.properties, codeBox: hex(128), version: Type.Integer({ minimum: 0 }) },
   CLOSED,
 )
 
@@ -42,7 +42,8 @@ function requireOwnAccount({ account, isOwn }: Signer): string {
  */
 async function tellOfNewDevice(context: GatewayContext, owners: readonly string[]): Promise<void> {
   const id = randomUUID()
-  for (const subject of owners) await context.service(Mail).tell({ subject, kind: 'newDevice', id })
+  for (const subject of owners)
+    await context.service(Mail).queueEvent({ subject, kind: 'newDevice', id })
 }
 
 /** Whether the key that stored a copy has left the account. It may have been a thief's. */
@@ -99,7 +100,7 @@ export async function serveWalletCopies(api: PortalApi, context: GatewayContext)
 
   api.signed(
     'putWalletCopy',
-    put,
+    putParams,
     async ({ version, ...copy }, signer) => {
       const account = await requireUnerasedAccount(signer)
       await copies.replace(account, async (stored) => {
@@ -158,7 +159,7 @@ function serveOffers(api: PortalApi, context: GatewayContext): void {
 
   api.signed(
     'offerWallet',
-    offer,
+    offerParams,
     async (copy, signer) => {
       dropExpired()
       offers.delete(requireOwnAccount(signer))

@@ -70,7 +70,7 @@ export class WalletCopyStore {
    * as a nurse who is also a patient.
    */
   async ownersOf(id: string): Promise<readonly string[]> {
-    const owners = await this.#owners()
+    const owners = await this.#ownerIndex()
     if ((await owners.get(id)) === undefined) {
       const position = this.#context.service(Position)
       await position.require()
@@ -82,17 +82,17 @@ export class WalletCopyStore {
   /** Replaces the copy with the result of `next`, which gets the present one and may throw. */
   async replace(
     account: string,
-    next: (present: Copy | undefined) => Promise<Copy>,
+    next: (currentCopy: Copy | undefined) => Promise<Copy>,
   ): Promise<void> {
     const copies = await this.store()
     const key = await copies.exclusive(account, async () => {
-      const present = await this.#readNewest(account)
-      const given = await next(present)
-      const hasNewCode = present !== undefined && present.id !== given.id
+      const currentCopy = await this.#readNewest(account)
+      const newCopy = await next(currentCopy)
+      const hasNewCode = currentCopy !== undefined && currentCopy.id !== newCopy.id
       const copy = hasNewCode
-        ? await this.#revokeOldCode(account, present, given)
-        : { ...present, ...given }
-      await this.#write(account, present, copy)
+        ? await this.#revokeOldCode(account, currentCopy, newCopy)
+        : { ...currentCopy, ...newCopy }
+      await this.#write(account, currentCopy, copy)
       return copy.key
     })
     await this.confirm(account, key)
@@ -124,24 +124,24 @@ export class WalletCopyStore {
    * stop. Its mark may then hold no copy, and need not be confirmed, because the old copy ends with
    * the old key.
    */
-  async #revokeOldCode(account: string, present: Copy, given: Copy): Promise<Copy> {
-    const hasNewKey = present.key !== given.key
-    const recent = (present.codeTimesMs ?? []).filter((ms) => Math.abs(Date.now() - ms) < DAY_MS)
-    const codeTimesMs = [...recent, Date.now()].slice(-CODES_PER_DAY_MAX)
-    const copy = { ...given, since: given.version, codeTimesMs }
-    const isWithinLimit = recent.length < CODES_PER_DAY_MAX
+  async #revokeOldCode(account: string, currentCopy: Copy, newCopy: Copy): Promise<Copy> {
+    const hasNewKey = currentCopy.key !== newCopy.key
+    const recentCodeTimes = (currentCopy.codeTimesMs ?? []).filter(
+      (ms) => Math.abs(Date.now() - ms) < DAY_MS,
+    )
+    const codeTimesMs = [...recentCodeTimes, Date.now()].slice(-CODES_PER_DAY_MAX)
+    const copy = { ...newCopy, since: newCopy.version, codeTimesMs }
+    const isWithinLimit = recentCodeTimes.length < CODES_PER_DAY_MAX
     if (!isWithinLimit && !hasNewKey)
       throw new Refusal(429, 'GATEWAY_RATE_LIMITED', 'too many new recovery codes; try tomorrow')
     // Without a sealing key, the mark ends the old code but holds no copy.
     let key: Uint8Array | undefined
     if (isWithinLimit) {
-      const asking = this.#sealingKey(account, present)
-      key = await (hasNewKey ? this.#unlessCustodianIsDown(asking) : asking)
+      const keyRequest = this.#sealingKey(account, currentCopy)
+      key = await (hasNewKey ? this.#unlessCustodianIsDown(keyRequest) : keyRequest)
     }
-    await this.#marks.add(
-      replacementKey(account, present),
-      key && seal(key, fromHex(account), copy),
-    )
+    const sealedCopy = key === undefined ? undefined : seal(key, fromHex(account), copy)
+    await this.#marks.add(replacementKey(account, currentCopy), sealedCopy)
     return { ...copy, isUnconfirmed: !hasNewKey }
   }
 
@@ -159,14 +159,17 @@ export class WalletCopyStore {
    */
   async #sealingKey(account: string, { isPatient }: Copy): Promise<Uint8Array | undefined> {
     const secret = this.#context.secret('wallet copies in marks')
-    const tagKey = await this.#context.institution.door.tagKey(fromHex(account))
-    return isPatient ? tagKey && hmacSha256(secret, tagKey) : secret
+    const { door: custodian } = this.#context.institution
+    const tagKey = await custodian.tagKey(fromHex(account))
+    if (!isPatient) return secret
+    return tagKey === undefined ? undefined : hmacSha256(secret, tagKey)
   }
 
-  async #unlessCustodianIsDown<T>(asking: Promise<T>): Promise<T | undefined> {
+  /** Returns the custodian's answer. If that fails or is slow, it logs and returns undefined. */
+  async #unlessCustodianIsDown<T>(keyRequest: Promise<T>): Promise<T | undefined> {
     let code: string | undefined
     try {
-      if (await finishesWithin(CUSTODIAN_WAIT_MS, asking)) return await asking
+      if (await finishesWithin(CUSTODIAN_WAIT_MS, keyRequest)) return await keyRequest
     } catch (error) {
       code = errorCode(error)
     }
@@ -192,16 +195,16 @@ export class WalletCopyStore {
   async #write(account: string, before: Copy | undefined, copy?: Copy): Promise<void> {
     const copies = await this.store()
     if (copy !== undefined) {
-      await this.#setOwner(copy.id, account, true)
+      await this.#setOwner(copy.id, account, { isOwner: true })
       await copies.put(account, copy)
     }
     if (before !== undefined && before.id !== copy?.id)
-      await this.#setOwner(before.id, account, false)
+      await this.#setOwner(before.id, account, { isOwner: false })
     if (copy === undefined) await copies.delete(account)
   }
 
-  async #setOwner(id: string, account: string, isOwner: boolean): Promise<void> {
-    const owners = await this.#owners()
+  async #setOwner(id: string, account: string, { isOwner }: { isOwner: boolean }): Promise<void> {
+    const owners = await this.#ownerIndex()
     await owners.exclusive(id, async () => {
       const others = ((await owners.get(id)) ?? []).filter((each) => each !== account)
       const all = isOwner ? [account, ...others] : others
@@ -216,7 +219,7 @@ export class WalletCopyStore {
     })
   }
 
-  #owners(): Promise<Store<readonly string[]>> {
+  #ownerIndex(): Promise<Store<readonly string[]>> {
     return this.#context.store('wallet-copy-ids', { patientsOf: 'dependent' })
   }
 }

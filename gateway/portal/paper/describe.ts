@@ -30,6 +30,9 @@ export type AccountTags = ReadonlyMap<string, TagDictionary | undefined>
 
 type Terms = Pick<Directive, 'patient' | 'terms'>
 
+/**
+ * Decodes a directive's rules, with its sharing choices if it has any, or else its emergency rule.
+ */
 function describeTerms(
   { timeMs }: FamilySources,
   accounts: AccountTags,
@@ -38,9 +41,9 @@ function describeTerms(
   const tags = accounts.get(toHex(patient))
   const rules = plainRules(terms, tags, Number(timeMs))
   const grantee = granteeOf({ terms })
-  const found = grantee && choicesOf(terms, grantee, tags, Number(timeMs))
-  if (found === undefined) return { rules, emergency: emergencyRuleOf(terms) }
-  const { grantee: _, ...choices } = found
+  const sharingChoices = grantee && choicesOf(terms, grantee, tags, Number(timeMs))
+  if (sharingChoices === undefined) return { rules, emergency: emergencyRuleOf(terms) }
+  const { grantee: _, ...choices } = sharingChoices
   return { rules, choices }
 }
 
@@ -67,6 +70,7 @@ export function describeChoice(
   return { kind, adds: describeDistinct(added), ends: describeDistinct(ended), leavesRefusals }
 }
 
+/** Classifies a directive. A sharing that was stopped counts only for its `limits`. */
 function statusOf(directive: ListedDirective): PaperInForce['status'] {
   if (!isSharing(directive.terms)) return 'refusal'
   return isStopped(directive) ? 'limits' : 'sharing'
@@ -78,9 +82,9 @@ export function describeInForce(sources: FamilySources, accounts: AccountTags): 
     id: toHex(each.id),
     meaning: { ...describeTerms(sources, accounts, each), status: statusOf(each) },
   }))
-  const alike = Map.groupBy(described, ({ meaning }) => JSON.stringify(meaning))
-  return [...alike.values()].map((same) => ({
-    ...same[0]!.meaning,
-    consents: same.map(({ id }) => id),
+  const byMeaning = Map.groupBy(described, ({ meaning }) => JSON.stringify(meaning))
+  return [...byMeaning.values()].map((sameMeaning) => ({
+    ...sameMeaning[0]!.meaning,
+    consents: sameMeaning.map(({ id }) => id),
   }))
 }

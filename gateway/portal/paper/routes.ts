@@ -62,7 +62,7 @@ interface OfficerRequest {
  * Puts a contract's refusal into words. The contract's own words for a full list name a command,
  * which officers do not use.
  */
-const explain = (fault: PaperFault): string =>
+const explainFault = (fault: PaperFault): string =>
   fault === 'DIRECTIVES_TOO_MANY'
     ? 'the patient has as many choices as an account can hold; end one first'
     : consentV5.codes[fault]!
@@ -100,7 +100,7 @@ const requireAccounts = (
       throw new Refusal(409, 'UPGRADE_VOTE_MISSING', message)
     }
     const fault = officerFault(sources, officer, fromHex(patient))
-    if (fault !== undefined) throw new Refusal(409, fault, explain(fault))
+    if (fault !== undefined) throw new Refusal(409, fault, explainFault(fault))
     const accounts = listPaperAccounts(sources.reader, fromHex(patient))
     if (accounts.length === 0) throw notFound("the patient's chart is erased")
     return accounts
@@ -130,7 +130,8 @@ async function loadTags(
   return new Map(accounts.map((account, at) => [toHex(account), dictionaries[at]]))
 }
 
-async function identify(
+/** Reads a patient's first name on record, birth date and record numbers. Unknown text is empty. */
+async function describePatient(
   { context }: OfficerRequest,
   id: Uint8Array,
 ): Promise<PaperProposal['patient']> {
@@ -140,10 +141,13 @@ async function identify(
 }
 
 /**
- * Lists the choices that wait for a second officer. With `only`, it lists those of these accounts,
- * void ones included. Otherwise it lists all that can still be approved.
+ * Lists the choices that wait for a second officer. With `onlyPatient`, it lists those of these
+ * accounts, void ones included. Otherwise it lists all that can still be approved.
  */
-async function listWaiting(request: OfficerRequest, only?: AccountTags): Promise<PaperProposal[]> {
+async function listProposals(
+  request: OfficerRequest,
+  onlyPatient?: AccountTags,
+): Promise<PaperProposal[]> {
   const { context, officer, read } = request
   const queued = await read(({ reader, timeMs }) =>
     (reader.get(queues, context.institution.member) ?? [])
@@ -154,21 +158,22 @@ async function listWaiting(request: OfficerRequest, only?: AccountTags): Promise
   for (const { id, proposal } of queued) {
     if (proposal === undefined) continue
     const accounts = proposal.choice.parts.map(({ patient }) => patient)
-    if (only !== undefined && !only.has(toHex(accounts[0]!))) continue
+    const isOfOtherPatient = onlyPatient !== undefined && !onlyPatient.has(toHex(accounts[0]!))
+    if (isOfOtherPatient) continue
     const mayNotActForHer = await read((sources) => officerFault(sources, officer, accounts[0]!))
     if (mayNotActForHer) continue
     const fault = await read((sources) =>
       isVoid(sources, proposal) ? 'PAPER_PROPOSAL_VOID' : approverFault(sources, officer, proposal),
     )
-    if (fault === 'PAPER_PROPOSAL_VOID' && only === undefined) continue
-    const tags = only ?? (await loadTags(request, accounts))
+    if (fault === 'PAPER_PROPOSAL_VOID' && onlyPatient === undefined) continue
+    const tags = onlyPatient ?? (await loadTags(request, accounts))
     waiting.push({
       ...(await read((sources) => describeChoice(sources, tags, proposal.choice))),
       id,
-      patient: await identify(request, accounts[0]!),
+      patient: await describePatient(request, accounts[0]!),
       officer: toHex(proposal.officer),
       timeMs: Number(proposal.timeMs),
-      obstacle: fault && explain(fault),
+      obstacle: fault && explainFault(fault),
     })
   }
   return waiting
@@ -179,7 +184,7 @@ async function listChoices(request: OfficerRequest, patient: string): Promise<Pa
   return {
     inForce: await request.read((sources) => describeInForce(sources, tags)),
     opensCurrent: await request.read(({ reader }) => allowsCurrent(reader, fromHex(patient))),
-    waiting: await listWaiting(request, tags),
+    waiting: await listProposals(request, tags),
   }
 }
 
@@ -198,7 +203,7 @@ async function draft(
     })
   const officer = { account: request.officer, member: request.context.institution.member }
   const fault = await request.read((sources) => recordingFault(sources, officer, choice))
-  if (fault !== undefined) throw new Refusal(409, fault, explain(fault))
+  if (fault !== undefined) throw new Refusal(409, fault, explainFault(fault))
   const effect = await request.read((sources) => describeChoice(sources, tags, choice))
   return { ...effect, args: toHex(encode(paperChoice, choice)) }
 }
@@ -209,24 +214,24 @@ async function draft(
  */
 async function sendNameToGrantees(request: OfficerRequest, patient: string): Promise<object> {
   const accounts = await requireAccounts(request, patient)
-  const recorded = await request.read((sources) =>
+  const paperConsents = await request.read((sources) =>
     accounts
       .flatMap((account) => liveDirectives(sources.reader, account))
       .filter((each) => !isStopped(each) && sources.timeMs < each.terms.rules[0]!.until)
       .filter((each) => findRecorders(sources, each).length > 0),
   )
-  const { name, birthDate } = await identify(request, accounts[0]!)
+  const { name, birthDate } = await describePatient(request, accounts[0]!)
   const shortName = [...name].slice(0, NOTE_LIMITS.nameMax).join('')
   const isWholeDate = /^\d{4}-\d\d-\d\d$/.test(birthDate)
-  const about = {
+  const noteDetails = {
     holder: name === '' ? undefined : { name: shortName, ...(isWholeDate && { birthDate }) },
     accounts: accounts.slice(0, NOTE_LIMITS.accountsMax),
   }
-  for (const each of recorded) {
+  for (const each of paperConsents) {
     const grantee = soleGrantee(each.terms)
     if (grantee === undefined) continue
     await sendPatientNote(request.context.institution.client, {
-      ...about,
+      ...noteDetails,
       consent: each.id,
       patient: each.patient,
       grantee,
@@ -244,7 +249,7 @@ export function servePaperChoices(api: PortalApi, context: GatewayContext): void
     sendNameToGrantees(await admitOfficer(context, signer, patient), patient),
   )
   api.signed('paper_waiting', Type.Object({}, CLOSED), async (_, signer) => ({
-    waiting: await listWaiting(await admitOfficer(context, signer)),
+    waiting: await listProposals(await admitOfficer(context, signer)),
   }))
   api.signed(
     'paper_draft',

@@ -92,12 +92,12 @@ function compileTerms(
       )
     case 'refuse': {
       const actors = wish.grantee && [decodeGrantee(wish.grantee)]
-      const refused = wish.topics.length > 0 ? wish.topics : undefined
-      if (actors === undefined && refused === undefined)
+      const refusedTopics = wish.topics.length > 0 ? wish.topics : undefined
+      if (actors === undefined && refusedTopics === undefined)
         throw badRequest(
           'refusing all records to everyone would end her care; name a person or a topic',
         )
-      return compileDirective({ effect: 'deny', actors, topics: refused }, tags, nowMs)
+      return compileDirective({ effect: 'deny', actors, topics: refusedTopics }, tags, nowMs)
     }
     case 'allowCopy':
       return compileCopyConsent(wish.member, COPY_DAYS, nowMs)
@@ -122,6 +122,7 @@ function haveSameGrantee(sources: FamilySources, a: DirectiveTerms, b: Directive
   const other = soleActor(b)
   if (one?.kind === 'member' && other?.kind === 'member') return one.value === other.value
   if (one?.kind !== 'account' || other?.kind !== 'account') return false
+  // Two accounts are one person if the first may use the consents of the other.
   const linked = lendersTo(sources, one.value)
   return [one.value, ...linked].some((account) => equalBytes(account, other.value))
 }
@@ -136,17 +137,19 @@ function compileEnd(
   consents: readonly string[],
 ): PaperChoice {
   const patients = [...accounts.keys()].map(fromHex)
-  const all = patients.flatMap((patient) => liveDirectives(sources.reader, patient))
-  const named = all.filter(({ id }) => consents.includes(toHex(id)))
+  const herDirectives = patients.flatMap((patient) => liveDirectives(sources.reader, patient))
+  const named = herDirectives.filter(({ id }) => consents.includes(toHex(id)))
   // If all are sharings in force, they are stopped. Otherwise just the named ones are lifted.
   const isStop = named.every((each) => isSharing(each.terms) && !isStopped(each))
-  const withSameGrantee = all.filter(
+  const withSameGrantee = herDirectives.filter(
     (each) =>
       !isStopped(each) && named.some(({ terms }) => haveSameGrantee(sources, terms, each.terms)),
   )
-  const ended = isStop ? [...new Set([...named, ...withSameGrantee])] : named
+  const endedDirectives = isStop ? [...new Set([...named, ...withSameGrantee])] : named
   const parts = patients.map((patient) => {
-    const ends = ended.filter((each) => equalBytes(each.patient, patient)).map(({ id }) => id)
+    const ends = endedDirectives
+      .filter((each) => equalBytes(each.patient, patient))
+      .map(({ id }) => id)
     return { patient, terms: null, ends }
   })
   return { kind: isStop ? 'stop' : 'lift', parts }
@@ -163,10 +166,10 @@ function requireNoEmergencyConflict(
   patient: Uint8Array,
   { to }: PaperWish,
 ): void {
-  const made = liveDirectives(sources.reader, patient)
+  const emergencyRules = liveDirectives(sources.reader, patient)
     .filter((each) => !isStopped(each))
     .map(({ terms }) => emergencyRuleOf(terms))
-  const sharesSensitive = made.includes('R') || made.includes('V')
+  const sharesSensitive = emergencyRules.includes('R') || emergencyRules.includes('V')
   if (sharesSensitive && ['noAllergies', 'closeCurrent', 'openCurrent'].includes(to))
     throw badRequest(
       'the patient shares sensitive records in an emergency, which decides this; stop that sharing first',
@@ -191,9 +194,10 @@ export function compileWish(
     const patient = fromHex(account)
     requireNoEmergencyConflict(sources, patient, wish)
     const terms = compileTerms(wish, tags, Number(sources.timeMs))
+    // A consent to copy the chart stands beside her sharings, and replaces none.
+    const mayReplace = terms !== null && wish.to !== 'allowCopy'
     const replaced = liveDirectives(sources.reader, patient).filter(
-      (each) =>
-        terms !== null && wish.to !== 'allowCopy' && haveSameGrantee(sources, terms, each.terms),
+      (each) => mayReplace && haveSameGrantee(sources, terms, each.terms),
     )
     return { patient, terms, ends: replaced.map(({ id }) => id) }
   })

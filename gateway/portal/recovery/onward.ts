@@ -22,6 +22,7 @@ import { DAY_MS } from '../../../primitives/time.ts'
 /** How long after her visit the hospital still vouches for her keys. */
 const VOUCHED_MS = 2 * FIRST_APPROVAL_MS
 const NAMES_MAX = 8
+const NAME_LENGTH_MAX = 256
 /** The most recoveries that one member may send here in a day. */
 const RECEIVED_PER_DAY_MAX = 200
 
@@ -40,14 +41,17 @@ export const sentRecovery = Type.Object(
  * What one request has to forward, by its id. The keys would link her accounts, so each is deleted
  * once it is sent.
  */
-interface Outgoing {
+interface OutgoingRecovery {
   readonly patient: string
   readonly createdMs: number
   readonly unsent: readonly OnwardKeys[]
   readonly sent: readonly { readonly member: number; readonly untilMs: number }[]
 }
 
-type Received = Static<typeof sentRecovery> & { readonly sentBy: number; readonly atMs: number }
+type ReceivedRecovery = Static<typeof sentRecovery> & {
+  readonly sentBy: number
+  readonly atMs: number
+}
 
 /** Whether the request began here, lately, and has not failed. */
 export const maySendOn = ({ kind, sentBy, createdMs, ended }: StoredRequest): boolean =>
@@ -58,8 +62,8 @@ export const maySendOn = ({ kind, sentBy, createdMs, ended }: StoredRequest): bo
 
 export class OnwardRecoveries {
   readonly #context: GatewayContext
-  readonly #outgoing: Store<Outgoing>
-  readonly #received: Store<Received>
+  readonly #outgoing: Store<OutgoingRecovery>
+  readonly #received: Store<ReceivedRecovery>
   /** The keys of the two stores that have work left, so that an idle pass reads nothing. */
   readonly #withUnsentKeys = new Set<string>()
   readonly #unmatched = new Set<string>()
@@ -68,8 +72,8 @@ export class OnwardRecoveries {
 
   private constructor(
     context: GatewayContext,
-    outgoing: Store<Outgoing>,
-    received: Store<Received>,
+    outgoing: Store<OutgoingRecovery>,
+    received: Store<ReceivedRecovery>,
   ) {
     this.#context = context
     this.#outgoing = outgoing
@@ -77,13 +81,13 @@ export class OnwardRecoveries {
   }
 
   static async open(context: GatewayContext): Promise<OnwardRecoveries> {
-    const outgoing = await context.store<Outgoing>('recoveries-sent', {
+    const outgoing = await context.store<OutgoingRecovery>('recoveries-sent', {
       patientsOf: ({ patient }) => [patient],
       endsWhenClosed: true,
       expiresAt: ({ createdMs }) => createdMs + KEPT_MS,
     })
     // A value belongs to no account yet, and goes as soon as the custodian has been asked.
-    const received = await context.store<Received>('recoveries-received', {
+    const received = await context.store<ReceivedRecovery>('recoveries-received', {
       patientsOf: 'none',
       expiresAt: ({ atMs }) => atMs + FIRST_APPROVAL_MS,
     })
@@ -132,27 +136,29 @@ export class OnwardRecoveries {
           request.confirmedBy !== undefined &&
           maySendOn(request),
       )
-    await Promise.all(due.map((request) => this.#sendAll(request)))
+    await Promise.all(due.map((request) => this.#sendUnsentKeys(request)))
   }
 
   /** Sends each hospital her names, birth date and the keys for it, and notes which accepted. */
-  async #sendAll({ id, patient, terms }: StoredRequest): Promise<void> {
+  async #sendUnsentKeys({ id, patient, terms }: StoredRequest): Promise<void> {
     const context = this.#context
     const { unsent = [] } = (await this.#outgoing.get(id)) ?? {}
-    const { names } = await context.institution.door.identity(fromHex(patient))
+    const { door: custodian } = context.institution
+    const { names } = await custodian.identity(fromHex(patient))
     const { suspended } = (await currentStanding(context, fromHex(patient)))!
-    const about = {
-      names: names.slice(0, NAMES_MAX).map((name) => name.slice(0, 256).toWellFormed()),
+    const patientDetails = {
+      names: names.slice(0, NAMES_MAX).map((name) => name.slice(0, NAME_LENGTH_MAX).toWellFormed()),
       birthDate: (terms as RecoveryTerms).birthDate,
       isLockedAtSender: suspended,
     }
     const sending = unsent.map(async ({ member, ...keys }) => {
       const call = {
         method: 'recovery_receive',
-        params: { ...about, keys },
+        params: { ...patientDetails, keys },
         answer: Type.Object({}),
       }
-      if ((await askMember(context, member, call)) !== undefined) await this.#noteSent(id, member)
+      const isAccepted = (await askMember(context, member, call)) !== undefined
+      if (isAccepted) await this.#noteSent(id, member)
     })
     await Promise.all(sending)
   }
@@ -173,14 +179,16 @@ export class OnwardRecoveries {
    * its timing reveals whether she is a patient here.
    */
   async receive(sentBy: number, sent: Static<typeof sentRecovery>): Promise<void> {
-    const recent = (this.#arrivalsMs.get(sentBy) ?? []).filter((atMs) => Date.now() < atMs + DAY_MS)
-    if (recent.length >= RECEIVED_PER_DAY_MAX)
+    const lastDayArrivals = (this.#arrivalsMs.get(sentBy) ?? []).filter(
+      (atMs) => Date.now() < atMs + DAY_MS,
+    )
+    if (lastDayArrivals.length >= RECEIVED_PER_DAY_MAX)
       throw new Refusal(
         429,
         'GATEWAY_RATE_LIMITED',
         'this member has sent too many recoveries today',
       )
-    this.#arrivalsMs.set(sentBy, [...recent, Date.now()])
+    this.#arrivalsMs.set(sentBy, [...lastDayArrivals, Date.now()])
     const key = `${sentBy} ${sent.keys.signKey}`
     await this.#received.put(key, { ...sent, sentBy, atMs: Date.now() })
     this.#unmatched.add(key)
@@ -190,13 +198,19 @@ export class OnwardRecoveries {
   async matchReceived(): Promise<void> {
     for (const key of this.#unmatched) {
       const received = await this.#received.get(key)
-      if (received !== undefined) await this.#match(received)
+      if (received !== undefined) await this.#requestForNamesakes(received)
       await this.#received.delete(key)
       this.#unmatched.delete(key)
     }
   }
 
-  async #match({ names, birthDate, keys, sentBy, isLockedAtSender }: Received): Promise<void> {
+  async #requestForNamesakes({
+    names,
+    birthDate,
+    keys,
+    sentBy,
+    isLockedAtSender,
+  }: ReceivedRecovery): Promise<void> {
     for (const patient of await findNamesakes(this.#context, names, birthDate))
       await requestRecovery(
         this.#context,

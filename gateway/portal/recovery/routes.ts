@@ -27,7 +27,7 @@ const PAUSE_MS = { production: 15_000, development: 1_000 } as const
 const UNSIGNED_LIMITS = { bodyBytesMax: 1024, perMinute: 600 }
 
 const byNewKey = Type.Object({ keys: keysField, signature: hex(64) }, CLOSED)
-const extension = Type.Object(
+const extendParams = Type.Object(
   {
     ...byNewKey.properties,
     onward: Type.Object({ ...keysField.properties, member: Type.Integer() }, CLOSED),
@@ -35,7 +35,7 @@ const extension = Type.Object(
   CLOSED,
 )
 const byPatient = Type.Object({ patient: hex32 }, CLOSED)
-const locking = Type.Object({ patient: hex32, isLocked: Type.Boolean() }, CLOSED)
+const lockParams = Type.Object({ patient: hex32, isLocked: Type.Boolean() }, CLOSED)
 
 export async function serveRecovery(api: PortalApi, context: GatewayContext): Promise<void> {
   const approvals = context.service(Approvals)
@@ -51,23 +51,23 @@ export async function serveRecovery(api: PortalApi, context: GatewayContext): Pr
     const {
       petition: _id,
       by: _by,
-      approvals: given,
+      approvals: givenApprovals,
       ...progress
     } = await approvals.progress(request)
-    const sending = { onward: await onward.list(request), maySendOn: maySendOn(request) }
+    const forwarding = { onward: await onward.list(request), maySendOn: maySendOn(request) }
     // Until staff have confirmed the code or somebody has approved, the caller may only hold the
     // link, so we tell nothing of the account.
     if (request.confirmedBy === undefined && !request.hadPetition)
-      return { ...progress, ...sending }
+      return { ...progress, ...forwarding }
     const { onlyContacts, isLocked } = await readAccess(context, request.patient)
     const { signKeys } = (await currentStanding(context, fromHex(request.patient)))!
     const hasKeys = signKeys.some(({ key }) => equalBytes(key, fromHex(request.keys.signKey)))
     return {
       ...progress,
-      ...sending,
+      ...forwarding,
       hasKeys,
       account: request.patient,
-      approvals: given.length,
+      approvals: givenApprovals.length,
       onlyContacts,
       isLocked,
     }
@@ -75,14 +75,14 @@ export async function serveRecovery(api: PortalApi, context: GatewayContext): Pr
   api.open('recovery_status', byNewKey, status, UNSIGNED_LIMITS)
 
   /** Asks to forward the recovery to another of her hospitals. */
-  async function extend(params: Static<typeof extension>): Promise<object> {
+  async function extend(params: Static<typeof extendParams>): Promise<object> {
     const request = await findOwnRequest(context, params)
     if (request === undefined || !maySendOn(request))
       throw badRequest('this hospital has no request of these keys that it can still send on')
     await onward.add(request, params.onward)
     return {}
   }
-  api.open('recovery_extend', extension, extend, UNSIGNED_LIMITS)
+  api.open('recovery_extend', extendParams, extend, UNSIGNED_LIMITS)
 
   api.signed('recovery_receive', sentRecovery, async (sent, { kind, member }) => {
     if (kind !== 'institution') throw forbidden('only a member can send a recovery on')
@@ -95,15 +95,15 @@ export async function serveRecovery(api: PortalApi, context: GatewayContext): Pr
   api.signed('recovery_keys', byPatient, async ({ patient }, { account }) => {
     if (!(await isContact(context, patient, account)))
       throw forbidden("only the patient's contacts may ask")
-    const open = []
+    const openRequests = []
     const requests = await approvals.where(
       (each) => each.kind === 'recovery' && each.patient === patient,
     )
     for (const request of requests) {
       const progress = await approvals.progress(request)
-      if (isOpenRequest(progress) && progress.state !== 'code') open.push(request)
+      if (isOpenRequest(progress) && progress.state !== 'code') openRequests.push(request)
     }
-    return { keys: open.map(({ keys }) => keys), name: open[0]?.name }
+    return { keys: openRequests.map(({ keys }) => keys), name: openRequests[0]?.name }
   })
 
   api.signed('recovery_access', byPatient, async ({ patient }, signer) => {
@@ -112,7 +112,7 @@ export async function serveRecovery(api: PortalApi, context: GatewayContext): Pr
     return readAccess(context, patient)
   })
 
-  api.signed('recovery_lock', locking, async ({ patient, isLocked }, signer) => {
+  api.signed('recovery_lock', lockParams, async ({ patient, isLocked }, signer) => {
     await requireSteward(context, signer)
     await requireJoined(context, patient)
     addToLog(signer, { isLocked })
@@ -136,7 +136,7 @@ async function findOwnRequest(
     throw unauthenticated('the new key has not signed this request')
   const isVisible = ({ sentBy, hadPetition }: StoredRequest): boolean =>
     sentBy === undefined || hadPetition === true
-  const own = await context
+  const ownRequests = await context
     .service(Approvals)
     .where(
       (each) =>
@@ -147,9 +147,9 @@ async function findOwnRequest(
     )
   // A completed request counts first, then an open one, and then the newest.
   return (
-    own.find(({ ended }) => ended?.state === 'completed') ??
-    own.find(({ ended }) => !ended) ??
-    own[0]
+    ownRequests.find(({ ended }) => ended?.state === 'completed') ??
+    ownRequests.find(({ ended }) => !ended) ??
+    ownRequests[0]
   )
 }
 

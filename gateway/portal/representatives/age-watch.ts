@@ -30,10 +30,10 @@ export async function findAgeLimits(
 ): Promise<AgeLimits> {
   const { client, door: custodian } = context.institution
   const { survivor } = await mergedAccounts(client, fromHex(patient), { signal: context.signal })
-  const known = (await custodian.identity(survivor)).birthDates
-  const birthDates = known.length > 0 ? known : [terms.patient.birthDate]
-  const facts = { ...terms.grounds, patient, birthDates }
-  return ageLimits(context.secret('age limits'), context.config.childPrivacyAge, facts)
+  const birthDatesOnFile = (await custodian.identity(survivor)).birthDates
+  const birthDates = birthDatesOnFile.length > 0 ? birthDatesOnFile : [terms.patient.birthDate]
+  const ageInputs = { ...terms.grounds, patient, birthDates }
+  return ageLimits(context.secret('age limits'), context.config.childPrivacyAge, ageInputs)
 }
 
 /**
@@ -51,12 +51,13 @@ async function applyAgeLimits(
   const { lowerAtMs, endMs } = await findAgeLimits(context, patient, terms)
   const nowMs = client.nowMs()
   if (nowMs < Math.min(lowerAtMs, endMs)) return
-  const found = await readAppointment(context, patient, terms.account)
+  const appointment = await readAppointment(context, patient, terms.account)
   // If the patient has since appointed this account herself, her choice stands.
-  if (!found?.byStaff) return
+  if (!appointment?.byStaff) return
   const parties = { subject: fromHex(patient), representative: fromHex(terms.account) }
-  if (found.level !== 'N') await lowerAppointment(client, { ...parties, level: 'N' }, { signal })
-  if (found.isActing && nowMs >= endMs)
+  if (appointment.level !== 'N')
+    await lowerAppointment(client, { ...parties, level: 'N' }, { signal })
+  if (appointment.isActing && nowMs >= endMs)
     await endAppointment(client, { ...parties, endedBy: client.signer().id }, { signal })
 }
 

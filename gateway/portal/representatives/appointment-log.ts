@@ -28,7 +28,7 @@ export interface LoggedAppointment {
   readonly terms: Required<AppointmentTerms>
 }
 
-interface Marked {
+interface SealedEntry {
   readonly patient: string
   readonly sealed: string
 }
@@ -53,17 +53,18 @@ export class AppointmentLog {
   })
 
   /** Fetches the entries that the store lacks. */
-  readonly #restore = once(async (): Promise<void> => {
+  readonly #restoreMissing = once(async (): Promise<void> => {
     const marks = this.#context.service(NetworkMarks)
     await this.store()
-    for (let number = 0; await this.#isTaken(number); number++) {
+    for (let number = 0; await this.#isNumberTaken(number); number++) {
       this.#context.signal.throwIfAborted()
       if (this.#entries.has(String(number))) continue
-      const marked = await marks.read<Marked>(markName(number))
-      if (marked === undefined) continue
-      const key = await this.#sealingKey(marked.patient)
-      const entry = key && unseal<LoggedAppointment>(key, fromHex(marked.patient), marked.sealed)
-      if (entry !== undefined) await this.#put(number, entry)
+      const sealedEntry = await marks.read<SealedEntry>(markName(number))
+      if (sealedEntry === undefined) continue
+      const key = await this.#sealingKey(sealedEntry.patient)
+      if (key === undefined) continue
+      const entry = unseal<LoggedAppointment>(key, fromHex(sealedEntry.patient), sealedEntry.sealed)
+      if (entry !== undefined) await this.#storeEntry(number, entry)
     }
   })
 
@@ -72,14 +73,14 @@ export class AppointmentLog {
   }
 
   async all(): Promise<LoggedAppointment[]> {
-    await this.#restore()
+    await this.#restoreMissing()
     return [...this.#entries.values()]
   }
 
   /** Lists a patient's appointments, oldest first. */
   async ofPatient(patient: string): Promise<LoggedAppointment[]> {
-    const hers = (await this.all()).filter((entry) => entry.patient === patient)
-    return hers.sort((a, b) => a.terms.grounds.invitedMs - b.terms.grounds.invitedMs)
+    const herEntries = (await this.all()).filter((entry) => entry.patient === patient)
+    return herEntries.sort((a, b) => a.terms.grounds.invitedMs - b.terms.grounds.invitedMs)
   }
 
   /** Appends an entry, and resolves once the network has it. It is safe to repeat. */
@@ -88,26 +89,27 @@ export class AppointmentLog {
     const { patient, terms } = entry
     const store = await this.store()
     await store.exclusive('next number', async () => {
-      if ((await this.ofPatient(patient)).some((each) => each.terms.account === terms.account))
-        return
+      const earlierEntries = await this.ofPatient(patient)
+      if (earlierEntries.some((each) => each.terms.account === terms.account)) return
       const key = await this.#sealingKey(patient)
       if (key === undefined) throw notFound('this institution has no such patient')
       let number = this.#entries.size
-      while (await this.#isTaken(number)) number++
-      const marked: Marked = { patient, sealed: seal(key, fromHex(patient), entry) }
-      await marks.add(markName(number), marked)
-      await this.#put(number, entry)
+      while (await this.#isNumberTaken(number)) number++
+      const sealedEntry: SealedEntry = { patient, sealed: seal(key, fromHex(patient), entry) }
+      await marks.add(markName(number), sealedEntry)
+      await this.#storeEntry(number, entry)
     })
     await marks.confirm()
   }
 
-  async #isTaken(number: number): Promise<boolean> {
+  async #isNumberTaken(number: number): Promise<boolean> {
     return (
       this.#entries.has(String(number)) || this.#context.service(NetworkMarks).has(markName(number))
     )
   }
 
-  async #put(number: number, entry: LoggedAppointment): Promise<void> {
+  /** Stores an entry, and also the representative's name among those of the patient's helpers. */
+  async #storeEntry(number: number, entry: LoggedAppointment): Promise<void> {
     await this.#context.service(HelperNames).set(entry.patient, entry.terms.account, entry.name)
     const store = await this.store()
     await store.put(String(number), entry)
@@ -116,7 +118,9 @@ export class AppointmentLog {
 
   /** Derives the key for a patient's entries in marks. Returns undefined once she is erased. */
   async #sealingKey(patient: string): Promise<Uint8Array | undefined> {
-    const tagKey = await this.#context.institution.door.tagKey(fromHex(patient))
-    return tagKey && hmacSha256(this.#context.secret('appointments in marks'), tagKey)
+    const { door: custodian } = this.#context.institution
+    const tagKey = await custodian.tagKey(fromHex(patient))
+    if (tagKey === undefined) return undefined
+    return hmacSha256(this.#context.secret('appointments in marks'), tagKey)
   }
 }

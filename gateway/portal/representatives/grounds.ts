@@ -107,16 +107,17 @@ export async function checkCandidate(
   const { client } = context.institution
   const { grounds } = candidate
   const subject = fromHex(patient)
-  if (mayBeSamePerson({ names: [grounds.invitedBy.name], birthDates: [] }, candidate))
+  const inviter = { names: [grounds.invitedBy.name], birthDates: [] }
+  if (mayBeSamePerson(inviter, candidate))
     throw badRequest('you cannot invite yourself, so ask a colleague')
   await requireUnrefused(context, subject, fromHex(grounds.invitedBy.account))
-  const refused = await findRefusedPeople(context, patient)
-  if (refused.some((person) => mayBeSamePerson(person, candidate)))
+  const refusedPeople = await findRefusedPeople(context, patient)
+  if (refusedPeople.some((person) => mayBeSamePerson(person, candidate)))
     throw ruleBroken('NOMINEE_INVALID')
   const { barsOfficers, officersBarredUntilMs } = await getFamily(client, { subject })
   // A patient may bar officers in favour of her own contacts. That bar lapses if she refuses too
   // many of those contacts, which the ledger decides later.
-  const isLeftToContacts = barsOfficers && refused.length === 0
+  const isLeftToContacts = barsOfficers && refusedPeople.length === 0
   if (isLeftToContacts || client.nowMs() < officersBarredUntilMs)
     throw ruleBroken('OFFICERS_BARRED')
   const { lowerAtMs, endMs } = await findAgeLimits(context, patient, candidate)

@@ -35,7 +35,8 @@ async function nameOnFile(
   patient: string,
   typed: NamedPerson,
 ): Promise<NamedPerson> {
-  const { names, birthDates } = await readShownIdentity(institution.door, fromHex(patient))
+  const { door: custodian } = institution
+  const { names, birthDates } = await readShownIdentity(custodian, fromHex(patient))
   return { name: names[0] ?? typed.name, birthDate: birthDates[0] ?? typed.birthDate }
 }
 
@@ -47,13 +48,13 @@ export async function requestAppointment(
   context: GatewayContext,
   patient: string,
   keys: PublicKeys,
-  { name, ...asked }: NamedPerson & Omit<AppointmentTerms, 'account'>,
+  { name, ...requestedTerms }: NamedPerson & Omit<AppointmentTerms, 'account'>,
 ): Promise<Uint8Array> {
   const account = await enrolActing(context.institution, keys)
   const terms: AppointmentTerms = {
-    ...asked,
+    ...requestedTerms,
     account: toHex(account),
-    patient: await nameOnFile(context, patient, asked.patient),
+    patient: await nameOnFile(context, patient, requestedTerms.patient),
   }
   await context
     .service(Approvals)
@@ -69,7 +70,8 @@ export async function resumeRequests(context: GatewayContext): Promise<void> {
   const storedKeys = new Set(stored.map(({ keys }) => keys.signKey))
   for (const entry of await context.service(AppointmentLog).all()) {
     const { patient, keys, terms } = entry
-    if (storedKeys.has(keys.signKey) || terms.grounds.invitedMs + OPEN_MS_MAX < Date.now()) continue
+    const isTooOldToBeOpen = terms.grounds.invitedMs + OPEN_MS_MAX < Date.now()
+    if (storedKeys.has(keys.signKey) || isTooOldToBeOpen) continue
     const { petitions } = await getFamily(institution.client, { subject: fromHex(patient), signal })
     const isOpen = petitions.some(
       ({ open, appointment }) =>
@@ -89,13 +91,15 @@ export async function findRepresentatives(
 ): Promise<Uint8Array[]> {
   const { accounts } = await mergedAccounts(context.institution.client, fromHex(patient))
   const log = context.service(AppointmentLog)
-  const logged = await Promise.all(accounts.map((account) => log.ofPatient(toHex(account))))
-  const present = await readLedger(context, ({ reader }) =>
+  const loggedAppointments = await Promise.all(
+    accounts.map((account) => log.ofPatient(toHex(account))),
+  )
+  const currentRepresentatives = await readLedger(context, ({ reader }) =>
     accounts.flatMap((account) => familyOf(reader, account).representatives),
   )
   return [
-    ...logged.flat().map(({ terms }) => fromHex(terms.account)),
-    ...present.map(({ account }) => account),
+    ...loggedAppointments.flat().map(({ terms }) => fromHex(terms.account)),
+    ...currentRepresentatives.map(({ account }) => account),
   ]
 }
 
@@ -124,7 +128,8 @@ export async function requireTakeoverApproval(
   const terms: TakeoverTerms = { birthDate, invitedBy: invited.invitedBy }
   const id = await approvals.add({ kind: 'takeover', patient, name, keys: hexKeys(keys), terms })
   const [request] = await approvals.where((each) => each.id === id)
-  const progress = request && (await approvals.progress(request))
+  // The request is not listed if the patient has been erased.
+  const progress = request === undefined ? undefined : await approvals.progress(request)
   if (progress?.state === 'completed') return
   if (progress !== undefined && isOpenRequest(progress))
     throw new Refusal(

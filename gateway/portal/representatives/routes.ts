@@ -34,9 +34,9 @@ import { hasRole, type Signer } from '../../core/signatures.ts'
 const PAUSE_MS = 10_000
 
 const aboutPatient = Type.Object({ patient: hex32 }, CLOSED)
-const checking = Type.Object({ id: hex32, ...groundsFields }, CLOSED)
-const attesting = Type.Object({ patient: hex32, attested: Type.Boolean() }, CLOSED)
-const ending = Type.Object(
+const checkParams = Type.Object({ id: hex32, ...groundsFields }, CLOSED)
+const attestParams = Type.Object({ patient: hex32, attested: Type.Boolean() }, CLOSED)
+const endParams = Type.Object(
   { patient: hex32, account: hex32, voidsConsents: Type.Boolean() },
   CLOSED,
 )
@@ -58,8 +58,8 @@ async function listRepresentatives(context: GatewayContext, signer: Signer, pati
   const items = await listForPatient(context, patient, { isForStaff: isRecordsOffice })
   if (seesAll) return { items }
   // A contact learns only whom he can veto.
-  const asked = items.filter(({ state }) => state === 'asked')
-  return { items: asked.map((each) => ({ ...each, grounds: undefined })) }
+  const awaitingApproval = items.filter(({ state }) => state === 'asked')
+  return { items: awaitingApproval.map((each) => ({ ...each, grounds: undefined })) }
 }
 
 async function requireOwnPatient({ institution }: GatewayContext, patient: string): Promise<void> {
@@ -83,18 +83,18 @@ export function serveRepresentatives(api: PortalApi, context: GatewayContext): v
   api.signed('representative_refused', aboutPatient, async ({ patient }, signer) => {
     await requireSteward(context, signer)
     // Officers may learn whom the patient has refused only while they have a request to judge.
-    const open = await context
+    const openRequests = await context
       .service(Approvals)
       .where(
         (request) =>
           request.kind === 'representative' && request.patient === patient && !request.ended,
       )
-    if (open.length === 0) return { names: [] }
+    if (openRequests.length === 0) return { names: [] }
     await requireUnrefused(context, fromHex(patient), signer.account)
     // An inviter can invent a request, so his own counts only once it has a petition on the ledger,
     // which the patient can see.
     const hasRequestToJudge = await readLedger(context, (sources) =>
-      open.some((request) => {
+      openRequests.some((request) => {
         if (request.hadPetition) return true
         const inviter = appointmentTerms(request).grounds?.invitedBy.account
         return inviter !== undefined && !mayBeOnePerson(sources, signer.account, fromHex(inviter))
@@ -109,7 +109,7 @@ export function serveRepresentatives(api: PortalApi, context: GatewayContext): v
   }))
 
   // Records the grounds (relationship, proof and level) of a request that has none yet.
-  api.signed('representative_check', checking, async ({ id, ...typed }, signer) => {
+  api.signed('representative_check', checkParams, async ({ id, ...typed }, signer) => {
     await requireOfficerOrClerk(context, signer)
     requirePerson(signer)
     addToLog(signer, { request: id })
@@ -124,7 +124,7 @@ export function serveRepresentatives(api: PortalApi, context: GatewayContext): v
     return {}
   })
 
-  api.signed('representative_attest', attesting, async ({ patient, attested }, signer) => {
+  api.signed('representative_attest', attestParams, async ({ patient, attested }, signer) => {
     await requireSteward(context, signer)
     await requireOwnPatient(context, patient)
     await requireUnrefused(context, fromHex(patient), signer.account)
@@ -132,15 +132,19 @@ export function serveRepresentatives(api: PortalApi, context: GatewayContext): v
     return {}
   })
 
-  api.signed('representative_end', ending, async ({ patient, account, voidsConsents }, signer) => {
-    await requireOfficerOrClerk(context, signer)
-    await requireOwnPatient(context, patient)
-    const parties = { subject: fromHex(patient), representative: fromHex(account) }
-    await endAppointment(context.institution.client, {
-      ...parties,
-      endedBy: signer.account,
-      voidsConsents,
-    }).catch(explainCall)
-    return {}
-  })
+  api.signed(
+    'representative_end',
+    endParams,
+    async ({ patient, account, voidsConsents }, signer) => {
+      await requireOfficerOrClerk(context, signer)
+      await requireOwnPatient(context, patient)
+      const parties = { subject: fromHex(patient), representative: fromHex(account) }
+      await endAppointment(context.institution.client, {
+        ...parties,
+        endedBy: signer.account,
+        voidsConsents,
+      }).catch(explainCall)
+      return {}
+    },
+  )
 }

@@ -22,11 +22,14 @@ export async function listForPatient(
   { isForStaff = false } = {},
 ): Promise<ListedRepresentative[]> {
   if ((await closedAmong(context, [patient])).size > 0) return []
-  const logged = await context.service(AppointmentLog).ofPatient(patient)
+  const loggedAppointments = await context.service(AppointmentLog).ofPatient(patient)
   const names = await context.service(HelperNames).of(patient)
   const family = await getFamily(context.institution.client, { subject: fromHex(patient) })
-  const identify = (account: string): Omit<ListedRepresentative, 'state' | 'level'> => {
-    const entry = logged.find(({ terms }) => terms.account === account)
+  /**
+   * The fields that all states share. The log's name comes first, and only staff see a birth date.
+   */
+  const describePerson = (account: string): Omit<ListedRepresentative, 'state' | 'level'> => {
+    const entry = loggedAppointments.find(({ terms }) => terms.account === account)
     return {
       account,
       name: entry?.name ?? names[account],
@@ -41,21 +44,21 @@ export async function listForPatient(
     if (!open || appointment === null) continue
     const { representative, level } = appointment
     items.push({
-      ...identify(toHex(representative)),
+      ...describePerson(toHex(representative)),
       state: 'asked',
       level,
       readyMs: readyMs ?? undefined,
     })
   }
   for (const { account, level, byStaff } of family.representatives)
-    items.push({ ...identify(toHex(account)), state: 'acting', level, byStaff })
-  for (const { terms } of logged) {
+    items.push({ ...describePerson(toHex(account)), state: 'acting', level, byStaff })
+  for (const { terms } of loggedAppointments) {
     const { account } = terms
     if (items.some((each) => each.account === account)) continue
     const former = await readAppointment(context, patient, account)
     if (former === undefined) continue
     items.push({
-      ...identify(account),
+      ...describePerson(account),
       state: 'ended',
       level: former.level,
       byStaff: former.byStaff,
@@ -72,8 +75,10 @@ export async function describeOwn(
   const entry = (await context.service(AppointmentLog).all()).find(
     ({ terms }) => terms.account === account,
   )
-  const appointed = entry && (await describeAppointed(context, entry))
-  if (appointed !== undefined) return appointed
+  if (entry !== undefined) {
+    const appointed = await describeAppointed(context, entry)
+    if (appointed !== undefined) return appointed
+  }
   const approvals = context.service(Approvals)
   const [request] = await approvals.where(
     (each) => each.kind === 'representative' && appointmentTerms(each).account === account,
@@ -98,18 +103,29 @@ async function describeAppointed(
   context: GatewayContext,
   { patient, terms }: LoggedAppointment,
 ): Promise<OwnAppointment | undefined> {
-  const found = await readAppointment(context, patient, terms.account)
-  if (found === undefined || (await closedAmong(context, [patient])).size > 0) return undefined
+  const appointmentRow = await readAppointment(context, patient, terms.account)
+  if (appointmentRow === undefined || (await closedAmong(context, [patient])).size > 0)
+    return undefined
   const patientName = terms.patient.name
-  if (found.isActing) {
-    const isLowered = found.byStaff && found.level !== terms.grounds.level
+  if (appointmentRow.isActing) {
+    const isLowered = appointmentRow.byStaff && appointmentRow.level !== terms.grounds.level
     if (!isLowered) return { patientName, state: 'completed' }
-    return { patientName, state: 'completed', isLowered: true, changedMs: Number(found.sinceMs) }
+    return {
+      patientName,
+      state: 'completed',
+      isLowered: true,
+      changedMs: Number(appointmentRow.sinceMs),
+    }
   }
   // It has ended: by a handover of the account, by the patient's age, or for another reason.
-  const change = await readLedger(context, ({ reader }) => reader.get(keyChanges, fromHex(patient)))
-  if (change?.cause === 'handover' && change.representatives.map(toHex).includes(terms.account))
-    return { patientName, state: 'takenOver', changedMs: Number(change.timeMs) }
+  const keyChange = await readLedger(context, ({ reader }) =>
+    reader.get(keyChanges, fromHex(patient)),
+  )
+  if (
+    keyChange?.cause === 'handover' &&
+    keyChange.representatives.map(toHex).includes(terms.account)
+  )
+    return { patientName, state: 'takenOver', changedMs: Number(keyChange.timeMs) }
   const { endMs } = await findAgeLimits(context, patient, terms)
   return Date.now() >= endMs
     ? { patientName, state: 'grownUp', changedMs: endMs }

@@ -19,7 +19,7 @@ const FILE_BYTES_MAX = 1024 * 1024
  * One request in a stored list. It loses its `request` once that is delivered or declined, and then
  * only counts towards the sender's daily limit, or keeps a declined sender from asking again.
  */
-interface Item {
+interface RequestEntry {
   readonly asker: string
   readonly timeMs: number
   readonly untilMs: number
@@ -35,9 +35,9 @@ export class AccessRequestStore {
     this.#context = context
   }
 
-  /** Counts and queues a request without looking at whom it is for. */
+  /** Counts and queues a request of the clinician `asker`, without looking at whom it is for. */
   accept(asker: string, request: SignedAccessRequest): Promise<void> {
-    return this.#change('sent', asker, (items, nowMs) => {
+    return this.#changeList('sent', asker, (items, nowMs) => {
       // The limit counts today's requests, and older ones that are still queued.
       const counted = items.filter((each) => each.request || dayOf(each.timeMs) === dayOf(nowMs))
       if (counted.length >= LIMITS.perClinicianMax) {
@@ -52,13 +52,14 @@ export class AccessRequestStore {
   /** Empties a clinician's queue. While the custodian is down it throws, and the queue stays. */
   deliver(asker: string): Promise<void> {
     return this.#context.locks.run(`access requests of ${asker}`, async () => {
-      for (const item of await this.#read('sent', asker)) {
+      for (const item of await this.#readUnexpired('sent', asker)) {
         const { request, timeMs } = item
         if (request === undefined) continue
         const patient = await this.#findPatient(request.terms.identifier)
         if (patient !== undefined) await this.#deliverTo(patient, item, request.id)
+        // What stays in the queue only counts towards the limit, until the end of its day.
         const counted = { asker, timeMs, untilMs: (dayOf(timeMs) + 1) * DAY_MS }
-        await this.#change('sent', asker, (items) =>
+        await this.#changeList('sent', asker, (items) =>
           items.map((each) => (each.request?.id === request.id ? counted : each)),
         )
       }
@@ -66,7 +67,7 @@ export class AccessRequestStore {
   }
 
   async list(patient: string): Promise<SignedAccessRequest[]> {
-    return (await this.#read('open', patient)).flatMap(({ request }) => request ?? [])
+    return (await this.#readUnexpired('open', patient)).flatMap(({ request }) => request ?? [])
   }
 
   /**
@@ -74,7 +75,7 @@ export class AccessRequestStore {
    * time.
    */
   close(patient: string, { id, declined }: { id: string; declined: boolean }): Promise<void> {
-    return this.#change('open', patient, (items, nowMs) =>
+    return this.#changeList('open', patient, (items, nowMs) =>
       items.flatMap((item) => {
         if (item.request?.id !== id) return [item]
         const untilMs = nowMs + LIMITS.quietDays * DAY_MS
@@ -91,11 +92,11 @@ export class AccessRequestStore {
   }
 
   /** Gives the patient a request, and tells her of it unless it is dropped. */
-  async #deliverTo(patient: string, item: Item, id: string): Promise<void> {
-    await this.#change('open', patient, (own) => withRequest(own, item))
+  async #deliverTo(patient: string, item: RequestEntry, id: string): Promise<void> {
+    await this.#changeList('open', patient, (own) => withRequest(own, item))
     const isOpen = (await this.list(patient)).some((request) => request.id === id)
     if (isOpen)
-      await this.#context.service(Mail).tell({ subject: patient, kind: 'accessAsked', id })
+      await this.#context.service(Mail).queueEvent({ subject: patient, kind: 'accessAsked', id })
   }
 
   /** Finds the account with this identifier. Returns undefined unless there is exactly one. */
@@ -131,7 +132,7 @@ export class AccessRequestStore {
   }
 
   /** Opens the clinicians' queues (`sent`), or the patients' lists (`open`). */
-  store(name: 'sent' | 'open'): Promise<Store<Item[]>> {
+  store(name: 'sent' | 'open'): Promise<Store<RequestEntry[]>> {
     return this.#context.store(`access-requests-${name}`, {
       bytesMax: FILE_BYTES_MAX,
       // A request holds the patient's identifier. The clinician can ask again after an undo.
@@ -145,20 +146,20 @@ export class AccessRequestStore {
     })
   }
 
-  async #read(name: 'sent' | 'open', key: string): Promise<Item[]> {
+  async #readUnexpired(name: 'sent' | 'open', key: string): Promise<RequestEntry[]> {
     const store = await this.store(name)
     const items = (await store.get(key)) ?? []
     return items.filter(({ untilMs }) => untilMs > this.#nowMs())
   }
 
-  async #change(
+  async #changeList(
     name: 'sent' | 'open',
     key: string,
-    change: (items: Item[], nowMs: number) => Item[],
+    change: (items: RequestEntry[], nowMs: number) => RequestEntry[],
   ): Promise<void> {
     const store = await this.store(name)
     await store.exclusive(key, async () => {
-      const items = change(await this.#read(name, key), this.#nowMs())
+      const items = change(await this.#readUnexpired(name, key), this.#nowMs())
       await (items.length === 0 ? store.delete(key) : store.put(key, items))
     })
   }
@@ -168,7 +169,7 @@ export class AccessRequestStore {
  * Adds a request to a patient's list, in place of the same clinician's open one. It is dropped if
  * she has lately declined that clinician, or if her list is full.
  */
-function withRequest(items: Item[], item: Item): Item[] {
+function withRequest(items: RequestEntry[], item: RequestEntry): RequestEntry[] {
   const others = items.filter(({ asker }) => asker !== item.asker)
   const wasDeclined = items.some(({ asker, request }) => asker === item.asker && !request)
   const isFull = others.filter(({ request }) => request).length >= LIMITS.openPerPatientMax

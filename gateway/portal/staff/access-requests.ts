@@ -87,11 +87,12 @@ async function purposesToAskFor(
 async function findPatient(
   context: GatewayContext,
   signer: Signer,
-  named: string | undefined,
+  namedPatient: string | undefined,
 ): Promise<string> {
   const { kind, isOwn, account } = signer
-  if (named !== undefined && named !== toHex(account)) {
-    if ((await findRelationToPatient(context, signer, named)) === 'representative') return named
+  if (namedPatient !== undefined && namedPatient !== toHex(account)) {
+    if ((await findRelationToPatient(context, signer, namedPatient)) === 'representative')
+      return namedPatient
     throw forbidden("only a representative whom no refusal names may see a patient's requests")
   }
   if (kind !== 'patient' || !isOwn)

@@ -14,14 +14,14 @@ const KEYS_MAX = 16
 const RSA_BITS_MIN = 2048
 const CURVES = ['P-256', 'P-384', 'Ed25519']
 
-const configured = clientsSchema.items.properties
+const configuredFields = clientsSchema.items.properties
 const address = Type.String({ maxLength: 1000 })
 
 export const settingsSchema = Type.Object(
   {
-    id: configured.id,
-    name: configured.name,
-    role: configured.role,
+    id: configuredFields.id,
+    name: configuredFields.name,
+    role: configuredFields.role,
     scopes: Type.String({ maxLength: 8000 }),
     keys: Type.Optional(
       Type.Union([address, Type.Object({ keys: Type.Array(Type.Object({})) }, CLOSED)]),
@@ -33,6 +33,7 @@ export const settingsSchema = Type.Object(
   CLOSED,
 )
 
+/** Whether a JWK is a valid signing key: RSA of enough bits, or on one of the accepted curves. */
 function canVerify(key: webcrypto.JsonWebKey): boolean {
   if ((key.use ?? 'sig') !== 'sig') return false
   try {
@@ -46,6 +47,7 @@ function canVerify(key: webcrypto.JsonWebKey): boolean {
   }
 }
 
+/** Throws unless `source` is a public https URL, or a JWK Set of distinct public signing keys. */
 function checkKeys(source: NonNullable<FhirClientSettings['keys']>): void {
   if (typeof source === 'string') {
     const url = plainUrl(source)
@@ -56,15 +58,16 @@ function checkKeys(source: NonNullable<FhirClientSettings['keys']>): void {
   if (keys.some(isPrivateJwk)) throw badRequest('keys must not hold a private key')
   if (keys.length > KEYS_MAX) throw badRequest(`keys may hold at most ${KEYS_MAX} keys`)
   // A published set may also hold keys for encryption, which no assertion selects.
-  const signing = keys.filter((key: webcrypto.JsonWebKey) => key.use !== 'enc')
-  if (signing.length === 0 || !signing.every(canVerify))
+  const signingKeys = keys.filter((key: webcrypto.JsonWebKey) => key.use !== 'enc')
+  if (signingKeys.length === 0 || !signingKeys.every(canVerify))
     throw badRequest(
       `keys must be signing keys: RSA of ${RSA_BITS_MIN} bits or more, ${CURVES.join(', ')}`,
     )
-  const names = signing.map(({ kty, kid }: { kty?: unknown; kid?: unknown }) =>
+  const typesAndKids = signingKeys.map(({ kty, kid }: { kty?: unknown; kid?: unknown }) =>
     JSON.stringify([kty, kid]),
   )
-  if (new Set(names).size < names.length) throw badRequest('keys must each have their own kid')
+  if (new Set(typesAndKids).size < typesAndKids.length)
+    throw badRequest('keys must each have their own kid')
 }
 
 const isShortTrimmedLine = (text: string): boolean =>

@@ -35,7 +35,7 @@ import { checkSettings, settingsSchema } from './client-settings.ts'
 
 const LIMITS = { present: 512, ever: 4096, history: 50, bytes: 32 * 1024 } as const
 
-const saving = Type.Object(
+const saveParams = Type.Object(
   {
     settings: settingsSchema,
     revision: Type.Integer({ minimum: 0 }),
@@ -43,8 +43,8 @@ const saving = Type.Object(
   },
   CLOSED,
 )
-type Saving = Static<typeof saving>
-const removal = Type.Object({ id: settingsSchema.properties.id }, CLOSED)
+type SaveParams = Static<typeof saveParams>
+const removeParams = Type.Object({ id: settingsSchema.properties.id }, CLOSED)
 
 const conflict = (message: string): Refusal => new Refusal(409, 'GATEWAY_CLIENT_CONFLICT', message)
 
@@ -72,8 +72,10 @@ export function serveClients(api: PortalApi, context: GatewayContext): void {
 
   define('client_list', nothing, async () => {
     const configured = context.config.clients.map((client): FhirClient => {
-      const shown = Object.entries(client).filter(([field]) => field in settingsSchema.properties)
-      const settings = Object.fromEntries(shown) as typeof client
+      const publicFields = Object.entries(client).filter(
+        ([field]) => field in settingsSchema.properties,
+      )
+      const settings = Object.fromEntries(publicFields) as typeof client
       if (settings.secretDigest !== undefined) settings.secretDigest = ''
       return { settings, state: 'configured', revision: 0, history: [] }
     })
@@ -82,18 +84,23 @@ export function serveClients(api: PortalApi, context: GatewayContext): void {
       clients.push(await withAccount(entry))
     return { clients: clients.sort((a, b) => a.settings.id.localeCompare(b.settings.id)) }
   })
-  define('client_save', saving, (params, signer) =>
+  define('client_save', saveParams, (params, signer) =>
     change(params.settings.id, signer, () => save(context, params, signer)),
   )
-  define('client_remove', removal, ({ id }, signer) =>
+  define('client_remove', removeParams, ({ id }, signer) =>
     change(id, signer, () => remove(context, id, signer)),
   )
 }
 
 /** Adds or changes a client. Saving the same settings again changes nothing. */
-async function save(context: GatewayContext, params: Saving, signer: Signer): Promise<FhirClient> {
+async function save(
+  context: GatewayContext,
+  params: SaveParams,
+  signer: Signer,
+): Promise<FhirClient> {
   const clients = context.service(Clients)
-  await context.service(GatewayMark).require(true)
+  const isAboutRegisteredClient = true
+  await context.service(GatewayMark).require(isAboutRegisteredClient)
   const settings = withoutDefaults(params.settings)
   const { id, readBack } = settings
   const before = clients.registrations.get(id)
@@ -102,16 +109,16 @@ async function save(context: GatewayContext, params: Saving, signer: Signer): Pr
     (field) => !isDeepStrictEqual(settings[field], before?.settings[field]),
   )
   if (fields.length > 0) {
-    if (params.revision !== (before?.revision ?? 0))
-      throw conflict(
-        `the client ${id} ${params.revision === 0 ? 'exists already' : 'has changed meanwhile'}`,
-      )
+    requireCurrentRevision(params, before)
     addToLog(signer, { client: id, fields: fields.join() })
-    const step = nextRevision(before, signer, { action: before ? 'changed' : 'added', fields })
+    const revisionAndHistory = nextRevision(before, signer, {
+      action: before ? 'changed' : 'added',
+      fields,
+    })
     const newKeys = context.service(NewKeys)
     // Note the former keys first, since just after an upgrade they may not be known yet.
     await newKeys.tryToReport(id)
-    await clients.put({ settings, state: 'registered', ...step })
+    await clients.put({ settings, state: 'registered', ...revisionAndHistory })
     await context.service(GatewayMark).clientsChanged()
     await newKeys.tryToReport(id)
   }
@@ -124,12 +131,22 @@ async function save(context: GatewayContext, params: Saving, signer: Signer): Pr
   return clients.registrations.get(id)!
 }
 
+/** Throws unless the caller has seen the latest revision, which is 0 before the client exists. */
+function requireCurrentRevision(
+  { settings, revision }: SaveParams,
+  before: FhirClient | undefined,
+): void {
+  if (revision === (before?.revision ?? 0)) return
+  const problem = revision === 0 ? 'exists already' : 'has changed meanwhile'
+  throw conflict(`the client ${settings.id} ${problem}`)
+}
+
 /** Throws unless the settings are valid, and the signer may put them in force. */
 async function requireAllowedChange(
   context: GatewayContext,
   before: FhirClient | undefined,
   settings: FhirClientSettings,
-  params: Saving,
+  params: SaveParams,
   signer: Signer,
 ): Promise<void> {
   const { id, name, readBack, endpoints = [] } = settings
@@ -139,11 +156,11 @@ async function requireAllowedChange(
   if (context.config.clients.some((each) => each.name.toLowerCase() === name.toLowerCase()))
     throw conflict('a client of the configuration file has this name')
   const isRegistered = before?.state === 'registered'
-  if (!isRegistered) await requireUnused(context, id)
+  if (!isRegistered) await requireUnusedId(context, id)
   // Tokens and subscriptions from before the signature would get read-back, so it cannot change.
   if (isRegistered && readBack !== before.settings.readBack)
     throw badRequest('readBack cannot be changed; add a client with another id')
-  if (readBack) await requireApproval(context, params)
+  if (readBack) await requireGovernanceApproval(context, params)
   // Notifications go into the institution's own network, so their addresses are the operator's.
   const addsEndpoint = endpoints.some((url) => !before?.settings.endpoints?.includes(url))
   if (addsEndpoint && signer.kind !== 'institution')
@@ -157,8 +174,12 @@ async function remove(context: GatewayContext, id: string, signer: Signer): Prom
   if (entry === undefined) throw notFound(`there is no client ${id}`)
   const { name, readBack } = entry.settings
   if (entry.state !== 'removed') {
-    const step = nextRevision(entry, signer, { action: 'removed', fields: [] })
-    entry = { settings: { id, name, scopes: '', readBack }, state: 'removed', ...step }
+    const revisionAndHistory = nextRevision(entry, signer, { action: 'removed', fields: [] })
+    entry = {
+      settings: { id, name, scopes: '', readBack },
+      state: 'removed',
+      ...revisionAndHistory,
+    }
   }
   await clients.put(entry)
   await context.service(GatewayMark).clientsChanged()
@@ -184,16 +205,16 @@ async function endReadBack(context: GatewayContext, account: Uint8Array): Promis
  * Throws if any client ever had this id, or if there are too many clients. The custodian also knows
  * the ids of older releases, and those that a restored backup lacks.
  */
-async function requireUnused(context: GatewayContext, id: string): Promise<void> {
+async function requireUnusedId(context: GatewayContext, id: string): Promise<void> {
   const clients = context.service(Clients)
-  if (
+  const wasUsed =
     clients.registrations.has(id) ||
     (await clients.wasConfigured(id)) ||
     (await findClientAccount(context, id)) !== undefined ||
     (await wasEnrolled(context, profileIdOf(id))) ||
     // The account that patients' consents to an application name.
     (await wasEnrolled(context, `application ${id}`))
-  )
+  if (wasUsed)
     throw conflict(`the id ${id} was another client's, and is never used again; choose another`)
   if (context.institution.senders.some(({ client, registration }) => registration && client === id))
     throw conflict(`\`senders\` lets the id ${id} merge patients; name it there after adding it`)
@@ -203,7 +224,10 @@ async function requireUnused(context: GatewayContext, id: string): Promise<void>
     )
 }
 
-async function requireApproval({ institution }: GatewayContext, params: Saving): Promise<void> {
+async function requireGovernanceApproval(
+  { institution }: GatewayContext,
+  params: SaveParams,
+): Promise<void> {
   const { client, member } = institution
   if (params.approval !== undefined) {
     const key = (await provenMembers(client, [member], {})).get(member)?.governanceKey
@@ -214,10 +238,10 @@ async function requireApproval({ institution }: GatewayContext, params: Saving):
 }
 
 /** Drops the fields that have their defaults, so that equal settings compare as equal. */
-function withoutDefaults(settings: Saving['settings']): FhirClientSettings {
+function withoutDefaults(settings: SaveParams['settings']): FhirClientSettings {
   const isDefault = (value: unknown): boolean => value === false || isDeepStrictEqual(value, [])
-  const kept = Object.entries(settings).filter(([, value]) => !isDefault(value))
-  return Object.fromEntries(kept) as typeof settings
+  const statedFields = Object.entries(settings).filter(([, value]) => !isDefault(value))
+  return Object.fromEntries(statedFields) as typeof settings
 }
 
 function nextRevision(
@@ -234,5 +258,6 @@ function nextRevision(
 async function findClientAccount(context: GatewayContext, id: string): Promise<string | undefined> {
   const callers = await callersOf(context)
   const enrolled = await callers.get(profileIdOf(id))
-  return enrolled?.account || undefined
+  // The account is empty until the first enrolment has finished.
+  return enrolled?.account === '' ? undefined : enrolled?.account
 }

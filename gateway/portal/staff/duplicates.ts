@@ -19,7 +19,7 @@ import type { GatewayContext } from '../../core/context.ts'
 import { closedAmong } from '../../core/contract-calls.ts'
 import { comparePair } from '../../core/merges.ts'
 
-const PAGE = 25
+const PAGE_SIZE = 25
 /** The most pairs that one page examines. Merged pairs stay alike, so many may be skipped. */
 const CHECKED_MAX = 250
 
@@ -28,16 +28,17 @@ export async function listDuplicates(
   context: GatewayContext,
   skip: number,
 ): Promise<DuplicatePage> {
-  const pairs = await context.institution.door.duplicates()
+  const { door: custodian } = context.institution
+  const pairs = await custodian.duplicates()
   const found = await Promise.all(
-    pairs.slice(skip, skip + PAGE).map((pair) => describe(context, pair)),
+    pairs.slice(skip, skip + PAGE_SIZE).map((pair) => describePair(context, pair)),
   )
   // A chart whose erasure waits shows no identifiers, so a pair without them is left out.
   const items = found.filter(
     ({ state, from, into }) =>
       state !== 'merged' && from.identifiers.length > 0 && into.identifiers.length > 0,
   )
-  return { items, next: skip + PAGE < pairs.length ? skip + PAGE : null }
+  return { items, next: skip + PAGE_SIZE < pairs.length ? skip + PAGE_SIZE : null }
 }
 
 /** Lists a page of the pairs that only look alike, without those that were ever merged. */
@@ -49,15 +50,19 @@ export async function suggestDuplicates(
   const { pairs, next } = await custodian.likelyDuplicates({ year })
   const items: DuplicatePatients[] = []
   let at = skip
-  while (items.length < PAGE && at < Math.min(pairs.length, skip + CHECKED_MAX)) {
+  while (items.length < PAGE_SIZE && at < Math.min(pairs.length, skip + CHECKED_MAX)) {
     const pair = pairs[at]!
     at += 1
     const history = await listMergeHistory(client, pair[0]!)
-    if (history.some(({ from, into }) => [from, into].includes(toHex(pair[1]!)))) continue
-    if ((await closedAmong(context, pair.map(toHex))).size > 0) continue
-    const described = await describe(context, pair)
+    const wereEverMerged = history.some(({ from, into }) => [from, into].includes(toHex(pair[1]!)))
+    if (wereEverMerged) continue
+    const hasClosedChart = (await closedAmong(context, pair.map(toHex))).size > 0
+    if (hasClosedChart) continue
+    const described = await describePair(context, pair)
     if (described.state === 'separate') items.push({ ...described, isClear: false })
   }
+  // The next page continues within this year, or else begins the next year that the custodian
+  // names.
   if (at < pairs.length) return { items, next: { year, skip: at } }
   return { items, next: next === null ? null : { year: next, skip: 0 } }
 }
@@ -66,7 +71,10 @@ export async function suggestDuplicates(
  * Compares two accounts, for a merge of the newer into the older. The pair `isClear` if all details
  * agree and nobody has decided about it before.
  */
-async function describe(context: GatewayContext, pair: Uint8Array[]): Promise<DuplicatePatients> {
+async function describePair(
+  context: GatewayContext,
+  pair: Uint8Array[],
+): Promise<DuplicatePatients> {
   const { client, door: custodian } = context.institution
   const rows = await provenAccounts(client, pair, {})
   const createdHeight = (account: Uint8Array): number =>

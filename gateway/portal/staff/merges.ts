@@ -14,12 +14,12 @@ import { methodsFor, RECORDS_OFFICE } from '../../core/staff-methods.ts'
 import { listDuplicates, suggestDuplicates } from './duplicates.ts'
 
 const patient = Type.String({ minLength: 1, maxLength: 200 })
-const named = Type.Object({ from: patient, into: patient }, CLOSED)
-const page = Type.Object({ skip: Type.Integer({ minimum: 0 }) }, CLOSED)
+const compareParams = Type.Object({ from: patient, into: patient }, CLOSED)
+const pageParams = Type.Object({ skip: Type.Integer({ minimum: 0 }) }, CLOSED)
 const year = Type.Integer({ minimum: 0, maximum: 9999 })
-const place = Type.Object({ ...page.properties, year }, CLOSED)
+const suggestionParams = Type.Object({ ...pageParams.properties, year }, CLOSED)
 const accounts = Type.Object({ from: hex32, into: hex32 }, CLOSED)
-const decision = Type.Object(
+const decisionParams = Type.Object(
   { id: Type.String({ pattern: '^[0-9a-f]{12}$' }), isSamePerson: Type.Boolean() },
   CLOSED,
 )
@@ -27,6 +27,7 @@ const decision = Type.Object(
 export function serveMerges(api: PortalApi, context: GatewayContext): void {
   const define = methodsFor(RECORDS_OFFICE, api)
   const { institution } = context
+  const { door: custodian } = institution
 
   async function requireOneAccount(text: string): Promise<string> {
     const found = await findPatientAccount(institution, text.toWellFormed())
@@ -34,13 +35,13 @@ export function serveMerges(api: PortalApi, context: GatewayContext): void {
     return found.patient
   }
   async function withContact(details: PatientDetails): Promise<PatientDetails> {
-    const contact = await institution.door.contactDetails(fromHex(details.account))
+    const contact = await custodian.contactDetails(fromHex(details.account))
     return { ...details, ...(contact && { contact }) }
   }
-  define('comparePatients', named, async (asked, { account }) => {
+  define('comparePatients', compareParams, async (params, { account }) => {
     const [from, into] = await Promise.all([
-      requireOneAccount(asked.from),
-      requireOneAccount(asked.into),
+      requireOneAccount(params.from),
+      requireOneAccount(params.into),
     ])
     if (from === into) throw badRequest('both name the same account')
     const pair = await comparePair(context, { from, into })
@@ -50,19 +51,21 @@ export function serveMerges(api: PortalApi, context: GatewayContext): void {
 
   for (const action of ['merge', 'unmerge'] as const) {
     define(`${action}Patients`, accounts, async (pair, { account }) => {
-      const wanted = { members: [institution.member], accounts: [account] }
-      const [directory] = await getDirectories(institution.client, wanted)
+      const directoryQuery = { members: [institution.member], accounts: [account] }
+      const [directory] = await getDirectories(institution.client, directoryQuery)
       const name = directory?.staff.find((each) => equalBytes(each.account, account))?.name
       const by = { account: toHex(account), name: name ?? `account ${toHex(account).slice(0, 8)}` }
       return changeMerge(context, { ...pair, action, by })
     })
   }
-  define('listDuplicatePatients', page, ({ skip }) => listDuplicates(context, skip))
-  define('suggestDuplicatePatients', place, (asked) => suggestDuplicates(context, asked))
+  define('listDuplicatePatients', pageParams, ({ skip }) => listDuplicates(context, skip))
+  define('suggestDuplicatePatients', suggestionParams, (params) =>
+    suggestDuplicates(context, params),
+  )
   define('listPatientMerges', nothing, async () => ({ items: await listMerges(context) }))
 
   define('listErasureReviews', nothing, async () => {
-    const all = await institution.door.erasureReviews({})
+    const all = await custodian.erasureReviews({})
     const pending = all.filter(({ status }) => status === 'pending')
     const items = pending.map(({ id, about, identity, openedMs }) => {
       const { names, birthDates, identifiers, deceased } = identity
@@ -71,10 +74,10 @@ export function serveMerges(api: PortalApi, context: GatewayContext): void {
     })
     return { items }
   })
-  define('decideErasureReview', decision, async ({ id, isSamePerson }, { account }) => {
+  define('decideErasureReview', decisionParams, async ({ id, isSamePerson }, { account }) => {
     const status = isSamePerson ? 'approved' : 'rejected'
     const signed = signDecision(institution.client.signer().signer, { id: fromHex(id), status })
-    const decided = await institution.door.decideErasureReview(signed)
+    const decided = await custodian.decideErasureReview(signed)
     if (decided === null) throw notFound('there is no such review, or it is settled')
     context.logger.info({ by: toHex(account), review: id, status }, 'an erasure review was decided')
     return {}

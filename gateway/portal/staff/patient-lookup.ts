@@ -42,17 +42,18 @@ export async function matchingAccounts(
   const words = wordsOf(name)
   const born = day === undefined ? [] : [[{ from: day, to: day }]]
   // A stored birth date may be only a year or a month, so a prefix of the day is enough.
-  const exact = (await custodian.searchPatients(name)).filter(
-    ({ birthDate }) => day?.startsWith(birthDate) ?? true,
+  const exactMatches = (await custodian.searchPatients(name)).filter(
+    ({ birthDate }) => day === undefined || day.startsWith(birthDate),
   )
-  const named =
+  const nameMatches =
     words.length === 0
       ? []
       : await custodian.findByName({ names: [[{ words, isInside: false }]], born })
-  const all = [...exact.map(({ account }) => account), ...(named ?? [])]
+  const all = [...exactMatches.map(({ account }) => account), ...(nameMatches ?? [])]
   return [...new Map(all.map((account) => [toHex(account), { account }])).values()]
 }
 
+/** Describes an account and those merged with it as one person, under the surviving account. */
 async function describePerson(
   { client, door: custodian }: Institution,
   account: Uint8Array,

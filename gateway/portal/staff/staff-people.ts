@@ -18,9 +18,9 @@ import type { Signer } from '../../core/signatures.ts'
 import { methodsFor } from '../../core/staff-methods.ts'
 
 const approval = Type.Optional(hex(64))
-const one = Type.Object({ account: hex32 }, CLOSED)
-const linking = Type.Object({ account: hex32, other: hex32, approval }, CLOSED)
-const unlinking = Type.Object({ account: hex32, approval }, CLOSED)
+const oneAccountParams = Type.Object({ account: hex32 }, CLOSED)
+const linkParams = Type.Object({ account: hex32, other: hex32, approval }, CLOSED)
+const unlinkParams = Type.Object({ account: hex32, approval }, CLOSED)
 const CONTRACT_MESSAGES: Readonly<Record<string, string>> = { ...IDENTITY_CODES, ...LINK_CODES }
 
 /** Requires that `id` is a colleague's account and not the signer's. Returns all her accounts. */
@@ -54,7 +54,7 @@ export function serveStaffPeople(api: PortalApi, context: GatewayContext): void 
   const { client } = context.institution
   const define = methodsFor(['administrator'], api)
 
-  define('linkStaff', linking, async (params, signer) => {
+  define('linkStaff', linkParams, async (params, signer) => {
     const { account, other } = params
     addToLog(signer, { staff: account, other })
     await Promise.all([account, other].map((id) => requireColleague(context, signer, id)))
@@ -65,7 +65,7 @@ export function serveStaffPeople(api: PortalApi, context: GatewayContext): void 
     return {}
   })
 
-  define('unlinkStaff', unlinking, async (params, signer) => {
+  define('unlinkStaff', unlinkParams, async (params, signer) => {
     addToLog(signer, { staff: params.account })
     await requireColleague(context, signer, params.account)
     const args = { account: fromHex(params.account), approval: bytesOrNull(params.approval) }
@@ -75,7 +75,7 @@ export function serveStaffPeople(api: PortalApi, context: GatewayContext): void 
 
   // Records that a sign-in, the account that the gateway made for a token, is its holder's only
   // one.
-  define('markOnlyStaffAccount', one, async ({ account }, signer) => {
+  define('markOnlyStaffAccount', oneAccountParams, async ({ account }, signer) => {
     addToLog(signer, { staff: account })
     const person = await requireColleague(context, signer, account)
     if (person.length > 1 || person[0]!.signIn === 'none')
@@ -84,7 +84,7 @@ export function serveStaffPeople(api: PortalApi, context: GatewayContext): void 
     return {}
   })
 
-  define('recordStaffDeparture', one, async ({ account }, signer) => {
+  define('recordStaffDeparture', oneAccountParams, async ({ account }, signer) => {
     addToLog(signer, { staff: account })
     await requireColleague(context, signer, account)
     const { accounts } = await recordDeparture(client, { account: fromHex(account) })

@@ -34,17 +34,18 @@ export class StaffRenewals {
    */
   renewByMs(account: string, certified: Certifications): number | undefined {
     const nowMs = this.#context.institution.client.nowMs()
-    const ends = STAFF_ATTRIBUTES.flatMap((name) => {
+    const endTimesMs = STAFF_ATTRIBUTES.flatMap((name) => {
       const certification = certified[name]
       if (certification === undefined) return []
       const { value: word, untilMs } = certification
       if (untilMs <= nowMs || untilMs > nowMs + WARNING_MS) return []
+      // The gateway never certifies a specialty, so that is always an administrator's.
       if (name === 'specialty') return [untilMs]
       const key = this.#context.secret(`certifications ${account}`)
       const isGatewaysOwn = isMarked(key, name, { value: attributeValues(name)![word]!, untilMs })
       return isGatewaysOwn ? [] : [untilMs]
     })
-    return ends.length === 0 ? undefined : Math.min(...ends)
+    return endTimesMs.length === 0 ? undefined : Math.min(...endTimesMs)
   }
 
   watch(metrics: MetricsRegister): void {
@@ -52,11 +53,11 @@ export class StaffRenewals {
       'stele_gateway_staff_renewals_due',
       'Staff accounts whose role, specialty or licence ends within 30 days',
     )
-    let nextMs = 0
+    let nextScanMs = 0
     this.#context.every('checking staff certifications', RETRY_MS, async () => {
-      if (performance.now() < nextMs) return
+      if (performance.now() < nextScanMs) return
       this.due = await this.#scan()
-      nextMs = performance.now() + SCAN_PAUSE_MS
+      nextScanMs = performance.now() + SCAN_PAUSE_MS
       gauge.set(this.due.size)
       if (this.due.size === 0) return
       const fields = { event: 'staff-expiry', accounts: this.due.size }
@@ -74,8 +75,10 @@ export class StaffRenewals {
     const { directory } = await fetchDirectory(client, { member, operatorKey }, { signal })
     const ids = (directory?.staff ?? []).flatMap(({ account, left }) => (left ? [] : [account]))
     const certifiedOf = await readCertified(institution, ids, { signal })
-    const ending = ids.filter((id) => this.renewByMs(toHex(id), certifiedOf(id)) !== undefined)
-    const accounts = await provenAccounts(client, ending, { signal })
+    const expiringAccounts = ids.filter(
+      (id) => this.renewByMs(toHex(id), certifiedOf(id)) !== undefined,
+    )
+    const accounts = await provenAccounts(client, expiringAccounts, { signal })
     return new Set([...accounts].flatMap(([id, { suspended }]) => (suspended ? [] : [id])))
   }
 }
@@ -94,8 +97,13 @@ export async function readCertified(
         const bytes = valueAt(attributeKey(account, name, member))
         if (bytes === undefined) return []
         const { value: number, until } = decode(roleRow, bytes)
-        const word = Object.entries(attributeValues(name)!).find(([, each]) => each === number)?.[0]
-        return [[name, { value: word ?? String(number), untilMs: Number(until) }]]
+        return [[name, { value: nameOfValue(name, number), untilMs: Number(until) }]]
       }),
     )
+}
+
+/** Names an attribute's value on the ledger. One that this release does not know stays a number. */
+function nameOfValue(attribute: StaffAttribute, value: number): string {
+  const named = Object.entries(attributeValues(attribute)!).find(([, each]) => each === value)
+  return named === undefined ? String(value) : named[0]
 }

@@ -25,12 +25,12 @@ import { readCertified, StaffRenewals } from './staff-renewals.ts'
 const CERTIFIED_MS_MAX = 3650 * DAY_MS
 const MATCHES_MAX = 100
 
-const listing = Type.Object(
+const listParams = Type.Object(
   { search: Type.Optional(Type.String({ maxLength: 200 })), account: Type.Optional(hex32) },
   CLOSED,
 )
 
-const change = Type.Object(
+const certifyParams = Type.Object(
   {
     account: hex32,
     attribute: Type.Enum([...STAFF_ATTRIBUTES]),
@@ -61,26 +61,28 @@ async function readLenders(
 /** Lists the matching staff, and the other accounts of the same people. */
 async function listStaff(
   context: GatewayContext,
-  { search, account: only }: Static<typeof listing>,
+  { search, account: onlyAccount }: Static<typeof listParams>,
 ): Promise<{ staff: StaffMember[]; total: number }> {
   const { client, member } = context.institution
   const renewals = context.service(StaffRenewals)
   const { operatorKey } = (await provenMembers(client, [member], {})).get(member)!
   const { directory } = await fetchDirectory(client, { member, operatorKey }, {})
-  const wanted = search?.trim().toLowerCase() ?? ''
+  const searchText = search?.trim().toLowerCase() ?? ''
   const matches = (directory?.staff ?? [])
-    .filter(({ name }) => name.toLowerCase().includes(wanted))
-    .filter(({ account }) => only === undefined || toHex(account) === only)
+    .filter(({ name }) => name.toLowerCase().includes(searchText))
+    .filter(({ account }) => onlyAccount === undefined || toHex(account) === onlyAccount)
     .sort((a, b) => a.name.localeCompare(b.name))
   // An empty search puts those first whose certifications need a renewal.
-  const urgency = (account: Uint8Array): number => (renewals.due.has(toHex(account)) ? 1 : 0)
-  if (search === '') matches.sort((a, b) => urgency(b.account) - urgency(a.account))
+  const renewalUrgency = (account: Uint8Array): number => (renewals.due.has(toHex(account)) ? 1 : 0)
+  if (search === '') matches.sort((a, b) => renewalUrgency(b.account) - renewalUrgency(a.account))
   // A search is cut short, because each entry costs five state proofs.
   const entries = search === undefined ? matches : matches.slice(0, MATCHES_MAX)
-  const shown = entries.map(({ account }) => account)
-  const accountsOf = await provenPeople(client, shown)
+  const shownAccounts = entries.map(({ account }) => account)
+  const accountsOf = await provenPeople(client, shownAccounts)
   const entryById = new Map(directory?.staff.map((entry) => [toHex(entry.account), entry]))
-  const shownAndLinked = new Set([...shown, ...withLinked(accountsOf, shown)].map(toHex))
+  const shownAndLinked = new Set(
+    [...shownAccounts, ...withLinked(accountsOf, shownAccounts)].map(toHex),
+  )
   const ids = [...shownAndLinked].filter((id) => entryById.has(id))
   const certifiedOf = await readCertified(context.institution, ids.map(fromHex))
   const lenders = await readLenders(
@@ -89,11 +91,11 @@ async function listStaff(
   )
   const staff = ids.flatMap((id): StaffMember[] => {
     const { account, name, left } = entryById.get(id)!
-    const person = accountsOf(account)
-    const own = person.find((each) => equalBytes(each.account, account))
-    if (own === undefined || !isStaffOf(member, own)) return []
-    const linked = person.map((each) => each.account)
-    const { kind, suspended, signIn } = own
+    const personAccounts = accountsOf(account)
+    const ownRow = personAccounts.find((each) => equalBytes(each.account, account))
+    if (ownRow === undefined || !isStaffOf(member, ownRow)) return []
+    const linked = personAccounts.map((each) => each.account)
+    const { kind, suspended, signIn } = ownRow
     const accounts = linked.map(toHex)
     const usesConsentsOf = lenders.get(id) ?? []
     const links = { signIn, accounts, usesConsentsOf }
@@ -102,20 +104,22 @@ async function listStaff(
     const entry = { account: id, name, kind, left, suspended, ...links, ...certified }
     return [renewByMs === undefined ? entry : { ...entry, renewByMs }]
   })
-  return { staff, total: matches.length + ids.length - shown.length }
+  // The total counts all matches, and the linked accounts that were listed beside the shown ones.
+  return { staff, total: matches.length + ids.length - shownAccounts.length }
 }
 
 export function serveStaff(api: PortalApi, context: GatewayContext): void {
   const { client } = context.institution
   const define = methodsFor(['administrator'], api)
 
-  define('listStaff', listing, (params) => listStaff(context, params))
+  define('listStaff', listParams, (params) => listStaff(context, params))
 
-  define('certifyStaff', change, async ({ account: id, attribute, certified }, signer) => {
+  define('certifyStaff', certifyParams, async ({ account: id, attribute, certified }, signer) => {
     addToLog(signer, { staff: id, attribute, isWithdrawn: certified === null })
-    const person = await requireColleague(context, signer, id)
+    const personAccounts = await requireColleague(context, signer, id)
     // A licence is the person's, whereas each account has a role of its own.
-    const ids = attribute === 'licence' ? person.map(({ account }) => account) : [fromHex(id)]
+    const ids =
+      attribute === 'licence' ? personAccounts.map(({ account }) => account) : [fromHex(id)]
     if (certified === null) {
       const certifiedOf = await readCertified(context.institution, ids)
       const certifiedIds = ids.filter((account) => attribute in certifiedOf(account))
@@ -124,9 +128,9 @@ export function serveStaff(api: PortalApi, context: GatewayContext): void {
       )
       return {}
     }
-    const words = Object.keys(attributeValues(attribute)!)
-    if (!words.includes(certified.value))
-      throw badRequest(`the ${attribute} must be one of ${words.join(', ')}`)
+    const allowedValues = Object.keys(attributeValues(attribute)!)
+    if (!allowedValues.includes(certified.value))
+      throw badRequest(`the ${attribute} must be one of ${allowedValues.join(', ')}`)
     const leftMs = certified.untilMs - client.nowMs()
     if (leftMs <= 0 || leftMs > CERTIFIED_MS_MAX)
       throw badRequest('the end date must be in the next ten years')

@@ -58,7 +58,7 @@ interface SignedBallot {
   readonly signature: Uint8Array
 }
 
-const refuse = (message: string): Refusal => new Refusal(409, 'GATEWAY_VOTE_REFUSED', message)
+const voteRefused = (message: string): Refusal => new Refusal(409, 'GATEWAY_VOTE_REFUSED', message)
 
 export function serveVotes(api: PortalApi, context: GatewayContext): void {
   methodsFor(['administrator'], api)('castBallot', ballotParams, async (params) => {
@@ -66,7 +66,7 @@ export function serveVotes(api: PortalApi, context: GatewayContext): void {
     return {}
   })
   methodsFor(['administrator'], api)('reviewProposal', reviewParams, ({ proposal }) =>
-    review(context.institution, proposal),
+    reviewProposal(context.institution, proposal),
   )
   methodsFor(['administrator'], api)('reviewPolicyUpgrade', noParams, async () =>
     describeUpgrade(await findPolicyUpgrade(context.institution.client)),
@@ -87,15 +87,15 @@ async function proposeUpgrade({ client, member }: Institution): Promise<PolicyUp
   if (upgrade === undefined || upgrade.proposal !== undefined) return describeUpgrade(upgrade)
   const proposals = await listPolicyProposals(client)
   if (proposals.some((each) => each.member === member && each.state === 'open'))
-    throw refuse('this institution has another open proposal of a policy')
+    throw voteRefused('this institution has another open proposal of a policy')
   const { source, replaces, gains } = upgrade
-  await requireValid(source)
+  await requireValidPolicy(source)
   const untilMs = client.nowMs() + PROPOSAL_MS
   const { id } = await proposePolicy(client, { source, replaces, untilMs })
   return { gains, proposal: toHex(id) }
 }
 
-const changeIn = ({ change }: RpcProposal): MembershipChange =>
+const decodeChange = ({ change }: RpcProposal): MembershipChange =>
   fromJson(membershipChange, change as never)
 
 /**
@@ -106,11 +106,11 @@ async function yesBallotText(
   { member, door: custodian }: Institution,
   proposal: RpcProposal,
 ): Promise<Uint8Array | null> {
-  const { kind, value } = changeIn(proposal)
+  const { kind, value } = decodeChange(proposal)
   if (kind !== 'remove' || proposal.terms?.successor !== member) return null
   return custodian.successionKey({ departed: value.member }).catch((error: unknown) => {
     if (errorCode(error) !== 'CUSTODIAN_UNREACHABLE') throw error
-    throw refuse("the successor's vote needs its custodian, which does not answer")
+    throw voteRefused("the successor's vote needs its custodian, which does not answer")
   })
 }
 
@@ -120,7 +120,7 @@ async function shareEffects(
   proposal: RpcProposal,
   membership: RpcMembership,
 ): Promise<ShareEffects> {
-  const change = changeIn(proposal)
+  const change = decodeChange(proposal)
   if (affectedNode(change, membership) === undefined) return NO_EFFECTS
   return checkShares(client, {
     membership,
@@ -130,13 +130,13 @@ async function shareEffects(
 }
 
 /** Tells what a proposal would lose or risk, and which text a yes ballot must carry. */
-async function review(institution: Institution, id: string): Promise<ProposalReview> {
+async function reviewProposal(institution: Institution, id: string): Promise<ProposalReview> {
   const membership = await institution.client.call('cluster_membership', {})
-  const found = membership.proposals.find(({ proposal }) => proposal === id)
+  const target = membership.proposals.find(({ proposal }) => proposal === id)
   // A proposal of a policy is not listed here, and touches no key shares.
-  if (found === undefined) return { losses: [], warnings: [], ballotText: null }
-  const { losses, risks, notes } = await shareEffects(institution.client, found, membership)
-  const text = await yesBallotText(institution, found)
+  if (target === undefined) return { losses: [], warnings: [], ballotText: null }
+  const { losses, risks, notes } = await shareEffects(institution.client, target, membership)
+  const text = await yesBallotText(institution, target)
   return {
     losses: lossTexts(losses),
     warnings: [...risks, ...notes],
@@ -153,33 +153,33 @@ export async function castSignedBallot(
   const { vote, reason } = params
   const signature = fromHex(params.signature)
   const membership = await client.call('cluster_membership', {})
-  const found = membership.proposals.find(({ proposal }) => proposal === params.proposal)
-  const text = found && vote === 'yes' ? await yesBallotText(institution, found) : null
+  const target = membership.proposals.find(({ proposal }) => proposal === params.proposal)
+  const text = target && vote === 'yes' ? await yesBallotText(institution, target) : null
   const ballot = { proposal: fromHex(params.proposal), vote, reason, text }
   const key = membership.members.find((each) => each.member === member)?.governanceKey
   if (key === undefined || !verify(fromHex(key), ballotBytes(client.chain.id, ballot), signature))
-    throw refuse("this is not this institution's governance key")
+    throw voteRefused("this is not this institution's governance key")
   if (params.kind === 'policy') await voteOnPolicy(institution, { ballot, signature })
   else await voteOnChange(institution, { ballot, signature }, membership)
 }
 
 /** Whether the institution has already cast this vote. Throws if it has cast the opposite one. */
-function isRepeatedVote(earlier: string | undefined, { vote }: BallotContent): boolean {
-  if (earlier === undefined) return false
-  if (earlier === vote) return true
-  throw refuse('this institution has already voted, and a vote cannot be changed')
+function isRepeatedVote(earlierVote: string | undefined, { vote }: BallotContent): boolean {
+  if (earlierVote === undefined) return false
+  if (earlierVote === vote) return true
+  throw voteRefused('this institution has already voted, and a vote cannot be changed')
 }
 
 async function voteOnPolicy({ client, member }: Institution, signed: SignedBallot): Promise<void> {
   const { ballot } = signed
-  const found = (await listPolicyProposals(client)).find(
+  const target = (await listPolicyProposals(client)).find(
     ({ id }) => toHex(id) === toHex(ballot.proposal),
   )
-  const earlier = (['yes', 'no'] as const).find((vote) => found?.[vote].includes(member))
-  if (isRepeatedVote(earlier, ballot)) return
-  if (found?.state !== 'open') throw refuse('the proposal is not open')
-  if (ballot.vote === 'yes') await requireValid(found.source)
-  const args = { proposer: found.member, ...signed }
+  const earlierVote = (['yes', 'no'] as const).find((vote) => target?.[vote].includes(member))
+  if (isRepeatedVote(earlierVote, ballot)) return
+  if (target?.state !== 'open') throw voteRefused('the proposal is not open')
+  if (ballot.vote === 'yes') await requireValidPolicy(target.source)
+  const args = { proposer: target.member, ...signed }
   await sendAndWait(client, { contract: 'policy', call: 'vote', args })
 }
 
@@ -187,13 +187,13 @@ async function voteOnPolicy({ client, member }: Institution, signed: SignedBallo
  * Refuses a policy with errors. The proposer may have used the SDK, which does not check against
  * the schema.
  */
-async function requireValid(source: string): Promise<void> {
+async function requireValidPolicy(source: string): Promise<void> {
   const { checkPolicy } = await import('../../../cedar/check.ts')
   try {
     checkPolicy(source)
   } catch (error) {
     if (errorCode(error) !== 'POLICY_INVALID') throw error
-    throw refuse('the policy has errors, which `stele policy check` lists')
+    throw voteRefused('the policy has errors, which `stele policy check` lists')
   }
 }
 
@@ -203,40 +203,42 @@ async function voteOnChange(
   membership: RpcMembership,
 ): Promise<void> {
   const { ballot } = signed
-  const found = membership.proposals.find(({ proposal }) => proposal === toHex(ballot.proposal))
-  if (isRepeatedVote(found?.ballots.find((each) => each.member === member)?.vote, ballot)) return
-  if (found?.state !== 'open') throw refuse('the proposal is not open')
-  if (ballot.vote === 'yes') await requireSafe(client, found, membership)
+  const target = membership.proposals.find(({ proposal }) => proposal === toHex(ballot.proposal))
+  const earlierVote = target?.ballots.find((each) => each.member === member)?.vote
+  if (isRepeatedVote(earlierVote, ballot)) return
+  if (target?.state !== 'open') throw voteRefused('the proposal is not open')
+  if (ballot.vote === 'yes') await requireSafeChange(client, target, membership)
   await sendAndWait(client, { contract: 'membership', call: 'vote', args: signed })
 }
 
 /** Refuses a change that nodes cannot run, that fails its preflight, or that would lose records. */
-async function requireSafe(
+async function requireSafeChange(
   client: Client,
   proposal: RpcProposal,
   membership: RpcMembership,
 ): Promise<void> {
-  const change = changeIn(proposal)
+  const change = decodeChange(proposal)
   if (change.kind === 'activate') {
     // Only the node's software knows whether such a version can run without its protocol.
     if (change.value.contract !== PROTOCOL_CONTRACT)
-      throw refuse('vote for a single contract version with `stele member vote`')
+      throw voteRefused('vote for a single contract version with `stele member vote`')
     const { contracts } = await client.call('node_info', {})
-    const newest = contracts.find(({ name }) => name === PROTOCOL_CONTRACT)?.version ?? 1
-    if (newest < change.value.version)
-      throw refuse("this institution's node lacks that protocol; update its software first")
+    // A node that does not list the protocol contract knows only protocol 1.
+    const newestProtocol = contracts.find(({ name }) => name === PROTOCOL_CONTRACT)?.version ?? 1
+    if (newestProtocol < change.value.version)
+      throw voteRefused("this institution's node lacks that protocol; update its software first")
   }
   const status = await client.call('cluster_status', {})
   if (change.kind === 'activate' && change.value.height === AFTER_DECIDING_VOTE) {
     const unready = findUnreadyNodes(status, change.value.version)
-    if (unready !== undefined) throw refuse(unready.message)
+    if (unready !== undefined) throw voteRefused(unready.message)
   }
   const { safe, reasons } = preflight(change, { ...membership, open: null }, status, proposal.terms)
-  if (!safe) throw refuse(`the change is not safe now: ${reasons.join('; ')}`)
+  if (!safe) throw voteRefused(`the change is not safe now: ${reasons.join('; ')}`)
   const { losses } = await shareEffects(client, proposal, membership)
   if (losses.length === 0) return
-  const accept = `stele member vote ${proposal.proposal} --accept-loss ${losingMembers(losses).join(' ')}`
-  throw refuse(
-    `${lossTexts(losses).join('; ')}. To give these records up for good, vote with \`${accept}\``,
+  const acceptLossCommand = `stele member vote ${proposal.proposal} --accept-loss ${losingMembers(losses).join(' ')}`
+  throw voteRefused(
+    `${lossTexts(losses).join('; ')}. To give these records up for good, vote with \`${acceptLossCommand}\``,
   )
 }
