@@ -42,8 +42,13 @@ const boundsOf = (json: Json, side: string): string[] =>
     .map((each) => textAt(each, `timing.repeat.boundsPeriod.${side}`))
     .sort((a, b) => compare(instantOf(a), instantOf(b)))
 
-export const startOf = (json: Json): string =>
-  textAt(json, 'effectivePeriod.start', 'effectiveDateTime') || (boundsOf(json, 'start')[0] ?? '')
+/** A medicine's stated start, or else its earliest dosage's, which is '' if any dosage has none. */
+export function startOf(json: Json): string {
+  const statedStart = textAt(json, 'effectivePeriod.start', 'effectiveDateTime')
+  if (statedStart !== '') return statedStart
+  const [earliestStart = ''] = boundsOf(json, 'start')
+  return earliestStart
+}
 
 export const expiryOf = (json: Json): string => textAt(json, 'dispenseRequest.validityPeriod.end')
 
@@ -102,9 +107,10 @@ export function countFills(json: Json): number {
     PRESCRIPTION_TYPE.test(textAt(each, 'url')),
   )
   const kinds = [json['courseOfTherapyType'], ...valuesAt(types, 'valueCodeableConcept')]
-  const said = kinds.flatMap((each) => [...codesOf(each), conceptWords(each)]).join()
-  if (/continuous|seasonal|repeat/i.test(said)) return NaN
-  return 1 + (Number(valuesAt(json, 'dispenseRequest.numberOfRepeatsAllowed')[0]) || 0)
+  const therapyWords = kinds.flatMap((each) => [...codesOf(each), conceptWords(each)]).join()
+  if (/continuous|seasonal|repeat/i.test(therapyWords)) return NaN
+  const refills = Number(valuesAt(json, 'dispenseRequest.numberOfRepeatsAllowed')[0])
+  return Number.isNaN(refills) ? 1 : 1 + refills
 }
 
 /**
@@ -112,13 +118,15 @@ export function countFills(json: Json): number {
  * expiry of the prescription, or the end of the course with its refills, counts a year later.
  */
 function medicineEnd(json: Json, nowMs: number): string | undefined {
-  const last = lastDayOf(json)
-  if (last) return hasPassed(last, nowMs) ? last : undefined
+  const lastDay = lastDayOf(json)
+  if (lastDay) return hasPassed(lastDay, nowMs) ? lastDay : undefined
   if (hasPassed(expiryOf(json), nowMs - SUPPLY_MS)) return expiryOf(json)
   const days = courseDays(json) * countFills(json)
-  const end = instantOf(startOf(json) || textOf(json['authoredOn'])) + days * DAY_MS
-  const isOver = days > 0 && end > 0 && end + SUPPLY_MS < nowMs
-  return isOver ? new Date(end).toISOString().slice(0, 10) : undefined
+  const firstDay = startOf(json) || textOf(json['authoredOn'])
+  const endMs = instantOf(firstDay) + days * DAY_MS
+  const isEndKnown = days > 0 && endMs > 0
+  const isOver = isEndKnown && endMs + SUPPLY_MS < nowMs
+  return isOver ? new Date(endMs).toISOString().slice(0, 10) : undefined
 }
 
 /**

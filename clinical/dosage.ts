@@ -18,7 +18,8 @@ const lowered = (name: string): string =>
   name.replaceAll(NEEDLESS_CAPITALS, (capitals) => capitals.toLowerCase())
 const timeUnit = (code: string): string => lookUp(words.units, code) ?? code.replace(/s$/, '')
 /** Puts a part into its phrase, or returns '' if the part is empty. */
-const ifPresent = (part: string, say: (part: string) => string): string => part && say(part)
+const ifPresent = (part: string, say: (part: string) => string): string =>
+  part === '' ? '' : say(part)
 
 /** Whether a text has a phrase in it as whole words, so that "2.5 mg" does not say "5 mg". */
 function containsPhrase(whole: string, phrase: string): boolean {
@@ -37,40 +38,43 @@ function codedScheduleWords(concept: unknown): string | undefined {
   const code = (codesOf(concept)[0] ?? written).toUpperCase()
   const hours = /^Q(\d+)H$/.exec(code)?.[1]
   if (hours) return words.every('1', hours, timeUnit('h'))
-  return (
-    lookUp(words.schedules, code) ?? (/\p{L}/u.test(written) ? words.written(written) : undefined)
-  )
+  const knownSchedule = lookUp(words.schedules, code)
+  if (knownSchedule !== undefined) return knownSchedule
+  const hasLetters = /\p{L}/u.test(written)
+  return hasLetters ? words.written(written) : undefined
 }
 
 /** Puts a FHIR Timing into words, such as "twice a day with meals for 5 days". */
 function timingWords(timing: Json): string {
   const repeat = objectOf(timing['repeat'])
   /** An element with its maximum, such as `frequency` and `frequencyMax`, as "1 to 2". */
-  const span = (key: string): string => {
+  const rangeAt = (key: string): string => {
     const low = numberWords(repeat[key])
     const high = numberWords(repeat[`${key}Max`])
-    return high && high !== low ? text.between(low || '1', high) : low
+    if (high === '' || high === low) return low
+    // A maximum without a minimum counts from one.
+    return text.between(low || '1', high)
   }
-  const list = (key: string): string =>
+  const listAt = (key: string): string =>
     distinct(textsAt(repeat, key).map((each) => lookUp(words.events, each) ?? each)).join(', ')
   const bounds = objectOf(repeat['boundsDuration'])
   const unit = textOf(repeat['periodUnit'])
   const length = (count: string, unitCode: string): string =>
     count === '' ? '' : words.some(count, timeUnit(unitCode))
-  const clockTimes = list('timeOfDay').replaceAll(SECONDS, '')
+  const clockTimes = listAt('timeOfDay').replaceAll(SECONDS, '')
   const schedule =
-    span('period') && unit
-      ? words.every(span('frequency'), span('period'), timeUnit(unit))
+    rangeAt('period') && unit
+      ? words.every(rangeAt('frequency'), rangeAt('period'), timeUnit(unit))
       : codedScheduleWords(timing['code'])
   return joined([
-    schedule ?? ifPresent(span('frequency'), words.times),
-    ifPresent(list('dayOfWeek'), words.on),
-    joined([length(span('offset'), 'min'), list('when')]),
+    schedule ?? ifPresent(rangeAt('frequency'), words.times),
+    ifPresent(listAt('dayOfWeek'), words.on),
+    joined([length(rangeAt('offset'), 'min'), listAt('when')]),
     ifPresent(clockTimes, words.at),
-    ifPresent(length(span('duration'), textOf(repeat['durationUnit'])), words.over),
+    ifPresent(length(rangeAt('duration'), textOf(repeat['durationUnit'])), words.over),
     ifPresent(length(numberWords(bounds['value']), textAt(bounds, 'code', 'unit')), words.lasting),
     ifPresent(rangeWords(repeat['boundsRange']), words.lasting),
-    ifPresent(span('count'), (n) => `(${words.count(n)})`),
+    ifPresent(rangeAt('count'), (n) => `(${words.count(n)})`),
   ])
 }
 
@@ -99,8 +103,8 @@ function stepWords(dosage: Json): string {
   const timing = dosage['timing'] ? timingWords(objectOf(dosage['timing'])) : ''
   const routeWords = lookUp(words.routes, codesOf(route)[0] ?? '') ?? lowered(conceptOrCode(route))
   const limits = ['Period', 'Administration'].map((per) => valueWords(dosage[`maxDosePer${per}`]))
-  const size = /^[\d.,]+$/.test(dose) ? words.bare(dose) : dose
-  const doseAndTiming = joined([size, ifPresent(rate, words.at), timing]).replace(/,$/, '')
+  const doseWords = /^[\d.,]+$/.test(dose) ? words.bare(dose) : dose
+  const doseAndTiming = joined([doseWords, ifPresent(rate, words.at), timing]).replace(/,$/, '')
   const isAsNeeded = Boolean(reason) || asNeededBoolean === true
   const parts = [
     doseAndTiming,

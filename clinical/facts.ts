@@ -75,7 +75,8 @@ export function ownTitle(json: Json): string {
   if (type === 'FamilyMemberHistory') return text.relative(conceptOrCode(json['relationship']))
   const key = TITLES.find((each) => each in json && conceptWords(json[each]))
   // The `type` of an allergy is only "allergy" or "intolerance".
-  if (key && !(key === 'type' && type === 'AllergyIntolerance')) return conceptWords(json[key])
+  const isAllergyType = key === 'type' && type === 'AllergyIntolerance'
+  if (key && !isAllergyType) return conceptWords(json[key])
   const names = [
     ingredientWords(json),
     textOf(json['name']),
@@ -97,7 +98,9 @@ export const describeReactions = (json: unknown): string[] =>
     const isDescribed = manifestations.length === 1 && /^[\p{L} ]+$/u.test(description)
     const signs = manifestations.map((one) => {
       const name = codeName(SNOMED, textAt(one, 'coding.code')) ?? ''
-      return conceptWords(one) || (isDescribed ? name : codeWords(one))
+      const ownWords = conceptWords(one)
+      if (ownWords !== '') return ownWords
+      return isDescribed ? name : codeWords(one)
     })
     const isRepeat = signs.some((sign) => folded(sign) === folded(description))
     return distinct([...signs, isRepeat ? '' : description])
@@ -155,10 +158,12 @@ export function read(entry: Entry, links: Links<Entry>, options: ReadOptions): R
   const cited = citedDrug(entry, links)
   const { drug, strength } = cited
   const concept = cited.concept ?? CONCEPTS.flatMap((path) => valuesAt(resource, path))[0]
+  // The title is the first that there is: its own name, its drug's, its code, or its type.
   const title = ownTitle(resource) || cited.name || codeWords(concept) || type
   const date = textAt(resource, ...DATES)
   const isResult = resourceType === 'Observation'
-  const flags = collectFlags(resource, isResult && links.isWithdrawn(entry), options)
+  const isWithdrawn = isResult && links.isWithdrawn(entry)
+  const flags = collectFlags(resource, isWithdrawn, options)
   if (isResult) flags.push(...focusFlags(entry, links))
   const kind = kindOf(resourceType, json)
   const value = describeValue(resource)

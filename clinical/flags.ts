@@ -39,7 +39,10 @@ export const statusWords = (code: string): string => lookUp(text.statuses, code)
 function statusFlags(value: unknown, isCourse: boolean): Flag[] {
   if (value === undefined) return []
   const codes = codesOf(value).map((code) => code.toLowerCase())
-  const code = codes.find((each) => NEGATING.test(each)) ?? codes[0] ?? conceptWords(value)
+  // A negating code wins over the first one, and a status without a code is read from its words.
+  const negatingCode = codes.find((each) => NEGATING.test(each))
+  const [firstCode = conceptWords(value)] = codes
+  const code = negatingCode ?? firstCode
   if (code === '' || USUAL.test(code)) return []
   if (code === 'completed' && !isCourse) return []
   // A code of another system, such as SNOMED, has its meaning in its display.
@@ -49,6 +52,7 @@ function statusFlags(value: unknown, isCourse: boolean): Flag[] {
   return [{ ...flag, tone: CALM.test(flag.code) ? 'info' : 'warning' }]
 }
 
+/** Puts an interpretation, such as H or N, into words. An unknown one stays as it was written. */
 export function interpretationWords(value: unknown): string {
   const [code = ''] = codesOf(value)
   // A sender's R may be "reactive", so only the harmless letter is spelled out.
@@ -79,12 +83,12 @@ function resultFlags(part: Json, componentName: string, convert: Convert | undef
       const isWorthShowing = componentName === '' && !repeatsValue
       return isWorthShowing ? [{ code: 'normal', words, tone: 'info' }] : []
     }
-    const shown = repeatsValue ? text.interpretations.A : words
-    return [warning('abnormal', joined([componentName, shown], ': '))]
+    const shownWords = repeatsValue ? text.interpretations.A : words
+    return [warning('abnormal', joined([componentName, shownWords], ': '))]
   })
 }
 
-/** German diagnoses carry their certainty in an extension of the code, where A means excluded. */
+/** Whether an extension rules a German diagnosis out. There, the certainty A means excluded. */
 const isExcluded = (extension: unknown): boolean =>
   textAt(extension, 'url').endsWith('diagnosesicherheit') &&
   textAt(extension, 'valueCoding.code') === 'A'
@@ -127,8 +131,10 @@ function courseFlags(json: Json, nowMs: number): Flag[] {
   const flags = STATUSES.flatMap((key) => statusFlags(json[key], isCourse))
   const end = endOf(json, nowMs)
   if (end !== undefined) {
-    const kept = flags.filter(({ code }) => !/^(?:active|unknown|on-hold|resolved)$/.test(code))
-    return [...kept, warning('ended', text.ended(dateWords(end)))]
+    const otherFlags = flags.filter(
+      ({ code }) => !/^(?:active|unknown|on-hold|resolved)$/.test(code),
+    )
+    return [...otherFlags, warning('ended', text.ended(dateWords(end)))]
   }
   if (isDrug) {
     const start = startOf(json)
@@ -173,10 +179,10 @@ export function collectFlags(
   for (const part of parts)
     flags.push(...resultFlags(part, part === json ? '' : conceptOrCode(part['code']), convert))
   if (flags.length < 2) return flags
-  const distinct = [...new Map(flags.map((flag) => [flag.words, flag])).values()]
-  if (!distinct.some(({ negates }) => negates)) return distinct
+  const uniqueFlags = [...new Map(flags.map((flag) => [flag.words, flag])).values()]
+  if (!uniqueFlags.some(({ negates }) => negates)) return uniqueFlags
   // "Active" beside "Ruled out" would read as a contradiction, so a negated record loses such flags.
-  return distinct.filter(
+  return uniqueFlags.filter(
     ({ code, tone }) => tone !== 'info' || /^(?:completed|resolved)$/.test(code),
   )
 }

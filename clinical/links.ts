@@ -32,9 +32,9 @@ function referenceKeys(reference: unknown): string[] {
   const { reference: written, identifier } = objectOf(reference)
   const url = textOf(written).replace(/\/_history\/[^/]*$/, '')
   const { system, value } = objectOf(identifier)
-  const searched = /\?identifier=([^&]+)$/.exec(url)?.[1]
-  const stated = textOf(value) === '' ? '' : `${textOf(system)}|${textOf(value)}`
-  return [url, searched ?? stated].filter(Boolean)
+  const searchedIdentifier = /\?identifier=([^&]+)$/.exec(url)?.[1]
+  const statedIdentifier = textOf(value) === '' ? '' : `${textOf(system)}|${textOf(value)}`
+  return [url, searchedIdentifier ?? statedIdentifier].filter(Boolean)
 }
 
 const withinAccount = ({ account, source }: Entry, names: readonly string[]): string[] =>
@@ -57,7 +57,10 @@ function targetKeys(entry: Entry): string[] {
 
 const issuedOf = (json: unknown): string => textAt(json, 'issued', 'meta.lastUpdated')
 
-/** A cancelled report withdraws the results issued up to then, and one entered in error all of them. */
+/**
+ * The time up to which a report withdraws its results, or undefined if it is valid. A cancelled one
+ * withdraws those issued up to then, and one entered in error all of them.
+ */
 function voidUntil(json: Json | undefined): number | undefined {
   const status = statusOf(json?.['status'])
   if (status === 'cancelled' && issuedOf(json)) return instantOf(issuedOf(json))
@@ -138,10 +141,10 @@ export class Links<T extends Entry> {
         hasVoidParent = true
         continue
       }
-      const above = parentsOf(parent.names)
-      const isValidAtTop = above.length === 0
+      const grandparents = parentsOf(parent.names)
+      const isValidAtTop = grandparents.length === 0
       if (isValidAtTop) return false
-      for (const each of above) toVisit.push(each)
+      for (const each of grandparents) toVisit.push(each)
     }
     return hasVoidParent
   }

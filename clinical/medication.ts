@@ -23,10 +23,10 @@ const NO_DRUG: CitedDrug = { drug: undefined, concept: undefined, name: '', stre
 function writtenName(concept: unknown, medication?: Json): string {
   const all = [...valuesAt(concept, 'coding'), ...valuesAt(medication, 'identifier')]
   const isWords = (code: string): boolean => /^\p{L}{2,} \p{L}/u.test(code)
-  const named = all.find(
+  const nameEntry = all.find(
     (each) => /name$/i.test(textAt(each, 'system')) || isWords(textAt(each, 'code')),
   )
-  return conceptWords(concept) || textAt(named, 'code', 'value').replaceAll(/\s+/g, ' ')
+  return conceptWords(concept) || textAt(nameEntry, 'code', 'value').replaceAll(/\s+/g, ' ')
 }
 
 /** Puts a strength into words. Epic writes a tablet's as "850 MG per 850 MG", which is said once. */
@@ -68,12 +68,14 @@ function nameOfCode(concept: unknown, find: (reference: unknown) => Json | undef
 
 /** Resolves the drug of a prescription, statement or dose, with its best available name. */
 export function citedDrug(entry: Entry, links: Links<Entry>): CitedDrug {
-  const { medicationReference: cited, medicationCodeableConcept: own } = entry.json ?? {}
-  if (cited === undefined && own === undefined) return NO_DRUG
+  const { medicationReference: cited, medicationCodeableConcept: inlineConcept } = entry.json ?? {}
+  if (cited === undefined && inlineConcept === undefined) return NO_DRUG
   const find = (reference: unknown): Json | undefined => links.target(entry, reference)
-  if (cited === undefined) return { ...NO_DRUG, name: writtenName(own) || nameOfCode(own, find) }
+  if (cited === undefined)
+    return { ...NO_DRUG, name: writtenName(inlineConcept) || nameOfCode(inlineConcept, find) }
   const drug = find(cited)
   const concept = drug?.['code']
+  // A Medication without a name is named by its ingredients, or else by the reference's display.
   const name = writtenName(concept, drug) || ingredientWords(drug, find) || textAt(cited, 'display')
   const lacksStrength = valuesAt(drug, 'ingredient.strength').length > 0 && !/\b\d/.test(name)
   return { drug, concept, name, strength: lacksStrength ? ingredientWords(drug, find) : '' }

@@ -35,6 +35,8 @@ const SUPPLY_DAYS = 28
 const LATE_START_MS = 30 * DAY_MS
 /** So long after its end, a course that the summary only marks no longer opens to break-glass. */
 const STALE_MS = { dose: 7 * DAY_MS, supply: 365 * DAY_MS }
+/** A course is not even marked until this long after its last day began. */
+const GRACE_MS = 2 * DAY_MS
 const COURSE_DAYS_MAX = 3660
 const UNIT_DAYS = { h: 1 / 24, d: 1, wk: 7, mo: 30 }
 const NUMBERS =
@@ -86,9 +88,11 @@ const FLUIDS =
 const allWords = (concepts: unknown[]): string =>
   concepts.flatMap((each) => [...codesOf(each), conceptWords(each)]).join(' ')
 
+/** Whether a visit is a stay in hospital: by its class, or as a hospitalization of a day or more. */
 function isStay(visit: Json): boolean {
   const lengthMs = instantOf(textAt(visit, 'period.end')) - instantOf(textAt(visit, 'period.start'))
-  return STAY.test(allWords([visit['class']])) || ('hospitalization' in visit && lengthMs >= DAY_MS)
+  if (STAY.test(allWords([visit['class']]))) return true
+  return 'hospitalization' in visit && lengthMs >= DAY_MS
 }
 
 /** The date on which a visit ended: '' if it is over without a date, undefined if it may go on. */
@@ -96,7 +100,8 @@ function visitEnd(visit: Json | undefined, nowMs: number): string | undefined {
   const end = textAt(visit, 'period.end')
   const status = statusOf(visit?.['status'])
   if (/^(?:finished|completed|discharged)$/.test(status)) return end
-  return /^(?:unknown)?$/.test(status) && hasPassed(end, nowMs) ? end : undefined
+  const isStatusUnknown = status === '' || status === 'unknown'
+  return isStatusUnknown && hasPassed(end, nowMs) ? end : undefined
 }
 
 type WardUse = 'yes' | 'maybe' | 'no'
@@ -122,7 +127,10 @@ export function wardUse(json: Json, name: string, visit: Json | undefined): Ward
 function wardUseOfOrder(json: Json, name: string, stay: Json | undefined): WardUse {
   const dosages = dosagesOf(json)
   const isByVein = BY_VEIN.test(`${name} ${allWords([...dosages, ...valuesAt(dosages, 'route')])}`)
-  if (!stay) return isByVein && 'encounter' in json ? 'maybe' : 'no'
+  if (!stay) {
+    const citesUnreadVisit = 'encounter' in json
+    return isByVein && citesUnreadVisit ? 'maybe' : 'no'
+  }
   const lastDay = textAt(stay, 'period.end').slice(0, 10)
   const expiry = expiryOf(json).slice(0, 10)
   if (expiry !== '' && expiry <= lastDay) return 'yes'
@@ -134,7 +142,9 @@ function wardUseOfOrder(json: Json, name: string, stay: Json | undefined): WardU
 /** Whether a dose belongs to a finished stay, and no longer matters to the next doctor. */
 export function isSpentDose({ json = {}, title, visit, ms }: Dose, nowMs: number): boolean {
   if (visitEnd(visit, nowMs) === undefined || wardUse(json, title, visit) !== 'yes') return false
-  return FLUIDS.test(title) || (nowMs - ms > DAY_MS && !LONG_ACTING.test(title))
+  if (FLUIDS.test(title)) return true
+  const isOlderThanDay = nowMs - ms > DAY_MS
+  return isOlderThanDay && !LONG_ACTING.test(title)
 }
 
 /** Reads the days of one step of an instruction, such as "twice daily for 5 days", or returns NaN. */
@@ -146,17 +156,17 @@ function writtenStepDays(step: string): number {
     const isSingleDose = ONE_DOSE.test(step) && !RECURS.test(step)
     return isSingleDose ? 1 : NaN
   }
-  const [whole, count = '', unit = ''] = length
+  const [lengthPhrase, count = '', unit = ''] = length
   // A further dose after the length is a step without an end.
-  if (/\d|daily|week/.test(step.slice(length.index + whole.length))) return NaN
+  if (/\d|daily|week/.test(step.slice(length.index + lengthPhrase.length))) return NaN
   const number = NUMBERS.includes(count) ? NUMBERS.indexOf(count) : Number(count)
   return number * (unit.startsWith('d') ? 1 : 7)
 }
 
 /** The days that an instruction gives, if each of its steps states one length. Otherwise NaN. */
 function writtenDays(instruction: string): number {
-  const plain = REWRITES.reduce((all, rule) => all.replace(...rule), instruction)
-  const steps = plain.split(/\b(?:then|luego|despu[eé]s)\b/)
+  const normalized = REWRITES.reduce((all, rule) => all.replace(...rule), instruction)
+  const steps = normalized.split(/\b(?:then|luego|despu[eé]s)\b/)
   return steps.reduce((sum, step) => sum + writtenStepDays(step), 0)
 }
 
@@ -186,7 +196,7 @@ function stepDays(dosage: Json): number {
   const longestWritten = Math.max(0, ...lengths.filter(Boolean))
   // "As a single dose" beside a schedule says how each dose is taken, and not for how long.
   if (periodDays && longestWritten === 1) return NaN
-  return longestWritten || NaN
+  return longestWritten > 0 ? longestWritten : NaN
 }
 
 /** The end of a course whose last day has passed. */
@@ -199,6 +209,15 @@ interface CourseEnd {
   readonly isStale: boolean
 }
 
+/** The date from which a course counts: its stated start, its last timed dose, or else its order. */
+function courseStart(json: Json): string {
+  const statedStart = startOf(json)
+  if (statedStart !== '') return statedStart
+  const lastTimedDose = textsAt(dosagesOf(json), 'timing.event').sort().at(-1)
+  if (lastTimedDose) return lastTimedDose
+  return textAt(json, 'dispenseRequest.validityPeriod.start', 'authoredOn', 'dateAsserted')
+}
+
 /** Works out when a course ended. Returns undefined if that is unknown, or under two days ago. */
 function courseEnd(json: Json, name: string, nowMs: number): CourseEnd | undefined {
   const fills = countFills(json)
@@ -207,21 +226,19 @@ function courseEnd(json: Json, name: string, nowMs: number): CourseEnd | undefin
   if (!hasLength) return undefined
   const isOneDayEachFill = days === fills
   if (isOneDayEachFill && (RESCUE.test(name) || LONG_ACTING.test(name))) return undefined
-  const start =
-    startOf(json) ||
-    textsAt(dosagesOf(json), 'timing.event').sort().at(-1) ||
-    textAt(json, 'dispenseRequest.validityPeriod.start', 'authoredOn', 'dateAsserted')
+  const start = courseStart(json)
   const statesDay = start.length >= 10
   const endMs = instantOf(start.slice(0, 10)) + (Math.ceil(days) - 1) * DAY_MS
   if (!statesDay || !Number.isFinite(endMs)) return undefined
-  if (endMs + 2 * DAY_MS > nowMs) return undefined
+  if (endMs + GRACE_MS > nowMs) return undefined
   // What a document's own table calls active is only marked.
   const isCalledActive = textsAt(dosagesOf(json), 'text').some((each) => /\bActive\b/.test(each))
   const isScheduled = days > 1 || RECURS.test(allWords(dosagesOf(json)).toLowerCase())
   const mayBeFirstSupply = isScheduled && LONG_TERM.test(name)
   const mayGoOn = isCalledActive || fills > 1 || mayBeFirstSupply
   const isOver = !mayGoOn && days < SUPPLY_DAYS && endMs + LATE_START_MS < nowMs
-  const isStale = !mayGoOn && endMs + STALE_MS[isScheduled ? 'supply' : 'dose'] < nowMs
+  const staleAfterMs = isScheduled ? STALE_MS.supply : STALE_MS.dose
+  const isStale = !mayGoOn && endMs + staleAfterMs < nowMs
   return { day: new Date(endMs).toISOString().slice(0, 10), isOver, isStale }
 }
 
@@ -243,6 +260,24 @@ function mayOutlastStay(
 export const isStaleCourse = (json: Json, name: string, nowMs: number): boolean =>
   !lastDayOf(json) && courseEnd(json, name, nowMs)?.isStale === true
 
+/** Whether neither a medicine's status nor its flags say that it is over. A dispense is never open. */
+function isOpenMedicine(json: Json, flags: readonly Flag[]): boolean {
+  if (json['resourceType'] === 'MedicationDispense') return false
+  if (flags.some(({ code, negates }) => negates || code === 'ended')) return false
+  const status = statusOf(json['status'])
+  return status === '' || OPEN.test(status)
+}
+
+const withWarning = (flags: readonly Flag[], code: string, message: string): Ending => ({
+  flags: [...flags, { code, words: message, tone: 'warning' }],
+})
+
+/** Ends a medicine on a day. The warning takes the place of its open status, and of "expired". */
+function endedOn(flags: readonly Flag[], day: string, message: string): Ending {
+  const otherFlags = flags.filter(({ code }) => !OPEN.test(code) && code !== 'expired')
+  return { ...withWarning(otherFlags, 'ended', message), ended: day }
+}
+
 /** Decides whether an open medicine has ended with its stay or its course, or may have. */
 export function inferEnding(
   json: Json,
@@ -251,28 +286,24 @@ export function inferEnding(
   flags: readonly Flag[],
   nowMs: number,
 ): Ending {
-  const isOpen =
-    OPEN.test(statusOf(json['status']) || 'unknown') &&
-    json['resourceType'] !== 'MedicationDispense'
-  if (!isOpen || flags.some(({ code, negates }) => negates || code === 'ended')) return { flags }
-  const withWarning = (code: string, message: string, kept = flags): Ending => ({
-    flags: [...kept, { code, words: message, tone: 'warning' }],
-  })
-  const endedOn = (ended: string, message: string): Ending => {
-    const kept = flags.filter(({ code }) => !OPEN.test(code) && code !== 'expired')
-    return { ...withWarning('ended', message, kept), ended }
-  }
-  const use = wardUse(json, name, visit)
-  const stayEnd = use === 'no' ? undefined : visitEnd(visit, nowMs)
-  if (use === 'yes' && stayEnd !== undefined && !mayOutlastStay(json, visit, stayEnd, nowMs))
-    return endedOn(stayEnd, words.endedWithStay(dateWords(stayEnd)))
-  const course = lastDayOf(json) ? undefined : courseEnd(json, name, nowMs)
+  if (!isOpenMedicine(json, flags)) return { flags }
+  const forWard = wardUse(json, name, visit)
+  const stayEnd = forWard === 'no' ? undefined : visitEnd(visit, nowMs)
+  const isOfEndedStay = forWard === 'yes' && stayEnd !== undefined
+  if (isOfEndedStay && !mayOutlastStay(json, visit, stayEnd, nowMs))
+    return endedOn(flags, stayEnd, words.endedWithStay(dateWords(stayEnd)))
+
+  const statesLastDay = lastDayOf(json) !== ''
+  const course = statesLastDay ? undefined : courseEnd(json, name, nowMs)
   if (course) {
     const message = words.dueToEnd(dateWords(course.day))
-    return course.isOver && json['status'] !== 'on-hold'
-      ? endedOn(course.day, message)
-      : withWarning('due-to-end', message)
+    const isPaused = json['status'] === 'on-hold'
+    if (course.isOver && !isPaused) return endedOn(flags, course.day, message)
+    return withWarning(flags, 'due-to-end', message)
   }
-  if (stayEnd !== undefined) return withWarning('of-stay', words.ofEndedStay(dateWords(stayEnd)))
-  return use !== 'no' && !visit ? withWarning('of-stay', words.ofStay) : { flags }
+
+  if (stayEnd !== undefined)
+    return withWarning(flags, 'of-stay', words.ofEndedStay(dateWords(stayEnd)))
+  const mayBeOfUnknownStay = forWard !== 'no' && !visit
+  return mayBeOfUnknownStay ? withWarning(flags, 'of-stay', words.ofStay) : { flags }
 }

@@ -39,8 +39,8 @@ function isShortFor(short: readonly string[], long: readonly string[]): boolean 
  */
 export const DIFFERS = {
   name(a: unknown, b: unknown): boolean {
-    const ours = namesOf(a)
-    const theirs = namesOf(b)
+    const namesOfA = namesOf(a)
+    const namesOfB = namesOf(b)
     const born = textAt(a, 'birthDate')
     const isSameDay = born.length === 10 && born === textAt(b, 'birthDate')
     // The same words agree in any order. A short form agrees only if the day of birth does too.
@@ -48,8 +48,8 @@ export const DIFFERS = {
       if (x.toSorted().join() === y.toSorted().join()) return true
       return isSameDay && (isShortFor(x, y) || isShortFor(y, x))
     }
-    if (ours.length === 0 || theirs.length === 0) return false
-    return !ours.some((x) => theirs.some((y) => agree(x, y)))
+    if (namesOfA.length === 0 || namesOfB.length === 0) return false
+    return !namesOfA.some((x) => namesOfB.some((y) => agree(x, y)))
   },
   birthDate(a: unknown, b: unknown): boolean {
     return disagree(textAt(a, 'birthDate'), textAt(b, 'birthDate'))
@@ -111,12 +111,12 @@ function recordNumbers(patient: unknown): string[] {
     ...textsAt(id, 'type.text'),
     ...textsAt(id, 'system'),
   ]
-  const marked = all.filter((id) => typesOf(id).some((type) => RECORD_NUMBER.test(type)))
-  if (marked.length > 0) return textsAt(marked, 'value')
-  const untyped = all.filter(
+  const markedIds = all.filter((id) => typesOf(id).some((type) => RECORD_NUMBER.test(type)))
+  if (markedIds.length > 0) return textsAt(markedIds, 'value')
+  const untypedIds = all.filter(
     (id) => !textAt(id, 'type.coding.code') && !NOT_SHOWN.test(textAt(id, 'system')),
   )
-  const values = distinct(textsAt(untyped, 'value'))
+  const values = distinct(textsAt(untypedIds, 'value'))
   const short = values.filter((value) => value.length <= NUMBER_LENGTH_MAX)
   return short.length > 0 ? short.slice(0, UNTYPED_MAX) : values.slice(0, 1)
 }
@@ -136,20 +136,21 @@ function namesInUse(people: readonly unknown[], nowMs: number): string[] {
  * also has the merged duplicates, in which a recorded death counts too.
  */
 export function patientOf(people: unknown[], nowMs: number, all = people): PatientLine {
-  const fullest = (texts: string[]): string => texts.sort((a, b) => b.length - a.length)[0] ?? ''
-  const name = fullest(namesInUse(people, nowMs))
-  const birthDate = fullest(textsAt(people, 'birthDate'))
+  const longestOf = (texts: string[]): string => texts.sort((a, b) => b.length - a.length)[0] ?? ''
+  const name = longestOf(namesInUse(people, nowMs))
+  const birthDate = longestOf(textsAt(people, 'birthDate'))
   const sex = distinct(textsAt(people, 'gender').filter((each) => each !== 'unknown')).join('/')
   const deaths = all.flatMap((each) => deathOf(each) ?? [])
-  const deathDate = deaths.length > 0 ? fullest(deaths) : null
+  const deathDate = deaths.length > 0 ? longestOf(deaths) : null
   const numbers = distinct(people.flatMap(recordNumbers))
-  const age = ageWords(birthDate, deathDate === null ? nowMs : writtenMs(deathDate))
+  const ageAtMs = deathDate === null ? nowMs : writtenMs(deathDate)
+  const age = ageWords(birthDate, ageAtMs)
   const parts = [
     name,
     deathDate === null ? '' : text.summary.died(dateWords(deathDate)),
     age,
     sexWords(sex),
-    birthDate && text.summary.born(dateWords(birthDate)),
+    birthDate === '' ? '' : text.summary.born(dateWords(birthDate)),
     numbers.length > 0 ? text.summary.numbers(numbers.join(', ')) : '',
   ]
   const line = joined(parts, ', ') || text.summary.nobody

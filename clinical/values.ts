@@ -130,7 +130,18 @@ export const codesOf = (value: unknown): string[] =>
 /** As `conceptWords`, but a code is better than nothing. */
 export function conceptOrCode(value: unknown): string {
   const [code = ''] = codesOf(value)
-  return conceptWords(value) || (/^[a-z-]+$/.test(code) ? humanize(code) : code)
+  const words = conceptWords(value)
+  if (words !== '') return words
+  const readsAsWords = /^[a-z-]+$/.test(code)
+  return readsAsWords ? humanize(code) : code
+}
+
+/** Names a code system: in words if it is well known, or else by its abbreviation or its URI. */
+function systemWords(uri: string): string {
+  const knownName = lookUp(text.systems, uri)
+  if (knownName !== undefined) return knownName
+  const abbreviation = /\/(icd-[\w-]+|ndc|cvx|cpt)$/.exec(uri)?.[1]
+  return abbreviation === undefined ? uri : abbreviation.toUpperCase()
 }
 
 /** A code with the name of its system, without which it cannot be looked up. */
@@ -141,14 +152,15 @@ export function codeWords(concept: unknown): string {
     const uri = codeSystemUri(written) ?? written
     return { uri, code, name: codeName(uri, code) }
   })
-  const best = all.find((each) => each.name) ?? all.find((each) => each.code)
-  const { uri = '', code = '', name } = best ?? {}
+  // A code whose name is known is preferred to the first one.
+  const chosenCoding = all.find((each) => each.name) ?? all.find((each) => each.code)
+  if (chosenCoding === undefined) return ''
+  const { uri, code, name } = chosenCoding
   const readsAsWords = /^[a-z-]*$/.test(code)
   if (readsAsWords) return humanize(code)
   // C-CDA's placeholder for an observation whose value says it all.
   if (code === 'ASSERTION') return text.results.finding
-  const short = /\/(icd-[\w-]+|ndc|cvx|cpt)$/.exec(uri)?.[1]?.toUpperCase()
-  const words = text.code(lookUp(text.systems, uri) ?? short ?? uri, code)
+  const words = text.code(systemWords(uri), code)
   return name ? `${name} (${words})` : words
 }
 
@@ -167,7 +179,8 @@ export function unitWords(quantity: unknown): string {
 export function quantityWords(quantity: unknown): string {
   const { value, comparator, currency } = objectOf(quantity)
   const number = numberWords(value)
-  return number && joined([textOf(comparator), number, unitWords(quantity), textOf(currency)])
+  if (number === '') return ''
+  return joined([textOf(comparator), number, unitWords(quantity), textOf(currency)])
 }
 
 export function rangeWords(range: unknown): string {
@@ -231,7 +244,7 @@ const SHAPES: Readonly<Record<string, (json: Json) => string>> = {
   'text prefix given family suffix': nameWords,
   'text line city district state postalCode country': addressWords,
 }
-const KEYED = Object.entries(SHAPES).map(([keys, words]) => ({
+const WRITERS_BY_ELEMENTS = Object.entries(SHAPES).map(([keys, words]) => ({
   keys: new Set(keys.split(' ')),
   words,
 }))
@@ -242,8 +255,8 @@ export function valueWords(value: unknown): string {
   if (typeof value === 'string') return dateWords(value.trim(), { withTime: true })
   if (!isObject(value)) return numberWords(value)
   const elements = Object.keys(value).filter((key) => !/^(?:id|extension|_.*)$/.test(key))
-  const shape = KEYED.find(({ keys }) => elements.every((key) => keys.has(key)))
-  return shape?.words(value) ?? ''
+  const shape = WRITERS_BY_ELEMENTS.find(({ keys }) => elements.every((key) => keys.has(key)))
+  return shape ? shape.words(value) : ''
 }
 
 /** A code such as "masked" or "unknown" in the place of a value. */
@@ -259,5 +272,5 @@ export function resultWords(json: Json): string {
   if (key === 'valueQuantity') return quantityWords(json[key])
   if (key !== undefined) return valueWords(json[key])
   const reason = conceptOrCode(json['dataAbsentReason'])
-  return reason && text.noResult(reason)
+  return reason === '' ? '' : text.noResult(reason)
 }

@@ -19,7 +19,7 @@ interface Unit {
   /** The ways to write the unit, without signs and spaces. An empty choice accepts a bare number. */
   readonly spellings: RegExp
   /** The plausible values. Outside them the unit is wrong, as in 36.5 °F, or 0 means "not measured". */
-  readonly possible: readonly [above: number, most: number]
+  readonly possible: readonly [lowerBound: number, upperBound: number]
   /** Converts a limit to this unit. */
   readonly convert?: (limit: number) => number
 }
@@ -113,7 +113,7 @@ const isJudgedBySender = (part: Json): boolean =>
   usualRanges(part).some(({ low, high }) => low || high)
 
 /** The limits that a quantity reaches, each in the quantity's unit, whatever was measured. */
-function findReached(
+function findReachedLimits(
   quantity: Json,
   limits: readonly VitalLimit[],
 ): (VitalLimit & { unit: string })[] {
@@ -122,24 +122,24 @@ function findReached(
   const comparator = textAt(quantity, 'comparator')
   return limits.flatMap((limit) => {
     const unit = SIGNS[limit.sign].units.find(
-      ({ spellings, possible: [above, most] }) =>
-        value > above && value <= most && spellings.test(spelling),
+      ({ spellings, possible: [lowerBound, upperBound] }) =>
+        value > lowerBound && value <= upperBound && spellings.test(spelling),
     )
     // A value such as "> 30" does not show that a low limit is reached, nor "< 200" a high one.
     const pointsAway = comparator.startsWith(limit.side === 'low' ? '>' : '<')
     if (unit === undefined || pointsAway) return []
-    const exact = unit.convert?.(limit.value) ?? limit.value
-    const converted = { ...limit, value: Math.round(exact * 100) / 100, unit: unit.name }
+    const limitInUnit = unit.convert ? unit.convert(limit.value) : limit.value
+    const converted = { ...limit, value: Math.round(limitInUnit * 100) / 100, unit: unit.name }
     return isBeyond(value, converted) ? [converted] : []
   })
 }
 
 /** The mark of one value, or ''. */
 function markWords(part: Json, limits: readonly VitalLimit[]): string {
-  const reached = findReached(quantityOf(part), limits)
-  if (reached.length === 0 || isJudgedBySender(part)) return ''
+  const reachedLimits = findReachedLimits(quantityOf(part), limits)
+  if (reachedLimits.length === 0 || isJudgedBySender(part)) return ''
   const terms = extractTerms(part['code'])
-  const limit = reached.find(({ sign }) => isAbout(SIGNS[sign], terms))
+  const limit = reachedLimits.find(({ sign }) => isAbout(SIGNS[sign], terms))
   if (limit === undefined || isAbout(NOT_COMPARABLE, terms)) return ''
   const { side, source, value, unit } = limit
   const bound = joined([side === 'low' ? '≤' : '≥', numberWords(value), unit], ' ')

@@ -4,14 +4,14 @@ import { hasFlag, read, type RecordFacts } from '../facts.ts'
 import { textAt, type Json } from '../json.ts'
 import { Links } from '../links.ts'
 import {
-  datesPregnancy,
+  givesWeekOrDueDate,
   endMs,
   isPregnancyOnly,
   latestMs,
   runsOutMs,
   saysPregnant,
 } from '../summary/pregnancy.ts'
-import { isDenied, isLapsed, isVisitDiagnosis, isVoid } from '../summary/stated.ts'
+import { isDenied, isMarkedEnded, isVisitDiagnosis, isVoid } from '../summary/stated.ts'
 
 /** Later than any record, so that an end counts however far ahead it lies. */
 const END_OF_TIME_MS = Date.UTC(9999, 0)
@@ -23,11 +23,11 @@ export const isOfPregnancy = (each: RecordFacts): boolean =>
 /** Whether a record says that a pregnancy is over. A negative test does not: it may be false. */
 export const endsPregnancy = (each: RecordFacts): boolean =>
   (saysPregnant(each) === false && !isDenied(each.json!)) ||
-  (isPregnancyOnly(each) && isLapsed(each))
+  (isPregnancyOnly(each) && isMarkedEnded(each))
 
-/** Whether a record dates the pregnancy, so that its limit of 44 weeks applies to the other records. */
-export const boundsPregnancy = (each: RecordFacts): boolean =>
-  datesPregnancy(each) || (isPregnancyOnly(each) && textAt(each.json, 'onsetDateTime') !== '')
+/** Whether a record says when the pregnancy began, so that its 44 weeks limit the other records too. */
+export const givesOnsetWeekOrDueDate = (each: RecordFacts): boolean =>
+  givesWeekOrDueDate(each) || (isPregnancyOnly(each) && textAt(each.json, 'onsetDateTime') !== '')
 
 /** The latest time at which a record may have ended the pregnancy. */
 export const lastEndMs = (each: RecordFacts): number => Math.max(endMs(each), latestMs(each))
@@ -49,5 +49,5 @@ export function findEndMonth(json: Json): string | undefined {
     const statesItsDay = !isVisitDiagnosis(one) && one.date.length >= 10
     return statesItsDay ? monthIfKnown(lastEndMs(one)) : UNKNOWN_MONTH
   }
-  return boundsPregnancy(one) ? monthIfKnown(runsOutMs(one)) : undefined
+  return givesOnsetWeekOrDueDate(one) ? monthIfKnown(runsOutMs(one)) : undefined
 }

@@ -25,8 +25,8 @@ const worstOf = (grades: readonly string[]): string =>
   RISKS.find((risk) => grades.includes(risk)) ?? 'unknown'
 
 /** Lists each sign once, with the worst severity that was recorded for it. */
-function gradedSigns(all: readonly unknown[]): GradedSign[] {
-  const signs = valuesAt(all, 'reaction').flatMap((reaction) =>
+function gradedSigns(resources: readonly unknown[]): GradedSign[] {
+  const signs = valuesAt(resources, 'reaction').flatMap((reaction) =>
     describeReactions({ reaction }).map((sign) => ({ sign, grade: textAt(reaction, 'severity') })),
   )
   return [...groupBy(signs, ({ sign }) => folded(sign)).values()].map((same) => ({
@@ -35,30 +35,30 @@ function gradedSigns(all: readonly unknown[]): GradedSign[] {
   }))
 }
 
-const allHaveGrade = (graded: readonly GradedSign[], grade: string): boolean =>
-  graded.every((each) => each.grade === grade)
+const allHaveGrade = (signsWithGrade: readonly GradedSign[], grade: string): boolean =>
+  signsWithGrade.every((each) => each.grade === grade)
 
 const gradeWords = (grade: string): string => lookUp(words.severities, grade) ?? ''
 
 /** The severities of all reactions. An allergy on the problem list has one for the whole. */
-function statedSeverities(all: readonly unknown[]): string[] {
-  const overall = valuesAt(all, 'severity').map((each) => folded(conceptWords(each)))
-  return [...textsAt(all, 'reaction.severity'), ...overall]
+function statedSeverities(resources: readonly unknown[]): string[] {
+  const overall = valuesAt(resources, 'severity').map((each) => folded(conceptWords(each)))
+  return [...textsAt(resources, 'reaction.severity'), ...overall]
 }
 
 /** The worst of all severities and criticalities, or `grave` if anaphylaxis or the like is named. */
-function findRisk(records: readonly RecordFacts[], graded: readonly GradedSign[]): string {
-  const all = records.map(({ json }) => json)
+function findRisk(records: readonly RecordFacts[], signsWithGrade: readonly GradedSign[]): string {
+  const resources = records.map(({ json }) => json)
   const titles = records.map(({ title }) => title)
-  const signs = graded.map(({ sign }) => sign)
-  const codes = textsAt(all, 'reaction.manifestation.coding.code')
+  const signs = signsWithGrade.map(({ sign }) => sign)
+  const codes = textsAt(resources, 'reaction.manifestation.coding.code')
   if (GRAVE.test([titles, signs, codes].join())) return 'grave'
-  const severities = statedSeverities(all)
+  const severities = statedSeverities(resources)
   // Beside a sign with a severity, one without counts as `unknown`, which ranks above mild.
-  const signGrades = allHaveGrade(graded, worstOf(severities))
+  const signGrades = allHaveGrade(signsWithGrade, worstOf(severities))
     ? []
-    : graded.map(({ grade }) => grade)
-  return worstOf([...severities, ...textsAt(all, 'criticality'), ...signGrades])
+    : signsWithGrade.map(({ grade }) => grade)
+  return worstOf([...severities, ...textsAt(resources, 'criticality'), ...signGrades])
 }
 
 /**
@@ -66,31 +66,33 @@ function findRisk(records: readonly RecordFacts[], graded: readonly GradedSign[]
  * once for the whole. Otherwise each sign is shown with its own.
  */
 function describeSigns(
-  graded: readonly GradedSign[],
+  signsWithGrade: readonly GradedSign[],
   worst: string,
 ): { signs: string[]; overall: string } {
-  if (allHaveGrade(graded, worst))
-    return { signs: graded.map(({ sign }) => sign), overall: gradeWords(worst) }
-  const signs = graded.map(({ sign, grade }) =>
+  if (allHaveGrade(signsWithGrade, worst))
+    return { signs: signsWithGrade.map(({ sign }) => sign), overall: gradeWords(worst) }
+  const signs = signsWithGrade.map(({ sign, grade }) =>
     gradeWords(grade) ? `${sign} (${gradeWords(grade).toLowerCase()})` : sign,
   )
-  const isWorstShown = graded.some(({ grade }) => grade === worst)
-  return { signs, overall: isWorstShown || worst === 'mild' ? '' : gradeWords(worst) }
+  const isWorstShown = signsWithGrade.some(({ grade }) => grade === worst)
+  const needsOverall = !isWorstShown && worst !== 'mild'
+  return { signs, overall: needsOverall ? gradeWords(worst) : '' }
 }
 
 /** Builds an allergy's line. Its risk is the worst that any source has recorded. */
 function buildAllergyLine(item: CurrentItem): Allergy {
-  const all = item.current.map(({ json }) => json)
-  const graded = gradedSigns(all)
-  const reactions = graded.map(({ sign }) => sign)
-  const { signs, overall } = describeSigns(graded, worstOf(statedSeverities(all)))
-  const type = all.every((json) => json!['type'] === 'intolerance') ? words.intolerance : ''
+  const resources = item.current.map(({ json }) => json)
+  const signsWithGrade = gradedSigns(resources)
+  const reactions = signsWithGrade.map(({ sign }) => sign)
+  const { signs, overall } = describeSigns(signsWithGrade, worstOf(statedSeverities(resources)))
+  const type = resources.every((json) => json!['type'] === 'intolerance') ? words.intolerance : ''
   const fact = buildItemLine(item, signs.join(', '), [overall, type, ...notesOf(item.current)])
   const signsWithSeverity = signs.filter((each) => !reactions.includes(each))
   const remarks = [...signsWithSeverity, ...fact.remarks]
-  return { ...fact, remarks, risk: findRisk(item.current, graded), reactions }
+  return { ...fact, remarks, risk: findRisk(item.current, signsWithGrade), reactions }
 }
 
+/** Lists the current allergies by risk, with the lines of those that are denied, disputed or past. */
 export function summarizeAllergies(records: readonly RecordFacts[], nowMs: number): SummaryPart {
   const { items, rest } = reconcile(records, nowMs, RULES)
   // `rest` has allergy lines too: the denials, such as "no known allergies".

@@ -9,7 +9,7 @@ import { codeWords, conceptWords, folded } from '../values.ts'
 import { text } from '../words/words.ts'
 import { buildConflict, buildFact, firstOfEach, recordLine } from './lines.ts'
 import { statedMs } from './reconcile.ts'
-import { isDenied, isLapsed, isVoid, notesOf, plainLine, whenStated } from './stated.ts'
+import { isDenied, isMarkedEnded, isVoid, notesOf, plainLine, whenStated } from './stated.ts'
 import type { SummaryPart } from './parts.ts'
 import type { Conflict, Fact } from './types.ts'
 
@@ -26,6 +26,7 @@ const RESCINDED =
 
 const isResuscitation = (concept: unknown): boolean => isAbout(RESUSCITATION, extractTerms(concept))
 
+/** Reads whether a concept asks for full or limited resuscitation. A revoked limit means full. */
 function decisionIn(concept: unknown): Directive['decision'] {
   const terms = extractTerms(concept, textsAt(concept, 'coding.code'))
   if (isAbout(LIMITED_CODE, terms))
@@ -33,9 +34,12 @@ function decisionIn(concept: unknown): Directive['decision'] {
   return isAbout(FULL_CODE, terms) ? 'full' : undefined
 }
 
+/** A concept's own words, or else those of the decision that its code stands for. */
 function decisionWords(concept: unknown): string {
   const decision = decisionIn(concept)
-  return conceptWords(concept) || (decision ? words.decisions[decision] : '')
+  const ownWords = conceptWords(concept)
+  if (ownWords !== '') return ownWords
+  return decision ? words.decisions[decision] : ''
 }
 
 /** The treatments that a record forbids. */
@@ -46,18 +50,21 @@ function refusedBy(record: RecordFacts): unknown[] {
     ...provisions.filter((provision) => textAt(provision, 'type') === 'deny'),
     ...plannedDirectives(json!).filter((each) => each['doNotPerform']),
   ]
-  const named = valuesAt(hasFlag(record, 'do-not-perform') ? json : denials, 'code')
+  const isWholeRecordRefusal = hasFlag(record, 'do-not-perform')
+  const refusedByName = valuesAt(isWholeRecordRefusal ? json : denials, 'code')
   // A denial that names nothing refuses resuscitation, if that is the record's category.
-  const deniesUnnamed = denials.length > 0 && !named[0]
-  const implied = deniesUnnamed ? valuesAt(json, 'category').filter(isResuscitation) : []
+  const deniesUnnamed = denials.length > 0 && !refusedByName[0]
+  const refusedByCategory = deniesUnnamed ? valuesAt(json, 'category').filter(isResuscitation) : []
   // Senders also put "deny" or "do not perform" on a DNR itself, which does not forbid the DNR.
-  return [...named, ...implied].filter((each) => decisionIn(each) !== 'limited')
+  return [...refusedByName, ...refusedByCategory].filter((each) => decisionIn(each) !== 'limited')
 }
 
 /** The concepts that a record states and does not refuse: its kind of directive, then its contents. */
-function statedConcepts(json: Json, refused: readonly unknown[]): unknown[] {
+function statedConcepts(json: Json, refusedTreatments: readonly unknown[]): unknown[] {
   const allowedConceptsAt = (paths: string[]): unknown[] =>
-    paths.flatMap((path) => valuesAt(json, path)).filter((each) => !refused.includes(each))
+    paths
+      .flatMap((path) => valuesAt(json, path))
+      .filter((each) => !refusedTreatments.includes(each))
   const kinds = allowedConceptsAt(['category', 'policyRule'])
   const kind =
     kinds.find(decisionIn) ?? kinds.find((each) => isAbout(DIRECTIVE, extractTerms(each)))
@@ -76,12 +83,12 @@ const answerOf = (json: Json): unknown => json['valueCodeableConcept'] ?? json['
 function findDecision(
   json: Json,
   concepts: readonly unknown[],
-  refused: readonly unknown[],
+  refusedTreatments: readonly unknown[],
 ): Directive['decision'] {
-  if (refused.some(isResuscitation)) return 'limited'
-  const stated = [answerOf(json), ...concepts.toReversed()].map(decisionIn).find(Boolean)
-  if (stated === undefined || !isDenied(json)) return stated
-  return stated === 'full' ? 'limited' : 'full'
+  if (refusedTreatments.some(isResuscitation)) return 'limited'
+  const statedDecision = [answerOf(json), ...concepts.toReversed()].map(decisionIn).find(Boolean)
+  if (statedDecision === undefined || !isDenied(json)) return statedDecision
+  return statedDecision === 'full' ? 'limited' : 'full'
 }
 
 /**
@@ -90,9 +97,11 @@ function findDecision(
  */
 function readDirective(record: RecordFacts): Directive {
   const { json = {}, value } = record
-  const refused = refusedBy(record)
-  const concepts = statedConcepts(json, refused)
-  const refusals = refused.map((each) => words.refused(conceptWords(each) || codeWords(each)))
+  const refusedTreatments = refusedBy(record)
+  const concepts = statedConcepts(json, refusedTreatments)
+  const refusals = refusedTreatments.map((each) =>
+    words.refused(conceptWords(each) || codeWords(each)),
+  )
   const parts = distinct([
     ...concepts.map(decisionWords),
     decisionWords(answerOf(json)) || value,
@@ -100,13 +109,13 @@ function readDirective(record: RecordFacts): Directive {
   ])
   const [name = words.directive, ...details] = firstOfEach(parts, folded)
   const title = joined([name, details.join(', ')], ': ')
-  const decision = findDecision(json, concepts, refused)
+  const decision = findDecision(json, concepts, refusedTreatments)
   // Beside "Do not resuscitate", "Do not do this" would read as its opposite, so that flag goes.
   const flags = record.flags.filter(({ code }) => code !== 'do-not-perform')
   return { ...record, kind: 'other', title, value: '', flags, decision }
 }
 
-const isOver = (each: RecordFacts): boolean => isLapsed(each) || isVoid(each)
+const isOver = (each: RecordFacts): boolean => isMarkedEnded(each) || isVoid(each)
 
 /** Whether `other` contradicts a directive in force: it decides otherwise, or ends the same decision. */
 function disagrees(other: Directive, one: Directive): boolean {
@@ -138,11 +147,14 @@ export function summarizeCodeStatus(records: readonly RecordFacts[]): SummaryPar
   const codeStatus: Fact[] = []
   const conflicts: Conflict[] = []
   for (const all of byTitle(current)) {
-    const against = [...current, ...over].filter((each) => disagrees(each, all[0]!))
-    const sides = firstOfEach(against, ({ source, title }) => source + title)
-    const isDisputed = sides.length > 0
+    const contradictions = [...current, ...over].filter((each) => disagrees(each, all[0]!))
+    const distinctContradictions = firstOfEach(
+      contradictions,
+      ({ source, title }) => source + title,
+    )
+    const isDisputed = distinctContradictions.length > 0
     if (isDisputed && conflicts.length === 0)
-      conflicts.push(buildConflict('status', all[0]!, sides))
+      conflicts.push(buildConflict('status', all[0]!, distinctContradictions))
     const disputed = isDisputed ? text.summary.disputed : ''
     codeStatus.push(plainLine(all, whenStated(all[0]!), ...notesOf(all), disputed))
   }

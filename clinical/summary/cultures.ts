@@ -2,6 +2,7 @@
 import { groupBy } from '../../primitives/collections/group-by.ts'
 import { hasFlag, type RecordFacts } from '../facts.ts'
 import { compare, distinct, joined, objectOf, textAt, textsAt, valuesAt } from '../json.ts'
+import type { Json } from '../json.ts'
 import { isCulture, verdictIn, readVerdict } from '../microbiology.ts'
 import {
   conceptWords,
@@ -27,24 +28,32 @@ export const isVoid = (each: RecordFacts): boolean =>
 const recordsOf = ({ organism, susceptibilities, details }: Isolate): RecordFacts[] =>
   [organism ?? [], susceptibilities, details].flat()
 
+/** Reads a susceptibility's verdict, such as R or S, from the result or else from its components. */
+function findVerdict(json: Json): ReturnType<typeof readVerdict> {
+  const components = valuesAt(json, 'component').map(objectOf)
+  return [json, ...components].map(readVerdict).find(Boolean)
+}
+
 /** Puts one drug's result into words: its verdict, its value, its MIC and its status. */
 function readSusceptibility({ title, value, flags, json = {} }: RecordFacts): Susceptibility {
-  const verdict =
-    readVerdict(json) ?? valuesAt(json, 'component').map(objectOf).map(readVerdict).find(Boolean)
+  const verdict = findVerdict(json)
   const dilution = valuesAt(json, 'extension').find((each) =>
     textAt(each, 'url').endsWith('/dilution-details'),
   )
   const mic = quantityWords(objectOf(dilution)['valueQuantity'])
   const isOneWord = /^(?:[a-z-]+|\d+)$/i.test(value)
   const repeatsVerdict = isOneWord && verdictIn(value) === verdict
-  const addsNothing = verdict && (repeatsVerdict || value.startsWith(text.noResult('')))
+  const isValueMissing = value.startsWith(text.noResult(''))
+  const addsNothing = verdict !== undefined && (repeatsVerdict || isValueMissing)
+  const shownFlags = flags.filter(({ isStatus, negates, code }) => {
+    const isKnownStatus = isStatus && code !== 'unknown'
+    return isKnownStatus || negates
+  })
   const parts = [
     verdict ? words.verdicts[verdict] : '',
     addsNothing ? '' : value,
     mic && words.mic(mic),
-    flagWords(
-      flags.filter(({ isStatus, negates, code }) => (isStatus && code !== 'unknown') || negates),
-    ),
+    flagWords(shownFlags),
   ]
   const drug = title.replace(/ \[Susceptibility\](?: by .*)?$/, '')
   return { drug, value: joined(parts, ', '), isResistant: verdict === 'R' || verdict === 'NS' }
@@ -99,8 +108,10 @@ function hintsAtOrganism(isolate: Isolate, lead: RecordFacts, otherOrganisms: st
 
 /** Lists the valid susceptibilities without repeats, with the resistances first. */
 function listSusceptibilities(isolate: Isolate): Susceptibility[] {
-  const tested = isolate.susceptibilities.filter((each) => !isVoid(each)).map(readSusceptibility)
-  return firstOfEach(tested, ({ drug, value }) => drug + value).sort(
+  const susceptibilities = isolate.susceptibilities
+    .filter((each) => !isVoid(each))
+    .map(readSusceptibility)
+  return firstOfEach(susceptibilities, ({ drug, value }) => drug + value).sort(
     (a, b) => Number(b.isResistant) - Number(a.isResistant) || compare(a.drug, b.drug),
   )
 }
@@ -156,22 +167,22 @@ export function coveredRecords(isolate: Isolate, family: ResultTree): RecordFact
   const records = recordsOf(isolate)
   const addsNothing = ({ json, value }: RecordFacts): boolean =>
     !value || value.startsWith(text.noResult('')) || 'result' in json!
-  const above = records.filter((each) => !isVoid(each)).flatMap((each) => family.lineage(each))
+  const ancestors = records.filter((each) => !isVoid(each)).flatMap((each) => family.lineage(each))
   const componentOwners = records.filter(isComponent).flatMap((part) => family.parents(part))
-  return [...records, ...componentOwners, ...above.filter(addsNothing)]
+  return [...records, ...componentOwners, ...ancestors.filter(addsNothing)]
 }
 
-/** Builds the cultures' lines. `grown` has the organisms of each record that these lines cover. */
+/** Builds the cultures' lines. `organismsByRecord` has the organisms of each record that these lines cover. */
 export function summarizeCultures(
   results: readonly RecordFacts[],
   family: ResultTree,
-): { part: SummaryPart; grown: Map<RecordFacts, string[]> } {
+): { part: SummaryPart; organismsByRecord: Map<RecordFacts, string[]> } {
   const isolates = findIsolates(results, family)
   /** Equal for the records that one source made at one time, and '' for a missing or void one. */
   const momentOf = (each?: RecordFacts): string =>
-    each && !isVoid(each) ? each.source + each.date : ''
+    each === undefined || isVoid(each) ? '' : each.source + each.date
   const byMoment = groupBy(isolates, ({ organism }) => momentOf(organism))
-  const grown = new Map<RecordFacts, string[]>()
+  const organismsByRecord = new Map<RecordFacts, string[]>()
   const lines: Culture[] = []
   const past: Fact[] = []
   for (const isolate of isolates) {
@@ -185,8 +196,8 @@ export function summarizeCultures(
         : undefined
     if (line) lines.push(line)
     for (const each of coveredRecords(isolate, family)) {
-      const earlier = grown.get(each) ?? []
-      grown.set(each, distinct([...earlier, textAt(line, 'name')]))
+      const earlier = organismsByRecord.get(each) ?? []
+      organismsByRecord.set(each, distinct([...earlier, textAt(line, 'name')]))
     }
   }
   lines.sort((a, b) => compare(instantOf(b.date), instantOf(a.date)) || compare(a.text, b.text))
@@ -195,5 +206,5 @@ export function summarizeCultures(
     ...copies[0]!,
     records: copies.flatMap(({ records }) => records),
   }))
-  return { part: { cultures, results: cultures.map(asResult), past }, grown }
+  return { part: { cultures, results: cultures.map(asResult), past }, organismsByRecord }
 }

@@ -29,18 +29,21 @@ function roleWords(relationship: unknown): string {
   return conceptWords(relationship) || (lookUp(text.lists.relations, code) ?? '')
 }
 
+/** A phone number's rank, where the lowest is preferred. One without a rank comes last. */
+const preferenceOf = ({ rank }: Json): number => Number(rank ?? Infinity)
+
 /** Writes a contact as "Luis Vale (Spouse) 555 0100", or '' if it has neither a name nor a number. */
 function contactWords(contact: Json, nowMs: number): string {
   const phones = valuesAt(contact, 'telecom')
     .map(objectOf)
     .filter((each) => isInUse(each, nowMs) && !/email|fax|url/.test(textAt(each, 'system')))
-    .sort((a, b) => compare(Number(a['rank'] ?? Infinity), Number(b['rank'] ?? Infinity)))
-  const numbers = distinct(textsAt(phones, 'value')).join(' / ')
+    .sort((a, b) => compare(preferenceOf(a), preferenceOf(b)))
+  const phoneNumbers = distinct(textsAt(phones, 'value')).join(' / ')
   const name = personName(contact, nowMs) || textAt(contact, 'organization.display')
-  if (name === '' && numbers === '') return ''
+  if (name === '' && phoneNumbers === '') return ''
   const roles = valuesAt(contact, 'relationship').map(roleWords)
-  const remarks = distinct([...roles, numbers ? '' : text.lists.noPhone]).join(', ')
-  return joined([name, remarks && `(${remarks})`, numbers])
+  const remarks = distinct([...roles, phoneNumbers ? '' : text.lists.noPhone]).join(', ')
+  return joined([name, remarks === '' ? '' : `(${remarks})`, phoneNumbers])
 }
 
 /** The patient's contacts and related persons, with emergency contacts and next of kin first. */
@@ -58,7 +61,10 @@ export function contactLines(readings: readonly RecordFacts[], nowMs: number): L
     .sort((a, b) => rankContact(a.json) - rankContact(b.json))
   return [...groupBy(contacts, ({ json }) => contactWords(json, nowMs))]
     .filter(([words]) => words !== '')
-    .map(([words, same]) => ({ text: words, records: same.map(({ record }) => toSource(record)) }))
+    .map(([words, group]) => ({
+      text: words,
+      records: group.map(({ record }) => toSource(record)),
+    }))
 }
 
 /** The latest ABO and Rh with their dates. If records disagree, no group is named. `readings` are newest first. */
@@ -77,7 +83,7 @@ export function bloodGroupLine(readings: readonly RecordFacts[]): Line | undefin
     return [{ value: lookUp(text.lists.rhesus, value) ?? value, when }]
   })
   const dated = [...groupBy(parts, ({ when }) => when)].map(
-    ([when, same]) => `${textsAt(same, 'value').join(' ')} (${when})`,
+    ([when, group]) => `${textsAt(group, 'value').join(' ')} (${when})`,
   )
   return { text: dated.join(', '), records }
 }

@@ -11,7 +11,7 @@ import { text } from '../words/words.ts'
 import { isLastingDevice } from '../lasting-devices.ts'
 import { displayName } from './lines.ts'
 import { disputes, buildItemLine, reconcile, type Rules, type CurrentItem } from './reconcile.ts'
-import { markEnded, isLapsed, isVisitDiagnosis, isType, isVoid, whenStated } from './stated.ts'
+import { markEnded, isMarkedEnded, isVisitDiagnosis, isType, isVoid, whenStated } from './stated.ts'
 import { mergeParts, type SummaryPart } from './parts.ts'
 import type { Fact } from './types.ts'
 
@@ -47,7 +47,8 @@ function withDevice(record: RecordFacts, device: Json = {}): RecordFacts {
   // An implant whose status nobody knows counts as in place, so that status is not shown.
   const flags = record.flags.filter(({ code }) => code !== 'unknown')
   const named = { ...record, concept, title, flags }
-  const isGone = device !== json && /^(?:inactive|entered-in-error)$/.test(textAt(device, 'status'))
+  const isOtherRecord = device !== json
+  const isGone = isOtherRecord && /^(?:inactive|entered-in-error)$/.test(textAt(device, 'status'))
   return isGone ? markEnded(named, '') : named
 }
 
@@ -80,21 +81,29 @@ function selectImplantRecords(
   links: Links<Entry>,
 ): ImplantRecord[] {
   // A statement of use speaks for its Device. A Device that names no patient may be anyone's.
-  const uses = records.filter((each) => isType(each, 'DeviceUseStatement') && !isVoid(each))
-  const used = new Set(uses.map((each) => findDevice(each, links)))
+  const useStatements = records.filter(
+    (each) => isType(each, 'DeviceUseStatement') && !isVoid(each),
+  )
+  const devicesWithStatement = new Set(useStatements.map((each) => findDevice(each, links)))
+  function speaksForItself(record: RecordFacts): boolean {
+    if (!isType(record, 'Device')) return true
+    return 'patient' in record.json! && !devicesWithStatement.has(record.json)
+  }
   return records
-    .filter((each) => !isType(each, 'Device') || ('patient' in each.json! && !used.has(each.json)))
+    .filter(speaksForItself)
     .map((each) => {
       const device = findDevice(each, links)
       return { ...withDevice(each, device), device }
     })
     .sort((a, b) => compare(b.ms, a.ms) || compare(a.title, b.title))
-    .filter(
-      (each) =>
-        isType(each, 'Procedure') ||
-        isLastingDevice(implantTerms(each)) ||
-        !isEquipment(implantTerms(each)),
-    )
+    .filter((each) => !isMereEquipment(each))
+}
+
+/** Whether a record is about equipment, such as a wheelchair, and no procedure or lasting device. */
+function isMereEquipment(record: ImplantRecord): boolean {
+  if (isType(record, 'Procedure')) return false
+  const terms = implantTerms(record)
+  return !isLastingDevice(terms) && isEquipment(terms)
 }
 
 /** Marks a record as ended if one of the removals took its implant out. */
@@ -112,11 +121,11 @@ function withRemoval(record: ImplantRecord, removals: readonly ImplantRecord[]):
 
 /** Builds an implant's line. A record of upkeep, such as a check, names it only if no other does. */
 function buildImplantLine(item: CurrentItem): Fact {
-  const named = item.current.filter((each) => !isUpkeep(each))
-  const current: readonly ImplantRecord[] = named.length > 0 ? named : item.current
+  const withoutUpkeep = item.current.filter((each) => !isUpkeep(each))
+  const current: readonly ImplantRecord[] = withoutUpkeep.length > 0 ? withoutUpkeep : item.current
   const lead = current.find(({ device }) => device) ?? current[0]!
   const models = distinct(current.flatMap(({ device }) => modelWords(device)))
-  const isSure = current.some(
+  const isSurelyImplanted = current.some(
     (each) =>
       isType(each, 'Procedure') ||
       isImplant(implantTerms(each)) ||
@@ -124,14 +133,14 @@ function buildImplantLine(item: CurrentItem): Fact {
   )
   const remarks = [
     ...models.filter((each) => each !== lead.title),
-    isSure ? '' : text.lists.maybeImplanted,
+    isSurelyImplanted ? '' : text.lists.maybeImplanted,
     whenStated(lead),
   ]
   return buildItemLine({ ...item, lead, current }, '', remarks)
 }
 
 const isInPlace = (record: RecordFacts): boolean =>
-  !isVoid(record) && !isLapsed(record) && !isRemoval(record)
+  !isVoid(record) && !isMarkedEnded(record) && !isRemoval(record)
 
 const RULES: Rules = {
   group: (records) => [...groupBy(records, implantKey).values()],
@@ -147,8 +156,8 @@ export function summarizeImplants(
 ): SummaryPart {
   const selected = selectImplantRecords(records, links)
   const removals = selected.filter((each) => isRemoval(each) && !isVoid(each))
-  const marked = selected.map((each) => withRemoval(each, removals))
-  const { items, rest } = reconcile(marked, nowMs, RULES)
+  const withRemovals = selected.map((each) => withRemoval(each, removals))
+  const { items, rest } = reconcile(withRemovals, nowMs, RULES)
   const isDoubtful = ({ remarks }: Fact): boolean => remarks.includes(text.lists.maybeImplanted)
   const implants = items.map(buildImplantLine).sort((a, b) => compare(isDoubtful(a), isDoubtful(b)))
   return mergeParts([rest, { implants }])

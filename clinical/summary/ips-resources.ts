@@ -1,4 +1,7 @@
-/** Writes each record as a resource of an International Patient Summary. */
+/**
+ * Writes each record as a resource of an International Patient Summary. A function that takes the
+ * `BundleWriter` may add the resources that it cites to the bundle.
+ */
 import { emergencyKindOf, plannedDirectives } from '../emergency-kind.ts'
 import { hasFlag, ownTitle, type RecordFacts } from '../facts.ts'
 import { isObject, listOf, objectOf, textAt, valuesAt, type Json } from '../json.ts'
@@ -7,7 +10,7 @@ import { firstOfEach } from './lines.ts'
 import { containedIn, type Entry, type Links } from '../links.ts'
 import { isSusceptibility } from '../microbiology.ts'
 import type { PatientLine } from './types.ts'
-import { isLapsed, isVisitDiagnosis, isType } from './stated.ts'
+import { isMarkedEnded, isVisitDiagnosis, isType } from './stated.ts'
 import { codeWords, conceptWords, folded, nameWords } from '../values.ts'
 import { text } from '../words/words.ts'
 
@@ -24,9 +27,12 @@ const LINKS = [
   'authorizingPrescription',
 ]
 
+/** Builds the IPS's Patient from the summary's heading and the Patient resources behind it. */
 export function ipsPatient(line: PatientLine, people: readonly unknown[]): Json {
-  const { name, sex, birthDate, numbers, deathDate } = line
-  const ids = valuesAt(people, 'identifier').filter((id) => numbers.includes(textAt(id, 'value')))
+  const { name, sex, birthDate, numbers: recordNumbers, deathDate } = line
+  const ids = valuesAt(people, 'identifier').filter((id) =>
+    recordNumbers.includes(textAt(id, 'value')),
+  )
   const storedName = valuesAt(people, 'name').find(
     (one) => isObject(one) && nameWords(one) === name,
   )
@@ -56,7 +62,11 @@ interface BundleWriter {
 }
 
 /** The elements that only a medicine has: its drug, and the contained parts of a mixture. */
-function medicineParts(record: RecordFacts, shown: Json, { links, add }: BundleWriter): Json {
+function medicineParts(
+  record: RecordFacts,
+  copiedElements: Json,
+  { links, add }: BundleWriter,
+): Json {
   const { json = {}, title } = record
   // The name may come from an identifier or another record, which the bundle lacks. So a concept
   // that does not give the name gets it as its text.
@@ -66,7 +76,7 @@ function medicineParts(record: RecordFacts, shown: Json, { links, add }: BundleW
   }
   const drug = links.target(record, json['medicationReference'])
   const copiedDrug = drug && { ...copyShownElements(drug), code: withName(drug['code']) }
-  const inlineDrug = shown['medicationCodeableConcept']
+  const inlineDrug = copiedElements['medicationCodeableConcept']
   const parts = listOf(json['supportingInformation'])
     .map((each) => objectOf(containedIn(json, each)))
     .filter(({ ingredient }) => ingredient)
@@ -76,7 +86,9 @@ function medicineParts(record: RecordFacts, shown: Json, { links, add }: BundleW
       ? { medicationReference: { ...add(copiedDrug), display: title } }
       : { medicationCodeableConcept: withName(inlineDrug) }),
     ...('reportedReference' in json && { reportedBoolean: true }),
-    ...(json['resourceType'] === 'MedicationRequest' && { intent: shown['intent'] ?? 'order' }),
+    ...(json['resourceType'] === 'MedicationRequest' && {
+      intent: copiedElements['intent'] ?? 'order',
+    }),
     ...(parts.length > 0 && {
       contained: parts,
       supportingInformation: parts.map(({ id }) => ({ reference: `#${id}` })),
@@ -112,15 +124,15 @@ export function ipsCited(json: Json, subject: Json): Json | undefined {
   if (resourceType !== 'Encounter') return undefined
   const visit = { ...common, subject, status, period, class: cleaned(json['class']) ?? UNKNOWN }
   // When its orders end depends only on whether it has these elements, so their content is left out.
-  const present = ['hospitalization', 'partOf'].filter((key) => key in json)
-  return { ...visit, ...Object.fromEntries(present.map((key) => [key, UNKNOWN])) }
+  const presentKeys = ['hospitalization', 'partOf'].filter((key) => key in json)
+  return { ...visit, ...Object.fromEntries(presentKeys.map((key) => [key, UNKNOWN])) }
 }
 
 /** Builds the DeviceUseStatement through which the IPS lists a Device. */
 export const ipsUse = (record: RecordFacts, device: Json, subject: Json): Json => ({
   resourceType: 'DeviceUseStatement',
   meta: buildMeta(record),
-  status: isLapsed(record) ? 'completed' : 'active',
+  status: isMarkedEnded(record) ? 'completed' : 'active',
   subject,
   _timingDateTime: UNKNOWN,
   device,
@@ -134,7 +146,8 @@ function toBundleReference(
 ): Json | undefined {
   // The results that a report contains are records of their own here, known as `record#id`.
   const asContained = { reference: record.record + textAt(reference, 'reference') }
-  return cite(links.find(record, asContained)?.json ?? links.target(record, reference))
+  const containedResult = links.find(record, asContained)?.json
+  return cite(containedResult ?? links.target(record, reference))
 }
 
 /** As `toBundleReference`, but it keeps the display, even if the target is not in the bundle. */
@@ -156,8 +169,8 @@ function rewriteLinks(record: RecordFacts, writer: BundleWriter): Json {
   const elements: Record<string, unknown> = {}
   for (const key of LINKS) {
     const rewrite = key === 'specimen' ? toNamedReference : toBundleReference
-    const kept = listOf(json[key]).flatMap((each) => rewrite(record, each, writer) ?? [])
-    if (kept.length > 0) elements[key] = Array.isArray(json[key]) ? kept : kept[0]
+    const references = listOf(json[key]).flatMap((each) => rewrite(record, each, writer) ?? [])
+    if (references.length > 0) elements[key] = Array.isArray(json[key]) ? references : references[0]
   }
   return elements
 }
@@ -217,16 +230,19 @@ const allergyStatus = (system: string, code: string): Json => ({
  * Rewrites an allergy that was recorded as a Condition. A receiver checks its orders against
  * AllergyIntolerances, and never against Conditions.
  */
-function asAllergy(record: RecordFacts, shown: Json): Json {
-  const { onsetDateTime, onsetPeriod, recordedDate } = shown
-  const severity = /^(?:mild|moderate|severe)$/.exec(folded(conceptWords(shown['severity'])))?.[0]
-  let doubt: string | undefined
-  if (hasFlag(record, 'refuted')) doubt = 'refuted'
-  else if (hasFlag(record, 'unconfirmed', 'provisional', 'differential')) doubt = 'unconfirmed'
+function asAllergy(record: RecordFacts, copiedElements: Json): Json {
+  const { onsetDateTime, onsetPeriod, recordedDate } = copiedElements
+  const severity = /^(?:mild|moderate|severe)$/.exec(
+    folded(conceptWords(copiedElements['severity'])),
+  )?.[0]
+  let verification: string | undefined
+  if (hasFlag(record, 'refuted')) verification = 'refuted'
+  else if (hasFlag(record, 'unconfirmed', 'provisional', 'differential'))
+    verification = 'unconfirmed'
   return {
     resourceType: 'AllergyIntolerance',
-    clinicalStatus: allergyStatus('clinical', isLapsed(record) ? 'resolved' : 'active'),
-    ...(doubt && { verificationStatus: allergyStatus('verification', doubt) }),
+    clinicalStatus: allergyStatus('clinical', isMarkedEnded(record) ? 'resolved' : 'active'),
+    ...(verification && { verificationStatus: allergyStatus('verification', verification) }),
     ...(severity && { reaction: [{ manifestation: [UNKNOWN], severity }] }),
     onsetDateTime,
     onsetPeriod,
@@ -234,11 +250,83 @@ function asAllergy(record: RecordFacts, shown: Json): Json {
   }
 }
 
-/** What a Consent decides, without the people and records that it names. */
-function copyProvision(provision: unknown, depth = 0): unknown {
-  const { type, period, code, provision: inner } = objectOf(provision)
-  const rules = depth > 0 ? [] : listOf(inner).map((each) => copyProvision(each, 1))
-  return cleaned({ type, period, code, provision: rules })
+/** Copies what a Consent decides, with one level of inner rules, but no people or records. */
+function copyProvision(provision: unknown): unknown {
+  const copyRule = (rule: unknown, innerRules: unknown[]): unknown => {
+    const { type, period, code } = objectOf(rule)
+    return cleaned({ type, period, code, provision: innerRules })
+  }
+  const innerRules = listOf(objectOf(provision)['provision']).map((each) => copyRule(each, []))
+  return copyRule(provision, innerRules)
+}
+
+/** What the resources of all types are built from. */
+interface ResourceParts {
+  /** The record's elements that are copied as they are. */
+  readonly copiedElements: Json
+  /** Its `meta`, and its references as they resolve in the bundle. */
+  readonly rewritten: Json
+  /** Its own code, or else its concept, or else its title as a text. */
+  readonly code: unknown
+  readonly note: unknown
+}
+
+function collectParts(record: RecordFacts, writer: BundleWriter): ResourceParts {
+  const { json = {}, title, concept } = record
+  const copiedElements = copyShownElements(json)
+  return {
+    copiedElements,
+    rewritten: { meta: buildMeta(record), ...rewriteReferences(record, writer) },
+    code: copiedElements['code'] ?? cleaned(concept) ?? { text: title },
+    note: cleaned(listOf(json['note']).map((each) => ({ text: textAt(each, 'text') }))),
+  }
+}
+
+/** Gives a required time, such as `performed[x]`, as unknown if the record has none. */
+function unknownIfUndated({ copiedElements }: ResourceParts, element: string): Json {
+  const isDated = Object.keys(copiedElements).some((key) => key.startsWith(element))
+  return isDated ? {} : { [`_${element}DateTime`]: UNKNOWN }
+}
+
+/** Builds an AllergyIntolerance. One with no status of either kind is given as active. */
+function buildAllergy(record: RecordFacts, parts: ResourceParts, patient: Json): Json {
+  const { copiedElements, rewritten, code, note } = parts
+  const allergy = isType(record, 'Condition') ? asAllergy(record, copiedElements) : copiedElements
+  const assumedStatus = allergy['status'] ? undefined : allergyStatus('clinical', 'active')
+  const clinicalStatus = allergy['clinicalStatus'] ?? assumedStatus
+  return { ...allergy, ...rewritten, clinicalStatus, code, note, patient }
+}
+
+/**
+ * Builds a CarePlan with only its decisions about resuscitation. Its other categories and activities
+ * may tell of an illness that is left out.
+ */
+function buildCarePlan(json: Json, parts: ResourceParts, subject: Json): Json {
+  const { copiedElements, rewritten, note } = parts
+  const activity = plannedDirectives(json).map((each) => ({
+    detail: cleaned({ ...each, status: 'unknown' }),
+  }))
+  const plan = { intent: 'plan', ...copiedElements, ...rewritten, subject, category: undefined }
+  return { ...plan, created: json['created'], activity, note }
+}
+
+function buildMedicineOrResult(
+  record: RecordFacts,
+  parts: ResourceParts,
+  writer: BundleWriter,
+): Json {
+  const { copiedElements, rewritten, code, note } = parts
+  const hasEffectiveTime = !/Request|Dispense/.test(textAt(record.json, 'resourceType'))
+  return {
+    ...copiedElements,
+    ...rewritten,
+    subject: writer.patient,
+    status: copiedElements['status'] ?? 'unknown',
+    ...(hasEffectiveTime && unknownIfUndated(parts, 'effective')),
+    ...(record.kind === 'medicines' ? medicineParts(record, copiedElements, writer) : { code }),
+    note,
+    ...(hasFlag(record, 'other-subject') && { focus: describeFocus(record, writer.links) }),
+  }
 }
 
 /**
@@ -246,73 +334,39 @@ function copyProvision(provision: unknown, depth = 0): unknown {
  * unknown.
  */
 export function ipsResource(record: RecordFacts, writer: BundleWriter): Json {
-  const { json = {}, kind, title, concept } = record
+  const { json = {} } = record
   const { patient } = writer
-  const shown = copyShownElements(json)
-  const rewritten = { meta: buildMeta(record), ...rewriteReferences(record, writer) }
-  const code = shown['code'] ?? cleaned(concept) ?? { text: title }
-  const note = cleaned(listOf(json['note']).map((each) => ({ text: textAt(each, 'text') })))
-  if (kind === 'allergies') {
-    const allergy = isType(record, 'Condition') ? asAllergy(record, shown) : shown
-    // An allergy with no status of either kind is given as active.
-    const assumed = allergy['status'] ? undefined : allergyStatus('clinical', 'active')
-    const clinicalStatus = allergy['clinicalStatus'] ?? assumed
-    return { ...allergy, ...rewritten, clinicalStatus, code, note, patient }
-  }
-  const common = { ...shown, ...rewritten, subject: patient }
-  const unknownIfUndated = (element: string): Json =>
-    Object.keys(shown).some((key) => key.startsWith(element))
-      ? {}
-      : { [`_${element}DateTime`]: UNKNOWN }
+  const parts = collectParts(record, writer)
+  if (record.kind === 'allergies') return buildAllergy(record, parts, patient)
+  const { copiedElements, rewritten, code, note } = parts
+  // FHIR calls the patient `subject` in some types, and `patient` in others. The elements that stand
+  // before one of these two are defaults, which the record's own replace.
+  const withSubject = { ...copiedElements, ...rewritten, subject: patient }
+  const withPatient = { ...copiedElements, ...rewritten, patient }
   switch (json['resourceType']) {
     case 'Condition':
-      return { ...common, code, ...(emergencyKindOf(json) === 'code-status' && { note }) }
+      return { ...withSubject, code, ...(emergencyKindOf(json) === 'code-status' && { note }) }
     case 'Flag':
-      return { status: 'active', ...common, code }
+      return { status: 'active', ...withSubject, code }
     case 'ServiceRequest':
-      return { status: 'unknown', intent: 'order', ...common, note }
-    case 'CarePlan': {
-      const activity = plannedDirectives(json).map((each) => ({
-        detail: cleaned({ ...each, status: 'unknown' }),
-      }))
-      // Its other categories and activities may tell of an illness that is left out.
-      const plan = { intent: 'plan', ...common, category: undefined }
-      return { ...plan, created: json['created'], activity, note }
-    }
+      return { status: 'unknown', intent: 'order', ...withSubject, note }
+    case 'CarePlan':
+      return buildCarePlan(json, parts, patient)
     case 'Procedure':
-      return { status: 'unknown', ...common, code, ...unknownIfUndated('performed') }
+      return { status: 'unknown', ...withSubject, code, ...unknownIfUndated(parts, 'performed') }
     case 'DeviceUseStatement':
-      return { status: 'active', ...common, ...unknownIfUndated('timing') }
+      return { status: 'active', ...withSubject, ...unknownIfUndated(parts, 'timing') }
     case 'Device':
-      return { ...shown, ...rewritten, patient }
-    case 'Immunization':
-      return {
-        status: 'completed',
-        vaccineCode: code,
-        ...shown,
-        ...rewritten,
-        patient,
-        ...unknownIfUndated('occurrence'),
-      }
+      return withPatient
+    case 'Immunization': {
+      const occurrence = unknownIfUndated(parts, 'occurrence')
+      return { status: 'completed', vaccineCode: code, ...withPatient, ...occurrence }
+    }
     case 'Consent': {
       const required = { scope: UNKNOWN, category: [UNKNOWN], policyRule: UNKNOWN }
-      return {
-        ...required,
-        ...shown,
-        ...rewritten,
-        patient,
-        provision: copyProvision(json['provision']),
-      }
+      return { ...required, ...withPatient, provision: copyProvision(json['provision']) }
     }
-  }
-  // What is left is a medicine or a result.
-  const hasEffectiveTime = !/Request|Dispense/.test(textAt(json, 'resourceType'))
-  return {
-    ...common,
-    status: shown['status'] ?? 'unknown',
-    ...(hasEffectiveTime && unknownIfUndated('effective')),
-    ...(kind === 'medicines' ? medicineParts(record, shown, writer) : { code }),
-    note,
-    ...(hasFlag(record, 'other-subject') && { focus: describeFocus(record, writer.links) }),
+    default:
+      return buildMedicineOrResult(record, parts, writer)
   }
 }

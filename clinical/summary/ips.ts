@@ -47,8 +47,10 @@ function indexRecords(readings: readonly RecordFacts[]): FindRecords {
     records.flatMap((each) => {
       const all = byRecord.get(keyOf(each)) ?? []
       // A report shares its record with the results that it contains.
-      const same = all.filter((one) => one.date === each.date && toSource(one).text === each.text)
-      return same.length > 0 ? same : all
+      const exactMatches = all.filter(
+        (one) => one.date === each.date && toSource(one).text === each.text,
+      )
+      return exactMatches.length > 0 ? exactMatches : all
     })
 }
 
@@ -92,14 +94,14 @@ function selectEvidence(
 ): Set<RecordFacts> {
   const { allergies, medicines, problems, alerts, notes, results, conflicts } = summary
   const disputed = new Set(conflicts.flatMap(({ records }) => findRecords(records)))
-  const listed = [...allergies, ...medicines, ...problems, ...alerts, ...notes].flatMap(
+  const ofCurrentLines = [...allergies, ...medicines, ...problems, ...alerts, ...notes].flatMap(
     ({ kind, records }) => selectForLine(kind, findRecords(records), disputed, nowMs),
   )
-  const latest = results.flatMap((result) => selectForResult(result, findRecords))
-  const whole = [...WHOLE_LISTS.flatMap((list) => summary[list]), ...notes.filter(isOther)]
+  const ofLatestResults = results.flatMap((result) => selectForResult(result, findRecords))
+  const ofWholeLists = [...WHOLE_LISTS.flatMap((list) => summary[list]), ...notes.filter(isOther)]
     .flatMap(({ records }) => findRecords(records))
     .filter((each) => !hasFlag(each, 'entered-in-error'))
-  return new Set([...listed, ...latest, ...whole, ...disputed])
+  return new Set([...ofCurrentLines, ...ofLatestResults, ...ofWholeLists, ...disputed])
 }
 
 /** Maps each record of a culture to the Observation that names its organism. */
@@ -127,98 +129,158 @@ function findHistory(summary: Summary, findRecords: FindRecords): Set<RecordFact
   return history
 }
 
+const ID_COUNTER_DIGITS = 6
+
+/** The resources of a bundle that is being written, which always begins with the patient. */
+class BundleResources {
+  readonly uuid = crypto.randomUUID()
+  readonly patient: Json
+  readonly #resources: Json[] = []
+  readonly #referenceByRecord = new Map<Json | undefined, Json>()
+
+  constructor(patient: Json) {
+    this.patient = this.add(patient)
+  }
+
+  /** Puts a resource into the bundle, and returns the reference to it. */
+  add(resource: Json): Json {
+    this.#resources.push(resource)
+    return { reference: `urn:uuid:${this.#idAt(this.#resources.length - 1)}` }
+  }
+
+  /** Gives a record its position and reference, so that it can be cited before `fill` writes it. */
+  reserve({ json }: RecordFacts): { position: number; reference: Json } {
+    const position = this.#resources.length
+    const reference = this.add({})
+    this.#referenceByRecord.set(json, reference)
+    return { position, reference }
+  }
+
+  fill(position: number, resource: Json): void {
+    this.#resources[position] = resource
+  }
+
+  /** Returns the reference to a record. A visit, specimen or device is added when it is first cited. */
+  cite(json: Json | undefined): Json | undefined {
+    if (json !== undefined && !this.#referenceByRecord.has(json)) {
+      const copy = ipsCited(json, this.patient)
+      if (copy) this.#referenceByRecord.set(json, this.add(copy))
+    }
+    return this.#referenceByRecord.get(json)
+  }
+
+  /** Lists the bundle's entries, in the order in which they were added. */
+  entries(): Json[] {
+    return this.#resources.map((resource, position) => {
+      const id = this.#idAt(position)
+      return { fullUrl: `urn:uuid:${id}`, resource: { ...resource, id } }
+    })
+  }
+
+  /** Builds an id. They ascend, because a summary orders the records of one instant by their ids. */
+  #idAt(position: number): string {
+    const counter = String(position).padStart(ID_COUNTER_DIGITS, '0')
+    return this.uuid.slice(0, -ID_COUNTER_DIGITS) + counter
+  }
+}
+
+/** Maps each record of a medicine or a note to the name of its line. */
+function mapLineNames(summary: Summary, findRecords: FindRecords): Map<RecordFacts, string> {
+  const pairs = [...summary.medicines, ...summary.notes].flatMap((line) =>
+    findRecords(line.records).map((record) => [record, line.name] as const),
+  )
+  return new Map(pairs)
+}
+
+/**
+ * Adapts a record to its section. A Condition among the allergies becomes an allergy, and a dose that
+ * has only a code takes the name of its line.
+ */
+function adaptToSection(record: RecordFacts, section: string, lineName?: string): RecordFacts {
+  if (section === 'allergies') return { ...record, kind: 'allergies' }
+  const isUnnamedMedicine = section === 'medicines' && record.title === codeWords(record.concept)
+  return isUnnamedMedicine && lineName ? { ...record, title: lineName } : record
+}
+
+/** Adds the records behind the summary's lines to the bundle, and returns the Composition's sections. */
+function addSections(
+  bundle: BundleResources,
+  readings: readonly RecordFacts[],
+  summary: Summary,
+  { nowMs, cautions }: IpsOptions,
+): ReturnType<typeof buildSections> {
+  const findRecords = indexRecords(readings)
+  const evidence = selectEvidence(summary, findRecords, nowMs)
+  const history = findHistory(summary, findRecords)
+  // Records cite each other, so each gets its position and id before any is written.
+  const slots = readings.flatMap((record) => {
+    if (!evidence.has(record)) return []
+    const section = chooseSection(record, history.has(record))
+    if (section === undefined) return []
+    const { position, reference } = bundle.reserve(record)
+    return [{ record, section, position, reference }]
+  })
+
+  const writer = {
+    links: new Links(readings),
+    patient: bundle.patient,
+    organisms: mapOrganisms(summary, findRecords),
+    add: (resource: Json) => bundle.add(resource),
+    cite: (json: Json | undefined) => bundle.cite(json),
+  }
+  const lineNames = mapLineNames(summary, findRecords)
+  for (const { record, section, position } of slots) {
+    const adapted = adaptToSection(record, section, lineNames.get(record))
+    bundle.fill(position, ipsResource(adapted, writer))
+  }
+
+  // A section lists a Device through a statement of its use, which is added here.
+  return buildSections(summary, cautions ?? [], (name) =>
+    slots
+      .filter(({ section }) => section === name)
+      .map(({ record, reference }) => {
+        if (!isType(record, 'Device')) return reference
+        return bundle.add(ipsUse(record, reference, bundle.patient))
+      }),
+  )
+}
+
 /** Builds the IPS as a document Bundle with new ids, in which every reference resolves. */
 export function ipsOf(records: readonly Entry[], options: IpsOptions): Json {
   const chart = readAll(records, options)
-  const { readings } = chart
   const summary = buildSummary(chart, options)
-  const words = chartWords.ips
-  const findRecords = indexRecords(readings)
-  const evidence = selectEvidence(summary, findRecords, options.nowMs)
-  const history = findHistory(summary, findRecords)
-
-  const uuid = crypto.randomUUID()
+  const { title } = chartWords.ips
   const date = new Date(options.nowMs).toISOString()
-  // Ascending, because a summary orders the records of one instant by their ids.
-  const idOf = (at: number): string => uuid.slice(0, -6) + String(at).padStart(6, '0')
-  const resources: Json[] = []
-  /** Puts a resource into the bundle, and returns the reference to it. */
-  const add = (resource: Json): Json => {
-    resources.push(resource)
-    return { reference: `urn:uuid:${idOf(resources.length - 1)}` }
-  }
-  const people = valuesAt(readings, 'json').filter(
+  const people = valuesAt(chart.readings, 'json').filter(
     (one) => textAt(one, 'resourceType') === 'Patient',
   )
-  const patient = add(ipsPatient(summary.patient, people))
-
-  // Records cite each other, so each gets its position and id before any is written.
-  const chosen = readings.flatMap((reading) => {
-    const section = evidence.has(reading) ? chooseSection(reading, history.has(reading)) : undefined
-    if (section === undefined) return []
-    const at = resources.length
-    const reference = add({})
-    return [{ reading, section, at, reference }]
+  const bundle = new BundleResources(ipsPatient(summary.patient, people))
+  const sections = addSections(bundle, chart.readings, summary, options)
+  const author = bundle.add({
+    resourceType: 'Device',
+    deviceName: [{ name: 'Stele', type: 'model-name' }],
   })
-  const references = new Map(chosen.map(({ reading, reference }) => [reading.json, reference]))
-  /** Returns the reference to a record. A visit, specimen or device is added when it is first cited. */
-  function cite(json: Json | undefined): Json | undefined {
-    if (json === undefined || references.has(json)) return references.get(json)
-    const copy = ipsCited(json, patient)
-    if (copy) references.set(json, add(copy))
-    return references.get(json)
-  }
-  const writer = {
-    links: new Links(readings),
-    patient,
-    organisms: mapOrganisms(summary, findRecords),
-    add,
-    cite,
-  }
-  const names = new Map(
-    [...summary.medicines, ...summary.notes].flatMap((line) =>
-      findRecords(line.records).map((each) => [each, line.name] as const),
-    ),
-  )
-  for (const { reading, section, at } of chosen) {
-    // A dose that has only a code is named after its order.
-    const hasOnlyCode = section === 'medicines' && reading.title === codeWords(reading.concept)
-    const lineName = hasOnlyCode ? names.get(reading) : undefined
-    const kind = section === 'allergies' ? section : reading.kind
-    resources[at] = ipsResource({ ...reading, title: lineName || reading.title, kind }, writer)
-  }
-
-  const sections = buildSections(summary, options.cautions ?? [], (name) =>
-    chosen
-      .filter(({ section }) => section === name)
-      .map(({ reading, reference }) =>
-        isType(reading, 'Device') ? add(ipsUse(reading, reference, patient)) : reference,
-      ),
-  )
-  add({
+  bundle.add({
     resourceType: 'Composition',
-    text: narrative([words.title, summary.patient.text]),
+    text: narrative([title, summary.patient.text]),
     status: 'final',
     type: loinc('60591-5'),
-    subject: patient,
+    subject: bundle.patient,
     date,
-    author: [add({ resourceType: 'Device', deviceName: [{ name: 'Stele', type: 'model-name' }] })],
-    title: words.title,
+    author: [author],
+    title,
     section: sections,
   })
-  const entry = resources.map((resource, at) => ({
-    fullUrl: `urn:uuid:${idOf(at)}`,
-    resource: { ...resource, id: idOf(at) },
-  }))
+  const entries = bundle.entries()
   // A document must begin with its Composition, which was added last.
-  const composition = entry.pop()
+  const composition = entries.pop()
   return {
     resourceType: 'Bundle',
     meta: { profile: ['http://hl7.org/fhir/uv/ips/StructureDefinition/Bundle-uv-ips'] },
-    identifier: { system: 'urn:ietf:rfc:3986', value: `urn:uuid:${uuid}` },
+    identifier: { system: 'urn:ietf:rfc:3986', value: `urn:uuid:${bundle.uuid}` },
     type: 'document',
     timestamp: date,
-    entry: [composition, ...entry],
+    entry: [composition, ...entries],
   }
 }
 

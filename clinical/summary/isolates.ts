@@ -49,37 +49,39 @@ const mayBeName = (words: string): boolean =>
 const hasAnswer = ({ value, json }: RecordFacts): boolean =>
   value !== '' || 'interpretation' in json!
 
-/** Whether a record is an Observation's component, which `expandComponents` made into a record. */
+/** Whether a record is an Observation's component, which `addComponentsToTree` made into a record. */
 export const isComponent = ({ json }: RecordFacts): boolean => !json!['resourceType']
 const listsResults = ({ json }: RecordFacts): boolean => Boolean(json!['result'])
 
-/** The organism that a record names, or ''. `isTested` says that susceptibilities are right below it. */
-function organismIn(record: RecordFacts, isTested: boolean): string {
+/** The organism that a record names, or ''. `hasDrugTests` says that susceptibilities are right below it. */
+function organismIn(record: RecordFacts, hasDrugTests: boolean): string {
   const { title, json = {} } = record
-  if (!isTested && !isCulture(json)) return ''
+  if (!hasDrugTests && !isCulture(json)) return ''
   if (hasOrganismCode(json)) return /^cancell?ed/i.test(title) ? '' : title
-  if (json['resourceType'] === 'DiagnosticReport')
-    return [record.value, isTested ? title : ''].find(namesMicrobe) ?? ''
+  if (json['resourceType'] === 'DiagnosticReport') {
+    if (namesMicrobe(record.value)) return record.value
+    return hasDrugTests && namesMicrobe(title) ? title : ''
+  }
   const written = resultWords(json)
   const value = written.startsWith(text.noResult('')) ? '' : written
   const isBareCode = /^\d{6,}$/.test(value)
   if (isBareCode && json['valueCodeableConcept']) return codeWords(json['valueCodeableConcept'])
   if (namesMicrobe(value)) return value
-  if (isTested && MICROBE.test(title)) return title
+  if (hasDrugTests && MICROBE.test(title)) return title
   if (!mayBeName(value)) return ''
   const isDrugTest = TESTED.test(title) || readVerdict(json) !== undefined
   return isDrugTest ? '' : value
 }
 
 /** Turns a culture's components into records, and enters them in the tree as its members. */
-function expandComponents(whole: RecordFacts, family: ResultTree): RecordFacts[] {
-  const parts = listOf(whole.json!['component']).map(objectOf)
-  if (parts.length === 0 || !isCulture(whole.json!) || isSusceptibility(whole.json!)) return []
+function addComponentsToTree(culture: RecordFacts, family: ResultTree): RecordFacts[] {
+  const parts = listOf(culture.json!['component']).map(objectOf)
+  if (parts.length === 0 || !isCulture(culture.json!) || isSusceptibility(culture.json!)) return []
   return parts.map((json) => {
     const title = conceptWords(json['code']) || codeWords(json['code'])
-    const flags = whole.flags.filter(({ code }) => code !== 'abnormal')
-    const part = { ...whole, json, title, flags, concept: json['code'], value: resultWords(json) }
-    family.addChild(whole, part)
+    const flags = culture.flags.filter(({ code }) => code !== 'abnormal')
+    const part = { ...culture, json, title, flags, concept: json['code'], value: resultWords(json) }
+    family.addChild(culture, part)
     return part
   })
 }
@@ -88,12 +90,12 @@ function expandComponents(whole: RecordFacts, family: ResultTree): RecordFacts[]
 function sharedContexts(record: RecordFacts, family: ResultTree): unknown[] {
   const lineage = family.lineage(record)
   const reports = lineage.filter(listsResults)
-  const numbers = [
+  const orderNumbers = [
     ...valuesAt(reports, 'json.identifier').map((each) => textAt(each, 'value')),
     ...textsAt(lineage, 'json.basedOn.reference'),
   ]
   // A standing order has one number for many specimens, so the date belongs to the key.
-  const orders = numbers.filter(Boolean).map((each) => `${record.date} ${each}`)
+  const orders = orderNumbers.filter(Boolean).map((each) => `${record.date} ${each}`)
   const specimens = textsAt(lineage, 'json.specimen.reference').filter((url) => url[0] !== '#')
   const scope = `${record.account} ${record.source}`
   return [...lineage.slice(1), ...[...specimens, ...orders].map((each) => `${scope} ${each}`)]
@@ -102,26 +104,27 @@ function sharedContexts(record: RecordFacts, family: ResultTree): unknown[] {
 /** Starts an isolate for each record that names an organism, keyed by that record. */
 function namedIsolates(
   records: readonly RecordFacts[],
-  tested: ReadonlySet<RecordFacts>,
+  drugTests: ReadonlySet<RecordFacts>,
   family: ResultTree,
 ): Map<RecordFacts, Isolate> {
-  const aboveTested = new Set([...tested].flatMap((each) => family.parents(each)))
+  const drugTestParents = new Set([...drugTests].flatMap((each) => family.parents(each)))
   const isolates = new Map<RecordFacts, Isolate>()
-  for (const organism of records.filter((each) => !tested.has(each))) {
-    const name = organismIn(organism, aboveTested.has(organism))
+  for (const organism of records.filter((each) => !drugTests.has(each))) {
+    const name = organismIn(organism, drugTestParents.has(organism))
     if (name) isolates.set(organism, { organism, name, susceptibilities: [], details: [] })
   }
   // A report's or a culture's own words give way to the organisms that its results name.
   const ancestors = [...isolates.keys()].flatMap((each) => family.lineage(each).slice(1))
   for (const ancestor of ancestors)
-    if (listsResults(ancestor) || !aboveTested.has(ancestor)) isolates.delete(ancestor)
+    if (listsResults(ancestor) || !drugTestParents.has(ancestor)) isolates.delete(ancestor)
   // A susceptibility that cites its organism does not belong to the one that its report names.
-  const citing = [...tested].filter(({ json }) => json!['derivedFrom'])
-  const reports = citing.flatMap((each) => family.parents(each)).filter(listsResults)
+  const testsCitingOrigin = [...drugTests].filter(({ json }) => json!['derivedFrom'])
+  const reports = testsCitingOrigin.flatMap((each) => family.parents(each)).filter(listsResults)
   for (const report of reports) isolates.delete(report)
   return isolates
 }
 
+/** Whether a result has a verdict such as R, or names an antimicrobial but not its blood level. */
 const mayBeSusceptibility = ({ json, title }: RecordFacts): boolean =>
   readVerdict(json!) !== undefined ||
   (ANTIMICROBIAL.test(title) && !/level|trough|peak|serum/i.test(title))
@@ -166,17 +169,19 @@ function nameFromReferences(record: RecordFacts, family: ResultTree): string {
   const label = textAt(record.json, 'derivedFrom.display')
   const endsInNumber = /\d$/.test(label)
   if (mayBeName(label) && !endsInNumber && !isCulture({ code: label })) return label
-  return [label, family.specimen(record)?.words ?? ''].find(namesMicrobe) ?? ''
+  if (namesMicrobe(label)) return label
+  const specimenName = family.specimen(record)?.words ?? ''
+  return namesMicrobe(specimenName) ? specimenName : ''
 }
 
 /** Finds the isolates of the nearest organisms above a record. The list is empty if there is none. */
 function isolatesAbove(
   record: RecordFacts,
-  named: ReadonlyMap<RecordFacts, Isolate>,
+  namedByRecord: ReadonlyMap<RecordFacts, Isolate>,
   family: ResultTree,
 ): Isolate[] {
   for (const each of family.lineage(record)) {
-    const found = family.parents(each).flatMap((parent) => named.get(parent) ?? [])
+    const found = family.parents(each).flatMap((parent) => namedByRecord.get(parent) ?? [])
     if (found.length > 0) return found
   }
   return []
@@ -184,53 +189,57 @@ function isolatesAbove(
 
 /** Finds the organisms, and then assigns each susceptibility and other test to its isolate. */
 export function findIsolates(results: readonly RecordFacts[], family: ResultTree): Isolate[] {
-  const records = results.flatMap((each) => [each, ...expandComponents(each, family)])
-  const tested = new Set(records.filter((each) => hasAnswer(each) && isSusceptibility(each.json!)))
-  const named = namedIsolates(records, tested, family)
-  if (named.size === 0 && tested.size === 0) return []
-  const byContext = indexByContext(named.values(), family)
-  const testedParents = new Set([...tested].map((each) => family.parents(each)[0]))
-  const unnamed = new Map<string, Isolate>()
+  const records = results.flatMap((each) => [each, ...addComponentsToTree(each, family)])
+  const drugTests = new Set(
+    records.filter((each) => hasAnswer(each) && isSusceptibility(each.json!)),
+  )
+  const namedByRecord = namedIsolates(records, drugTests, family)
+  if (namedByRecord.size === 0 && drugTests.size === 0) return []
+  const byContext = indexByContext(namedByRecord.values(), family)
+  const drugTestPanels = new Set([...drugTests].map((each) => family.parents(each)[0]))
+  const unnamedByKey = new Map<string, Isolate>()
 
   /** Finds or starts the isolate of a record that no organism can be shown to own. */
-  function isolateApart(record: RecordFacts): Isolate {
+  function findOrAddUnnamed(record: RecordFacts): Isolate {
     const parent = family.parents(record)[0]?.record
     const specimen = family.specimen(record)?.words
     const key = [record.source, record.date, parent, citedOrigin(record), specimen].join('\n')
-    if (!unnamed.has(key)) {
+    if (!unnamedByKey.has(key)) {
       const name = nameFromReferences(record, family)
-      unnamed.set(key, { organism: undefined, name, susceptibilities: [], details: [] })
+      unnamedByKey.set(key, { organism: undefined, name, susceptibilities: [], details: [] })
     }
-    return unnamed.get(key)!
+    return unnamedByKey.get(key)!
   }
 
   /** Says in which list of an isolate a record belongs, or returns undefined if it is in none. */
   function chooseList(
     record: RecordFacts,
-    owners: readonly Isolate[],
+    owningIsolates: readonly Isolate[],
   ): 'susceptibilities' | 'details' | undefined {
-    if (tested.has(record)) return 'susceptibilities'
+    if (drugTests.has(record)) return 'susceptibilities'
     const ancestors = family.lineage(record).slice(1)
     const isInCulture =
-      owners.length > 0 || ancestors.some((each) => byContext.has(each) || TESTED.test(each.title))
+      owningIsolates.length > 0 ||
+      ancestors.some((each) => byContext.has(each) || TESTED.test(each.title))
     // In a culture, a letter or a concentration is enough to make a susceptibility.
     if (isInCulture && mayBeSusceptibility(record)) return 'susceptibilities'
     // A report that names an organism may hold other tests too, and these keep their own lines.
-    if (owners.length > 0) return listsResults(owners[0]!.organism!) ? undefined : 'details'
+    if (owningIsolates.length > 0)
+      return listsResults(owningIsolates[0]!.organism!) ? undefined : 'details'
     // A component has no line of its own, so it must stand with its culture.
-    const hasCulture = byContext.has(ancestors[0]) || testedParents.has(ancestors[0])
+    const hasCulture = byContext.has(ancestors[0]) || drugTestPanels.has(ancestors[0])
     return isComponent(record) && hasCulture ? 'details' : undefined
   }
 
-  for (const record of records.filter((each) => hasAnswer(each) && !named.has(each))) {
-    const owners = isolatesAbove(record, named, family)
-    const list = chooseList(record, owners)
+  for (const record of records.filter((each) => hasAnswer(each) && !namedByRecord.has(each))) {
+    const owningIsolates = isolatesAbove(record, namedByRecord, family)
+    const list = chooseList(record, owningIsolates)
     if (list === undefined) continue
-    const isolates =
-      owners.length > 0
-        ? owners
-        : [findOnlyIsolate(record, byContext, family) ?? isolateApart(record)]
-    for (const isolate of new Set(isolates)) isolate[list].push(record)
+    for (const isolate of new Set(owningIsolates)) isolate[list].push(record)
+    if (owningIsolates.length > 0) continue
+    // With no organism above it, it joins the only one that shares its context, or stays apart.
+    const isolate = findOnlyIsolate(record, byContext, family) ?? findOrAddUnnamed(record)
+    isolate[list].push(record)
   }
-  return [...named.values(), ...unnamed.values()]
+  return [...namedByRecord.values(), ...unnamedByKey.values()]
 }

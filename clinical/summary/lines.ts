@@ -31,8 +31,10 @@ export function displayName(record: RecordFacts): string {
   const { title, type, json, kind } = record
   // A record without a name has its type as its title.
   if (title === type) return text.unnamed(type)
-  const more = valuesAt(json, kind === 'allergies' ? 'reaction.substance' : 'bodySite')
-  const parts = more.map(conceptOrCode).filter((each) => !folded(title).includes(folded(each)))
+  const qualifierConcepts = valuesAt(json, kind === 'allergies' ? 'reaction.substance' : 'bodySite')
+  const parts = qualifierConcepts
+    .map(conceptOrCode)
+    .filter((each) => !folded(title).includes(folded(each)))
   return parts.length > 0 && kind !== 'vitals' ? `${title} (${distinct(parts).join(', ')})` : title
 }
 
@@ -70,10 +72,10 @@ export function recordWords(record: RecordFacts): string {
     [flagWords(flags.filter(({ negates }) => negates)), displayName(record)],
     ': ',
   )
-  const event = /Dispense|Administration/.test(textAt(json, 'resourceType')) ? type : ''
-  const rest = flagWords(flags.filter(({ negates }) => !negates))
-  const why = valuesAt(json, 'statusReason').map(conceptOrCode)
-  return `${joined([name, event, rest, ...why, value], ', ')} ${sourceAndDate(record)}`
+  const supplyType = /Dispense|Administration/.test(textAt(json, 'resourceType')) ? type : ''
+  const otherFlagWords = flagWords(flags.filter(({ negates }) => !negates))
+  const statusReasons = valuesAt(json, 'statusReason').map(conceptOrCode)
+  return `${joined([name, supplyType, otherFlagWords, ...statusReasons, value], ', ')} ${sourceAndDate(record)}`
 }
 
 /** Builds a line of the summary. `lead` gives its name, date and flags, and `all` are its sources. */

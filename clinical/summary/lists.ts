@@ -15,7 +15,7 @@ import { isPregnancyOnly, summarizePregnancy } from './pregnancy.ts'
 import { isGrave, summarizeProblems } from './problems.ts'
 import { disputes, buildItemLine, reconcile } from './reconcile.ts'
 import { groupSameConcept } from './same.ts'
-import { withDateAndEnd, isLapsed, isVisitDiagnosis, isType, whenStated } from './stated.ts'
+import { withDateAndEnd, isMarkedEnded, isVisitDiagnosis, isType, whenStated } from './stated.ts'
 
 interface ListedRecord extends RecordFacts {
   readonly list: EmergencyKind | undefined
@@ -25,7 +25,7 @@ function chooseList(record: RecordFacts): ListedRecord['list'] {
   if (record.kind === 'allergies') return 'allergy'
   const kind = summaryKindOf(record.json!)
   // That an anaphylaxis is over does not say that the allergy is, so it is not a past allergy.
-  const isPastGraveReaction = kind === 'allergy' && isLapsed(record) && isGrave(record)
+  const isPastGraveReaction = kind === 'allergy' && isMarkedEnded(record) && isGrave(record)
   return isPastGraveReaction ? 'past-illness' : kind
 }
 
@@ -57,14 +57,14 @@ export function summarizeLists(
   links: Links<Entry>,
   nowMs: number,
 ): { part: SummaryPart; remaining: RecordFacts[] } {
-  const sorted = records
+  const listedRecords = records
     .flatMap((each): ListedRecord[] => {
       const list = chooseList(each)
       if (list === undefined && each.kind !== 'conditions') return []
       return [{ ...withDateAndEnd(each, nowMs), list }]
     })
     .sort((a, b) => compare(b.ms, a.ms))
-  const byList = groupBy(sorted, ({ list }) => list)
+  const byList = groupBy(listedRecords, ({ list }) => list)
   const inList = (list: EmergencyKind): ListedRecord[] => byList.get(list) ?? []
   const allergies = inList('allergy').map((each) => ({ ...each, kind: 'allergies' as const }))
   const part = mergeParts([
@@ -73,10 +73,10 @@ export function summarizeLists(
     summarizeAlerts(inList('alert'), nowMs),
     summarizeImplants(inList('implant'), links, nowMs),
     summarizePregnancy(inList('pregnancy'), nowMs),
-    summarizeProblems(sorted.filter(isProblem), nowMs),
+    summarizeProblems(listedRecords.filter(isProblem), nowMs),
     summarizeEvents('vaccinations', inList('vaccination')),
-    summarizeEvents('operations', sorted.filter(isOperated)),
+    summarizeEvents('operations', listedRecords.filter(isOperated)),
   ])
-  const taken = new Set(inList('code-status').map(({ json }) => json))
-  return { part, remaining: records.filter(({ json }) => !taken.has(json)) }
+  const codeStatusResources = new Set(inList('code-status').map(({ json }) => json))
+  return { part, remaining: records.filter(({ json }) => !codeStatusResources.has(json)) }
 }

@@ -40,13 +40,16 @@ const notesOf = ({ json }: RecordFacts): string[] => textsAt(json, 'note.text')
 const noteWords = (one: RecordFacts): string[] =>
   notesOf(one).map(text.dosage.written).map(words.note)
 
-/** A ward stops all its orders in the end, which says nothing about what is taken at home. */
+/**
+ * Whether a stopped record is a ward's order, and the current one is taken at home. A ward stops all
+ * its orders in the end, which says nothing about what is taken at home.
+ */
 function isWardStopOfHomeMedicine(stopped: RecordFacts, current: RecordFacts): boolean {
   if (wardUse(current.json!, current.title, current.visit) !== 'no') return false
-  const use = wardUse(stopped.json!, stopped.title, stopped.visit)
-  if (use === 'yes') return true
+  const stoppedWardUse = wardUse(stopped.json!, stopped.title, stopped.visit)
+  if (stoppedWardUse === 'yes') return true
   const hasUnreadVisit = !stopped.visit && 'encounter' in stopped.json!
-  const mayBeOfWard = use === 'maybe' || hasUnreadVisit
+  const mayBeOfWard = stoppedWardUse === 'maybe' || hasUnreadVisit
   // What she takes at home is listed at a visit, as statements without a status.
   const isFromHomeList =
     isStatement(current) && hasFlag(current, 'unknown') && 'context' in current.json!
@@ -77,15 +80,22 @@ function markEarlierLists(records: readonly RecordFacts[]): RecordFacts[] {
   const visitOf = ({ json }: RecordFacts): string => textAt(json, 'context.reference')
   const isListed = (one: RecordFacts): boolean =>
     isStatement(one) && hasFlag(one, 'unknown') && visitOf(one) !== '' && one.ms > -Infinity
-  const listed = records.filter(isListed).sort((a, b) => compare(statedMs(b), statedMs(a)))
-  const bySource = groupBy(listed, ({ source }) => source)
+  const listedNewestFirst = records
+    .filter(isListed)
+    .sort((a, b) => compare(statedMs(b), statedMs(a)))
+  const bySource = groupBy(listedNewestFirst, ({ source }) => source)
   return records.map((one) => {
     if (!isListed(one)) return one
-    const last = bySource.get(one.source)![0]!
-    const isSameList = visitOf(last) === visitOf(one) || statedMs(last) - statedMs(one) < DAY_MS
+    const newestListed = bySource.get(one.source)![0]!
+    const isSameList =
+      visitOf(newestListed) === visitOf(one) || statedMs(newestListed) - statedMs(one) < DAY_MS
     if (isSameList) return one
-    const said = text.dosage.earlierList(dateWords(textAt(last.json, 'dateAsserted') || last.date))
-    return { ...one, flags: [...one.flags, { code: 'earlier-list', words: said, tone: 'warning' }] }
+    const newListDate = textAt(newestListed.json, 'dateAsserted') || newestListed.date
+    const remark = text.dosage.earlierList(dateWords(newListDate))
+    return {
+      ...one,
+      flags: [...one.flags, { code: 'earlier-list', words: remark, tone: 'warning' }],
+    }
   })
 }
 
@@ -99,13 +109,15 @@ function withName(one: RecordFacts, orders: Links<RecordFacts>): RecordFacts {
   const hasOnlyCode = displays.length === 0 && title === codeWords(concept)
   if (!hasOnlyCode) return one
 
-  const order = orders.find(one, json['request'] ?? valuesAt(json, 'authorizingPrescription')[0])
+  // A dose cites its order as `request`, and a dispense as `authorizingPrescription`.
+  const orderReference = json['request'] ?? valuesAt(json, 'authorizingPrescription')[0]
+  const order = orders.find(one, orderReference)
   const isOrderNamed = order !== undefined && order.title !== order.type
   if (isOrderNamed && rxNormCodings(concept).length === 0) return { ...one, title: order.title }
 
   const isBareRxNorm = title.startsWith(text.code('RxNorm', ''))
   const drug = isBareRxNorm ? drugOf(concept, title) : undefined
-  return { ...one, title: drug?.ingredients.join(' / ') || title }
+  return drug ? { ...one, title: drug.ingredients.join(' / ') } : one
 }
 
 /** Appends the notes to the dosage of a record that is not current. A current line has them as remarks. */
@@ -126,8 +138,10 @@ function withoutEarlierLists(item: CurrentItem): CurrentItem {
 
 /** The first current record of each dosage. They are compared in English, whatever the reader's language. */
 function distinctDosages({ lead, current }: CurrentItem): RecordFacts[] {
-  const dosed = [lead, ...current].filter(({ value }) => value)
-  return inEnglish(() => firstOfEach(dosed, ({ json }) => dosageKey(describeValue(json!))))
+  const recordsWithDosage = [lead, ...current].filter(({ value }) => value)
+  return inEnglish(() =>
+    firstOfEach(recordsWithDosage, ({ json }) => dosageKey(describeValue(json!))),
+  )
 }
 
 /**
@@ -153,19 +167,22 @@ function summarizeMedicine(item: CurrentItem, nowMs: number): SummaryPart {
   const doses = distinctDosages(item)
   const conflicts = [...dosageConflicts(lead, doses), ...nameConflicts(item)]
   const date = lead.date || startOf(lead.json!)
-  const last = lastDayOf(lead.json!)
+  const lastDay = lastDayOf(lead.json!)
   const unconfirmed = current.filter((each) => hasFlag(each, 'unconfirmed-order'))
-  const others = [...new Set([...doses, ...unconfirmed])].filter((each) => each !== lead)
-  const marked = markIfOld(item, nowMs)
+  const otherRecords = [...new Set([...doses, ...unconfirmed])].filter((each) => each !== lead)
+  const leadWithAgeFlag = markIfOld(item, nowMs)
   const isNamed = current.some(({ title, concept }) => title !== codeWords(concept))
-  const shown = { ...item, lead: isNamed ? marked : withoutSystemUrl(marked) }
-  const fact = buildItemLine(shown, lead.value || text.dosage.none, [
+  const displayedItem = {
+    ...item,
+    lead: isNamed ? leadWithAgeFlag : withoutSystemUrl(leadWithAgeFlag),
+  }
+  const fact = buildItemLine(displayedItem, lead.value || text.dosage.none, [
     ...strengthRemarks(item),
     ...valuesAt(lead.json, 'statusReason').map(conceptOrCode),
-    date && words.dated(dateWords(date)),
-    last && text.upTo(dateWords(last)),
+    date ? words.dated(dateWords(date)) : '',
+    lastDay ? text.upTo(dateWords(lastDay)) : '',
     ...distinct([lead, ...current].flatMap(noteWords)),
-    ...others.map((each) => words.also(recordWords(each))),
+    ...otherRecords.map((each) => words.also(recordWords(each))),
   ])
   const plainName = plainDrugName(fact.name)
   const medicine = { ...fact, plainName, dosage: lead.value, steps: dosagesOf(lead.json!) }
@@ -177,24 +194,28 @@ function findDuplicateProducts(
   medicines: readonly CurrentItem[],
   productOf: ReadonlyMap<RecordFacts | undefined, Product<RecordFacts>>,
 ): Conflict[] {
-  const taken = medicines.filter(({ lead }) => !isFromEarlierList(lead))
+  const recentlyListed = medicines.filter(({ lead }) => !isFromEarlierList(lead))
   // A product takes the key of a recognised drug that it may be the same as, if there is one.
   const drugKey = ({ all }: CurrentItem): unknown => {
     const { alike, related } = productOf.get(all[0])!
-    const known = alike.find((each) => productOf.has(each) && drugOf(each.concept, each.title))
-    return known ? productOf.get(known)!.related : related
+    const knownDrugRecord = alike.find(
+      (each) => productOf.has(each) && drugOf(each.concept, each.title),
+    )
+    return knownDrugRecord ? productOf.get(knownDrugRecord)!.related : related
   }
-  return [...groupBy(taken, drugKey).values()].flatMap((same) => {
-    const [first, ...others] = same.map(({ lead }) => lead)
-    return others.length > 0 ? [buildConflict('products', first!, others)] : []
+  return [...groupBy(recentlyListed, drugKey).values()].flatMap((same) => {
+    const [first, ...otherRecords] = same.map(({ lead }) => lead)
+    return otherRecords.length > 0 ? [buildConflict('products', first!, otherRecords)] : []
   })
 }
 
 /** Lists the current medicines by name. Those known only from an earlier visit's list come last. */
 export function summarizeMedicines(readings: readonly RecordFacts[], nowMs: number): SummaryPart {
   const orders = new Links(readings, ({ json }) => json?.['resourceType'] === 'MedicationRequest')
-  const named = readings.map((one) => withNotes(withName(withCodedName(one), orders), nowMs))
-  const products = groupByProduct(markEarlierLists(named))
+  const preparedRecords = readings.map((one) =>
+    withNotes(withName(withCodedName(one), orders), nowMs),
+  )
+  const products = groupByProduct(markEarlierLists(preparedRecords))
   const productOf = new Map(products.map((each) => [each.records[0], each]))
   const { items, rest } = reconcile(readings, nowMs, {
     group: () =>

@@ -6,7 +6,7 @@ import { isAbout, extractTerms } from '../terminology/topics.ts'
 import { DAY_MS, instantOf } from '../values.ts'
 import { text } from '../words/words.ts'
 import { buildConflict, buildFact, toSource } from './lines.ts'
-import { markEnded, isAffirmed, isDenied, isLapsed, isType, isVoid } from './stated.ts'
+import { markEnded, isAffirmed, isDenied, isMarkedEnded, isType, isVoid } from './stated.ts'
 import { isVisitDiagnosis, plainLine, whenStated } from './stated.ts'
 import type { SummaryPart } from './parts.ts'
 import type { Fact } from './types.ts'
@@ -29,7 +29,8 @@ const givesDueDate = (record: RecordFacts): boolean => dueMs(record) > -Infinity
 export function saysPregnant(record: RecordFacts): boolean | undefined {
   const { json = {}, concept, value } = record
   const isAnswered = isType(record, 'Observation') && value !== ''
-  const terms = extractTerms(isAnswered ? (json['valueCodeableConcept'] ?? value) : concept)
+  const answer = json['valueCodeableConcept'] ?? value
+  const terms = extractTerms(isAnswered ? answer : concept)
   if (isDenied(json) || isAbout(PREGNANCY_END, terms)) return false
   const isSaid = isAbout(PREGNANT, terms) || isAbout(IN_PREGNANCY, terms)
   if (isSaid || isAffirmed(json) || givesDueDate(record)) return true
@@ -37,16 +38,20 @@ export function saysPregnant(record: RecordFacts): boolean | undefined {
 }
 
 /** The week of a title such as "Pregnancy, 20 weeks", or 0 if it gives none. */
-const weeksIn = ({ title }: RecordFacts): number =>
-  Number(/^(?:pregnancy,? )?(\d\d?) weeks/i.exec(title)?.[1] ?? 0)
+function weeksIn({ title }: RecordFacts): number {
+  const match = /^(?:pregnancy,? )?(\d\d?) weeks/i.exec(title)
+  return match ? Number(match[1]) : 0
+}
 
-/** Whether it says how far the pregnancy has come. */
-export const datesPregnancy = (record: RecordFacts): boolean =>
+/** Whether a record says how far the pregnancy has come. */
+export const givesWeekOrDueDate = (record: RecordFacts): boolean =>
   givesDueDate(record) || weeksIn(record) > 0
 
-/** The last moment that its date may mean. */
-export const latestMs = ({ ms, date }: RecordFacts): number =>
-  ms + (VAGUE_DAYS[date.length] ?? 0) * DAY_MS
+/** The last moment that a record's date may mean. */
+export function latestMs({ ms, date }: RecordFacts): number {
+  const extraDays = VAGUE_DAYS[date.length] ?? 0
+  return ms + extraDays * DAY_MS
+}
 
 /** When the pregnancy passes 44 weeks at the latest. -Infinity for a record without a date. */
 export function runsOutMs(record: RecordFacts): number {
@@ -60,12 +65,15 @@ const hasRunOut = (record: RecordFacts, nowMs: number): boolean =>
 
 /** Whether a diagnosis says only that the patient is pregnant. It is then not on the problem list. */
 export const isPregnancyOnly = (each: RecordFacts): boolean =>
-  isType(each, 'Condition') && isAbout(PREGNANT, extractTerms(each.concept)) && !!saysPregnant(each)
+  isType(each, 'Condition') &&
+  isAbout(PREGNANT, extractTerms(each.concept)) &&
+  saysPregnant(each) === true
 
 /** The time of a record that ends a pregnancy: its date, or its abatement or discharge if later. */
 export function endMs(each: RecordFacts): number {
   const discharge = isVisitDiagnosis(each) ? textAt(each.visit, 'period.end') : ''
-  return Math.max(each.ms, instantOf(textAt(each.json, 'abatementDateTime') || discharge))
+  const endDate = textAt(each.json, 'abatementDateTime') || discharge
+  return Math.max(each.ms, instantOf(endDate))
 }
 
 /**
@@ -97,49 +105,50 @@ function findEnd(
 
 /** Builds the line of a diagnosis that is no longer current. It says "Ended" if its status does not. */
 function pastLine(record: RecordFacts): Fact {
-  const showsItsEnd = isLapsed(record) || isVoid(record)
+  const showsItsEnd = isMarkedEnded(record) || isVoid(record)
   return buildFact(showsItsEnd ? record : markEnded(record, ''), [record])
 }
 
 /** Builds the line of a current pregnancy, and a note if one has ended before it would have run out. */
 export function summarizePregnancy(records: readonly RecordFacts[], nowMs: number): SummaryPart {
-  const valid = records.filter((each) => !isVoid(each) && !hasFlag(each, 'other-subject'))
-  const running = valid.filter(
-    (each) => saysPregnant(each) && !isLapsed(each) && !hasRunOut(each, nowMs),
+  const validRecords = records.filter((each) => !isVoid(each) && !hasFlag(each, 'other-subject'))
+  const unexpiredRecords = validRecords.filter(
+    (each) => saysPregnant(each) && !isMarkedEnded(each) && !hasRunOut(each, nowMs),
   )
-  const against = valid.filter(
-    (each) => saysPregnant(each) === false || (isPregnancyOnly(each) && isLapsed(each)),
+  const contraryRecords = validRecords.filter(
+    (each) => saysPregnant(each) === false || (isPregnancyOnly(each) && isMarkedEnded(each)),
   )
   // A test may be falsely negative, so it contradicts a pregnancy and does not end it.
-  const ends = against.filter((each) => !isDenied(each.json!) && isDatedEvent(each))
+  const ends = contraryRecords.filter((each) => !isDenied(each.json!) && isDatedEvent(each))
   const endOf = (each: RecordFacts): RecordFacts | undefined => findEnd(each, ends, nowMs)
-  const current = running.filter((each) => !endOf(each))
+  const current = unexpiredRecords.filter((each) => !endOf(each))
   const past = records
     .filter((each) => isPregnancyOnly(each) && !current.includes(each))
     .map(pastLine)
-  const part = { ...describeCurrent(current, against), past }
-  const end = running.map(endOf).find(Boolean)
+  const part = { ...describeCurrent(current, contraryRecords), past }
+  const end = unexpiredRecords.map(endOf).find(Boolean)
   if (end === undefined) return part
   const title = text.lists.pregnancyEnded(end.title)
-  const note = buildFact({ ...end, title, kind: 'other' }, [end, ...running.filter(endOf)])
+  const note = buildFact({ ...end, title, kind: 'other' }, [end, ...unexpiredRecords.filter(endOf)])
   return { ...part, notes: [note] }
 }
 
 /** Builds the pregnancy's line, and a conflict if a record that is no older speaks against it. */
 function describeCurrent(
   current: readonly RecordFacts[],
-  against: readonly RecordFacts[],
+  contraryRecords: readonly RecordFacts[],
 ): SummaryPart {
   const lead = current.find(isPregnancyOnly) ?? current[0]
   if (lead === undefined) return {}
-  const denial = against.find((each) => endMs(each) >= current[0]!.ms)
+  const denial = contraryRecords.find((each) => endMs(each) >= current[0]!.ms)
   const conflicts = denial ? [buildConflict('status', current[0]!, [denial])] : []
-  const said = ({ title, value }: RecordFacts): string => joined([title, value], ': ')
-  const due = current.find(givesDueDate)
+  const titleWithValue = ({ title, value }: RecordFacts): string => joined([title, value], ': ')
+  const dueDateRecord = current.find(givesDueDate)
+  const hasSeparateDueDate = dueDateRecord !== undefined && dueDateRecord !== lead
   const line = plainLine(
-    [{ ...lead, title: said(lead) }, ...current.filter(isPregnancyOnly)],
+    [{ ...lead, title: titleWithValue(lead) }, ...current.filter(isPregnancyOnly)],
     whenStated(lead) || text.summary.undated,
-    due && due !== lead ? said(due) : '',
+    hasSeparateDueDate ? titleWithValue(dueDateRecord) : '',
     denial ? text.summary.disputed : '',
   )
   return { pregnancy: [{ ...line, records: current.map(toSource) }], conflicts }

@@ -1,4 +1,7 @@
-/** The problem list, and beside it the diagnoses of past visits and the grave illnesses that are over. */
+/**
+ * The problem list, and beside it the diagnoses of past visits and the grave illnesses that are over.
+ * Records come newest first. A line's `lead` is the record that gives it its name.
+ */
 import { groupBy } from '../../primitives/collections/group-by.ts'
 import { hasFlag, type RecordFacts } from '../facts.ts'
 import { distinct, textAt } from '../json.ts'
@@ -22,11 +25,13 @@ const RANKS = [ORGAN_FAILURE, GRAVE_ILLNESS, CHRONIC_ILLNESS]
 const REPEATED_RANK = RANKS.length
 const ORDINARY_RANK = RANKS.length + 1
 const CIRCUMSTANCE_RANK = RANKS.length + 2
+/** Illnesses that one chart often has under several names. */
 const OFTEN_REWORDED = /heart failure|diabetes|kidney disease|hepatitis [bc]|leuka?emia|coronary/
 /** How long a visit or a stay is taken to last, since many senders never say that it has ended. */
 const VISIT_MS = 30 * DAY_MS
 const STAY_MS = 366 * DAY_MS
 
+/** Whether a record says that the patient has an illness of this topic, and does not just mention it. */
 function statesTopic(topic: Topic, { concept }: RecordFacts): boolean {
   const terms = extractTerms(concept)
   return isAbout(topic, terms) && !isAbout(MENTION, terms)
@@ -35,20 +40,27 @@ function statesTopic(topic: Topic, { concept }: RecordFacts): boolean {
 export const isGrave = (record: RecordFacts): boolean => statesTopic(GRAVE_ILLNESS, record)
 
 /** Whether a diagnosis's visit has ended, by its status or its end, or because it began long ago. */
-function isVisitOver({ visit, ms }: RecordFacts, nowMs: number): boolean {
+function isVisitOver({ visit, ms: diagnosedMs }: RecordFacts, nowMs: number): boolean {
   if (/^(?:finished|cancelled)$/.test(textAt(visit, 'status'))) return true
   if (hasPassed(textAt(visit, 'period.end'), nowMs)) return true
-  if (visit === undefined) return ms + VISIT_MS < nowMs
-  const isStay = /^(?:IMP|ACUTE|NONAC)$/.test(textAt(visit, 'class.code'))
-  const startMs = Math.max(ms, instantOf(textAt(visit, 'period.start')))
-  return startMs > -Infinity && startMs + (isStay ? STAY_MS : VISIT_MS) < nowMs
+  if (visit === undefined) return diagnosedMs + VISIT_MS < nowMs
+  const startMs = Math.max(diagnosedMs, instantOf(textAt(visit, 'period.start')))
+  const isUndated = startMs === -Infinity
+  if (isUndated) return false
+  const isHospitalStay = /^(?:IMP|ACUTE|NONAC)$/.test(textAt(visit, 'class.code'))
+  const assumedLengthMs = isHospitalStay ? STAY_MS : VISIT_MS
+  return startMs + assumedLengthMs < nowMs
 }
 
-/** Classifies a diagnosis. That of a past visit is a note: it can back a problem, but never makes one. */
-const standing: typeof standingOf = (each, nowMs) => {
-  const usual = standingOf(each, nowMs)
-  const isOfPastVisit = usual === 'current' && isVisitDiagnosis(each) && isVisitOver(each, nowMs)
-  return isOfPastVisit ? 'note' : usual
+/**
+ * Classifies a diagnosis as `current`, `past`, a `denial` ("no known problems") or a `note`. A note
+ * is a diagnosis that was coded for a visit that is over. It can back a problem, but never makes one.
+ */
+function classifyDiagnosis(record: RecordFacts, nowMs: number): ReturnType<typeof standingOf> {
+  const classByStatus = standingOf(record, nowMs)
+  if (classByStatus !== 'current') return classByStatus
+  const isOfPastVisit = isVisitDiagnosis(record) && isVisitOver(record, nowMs)
+  return isOfPastVisit ? 'note' : 'current'
 }
 
 interface VisitDiagnosis {
@@ -57,49 +69,67 @@ interface VisitDiagnosis {
   readonly fact: Fact
 }
 
+/** A key that the different names of one illness share, such as "acute" and "chronic heart failure". */
+function illnessKey({ title }: RecordFacts, rank: number): string {
+  const commonName = OFTEN_REWORDED.exec(title.toLowerCase())
+  const name = commonName ? commonName[0] : title
+  return `${rank} ${name}`
+}
+
 /**
  * Sorts the diagnoses of past visits. Some charts have no others, so what changes a treatment comes
  * first. A second name for one illness waits until each of the other illnesses has had a line.
  */
 function sortByImportance(diagnoses: readonly VisitDiagnosis[]): Fact[] {
-  const seen = new Set<string>()
-  const ranked = diagnoses.map(({ lead, fact }) => {
+  const rankedIllnesses = new Set<string>()
+  const rankedLines: { fact: Fact; rank: number }[] = []
+  for (const { lead, fact } of diagnoses) {
     const rank = RANKS.findIndex((topic) => statesTopic(topic, lead))
     if (rank < 0) {
       const isCircumstance = isAbout(CIRCUMSTANCE, extractTerms(lead.concept))
-      return { fact, rank: isCircumstance ? CIRCUMSTANCE_RANK : ORDINARY_RANK }
+      rankedLines.push({ fact, rank: isCircumstance ? CIRCUMSTANCE_RANK : ORDINARY_RANK })
+      continue
     }
-    const illness = `${rank} ${OFTEN_REWORDED.exec(lead.title.toLowerCase())?.[0] ?? lead.title}`
-    if (seen.has(illness)) return { fact, rank: REPEATED_RANK }
-    seen.add(illness)
-    return { fact, rank }
-  })
-  return ranked.sort((a, b) => a.rank - b.rank).map(({ fact }) => fact)
+    const illness = illnessKey(lead, rank)
+    rankedLines.push({ fact, rank: rankedIllnesses.has(illness) ? REPEATED_RANK : rank })
+    rankedIllnesses.add(illness)
+  }
+  return rankedLines.sort((a, b) => a.rank - b.rank).map(({ fact }) => fact)
 }
 
 /**
- * Builds the line of a past visit's diagnosis. `against` says that it has since ended, or was ruled
- * out.
+ * Builds the line of a past visit's diagnosis. `contradiction` is a record that says that the illness
+ * has since ended, or was ruled out.
  */
 function buildVisitDiagnosisLine(
-  all: readonly RecordFacts[],
-  against: RecordFacts | undefined,
+  diagnoses: readonly RecordFacts[],
+  contradiction: RecordFacts | undefined,
 ): Fact {
-  const [latest = '', ...earlier] = distinct(all.map(whenStated))
-  const more = earlier[0] ? text.lists.earlier(earlier.length) : ''
-  const fact = plainLine(all, latest, more, against ? words.also(recordWords(against)) : '')
-  return against ? { ...fact, records: [toSource(against), ...fact.records] } : fact
+  const [latestVisit = '', ...earlierVisits] = distinct(diagnoses.map(whenStated))
+  const earlierRemark = earlierVisits.length > 0 ? text.lists.earlier(earlierVisits.length) : ''
+  const contradictionRemark = contradiction ? words.also(recordWords(contradiction)) : ''
+  const fact = plainLine(diagnoses, latestVisit, earlierRemark, contradictionRemark)
+  if (contradiction === undefined) return fact
+  return { ...fact, records: [toSource(contradiction), ...fact.records] }
 }
 
-/** Whether `past` is another episode of the illness, whose end says nothing about `lead`. */
+const onsetOf = ({ json }: RecordFacts): string =>
+  textAt(json, 'onsetDateTime', 'onsetPeriod.start')
+
+/**
+ * Whether `past` is another episode of the illness, whose end says nothing about `lead`. Dates may be
+ * a bare year or month, so they count as different only if neither lies within the other.
+ */
 function isOtherEpisode(past: RecordFacts, lead: RecordFacts): boolean {
-  const onsetOf = ({ json }: RecordFacts): string =>
-    textAt(json, 'onsetDateTime', 'onsetPeriod.start').slice(0, 10)
-  const onset = onsetOf(lead)
-  const end = textAt(past.json, 'abatementDateTime', 'abatementPeriod.end').slice(0, 10)
-  if (end !== '') return end < onset && disagree(end, onset)
+  const onsetDay = onsetOf(lead).slice(0, 10)
+  const pastEndDay = textAt(past.json, 'abatementDateTime', 'abatementPeriod.end').slice(0, 10)
+  if (pastEndDay !== '') {
+    const endedBeforeOnset = pastEndDay < onsetDay && disagree(pastEndDay, onsetDay)
+    return endedBeforeOnset
+  }
   // Two hospitals often give one episode different onsets, so only those of one source are compared.
-  return past.source === lead.source && disagree(onsetOf(past), onset)
+  if (past.source !== lead.source) return false
+  return disagree(onsetOf(past).slice(0, 10), onsetDay)
 }
 
 /** A refutation disputes a problem in any episode. An end disputes only the episode that it ends. */
@@ -108,13 +138,18 @@ function disputesProblem(other: RecordFacts, lead: RecordFacts, nowMs: number): 
   return hasFlag(other, 'refuted') || !isOtherEpisode(other, lead)
 }
 
+/** Says since when a problem has lasted: from its earliest onset, or else by the date of its lead. */
+function describeOnset({ current, lead }: CurrentItem): string {
+  const [earliestOnset] = distinct(current.map(onsetOf)).sort()
+  if (earliestOnset !== undefined) return words.since(dateWords(earliestOnset))
+  if (lead.date !== '') return words.dated(dateWords(lead.date))
+  return ''
+}
+
+/** Builds a current problem's line, with its severity and its onset. */
 function buildProblemLine(item: CurrentItem): Fact {
-  const onsets = item.current.map(({ json }) => textAt(json, 'onsetDateTime', 'onsetPeriod.start'))
-  const [onset] = distinct(onsets).sort()
-  const { json, date } = item.lead
-  const when = onset ? words.since(dateWords(onset)) : date && words.dated(dateWords(date))
-  const severity = conceptWords(json!['severity'])
-  const fact = buildItemLine(item, severity, [when])
+  const severity = conceptWords(item.lead.json!['severity'])
+  const fact = buildItemLine(item, severity, [describeOnset(item)])
   return { ...fact, remarks: distinct([severity, ...fact.remarks]) }
 }
 
@@ -127,7 +162,7 @@ const isSocial = ({ name, codes }: Fact): boolean =>
   codes.some(({ system, code }) => /icd-10/i.test(system) && /^Z(?:5[5-9]|6[0-5])/.test(code))
 
 /** Where the records of one illness go. */
-interface SortedIllness {
+interface IllnessPlacement {
   /** The records that are reconciled as a problem, current or past. */
   readonly forProblemList: RecordFacts[]
   readonly pastIllness?: Fact
@@ -135,24 +170,25 @@ interface SortedIllness {
 }
 
 /**
- * Sorts the records of one illness. If none is current, those of past visits get a line of their
- * own, and a grave illness that is over is listed as a past illness.
+ * Decides in which lists the records of one illness appear. If none is current, those of past visits
+ * get a line of their own, and a grave illness that is over is listed as a past illness.
  */
-function sortIllness(all: RecordFacts[], nowMs: number): SortedIllness {
-  const byStanding = Object.fromEntries(groupBy(all, (each) => standing(each, nowMs)))
-  const { current, note: codedAtVisits, past = [] } = byStanding
-  if (current) return { forProblemList: all }
-  if (!codedAtVisits) {
-    const ended = past.filter((each) => !isVoid(each))
-    if (!ended.some(isGrave)) return { forProblemList: all }
-    return { forProblemList: all, pastIllness: plainLine(ended, whenStated(ended[0]!)) }
+function assignToLists(records: RecordFacts[], nowMs: number): IllnessPlacement {
+  const byClass = groupBy(records, (each) => classifyDiagnosis(each, nowMs))
+  if (byClass.has('current')) return { forProblemList: records }
+  const pastRecords = byClass.get('past') ?? []
+  const codedAtVisits = byClass.get('note') ?? []
+  if (codedAtVisits.length === 0) {
+    const onceTrue = pastRecords.filter((each) => !isVoid(each))
+    if (!onceTrue.some(isGrave)) return { forProblemList: records }
+    return { forProblemList: records, pastIllness: plainLine(onceTrue, whenStated(onceTrue[0]!)) }
   }
 
-  const forProblemList = all.filter((each) => !codedAtVisits.includes(each))
+  const forProblemList = records.filter((each) => !codedAtVisits.includes(each))
   const lead = codedAtVisits[0]!
-  const against = past.find((each) => disputesProblem(each, lead, nowMs))
-  const fact = buildVisitDiagnosisLine(codedAtVisits, against)
-  const hasSinceEnded = against !== undefined && !hasFlag(against, 'refuted')
+  const contradiction = pastRecords.find((each) => disputesProblem(each, lead, nowMs))
+  const fact = buildVisitDiagnosisLine(codedAtVisits, contradiction)
+  const hasSinceEnded = contradiction !== undefined && !hasFlag(contradiction, 'refuted')
   const isOver = statesTopic(HISTORY, lead) || hasSinceEnded
   if (isOver && isGrave(lead)) return { forProblemList, pastIllness: fact }
   return { forProblemList, visitDiagnosis: { lead, fact } }
@@ -160,14 +196,23 @@ function sortIllness(all: RecordFacts[], nowMs: number): SortedIllness {
 
 /** Divides the Conditions into current problems, grave past illnesses and diagnoses of past visits. */
 export function summarizeProblems(records: readonly RecordFacts[], nowMs: number): SummaryPart {
-  const illnesses = groupSameConcept(records).map((all) => sortIllness(all, nowMs))
+  const illnesses = groupSameConcept(records).map((group) => assignToLists(group, nowMs))
   const pastIllnesses = illnesses.flatMap(({ pastIllness }) => pastIllness ?? [])
-  const ofVisits = illnesses.flatMap(({ visitDiagnosis }) => visitDiagnosis ?? [])
-  const listed = illnesses.map((each) => each.forProblemList).filter((all) => all.length > 0)
-  const rules = { group: () => listed, disputes: disputesProblem, standing }
-  const { items, rest } = reconcile(records, nowMs, rules)
-  const problems = items
+  const visitDiagnoses = sortByImportance(
+    illnesses.flatMap(({ visitDiagnosis }) => visitDiagnosis ?? []),
+  )
+  const problemGroups = illnesses
+    .map(({ forProblemList }) => forProblemList)
+    .filter((group) => group.length > 0)
+  const rules = {
+    group: () => problemGroups,
+    disputes: disputesProblem,
+    standing: classifyDiagnosis,
+  }
+  const { items: currentProblems, rest: otherLines } = reconcile(records, nowMs, rules)
+  // Social circumstances follow the illnesses.
+  const problems = currentProblems
     .map(buildProblemLine)
     .sort((a, b) => Number(isSocial(a)) - Number(isSocial(b)))
-  return mergeParts([rest, { problems, pastIllnesses, visitDiagnoses: sortByImportance(ofVisits) }])
+  return mergeParts([otherLines, { problems, pastIllnesses, visitDiagnoses }])
 }

@@ -32,7 +32,7 @@ export interface Rules {
   related?(group: readonly RecordFacts[]): readonly RecordFacts[]
   /** Whether a past record of the group says that what `lead` calls current is not so. */
   disputes(other: RecordFacts, lead: RecordFacts, nowMs: number): boolean
-  /** Default: `standingOf`. */
+  /** Classifies a record as current, past, a denial or a note. Default: `standingOf`. */
   readonly standing?: typeof standingOf
 }
 
@@ -50,7 +50,9 @@ export function disputes(other: RecordFacts, lead: RecordFacts, nowMs: number): 
   // A hospital stops an order when it renews it, so its own stop counts only if it is the newer.
   if (other.source === lead.source) return statedMs(other) > statedMs(lead)
   // Another source's record counts unless it is known to be older, and to have ended earlier.
-  const latestMs = Math.max(statedMs(other), instantOf(endOf(other.json!, nowMs) ?? ''))
+  const endDate = endOf(other.json!, nowMs)
+  const endMs = endDate === undefined ? -Infinity : instantOf(endDate)
+  const latestMs = Math.max(statedMs(other), endMs)
   const isUndated = latestMs === -Infinity
   return isUndated || latestMs >= statedMs(lead)
 }
@@ -60,13 +62,15 @@ function summarizeDenial(all: RecordFacts[], items: readonly CurrentItem[]): Sum
   const lead = all[0]!
   const denied = deniedBy(lead)!
   const date = textAt(lead.json, 'recordedDate') || lead.date
-  const against = items.map((each) => each.lead).filter((each) => contradicts(denied, each))
+  const contradictions = items.map((each) => each.lead).filter((each) => contradicts(denied, each))
   const isAllergy = lead.kind === 'allergies'
-  const name = conceptWords(lead.concept) || (isAllergy ? words.denials[denied]! : lead.title)
+  const fallbackName = isAllergy ? words.denials[denied]! : lead.title
+  const name = conceptWords(lead.concept) || fallbackName
   const line = words.stated(name, lead.source, dateWords(date))
-  const stated = { ...lead, title: `“${name}”`, date, flags: [] }
-  const conflicts = against.length > 0 ? [buildConflict('denial', stated, against)] : []
-  const fact = buildFact(lead, all, against.length > 0 ? `${line}; ${words.disputed}` : line)
+  const quotedDenial = { ...lead, title: `“${name}”`, date, flags: [] }
+  const conflicts =
+    contradictions.length > 0 ? [buildConflict('denial', quotedDenial, contradictions)] : []
+  const fact = buildFact(lead, all, contradictions.length > 0 ? `${line}; ${words.disputed}` : line)
   if (isAllergy) return { conflicts, allergies: [{ ...fact, risk: 'denial', reactions: [] }] }
   return { conflicts, notes: [fact] }
 }
@@ -84,13 +88,16 @@ function findContradictions(
   rules: Rules,
 ): RecordFacts[] {
   const { standing = standingOf } = rules
-  const related = groupBy(rules.related?.(all) ?? all, (each) => standing(each, nowMs))
+  const relatedRecords = rules.related ? rules.related(all) : all
+  const related = groupBy(relatedRecords, (each) => standing(each, nowMs))
   const prohibitions = (related.get('note') ?? []).filter(isProhibition)
-  const against = (related.get('past') ?? []).filter((each) => rules.disputes(each, lead, nowMs))
+  const contradictions = (related.get('past') ?? []).filter((each) =>
+    rules.disputes(each, lead, nowMs),
+  )
   const differOnPause = current.filter(
     (each) => hasFlag(each, 'on-hold') !== hasFlag(lead, 'on-hold'),
   )
-  return firstOfEach([...prohibitions, ...against, ...differOnPause], ({ source, json }) =>
+  return firstOfEach([...prohibitions, ...contradictions, ...differOnPause], ({ source, json }) =>
     JSON.stringify([source, json?.['statusReason'], json?.['note']]),
   )
 }
@@ -126,9 +133,9 @@ export function reconcile(
     if (prohibition) parts.push({ prohibitions: [buildFact(prohibition, all)] })
     else if (!lead) parts.push(summarizeNotCurrent(all, note))
     if (!lead) continue
-    const against = findContradictions({ lead, current, all }, nowMs, rules)
-    const isDisputed = against.length > 0
-    if (isDisputed) parts.push({ conflicts: [buildConflict('status', lead, against)] })
+    const contradictions = findContradictions({ lead, current, all }, nowMs, rules)
+    const isDisputed = contradictions.length > 0
+    if (isDisputed) parts.push({ conflicts: [buildConflict('status', lead, contradictions)] })
     items.push({ lead, current, all, isDisputed })
   }
   for (const all of denials) parts.push(summarizeDenial(all, items))
@@ -136,24 +143,37 @@ export function reconcile(
 }
 
 /**
- * Builds a current item's line, with `more` as its remarks. Every name under which it is current is
+ * Builds a current item's line, with these remarks. Every name under which it is current is
  * shown, so that a wrong match hides nothing.
  */
 export function buildItemLine(
   { lead, current, all, isDisputed }: CurrentItem,
   value: string,
-  more: string[],
+  remarks: string[],
 ): Fact {
-  const named = [lead, ...current].filter(({ title, concept }) => title !== codeWords(concept))
-  const [name = displayName(lead), ...aliases] = firstOfEach(named.map(displayName), nameKey)
+  const namedRecords = [lead, ...current].filter(
+    ({ title, concept }) => title !== codeWords(concept),
+  )
+  const [name = displayName(lead), ...aliases] = firstOfEach(namedRecords.map(displayName), nameKey)
   // One source's doubt does not weaken what another has confirmed. So, except for a medicine, a flag
   // is shown only if all current records have it. A danger is shown if any has it.
   const isShared = (code: string): boolean =>
     lead.kind === 'medicines' || current.every((each) => hasFlag(each, code))
   const dangers = current.flatMap((each) => each.flags).filter(({ tone }) => tone === 'danger')
-  const shared = lead.flags.filter(({ code }) => code !== 'active' && isShared(code))
-  const flags = firstOfEach([...dangers, ...shared], (flag) => flag.words)
-  const also = [aliases[0] ? words.aliases(aliases) : '', isDisputed ? words.disputed : '']
-  const line = joined([joined([name, value], ': '), flagWords(flags), ...more, ...also], '; ')
-  return { ...buildFact(lead, all, line), name, flags, remarks: distinct([...more, ...also]) }
+  const sharedFlags = lead.flags.filter(({ code }) => code !== 'active' && isShared(code))
+  const flags = firstOfEach([...dangers, ...sharedFlags], (flag) => flag.words)
+  const closingRemarks = [
+    aliases[0] ? words.aliases(aliases) : '',
+    isDisputed ? words.disputed : '',
+  ]
+  const line = joined(
+    [joined([name, value], ': '), flagWords(flags), ...remarks, ...closingRemarks],
+    '; ',
+  )
+  return {
+    ...buildFact(lead, all, line),
+    name,
+    flags,
+    remarks: distinct([...remarks, ...closingRemarks]),
+  }
 }

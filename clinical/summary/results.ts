@@ -49,9 +49,9 @@ interface Context {
   readonly family: ResultTree
   readonly convert: Convert | undefined
   /** The records that stand in a culture's line, with what grew. */
-  readonly grown: ReadonlyMap<RecordFacts, string[]>
+  readonly organismsByRecord: ReadonlyMap<RecordFacts, string[]>
   /** The blood groups that contradict another. */
-  readonly disputed: readonly RecordFacts[]
+  readonly disputedBloodGroups: readonly RecordFacts[]
 }
 
 /** What laboratories write in the place of a value. */
@@ -72,25 +72,30 @@ export function rankOf(result: RecordFacts): number {
 }
 
 /** Whether a result may be as recent as `newest`, as one with only a day or no readable date may be. */
-const mayBeLatest = ({ ms, date }: RecordFacts, newest: RecordFacts): boolean =>
-  [newest.ms, -Infinity].includes(ms) ||
-  newest.date.startsWith(date) ||
-  date.startsWith(newest.date)
+function mayBeLatest({ ms, date }: RecordFacts, newest: RecordFacts): boolean {
+  const isUndated = ms === -Infinity
+  if (isUndated || ms === newest.ms) return true
+  // One date may lie within the other, as a time does within its day.
+  return newest.date.startsWith(date) || date.startsWith(newest.date)
+}
 
 /** Whether two records are one measurement, so that their values should agree. */
 function isSameMeasurement(one: RecordFacts, lead: RecordFacts, family: ResultTree): boolean {
   if (hasFlag(one, 'possible-duplicate')) return true
   // Two values of one day may be two samples, and a final value is no rival of an early one.
-  const isSameInstant = one.ms === lead.ms && one.date.length > 10
+  const hasTimeOfDay = one.date.length > 10
+  const isSameInstant = hasTimeOfDay && one.ms === lead.ms
   if (!isSameInstant || rankOf(one) !== rankOf(lead)) return false
   if (hasOtherCodes(one, lead) || lacksUnitOnOneSide(one, lead)) return false
-  return one.source !== lead.source || !isToldApartBySource(one, lead, family)
+  if (one.source !== lead.source) return true
+  return !isToldApartBySource(one, lead, family)
 }
 
 /** Whether a record has codes, and shares none of them with `lead`. */
 function hasOtherCodes(one: RecordFacts, lead: RecordFacts): boolean {
   const codes = codeTokens(one.concept)
-  return Boolean(codes[0]) && !codeTokens(lead.concept).some((code) => codes.includes(code))
+  if (codes.length === 0) return false
+  return !codeTokens(lead.concept).some((code) => codes.includes(code))
 }
 
 /** Whether only one of two numbers has a unit. The other may be the same height in inches. */
@@ -114,7 +119,7 @@ function isToldApartBySource(one: RecordFacts, lead: RecordFacts, family: Result
 }
 
 /** Compares two values. Returns null if a comparator, as in "< 20", leaves the direction open. */
-function findTrend(now: Measure | null, before: Measure | null = null): Result['trend'] {
+function findTrend(now: Measure | null, before: Measure | null): Result['trend'] {
   if (now === null || before === null) return null
   if (numberWords(now.value) === numberWords(before.value)) {
     const areExact = now.comparator === '' && before.comparator === ''
@@ -129,9 +134,9 @@ function findTrend(now: Measure | null, before: Measure | null = null): Result['
 
 /** The start of the laboratory's comment, such as "haemolysed". */
 function commentOf({ json }: RecordFacts): string {
-  const whole = textsAt(json, 'note.text').join(' ').replaceAll(/\s+/g, ' ')
-  if (whole === '') return ''
-  return whole.length > COMMENT_MAX ? `“${whole.slice(0, COMMENT_MAX)}…”` : `“${whole}”`
+  const comment = textsAt(json, 'note.text').join(' ').replaceAll(/\s+/g, ' ')
+  if (comment === '') return ''
+  return comment.length > COMMENT_MAX ? `“${comment.slice(0, COMMENT_MAX)}…”` : `“${comment}”`
 }
 
 /** A result's number in the unit of `lead`. */
@@ -185,78 +190,116 @@ function reportInvalidEntry(entry: RecordFacts, title: string): SummaryPart {
 /** Says that a test has a newer entry than its value, and why that entry has none. */
 function newerEntryRemark(entry: RecordFacts): string {
   const negations = flagWords(entry.flags.filter(({ negates }) => negates))
-  return words.newer(whenWords(entry), negations || entry.value || words.noValue)
+  const reason = negations || entry.value || words.noValue
+  return words.newer(whenWords(entry), reason)
 }
 
 /** Names what grew at or after `lead`, so that "No growth" does not pass for the latest word. */
-function growthRemark(row: Row, lead: RecordFacts, grown: Context['grown']): string {
-  const growth = row.all.find((each) => grown.get(each)?.length && each.ms >= lead.ms)
-  return growth ? text.results.grew(whenWords(growth), grown.get(growth)!) : ''
+function growthRemark(row: Row, lead: RecordFacts, { organismsByRecord }: Context): string {
+  const organismsOf = (record: RecordFacts): string[] => organismsByRecord.get(record) ?? []
+  const growth = row.all.find((each) => organismsOf(each).length > 0 && each.ms >= lead.ms)
+  return growth ? text.results.grew(whenWords(growth), organismsOf(growth)) : ''
 }
 
-/** Builds the line of one test from its latest valid result. */
-function summarizeTest(row: Row, { family, convert, grown, disputed }: Context): SummaryPart {
-  const all = row.all.filter((each) => !grown.has(each))
-  const valid = all
-    .filter(hasValidValue)
-    .sort((a, b) => compare(b.ms, a.ms) || rankOf(b) - rankOf(a))
-  const [lead] = valid
-  const [newestEntry] = all
-  if (newestEntry === undefined) return {}
-  const isNewestInvalid = lead === undefined || newestEntry.ms > lead.ms
-  const invalid = isNewestInvalid ? reportInvalidEntry(newestEntry, row.labels.name) : {}
-  if (lead === undefined) return invalid
+/** A test's valid results, divided around the latest. */
+interface Timeline {
+  /** The results that may be as recent as the lead, the lead included. */
+  readonly latestResults: readonly RecordFacts[]
+  /** Of those, one for each value that differs from the lead's by more than rounding. */
+  readonly rivalResults: readonly RecordFacts[]
+  /** The first result of each earlier instant, newest first. */
+  readonly earlierResults: readonly RecordFacts[]
+}
 
-  const measure = (each: RecordFacts): Measure | null =>
-    measureInUnitOf(isRounded(each, lead, convert) ? lead : each, lead, convert)
-  const shown = (each: RecordFacts): string => valueAs(each, lead, convert)
-  // Other values that may be as recent are shown too. Those of the same measurement are a conflict.
-  const tied = valid.filter((each) => mayBeLatest(each, lead))
-  const others = firstOfEach(tied, shown)
+/** Divides a test's valid results, which are newest first and so begin with the lead. */
+function buildTimeline(results: readonly RecordFacts[], convert: Convert | undefined): Timeline {
+  const lead = results[0]!
+  const latestResults = results.filter((each) => mayBeLatest(each, lead))
+  const rivalResults = firstOfEach(latestResults, (each) => valueAs(each, lead, convert))
     .slice(1)
     .filter((each) => !isRounded(each, lead, convert))
-  const conflicting = others.filter(
-    (each) => isSameMeasurement(each, lead, family) && !isBloodGroup(each),
-  )
-  const conflicts = conflicting.length > 0 ? [buildConflict('value', lead, conflicting)] : []
+  const earlierResults = results.filter((each, at) => {
+    if (mayBeLatest(each, lead)) return false
+    const isFirstOfInstant = each.ms < results[at - 1]!.ms
+    return isFirstOfInstant
+  })
+  return { latestResults, rivalResults, earlierResults }
+}
 
-  // Of the earlier results, only the first of each instant counts.
-  const older = valid.filter((each, at) => !mayBeLatest(each, lead) && each.ms < valid[at - 1]!.ms)
-  const earlier = older.slice(0, EARLIER_MAX).map((one) => ({ ...toSource(one), text: shown(one) }))
-  const quantity = measure(lead)
-  const { value } = lead
-  const trend = others.length > 0 ? null : findTrend(quantity, older[0] && measure(older[0]))
-  const range = describeRange(lead)
+/** The trend from the previous result to the lead. There is none while the latest value is in doubt. */
+function trendToLead(
+  lead: RecordFacts,
+  { rivalResults, earlierResults: [previous] }: Timeline,
+  convert: Convert | undefined,
+): Result['trend'] {
+  if (rivalResults.length > 0 || previous === undefined) return null
+  if (isRounded(previous, lead, convert)) return 'unchanged'
+  return findTrend(measureInUnitOf(lead, lead, convert), measureInUnitOf(previous, lead, convert))
+}
 
-  const remarks = distinct([
-    commentOf(lead),
-    ...others.map((each) => words.also(`${toSource(each).text} ${sourceAndDate(each)}`)),
-    isNewestInvalid ? newerEntryRemark(newestEntry) : '',
-    growthRemark(row, lead, grown),
-    disputed.includes(lead) ? words.disputed : '',
-  ])
-  const parts = [
-    joined([otherSubjectWords(lead), row.labels.name, value], ': '),
+/** Puts a test's line into words: its name, value, flags, range, trend, date and remarks. */
+function describeResult(
+  lead: RecordFacts,
+  { name, range, trend, remarks }: Pick<Result, 'name' | 'range' | 'trend' | 'remarks'>,
+): string {
+  const phrases = [
+    joined([otherSubjectWords(lead), name, lead.value], ': '),
     flagWords(lead.flags.filter(({ code }) => code !== 'other-subject')),
-    range && text.range(range),
+    range ? text.range(range) : '',
     trend ? words.trends[trend] : '',
     whenWords(lead),
     ...remarks,
   ]
-  const isAbnormal = tied.some((each) => hasFlag(each, 'abnormal'))
-  const fact = buildFact(lead, all, joined(parts, '; '))
+  return joined(phrases, '; ')
+}
+
+/**
+ * Builds the line of one test from its latest valid result. It also reports a newer entry that has no
+ * valid value, and a conflict if one measurement has several values.
+ */
+function summarizeTest(row: Row, context: Context): SummaryPart {
+  const { family, convert, organismsByRecord, disputedBloodGroups } = context
+  const { name } = row.labels
+  const entries = row.all.filter((each) => !organismsByRecord.has(each))
+  const [newestEntry] = entries
+  if (newestEntry === undefined) return {}
+  const validResults = entries
+    .filter(hasValidValue)
+    .sort((a, b) => compare(b.ms, a.ms) || rankOf(b) - rankOf(a))
+  const [lead] = validResults
+  if (lead === undefined) return reportInvalidEntry(newestEntry, name)
+  const isNewestInvalid = newestEntry.ms > lead.ms
+  const invalidEntryLines = isNewestInvalid ? reportInvalidEntry(newestEntry, name) : {}
+
+  const timeline = buildTimeline(validResults, convert)
+  const { latestResults, rivalResults, earlierResults } = timeline
+  const conflicting = rivalResults.filter(
+    (each) => isSameMeasurement(each, lead, family) && !isBloodGroup(each),
+  )
+  const conflicts = conflicting.length > 0 ? [buildConflict('value', lead, conflicting)] : []
+  const remarks = distinct([
+    commentOf(lead),
+    ...rivalResults.map((each) => words.also(`${toSource(each).text} ${sourceAndDate(each)}`)),
+    isNewestInvalid ? newerEntryRemark(newestEntry) : '',
+    growthRemark(row, lead, context),
+    disputedBloodGroups.includes(lead) ? words.disputed : '',
+  ])
+  const range = describeRange(lead)
+  const trend = trendToLead(lead, timeline, convert)
   const result = {
-    ...fact,
+    ...buildFact(lead, entries, describeResult(lead, { name, range, trend, remarks })),
     ...row.labels,
     remarks,
-    value,
-    quantity,
+    value: lead.value,
+    quantity: measureInUnitOf(lead, lead, convert),
     range,
-    isAbnormal,
+    isAbnormal: latestResults.some((each) => hasFlag(each, 'abnormal')),
     trend,
-    earlier,
+    earlier: earlierResults
+      .slice(0, EARLIER_MAX)
+      .map((each) => ({ ...toSource(each), text: valueAs(each, lead, convert) })),
   }
-  return { ...invalid, conflicts, results: [result] }
+  return { ...invalidEntryLines, conflicts, results: [result] }
 }
 
 export const isBloodGroup = ({ json }: RecordFacts): boolean =>
@@ -284,17 +327,17 @@ export function disputedGroups(results: readonly RecordFacts[]): RecordFacts[] {
  * are newest first.
  */
 function sortResults(unsorted: readonly Result[]): Result[] {
-  const times = new Map(unsorted.map((each) => [each, instantOf(each.date)]))
-  const results = unsorted.toSorted((a, b) => compare(times.get(b), times.get(a)))
-  const sinceMs = (times.get(results[0]!) ?? 0) - RECENT_MS
+  const instantByLine = new Map(unsorted.map((each) => [each, instantOf(each.date)]))
+  const results = unsorted.toSorted((a, b) => compare(instantByLine.get(b), instantByLine.get(a)))
+  const sinceMs = (instantByLine.get(results[0]!) ?? 0) - RECENT_MS
   const byName = groupBy(results, ({ name }) => nameKey(name))
-  const urgent = new Set(
-    [...byName.values()].flatMap((same) => {
-      const fromMs = Math.max(sinceMs, times.get(same[0]!)!)
-      return same.filter((each) => each.isAbnormal && times.get(each)! >= fromMs)
+  const recentAbnormal = new Set(
+    [...byName.values()].flatMap((group) => {
+      const fromMs = Math.max(sinceMs, instantByLine.get(group[0]!)!)
+      return group.filter((each) => each.isAbnormal && instantByLine.get(each)! >= fromMs)
     }),
   )
-  return results.sort((a, b) => Number(urgent.has(b)) - Number(urgent.has(a)))
+  return results.sort((a, b) => Number(recentAbnormal.has(b)) - Number(recentAbnormal.has(a)))
 }
 
 /** The sets of records that give one measurement different values, however long ago it was. */
@@ -305,13 +348,13 @@ export function findConflictingResults(
 ): RecordFacts[][] {
   const results = records.filter(({ kind }) => kind === 'results' || kind === 'vitals')
   const family = new ResultTree(results, (from, reference) => links.target(from, reference))
-  const grown = new Set(
+  const coveredByCultures = new Set(
     findIsolates(results, family).flatMap((each) => coveredRecords(each, family)),
   )
   // Not by `issued`: a laboratory issues the results of several samples at once.
   const isCompared = (each: RecordFacts): boolean =>
     hasValidValue(each) &&
-    !grown.has(each) &&
+    !coveredByCultures.has(each) &&
     !isBloodGroup(each) &&
     textAt(each.json, 'effectiveDateTime', 'effectiveInstant', 'effectivePeriod.start') !== ''
   function differs(each: RecordFacts, lead: RecordFacts): boolean {
@@ -324,10 +367,10 @@ export function findConflictingResults(
   }
   return groupByTest(results, family)
     .flatMap(({ all }) => [...groupBy(all.filter(isCompared), ({ ms }) => ms).values()])
-    .filter((same) => {
+    .filter((group) => {
       // All are compared with one record of each rank and unit.
-      const leads = firstOfEach(same, (each) => rankOf(each) + unitKey(quantityOf(each.json!)))
-      return leads.some((lead) => same.some((each) => each !== lead && differs(each, lead)))
+      const leads = firstOfEach(group, (each) => rankOf(each) + unitKey(quantityOf(each.json!)))
+      return leads.some((lead) => group.some((each) => each !== lead && differs(each, lead)))
     })
 }
 
@@ -339,10 +382,11 @@ export function summarizeResults(
 ): SummaryPart {
   const results = records.filter(({ kind }) => kind === 'results' || kind === 'vitals')
   const family = new ResultTree(results, (from, reference) => links.target(from, reference))
-  const { part: cultures, grown } = summarizeCultures(results, family)
-  const disputed = disputedGroups(results)
-  const conflicts = disputed[0] ? [buildConflict('value', disputed[0], disputed.slice(1))] : []
-  const context = { family, convert, grown, disputed }
+  const { part: cultures, organismsByRecord } = summarizeCultures(results, family)
+  const disputedBloodGroups = disputedGroups(results)
+  const [firstGroup, ...otherGroups] = disputedBloodGroups
+  const conflicts = firstGroup ? [buildConflict('value', firstGroup, otherGroups)] : []
+  const context = { family, convert, organismsByRecord, disputedBloodGroups }
   const tests = groupByTest(results.filter(isResultLine), family).map((row) =>
     summarizeTest(row, context),
   )

@@ -74,8 +74,8 @@ const fluidIn = (words: string): string => FLUIDS.find(([, each]) => each.test(w
  */
 function findFluid(result: RecordFacts, family: ResultTree): string {
   const { words = '', type = '' } = family.specimen(result) ?? {}
-  const stated = fluidIn(words)
-  if (stated !== '') return stated
+  const statedBySpecimen = fluidIn(words)
+  if (statedBySpecimen !== '') return statedBySpecimen
   if (BLOOD.test(words)) return ''
   if (!type && family.parents(result).length === 0) return ''
   // A LOINC code implies its specimen.
@@ -95,7 +95,7 @@ const HEADING =
 
 const isHeading = (title: string): boolean => title === text.results.finding || HEADING.test(title)
 
-/** Under a mere heading, each coded value is a finding of its own, and replaces no other. */
+/** The coded value under a mere heading, or else ''. Each is a finding that replaces no other. */
 const findingOf = ({ json, title, value }: RecordFacts): string =>
   json!['valueCodeableConcept'] && isHeading(title) ? value : ''
 
@@ -119,6 +119,7 @@ export function isResultLine(record: RecordFacts): boolean {
   return !isUnnamed
 }
 
+/** Chooses a result's group by its category, or by that of its known test. */
 function chooseGroup({ kind, json }: RecordFacts, test?: Test): Group {
   const categories = [...textsAt(json, 'category.coding.code'), test?.category]
   if (kind === 'vitals' || test?.category === 'vital-signs') return 'vitals'
@@ -136,30 +137,34 @@ function standardCodes(terms: readonly string[], title: string): string[] {
     terms.filter((term) => term.startsWith(prefix) && isExact(term)),
   )
   // A name and a code of different substances, as "Sodium" under the code of potassium, prove nothing.
-  const masses = [title, ...loinc].flatMap((each) => testOfTerm(each)?.gramsPerMole || [])
-  if (new Set(masses).size > 1) return []
+  const molarMasses = [title, ...loinc].flatMap((each) => testOfTerm(each)?.gramsPerMole || [])
+  if (new Set(molarMasses).size > 1) return []
   return loinc.length > 0 ? loinc : snomed
 }
 
 /** Looks up a result's test in the table. All of its standard codes must name the same test. */
-function findKnownTest(one: RecordFacts, standard: readonly string[]): Test | undefined {
+function findKnownTest(one: RecordFacts, standardTerms: readonly string[]): Test | undefined {
   // A second code may be narrower, as birth weight is beside weight.
-  const [known, ...rest] = standard.map(testOfTerm)
+  const [firstTest, ...rest] = standardTerms.map(testOfTerm)
   // FHIR gives pulse oximetry the code of the laboratory's arterial saturation.
-  const isBloodGas = known?.codes[0] === SATURATION && chooseGroup(one) === 'laboratory'
-  return !isBloodGas && rest.every((each) => each === known) ? known : undefined
+  const isBloodGas = firstTest?.codes[0] === SATURATION && chooseGroup(one) === 'laboratory'
+  if (isBloodGas) return undefined
+  const doCodesAgree = rest.every((each) => each === firstTest)
+  return doCodesAgree ? firstTest : undefined
 }
 
-const lacks = (name: string, part: string): boolean => !folded(name).includes(folded(part))
+const lacksPhrase = (name: string, part: string): boolean => !folded(name).includes(folded(part))
 
 /** Lists the fluid and the circumstance, such as fasting, that a result has but its known test does not. */
 function qualifiersBeyond(test: Test, title: string, fluid: string, isVital: boolean): string[] {
-  const statedFluid = fluid || (isVital ? '' : fluidIn(title))
+  const fluidInTitle = isVital ? '' : fluidIn(title)
+  const statedFluid = fluid || fluidInTitle
   const circumstance = CIRCUMSTANCE.exec(title)?.[0] ?? ''
   // Blood comes from a vein unless the test says otherwise.
   const isVenous = !isVital && fluidIn(test.name.en) === ''
-  const implied = `${test.name.en} ${isVenous ? 'venous' : ''}`
-  return [statedFluid, circumstance].filter((each) => lacks(implied, each))
+  const impliedFluid = isVenous ? 'venous' : ''
+  const implied = `${test.name.en} ${impliedFluid}`
+  return [statedFluid, circumstance].filter((each) => lacksPhrase(implied, each))
 }
 
 /** Builds the key of a result's name and other codes. A code without a system holds only at its source. */
@@ -178,17 +183,17 @@ function identifyVariant(all: readonly RecordFacts[], family: ResultTree): TestV
   const one = all[0]!
   const { title, type } = one
   const terms = distinct(codeTokens(one.concept)).sort()
-  const standard = standardCodes(terms, title)
-  const test = findKnownTest(one, standard)
+  const standardTerms = standardCodes(terms, title)
+  const test = findKnownTest(one, standardTerms)
   const isVital = chooseGroup(one, test) === 'vitals'
   const fluid = findFluid(one, family)
   const site = isVital ? '' : conceptOrCode(one.json!['bodySite'])
-  const qualifiers = [fluid, site].filter((each) => lacks(title, each))
+  const qualifiers = [fluid, site].filter((each) => lacksPhrase(title, each))
   const extraQualifiers = test ? qualifiersBeyond(test, title, fluid, isVital) : qualifiers
   const reporter = reporterOf(one)
   const isPlainTest = extraQualifiers.length === 0 && reporter.length === 0
   const section = terms.filter((term) => term.startsWith('urn:stele:hl7v2:section'))
-  const otherTerms = terms.filter((term) => !standard.includes(term))
+  const otherTerms = terms.filter((term) => !standardTerms.includes(term))
   return {
     all,
     qualifiers: [...qualifiers, ...reporter],
@@ -202,7 +207,7 @@ function identifyVariant(all: readonly RecordFacts[], family: ResultTree): TestV
       ...reporter,
     ].join('\n'),
     test: isPlainTest ? test : undefined,
-    standardKey: test?.codes[0] ?? standard.join(),
+    standardKey: test?.codes[0] ?? standardTerms.join(),
     localKey: buildLocalKey(one, otherTerms),
   }
 }
@@ -211,11 +216,11 @@ function identifyVariant(all: readonly RecordFacts[], family: ResultTree): TestV
 function isOverused(variants: readonly TestVariant[]): boolean {
   if (new Set(variants.map(({ localKey }) => localKey)).size < 2) return false
   const results = variants.flatMap(({ all }) => all)
-  const moments = groupBy(
+  const resultsByMoment = groupBy(
     results,
     (each) => `${each.source} ${each.ms} ${codeTokens(each.concept).filter(isExact)}`,
   )
-  return [...moments.values()].some(([first, ...others]) =>
+  return [...resultsByMoment.values()].some(([first, ...others]) =>
     others.some(
       ({ title, value }) => value !== first!.value && nameKey(title) !== nameKey(first!.title),
     ),
@@ -228,6 +233,7 @@ function titleOf({ title, type }: RecordFacts): string {
   return title.replace(' panel with all children optional', '')
 }
 
+/** Names a row after its newest result. A known test adds its plain name, explanation and panel. */
 function buildLabels(
   newest: RecordFacts,
   qualifiers: readonly string[],
@@ -283,20 +289,25 @@ export function groupByTest<T extends RecordFacts>(
   results: readonly T[],
   family: ResultTree,
 ): Row<T>[] {
-  const alike = groupBy(results, (each) => variantKey(each, family))
-  const variants = [...alike.values()].map((all) => identifyVariant(all, family))
-  const coded = variants.filter(({ standardKey }) => standardKey !== '')
-  const byCode = groupBy(coded, ({ scope, standardKey }) => scope + standardKey)
-  const overused = new Set([...byCode.values()].filter(isOverused).flat())
-  const byLocalKey = groupBy(coded, ({ scope, localKey }) => scope + localKey)
+  const resultsByVariant = groupBy(results, (each) => variantKey(each, family))
+  const variants = [...resultsByVariant.values()].map((all) => identifyVariant(all, family))
+  const codedVariants = variants.filter(({ standardKey }) => standardKey !== '')
+  const byCode = groupBy(codedVariants, ({ scope, standardKey }) => scope + standardKey)
+  const overusedVariants = new Set([...byCode.values()].filter(isOverused).flat())
+  const byLocalKey = groupBy(codedVariants, ({ scope, localKey }) => scope + localKey)
 
   const rows = new Map<RecordFacts, RowIdentity>()
   for (const variant of variants) {
-    const best = findCodedVariant(variant, byLocalKey)
+    const codedVariant = findCodedVariant(variant, byLocalKey)
     // A standard code alone joins results of different names. Without one, the names must match.
-    const isProven = best.standardKey !== '' && !overused.has(best)
-    const key = `${best.scope}\n${best.standardKey}\n${isProven ? '' : best.localKey}`
-    const row = { key, qualifiers: variant.qualifiers, test: isProven ? best.test : undefined }
+    const isProven = codedVariant.standardKey !== '' && !overusedVariants.has(codedVariant)
+    const requiredName = isProven ? '' : codedVariant.localKey
+    const key = [codedVariant.scope, codedVariant.standardKey, requiredName].join('\n')
+    const row = {
+      key,
+      qualifiers: variant.qualifiers,
+      test: isProven ? codedVariant.test : undefined,
+    }
     for (const result of variant.all) rows.set(result, row)
   }
   return [...groupBy(results, (each) => rows.get(each)!.key)].map(([key, all]) => {

@@ -52,9 +52,11 @@ const WRITTEN_ROUTE =
 /** Collects the words that say how a medicine is given: its route and form, or else its instruction. */
 function routeWords({ json = {}, drug }: RecordFacts): string {
   const dosages = dosagesOf(json)
-  const stated = [...valuesAt(dosages, 'route'), ...valuesAt(drug, 'form')]
-  const words = stated.flatMap((each) => [...codesOf(each), conceptWords(each)]).join(' ')
-  return words || (textsAt(dosages, 'text').join().match(WRITTEN_ROUTE) ?? []).join(' ')
+  const routesAndForms = [...valuesAt(dosages, 'route'), ...valuesAt(drug, 'form')]
+  const words = routesAndForms.flatMap((each) => [...codesOf(each), conceptWords(each)]).join(' ')
+  if (words !== '') return words
+  const routesInText = textsAt(dosages, 'text').join().match(WRITTEN_ROUTE)
+  return routesInText ? routesInText.join(' ') : ''
 }
 
 /** Whether a title could name a whole class of drugs, so that it cannot tell two medicines apart. */
@@ -74,8 +76,9 @@ function identify(one: RecordFacts, route: string): Identity | undefined {
   const allCodes = codeKeys(one).filter((key) => !FILLER.test(key))
   const codes = allCodes.filter((key) => STANDARD.test(key))
   const drug = drugOf(concept, title, route)
-  const mentions = (drug?.ingredients ?? ingredientsIn(title)).join()
-  const site = drug?.site ?? siteIn(`${title} ${route}`)
+  const ingredients = drug ? drug.ingredients : ingredientsIn(title)
+  const mentions = ingredients.join()
+  const site = drug ? drug.site : siteIn(`${title} ${route}`)
   const shared = { drug, site, isNamed, mentions, codes }
   if (drug) return { ...shared, key: `${drug.key} ${drug.variant}`, drugKey: drug.key }
 
@@ -101,21 +104,25 @@ function agreeOnCode(code: string, all: readonly Identity[]): boolean {
   // An RxNorm code of a product joins records of different names. Any other code may stand for a
   // class or an ingredient, so the records that have a name must agree on it.
   const isProduct = code.includes('rxnorm') && !drugIndex().byCode.has(code.split('|')[1]!)
-  return isProduct || !differ(({ isNamed, key }) => (isNamed ? key : ''))
+  if (isProduct) return true
+  const doNamesDiffer = differ(({ isNamed, key }) => (isNamed ? key : ''))
+  return !doNamesDiffer
 }
 
 /** Maps an identity's key to the better-known identity whose code it shares. Joins never chain. */
 function joinsByCode(identities: readonly Identity[]): Map<string, Identity> {
   // Named identities come first, and among them the known drugs.
-  const rank = ({ drug, isNamed }: Identity): number => Number(!isNamed) * 2 + Number(!drug)
-  const uses = identities
-    .toSorted((a, b) => rank(a) - rank(b) || compare(a.key, b.key))
+  const codeUses = identities
+    .toSorted(
+      (a, b) =>
+        compare(!a.isNamed, !b.isNamed) || compare(!a.drug, !b.drug) || compare(a.key, b.key),
+    )
     .flatMap((one) => one.codes.map((code) => ({ code, one })))
-  const joins = [...groupBy(uses, ({ code }) => code)].flatMap(([code, sharing]) => {
+  const joins = [...groupBy(codeUses, ({ code }) => code)].flatMap(([code, sharing]) => {
     const all = sharing.map(({ one }) => one)
     if (!agreeOnCode(code, all)) return []
     const lead = all[0]!
-    const joined = (one: Identity): Identity => {
+    const identityAfterJoin = (one: Identity): Identity => {
       const doBothMentionDrug = one.mentions !== '' && lead.mentions !== ''
       if (!one.isNamed || doBothMentionDrug) return lead
       // A product's code may be a filler too, so a name that does not mention the drug keeps its line.
@@ -123,28 +130,31 @@ function joinsByCode(identities: readonly Identity[]): Map<string, Identity> {
     }
     return all
       .filter(({ key }) => key !== lead.key)
-      .map((one) => ({ key: one.key, to: joined(one) }))
+      .map((one) => ({ key: one.key, to: identityAfterJoin(one) }))
   })
   // An identity whose codes lead to different drugs is joined to none of them.
-  const agreed = [...groupBy(joins, ({ key }) => key).values()].filter((all) =>
+  const unambiguousJoins = [...groupBy(joins, ({ key }) => key).values()].filter((all) =>
     all.every(({ to }) => to.drugKey === all[0]!.to.drugKey),
   )
-  return new Map(agreed.map(([first]) => [first!.key, first!.to]))
+  return new Map(unambiguousJoins.map(([first]) => [first!.key, first!.to]))
 }
 
 /** Identifies every record, first by its own name, code and route, and then by the codes it shares. */
 function identifyAll<T extends RecordFacts>(records: readonly T[]): Map<T, Identity | undefined> {
   const identities = new Map<T, Identity | undefined>()
-  for (const named of groupBy(records, ({ title }) => title.toLowerCase()).values()) {
-    const byRoute = groupBy(named, routeWords)
+  for (const namesakes of groupBy(records, ({ title }) => title.toLowerCase()).values()) {
+    const byRoute = groupBy(namesakes, routeWords)
     const routes = distinct([...byRoute.keys()]).sort()
     // A record without a route has that of its namesakes, if they agree.
     const sites = new Set(routes.map(siteIn))
-    const usual = sites.size === 1 ? routes[0]! : ''
+    const defaultRoute = sites.size === 1 ? routes[0]! : ''
     for (const [route, all] of byRoute)
-      for (const same of groupBy(all, (one) => one.drug ?? JSON.stringify(one.concept)).values()) {
-        const identity = identify(same[0]!, route || usual)
-        for (const each of same) identities.set(each, identity)
+      for (const identicalRecords of groupBy(
+        all,
+        (one) => one.drug ?? JSON.stringify(one.concept),
+      ).values()) {
+        const identity = identify(identicalRecords[0]!, route || defaultRoute)
+        for (const each of identicalRecords) identities.set(each, identity)
       }
   }
   const joins = joinsByCode([...new Set(identities.values())].flatMap((each) => each ?? []))
@@ -160,7 +170,9 @@ export function groupByProduct<T extends RecordFacts>(readings: readonly T[]): P
   const drugKey = (one: T): string | T => identities.get(one)?.drugKey ?? one
   const byDrug = groupBy(readings, drugKey)
   function mentionKey(one: T): string | T {
-    const { drug, mentions, site } = identities.get(one) ?? {}
+    const identity = identities.get(one)
+    if (identity === undefined) return one
+    const { drug, mentions, site } = identity
     const mayBeMixture = !drug && MIXTURE.test(one.title)
     return mentions && !mayBeMixture ? `${mentions}|${site}` : one
   }

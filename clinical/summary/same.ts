@@ -70,13 +70,13 @@ function publicKeys(record: RecordFacts): string[] {
 export function groupSameConcept<T extends RecordFacts>(records: readonly T[]): T[][] {
   const parents = new Map<T, T>()
   const rootOf = (each: T): T => (parents.has(each) ? rootOf(parents.get(each)!) : each)
-  function join(same: readonly T[]): void {
-    const [root, ...others] = new Set(same.map(rootOf))
+  function join(group: readonly T[]): void {
+    const [root, ...others] = new Set(group.map(rootOf))
     for (const each of others) parents.set(each, root!)
   }
-  for (const [meaning, same] of groupBy(records, normalizedName)) if (meaning) join(same)
-  const uses = records.flatMap((one) => publicKeys(one).map((key) => ({ key, one })))
-  const byCode = [...groupBy(uses, ({ key }) => key)].map(([key, sharing]) => {
+  for (const [meaning, group] of groupBy(records, normalizedName)) if (meaning) join(group)
+  const codeUses = records.flatMap((one) => publicKeys(one).map((key) => ({ key, one })))
+  const byCode = [...groupBy(codeUses, ({ key }) => key)].map(([key, sharing]) => {
     const all = sharing.map(({ one }) => one)
     return { key, named: all.filter((one) => !isNameless(one)), nameless: all.filter(isNameless) }
   })

@@ -34,15 +34,15 @@ export const isVoid = (each: RecordFacts): boolean =>
   hasFlag(each, 'entered-in-error', 'refuted', 'not-done', 'cancelled', 'withdrawn') ||
   hasFlag(each, 'rejected', 'preparation', 'intended')
 
-/** Whether a record was true once, and no longer is. */
-export const isLapsed = (each: RecordFacts): boolean =>
+/** Whether a record's status or dates say that it was true once, and no longer is. */
+export const isMarkedEnded = (each: RecordFacts): boolean =>
   hasFlag(each, 'ended', 'inactive', 'resolved', 'revoked', 'stopped')
 
 /** Whether a record is a diagnosis that was coded for one visit, and that nobody keeps up to date. */
 export function isVisitDiagnosis({ json = {} }: RecordFacts): boolean {
   if (json['resourceType'] !== 'Condition') return false
   const hasClinicalStatus =
-    codesOf(json['clinicalStatus'])[0] || conceptWords(json['clinicalStatus'])
+    Boolean(codesOf(json['clinicalStatus'])[0]) || conceptWords(json['clinicalStatus']) !== ''
   if (hasClinicalStatus) return false
   const categories = textsAt(json, 'category.coding.code')
   if (categories.length === 0) return 'encounter' in json
@@ -70,12 +70,12 @@ export function markEnded(record: RecordFacts, date: string): RecordFacts {
 
 /** Says in words when a record was stated, such as "at the visit of 3 May 2020". */
 export function whenStated(record: RecordFacts): string {
-  const dated = record.date && text.summary.dated(dateWords(record.date))
-  if (!isVisitDiagnosis(record)) return dated
+  const ownDateWords = record.date === '' ? '' : text.summary.dated(dateWords(record.date))
+  if (!isVisitDiagnosis(record)) return ownDateWords
   const start = textAt(record.visit, 'period.start')
   if (start) return text.lists.atVisit(dateWords(start))
   // A diagnosis is often coded days after its visit, so its own date is not the visit's.
-  if (dated) return `${dated}, ${text.lists.ofVisit}`
+  if (ownDateWords !== '') return `${ownDateWords}, ${text.lists.ofVisit}`
   return record.visit ? text.lists.atVisit('') : text.lists.atUnopenedVisit
 }
 

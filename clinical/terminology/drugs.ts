@@ -69,11 +69,11 @@ function spelling(word: string): string {
  * `ingredient + ingredient code: other name, Brand (form)`.
  */
 function addEntry(index: Index, entry: string, usualForm: string): void {
-  const [head = '', others] = entry.split(': ')
+  const [head = '', otherNames] = entry.split(': ')
   const [, mainName = '', code] = /^(.*?)(?: (\d+))?$/.exec(head)!
   const ingredients = mainName.split(' + ')
   const names: string[] = []
-  for (const written of [mainName, ...(others?.split(', ') ?? [])]) {
+  for (const written of [mainName, ...(otherNames?.split(', ') ?? [])]) {
     const [name = '', form = ''] = written.split(' (')
     if (name.includes('+')) continue
     const meaning = { ingredients, implied: wordsOf(form) }
@@ -84,22 +84,22 @@ function addEntry(index: Index, entry: string, usualForm: string): void {
       index.brands.set(words.join(' '), meaning)
       continue
     }
-    const spelt = words.map(spelling)
-    index.generics.set(spelt.join(' '), meaning)
-    if (spelt.length !== 2) continue
+    const spellings = words.map(spelling)
+    index.generics.set(spellings.join(' '), meaning)
+    if (spellings.length !== 2) continue
     // Spanish turns two words round: "ácido fólico", "cloruro de potasio".
     for (const between of [' ', ' de '])
-      index.generics.set(spelt.toReversed().join(between), meaning)
+      index.generics.set(spellings.toReversed().join(between), meaning)
   }
   if (code) index.byCode.set(code, mainName)
   if (ingredients.length === 1) index.ingredients.set(mainName, { names, usualForm })
 }
 
-let parsed: Index | undefined
+let cachedIndex: Index | undefined
 
 /** The table, which is parsed on first use. */
 export function drugIndex(): Index {
-  if (parsed) return parsed
+  if (cachedIndex) return cachedIndex
   const salt = `${SALTS} ${DISTINCT_SALTS}`
   const lists = {
     ...SITES,
@@ -112,7 +112,7 @@ export function drugIndex(): Index {
   const roles = new Map<string, string>()
   for (const [role, list] of Object.entries(lists))
     for (const word of list.split(/\s+/)) roles.set(spelling(word), role)
-  parsed = {
+  cachedIndex = {
     brands: new Map(),
     generics: new Map(),
     byCode: new Map(),
@@ -121,32 +121,38 @@ export function drugIndex(): Index {
   }
   for (const section of DRUG_TABLE.trim().split('\n\n')) {
     const [heading = '', ...entries] = section.split(/\n|; /)
-    for (const entry of entries) addEntry(parsed, entry, /\((.*)\)/.exec(heading)?.[1] ?? '')
+    for (const entry of entries) addEntry(cachedIndex, entry, /\((.*)\)/.exec(heading)?.[1] ?? '')
   }
-  return parsed
+  return cachedIndex
 }
 
-const roleOf = (word: string): string =>
-  drugIndex().roles.get(spelling(word)) ?? (/^\d+$/.test(word) ? 'plain' : 'unknown')
+/** The role of a word that names no drug, as in `Index.roles`. A number is `plain`. */
+function roleOf(word: string): string {
+  const role = drugIndex().roles.get(spelling(word))
+  if (role !== undefined) return role
+  return /^\d+$/.test(word) ? 'plain' : 'unknown'
+}
 
 /** Splits a text into the ingredients that it names, longest name first, and its other words. */
-function scan(text: string): { ingredients: string[]; others: string[] } {
+function scan(text: string): { ingredients: string[]; otherWords: string[] } {
   const { brands, generics } = drugIndex()
   const words = wordsOf(text.slice(0, NAME_LENGTH_MAX).replaceAll(STRENGTH, ' '))
-  const spelt = words.map(spelling)
+  const spellings = words.map(spelling)
   const meaningOf = (from: number, to: number): Meaning | undefined =>
-    brands.get(words.slice(from, to).join(' ')) ?? generics.get(spelt.slice(from, to).join(' '))
+    brands.get(words.slice(from, to).join(' ')) ?? generics.get(spellings.slice(from, to).join(' '))
   const ingredients: string[] = []
-  const others: string[] = []
+  const otherWords: string[] = []
   for (let at = 0; at < words.length;) {
     let end = Math.min(at + PHRASE_WORDS_MAX, words.length)
     while (end > at + 1 && !meaningOf(at, end)) end--
     const meaning = meaningOf(at, end)
-    ingredients.push(...(meaning?.ingredients ?? []))
-    others.push(...(meaning?.implied ?? [words[at]!]))
+    if (meaning) {
+      ingredients.push(...meaning.ingredients)
+      otherWords.push(...meaning.implied)
+    } else otherWords.push(words[at]!)
     at = end
   }
-  return { ingredients: distinct(ingredients).sort(), others }
+  return { ingredients: distinct(ingredients).sort(), otherWords }
 }
 
 /** The known ingredients that a text mentions, whatever else it says. This proves no identity. */
@@ -185,7 +191,7 @@ function findSite(ingredients: readonly string[], form: string): string {
 function hasMineralPart(name: string): boolean {
   const parts = name.split(/[/+&-]| (?:and|with|in) /i).map(scan)
   const isMineral = (word: string): boolean => /metal|salt/.test(roleOf(word))
-  return parts.some((part) => part.ingredients.length === 0 && part.others.some(isMineral))
+  return parts.some((part) => part.ingredients.length === 0 && part.otherWords.some(isMineral))
 }
 
 /** A name in brackets repeats the drug, so one part, inside or outside, must have all ingredients. */
@@ -198,10 +204,10 @@ function doBracketsDisagree(name: string, ingredients: readonly string[]): boole
 function mayHaveOtherIngredients(
   name: string,
   ingredients: readonly string[],
-  others: string[],
+  otherWords: string[],
 ): boolean {
   const isInsulin = ingredients.every((each) => each.startsWith('insulin'))
-  const roles = others.filter((word) => !(isInsulin && word === 'insulin')).map(roleOf)
+  const roles = otherWords.filter((word) => !(isInsulin && word === 'insulin')).map(roleOf)
   if (roles.includes('unknown')) return true
   const announcesSecond =
     ingredients.length === 1 && (roles.includes('joining') || TWO_STRENGTHS.test(name))
@@ -223,13 +229,13 @@ export function drugNamed(name: string, route = ''): Drug | undefined {
   const hintsAtMixture = /\b(?:with|plus|mix)\b|\+/i.test(brand)
   if (generic && ingredientsIn(brand).length === 0 && !hintsAtMixture)
     return drugNamed(generic, route)
-  const { ingredients, others } = scan(name)
-  if (ingredients.length === 0 || mayHaveOtherIngredients(name, ingredients, others))
+  const { ingredients, otherWords } = scan(name)
+  if (ingredients.length === 0 || mayHaveOtherIngredients(name, ingredients, otherWords))
     return undefined
-  const site = findSite(ingredients, `${others.join(' ')} ${route}`)
+  const site = findSite(ingredients, `${otherWords.join(' ')} ${route}`)
   const strengths = name.toLowerCase().match(/\d[\d.,]* ?(?:mc?g|g\b|%)?/g) ?? []
-  const forms = others.map(roleOf).filter((role) => role in FORMS)
-  const salts = DISTINCT_SALTS.split(/\s+/).filter((salt) => others.includes(salt))
+  const forms = otherWords.map(roleOf).filter((role) => role in FORMS)
+  const salts = DISTINCT_SALTS.split(/\s+/).filter((salt) => otherWords.includes(salt))
   const variant = distinct([...strengths, ...forms.sort(), ...salts])
     .join()
     .replaceAll(' ', '')
@@ -244,19 +250,19 @@ export const rxNormCodings = (concept: unknown): unknown[] =>
 
 /** Recognises a drug by its name, or else by RxNorm: a product's name, or all its ingredients' codes. */
 export function drugOf(concept: unknown, name: string, route = ''): Drug | undefined {
-  const named = drugNamed(name, route)
+  const drugByName = drugNamed(name, route)
   const codings = rxNormCodings(concept)
-  if (named || codings.length === 0) return named
-  const mentioned = conceptWords(concept) ? ingredientsIn(name) : []
+  if (drugByName || codings.length === 0) return drugByName
+  const mentionedIngredients = conceptWords(concept) ? ingredientsIn(name) : []
   // A display with a number in it has a strength, and so names a whole product.
   const product = codings.map(conceptWords).find((display) => /\d/.test(display))
-  const coded = codings.map((each) => drugIndex().byCode.get(textAt(each, 'code')))
+  const ingredientsByCode = codings.map((each) => drugIndex().byCode.get(textAt(each, 'code')))
   // The code of acetaminophen does not say that "Tylenol PM" has nothing else in it. So the codes of
   // ingredients count only if all are known, and the name mentions no ingredient.
-  const doCodesSuffice = mentioned.length === 0 && !coded.includes(undefined)
+  const doCodesSuffice = mentionedIngredients.length === 0 && !ingredientsByCode.includes(undefined)
   if (!product && !doCodesSuffice) return undefined
-  const drug = drugNamed(product ?? coded.join(' / '), `${name} ${route}`)
-  return mentioned.every((each) => drug?.ingredients.includes(each)) ? drug : undefined
+  const drug = drugNamed(product ?? ingredientsByCode.join(' / '), `${name} ${route}`)
+  return mentionedIngredients.every((each) => drug?.ingredients.includes(each)) ? drug : undefined
 }
 
 /** The spellings and brands of one ingredient, its own name first. */

@@ -16,6 +16,8 @@ const MUST_AGREE = /mol|eq|osm|\[IU\]|1\.73|FEU|DDU|[HL]PF|log/gi
 const AMOUNT = /^([munpf]?)(mol|eq)\b/
 /** The master equation between the NGSP's per cent and the IFCC's mmol/mol. */
 const NGSP = { slope: 0.09148, intercept: 2.152 }
+/** A converted value is rounded to this, which removes the noise of floating point. */
+const SIGNIFICANT_DIGITS = 12
 const REMEMBERED_MAX = 10_000
 
 const partsThatMustAgree = (unit: string): string => String(unit.toLowerCase().match(MUST_AGREE))
@@ -44,9 +46,10 @@ function commonForm(written: string, test: Test | undefined): { unit: string; fa
   const unit = test?.scale === 'units' ? code.replace('[IU]', 'U') : code
   const amount = AMOUNT.exec(unit)?.[2]
   if (amount === undefined) return { unit, factor: 1 }
-  const moles = amount === 'eq' ? 1 / (test?.charge ?? NaN) : 1
-  const isChargeUnknown = Number.isNaN(moles)
-  if (isChargeUnknown) return { unit, factor: 1 }
+  // An equivalent is a mole divided by the ion's charge, so it stays as it is if that is unknown.
+  const charge = test ? test.charge : NaN
+  if (amount === 'eq' && Number.isNaN(charge)) return { unit, factor: 1 }
+  const moles = amount === 'eq' ? 1 / charge : 1
   if (!test?.gramsPerMole) return { unit: unit.replace(AMOUNT, '$1mol'), factor: moles }
   return { unit: unit.replace(AMOUNT, '$1g'), factor: moles * test.gramsPerMole }
 }
@@ -94,6 +97,6 @@ export async function loadUnits(): Promise<Convert> {
     if (answers.size > REMEMBERED_MAX) answers.clear()
     const answer = answers.get(key) ?? convert(value, from, to, test)
     answers.set(key, answer)
-    return Number.isFinite(answer) ? Number(answer.toPrecision(12)) : undefined
+    return Number.isFinite(answer) ? Number(answer.toPrecision(SIGNIFICANT_DIGITS)) : undefined
   }
 }
