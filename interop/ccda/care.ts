@@ -39,9 +39,19 @@ const PROCEDURE_STATUSES = {
   cancelled: 'not-done',
   new: 'preparation',
 }
-const OPEN = { ...PAUSED, active: 'active', completed: 'completed' }
-const REQUEST_STATUSES = { ...OPEN, aborted: 'revoked', cancelled: 'revoked', new: 'draft' }
-const GOAL_STATUSES = { ...OPEN, aborted: 'cancelled', cancelled: 'cancelled', new: 'proposed' }
+const SHARED_STATUSES = { ...PAUSED, active: 'active', completed: 'completed' }
+const REQUEST_STATUSES = {
+  ...SHARED_STATUSES,
+  aborted: 'revoked',
+  cancelled: 'revoked',
+  new: 'draft',
+}
+const GOAL_STATUSES = {
+  ...SHARED_STATUSES,
+  aborted: 'cancelled',
+  cancelled: 'cancelled',
+  new: 'proposed',
+}
 const ENCOUNTER_STATUSES = {
   completed: 'finished',
   active: 'in-progress',
@@ -59,13 +69,18 @@ function readCode(scope: Scope, element: Element): Concept | undefined {
   return conceptOrText(scope, first(element, 'code'), first(element, 'text'))
 }
 
+/** Decides a procedure's status. A negated one was not done, unless it was withdrawn as an error. */
+function procedureStatus(scope: Scope, element: Element): string {
+  if (isNegated(element) && !isNullified(scope, element)) return 'not-done'
+  return statusIn(scope, element, PROCEDURE_STATUSES) ?? 'unknown'
+}
+
 export function procedure(scope: Scope, element: Element): Fields | undefined {
   const code = readCode(scope, element)
   if (code === undefined || isCarePlaceholder(code)) return undefined
-  const isSkipped = isNegated(element) && !isNullified(scope, element)
   return resource(scope, 'Procedure', {
     identifier: identifiers(element),
-    status: isSkipped ? 'not-done' : (statusIn(scope, element, PROCEDURE_STATUSES) ?? 'unknown'),
+    status: procedureStatus(scope, element),
     code,
     subject: scope.patient,
     ...timeChoice(scope, 'performed', first(element, 'effectiveTime')),
@@ -103,8 +118,8 @@ export function serviceRequest(scope: Scope, element: Element): Fields | undefin
  */
 function encounterStatus(scope: Scope, element: Element, period: Period): string {
   if (isNegated(element)) return 'cancelled'
-  const stated = statusIn(scope, element, isEvent(element) ? ENCOUNTER_STATUSES : {})
-  if (stated !== undefined) return stated
+  const statedStatus = statusIn(scope, element, isEvent(element) ? ENCOUNTER_STATUSES : {})
+  if (statedStatus !== undefined) return statedStatus
   if (period.end !== undefined) return 'finished'
   const isActivity = element.name === 'encounter'
   return isActivity && period.start ? 'finished' : 'unknown'
@@ -120,10 +135,10 @@ export function encounter(scope: Scope, element: Element): Fields | undefined {
   const classCoding = type?.coding?.find(
     ({ system, code }) => system === `${HL7}v3-ActCode` && ENCOUNTER_CLASS.test(code),
   )
-  const people = ['performer', 'responsibleParty', 'encounterParticipant'].flatMap((role) =>
-    all(element, `${role}/assignedEntity`),
+  const participantRoles = ['performer', 'responsibleParty', 'encounterParticipant'].flatMap(
+    (role) => all(element, `${role}/assignedEntity`),
   )
-  const places = [
+  const locationNames = [
     ...all(element, 'location/healthCareFacility/location/name'),
     ...all(element, 'participant')
       .filter(({ attributes }) => attributes['typeCode'] === 'LOC')
@@ -137,11 +152,11 @@ export function encounter(scope: Scope, element: Element): Fields | undefined {
     class: classCoding ?? { system: `${HL7}v3-NullFlavor`, code: 'UNK' },
     type: [type],
     subject: scope.patient,
-    participant: people.map((role) => ({ individual: addPractitioner(scope, role) })),
+    participant: participantRoles.map((role) => ({ individual: addPractitioner(scope, role) })),
     period,
     reasonCode: consumeValues(scope, element, TEMPLATE.indication),
     hospitalization: { dischargeDisposition: concept(scope, disposition) },
-    location: places.map((name) => ({ location: { display: textOf(name) } })),
+    location: locationNames.map((name) => ({ location: { display: textOf(name) } })),
   })
 }
 
@@ -155,7 +170,19 @@ function targetDetail(value: Fields): Fields | undefined {
   return { [name.replace('value', 'detail')]: detail }
 }
 
-/** Maps a goal. It is described by its text, or else by what it measures, or else by its value. */
+/** Describes a goal by its text, or else by what it measures, or else by its value. */
+function describeGoal(
+  text: string | undefined,
+  measure: Concept | undefined,
+  value: Fields,
+): unknown {
+  const wording = text ?? value['valueString']
+  if (wording) return { ...measure, text: wording }
+  if (measure !== undefined) return measure
+  return value['valueCodeableConcept'] ?? UNKNOWN
+}
+
+/** Maps a goal. A negated one is left out, as is a placeholder without a target. */
 export function goal(scope: Scope, element: Element): Fields | undefined {
   if (isNegated(element)) return undefined
   const measure = concept(scope, first(element, 'code'))
@@ -163,10 +190,8 @@ export function goal(scope: Scope, element: Element): Fields | undefined {
   const value = mapValue(scope, first(element, 'value'))
   const { start, end } = mapPeriod(scope, first(element, 'effectiveTime'))
   const detail = targetDetail(value)
-  const described = text ?? value['valueString']
-  const description = described
-    ? { ...measure, text: described }
-    : (measure ?? value['valueCodeableConcept'] ?? UNKNOWN)
+  const description = describeGoal(text, measure, value)
+  const hasTarget = measure !== undefined && detail !== undefined
   if (detail === undefined && isCarePlaceholder(description as Concept)) return undefined
   return resource(scope, 'Goal', {
     identifier: identifiers(element),
@@ -174,7 +199,7 @@ export function goal(scope: Scope, element: Element): Fields | undefined {
     description,
     subject: scope.patient,
     startDate: start?.slice(0, 10),
-    target: [{ ...(measure && detail && { measure, ...detail }), dueDate: end?.slice(0, 10) }],
+    target: [{ ...(hasTarget && { measure, ...detail }), dueDate: end?.slice(0, 10) }],
     note: consumeNotes(scope, element),
   })
 }

@@ -60,7 +60,8 @@ export function convertCcda(
   const salt = lacksIdentifier ? sha256Hex(bytes) : ''
   const scope = { ...header, patient: output.addOnce(person, salt) }
   const recorded = dateTime(scope, first(document, 'effectiveTime'))
-  output.addOnce(documentReference(scope, document, bytes, recorded))
+  const documentReference = mapDocument(scope, document, bytes, recorded)
+  output.addOnce(documentReference)
   for (const path of UNMAPPED_HEADER) {
     all(document, path).forEach(() => output.skip(`header ${path.split('/').at(-1)}`))
   }
@@ -100,8 +101,8 @@ function patientRole(document: Element): Element {
   throw new SteleError({ code: 'CCDA_NOT_ONE_PATIENT', message })
 }
 
-/** Builds the DocumentReference of the original. On the way it adds the resources of all sections. */
-function documentReference(
+/** Adds the resources of the header and all sections, and returns the original's DocumentReference. */
+function mapDocument(
   scope: Scope,
   document: Element,
   bytes: Uint8Array,

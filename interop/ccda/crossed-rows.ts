@@ -49,14 +49,16 @@ function parseName(written: string): DrugName {
 }
 
 /** Rates, as a `FIT`, how well an entry's name agrees with the name that a row shows. */
-function compareNames(coded: DrugName, shown: DrugName): number {
-  if (coded.whole !== '' && coded.whole === shown.whole) return FIT.exactly
-  const sharesIngredient = coded.ingredients.some((each) => shown.ingredients.includes(each))
-  if (!sharesIngredient && !shown.words.includes(coded.words[0] ?? '')) return FIT.none
-  const hasStrength =
-    shown.strengths.length === 0 || coded.strengths.every((each) => shown.strengths.includes(each))
-  const hasIngredients = coded.ingredients.join() === shown.ingredients.join()
-  return hasStrength && hasIngredients ? FIT.well : FIT.partly
+function compareNames(entryName: DrugName, rowName: DrugName): number {
+  if (entryName.whole !== '' && entryName.whole === rowName.whole) return FIT.exactly
+  const sharesIngredient = entryName.ingredients.some((each) => rowName.ingredients.includes(each))
+  const [firstWord = ''] = entryName.words
+  if (!sharesIngredient && !rowName.words.includes(firstWord)) return FIT.none
+  const doStrengthsAgree =
+    rowName.strengths.length === 0 ||
+    entryName.strengths.every((each) => rowName.strengths.includes(each))
+  const doIngredientsAgree = entryName.ingredients.join() === rowName.ingredients.join()
+  return doStrengthsAgree && doIngredientsAgree ? FIT.well : FIT.partly
 }
 
 /** Tells a drug's row from one that continues the row above, such as "Do not take with aspirin". */
@@ -83,15 +85,15 @@ interface RatedEntry<Row> {
 
 function rateRows<Row>(
   { names, cited }: DrugEntry<Row>,
-  shown: ReadonlyMap<Row, DrugName>,
+  rowNames: ReadonlyMap<Row, DrugName>,
 ): RatedEntry<Row> {
-  const coded = parseNames(names)
+  const entryNames = parseNames(names)
   const fits = new Map<Row, number>()
-  for (const [row, name] of shown)
-    fits.set(row, Math.max(FIT.none, ...coded.map((each) => compareNames(each, name))))
+  for (const [row, name] of rowNames)
+    fits.set(row, Math.max(FIT.none, ...entryNames.map((each) => compareNames(each, name))))
   const fit = (row: Row): number => fits.get(row)!
-  const confirmed = bestRows([...shown.keys()], fit).filter((row) => cited.includes(row))
-  return { isNamed: coded.length > 0, cited, fit, confirmed }
+  const confirmed = bestRows([...rowNames.keys()], fit).filter((row) => cited.includes(row))
+  return { isNamed: entryNames.length > 0, cited, fit, confirmed }
 }
 
 /**
@@ -103,22 +105,22 @@ export function matchRows<Row extends { readonly name: string }>(
   rows: readonly Row[],
 ): RowMatch<Row>[] {
   if (entries.length * rows.length > PAIRS_MAX) return []
-  const shown = new Map(rows.map((row) => [row, parseName(row.name)]))
-  const rated = entries.map((entry) => rateRows(entry, shown))
+  const rowNames = new Map(rows.map((row) => [row, parseName(row.name)]))
+  const rated = entries.map((entry) => rateRows(entry, rowNames))
   const confirmedRows = new Set(rated.flatMap(({ confirmed }) => confirmed))
-  const freeRows = rows.filter((row) => !confirmedRows.has(row))
+  const unconfirmedRows = rows.filter((row) => !confirmedRows.has(row))
   const bestFitByRow = new Map<Row, number>()
   for (const { confirmed, fit } of rated)
     for (const row of confirmed.length > 0 ? confirmed : rows)
       bestFitByRow.set(row, Math.max(bestFitByRow.get(row) ?? FIT.none, fit(row)))
-  return rated.map((entry) => matchEntry(entry, { shown, freeRows, bestFitByRow }))
+  return rated.map((entry) => matchEntry(entry, { rowNames, unconfirmedRows, bestFitByRow }))
 }
 
 /** What is known of the table's rows once all entries are rated. */
 interface RatedTable<Row> {
-  readonly shown: ReadonlyMap<Row, DrugName>
+  readonly rowNames: ReadonlyMap<Row, DrugName>
   /** The rows that no entry has confirmed. */
-  readonly freeRows: readonly Row[]
+  readonly unconfirmedRows: readonly Row[]
   /** How well each row fits any entry that has no confirmed row elsewhere. */
   readonly bestFitByRow: ReadonlyMap<Row, number>
 }
@@ -126,17 +128,17 @@ interface RatedTable<Row> {
 /** Decides which of an entry's cited rows are another drug's, and which row is its own. */
 function matchEntry<Row>(
   { isNamed, cited, fit, confirmed }: RatedEntry<Row>,
-  { shown, freeRows, bestFitByRow }: RatedTable<Row>,
+  { rowNames, unconfirmedRows, bestFitByRow }: RatedTable<Row>,
 ): RowMatch<Row> {
-  const bestFree = bestRows(freeRows, fit)
+  const bestUnconfirmedRows = bestRows(unconfirmedRows, fit)
   const hasConfirmedRow = confirmed.length > 0
-  const [bestRow] = hasConfirmedRow ? confirmed : bestFree
+  const [bestRow] = hasConfirmedRow ? confirmed : bestUnconfirmedRows
   const fitsAnotherEntry = (row: Row): boolean => (bestFitByRow.get(row) ?? FIT.none) > fit(row)
 
   /** Whether a row is surely another drug's: it fits another entry better, or names another drug. */
   function isOtherDrug(row: Row): boolean {
     if (fitsAnotherEntry(row)) return true
-    return fit(row) === FIT.none && beginsWithDrug(shown.get(row)!)
+    return fit(row) === FIT.none && beginsWithDrug(rowNames.get(row)!)
   }
 
   function isForeign(row: Row): boolean {
@@ -150,11 +152,13 @@ function matchEntry<Row>(
 
   const foreign = isNamed ? cited.filter(isForeign) : []
   const notForeign = cited.filter((row) => !foreign.includes(row))
-  const trusted = bestRows(notForeign, fit)
-  // An entry moves to a free row only if a cited one is surely another drug's. If that may be its
+  const trustedRows = bestRows(notForeign, fit)
+  // An entry moves to an unconfirmed row only if a cited one is surely another drug's. If that may be its
   // own after all, the entry gets the dose of neither row.
-  const isRedirected = trusted.length === 0 && foreign.some(isOtherDrug)
-  const candidates = isRedirected ? bestFree.filter((row) => !fitsAnotherEntry(row)) : trusted
+  const isRedirected = trustedRows.length === 0 && foreign.some(isOtherDrug)
+  const candidates = isRedirected
+    ? bestUnconfirmedRows.filter((row) => !fitsAnotherEntry(row))
+    : trustedRows
   return { own: candidates.length === 1 ? candidates[0] : undefined, foreign }
 }
 

@@ -62,7 +62,9 @@ export function concept(scope: Scope, element: Element | undefined): Concept | u
   }
   const name =
     scope.narrative.text(first(element, 'originalText')) ?? element.attributes['displayName']
-  const text = qualified(scope, element, name ?? nameOf({ coding })) ?? name
+  // A concept without a name of its own gets a text only if it has qualifiers.
+  const qualifiedName = qualified(scope, element, name ?? nameOf({ coding }))
+  const text = qualifiedName ?? name
   return coding.length === 0 && text === undefined ? undefined : { coding, text }
 }
 
@@ -74,6 +76,7 @@ export function qualified(
   element: Element | undefined,
   name = '',
 ): string | undefined {
+  /** Names a qualifier's role or value: by its display, its side, its original text or its code. */
   const wordsOf = (part: Element | undefined): string | undefined => {
     const { displayName, code } = part?.attributes ?? {}
     return (
@@ -111,12 +114,16 @@ export function conceptOrText(
   return text === undefined ? undefined : { text }
 }
 
-export function nameOf({ text, coding }: Concept): string | undefined {
-  return text ?? coding?.find(({ display }) => display)?.display ?? coding?.[0]?.code
+/** Names a concept by its text, or else by its first display, or else by its first code. */
+export function nameOf({ text, coding = [] }: Concept): string | undefined {
+  if (text !== undefined) return text
+  const displayed = coding.find(({ display }) => display)
+  return displayed ? displayed.display : coding[0]?.code
 }
 
 export function hasCode(value: Concept | undefined, ...codes: string[]): boolean {
-  return value?.coding?.some(({ code }) => codes.includes(code)) ?? false
+  const codings = value?.coding ?? []
+  return codings.some(({ code }) => codes.includes(code))
 }
 
 /** Reads the values of the nested observations of these templates, and marks those as mapped. */
@@ -193,13 +200,15 @@ export function bounds(scope: Scope, element: Element | undefined): Fields {
   }
 }
 
+/** Reads a quantity's number. Its value is raw JSON that keeps its digits, so the text is parsed. */
+const numberOf = ({ value }: Fields): number => Number(JSON.stringify(value))
+
 /** A FHIR Range, whose ends must be in order and have one unit. */
 export function range(scope: Scope, element: Element | undefined): Fields | undefined {
   const { low, high } = bounds(scope, element) as Record<string, Fields | undefined>
   if (low === undefined || high === undefined) return { low, high }
-  // A value is raw JSON that keeps its digits, so its number is read from its text.
-  const [from, to] = [low, high].map(({ value }) => Number(JSON.stringify(value)))
-  if (low['unit'] === high['unit'] && from! <= to!) return { low, high }
+  const isInOrder = numberOf(low) <= numberOf(high)
+  if (low['unit'] === high['unit'] && isInOrder) return { low, high }
   scope.output.warn('a range is reversed or has two units, and is left out')
   return undefined
 }
@@ -213,10 +222,10 @@ export function amountChoice(scope: Scope, name: string, element: Element | unde
 /** Reads the age in a nested Age Observation, and marks that as mapped. */
 export function consumeAge(scope: Scope, element: Element): Fields | undefined {
   const value = first(consume(scope, element, TEMPLATE.age)[0], 'value')
-  const { value: count, unit = '' } = value?.attributes ?? {}
-  return Number(count) > 0 && /^(?:min|h|d|wk|mo|a)$/.test(unit)
-    ? quantity(scope, value)
-    : undefined
+  if (value === undefined) return undefined
+  const { value: count, unit = '' } = value.attributes
+  const isValidAge = Number(count) > 0 && /^(?:min|h|d|wk|mo|a)$/.test(unit)
+  return isValidAge ? quantity(scope, value) : undefined
 }
 
 export function isEmpty(value: unknown): boolean {
@@ -225,6 +234,7 @@ export function isEmpty(value: unknown): boolean {
 
 export function genderOf(element: Element | undefined): string | undefined {
   const gender = first(element, 'administrativeGenderCode')
-  const code = gender?.attributes['code']?.toUpperCase()
-  return gender && (lookUp({ F: 'female', M: 'male', UN: 'other' }, code) ?? 'unknown')
+  if (gender === undefined) return undefined
+  const code = gender.attributes['code']?.toUpperCase()
+  return lookUp({ F: 'female', M: 'male', UN: 'other' }, code) ?? 'unknown'
 }

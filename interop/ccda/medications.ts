@@ -73,12 +73,13 @@ const TIMING_EVENT = /^(?:HS|WAKE|[AP]?C[MDV]?)$/
 
 /**
  * Returns a scope in which an entry's references to another drug's row of the section's table lead to
- * the same cell of its own row, or nowhere.
+ * the same cell of its own row, or nowhere. It adds a warning to the output if there is such a reference.
  */
 function withOwnRow(scope: Scope, activity: Element): Scope {
   const { table, narrative } = scope
-  const { own: ownRow, foreign: foreignRows = [] } = table?.matchOf(activity) ?? {}
-  if (foreignRows.length === 0) return scope
+  const match = table?.matchOf(activity)
+  if (match === undefined || match.foreign.length === 0) return scope
+  const { own: ownRow, foreign: foreignRows } = match
   scope.output.warn("an entry refers to another drug's row of the table, which is ignored")
   const nameElements = all(activity, 'consumable/manufacturedProduct/*/code/originalText')
 
@@ -104,7 +105,9 @@ function findRow(
 ): Row | undefined {
   const match = table?.matchOf(activity)
   if (match && match.foreign.length > 0) return match.own
-  return table?.rowOf(activity, product && nameOf(product)) ?? match?.own
+  const productName = product && nameOf(product)
+  const citedOrNamedRow = table?.rowOf(activity, productName)
+  return citedOrNamedRow ?? match?.own
 }
 
 function readProduct(scope: Scope, activity: Element): Concept | undefined {
@@ -124,7 +127,7 @@ function findCourseTime(activity: Element): Element | undefined {
 
 const isInMedicationList = ({ section = '' }: Scope): boolean => MEDICATION_LISTS.includes(section)
 
-/** Reads the status in a nested Medication Status observation. */
+/** Reads the status in a nested Medication Status observation, and marks that as mapped. */
 function observedStatus(scope: Scope, activity: Element): string | undefined {
   const observation = statementsIn(activity).find(
     (each) =>
@@ -135,11 +138,11 @@ function observedStatus(scope: Scope, activity: Element): string | undefined {
   const value = first(observation, 'value')
   // The words come first, because one vendor sends "No Longer Active" with the code for "on hold".
   const words = concept(scope, value)?.text ?? textOf(value)
-  const observed =
+  const statusByObservation =
     lookUp(OBSERVED_STATUSES, words?.toLowerCase()) ??
     lookUp(OBSERVED_STATUSES, value?.attributes['code'])
-  if (observed !== undefined) scope.used.add(observation!)
-  return observed
+  if (statusByObservation !== undefined) scope.used.add(observation!)
+  return statusByObservation
 }
 
 /** The day on which an entry's course ends, as YYYYMMDD or less. A filler date counts as none. */
@@ -151,7 +154,9 @@ function endDayOf(activity: Element): string | undefined {
 /** Whether an entry's course ended before the day of the document. */
 function hasEnded(scope: Scope, activity: Element): boolean {
   const end = endDayOf(activity)
-  return end !== undefined && end < (scope.day ?? '').slice(0, end.length)
+  if (end === undefined || scope.day === undefined) return false
+  // An end that is a bare year or month is compared at that precision.
+  return end < scope.day.slice(0, end.length)
 }
 
 /** Whether neither the entry nor its row gives an end, and it is not a dose at a single time. */
@@ -175,10 +180,13 @@ function currentStatus(scope: Scope, activity: Element, row: Row | undefined): s
   if (isNew && tableStatus === 'active' && isInMedicationList(scope)) return 'active'
   if (!['completed', 'active', 'unknown'].includes(entryStatus)) return entryStatus
 
-  const observed = observedStatus(scope, activity)
-  if (observed !== undefined) {
+  const statusByObservation = observedStatus(scope, activity)
+  if (statusByObservation !== undefined) {
     const isCalledActive = tableStatus === 'active'
-    return overrule(entryStatus, observed, { isCalledActive, isOver: hasEnded(scope, activity) })
+    return overrule(entryStatus, statusByObservation, {
+      isCalledActive,
+      isOver: hasEnded(scope, activity),
+    })
   }
   if (tableStatus !== undefined) {
     // "Ordered" beside an end that only the table has is the order's status, not the course's.
@@ -217,10 +225,12 @@ function findInstructions(
 ): string | undefined {
   const element = first(activity, 'text')
   const text = scope.narrative.text(element)
-  if (text === undefined || row === undefined) return text ?? row?.instructions
-  const drug = nameOf(readProduct(scope, activity) ?? {}) ?? ''
+  if (row === undefined) return text
+  if (text === undefined) return row.instructions
+  const product = readProduct(scope, activity)
+  const drug = product && nameOf(product)
   const isOwnInstruction = textOf(element) !== undefined && text !== drug
-  return isOwnInstruction ? text : instructionsIn(row, text, drug)
+  return isOwnInstruction ? text : instructionsIn(row, text, drug ?? '')
 }
 
 /** Converts a medicine's frequency to `Timing.repeat`. */
@@ -229,7 +239,10 @@ function mapFrequency(scope: Scope, activity: Element): Fields {
   if (first(activity, 'effectiveTime/offset')) scope.output.skip('offset of a dose from an event')
   const when = TIMING_EVENT.test(event) ? [event] : []
   const period = first(activity, 'effectiveTime/period')
-  const { value, unit = '' } = (first(period, 'low') ?? period)?.attributes ?? {}
+  // A period is one value, or a range such as "every 4 to 6 hours".
+  const shortestPeriod = first(period, 'low') ?? period
+  if (shortestPeriod === undefined) return { when }
+  const { value, unit = '' } = shortestPeriod.attributes
   if (value === undefined) return { when }
   const high = first(period, 'high')?.attributes
   const isValid = decimal(value) && Number(value) > 0 && /^(?:s|min|h|d|wk|mo|a)$/.test(unit)
@@ -249,6 +262,12 @@ function mapFrequency(scope: Scope, activity: Element): Fields {
   }
   const periodMax = decimal(high?.['value'])
   return { frequency: 1, period: decimal(value), periodMax, periodUnit: unit, when }
+}
+
+/** A precondition means "as needed", which is given with its reason if there is one. */
+function mapAsNeeded(precondition: Element | undefined, reason: Concept | undefined): Fields {
+  if (reason !== undefined) return { asNeededCodeableConcept: reason }
+  return precondition === undefined ? {} : { asNeededBoolean: true }
 }
 
 /** Builds a medicine's Dosage. `bounds` has a prescription's `event` and `boundsPeriod`. */
@@ -280,7 +299,7 @@ function mapDosage(
     text: textsOf(TEMPLATE.freeTextSig) || findInstructions(scope, activity, row),
     patientInstruction: textsOf(TEMPLATE.instruction),
     timing: { event, repeat: { ...course, ...mapFrequency(scope, activity) } },
-    ...(reason ? { asNeededCodeableConcept: reason } : { asNeededBoolean: precondition && true }),
+    ...mapAsNeeded(precondition, reason),
     site: concept(scope, first(activity, 'approachSiteCode')),
     route: concept(scope, first(activity, 'routeCode')),
     doseAndRate: [{ ...dose, ...amountChoice(scope, 'rate', first(activity, 'rateQuantity')) }],
@@ -338,11 +357,13 @@ function findPrescriber(activity: Element): Fields | undefined {
   return nameReference(first(order, 'author/assignedAuthor'))
 }
 
+/** Maps the mood of a statement that is no event to FHIR's `intent`. */
 export function intentOf({ attributes: { moodCode } }: Element): string {
   if (moodCode === 'PRP') return 'proposal'
   return moodCode === 'RQO' || moodCode === 'ARQ' ? 'order' : 'plan'
 }
 
+/** Maps an Immunization Activity. One that is only intended is mapped as a medication. */
 export function immunization(outer: Scope, activity: Element): Fields | undefined {
   if (!isEvent(activity)) return medication(outer, activity)
   const scope = withOwnRow(outer, activity)
@@ -357,7 +378,7 @@ export function immunization(outer: Scope, activity: Element): Fields | undefine
   const refusals = consume(scope, activity, TEMPLATE.immunizationRefusal).flatMap((each) =>
     concepts(scope, each, 'code'),
   )
-  const given = {
+  const doseDetails = {
     lotNumber: textOf(first(product, 'manufacturedMaterial/lotNumberText')),
     manufacturer: { display: textOf(first(product, 'manufacturerOrganization/name')) },
     site: concept(scope, first(activity, 'approachSiteCode')),
@@ -372,7 +393,7 @@ export function immunization(outer: Scope, activity: Element): Fields | undefine
     patient: scope.patient,
     ...(date === undefined ? { occurrenceString: 'unknown' } : { occurrenceDateTime: date }),
     recorded: authoredAt(scope, activity),
-    ...(!isSkipped && given),
+    ...(!isSkipped && doseDetails),
     performer: addPerformers(scope, activity).map((actor) => ({ actor })),
     note: consumeNotes(scope, activity),
     reasonCode: consumeValues(scope, activity, TEMPLATE.indication),

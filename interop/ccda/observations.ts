@@ -33,7 +33,7 @@ import {
 import { HL7, LOINC, UCUM } from './systems.ts'
 import { SECTION, TEMPLATE } from './templates.ts'
 import { dateTime, timeChoice } from './time.ts'
-import { all, attribute, first, type Element } from './xml.ts'
+import { all, first, type Element } from './xml.ts'
 
 const STATUSES = {
   completed: 'final',
@@ -86,16 +86,17 @@ const findVitalSign = (code: Concept | undefined): VitalSign | undefined =>
 /** Converts a value to `value[x]`, by its declared type or else its attributes. Empty if there is none. */
 export function mapValue(scope: Scope, value: Element | undefined): Fields {
   if (value === undefined) return {}
-  const { 'xsi:type': type = '', value: written, code } = value.attributes
+  const { 'xsi:type': type = '', value: rawValue, code } = value.attributes
   const isCoded = /^C[DEOVS]$/.test(type) || code !== undefined
   if (isCoded) {
     const coded = concept(scope, value)
-    if (coded !== undefined || written === undefined) return { valueCodeableConcept: coded }
+    if (coded !== undefined || rawValue === undefined) return { valueCodeableConcept: coded }
   }
-  if (type === 'BL') return { valueBoolean: lookUp({ true: true, false: false }, written) }
+  if (type === 'BL') return { valueBoolean: lookUp({ true: true, false: false }, rawValue) }
   if (type === 'TS') return { valueDateTime: dateTime(scope, value) }
   if (type === 'IVL_TS') return timeChoice(scope, 'value', value)
-  if (type === 'INT' && /^-?\d{1,9}$/.test(written ?? '')) return { valueInteger: Number(written) }
+  if (type === 'INT' && /^-?\d{1,9}$/.test(rawValue ?? ''))
+    return { valueInteger: Number(rawValue) }
   if (type.startsWith('RTO')) {
     const numerator = quantity(scope, first(value, 'numerator'))
     const denominator = quantity(scope, first(value, 'denominator'))
@@ -103,18 +104,21 @@ export function mapValue(scope: Scope, value: Element | undefined): Fields {
   }
   const { low, high } = bounds(scope, value)
   if (low && high) return { valueRange: range(scope, value) }
-  if (low || high) {
-    // An interval with one end becomes a quantity with a comparator, such as "< 5".
-    const isStrict = attribute(value, low ? 'low' : 'high', 'inclusive') === 'false'
-    const comparator = (low ? '>' : '<') + (isStrict ? '' : '=')
-    return { valueQuantity: { ...((low ?? high) as Fields), comparator } }
-  }
+  if (low) return { valueQuantity: withComparator(low, '>', first(value, 'low')) }
+  if (high) return { valueQuantity: withComparator(high, '<', first(value, 'high')) }
   const amount = type === 'ST' ? undefined : quantity(scope, value)
   if (amount !== undefined) return { valueQuantity: amount }
-  const asWritten = written && [written, value.attributes['unit']].join(' ').trim()
-  return { valueString: asWritten ?? scope.narrative.text(value) }
+  if (rawValue === undefined) return { valueString: scope.narrative.text(value) }
+  return { valueString: [rawValue, value.attributes['unit']].join(' ').trim() }
 }
 
+/** Turns the one end of an open interval into a quantity with a comparator, such as "< 5". */
+function withComparator(amount: unknown, sign: '<' | '>', end: Element | undefined): Fields {
+  const isStrict = end?.attributes['inclusive'] === 'false'
+  return { ...(amount as Fields), comparator: isStrict ? sign : `${sign}=` }
+}
+
+/** Maps an observation's first value, or else the reason why it has none. */
 function mapResult(scope: Scope, observation: Element): Fields {
   const [value, ...more] = all(observation, 'value')
   if (more.length > 0) scope.output.skip('further values of an observation')
@@ -123,6 +127,7 @@ function mapResult(scope: Scope, observation: Element): Fields {
   return absent(lookUp(ABSENT_REASONS, value?.attributes['nullFlavor']))
 }
 
+/** Maps a reference range. Without limits or a text of its own, its value is used as its text. */
 function mapReferenceRange(scope: Scope, element: Element): Fields {
   const value = first(element, 'value')
   const limits = bounds(scope, value)
@@ -140,8 +145,7 @@ function mapReferenceRange(scope: Scope, element: Element): Fields {
 function chooseCategory(
   scope: Scope,
   observation: Element,
-  code: Concept | undefined,
-  isImaging = scope.parent?.isImaging,
+  { code, isImaging }: { code?: Concept | undefined; isImaging: boolean | undefined },
 ): string | undefined {
   if (hasTemplate(observation, TEMPLATE.vitalSign)) return 'vital-signs'
   if (findVitalSign(code)) return 'vital-signs'
@@ -205,14 +209,12 @@ export function observation(scope: Scope, element: Element): Fields | undefined 
     code = { ...code, coding: [...code!.coding!, { system: LOINC, code: required }] }
   }
   if (required !== undefined || hasCode(code, SYSTOLIC, DIASTOLIC)) result = withUnitCode(result)
+  const category = chooseCategory(scope, element, { code, isImaging: scope.parent?.isImaging })
   const interpretation = concepts(scope, element, 'interpretationCode')
   return resource(scope, 'Observation', {
     identifier: identifiers(element),
     status: statusIn(scope, element, STATUSES) ?? 'unknown',
-    category: [
-      hl7Concept('observation-category', chooseCategory(scope, element, code)) ??
-        assessmentCategory(scope, element),
-    ],
+    category: [hl7Concept('observation-category', category) ?? assessmentCategory(scope, element)],
     code: code ?? UNKNOWN,
     subject: scope.patient,
     ...timeChoice(scope, 'effective', timeOf(scope, element)),
@@ -256,6 +258,7 @@ interface PressureHalf {
   readonly component: Fields
 }
 
+/** Splits a systolic or diastolic Observation for joining. Returns undefined for any other resource. */
 function readPressureHalf(fields: Fields): PressureHalf | undefined {
   const index = [SYSTOLIC, DIASTOLIC].findIndex((code) => hasCode(fields['code'] as Concept, code))
   if (fields['resourceType'] !== 'Observation' || index < 0) return undefined
@@ -298,27 +301,27 @@ function buildPressurePanel(halves: readonly PressureHalf[]): Fields {
  * panel takes the place of its first half.
  */
 export function joinBloodPressures(resources: readonly Fields[]): Fields[] {
-  const joined: Fields[] = []
+  const mergedResources: Fields[] = []
   // The halves that still lack their partner, by their shared fields and their index.
-  const waiting = new Map<string, { half: PressureHalf; position: number }[]>()
+  const unpairedHalves = new Map<string, { half: PressureHalf; position: number }[]>()
   for (const each of resources) {
     const half = readPressureHalf(each)
     if (half === undefined) {
-      joined.push(each)
+      mergedResources.push(each)
       continue
     }
     const digest = sha256Hex(Buffer.from(JSON.stringify(half.shared)))
-    const partner = waiting.get(`${digest} ${1 - half.index}`)?.shift()
+    const partner = unpairedHalves.get(`${digest} ${1 - half.index}`)?.shift()
     if (partner !== undefined) {
-      joined[partner.position] = buildPressurePanel([partner.half, half])
+      mergedResources[partner.position] = buildPressurePanel([partner.half, half])
       continue
     }
     const key = `${digest} ${half.index}`
-    if (!waiting.has(key)) waiting.set(key, [])
-    waiting.get(key)!.push({ half, position: joined.length })
-    joined.push(buildPressurePanel([half]))
+    if (!unpairedHalves.has(key)) unpairedHalves.set(key, [])
+    unpairedHalves.get(key)!.push({ half, position: mergedResources.length })
+    mergedResources.push(buildPressurePanel([half]))
   }
-  return joined
+  return mergedResources
 }
 
 /** When the panel, or else the last of its results, was written down. It needs a time of day. */
@@ -335,8 +338,8 @@ function findIssueTime(scope: Scope, organizer: Element): string | undefined {
 /** Maps a Result Organizer to a DiagnosticReport that lists `result`. */
 export function report(scope: Scope, organizer: Element, result: Reference[]): Fields {
   const time = first(organizer, 'effectiveTime') ?? first(organizer, 'component/*/effectiveTime')
-  const isImaging =
-    chooseCategory(scope, organizer, undefined, hasImagingCode(organizer)) === 'imaging'
+  const category = chooseCategory(scope, organizer, { isImaging: hasImagingCode(organizer) })
+  const isImaging = category === 'imaging'
   return resource(scope, 'DiagnosticReport', {
     identifier: identifiers(organizer),
     status: statusIn(scope, organizer, STATUSES) ?? 'unknown',

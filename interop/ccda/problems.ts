@@ -85,9 +85,15 @@ function codeIn<T>(table: Readonly<Record<string, T>>, values: Concept[]): T | u
 }
 
 /** Prefixes a concept's text with words such as "Not allergic to", for readers that show no status. */
-function refuted(scope: Scope, value: Concept, words: string, code: Element | undefined): Concept {
+function withDenialText(
+  scope: Scope,
+  value: Concept,
+  words: string,
+  code: Element | undefined,
+): Concept {
   const display = value.coding?.[0]?.display
-  const name = display === undefined ? nameOf(value) : (qualified(scope, code, display) ?? display)
+  if (display === undefined) return { ...value, text: `${words} ${nameOf(value)}` }
+  const name = qualified(scope, code, display) ?? display
   return { ...value, text: `${words} ${name}` }
 }
 
@@ -115,9 +121,9 @@ function clinicalStatus(
   scope: Scope,
   observation: Element,
   value: Concept | undefined,
-  observed: string | undefined,
+  observedStatus: string | undefined,
 ): string | undefined {
-  const status = observed ?? impliedStatus(scope, observation)
+  const status = observedStatus ?? impliedStatus(scope, observation)
   const isEndedOrUnknown = status === undefined || status === 'inactive' || status === 'resolved'
   if (!isEndedOrUnknown) return status
   const row = scope.table?.rowOf(observation, value && nameOf(value))
@@ -146,18 +152,20 @@ export function condition(scope: Scope, observation: Element): Fields | undefine
   const isListed =
     isWithin(scope, TEMPLATE.problemConcern, TEMPLATE.ccdProblemAct) ||
     scope.section === SECTION.problems
-  const observed = codeIn(
+  const observedStatus = codeIn(
     PROBLEM_STATUSES,
     consumeValues(scope, observation, TEMPLATE.problemStatus, TEMPLATE.ccdProblemStatus),
   )
-  const status = clinicalStatus(scope, observation, value, observed)
+  const status = clinicalStatus(scope, observation, value, observedStatus)
   const isOngoing = status === 'active' || status === 'recurrence'
   if (isOngoing && end !== undefined) scope.output.warn('an active problem has an end, left out')
   const category = isListed ? 'problem-list-item' : 'encounter-diagnosis'
   const { clinical, verification } = statusCodes(status, { isError, isRefuted })
   const mapCode = (): Concept => {
     if (deniesAll) return NO_PROBLEM
-    return isRefuted ? refuted(scope, value, 'Does not have', first(observation, 'value')) : value
+    return isRefuted
+      ? withDenialText(scope, value, 'Does not have', first(observation, 'value'))
+      : value
   }
   return resource(scope, 'Condition', {
     identifier: identifiers(observation),
@@ -189,9 +197,10 @@ function readSubstance(
   observation: Element,
   entity: Element | undefined,
 ): Concept | undefined {
-  const named = conceptOrText(scope, first(entity, 'code'), first(entity, 'name'))
-  if (named === undefined || SAYS_NONE.test(named.text ?? '')) return named
-  const { text, coding = [] } = named
+  const statedSubstance = conceptOrText(scope, first(entity, 'code'), first(entity, 'name'))
+  if (statedSubstance === undefined || SAYS_NONE.test(statedSubstance.text ?? ''))
+    return statedSubstance
+  const { text, coding = [] } = statedSubstance
   const reactions = reactionsIn(observation).flatMap((each) => [
     attribute(each, 'value', 'displayName'),
     ...['text', 'value/originalText'].map((path) => scope.narrative.text(first(each, path))),
@@ -199,13 +208,13 @@ function readSubstance(
   const isReaction =
     /^#?reaction/i.test(attribute(entity, 'code/originalText/reference', 'value') ?? '') ||
     reactions.some((reaction) => reaction?.toLowerCase() === text?.toLowerCase())
-  if (text !== undefined && !isReaction) return named
+  if (text !== undefined && !isReaction) return statedSubstance
   const name =
     coding.find(({ display }) => display)?.display ??
     attribute(entity, 'code', 'displayName') ??
     scope.narrative.text(first(entity, 'name'))
   // Without a code or a name, the text may be a whole row that also names the substance.
-  return name === undefined && coding.length === 0 ? named : { coding, text: name }
+  return name === undefined && coding.length === 0 ? statedSubstance : { coding, text: name }
 }
 
 /** The category that a text such as "no known drug allergies" denies. */
@@ -256,10 +265,13 @@ function allergyCode(
   { kind, category, allergen, text }: AllergyFacts,
   assertion: Assertion,
 ): Concept | undefined {
-  if (assertion === 'allergic') return allergen ?? (text === '' ? kind : { ...kind, text })
+  if (assertion === 'allergic') {
+    if (allergen !== undefined) return allergen
+    return text === '' ? kind : { ...kind, text }
+  }
   if (assertion === 'refuted') {
     const code = first(first(observation, SUBSTANCE), 'code')
-    return refuted(scope, allergen!, 'Not allergic to', code)
+    return withDenialText(scope, allergen!, 'Not allergic to', code)
   }
   if (hasCode(allergen, ...NO_ALLERGY_CODES)) return allergen
   const denied = SAYS_NONE.test(text) ? deniedCategory(text) : undefined
@@ -268,9 +280,9 @@ function allergyCode(
 
 /** Maps an Allergy Observation. A negated one is refuted, or says that there are no allergies. */
 export function allergy(scope: Scope, observation: Element): Fields | undefined {
-  const facts = readAllergy(scope, observation)
-  const { type, category, allergen, text } = facts
-  const assertion = assertionOf(observation, facts)
+  const allergyFacts = readAllergy(scope, observation)
+  const { type, category, allergen, text } = allergyFacts
+  const assertion = assertionOf(observation, allergyFacts)
   const hasReaction = reactionsIn(observation).some((each) =>
     conceptOrText(scope, first(each, 'value')),
   )
@@ -279,18 +291,19 @@ export function allergy(scope: Scope, observation: Element): Fields | undefined 
   if (assertion === 'allergic' && saysNothing) return undefined
   const isRefuted = assertion === 'refuted'
   const isError = isNullified(scope, observation)
-  const observed = codeIn(
+  const observedStatus = codeIn(
     STATUSES,
     consumeValues(scope, observation, TEMPLATE.allergyStatus, TEMPLATE.ccdAlertStatus),
   )
-  const status = clinicalStatus(scope, observation, allergen, observed) ?? 'active'
+  // An allergy whose status is stated nowhere counts as active.
+  const status = clinicalStatus(scope, observation, allergen, observedStatus) ?? 'active'
   const { clinical, verification } = statusCodes(status, { isError, isRefuted })
   return resource(scope, 'AllergyIntolerance', {
     identifier: identifiers(observation),
     clinicalStatus: hl7Concept('allergyintolerance-clinical', clinical),
     verificationStatus: hl7Concept('allergyintolerance-verification', verification),
     ...(assertion !== 'no known allergy' && { type, category: [category] }),
-    code: allergyCode(scope, observation, facts, assertion),
+    code: allergyCode(scope, observation, allergyFacts, assertion),
     patient: scope.patient,
     recordedDate: authoredAt(scope, observation),
     note: consumeNotes(scope, observation),
@@ -303,36 +316,45 @@ function consumeSeverity(scope: Scope, element: Element): Fields | undefined {
   const values = consumeValues(scope, element, TEMPLATE.severity, TEMPLATE.ccdSeverity)
   const severity = codeIn(SEVERITIES, values)
   if (severity) return { severity }
-  return values[0] && { description: `Severity: ${nameOf(values[0])}` }
+  const [value] = values
+  if (value === undefined) return undefined
+  return { description: `Severity: ${nameOf(value)}` }
 }
 
-/** Maps the criticality, onset and reactions. A reaction without a severity takes the allergy's. */
-function allergyDetails(scope: Scope, observation: Element): Fields {
-  // The allergy's own severity counts as mapped only if a reaction needs it, so it is read late.
-  let overall: Fields | undefined
-  const overallSeverity = (): Fields => {
-    overall ??= consumeSeverity(scope, observation) ?? {}
-    return overall
+/** Maps a Reaction Observation. `grading` is what `consumeSeverity` read for it. */
+function mapReaction(scope: Scope, reaction: Element, grading: Fields): Fields {
+  const sign = conceptOrText(scope, first(reaction, 'value'), first(reaction, 'text'))
+  return {
+    manifestation: [sign ?? UNKNOWN],
+    description: grading['description'],
+    onset: mapPeriod(scope, first(reaction, 'effectiveTime')).start,
+    severity: grading['severity'],
   }
+}
+
+/** Maps an allergy's reactions. A reaction without a severity takes the allergy's. */
+function mapReactions(scope: Scope, observation: Element): Fields[] {
+  const reactions = consume(scope, observation, TEMPLATE.reaction, TEMPLATE.ccdReaction)
+  const ownGradings = reactions.map((reaction) => consumeSeverity(scope, reaction))
+  // Reading the allergy's severity marks it as mapped, so it is read only if a reaction needs it.
+  const hasUngradedReaction = ownGradings.includes(undefined)
+  const allergyGrading = hasUngradedReaction ? consumeSeverity(scope, observation) : undefined
+  return reactions.map((reaction, at) => {
+    const grading = ownGradings[at] ?? allergyGrading
+    return mapReaction(scope, reaction, grading ?? {})
+  })
+}
+
+/** Maps what only an allergy that is present has: its criticality, onset and reactions. */
+function allergyDetails(scope: Scope, observation: Element): Fields {
   return {
     criticality: codeIn(CRITICALITIES, consumeValues(scope, observation, TEMPLATE.criticality)),
     onsetDateTime: mapPeriod(scope, first(observation, 'effectiveTime')).start,
-    reaction: consume(scope, observation, TEMPLATE.reaction, TEMPLATE.ccdReaction).map(
-      (reaction) => {
-        const { severity, description } = consumeSeverity(scope, reaction) ?? overallSeverity()
-        return {
-          manifestation: [
-            conceptOrText(scope, first(reaction, 'value'), first(reaction, 'text')) ?? UNKNOWN,
-          ],
-          description,
-          onset: mapPeriod(scope, first(reaction, 'effectiveTime')).start,
-          severity,
-        }
-      },
-    ),
+    reaction: mapReactions(scope, observation),
   }
 }
 
+/** Maps a Family History Organizer, with the conditions of its one relative. */
 export function familyHistory(scope: Scope, organizer: Element): Fields {
   const relative = first(organizer, 'subject/relatedSubject')
   const person = first(relative, 'subject')

@@ -148,10 +148,10 @@ function sectionName(code = ''): string {
 /** Reports a statement that gets no resource, by its template's name or else its OID and section. */
 function skip(scope: Scope, statement: Element): void {
   const templates = templatesOf(statement)
-  const known = templates.map((each) => lookUp(UNMAPPED, each)).find(Boolean)
+  const templateName = templates.map((each) => lookUp(UNMAPPED, each)).find(Boolean)
   const root = attribute(statement, 'templateId', 'root') ?? ''
   const oid = /^[0-2](?:\.\d{1,8}){3,20}$/.test(root) ? ` ${root}` : ''
-  scope.output.skip(known ?? `${statement.name}${oid} in ${sectionName(scope.section)}`)
+  scope.output.skip(templateName ?? `${statement.name}${oid} in ${sectionName(scope.section)}`)
 }
 
 /** The privacy markings of HL7's Data Segmentation for Privacy, anywhere in an entry. */
@@ -251,7 +251,7 @@ class Walker {
 
   /** Maps the nested statements, except those already used and those whose relationship is negated. */
   #mapNested(scope: Scope, parent: Element): Fields[] {
-    const denied = new Set(
+    const negatedStatements = new Set(
       all(parent, 'entryRelationship')
         .filter(isNegated)
         .flatMap(({ content }) => content),
@@ -259,7 +259,7 @@ class Walker {
     const inner = { ...scope, parent: asParent(parent) }
     return statementsIn(parent).flatMap((each) => {
       if (scope.used.has(each)) return []
-      if (!denied.has(each)) return this.#mapStatement(inner, each)
+      if (!negatedStatements.has(each)) return this.#mapStatement(inner, each)
       skip(scope, each)
       return []
     })

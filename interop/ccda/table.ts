@@ -73,28 +73,30 @@ export function codedNames(activity: Element): string[] {
 
 /** Reads a row by its headings. If those give no status or name, it is sought in all the cells. */
 function readRow(cells: readonly string[], headings: readonly string[]): Row {
-  function allUnder(heading: RegExp): string[] {
+  function cellsUnder(heading: RegExp): string[] {
     if (cells.length !== headings.length) return []
     return cells.filter((_, at) => headings[at] && heading.test(headings[at]))
   }
-  const under = (heading: RegExp): string | undefined => allUnder(heading)[0]
-  const whole = cells.join(' ')
+  const firstCellUnder = (heading: RegExp): string | undefined => cellsUnder(heading)[0]
+  const rowText = cells.join(' ')
   const status =
-    under(STATUS_COLUMN) ||
-    LABELLED_STATUS.exec(whole)?.[1] ||
+    firstCellUnder(STATUS_COLUMN) ||
+    LABELLED_STATUS.exec(rowText)?.[1] ||
     cells.find((cell) => BARE_STATUS.test(cell))
-  const instructions = allUnder(INSTRUCTION_COLUMN)
-  const filled = distinct(instructions).filter((cell) => !EMPTY_CELL.test(cell))
+  const instructions = cellsUnder(INSTRUCTION_COLUMN)
+  const filledInstructions = distinct(instructions).filter((cell) => !EMPTY_CELL.test(cell))
   const isWorded = (cell: string): boolean =>
     /\p{L}{4}|^\p{L}+$/u.test(cell) && !BARE_STATUS.test(cell)
+  const nameByColumn = cellsUnder(NAME_COLUMN).join(' ')
+  const firstWordedCell = cells.find(isWorded) ?? ''
   return {
     cells,
     headings,
-    name: allUnder(NAME_COLUMN).join(' ') || (cells.find(isWorded) ?? ''),
+    name: nameByColumn || firstWordedCell,
     status: status?.toLowerCase(),
-    instructions: instructions.length > 0 ? filled.join(', ') : undefined,
-    hasEnd: /\d/.test(under(END_COLUMN) ?? ''),
-    words: spaced(whole),
+    instructions: instructions.length > 0 ? filledInstructions.join(', ') : undefined,
+    hasEnd: /\d/.test(firstCellUnder(END_COLUMN) ?? ''),
+    words: spaced(rowText),
   }
 }
 

@@ -31,9 +31,13 @@ export function dateTime(scope: Scope, element: Element | undefined): string | u
   if (value === undefined) return undefined
   const [, year, month, day, hour, minute = '00', second = '00', fraction = '', writtenZone] =
     TIMESTAMP.exec(value) ?? []
-  const full = `${year}-${month ?? '01'}-${day ?? '01'}T${hour ?? '00'}:${minute}:${second}`
+  // The parts that are missing are filled in, so that `Date` can check the others.
+  const paddedDay = [year, month ?? '01', day ?? '01'].join('-')
+  const paddedTime = [hour ?? '00', minute, second].join(':')
+  const localTime = `${paddedDay}T${paddedTime}`
   const ownZone = zoneOf(value)
-  const isReal = year !== '0000' && new Date(`${full}Z`).toJSON()?.startsWith(full)
+  const hasYear = year !== undefined && year !== '0000'
+  const isReal = hasYear && new Date(`${localTime}Z`).toJSON()?.startsWith(localTime)
   const hasInvalidZone = writtenZone !== undefined && ownZone === undefined
   if (!isReal || hasInvalidZone) {
     scope.output.warn('a date or time is not valid, and is left out')
@@ -41,21 +45,23 @@ export function dateTime(scope: Scope, element: Element | undefined): string | u
   }
   const date = [year, month, day].filter((part) => part !== undefined).join('-')
   if (hour === undefined) return date
-  if (ownZone !== undefined) return full + fraction + ownZone
+  if (ownZone !== undefined) return localTime + fraction + ownZone
   const { timeZone } = scope.sender
-  if (timeZone !== undefined) return full + fraction + offsetIn(timeZone, full)
+  if (timeZone !== undefined) return localTime + fraction + offsetIn(timeZone, localTime)
   if (scope.zone === undefined) {
     scope.output.warn('a time has no zone, nor has the document, so only its date is kept')
     return date
   }
   scope.output.warn("a time has no zone, and is read in that of the document's time")
-  return full + fraction + scope.zone
+  return localTime + fraction + scope.zone
 }
 
 export function dateOf(scope: Scope, element: Element | undefined): string | undefined {
   // The zone does not matter, since the time of day is dropped.
   const value = element?.attributes['value']?.replace(/^(\d{8})(?:\d\d){1,3}(?:\.\d+)?$/, '$1')
-  return element && dateTime(scope, { ...element, attributes: { value } })?.slice(0, 10)
+  if (element === undefined) return undefined
+  const converted = dateTime(scope, { ...element, attributes: { value } })
+  return converted?.slice(0, 10)
 }
 
 /** Converts an interval to a Period. A single time becomes its start. */

@@ -26,8 +26,8 @@ export function parseXml(bytes: Uint8Array): Element {
   checkLimit('documentBytesMax', bytes.length)
   // Documents that were pasted together from examples use these prefixes without declaring them.
   const parser = new SaxesParser({ xmlns: true, additionalNamespaces: { xsi: XSI, sdtc: SDTC } })
-  const top: Element = { name: '', attributes: {}, content: [] }
-  const open = [top]
+  const documentNode: Element = { name: '', attributes: {}, content: [] }
+  const openElements = [documentNode]
   let count = 0
   parser.on('error', (error) => {
     // After the rule, the parser's message may quote the document.
@@ -42,18 +42,18 @@ export function parseXml(bytes: Uint8Array): Element {
     throw new SteleError({ code: 'CCDA_ENTITIES', message })
   })
   parser.on('opentag', (tag) => {
-    checkLimit('depthMax', open.length)
+    checkLimit('depthMax', openElements.length)
     count++
     checkLimit('elementCountMax', count)
     const element = elementOf(tag)
-    open.at(-1)!.content.push(element)
-    open.push(element)
+    openElements.at(-1)!.content.push(element)
+    openElements.push(element)
   })
-  parser.on('closetag', () => void open.pop())
-  parser.on('text', (text) => void open.at(-1)!.content.push(text))
-  parser.on('cdata', (text) => void open.at(-1)!.content.push(text))
+  parser.on('closetag', () => void openElements.pop())
+  parser.on('text', (text) => void openElements.at(-1)!.content.push(text))
+  parser.on('cdata', (text) => void openElements.at(-1)!.content.push(text))
   parser.write(decode(bytes).replace(/^\s+(?=<\?xml)/, '')).close()
-  return children(top)[0]!
+  return children(documentNode)[0]!
 }
 
 function decode(bytes: Uint8Array): string {
@@ -91,9 +91,11 @@ export function children(element: Element | undefined): Element[] {
  * without an index takes quadratic time.
  */
 const indexes = new WeakMap<Element, Map<string, Element[]>>()
+const INDEXED_LENGTH_MIN = 64
 
 function childrenNamed(element: Element, name: string): Element[] {
-  if (element.content.length < 64) return children(element).filter((each) => each.name === name)
+  if (element.content.length < INDEXED_LENGTH_MIN)
+    return children(element).filter((each) => each.name === name)
   if (!indexes.has(element))
     indexes.set(
       element,
@@ -140,10 +142,10 @@ export function textOf(element: Element | undefined, spend?: Spend): string | un
   const collect = (node: Element | string): void => {
     if (typeof node === 'string') return void parts.push(node)
     if (node.attributes['revised'] === 'delete') return
-    const gap = INLINE.has(node.name) ? '' : ' '
-    parts.push(node.name === 'sup' ? '^' : gap)
+    const separator = INLINE.has(node.name) ? '' : ' '
+    parts.push(node.name === 'sup' ? '^' : separator)
     node.content.forEach(collect)
-    parts.push(gap)
+    parts.push(separator)
   }
   element?.content.forEach(collect)
   const text = parts.join('')
