@@ -3,18 +3,23 @@ import { normaliseSystem } from '../labels/code-systems.ts'
 import type { Labeller } from '../labels/labeller.ts'
 import type { Verdict } from '../labels/verdict.ts'
 
-const words = (list: string): RegExp => new RegExp(`\\b(?:${list})\\d*\\b`)
-const DIAGNOSES = words(
+/** A pattern for any of these words in a heading, with or without a number behind it. */
+const headingPattern = (list: string): RegExp => new RegExp(`\\b(?:${list})\\d*\\b`)
+const DIAGNOSES = headingPattern(
   'icd|dx|[a-z]*diag[a-z]*|conditions?|problems?|diseases?|cause|comorbid[a-z]*',
 )
-const OTHER_CODES = words('proc|procedures?|drugs?|meds?|medications?|rx|ingredients?|^codes?$')
+const OTHER_CODES = headingPattern(
+  'proc|procedures?|drugs?|meds?|medications?|rx|ingredients?|^codes?$',
+)
 /** `num_diagnoses` and `drug_cost` hold amounts, and 311 is no diagnosis there. */
-const AMOUNTS = words(
+const AMOUNTS = headingPattern(
   'n|num|number|count|total|days|years?|age|duration|dose|dosage|mg|cost|price|amount|score',
 )
 /** B20 is also a district of Birmingham, and F20 a room. */
-const PLACES = words('[a-z]*zip[a-z]*|post ?code|postal|outcode|plz|district|ward|room|bed|site')
-const VACCINES = words('vaccin[a-z]*|immuni[sz]ations?')
+const PLACES = headingPattern(
+  '[a-z]*zip[a-z]*|post ?code|postal|outcode|plz|district|ward|room|bed|site',
+)
+const VACCINES = headingPattern('vaccin[a-z]*|immuni[sz]ations?')
 
 const NUMBER = /^[-+]?[\d.,]+$/
 const DATE = /^\d{4}-\d\d-\d\d/
@@ -22,17 +27,23 @@ const SHORT_CODE = /^[A-Z\d][A-Z\d. -]{1,8}$/i
 /** With a local system, the labeller looks up only codes of an unmistakable shape. */
 const UNKNOWN_SYSTEM = 'urn:stele:table'
 
+/** Seven digits may be a SNOMED CT code, whatever the column is called. */
+const LONG_DIGITS = /\d{7}/
 const ITEM_SEPARATOR = /[|;,:()[\]"']/
 
 const hasDigit = (text: string): boolean => /\d/.test(text)
 
 /** `hivStatus` and `hiv_status` become `hiv Status` and `hiv status`. */
-const spaced = (name: string): string => name.replace(/(?<=[a-z\d])(?=[A-Z][a-z]|[A-Z]{2})|_/g, ' ')
+const withSpaces = (name: string): string =>
+  name.replace(/(?<=[a-z\d])(?=[A-Z][a-z]|[A-Z]{2})|_/g, ' ')
 
-/** A column such as `hiv_status` is sensitive even if it holds only yes and no. */
+/**
+ * Judges a heading. A column such as `hiv_status` is sensitive even if it holds only yes and no.
+ */
 export function judgeColumnName(labeller: Labeller, name: string): Verdict {
-  const text = spaced(name)
-  // Abbreviations match only in capitals. At the end of a name, `std` is a standard deviation.
+  const text = withSpaces(name)
+  // Abbreviations match only in capitals, so one reading raises the first word. The others stay as
+  // they are, since at the end of a name `std` is a standard deviation.
   const readings = [
     name,
     text,
@@ -44,6 +55,7 @@ export function judgeColumnName(labeller: Labeller, name: string): Verdict {
   })
 }
 
+/** The type as which a column is judged. In an Immunization, a vaccine's target is no diagnosis. */
 const resourceTypeFor = (name: string): string =>
   VACCINES.test(name.toLowerCase()) ? 'Immunization' : 'Basic'
 
@@ -55,16 +67,16 @@ export function createCellJudge(
   labeller: Labeller,
   column: string,
 ): (cell: string) => Verdict | undefined {
-  const name = spaced(column).toLowerCase()
+  const name = withSpaces(column).toLowerCase()
   const systems = systemsOf(name)
   const type = resourceTypeFor(name)
-  const isPlace = systems.length === 0 && PLACES.test(name)
-  return (written) => {
-    const cell = written.trim()
+  const holdsCodes = systems.length > 0
+  const holdsPlaces = !holdsCodes && PLACES.test(name)
+  return (rawCell) => {
+    const cell = rawCell.trim()
     if (cell === '' || DATE.test(cell)) return undefined
-    const isPlaceCode = isPlace && SHORT_CODE.test(cell) && hasDigit(cell)
-    // Seven digits may be a SNOMED CT code, whatever the column is called.
-    const isAmount = systems.length === 0 && NUMBER.test(cell) && !/\d{7}/.test(cell)
+    const isPlaceCode = holdsPlaces && SHORT_CODE.test(cell) && hasDigit(cell)
+    const isAmount = !holdsCodes && NUMBER.test(cell) && !LONG_DIGITS.test(cell)
     if (isPlaceCode || isAmount) return undefined
     const coding = cell.split(ITEM_SEPARATOR).flatMap((item) => possibleCodings(item, systems))
     return labeller.judge(type, { code: { text: cell, coding } })

@@ -1,4 +1,6 @@
-/** Groups the resources of an import plan by patient, and marks those that are no longer current. */
+/**
+ * Groups the resources of an import plan by patient, and marks those that are no longer current.
+ */
 import { groupBy } from '../../primitives/collections/group-by.ts'
 import { valuesAt, type JsonObject } from '../fhir/json.ts'
 import type { ImportPlan, PlannedPatient, PlannedResource } from '../fhir/import/plan.ts'
@@ -22,8 +24,8 @@ export function* chartsOf(plan: ImportPlan, deletions: Deletions): Generator<Sou
     unassigned.delete(patient.reference)
     yield joinToPatient(markOutdated(resources, deletions), patient)
   }
-  const rest = markOutdated([...plan.shared(), ...[...unassigned.values()].flat()], deletions)
-  yield rest.map((resource) => ({ ...resource, subject: undefined }))
+  const ownerless = markOutdated([...plan.shared(), ...[...unassigned.values()].flat()], deletions)
+  yield ownerless.map((resource) => ({ ...resource, subject: undefined }))
 }
 
 /**
@@ -69,17 +71,24 @@ function joinToPatient(
   const patients = resources.filter(
     ({ resourceType, outdated }) => resourceType === 'Patient' && outdated === undefined,
   )
-  const linked = patients.filter(({ id }) => id !== undefined && linkedIds.includes(id))
-  const survivor = linked.find((patient) => !isReplaced(patient, linked)) ?? linked[0]
-  const merged = new Set(linked.filter((patient) => patient !== survivor))
-  const references = patients
-    .filter((patient) => !merged.has(patient))
+  const linkedPatients = patients.filter(({ id }) => id !== undefined && linkedIds.includes(id))
+  // If every linked Patient counts as replaced, the first one survives.
+  const survivor =
+    linkedPatients.find((patient) => !isReplaced(patient, linkedPatients)) ?? linkedPatients[0]
+  const mergedAway = new Set(linkedPatients.filter((patient) => patient !== survivor))
+  const patientReferences = patients
+    .filter((patient) => !mergedAway.has(patient))
     .map(({ reference }) => reference)
+  /**
+   * A resource keeps a subject that is a remaining Patient, and otherwise gets the first of them.
+   */
+  const subjectOf = ({ subject }: SourceResource): string | undefined =>
+    subject !== undefined && patientReferences.includes(subject) ? subject : patientReferences[0]
   return resources.map((resource) => ({
     ...resource,
-    ...(merged.has(resource) && { outdated: 'superseded' as const }),
+    ...(mergedAway.has(resource) && { outdated: 'superseded' as const }),
     chart: index,
-    subject: references.find((reference) => reference === resource.subject) ?? references[0],
+    subject: subjectOf(resource),
   }))
 }
 

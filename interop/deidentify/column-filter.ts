@@ -31,7 +31,7 @@ export interface ColumnReview {
   readonly concern: Concern | undefined
 }
 
-interface Origin {
+interface ValueOrigin {
   readonly person: string
   readonly isKnownCode: boolean
   readonly unit: string | undefined
@@ -64,68 +64,72 @@ export class ColumnFilter {
   readonly #column: ColumnMapping
   readonly #report: ReportDraft
   readonly #counts: ReportDraft['columns'][number]
-  readonly #listed: ReadonlySet<string>
-  readonly #omitted: ReadonlySet<string>
+  readonly #declaredTexts: ReadonlySet<string>
+  readonly #omittedTexts: ReadonlySet<string>
   readonly #knownCodes = new Set<string>()
   readonly #tally = new ValueTally()
   readonly #units = new ValueTally()
   /** The declared range. It no longer holds once a number comes in another unit. */
-  #range: Range | undefined
-  #proposed: Declaration | undefined
+  #declaredRange: Range | undefined
+  #cachedProposal: Declaration | undefined
 
   constructor(column: ColumnMapping, at: number, report: ReportDraft) {
     this.#column = column
     this.#report = report
     this.#counts = report.columns[at]!
-    this.#listed = new Set(column.values?.map(foldText))
-    this.#omitted = new Set(column.omit?.map(foldText))
-    this.#range = column.range
+    this.#declaredTexts = new Set(column.values?.map(foldText))
+    this.#omittedTexts = new Set(column.omit?.map(foldText))
+    this.#declaredRange = column.range
   }
 
   /** Whether the mapping allows the text by its list of values or by its code system. */
   lists(text: string): boolean {
-    return this.#listed.has(foldText(text)) || isCodeIn(this.#column.system, text)
+    return this.#declaredTexts.has(foldText(text)) || isCodeIn(this.#column.system, text)
   }
 
-  /** Records who has each value of a cell, and in which unit. */
-  observe(cell: string, { person, isKnownCode, unit }: Origin): void {
+  /**
+   * Records who has each value of a cell, and in which unit. Another unit voids the declared range.
+   */
+  observe(cell: string, { person, isKnownCode, unit }: ValueOrigin): void {
     for (const text of this.#split(cell)) {
       if (isKnownCode) this.#knownCodes.add(text)
       else this.#tally.add(text, person)
     }
     if (unit === undefined) return
     this.#units.add(unit, person)
-    if (this.#column.unit !== ANY_UNIT && this.#column.unit !== unit) this.#range = undefined
+    const isDeclaredUnit = this.#column.unit === ANY_UNIT || this.#column.unit === unit
+    if (!isDeclaredUnit) this.#declaredRange = undefined
   }
 
   /** Returns the cell as it may be written, and counts in the report what became of it. */
   finish(cell: string): string {
     if (cell === '') return cell
-    const kept: string[] = []
+    const allowedTexts: string[] = []
     let needsReview = false
     for (const text of this.#split(cell)) {
       const verdict = this.#judge(text)
       const isKeptOnRequest = verdict === 'rare' && this.#column.freeText === 'keep'
       if (verdict === 'rare') this.#counts.freeText++
       if (verdict === 'unreviewed') needsReview = true
-      if (verdict === 'declared' || verdict === 'unreviewed' || isKeptOnRequest) kept.push(text)
+      if (verdict === 'declared' || verdict === 'unreviewed' || isKeptOnRequest)
+        allowedTexts.push(text)
       else this.#countRemoval(verdict)
     }
-    const written = kept.join('|')
+    const outputCell = allowedTexts.join('|')
     if (needsReview) this.#counts.doubtful++
-    if (written === '') this.#counts.missing++
-    if (SEVERAL_WORDS.test(written)) this.#counts.phrases++
-    return written
+    if (outputCell === '') this.#counts.missing++
+    if (SEVERAL_WORDS.test(outputCell)) this.#counts.phrases++
+    return outputCell
   }
 
-  /** Returns undefined if Safe Harbor covers every cell that `finish` has returned. */
+  /** Builds the column's review. Undefined if Safe Harbor covers all that `finish` has returned. */
   review(thisYear: number): ColumnReview | undefined {
     if (this.#counts.doubtful === 0) return undefined
     const proposed = this.#proposal()
     const concern = findConcern({
       column: this.#column,
       proposed,
-      values: this.#tally.values().filter(({ text }) => !this.#omitted.has(foldText(text))),
+      values: this.#tally.values().filter(({ text }) => !this.#omittedTexts.has(foldText(text))),
       runsPerValue: this.#tally.runs / this.#tally.values().length,
       isOneRowEach: this.#report.rows === this.#report.persons,
       thisYear,
@@ -140,12 +144,12 @@ export class ColumnFilter {
   }
 
   #isDeclared(text: string): boolean {
-    return this.#knownCodes.has(text) || isInRange(this.#range, text) || this.lists(text)
+    return this.#knownCodes.has(text) || isInRange(this.#declaredRange, text) || this.lists(text)
   }
 
   /** Applies the rules in this file's header to one value. */
   #judge(text: string): Verdict {
-    if (this.#omitted.has(foldText(text))) return 'omitted'
+    if (this.#omittedTexts.has(foldText(text))) return 'omitted'
     if (this.#isDeclared(text)) return 'declared'
     // An age beyond the declaration may be over 89, however many people share it.
     if (isDeclaredAge(this.#column)) return 'outOfRange'
@@ -153,7 +157,7 @@ export class ColumnFilter {
     if (this.#tally.isShared(text) || isInRange(range, text) || isCodeIn(system, text))
       return 'unreviewed'
     if (this.#column.take === 'number') return 'outOfRange'
-    const missesDeclaredRange = this.#range !== undefined && parseNumber(text) !== undefined
+    const missesDeclaredRange = this.#declaredRange !== undefined && parseNumber(text) !== undefined
     return missesDeclaredRange ? 'outOfRange' : 'rare'
   }
 
@@ -161,20 +165,20 @@ export class ColumnFilter {
    * The declaration that would cover the undeclared values. It is made once, after the last row.
    */
   #proposal(): Declaration {
-    if (this.#proposed !== undefined) return this.#proposed
+    if (this.#cachedProposal !== undefined) return this.#cachedProposal
     const undeclared = this.#tally
       .values()
-      .filter(({ text }) => !this.#isDeclared(text) && !this.#omitted.has(foldText(text)))
+      .filter(({ text }) => !this.#isDeclared(text) && !this.#omittedTexts.has(foldText(text)))
     const [unit, otherUnit] = this.#units.values()
     const hasOneUnit = unit !== undefined && otherUnit === undefined && isShared(unit)
-    this.#proposed = proposeDeclaration({
+    this.#cachedProposal = proposeDeclaration({
       column: this.#column,
       undeclared,
-      hasRange: this.#range !== undefined,
+      hasRange: this.#declaredRange !== undefined,
       screened: this.#counts.screened,
       sourceUnit: hasOneUnit ? unit.text : undefined,
     })
-    return this.#proposed
+    return this.#cachedProposal
   }
 
   #countRemoval(verdict: Verdict): void {

@@ -22,17 +22,21 @@ export interface ExportLevel {
 
 const CACHED_CELLS_MAX = 10_000
 
-/** Throws `DEIDENTIFY_ABOVE_CEILING` for a column that asks for data above the ceiling. */
+/**
+ * Creates the tracker, which keeps the highest level in `report`, starting with that of the columns
+ * themselves. Throws `DEIDENTIFY_ABOVE_CEILING` for a column that asks for data above the ceiling.
+ */
 export function createExportLevel(
   { columns }: Mapping,
   labeller: Labeller,
   report: ReportDraft,
 ): ExportLevel {
-  const { confidentiality: state } = report
+  const { confidentiality: reportedLevels } = report
+  // V is the highest level, so without a ceiling everything is allowed.
   const allows = (level: Confidentiality): boolean =>
-    compareConfidentiality(level, state.ceiling ?? 'V') <= 0
+    compareConfidentiality(level, reportedLevels.ceiling ?? 'V') <= 0
   const note = (level: Confidentiality): void => {
-    state.highest = highest(state.highest, level)
+    reportedLevels.highest = highest(reportedLevels.highest, level)
   }
   for (const column of columns) {
     for (const { confidentiality: level, topics } of judgeColumn(column, labeller)) {
@@ -42,17 +46,17 @@ export function createExportLevel(
         throw new SteleError({
           code: 'DEIDENTIFY_ABOVE_CEILING',
           message: `a column of the mapping asks for data of level ${level}, above the ceiling`,
-          details: { column: column.name, topics, level, ceiling: state.ceiling },
+          details: { column: column.name, topics, level, ceiling: reportedLevels.ceiling },
         })
       }
       note(level)
     }
   }
-  const readers = columns
+  const rowColumns = columns
     .filter(({ from, take }) => from === 'Row' && (take === 'text' || take === 'number'))
-    .map(({ path }) => ({ path, levelOf: cached(createCellJudge(labeller, path[0]!.name)) }))
+    .map(({ path }) => ({ path, levelOf: cachedLevels(createCellJudge(labeller, path[0]!.name)) }))
   const ofRow: ExportLevel['ofRow'] = (record) =>
-    readers
+    rowColumns
       .flatMap(({ path, levelOf }) =>
         valuesAlong(record, path).map((cell) => levelOf(String(cell))),
       )
@@ -70,20 +74,26 @@ function judgeColumn({ name, from, path, where }: ColumnMapping, labeller: Label
   const names = [name, ...(from === 'Row' ? steps.map((step) => step.name) : [])]
   // The word "vaccine" keeps the disease that a vaccine prevents from counting as a diagnosis.
   const context = from === 'Immunization' ? 'vaccine ' : ''
-  return [
-    ...names.map((each) => judgeColumnName(labeller, context + each)),
-    ...filters.flatMap(
-      (filter) =>
-        createCellJudge(labeller, context + filter.path.split('.').at(-1)!)(filter.value) ?? [],
-    ),
-  ]
+  const verdicts = names.map((each) => judgeColumnName(labeller, context + each))
+  for (const filter of filters) {
+    const elementName = filter.path.split('.').at(-1)!
+    const verdict = createCellJudge(labeller, context + elementName)(filter.value)
+    if (verdict !== undefined) verdicts.push(verdict)
+  }
+  return verdicts
 }
 
-function cached(judge: (cell: string) => Verdict | undefined): (cell: string) => Confidentiality {
-  const known = new Map<string, Confidentiality>()
+/** Returns a cached lookup of a cell's level. A cell that needs no verdict has level N. */
+function cachedLevels(
+  judge: (cell: string) => Verdict | undefined,
+): (cell: string) => Confidentiality {
+  const levelByCell = new Map<string, Confidentiality>()
   return (cell) => {
-    const level = known.get(cell) ?? judge(cell)?.confidentiality ?? 'N'
-    if (known.size < CACHED_CELLS_MAX) known.set(cell, level)
+    const cachedLevel = levelByCell.get(cell)
+    if (cachedLevel !== undefined) return cachedLevel
+    const verdict = judge(cell)
+    const level = verdict === undefined ? 'N' : verdict.confidentiality
+    if (levelByCell.size < CACHED_CELLS_MAX) levelByCell.set(cell, level)
     return level
   }
 }

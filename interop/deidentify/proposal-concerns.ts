@@ -44,6 +44,32 @@ const CATEGORY_ROWS_MIN = 20
  * little more than one stretch of rows.
  */
 const CLUSTER = { countMin: 10, peopleMin: 1.5, runsMax: 1.25 } as const
+/** The share of a column that counts as nearly all of it, and as most of it. */
+const NEARLY_ALL = 0.9
+const MOST = 0.8
+/** How many distinct values a column needs before it is taken for each of these. */
+const DISTINCT_MIN = {
+  countedDates: 5,
+  ambiguousNumbers: 5,
+  personNumbers: 5,
+  personCodes: 10,
+  serialLabels: 10,
+  /** Grades and study arms use only a few letters. */
+  singleInitials: 15,
+  daysOfMonth: 25,
+  ascendingNumbers: 30,
+  rareNames: 50,
+  evenSequence: 100,
+} as const
+/** More abbreviations than this are not those of states or countries, so they may be initials. */
+const ABBREVIATIONS_MAX = 250
+const EARLIEST_YEAR = 1850
+const ADULT_AGE = 18
+const MONTHS_IN_YEAR = 12
+const POSTAL_CODE_DIGITS = 5
+const TIMESTAMP_DIGITS_MIN = 10
+/** A count of days up to this may be a duration. Dates lie further from their day zero. */
+const DURATION_DAYS_MAX = 3_000
 const DAYS_IN_CENTURY = 36_525
 /** Identifiers that many people share, so that no count can tell them from a category. */
 const SHARED_IDENTIFIER =
@@ -66,7 +92,7 @@ const numbersIn = (values: readonly TalliedValue[]): number[] =>
   values.flatMap(({ number }) => number ?? [])
 const isWhole = (number: number): boolean => Number.isInteger(number) && number >= 0
 const isYear = (number: number, thisYear: number): boolean =>
-  isWhole(number) && number >= 1850 && number <= thisYear
+  isWhole(number) && number >= EARLIEST_YEAR && number <= thisYear
 const isCategory = (value: TalliedValue): boolean =>
   isShared(value) && value.occurrences >= CATEGORY_ROWS_MIN
 
@@ -100,6 +126,7 @@ export function findConcern(evidence: Evidence): Concern | undefined {
   )
 }
 
+/** Finds a column of dates, and dates or high ages among the values that would be proposed. */
 function findDates({ column, proposed, values }: Evidence): Concern | undefined {
   const texts = values.map(({ text }) => text)
   if (areDates(texts) || areCalendarParts(headingWords(column), numbersIn(values)))
@@ -126,15 +153,20 @@ function findHighAges({ column, values, thisYear }: Evidence): Concern | undefin
   return undefined
 }
 
-/** One number may lie outside a human life, as a code for "unknown" does. */
+/**
+ * Whether the numbers can be ages in years, one of them over 89. One number may lie outside a human
+ * life, as a code for "unknown" does.
+ */
 function mayBeHighAges(numbers: readonly number[]): boolean {
   const ages = numbers.filter((number) => number >= 0 && number <= HUMAN_AGE_MAX)
   return ages.length >= numbers.length - 1 && ages.some((age) => age >= OLDEST_AGE)
 }
 
+/** Whether the numbers can be adults' ages in months, one of them over 89 years. */
 function mayBeHighAgesInMonths(numbers: readonly number[]): boolean {
   const { min, max } = extremes(numbers)
-  return min >= 18 * 12 && max >= OLDEST_AGE * 12 && max <= HUMAN_AGE_MAX * 12
+  const areAdultAges = min >= ADULT_AGE * MONTHS_IN_YEAR && max <= HUMAN_AGE_MAX * MONTHS_IN_YEAR
+  return areAdultAges && max >= OLDEST_AGE * MONTHS_IN_YEAR
 }
 
 /** Finds a column that numbers people, whether each has one row or several. */
@@ -157,9 +189,9 @@ function findPersonNumbers(evidence: Evidence): Concern | undefined {
  * own.
  */
 function findPersonCodes({ values }: Evidence): Concern | undefined {
-  const personal = values.filter(({ people }) => people.length === 1).map(({ text }) => text)
-  if (personal.length < Math.max(10, values.length * 0.9) || !haveOneWidth(personal))
-    return undefined
+  const onePersonValues = values.filter(({ people }) => people.length === 1).map(({ text }) => text)
+  const countMin = Math.max(DISTINCT_MIN.personCodes, values.length * NEARLY_ALL)
+  if (onePersonValues.length < countMin || !haveOneWidth(onePersonValues)) return undefined
   return { action: 'leave-out', reason: 'nearly every person has a different code of one length' }
 }
 
@@ -178,12 +210,13 @@ function mayBeDurations(numbers: readonly number[]): boolean {
 function haveOneWidth(texts: readonly string[]): boolean {
   const widths = texts.map(({ length }) => length).sort((a, b) => a - b)
   const median = widths[Math.floor(widths.length / 2)]
-  return widths.filter((width) => width === median).length >= widths.length * 0.9
+  return widths.filter((width) => width === median).length >= widths.length * NEARLY_ALL
 }
 
+/** Whether nine in ten numbers are greater than the one before. */
 function areAscending(numbers: readonly number[]): boolean {
   const rises = numbers.slice(1).filter((number, at) => number > numbers[at]!)
-  return rises.length >= (numbers.length - 1) * 0.9
+  return rises.length >= (numbers.length - 1) * NEARLY_ALL
 }
 
 const extremes = (numbers: readonly number[]): Range => ({
@@ -198,20 +231,23 @@ const hasKnownUnit = ({ proposed }: Evidence): boolean =>
 /** Whether nine in ten numbers are whole, and belong to one person alone. */
 function areOnePerPerson(values: readonly TalliedValue[]): boolean {
   const numbers = values.filter(({ number }) => number !== undefined)
-  const personal = numbers.filter(({ number, people }) => people.length === 1 && isWhole(number!))
-  return personal.length >= 5 && countOccurrences(personal) >= countOccurrences(numbers) * 0.9
+  const onePersonValues = numbers.filter(
+    ({ number, people }) => people.length === 1 && isWhole(number!),
+  )
+  if (onePersonValues.length < DISTINCT_MIN.personNumbers) return false
+  return countOccurrences(onePersonValues) >= countOccurrences(numbers) * NEARLY_ALL
 }
 
 /** Whether many rare whole numbers follow each other without a gap. Measurements thin out. */
 function isEvenSequence(values: readonly TalliedValue[]): boolean {
   const numbers = numbersIn(values).sort((a, b) => a - b)
-  if (numbers.length < 100 || values.some(isShared)) return false
+  if (numbers.length < DISTINCT_MIN.evenSequence || values.some(isShared)) return false
   return numbers.every((number, at) => number === numbers[0]! + at)
 }
 
 /** Whether the values count from 1, or are labels such as `P017`. */
 function areSerialLabels(values: readonly TalliedValue[]): boolean {
-  if (values.length < 10) return false
+  if (values.length < DISTINCT_MIN.serialLabels) return false
   const countsFromOne = values.every(
     ({ number }) => number !== undefined && isWhole(number - 1) && number <= values.length,
   )
@@ -226,14 +262,16 @@ function findLongNumbers(evidence: Evidence): Concern | undefined {
   const { column, proposed, values } = evidence
   const isCoding = column.from !== 'Row' && column.path.at(-1)?.name === 'code'
   if (isCoding || hasKnownUnit(evidence)) return undefined
-  const long = values.flatMap(({ text }) => LONG_NUMBER.exec(text)?.[1] ?? [])
-  const fiveDigits = long.filter(({ length }) => length === 5)
-  const longer = long.filter(({ length }) => length > 5)
-  const alike = fiveDigits.length > longer.length ? fiveDigits : longer
-  // An amount may be round. So is a timestamp in seconds, but it has ten digits or more.
-  const round = alike.filter((digits) => digits.endsWith('00') && digits.length < 10)
-  const areMostAlike = alike.length >= values.length * 0.8
-  const areMostRound = round.length * 2 > alike.length
+  const longNumbers = values.flatMap(({ text }) => LONG_NUMBER.exec(text)?.[1] ?? [])
+  const fiveDigits = longNumbers.filter(({ length }) => length === POSTAL_CODE_DIGITS)
+  const moreDigits = longNumbers.filter(({ length }) => length > POSTAL_CODE_DIGITS)
+  const commonerKind = fiveDigits.length > moreDigits.length ? fiveDigits : moreDigits
+  // Round numbers pass for amounts, unless they are long enough to be timestamps in seconds.
+  const roundAmounts = commonerKind.filter(
+    (digits) => digits.endsWith('00') && digits.length < TIMESTAMP_DIGITS_MIN,
+  )
+  const areMostAlike = commonerKind.length >= values.length * MOST
+  const areMostRound = roundAmounts.length * 2 > commonerKind.length
   if (!areMostAlike || areMostRound) return undefined
   const hasCategories = proposed.range === undefined || values.some(isCategory)
   return {
@@ -247,17 +285,16 @@ function findLongNumbers(evidence: Evidence): Concern | undefined {
  * would pass for a category.
  */
 function findNames({ column, proposed, values, isOneRowEach }: Evidence): Concern | undefined {
-  // Grades and study arms use only a few letters.
-  if (values.filter(({ text }) => ONE_INITIAL.test(text)).length >= 15)
+  if (values.filter(({ text }) => ONE_INITIAL.test(text)).length >= DISTINCT_MIN.singleInitials)
     return { action: 'leave-out', reason: 'its values look like initials' }
   if (proposed.range !== undefined || !isOneRowEach || column.pick === 'all') return undefined
-  const rare = values.filter((value) => !isShared(value))
-  if (rare.length >= 50 && countOccurrences(rare) * 2 > countOccurrences(values)) {
+  const rareValues = values.filter((value) => !isShared(value))
+  const areMostRare = countOccurrences(rareValues) * 2 > countOccurrences(values)
+  if (rareValues.length >= DISTINCT_MIN.rareNames && areMostRare) {
     const reason = 'most people have a rare value, as in a column of names or places'
     return { action: 'leave-undeclared', reason }
   }
-  // There are more pairs of initials than there are states or countries.
-  if (values.filter(({ text }) => SEVERAL_INITIALS.test(text)).length > 250)
+  if (values.filter(({ text }) => SEVERAL_INITIALS.test(text)).length > ABBREVIATIONS_MAX)
     return { action: 'leave-undeclared', reason: 'its values look like initials' }
   return undefined
 }
@@ -270,8 +307,8 @@ function findClusters(evidence: Evidence): Concern | undefined {
   const { column, values, runsPerValue, thisYear } = evidence
   if (column.from !== 'Row' || runsPerValue > CLUSTER.runsMax || hasKnownUnit(evidence))
     return undefined
-  const members = values.reduce((sum, { people }) => sum + people.length, 0)
-  if (values.length < CLUSTER.countMin || members < values.length * CLUSTER.peopleMin)
+  const peopleCount = values.reduce((sum, { people }) => sum + people.length, 0)
+  if (values.length < CLUSTER.countMin || peopleCount < values.length * CLUSTER.peopleMin)
     return undefined
   const numbers = numbersIn(values)
   const areYears = numbers.length > 0 && numbers.every((year) => isYear(year, thisYear))
@@ -283,30 +320,33 @@ function findClusters(evidence: Evidence): Concern | undefined {
 function findCountedDates(evidence: Evidence): Concern | undefined {
   const { column, values } = evidence
   const numbers = numbersIn(values)
-  if (column.from !== 'Row' || numbers.length < 5) return undefined
+  if (column.from !== 'Row' || numbers.length < DISTINCT_MIN.countedDates) return undefined
   if (mayBeHighAgesInMonths(numbers) && AGE_HEADING.test(headingWords(column)))
     return withhold(evidence, 'its values look like ages in months, some over 89 years')
   if (hasKnownUnit(evidence) || !numbers.every(Number.isInteger)) return undefined
-  // Durations start near zero, and dates lie years away from it. Cell counts are rounded.
+  // Numbers near zero pass for durations, and mostly round ones for cell counts.
   const areFarFromZero = numbers.every(
-    (days) => Math.abs(days) > 3_000 && Math.abs(days) < DAYS_IN_CENTURY,
+    (days) => Math.abs(days) > DURATION_DAYS_MAX && Math.abs(days) < DAYS_IN_CENTURY,
   )
-  const round = numbers.filter((days) => days % 10 === 0)
-  if (!areFarFromZero || round.length * 2 > numbers.length) return undefined
+  const roundNumbers = numbers.filter((days) => days % 10 === 0)
+  if (!areFarFromZero || roundNumbers.length * 2 > numbers.length) return undefined
   return { action: 'leave-out', reason: 'its values look like dates, in days since 1960 or 1970' }
 }
 
-/** Nothing tells an age from a pulse or a weight, so this concern only asks. */
+/** Asks about numbers that may be ages over 89. Nothing tells those from a pulse or a weight. */
 function findPossibleAges({ column, values }: Evidence): Concern | undefined {
   if (column.from !== 'Row' || !mayBeHighAges(numbersIn(values))) return undefined
   return { action: 'check', reason: 'if these numbers are ages, they need take: age' }
 }
 
-/** Measurements can have each of these distributions too, so these concerns only ask. */
+/**
+ * Asks about numbers that may be ages in months, days of the month or identifiers. It withholds
+ * nothing, since measurements can have each of these distributions too.
+ */
 function findAmbiguousNumbers(evidence: Evidence): Concern | undefined {
   const { column, values } = evidence
   const numbers = numbersIn(values)
-  if (column.from !== 'Row' || numbers.length < 5) return undefined
+  if (column.from !== 'Row' || numbers.length < DISTINCT_MIN.ambiguousNumbers) return undefined
   const ask = (kind: string): Concern => ({
     action: 'check',
     reason: `if these numbers are ${kind}, delete the column`,
@@ -314,8 +354,10 @@ function findAmbiguousNumbers(evidence: Evidence): Concern | undefined {
   const { min, max } = extremes(numbers)
   if (mayBeHighAgesInMonths(numbers)) return ask('ages in months, some over 89 years')
   if (hasKnownUnit(evidence) || !numbers.every(Number.isInteger)) return undefined
-  if (min === 1 && max === 31 && numbers.length >= 25) return ask('days of the month')
-  if (areOnePerPerson(values) || (numbers.length >= 30 && areAscending(numbers)))
+  const spansMonth = min === 1 && max === 31
+  if (spansMonth && numbers.length >= DISTINCT_MIN.daysOfMonth) return ask('days of the month')
+  const isLongAscent = numbers.length >= DISTINCT_MIN.ascendingNumbers && areAscending(numbers)
+  if (areOnePerPerson(values) || isLongAscent)
     return ask('identifiers of people, families or places')
   return undefined
 }

@@ -10,11 +10,16 @@ import { countOccurrences, isShared, type TalliedValue } from './value-tally.ts'
 const STRAY_NUMBER = { min: 100_000, factor: 1_000 } as const
 /** In a text column, nine digits are an identifier or a code, and not a measurement. */
 const TEXT_NUMBER_MAX = 1e8
+/** So many distinct numbers, and this share of all distinct values, make a column of results. */
+const MANY_NUMBERS = { count: 10, share: 0.8 } as const
+/** The usual size of a column's numbers is the one at this quantile. */
+const USUAL_QUANTILE = 0.9
 
 interface ObservedColumn {
   readonly column: ColumnMapping
   /** The distinct values that the mapping does not cover yet. */
   readonly undeclared: readonly TalliedValue[]
+  /** Whether a declared range holds. It does not if a number came in another unit. */
   readonly hasRange: boolean
   /** How many values were already removed for the shape of an identifier. */
   readonly screened: number
@@ -33,8 +38,8 @@ export function proposeDeclaration(observed: ObservedColumn): Declaration {
   if (hasRange || (isDescribed && !isUnitWrong)) return listShared(undeclared)
 
   const heading = column.path.at(-1)?.name ?? ''
-  const forText = column.take === 'text' ? proposeForText(observed, heading) : undefined
-  if (forText !== undefined) return forText
+  const textProposal = column.take === 'text' ? proposeForText(observed, heading) : undefined
+  if (textProposal !== undefined) return textProposal
   return {
     unit: sourceUnit ?? findUnit(heading) ?? ANY_UNIT,
     range: proposeRange(undeclared),
@@ -59,7 +64,9 @@ function proposeForText(
   return undefined
 }
 
-/** Finds the unit of a heading such as `Glucose (mg/dL)`. The brackets of `Chart (old)` hold none. */
+/**
+ * Finds the unit of a heading such as `Glucose (mg/dL)`. The brackets of `Chart (old)` hold none.
+ */
 function findUnit(heading: string): string | undefined {
   const bracketed = /[([]([^()[\]]+)[)\]]$/.exec(heading)?.[1] ?? ''
   return isUnit(bracketed) ? bracketed : undefined
@@ -73,16 +80,19 @@ function listShared(values: readonly TalliedValue[]): Declaration {
 
 /** Whether numbers fill most cells, or are the many results beside a word such as "negative". */
 function isMostlyNumbers(values: readonly TalliedValue[]): boolean {
-  const numbers = values.filter(({ number }) => number !== undefined && number < TEXT_NUMBER_MAX)
-  if (countOccurrences(numbers) * 2 > countOccurrences(values)) return true
-  return numbers.length >= 10 && numbers.length >= values.length * 0.8
+  const numericValues = values.filter(
+    ({ number }) => number !== undefined && number < TEXT_NUMBER_MAX,
+  )
+  if (countOccurrences(numericValues) * 2 > countOccurrences(values)) return true
+  return (
+    numericValues.length >= MANY_NUMBERS.count &&
+    numericValues.length >= values.length * MANY_NUMBERS.share
+  )
 }
 
 /** Returns a range from or around zero. Each end is a round number or a value that people share. */
 function proposeRange(values: readonly TalliedValue[]): Range {
-  const sizes = values.flatMap(({ number }) => (number === undefined ? [] : Math.abs(number)))
-  const usualSize = sizes.sort((a, b) => a - b)[Math.floor((sizes.length - 1) * 0.9)] ?? 0
-  const strayMin = Math.max(STRAY_NUMBER.min, usualSize * STRAY_NUMBER.factor)
+  const strayMin = Math.max(STRAY_NUMBER.min, usualSizeOf(values) * STRAY_NUMBER.factor)
   let min = 0
   let max = 0
   for (const value of values) {
@@ -94,6 +104,14 @@ function proposeRange(values: readonly TalliedValue[]): Range {
     max = Math.max(max, end)
   }
   return { min, max }
+}
+
+/** The absolute value that nine in ten distinct numbers stay within, or 0 if there is no number. */
+function usualSizeOf(values: readonly TalliedValue[]): number {
+  const sizes = values.flatMap(({ number }) => (number === undefined ? [] : Math.abs(number)))
+  if (sizes.length === 0) return 0
+  sizes.sort((a, b) => a - b)
+  return sizes[Math.floor((sizes.length - 1) * USUAL_QUANTILE)]!
 }
 
 /** Returns the first of 1, 2, 5, 10, 20, 50 and so on that is greater than `size`. */

@@ -45,6 +45,7 @@ export function formatProposedMapping(
   )
 }
 
+/** Formats a column under its REVIEW or DECIDE mark. One that is left out becomes a comment. */
 function formatReviewed(column: JsonObject, review: ColumnReview): string[] {
   const { concern } = review
   const mark = concern === undefined ? '# REVIEW' : `# DECIDE: ${describeConcern(concern)}`
@@ -53,20 +54,21 @@ function formatReviewed(column: JsonObject, review: ColumnReview): string[] {
   return [mark, ...lines]
 }
 
+/** Returns the column with the conversion that its concern asks for, or else with the proposal. */
 function applyReview(column: JsonObject, { proposed, concern }: ColumnReview): JsonObject {
   if (concern?.action === 'take-age') return withConversion(column, 'age')
   if (concern?.action === 'take-year') return withConversion(column, 'year')
   const { values, range } = proposed
-  const listed = (column['values'] ?? []) as string[]
+  const declaredValues = (column['values'] ?? []) as string[]
   return {
     ...column,
     ...proposed,
     ...(range !== undefined && { range: [range.min, range.max] }),
-    ...(values !== undefined && { values: [...listed, ...values] }),
+    ...(values !== undefined && { values: [...declaredValues, ...values] }),
   }
 }
 
-/** A converted column can have no declaration. */
+/** Makes a column one of ages or years, and drops its declaration, which those cannot have. */
 function withConversion(column: JsonObject, take: 'age' | 'year'): JsonObject {
   const isDeclaration = (key: string): boolean => DECLARATION_KEYS.some((each) => each === key)
   const others = Object.entries(column).filter(([key]) => !isDeclaration(key))

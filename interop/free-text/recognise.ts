@@ -20,6 +20,9 @@ import { wordKey, wordsIn } from './words.ts'
 
 /** Hardly any title in a code system is longer. The bounds also limit the work for one value. */
 const LABEL_MAX = { characters: 500, words: 35 } as const
+/** A colloquial note has so many words, so many distinct colloquial ones, and one in so many. */
+const COLLOQUIAL_NOTE = { wordsMin: 4, countMin: 2, oneIn: 5 } as const
+const UNKNOWN_WORDS_MIN = 3
 /** A code, or a short category such as `entered-in-error`. */
 const CODE = /^[A-Za-z\d]*(?:[-_](?:[a-z\d]+|[A-Z\d]+)){0,2}$/
 const MONTH = 'jan|feb|march|apr|june?|july?|aug|sept?|oct|nov|dec'
@@ -94,20 +97,23 @@ const isLowerCaseName = (word: Word | undefined): boolean =>
 /** Verbs that follow a person's name in a note. */
 const VERB_AFTER_NAME = /^(?:is|has|will|lives|reports|states|informed|aware|notified)$/
 
-/** A writer who uses capitals gives them to names. Without capitals, any word may be a name. */
+/** Whether a word is unknown or doubles as a name. A writer who uses capitals gives it one. */
 function mayBeName(word: Word | undefined, usesCase: boolean): boolean {
   if (word === undefined || (usesCase && word.isLower)) return false
   return word.isUnknown || WORD_NAMES.has(word.key)
 }
 
 /** Whether a word is a name because of the title before it, as in "Dr Brown". */
-function isNameAfterTitle(word: Word, before: Word | undefined): boolean {
-  if (before === undefined || !TITLES.has(before.key)) return false
-  const isAddressed = before.isCapitalised && word.isCapitalised && before.key.length <= 3
+function isNameAfterTitle(word: Word, previousWord: Word | undefined): boolean {
+  if (previousWord === undefined || !TITLES.has(previousWord.key)) return false
+  const isAddressed =
+    previousWord.isCapitalised && word.isCapitalised && previousWord.key.length <= 3
   return isAddressed || word.isUnknown || WORD_NAMES.has(word.key)
 }
 
-/** Whether a noun such as "disease" follows within three words, with only possible names between. */
+/**
+ * Whether a noun such as "disease" follows within three words, with only possible names between.
+ */
 function startsEponym(words: readonly Word[], at: number, usesCase: boolean): boolean {
   const noun = words
     .slice(at + 1, at + 4)
@@ -118,12 +124,13 @@ function startsEponym(words: readonly Word[], at: number, usesCase: boolean): bo
 /** Whether the words before a possible name show that it is one. */
 function isIntroducedAsName(words: readonly Word[], at: number): boolean {
   const word = words[at]!
-  const before = words[at - 1]
-  if (before === undefined) return false
-  if (INTRODUCERS.has(before.key)) return word.isUnknown || (word.isCapitalised && before.isLower)
+  const previousWord = words[at - 1]
+  if (previousWord === undefined) return false
+  if (INTRODUCERS.has(previousWord.key))
+    return word.isUnknown || (word.isCapitalised && previousWord.isLower)
   if (!word.isUnknown || !word.isCapitalised) return false
   // A capital in mid-sentence marks a proper noun. An initial or a given name may come first.
-  const preceding = before.isLower ? before : words[at - 2]
+  const preceding = previousWord.isLower ? previousWord : words[at - 2]
   if (preceding?.isLower !== true) return false
   return preceding.key.length > 3 || INTRODUCERS.has(preceding.key)
 }
@@ -134,18 +141,18 @@ function isIntroducedAsName(words: readonly Word[], at: number): boolean {
  */
 function isNameAt(words: readonly Word[], at: number): boolean {
   const word = words[at]!
-  const after = words[at + 1]
+  const nextWord = words[at + 1]
   if (isNameAfterTitle(word, words[at - 1])) return true
-  if (NAMES.has(word.key) && NAMES.has(after?.key ?? '')) return true
+  if (NAMES.has(word.key) && NAMES.has(nextWord?.key ?? '')) return true
 
   const usesCase = words.some(({ isCapitalised }) => isCapitalised)
   if (startsEponym(words, at, usesCase)) return false
   if (NAMES.has(word.key)) return true
-  if (isLowerCaseName(word) && isLowerCaseName(after)) return true
+  if (isLowerCaseName(word) && isLowerCaseName(nextWord)) return true
 
   if (!mayBeName(word, usesCase)) return false
-  const isBeforeVerb = after !== undefined && VERB_AFTER_NAME.test(after.key)
-  return mayBeName(after, usesCase) || isBeforeVerb || isIntroducedAsName(words, at)
+  const isBeforeVerb = nextWord !== undefined && VERB_AFTER_NAME.test(nextWord.key)
+  return mayBeName(nextWord, usesCase) || isBeforeVerb || isIntroducedAsName(words, at)
 }
 
 /**
@@ -159,18 +166,33 @@ function isNote(text: string): boolean {
   if (wordsIn(text).length < 2) return false
   // RxNorm ends a product's name with its brand in brackets.
   const words = readWords(text.replace(/(\d (?:MG|UNT|MEQ)\b.*)\[[^\]]{1,50}\]$/, '$1'))
-  if (words.filter(({ key }) => /^\D{3}/.test(key)).length > LABEL_MAX.words) return true
+  const longWords = words.filter(({ key }) => /^\D{3}/.test(key))
+  if (longWords.length > LABEL_MAX.words) return true
   if (words.some(({ key }, at) => NARRATIVE.has(key) || isNameAt(words, at))) return true
-  // A signature, as in "Asthma - Hansen". A brand in parentheses does not end the value.
-  if (words.at(-1)?.isUnknown === true && /\P{L}\p{Lu}\p{Ll}{3,}$/u.test(text)) return true
-  // A long title of ICD can have a few such words, so they must also be a fair share of all.
-  const colloquial = new Set(words.map(({ key }) => key).filter((key) => COLLOQUIAL.has(key))).size
-  if (words.length > 3 && colloquial >= Math.max(2, words.length / 5)) return true
-  const unknown = words.filter(({ isUnknown }) => isUnknown).length
-  return unknown >= 3 && unknown * 2 >= words.length
+  return endsInSignature(text, words) || isColloquial(words) || isMostlyUnknown(words)
 }
 
-/** A name or a street with other marks than blanks between its words, as in `Smith;John`. */
+/** Whether a value ends in an unknown, capitalised word, as "Asthma - Hansen" does. */
+function endsInSignature(text: string, words: readonly Word[]): boolean {
+  // A brand in parentheses does not end the value, so it does not count.
+  return words.at(-1)?.isUnknown === true && /\P{L}\p{Lu}\p{Ll}{3,}$/u.test(text)
+}
+
+/** Whether colloquial words are several, and a fair share of all. A long title of ICD has a few. */
+function isColloquial(words: readonly Word[]): boolean {
+  const { wordsMin, countMin, oneIn } = COLLOQUIAL_NOTE
+  if (words.length < wordsMin) return false
+  const colloquialKeys = new Set(words.map(({ key }) => key).filter((key) => COLLOQUIAL.has(key)))
+  return colloquialKeys.size >= Math.max(countMin, words.length / oneIn)
+}
+
+/** Whether unknown words are several, and at least half of all. */
+function isMostlyUnknown(words: readonly Word[]): boolean {
+  const unknownCount = words.filter(({ isUnknown }) => isUnknown).length
+  return unknownCount >= UNKNOWN_WORDS_MIN && unknownCount * 2 >= words.length
+}
+
+/** Whether values hold a name or a street with marks between its words, as in `Smith;John`. */
 function hasJoinedName(values: readonly string[]): boolean {
   const text = values
     .filter((value) => !value.includes(' '))
@@ -179,14 +201,17 @@ function hasJoinedName(values: readonly string[]): boolean {
   if (!text.includes(' ')) return false
   if (ADDRESSES.some((pattern) => pattern.test(text))) return true
   const words = readWords(text)
-  return words.slice(1).some((word, at) => {
-    const pair = [words[at]!, word]
-    if (!pair.every(({ key, isUnknown }) => isUnknown || WORD_NAMES.has(key))) return false
-    return (
-      pair.some(({ key }) => NAMES.has(key)) ||
-      pair.every(({ isCapitalised, isUnknown }) => isCapitalised && isUnknown)
-    )
-  })
+  return words.slice(1).some((word, at) => isFullName([words[at]!, word]))
+}
+
+/**
+ * Whether two possible names are a full one: one is a listed name, or both are unknown and
+ * capitalised.
+ */
+function isFullName(pair: readonly Word[]): boolean {
+  if (!pair.every(({ key, isUnknown }) => isUnknown || WORD_NAMES.has(key))) return false
+  if (pair.some(({ key }) => NAMES.has(key))) return true
+  return pair.every(({ isCapitalised, isUnknown }) => isCapitalised && isUnknown)
 }
 
 /** A cell may list several values, separated by `|` or `;`. It is free text if any of them is. */

@@ -2,7 +2,9 @@
 import { isPdf, readPdf } from './pdf-text.ts'
 import type { DecodedText } from './decoded-text.ts'
 
-/** Media types that are compressed, encoded or pictures, even where the first bytes look like text. */
+/**
+ * Media types that are compressed, encoded or pictures, even where the first bytes look like text.
+ */
 const BINARY_TYPES =
   /^(?:image|audio|video)\/|pdf|postscript|dicom|zip|officedocument|opendocument|pkcs|pgp/i
 const BINARY_START = /^\s*(?:%PDF-|%!PS|-----BEGIN )/
@@ -11,6 +13,10 @@ const CONTROL_CHARACTER = /[\u0000-\u0008\u000e-\u0019]/
 
 /** A character that base64 does not have, or more data after its padding. */
 const NOT_BASE64 = /[^\w+/=\s-]|=\s*[^=\s]/
+/**
+ * How much of the start is searched for the signs of a PDF, an XML charset, UTF-16 and a binary.
+ */
+const HEAD_LENGTH = { pdfBase64: 400, xmlDeclaration: 100, utf16: 256, binary: 1024 } as const
 const UTF8_OR_ASCII = /^(?:utf-?8|(?:us-)?ascii)$/i
 
 /**
@@ -18,7 +24,8 @@ const UTF8_OR_ASCII = /^(?:utf-?8|(?:us-)?ascii)$/i
  * its text is all that the attachment holds.
  */
 export function decodeBase64(data: string, contentType: string): DecodedText {
-  if (isPdf(Buffer.from(data.slice(0, 400), 'base64'))) return decodePdf(data, contentType)
+  if (isPdf(Buffer.from(data.slice(0, HEAD_LENGTH.pdfBase64), 'base64')))
+    return decodePdf(data, contentType)
   if (BINARY_TYPES.test(contentType)) return { text: '', complete: false }
   // Some senders put the text itself where base64 belongs, so that is searched as it stands.
   const asWritten = { text: data, complete: false }
@@ -53,29 +60,35 @@ export function decodeDataUrl(url: string): DecodedText & { readonly contentType
 
 /** Decodes bytes in their declared charset and also as plain text, so that both are searched. */
 function decodeBytes(bytes: Buffer, contentType: string): DecodedText {
-  const sniffed = sniffUtf16(bytes)
-  const charset = sniffed ?? declaredCharset(bytes, contentType) ?? 'utf-8'
+  const utf16 = sniffUtf16(bytes)
+  const charset = utf16 ?? declaredCharset(bytes, contentType) ?? 'utf-8'
   const text = decodeAs(charset, bytes)
-  // A declared charset is often wrong. UTF-8 and Latin-1 keep ASCII words whole.
-  const plain =
-    sniffed === undefined ? (decodeAs('utf-8', bytes) ?? bytes.toString('latin1')) : undefined
-  const readings = [...new Set([text, plain])].filter((one) => one !== undefined)
+  // A declared charset is often wrong, so anything but UTF-16 gets a second reading.
+  const plainText = utf16 === undefined ? decodePlainly(bytes) : undefined
+  const readings = [...new Set([text, plainText])].filter((one) => one !== undefined)
   const joined = readings.join('\n')
   if (text !== undefined) return { text: joined, complete: isText(text) }
   // Bytes that should be UTF-8 or ASCII, and are not, still count as read if most are ASCII.
-  const complete = UTF8_OR_ASCII.test(charset) && isText(plain ?? '') && isMostlyAscii(bytes)
+  const complete = UTF8_OR_ASCII.test(charset) && isText(joined) && isMostlyAscii(bytes)
   return { text: joined, complete }
+}
+
+/** Decodes bytes as UTF-8, or else as Latin-1. Both keep ASCII words whole. */
+function decodePlainly(bytes: Buffer): string {
+  return decodeAs('utf-8', bytes) ?? bytes.toString('latin1')
 }
 
 /** The charset in the media type, or else one other than a UTF in an XML declaration. */
 function declaredCharset(bytes: Buffer, contentType: string): string | undefined {
   return (
     /charset\s*=\s*["']?([\w.:-]+)/i.exec(contentType)?.[1] ??
-    /^<\?xml[^>]*encoding=["'](?!utf)([\w.:-]+)/i.exec(bytes.toString('latin1', 0, 100))?.[1]
+    /^<\?xml[^>]*encoding=["'](?!utf)([\w.:-]+)/i.exec(
+      bytes.toString('latin1', 0, HEAD_LENGTH.xmlDeclaration),
+    )?.[1]
   )
 }
 
-/** Undefined if the charset is unknown or the bytes are not valid in it. */
+/** Decodes bytes strictly. Undefined if the charset is unknown or the bytes are not valid in it. */
 function decodeAs(charset: string, bytes: Buffer): string | undefined {
   try {
     return new TextDecoder(charset, { fatal: true }).decode(bytes)
@@ -88,7 +101,7 @@ function decodeAs(charset: string, bytes: Buffer): string | undefined {
 function sniffUtf16(bytes: Buffer): string | undefined {
   if (bytes[0] === 0xff && bytes[1] === 0xfe) return 'utf-16le'
   if (bytes[0] === 0xfe && bytes[1] === 0xff) return 'utf-16be'
-  const head = bytes.subarray(0, 256)
+  const head = bytes.subarray(0, HEAD_LENGTH.utf16)
   const hasZerosAt = (parity: number): boolean =>
     head.filter((byte, index) => byte === 0 && index % 2 === parity).length > head.length / 4
   if (hasZerosAt(1)) return 'utf-16le'
@@ -96,9 +109,10 @@ function sniffUtf16(bytes: Buffer): string | undefined {
 }
 
 function isText(text: string): boolean {
-  return !CONTROL_CHARACTER.test(text) && !BINARY_START.test(text.slice(0, 1024))
+  return !CONTROL_CHARACTER.test(text) && !BINARY_START.test(text.slice(0, HEAD_LENGTH.binary))
 }
 
+/** Whether at least three bytes in four are ASCII. */
 function isMostlyAscii(bytes: Buffer): boolean {
   return bytes.reduce((count, byte) => count + (byte >> 7), 0) <= bytes.length / 4
 }

@@ -33,7 +33,9 @@ const BY_OID: ReadonlyMap<string, string> = new Map([
   [`${HL7}.5.25`, 'confidentiality'],
 ])
 
-/** The OIDs of ICD-10: WHO, US, Germany, Australia, France. Their editions are numbered below these. */
+/**
+ * The OIDs of ICD-10: WHO, US, Germany, Australia, France. Their editions are numbered below these.
+ */
 const ICD_10_OIDS = [
   `${HL7}.6.3`,
   `${HL7}.6.90`,
@@ -121,10 +123,13 @@ export type CodeUse = 'diagnosis' | 'procedure' | 'other'
 const ICD_9_WITHOUT_DOT = /^(?:\d{4,5}|V\d{3,4}|E\d{4})$/
 
 /** The systems that an upper-case code may belong to, when it has a local system or none. */
-export function guessSystems(code: string, hasSystem: boolean, use: CodeUse): CodeSystem[] {
-  const systems = (hasSystem ? DISTINCT_SHAPES : SHAPES).flatMap(([shape, system]) =>
+export function guessSystems(
+  code: string,
+  { hasLocalSystem, use }: { hasLocalSystem: boolean; use: CodeUse },
+): CodeSystem[] {
+  const systems = (hasLocalSystem ? DISTINCT_SHAPES : SHAPES).flatMap(([shape, system]) =>
     shape.test(code) ? system : [],
   )
-  if (!hasSystem && use === 'diagnosis' && ICD_9_WITHOUT_DOT.test(code)) systems.push('icd-9')
+  if (!hasLocalSystem && use === 'diagnosis' && ICD_9_WITHOUT_DOT.test(code)) systems.push('icd-9')
   return systems
 }

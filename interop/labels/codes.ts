@@ -35,34 +35,35 @@ export type FindCode = (system: string | undefined, code: string, use: CodeUse) 
 /** The longest prefix in a built-in table, and in an institution's list. */
 const PREFIX_LENGTH_MAX = 8
 const LISTED_PREFIX_LENGTH_MAX = 200
+const CPT_LENGTH = 5
 
 interface Index {
   readonly codes: ReadonlyMap<string, readonly Rule[]>
   readonly prefixes: ReadonlyMap<string, readonly Rule[]>
 }
 
-const indexes = new Map<string, Index>()
+const builtInIndexes = new Map<string, Index>()
 
 /** Returns the lookup in the built-in tables and then in the institution's `lists`. */
 export function createCodeFinder(lists: readonly CodeList[]): FindCode {
   const institutionIndexes = indexLists(lists)
-  return (system, written, use) => {
+  return (system, rawCode, use) => {
     const isOfProcedure = use === 'procedure'
-    const code = written.trim().toUpperCase()
+    const code = rawCode.trim().toUpperCase()
     const systems = candidateSystems(system, code, use)
     const rules: Rule[] = []
     for (const name of systems) {
-      for (const { table, part } of splitCodes(name, code, isOfProcedure))
-        for (const rule of lookUp(table, part)) rules.push(rule)
+      for (const { table, bareCode } of splitCodes(name, code, isOfProcedure))
+        for (const rule of lookUp(table, bareCode)) rules.push(rule)
     }
     // A code without a system is looked up in all the institution's lists. A short prefix would
     // match nearly anything, so prefixes count only in the systems that the code may belong to.
     for (const [name, index] of institutionIndexes) {
       const isCandidate = systems.includes(name)
       if (system !== undefined && !isCandidate) continue
-      for (const { part } of splitCodes(name, code, isOfProcedure)) {
-        rules.push(...(index.codes.get(part) ?? []))
-        if (isCandidate) rules.push(...rulesOfAllPrefixes(index, part))
+      for (const { bareCode } of splitCodes(name, code, isOfProcedure)) {
+        rules.push(...(index.codes.get(bareCode) ?? []))
+        if (isCandidate) rules.push(...rulesOfAllPrefixes(index, bareCode))
       }
     }
     return rules
@@ -71,9 +72,10 @@ export function createCodeFinder(lists: readonly CodeList[]): FindCode {
 
 /** The systems that a code may belong to. If it has none or a local one, its shape tells. */
 function candidateSystems(system: string | undefined, code: string, use: CodeUse): string[] {
-  if (system === undefined) return guessSystems(code, false, use)
-  const named = normaliseSystem(system)
-  return named.startsWith('local:') ? [named, ...guessSystems(code, true, use)] : [named]
+  if (system === undefined) return guessSystems(code, { hasLocalSystem: false, use })
+  const systemName = normaliseSystem(system)
+  if (!systemName.startsWith('local:')) return [systemName]
+  return [systemName, ...guessSystems(code, { hasLocalSystem: true, use })]
 }
 
 /** The rules of every listed prefix of a code, the longest first. */
@@ -89,23 +91,24 @@ function splitCodes(
   table: string,
   code: string,
   isOfProcedure: boolean,
-): { table: string; part: string }[] {
-  if (table === 'snomed') return (code.match(/\d+/g) ?? []).map((part) => ({ table, part }))
+): { table: string; bareCode: string }[] {
+  if (table === 'snomed') return (code.match(/\d+/g) ?? []).map((bareCode) => ({ table, bareCode }))
   if (table === 'icd-9') {
     // A procedure has two digits before its dot. Without the dot, only its element tells.
     const isProcedure = /^\d\d\./.test(code) || (isOfProcedure && /^\d{2,4}$/.test(code))
-    if (isProcedure) return [{ table: 'icd-9-procedures', part: withoutPunctuation(table, code) }]
-    // Spreadsheets drop the leading zero of 042.
+    if (isProcedure)
+      return [{ table: 'icd-9-procedures', bareCode: withoutPunctuation(table, code) }]
+    // Spreadsheets drop the leading zero of 042, so it is put back.
     const padded = /^\d\d$/.test(code) ? `0${code}` : code
-    return [{ table, part: withoutPunctuation(table, padded) }]
+    return [{ table, bareCode: withoutPunctuation(table, padded) }]
   }
   if (table === 'icd-10' || table === 'icd-11')
     return code
       .split(/[\s&/+,;]+/)
-      .map((part) => ({ table, part: withoutPunctuation(table, part) }))
-  // A modifier may follow: 90834-95.
-  if (table === 'cpt') return [{ table, part: code.slice(0, 5) }]
-  return [{ table, part: withoutPunctuation(table, code) }]
+      .map((bareCode) => ({ table, bareCode: withoutPunctuation(table, bareCode) }))
+  // A modifier may follow, as in 90834-95, so it is cut off.
+  if (table === 'cpt') return [{ table, bareCode: code.slice(0, CPT_LENGTH) }]
+  return [{ table, bareCode: withoutPunctuation(table, code) }]
 }
 
 function withoutPunctuation(system: string, code: string): string {
@@ -115,8 +118,9 @@ function withoutPunctuation(system: string, code: string): string {
 /** Looks a code up in a built-in table: exactly, or else by its longest listed prefix. */
 function lookUp(system: string, code: string): readonly Rule[] {
   if (!Object.hasOwn(CODE_TABLES, system)) return []
-  if (!indexes.has(system)) indexes.set(system, indexTable(CODE_TABLES[system as CodeSystem]))
-  const { codes, prefixes } = indexes.get(system)!
+  if (!builtInIndexes.has(system))
+    builtInIndexes.set(system, indexTable(CODE_TABLES[system as CodeSystem]))
+  const { codes, prefixes } = builtInIndexes.get(system)!
   const exact = codes.get(code)
   if (exact !== undefined) return exact
   if (prefixes.size === 0) return []
@@ -127,8 +131,9 @@ function lookUp(system: string, code: string): readonly Rule[] {
   return []
 }
 
+/** Indexes the rules of a built-in table by code and by prefix. */
 function indexTable(table: CodeTable): Index {
-  const read = (lists: BySensitivity = {}): Map<string, Rule[]> => {
+  const rulesByItem = (lists: BySensitivity = {}): Map<string, Rule[]> => {
     const rules = new Map<string, Rule[]>()
     for (const [sensitivity, list] of Object.entries(lists)) {
       const rule = ruleOf(sensitivity as Sensitivity)
@@ -136,12 +141,13 @@ function indexTable(table: CodeTable): Index {
     }
     return rules
   }
-  const prefixes = read(table.prefixes)
+  const prefixes = rulesByItem(table.prefixes)
   // An exception is a prefix without rules, which hides the shorter ones.
   for (const exception of expandItems(table.except ?? '')) prefixes.set(exception, [])
-  return { codes: read(table.codes), prefixes }
+  return { codes: rulesByItem(table.codes), prefixes }
 }
 
+/** Indexes an institution's lists by code system, and within each by code and by prefix. */
 function indexLists(lists: readonly CodeList[]): Map<string, Index> {
   const bySystem = new Map<string, { codes: Map<string, Rule[]>; prefixes: Map<string, Rule[]> }>()
   for (const list of lists) {

@@ -1,4 +1,6 @@
-/** What the elements of a FHIR resource are, as far as labelling needs to know. No schema is used. */
+/**
+ * What the elements of a FHIR resource are, as far as labelling needs to know. No schema is used.
+ */
 import { asObject, asText, valuesAt, type JsonObject } from '../fhir/json.ts'
 import { ORDER_SYSTEM, WRITER_SYSTEM } from '../../clinical/order-marks.ts'
 
@@ -52,7 +54,10 @@ export const TECHNICAL_KEYS: ReadonlySet<string> = new Set([
   'subscriberId',
 ])
 
-/** Elements that are not searched: identifiers, addresses, signatures, and a vaccine's target disease. */
+/**
+ * Elements that are not searched: identifiers, addresses, signatures, and a vaccine's target
+ * disease.
+ */
 export const UNREAD_KEYS: ReadonlySet<string> = new Set([
   'identifier',
   'masterIdentifier',
@@ -140,6 +145,10 @@ export function isAttachment(key: string, element: JsonObject): boolean {
   )
 }
 
+/** Only so many parts of names and addresses, of these lengths, are removed. */
+const NAMES_MAX = 100
+const NAME_CHARS = { min: 3, max: 200 } as const
+
 /** Removes a person's own names and addresses from text, such as their narrative. */
 export function withoutNames(text: string, person: JsonObject): string {
   const parts = ['name', 'address', 'contact.name', 'contact.address']
@@ -147,9 +156,10 @@ export function withoutNames(text: string, person: JsonObject): string {
     .flatMap((part) => Object.values(asObject(part) ?? {}).flat())
   const names = parts
     .filter(
-      (part): part is string => typeof part === 'string' && part.length > 2 && part.length <= 200,
+      (part): part is string =>
+        typeof part === 'string' && part.length >= NAME_CHARS.min && part.length <= NAME_CHARS.max,
     )
-    .slice(0, 100)
+    .slice(0, NAMES_MAX)
   if (names.length === 0) return text
   // Each name is matched literally and as a whole word, the longest first.
   const pattern = names

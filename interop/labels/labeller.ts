@@ -36,7 +36,10 @@ export interface Labeller {
 
 const madeFrom = new WeakMap<Labeller, { options: LabellerOptions; judges: Judges }>()
 
-/** The options that rebuild a labeller in another process. Undefined unless `createLabeller` made it. */
+/**
+ * The options that rebuild a labeller in another process. Undefined unless `createLabeller` made
+ * it.
+ */
 export const optionsOf = (labeller: Labeller): LabellerOptions | undefined =>
   madeFrom.get(labeller)?.options
 
@@ -58,22 +61,22 @@ export function createLabeller({
 }
 
 /**
- * Applies the word lists only to texts that `sent` has. Whoever chooses the lists could otherwise
- * spell out a stored text, prefix by prefix, from the labels of an update.
+ * Returns a labeller that applies the word lists only to texts that `sent` has. Whoever chooses the
+ * lists could otherwise spell out a stored text, prefix by prefix, from the labels of an update.
  */
 export function forSentText(labeller: Labeller, sent: readonly JsonObject[]): Labeller {
-  const made = madeFrom.get(labeller)
-  if (made === undefined) return labeller
-  const { judges, options } = made
+  const ingredients = madeFrom.get(labeller)
+  if (ingredients === undefined) return labeller
+  const { judges, options } = ingredients
   const hasWordLists = options.lists?.some(({ words }) => words.length > 0)
   if (!hasWordLists) return labeller
   // A first pass only collects the texts that a scan of `sent` searches.
-  const texts = new Set<string>()
-  const builtIn = createWordFinder([])
-  const collector = labellerWith({ ...judges, findWords: (text) => void texts.add(text) })
+  const sentTexts = new Set<string>()
+  const findBuiltInWords = createWordFinder([])
+  const collector = labellerWith({ ...judges, findWords: (text) => void sentTexts.add(text) })
   for (const each of sent) collector.judge(String(each['resourceType']), each)
   const findWords: FindWords = (text, ...rest) => {
-    const find = texts.has(text) ? judges.findWords : builtIn
+    const find = sentTexts.has(text) ? judges.findWords : findBuiltInWords
     find(text, ...rest)
   }
   return labellerWith({ ...judges, findWords }, options.minimum)
@@ -90,11 +93,8 @@ function labellerWith(judges: Judges, minimum?: Confidentiality): Labeller {
     judgeLabels({ meta, securityLabel, confidentiality }) {
       const findings = new Findings('U')
       const { security, tag } = asObject(meta) ?? {}
-      new ResourceScan(judges, findings).run(
-        'Bundle',
-        { meta: { security, tag }, securityLabel, confidentiality },
-        true,
-      )
+      const labels = { meta: { security, tag }, securityLabel, confidentiality }
+      new ResourceScan(judges, findings).run('Bundle', labels, { labelsOnly: true })
       return findings.toVerdict()
     },
     judgeMissingAttachment(path) {

@@ -36,6 +36,7 @@ export interface LabelLists {
 }
 
 export const LIST_FILE_CHARACTERS_MAX = 16 * 1024 * 1024
+const TEXT_CHARACTERS_MAX = 200
 
 /**
  * Parses a list file (see docs/staff/labelling.md) into an item of the labeller's `lists` option.
@@ -73,7 +74,7 @@ function parseJson(text: string): unknown {
 /** A JSON string, with the colon that makes it a key, or else a brace. */
 const STRING_OR_BRACE = /("[^"\\]*(?:\\.[^"\\]*)*")(\s*:)?|[{}]/g
 
-/** JSON.parse keeps the last of two equal keys, which would drop a list without a word. */
+/** Refuses a key that an object has twice. JSON.parse would silently keep only the last list. */
 function refuseRepeatedKeys(text: string): void {
   const keysOfOpenObjects: Set<string>[] = []
   for (const [token, key, colon] of text.matchAll(STRING_OR_BRACE)) {
@@ -124,6 +125,7 @@ function readLabelMapping(value: unknown, field: string): LabelMapping {
   }
 }
 
+/** Reads an entry's rule, and refuses one that is not above N. */
 function readRestrictingRule(entry: JsonObject, field: string): Rule {
   const rule = readRule(entry, field)
   if (compareConfidentiality(rule.level, 'N') <= 0)
@@ -138,8 +140,10 @@ function readRestrictingRule(entry: JsonObject, field: string): Rule {
 function readRule({ topic, level }: JsonObject, field: string): Rule {
   if (level !== undefined && !isConfidentiality(level))
     refuse(`${field}.level`, `must be one of ${CONFIDENTIALITY_LEVELS.join(', ')}`)
-  if (topic === undefined)
-    return level === undefined ? refuse(field, 'must have a topic or a level') : { level }
+  if (topic === undefined) {
+    if (level === undefined) refuse(field, 'must have a topic or a level')
+    return { level }
+  }
   if (!TOPICS.includes(topic as Topic))
     refuse(`${field}.topic`, `must be one of ${TOPICS.join(', ')}`)
   const rule = ruleOf(SENSITIVITY_BY_TOPIC[topic as Topic])
@@ -166,8 +170,15 @@ function readWord(value: unknown, field: string): string {
 }
 
 function readText(value: unknown, field: string): string {
-  if (typeof value !== 'string' || value.length > 200 || !/[\p{L}\p{N}]/u.test(value))
-    refuse(field, 'must be text in quotes, with a letter or digit and at most 200 characters')
+  if (
+    typeof value !== 'string' ||
+    value.length > TEXT_CHARACTERS_MAX ||
+    !/[\p{L}\p{N}]/u.test(value)
+  )
+    refuse(
+      field,
+      `must be text in quotes, with a letter or digit and at most ${TEXT_CHARACTERS_MAX} characters`,
+    )
   return value.trim()
 }
 
@@ -183,11 +194,11 @@ function readList<T>(
 
 function readObject(value: unknown, field: string, keys: readonly string[]): JsonObject {
   const object = asObject(value) ?? refuse(field, 'must be an object')
-  const unknown = Object.keys(object).find((key) => !keys.includes(key))
-  if (unknown !== undefined)
+  const unknownKey = Object.keys(object).find((key) => !keys.includes(key))
+  if (unknownKey !== undefined)
     refuse(
       field,
-      `must have only the keys ${keys.join(', ')}, not ${JSON.stringify(unknown.slice(0, 64))}`,
+      `must have only the keys ${keys.join(', ')}, not ${JSON.stringify(unknownKey.slice(0, 64))}`,
     )
   return object
 }

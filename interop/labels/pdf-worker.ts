@@ -1,4 +1,6 @@
-/** The thread of pdf-text.ts: finds a PDF's text, and whether the file shows more than that text. */
+/**
+ * The thread of pdf-text.ts: finds a PDF's text, and whether the file shows more than that text.
+ */
 import { workerData, type MessagePort } from 'node:worker_threads'
 import { addPdfPolyfills } from '../../primitives/platform/pdf-polyfills.ts'
 
@@ -11,20 +13,25 @@ type Page = Awaited<ReturnType<Pdf['getPage']>>
 const LIMITS = { pages: 300, characters: 2_000_000, imagePixels: 2_000_000 }
 /** Logos may cover this share of a page, within this share of its height from the top or bottom. */
 const LOGO = { area: 0.05, margin: 0.17 }
-/** Rules and tables have no curved or slanted strokes. Handwriting and outlined letters have many. */
+/**
+ * Rules and tables have no curved or slanted strokes. Handwriting and outlined letters have many.
+ */
 const STROKES_MAX = 60
 /** The length of each step of a path, by its code: move, line, two kinds of curve, and close. */
 const STEP_LENGTHS = [3, 3, 7, 5, 1]
 const STEP = { line: 1, cubicCurve: 2, quadraticCurve: 3 }
 /** So many curves make a bullet or a rounded box, which hides no writing. */
 const ROUNDED_SHAPE_STROKES = 4
+/** Text that passes either bound counts as garbled. */
+const UNMAPPED_GLYPHS_MAX = 2
+const LETTERS_PER_VOWEL_MAX = 5
 /** The warnings of PDF.js that do not mean that it has skipped content. */
 const HARMLESS_WARNING = /TT: |standardFontDataUrl|Indexing all|ICC|fake worker/
 const TEXT_ANNOTATIONS = /^(?:Link|Widget|Text|FreeText|Popup|Highlight|Underline|StrikeOut)$/
 const OPERATOR_NAMES = new Map(Object.entries(OPS).map(([name, code]) => [code, name]))
 
 /** Whether the text found so far is all that the current file shows. It is reset for each file. */
-let complete = true
+let isComplete = true
 // A warning is the only sign that PDF.js has skipped something, so its warnings are caught here.
 Object.assign(console, {
   warn(message: string): void {
@@ -34,10 +41,10 @@ Object.assign(console, {
 process.on('unhandledRejection', markIncomplete)
 
 function markIncomplete(): void {
-  complete = false
+  isComplete = false
 }
 
-const count = (text: string, pattern: RegExp): number => text.match(pattern)?.length ?? 0
+const countMatches = (text: string, pattern: RegExp): number => text.match(pattern)?.length ?? 0
 
 /**
  * Whether extracted text is nonsense. A font without a map to Unicode gives control characters, or
@@ -45,9 +52,11 @@ const count = (text: string, pattern: RegExp): number => text.match(pattern)?.le
  */
 function isGarbled(text: string): boolean {
   // U+F0A7 and U+F0B7 are the bullets of symbol fonts.
-  const hasUnmappedGlyphs = count(text, /(?![\s\uf0a7\uf0b7])[\p{Cc}\p{Co}\ufffd]/gu) > 2
-  const lacksVowels = count(text, /[aeiouy]/gi) < count(text, /[a-z]/gi) / 5
-  const hasManySymbols = count(text, /[!"#$%&'+@]/g) > count(text, /\p{L}/gu) / 2
+  const hasUnmappedGlyphs =
+    countMatches(text, /(?![\s\uf0a7\uf0b7])[\p{Cc}\p{Co}\ufffd]/gu) > UNMAPPED_GLYPHS_MAX
+  const lacksVowels =
+    countMatches(text, /[aeiouy]/gi) < countMatches(text, /[a-z]/gi) / LETTERS_PER_VOWEL_MAX
+  const hasManySymbols = countMatches(text, /[!"#$%&'+@]/g) > countMatches(text, /\p{L}/gu) / 2
   return hasUnmappedGlyphs || lacksVowels || hasManySymbols
 }
 
@@ -62,11 +71,13 @@ function strokesIn(path: ArrayLike<number>): number {
   return strokes
 }
 
-/** Whether a page draws nothing but its extracted text, straight rules, and logos in its margins. */
+/**
+ * Whether a page draws nothing but its extracted text, straight rules, and logos in its margins.
+ */
 async function showsOnly(text: string, page: Page): Promise<boolean> {
   const { fnArray, argsArray } = await page.getOperatorList({ annotationMode: 0 })
   const { width, height, transform } = page.getViewport({ scale: 1 })
-  const saved: number[][] = []
+  const savedMatrices: number[][] = []
   let matrix = transform as number[]
   let logoShare = 0
   let bodyStrokes = 0
@@ -81,12 +92,12 @@ async function showsOnly(text: string, page: Page): Promise<boolean> {
     const args = argsArray[at]
     // The first four cases track the matrix that maps what is drawn onto the page.
     if (name === 'save') {
-      saved.push(matrix)
+      savedMatrices.push(matrix)
     } else if (name === 'paintFormXObjectBegin') {
-      saved.push(matrix)
+      savedMatrices.push(matrix)
       if (args[0]) matrix = Util.transform(matrix, args[0])
     } else if (name === 'restore' || name === 'paintFormXObjectEnd') {
-      matrix = saved.pop() ?? matrix
+      matrix = savedMatrices.pop() ?? matrix
     } else if (name === 'transform') {
       matrix = Util.transform(matrix, args)
     } else if (name === 'showText') {
@@ -104,13 +115,24 @@ async function showsOnly(text: string, page: Page): Promise<boolean> {
       return false
     }
   }
-  if (text.trim() === '' && logoShare + bodyStrokes > 0) return false
+  const hasOnlyDrawings = text.trim() === '' && logoShare + bodyStrokes > 0
+  if (hasOnlyDrawings) return false
   // The text leaves out what lies beyond the edge of a cropped page, so count the letters.
-  const isAllRead = count(glyphs, /[a-z]/gi) <= count(text, /[a-z]/gi)
+  const isAllRead = countMatches(glyphs, /[a-z]/gi) <= countMatches(text, /[a-z]/gi)
   return isAllRead && logoShare <= LOGO.area && bodyStrokes <= STROKES_MAX && !isGarbled(glyphs)
 }
 
-/** Yields the texts of the pages, annotations and metadata, and notes whatever it cannot read. */
+/**
+ * Whether a file is encrypted, is an XFA form or has embedded files, so that its pages are not all.
+ */
+async function mayHideContent(pdf: Pdf, info: Record<string, unknown>): Promise<boolean> {
+  if (info['EncryptFilterName'] || info['IsXFAPresent']) return true
+  return Boolean(await pdf.getAttachments())
+}
+
+/**
+ * Yields the texts of the pages, annotations and metadata, and calls `markIncomplete` for the rest.
+ */
 async function* extractTexts(pdf: Pdf): AsyncGenerator<unknown> {
   let characters = 0
   for (let number = 1; number <= Math.min(pdf.numPages, LIMITS.pages); number++) {
@@ -125,13 +147,12 @@ async function* extractTexts(pdf: Pdf): AsyncGenerator<unknown> {
       yield* [each.contentsObj?.str, each.fieldValue, each.textContent?.join('\n')]
       if (!TEXT_ANNOTATIONS.test(each.subtype) || each.pushButton) markIncomplete()
     }
-    if (complete && !(await showsOnly(text, page))) markIncomplete()
+    if (isComplete && !(await showsOnly(text, page))) markIncomplete()
     page.cleanup()
   }
   const info = (await pdf.getMetadata()).info as Record<string, unknown>
   yield* [info['Title'], info['Subject'], info['Keywords']]
-  const hidesMore =
-    info['EncryptFilterName'] || info['IsXFAPresent'] || (await pdf.getAttachments())
+  const hidesMore = await mayHideContent(pdf, info)
   if (hidesMore || characters === 0 || pdf.numPages > LIMITS.pages) markIncomplete()
 }
 
@@ -144,7 +165,7 @@ function send(message: unknown): void {
 }
 
 port.on('message', async (data: Uint8Array) => {
-  complete = true
+  isComplete = true
   const texts: unknown[] = []
   const task = getDocument({ data, maxImageSize: LIMITS.imagePixels, useSystemFonts: true })
   try {
@@ -159,7 +180,7 @@ port.on('message', async (data: Uint8Array) => {
   const text = [lines, ...hyphenated.map((word) => word.replace(/.\n/, ''))].join('\n')
   const result = {
     text: text.slice(0, LIMITS.characters),
-    complete: complete && text.length <= LIMITS.characters,
+    complete: isComplete && text.length <= LIMITS.characters,
   }
   await task.destroy()
   send(result)

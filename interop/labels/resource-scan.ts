@@ -40,7 +40,7 @@ export interface Judges {
 }
 
 /** The resource that an element belongs to, which may be a contained one. */
-interface Owner {
+interface EnclosingResource {
   readonly type: string
   readonly resource: JsonObject
   /** How many attachments it lies inside. */
@@ -51,12 +51,14 @@ interface Element {
   readonly value: unknown
   readonly key: string
   readonly path: string
-  readonly owner: Owner
+  readonly owner: EnclosingResource
   /** Only security labels count here. */
   readonly labelsOnly: boolean
 }
 
+/** An attachment that lies deeper inside others than this counts as unreadable. */
 const NESTING_MAX = 3
+const PATH_CHARS_MAX = 200
 const LABEL_KEYS = new Set(['security', 'securityLabel', 'confidentiality'])
 const GENETIC_TYPES = new Set(['MolecularSequence', 'GenomicStudy'])
 /** An ICD-10 code with its dot, such as `F32.1`, that is no part of a longer token. */
@@ -74,24 +76,26 @@ const BETWEEN_NDJSON_LINES = /(?<=\})\r?\n(?=\{)/
 export class ResourceScan {
   readonly #judges: Judges
   readonly #findings: Findings
-  readonly #follow: FollowAttachment | undefined
-  /** The elements still to visit. JSON inside an attachment can be nested too deep for recursion. */
-  readonly #waiting: Element[] = []
+  readonly #followAttachment: FollowAttachment | undefined
+  /**
+   * The elements still to visit. JSON inside an attachment can be nested too deep for recursion.
+   */
+  readonly #pendingElements: Element[] = []
 
   constructor(judges: Judges, findings: Findings, follow?: FollowAttachment) {
     this.#judges = judges
     this.#findings = findings
-    this.#follow = follow
+    this.#followAttachment = follow
   }
 
   /** Visits every element of the resource. With `labelsOnly`, its codes and words are ignored. */
-  run(type: string, resource: JsonObject, labelsOnly = false): void {
+  run(type: string, resource: JsonObject, { labelsOnly = false } = {}): void {
     const owner = { type, resource, nesting: 0 }
     this.#visitObject(
       { ...resource, resourceType: type },
       { value: resource, key: '', path: '', owner, labelsOnly },
     )
-    while (this.#waiting.length > 0) this.#visit(this.#waiting.pop()!)
+    while (this.#pendingElements.length > 0) this.#visit(this.#pendingElements.pop()!)
   }
 
   /**
@@ -114,7 +118,7 @@ export class ResourceScan {
   #enqueue(element: Element): void {
     const { value, labelsOnly } = element
     const isText = typeof value === 'string' && !labelsOnly
-    if (isText || (typeof value === 'object' && value !== null)) this.#waiting.push(element)
+    if (isText || (typeof value === 'object' && value !== null)) this.#pendingElements.push(element)
   }
 
   /**
@@ -129,43 +133,51 @@ export class ResourceScan {
         ? element.owner
         : { type, resource: object, nesting: element.owner.nesting }
     const labelsOnly = element.labelsOnly || PROVIDER_TYPES.has(owner.type)
-    const isAttached = isAttachment(key, object)
-    if (type !== undefined && GENETIC_TYPES.has(type))
-      this.#findings.add('code', 'resourceType', type, ruleOf('GDIS'))
-    if (type !== undefined && !labelsOnly && isDrugTest(type, object))
-      this.#findings.add('word', path ? `${path}.code` : 'code', 'drug test', ruleOf('SUD'))
-    if (isAttached && !labelsOnly) this.#visitAttachment(object, { ...element, owner })
+    const isAnAttachment = isAttachment(key, object)
+    if (type !== undefined) this.#judgeResource(type, object, path, labelsOnly)
+    if (isAnAttachment && !labelsOnly) this.#visitAttachment(object, { ...element, owner })
     this.#visitCoding(object, path, owner, labelsOnly)
-    this.#visitMembers(object, { value: object, key, path, owner, labelsOnly }, isAttached)
+    this.#visitMembers(object, { value: object, key, path, owner, labelsOnly }, isAnAttachment)
+  }
+
+  /** Judges what a resource tells as a whole: that it is genetic by its type, or a drug test. */
+  #judgeResource(type: string, resource: JsonObject, path: string, labelsOnly: boolean): void {
+    if (GENETIC_TYPES.has(type)) this.#findings.add('code', 'resourceType', type, ruleOf('GDIS'))
+    if (labelsOnly || !isDrugTest(type, resource)) return
+    const codePath = path === '' ? 'code' : `${path}.code`
+    this.#findings.add('word', codePath, 'drug test', ruleOf('SUD'))
   }
 
   /** Judges the members that hold security labels, and queues the others. */
-  #visitMembers(object: JsonObject, parent: Element, isAttached: boolean): void {
+  #visitMembers(object: JsonObject, parent: Element, isAnAttachment: boolean): void {
     const { key, owner } = parent
     const isExtension = key === 'extension' || key === 'modifierExtension'
     const extensionUrl = isExtension ? (asText(object['url']) ?? '') : ''
     const isLabelExtension = LABEL_EXTENSION.test(extensionUrl)
     for (const name of Object.keys(object)) {
       const value = object[name]
-      if (typeof value === 'string' && isSkippedString(name, object, parent, isAttached)) continue
+      if (typeof value === 'string' && isSkippedString(name, object, parent, isAnAttachment))
+        continue
       const path = childPath(parent.path, name)
       const holdsLabels = LABEL_KEYS.has(name) || (isLabelExtension && name.startsWith('value'))
       if (holdsLabels) {
         this.#judges.labels.judge(value, path, this.#findings)
         continue
       }
-      const labelsOnly =
-        parent.labelsOnly ||
-        extensionUrl.startsWith(CLAIMED_PREFIX) ||
-        isUnread(name, value, owner, extensionUrl)
+      const labelsOnly = parent.labelsOnly || isUnread(name, value, owner, extensionUrl)
       this.#enqueue({ value, key: name, path, owner, labelsOnly })
     }
   }
 
   /** Judges an object's `code` as a possible security label, and then as a clinical code. */
-  #visitCoding(object: JsonObject, path: string, owner: Owner, labelsOnly: boolean): void {
-    const written = object['code']
-    const code = typeof written === 'number' ? String(written) : asText(written)
+  #visitCoding(
+    object: JsonObject,
+    path: string,
+    owner: EnclosingResource,
+    labelsOnly: boolean,
+  ): void {
+    const rawCode = object['code']
+    const code = typeof rawCode === 'number' ? String(rawCode) : asText(rawCode)
     // The code of a quantity is its unit, so it is not looked up.
     if (code === undefined || typeof object['value'] === 'number') return
     const system = asText(object['system'])
@@ -176,7 +188,12 @@ export class ResourceScan {
     this.#judgeCode(system, code, path, owner)
   }
 
-  #judgeCode(system: string | undefined, code: string, path: string, owner: Owner): void {
+  #judgeCode(
+    system: string | undefined,
+    code: string,
+    path: string,
+    owner: EnclosingResource,
+  ): void {
     for (const rule of this.#judges.findCode(system, code, inferCodeUse(path, owner.type)))
       this.#findings.add('code', path, `${system ?? ''}|${code}`, rule)
   }
@@ -185,7 +202,8 @@ export class ResourceScan {
   #visitString(text: string, element: Element): void {
     const { key, path, owner } = element
     if (DATE_TIME.test(text)) return
-    // The update rules keep ids there, and one that begins with "cd4" says nothing of HIV.
+    // The update rules keep ids there, and one that begins with "cd4" says nothing of HIV, so
+    // UUIDs are taken out.
     if (path === 'meta.extension.valueString' && !PERSON_TYPES.has(owner.type))
       return this.#judgeText(text.replaceAll(UUID, ' '), path, owner)
     if (key.endsWith('Base64Binary'))
@@ -218,7 +236,7 @@ export class ResourceScan {
       const decoded = decodeDataUrl(url)
       return this.#judgeContent(decoded, decoded.contentType, path, owner)
     }
-    const isFollowed = this.#follow?.(url, path)
+    const isFollowed = this.#followAttachment?.(url, path)
     if (!isFollowed && !hasData) this.addUnreadable('external-attachment', path, contentType)
   }
 
@@ -227,7 +245,7 @@ export class ResourceScan {
     { text, complete }: DecodedText,
     contentType: string,
     path: string,
-    outer: Owner,
+    outer: EnclosingResource,
   ): void {
     const owner = { ...outer, nesting: outer.nesting + 1 }
     if (!complete || owner.nesting > NESTING_MAX)
@@ -244,7 +262,7 @@ export class ResourceScan {
    * Searches a text for words. One from an attachment, or with a base64 URL in it, is also searched
    * for XML codes and embedded files.
    */
-  #judgeText(text: string, path: string, owner: Owner): void {
+  #judgeText(text: string, path: string, owner: EnclosingResource): void {
     const readings = MARKUP_CHARACTER.test(text) ? searchableTexts(text) : [text]
     for (const reading of readings) this.#judgeWords(reading, path, owner)
     const mayEmbedMore = owner.nesting > 0 || text.includes(';base64,')
@@ -257,12 +275,13 @@ export class ResourceScan {
       this.#judgeContent(decodeBase64(data, ''), '', path, owner)
   }
 
-  #judgeWords(text: string, path: string, owner: Owner): void {
+  /** Searches one reading of a text for sensitive words, and for ICD-10 codes. */
+  #judgeWords(text: string, path: string, owner: EnclosingResource): void {
     const isVaccination = owner.type.startsWith('Immunization')
     const isNote = NOTE_TYPE.test(owner.type) || path.startsWith('presentedForm')
     const isMedicine = owner.type.startsWith('Medication')
     const report = (term: string, rule: Rule): void => this.#findings.add('word', path, term, rule)
-    this.#judges.findWords(text, isVaccination, report, isNote, isMedicine)
+    this.#judges.findWords(text, report, { isVaccination, isNote, isMedicine })
     for (const code of text.match(ICD_10_IN_TEXT) ?? [])
       this.#judgeCode('ICD-10', code, path, owner)
   }
@@ -271,7 +290,7 @@ export class ResourceScan {
 /** Extends a path for the report. A very long one stops growing. */
 function childPath(path: string, name: string): string {
   if (path === '') return name
-  return path.length > 200 ? path : `${path}.${name}`
+  return path.length > PATH_CHARS_MAX ? path : `${path}.${name}`
 }
 
 /** Whether a string member is kept out of the word search, as technical data or a name. */
@@ -279,11 +298,11 @@ function isSkippedString(
   name: string,
   object: JsonObject,
   { key, owner }: Element,
-  isAttached: boolean,
+  isAnAttachment: boolean,
 ): boolean {
   if (TECHNICAL_KEYS.has(name)) return true
   // An attachment's data is decoded instead. SampledData, which has an `origin`, has only numbers.
-  if (name === 'data') return isAttached || 'origin' in object
+  if (name === 'data') return isAnAttachment || 'origin' in object
   if (name === 'code') return hasStandardSystem(object)
   return name === 'display' && displaysName(owner.type, key, object)
 }
@@ -298,7 +317,9 @@ function inferCodeUse(path: string, type: string): CodeUse {
   return isDiagnosis ? 'diagnosis' : 'other'
 }
 
-/** Whether a code can be left out of the word search. A local one is often a word: `hiv-viral-load`. */
+/**
+ * Whether a code can be left out of the word search. A local one is often a word: `hiv-viral-load`.
+ */
 function hasStandardSystem(coding: JsonObject): boolean {
   const system = asText(coding['system'])
   return (
@@ -308,9 +329,17 @@ function hasStandardSystem(coding: JsonObject): boolean {
   )
 }
 
-/** Whether an element holds only names, addresses or the like, and so is not searched. */
-function isUnread(key: string, value: unknown, owner: Owner, extensionUrl: string): boolean {
-  if (UNREAD_KEYS.has(key)) return true
+/**
+ * Whether an element holds only names, addresses, a claimed orderer or the like, and so is not
+ * searched.
+ */
+function isUnread(
+  key: string,
+  value: unknown,
+  owner: EnclosingResource,
+  extensionUrl: string,
+): boolean {
+  if (extensionUrl.startsWith(CLAIMED_PREFIX) || UNREAD_KEYS.has(key)) return true
   if (key === 'name') {
     // A relative's name is a string, and other people's is a HumanName.
     if (owner.type === 'FamilyMemberHistory') return true

@@ -1,4 +1,7 @@
-/** Interprets the security labels that the sender put on a resource. */
+/**
+ * Interprets the security labels that the sender put on a resource. To judge a label is to add the
+ * confidentiality that it calls for to the `Findings`.
+ */
 import { asList, asObject, asText, type JsonObject } from '../fhir/json.ts'
 import { SENSITIVITY_BY_LABEL } from '../fhir/sensitivity-table.ts'
 import { normaliseSystem } from './code-systems.ts'
@@ -32,7 +35,10 @@ export class SenderLabels {
     this.#findWords = findWords
   }
 
-  /** Judges an element that holds labels: Codings, CodeableConcepts or codes. An unknown label gives R. */
+  /**
+   * Judges an element that holds labels: Codings, CodeableConcepts or codes. An unknown label gives
+   * R.
+   */
   judge(labels: unknown, path: string, findings: Findings): void {
     for (const value of asList(labels)) {
       const label = asObject(value) ?? { code: value }
@@ -47,19 +53,23 @@ export class SenderLabels {
     }
   }
 
-  /** Judges a coding that may not be a label, such as a tag or a category. Only a known label counts. */
+  /**
+   * Judges a coding that may not be a label, such as a tag or a category. Only a known label
+   * counts.
+   */
   judgeIfLabel(system: string | undefined, code: string, path: string, findings: Findings): void {
-    const name = system === undefined ? '' : normaliseSystem(system)
+    const systemName = system === undefined ? '' : normaliseSystem(system)
     // A mapping without a system could match any clinical code, so here it holds only for tags.
-    const mapped = this.#mappingsFor(name, code).filter(
+    const institutionRules = this.#mappingsFor(systemName, code).filter(
       (mapping) => mapping.system !== undefined || path.endsWith('meta.tag'),
     )
-    const isLabelSystem = name === 'act-code' || name === 'confidentiality'
+    const isLabelSystem = systemName === 'act-code' || systemName === 'confidentiality'
     const isTagOrCategory = /(?:meta\.tag|category\.coding)$/.test(path)
-    const isLocalWord = isTagOrCategory && code.length > 2 && !name.startsWith('standard:')
-    const known = isLabelSystem || isLocalWord ? builtInRuleOf(code) : undefined
-    for (const rule of known ? [known, ...mapped] : mapped)
-      findings.add('label', path, `${system ?? ''}|${code}`, rule)
+    // A tag or category may be a local word such as `VIP`. A short one, such as `R`, is no label.
+    const isLocalWord = isTagOrCategory && code.length > 2 && !systemName.startsWith('standard:')
+    const builtInRule = isLabelSystem || isLocalWord ? builtInRuleOf(code) : undefined
+    const rules = builtInRule === undefined ? institutionRules : [builtInRule, ...institutionRules]
+    for (const rule of rules) findings.add('label', path, `${system ?? ''}|${code}`, rule)
   }
 
   /**
@@ -67,18 +77,19 @@ export class SenderLabels {
    * is reported as unknown, and is searched for sensitive words.
    */
   #judgeOne(label: JsonObject, path: string, findings: Findings): void {
-    const written = label['code'] ?? label['text'] ?? label['display']
-    const code = typeof written === 'number' ? String(written) : asText(written)
+    const code = codeOf(label)
     if (code === undefined) return
     const system = asText(label['system'])
-    const name = system === undefined ? '' : normaliseSystem(system)
+    const systemName = system === undefined ? '' : normaliseSystem(system)
     const value = `${system ?? ''}|${code}`
     // Labels count with any system: a mistyped URI must not open what a sender meant to close.
-    const known = builtInRuleOf(code)
-    const mapped = this.#mappingsFor(name, code)
-    for (const rule of known ? [known, ...mapped] : mapped) findings.add('label', path, value, rule)
-    // HL7's other label vocabularies give purposes of use and integrity, not sensitivity.
-    if (known || mapped.length > 0 || name.startsWith('standard:')) return
+    const builtInRule = builtInRuleOf(code)
+    const institutionRules = this.#mappingsFor(systemName, code)
+    const rules = builtInRule === undefined ? institutionRules : [builtInRule, ...institutionRules]
+    for (const rule of rules) findings.add('label', path, value, rule)
+    // HL7's other label vocabularies give purposes of use and integrity, not sensitivity, so
+    // their codes do not count as unknown.
+    if (rules.length > 0 || systemName.startsWith('standard:')) return
     findings.add('label', path, value, { level: 'R' })
     findings.addUnjudged('unknown-label', path, value)
     for (const text of [code, asText(label['display'])]) this.#addWords(text, path, findings)
@@ -95,13 +106,19 @@ export class SenderLabels {
 
   #addWords(text: string | undefined, path: string, findings: Findings): void {
     if (text !== undefined)
-      this.#findWords(text, false, (term, rule) => findings.add('label', path, term, rule))
+      this.#findWords(text, (term, rule) => findings.add('label', path, term, rule))
   }
 }
 
+/** A label's code as text. A label without a code is known by its text, or else by its display. */
+function codeOf(label: JsonObject): string | undefined {
+  const value = label['code'] ?? label['text'] ?? label['display']
+  return typeof value === 'number' ? String(value) : asText(value)
+}
+
 /** The meaning of a confidentiality code, a sensitivity code or a usual local label. */
-function builtInRuleOf(written: string): Rule | undefined {
-  const code = written.toUpperCase().replace(/[\s_-]/g, '')
+function builtInRuleOf(labelCode: string): Rule | undefined {
+  const code = labelCode.toUpperCase().replace(/[\s_-]/g, '')
   if (isConfidentiality(code)) return { level: code }
   if (Object.hasOwn(SENSITIVITY_BY_LABEL, code)) return ruleOf(SENSITIVITY_BY_LABEL[code]!)
   return LOCAL_LABELS.find(([pattern]) => pattern.test(code))?.[1]

@@ -17,7 +17,9 @@ import type { Labeller } from './labeller.ts'
 export interface StayCopy {
   /** The Encounter, with only the fields that studies read. */
   readonly json: Json
-  /** The references to its principal diagnoses and its enclosing stay. The study must read them all. */
+  /**
+   * The references to its principal diagnoses and its enclosing stay. The study must read them all.
+   */
   readonly needs: readonly unknown[]
   /** The copy is void while any of these names is closed. */
   readonly guards: readonly string[]
@@ -75,6 +77,7 @@ const ENCOUNTER: Shape = {
   contained: CONDITION,
 }
 
+/** Copies only those fields of a value that the shape names. */
 function pick(value: unknown, shape: Shape | true): unknown {
   if (shape === true) return typeof value === 'object' ? undefined : value
   if (Array.isArray(value)) return value.map((each) => pick(objectOf(each), shape))
@@ -87,7 +90,8 @@ function pick(value: unknown, shape: Shape | true): unknown {
 const PRINCIPAL_USE = /^(?:CC|8319008|63161005)$|princip|primary|\bmain\b|haupt/i
 const SECONDARY_USE = /^(?:CM|85097005)$|secondary|comorbid|neben/i
 
-const usesOf = (diagnosis: unknown): string[] =>
+/** The codes and words of `diagnosis.use`, which says what role a diagnosis has in the stay. */
+const roleTextsOf = (diagnosis: unknown): string[] =>
   ['use.coding.code', 'use.coding.display', 'use.text'].flatMap((path) => textsAt(diagnosis, path))
 
 /**
@@ -98,12 +102,12 @@ function secondaryDiagnoses(stay: Json): unknown[] {
   const secondary: unknown[] = []
   const rolesWithPrincipal = new Set<string | undefined>()
   for (const diagnosis of valuesAt(stay, 'diagnosis')) {
-    const uses = usesOf(diagnosis)
+    const roleTexts = roleTextsOf(diagnosis)
     const rank = Number(objectOf(diagnosis)['rank'])
-    const [role] = uses
+    const [role] = roleTexts
     // Without a rank, both comparisons are false.
-    const isMarkedPrincipal = rank <= 1 || uses.some((use) => PRINCIPAL_USE.test(use))
-    const isMarkedSecondary = rank > 1 || uses.some((use) => SECONDARY_USE.test(use))
+    const isMarkedPrincipal = rank <= 1 || roleTexts.some((text) => PRINCIPAL_USE.test(text))
+    const isMarkedSecondary = rank > 1 || roleTexts.some((text) => SECONDARY_USE.test(text))
     if (!isMarkedPrincipal && (isMarkedSecondary || rolesWithPrincipal.has(role)))
       secondary.push(diagnosis)
     else rolesWithPrincipal.add(role)
@@ -111,12 +115,15 @@ function secondaryDiagnoses(stay: Json): unknown[] {
   return secondary
 }
 
-const LISTS = ['diagnosis', 'reasonCode', 'reasonReference', 'contained'] as const
+const DIAGNOSIS_LISTS = ['diagnosis', 'reasonCode', 'reasonReference', 'contained'] as const
 
 /** The stay's lists of diagnoses, each with only the items that pass. */
-const filterLists = (stay: Json, keeps: (item: unknown, list: string) => boolean): Json =>
+const filterLists = (stay: Json, passes: (item: unknown, list: string) => boolean): Json =>
   Object.fromEntries(
-    LISTS.map((list) => [list, valuesAt(stay, list).filter((item) => keeps(item, list))]),
+    DIAGNOSIS_LISTS.map((list) => [
+      list,
+      valuesAt(stay, list).filter((item) => passes(item, list)),
+    ]),
   )
 
 const citedDiagnoses = (stay: Json): unknown[] =>
@@ -124,19 +131,20 @@ const citedDiagnoses = (stay: Json): unknown[] =>
 
 const isCondition = (json: unknown): boolean => textAt(json, 'resourceType') === 'Condition'
 
-/** The items of `LISTS` that state or cite a secondary diagnosis. */
+/** The items of `DIAGNOSIS_LISTS` that state or cite a secondary diagnosis. */
 function secondaryItems(stay: Json): Set<unknown> {
   const items = new Set([
     ...secondaryDiagnoses(stay),
     ...valuesAt(stay, 'reasonCode').slice(1),
     ...valuesAt(stay, 'reasonReference').slice(1),
   ])
+  // A contained Condition is secondary if only secondary items cite it.
   const citedIn = (json: Json): Set<string> => new Set(textsAt(citedDiagnoses(json), 'reference'))
-  const all = citedIn(stay)
-  const principal = citedIn(filterLists(stay, (item) => !items.has(item)))
+  const citedByAny = citedIn(stay)
+  const citedAsPrincipal = citedIn(filterLists(stay, (item) => !items.has(item)))
   for (const condition of valuesAt(stay, 'contained').filter(isCondition)) {
     const name = `#${textAt(condition, 'id')}`
-    if (all.has(name) && !principal.has(name)) items.add(condition)
+    if (citedByAny.has(name) && !citedAsPrincipal.has(name)) items.add(condition)
   }
   return items
 }
@@ -152,12 +160,14 @@ function pointsOutside(reference: unknown): boolean {
   return target !== '' && !target.startsWith('#')
 }
 
-/** Drops the references to contained diagnoses that were removed, whose ids may tell what they were. */
+/**
+ * Drops the references to contained diagnoses that were removed, whose ids may tell what they were.
+ */
 function withoutLooseReferences(lists: Json): Json {
-  const kept = new Set(textsAt(lists, 'contained.id').map((id) => `#${id}`))
+  const containedReferences = new Set(textsAt(lists, 'contained.id').map((id) => `#${id}`))
   return filterLists(lists, (item) => {
     const reference = textAt(item, 'condition.reference', 'reference')
-    return !reference.startsWith('#') || kept.has(reference)
+    return !reference.startsWith('#') || containedReferences.has(reference)
   })
 }
 
@@ -183,24 +193,27 @@ export function stayCopyOf(
   if (isClosed(judgeLevel({ ...withoutSecondary, text }))) return undefined
 
   // The copy keeps the principal items, and the secondary ones that are not sensitive.
-  const harmless = filterLists(stay, (item, list) => {
+  const copiedLists = filterLists(stay, (item, list) => {
     if (list === 'contained' && !isCondition(item)) return false
     if (!secondary.has(item)) return true
     if (list === 'contained' && !standsAlone(objectOf(item))) return false
     return !isClosed(judgeLevel({ [list]: [item] }))
   })
-  const json = objectOf(pick({ ...stay, ...withoutLooseReferences(harmless) }, ENCOUNTER))
+  const json = objectOf(pick({ ...stay, ...withoutLooseReferences(copiedLists) }, ENCOUNTER))
   if (isClosed(judgeLevel(json))) return undefined
 
-  const { cites, labelledAs } = citationsOf({ ...withoutSecondary, partOf: undefined })
+  const { cites: principalCites, labelledAs } = citationsOf({
+    ...withoutSecondary,
+    partOf: undefined,
+  })
   const needs = [...citedDiagnoses(withoutSecondary), ...valuesAt(stay, 'partOf')]
     .filter(pointsOutside)
     .map((each) => pick(each, REFERENCE))
   const copy = {
     json,
     needs,
-    guards: [...cites.keys(), ...labelledAs, PATIENT_LABEL],
-    causes: [...citationsOf(stay).cites.keys()].filter((name) => !cites.has(name)),
+    guards: [...principalCites.keys(), ...labelledAs, PATIENT_LABEL],
+    causes: [...citationsOf(stay).cites.keys()].filter((name) => !principalCites.has(name)),
     level: judgeLevel(filterLists(stay, (item) => secondary.has(item))),
   }
   return utf8Bytes(JSON.stringify(copy)).length <= COPY_BYTES_MAX ? copy : undefined

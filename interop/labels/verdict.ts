@@ -1,7 +1,10 @@
 /** What the labeller says about a resource, and how two such verdicts combine. */
 import { LEVEL_BY_SENSITIVITY, type Sensitivity } from '../fhir/sensitivity-table.ts'
 
-/** HL7 v3 confidentiality, lowest first: unrestricted, low, moderate, normal, restricted, very restricted. */
+/**
+ * HL7 v3 confidentiality, lowest first: unrestricted, low, moderate, normal, restricted, very
+ * restricted.
+ */
 export const CONFIDENTIALITY_LEVELS = ['U', 'L', 'M', 'N', 'R', 'V'] as const
 export type Confidentiality = (typeof CONFIDENTIALITY_LEVELS)[number]
 
@@ -10,6 +13,7 @@ export function compareConfidentiality(a: Confidentiality, b: Confidentiality): 
   return CONFIDENTIALITY_LEVELS.indexOf(a) - CONFIDENTIALITY_LEVELS.indexOf(b)
 }
 
+/** The stricter of two levels. */
 export function highest(a: Confidentiality, b: Confidentiality): Confidentiality {
   return compareConfidentiality(a, b) >= 0 ? a : b
 }
@@ -18,7 +22,9 @@ export function isConfidentiality(value: unknown): value is Confidentiality {
   return (CONFIDENTIALITY_LEVELS as readonly unknown[]).includes(value)
 }
 
-/** Each topic, with the category that stands for it as a whole. The names appear in `--json` output. */
+/**
+ * Each topic, with the category that stands for it as a whole. The names appear in `--json` output.
+ */
 export const SENSITIVITY_BY_TOPIC = {
   hiv: 'HIV',
   sti: 'STD',
@@ -65,12 +71,14 @@ export function ruleOf(sensitivity: Sensitivity): Rule {
   return { level: LEVEL_BY_SENSITIVITY[sensitivity], sensitivity }
 }
 
-/** Why a resource is closed. This is health data: show it to the operator, never log it. */
+/** Why a resource is above N. This is health data: show it to the operator, never log it. */
 export interface Reason {
   readonly source: 'code' | 'word' | 'label' | 'attachment' | 'minimum'
   /** The element, without list indexes, such as `code.coding`. Empty for `minimum`. */
   readonly path: string
-  /** `system|code`, the term of the word list, the attachment's media type, or the minimum level. */
+  /**
+   * `system|code`, the term of the word list, the attachment's media type, or the minimum level.
+   */
   readonly value: string
   readonly level: Confidentiality
   readonly topic?: Topic
@@ -97,6 +105,7 @@ export interface Verdict {
 }
 
 export const REASONS_MAX = 16
+const PRINTED_CHARS_MAX = 200
 
 /** Collects findings into a verdict. The level only rises. */
 export class Findings {
@@ -109,11 +118,12 @@ export class Findings {
     this.#level = level
   }
 
+  /** Raises the level to a rule's, and adds its category. A rule above N also gives a reason. */
   add(source: Reason['source'], path: string, value: string, { level, sensitivity }: Rule): void {
     this.#level = highest(this.#level, level)
     if (sensitivity !== undefined) this.#sensitivities.add(sensitivity)
     if (compareConfidentiality(level, 'N') <= 0) return
-    const topic = sensitivity && TOPIC_BY_SENSITIVITY[sensitivity]
+    const topic = sensitivity === undefined ? undefined : TOPIC_BY_SENSITIVITY[sensitivity]
     this.#keepReason({ source, path, value: printable(value), level, ...(topic && { topic }) })
   }
 
@@ -161,7 +171,10 @@ export function joinVerdicts(a: Verdict, b: Verdict): Verdict {
   return findings.toVerdict()
 }
 
-/** Shortens a text from the file and replaces its control characters, since it is shown on a terminal. */
+/**
+ * Shortens a text from the file and replaces its control characters, since it is shown on a
+ * terminal.
+ */
 function printable(text: string): string {
-  return text.slice(0, 200).replace(/[\p{Cc}\p{Cf}]/gu, '?')
+  return text.slice(0, PRINTED_CHARS_MAX).replace(/[\p{Cc}\p{Cf}]/gu, '?')
 }

@@ -12,7 +12,7 @@ export interface Term {
 export interface WordMatch {
   readonly term: string
   readonly rule: Rule
-  /** The match and up to `CONTEXT` characters on each side. */
+  /** The match and up to `CONTEXT_CHARS` characters on each side. */
   readonly context: () => string
 }
 
@@ -24,11 +24,11 @@ interface TrieNode {
   stems?: Term[]
 }
 
-const CONTEXT = 48
+const CONTEXT_CHARS = 48
 /** Words with one of these between them are no phrase, so they hide no term. */
 const CLAUSE_BREAK = /[\n\r.,;:!?|()]/
 /** The edge between two words, whatever separates them. */
-const GAP = 32
+const WORD_BREAK = 32
 const SEPARATOR = 1
 const LETTER = 2
 const DIGIT = 3
@@ -37,6 +37,10 @@ const IDEOGRAPH = 4
 const KINDS = new Uint8Array(0x10000)
 const LOWER_CASE = new Uint16Array(0x10000)
 
+/**
+ * Whether a code unit is a separator, letter, digit or ideograph. A 0 in the table is not yet
+ * filled.
+ */
 function kindOf(unit: number): number {
   return KINDS[unit] || cacheUnit(unit)
 }
@@ -58,7 +62,7 @@ function classify(character: string): number {
 }
 
 /** Removes accents and invisible characters such as soft hyphens, and unfolds ligatures. */
-function fold(text: string): string {
+function foldAccents(text: string): string {
   return /[\u0080-\uffff]/.test(text) ? text.normalize('NFKD').replace(/[\p{M}\p{Cf}]/gu, '') : text
 }
 
@@ -73,6 +77,7 @@ function wordEnd(text: string, start: number): number {
   return end
 }
 
+/** Finds the start of the first word at or after `from`, or else the end of the text. */
 function wordStart(text: string, from: number): number {
   let start = from
   while (start < text.length && kindOf(text.charCodeAt(start)) === SEPARATOR) start++
@@ -94,12 +99,14 @@ function wordsOf(text: string): string[] {
  * unless it has no others.
  */
 function hasCaseOf(term: Term, matched: string): boolean {
-  const wanted = wordsOf(fold(term.text))
-  const found = wordsOf(matched)
+  const termWords = wordsOf(foldAccents(term.text))
+  const textWords = wordsOf(matched)
   const isLower = (word: string): boolean => word === word.toLowerCase()
-  const hasCapitals = !wanted.every(isLower)
+  const hasCapitals = !termWords.every(isLower)
   const matchesAnyCase = (word: string): boolean => hasCapitals && isLower(word)
-  return wanted.every((word, index) => matchesAnyCase(word) || found[index]!.startsWith(word))
+  return termWords.every(
+    (word, index) => matchesAnyCase(word) || textWords[index]!.startsWith(word),
+  )
 }
 
 /** The start of the word after the one at `start`. */
@@ -122,9 +129,10 @@ export class WordMatcher {
   constructor(terms: Iterable<Term>) {
     for (const term of terms) {
       let node = this.#root
-      const path = wordsOf(fold(term.text)).join(' ')
+      const path = wordsOf(foldAccents(term.text)).join(' ')
       for (let index = 0; index < path.length; index++) {
-        const unit = LOWER_CASE[path.charCodeAt(index)] || GAP
+        // `wordsOf` has filled the table for each letter. A blank may be missing from it.
+        const unit = LOWER_CASE[path.charCodeAt(index)] || WORD_BREAK
         if (!node.next.has(unit)) node.next.set(unit, { next: new Map() })
         node = node.next.get(unit)!
       }
@@ -139,15 +147,16 @@ export class WordMatcher {
    * an earlier term of at least its level: "alcohol abuse" is not also "abuse".
    */
   scan(source: string, report: (match: WordMatch) => void): void {
-    const text = fold(source)
+    const text = foldAccents(source)
     // Where the harmless phrases found so far end.
     let harmlessUntil = 0
     let lastReported: Reported | undefined
     for (let start = wordStart(text, 0); start < text.length; start = nextWord(text, start)) {
-      const found = this.#termsAt(text, start)
-      if (found.length === 0) continue
+      const candidates = this.#termsAt(text, start)
+      if (candidates.length === 0) continue
+      // Terms that start at this word hide only later ones, and not each other.
       const earlier = lastReported
-      const matches = found.filter(
+      const matches = candidates.filter(
         ({ term, end }) => !term.matchCase || hasCaseOf(term, text.slice(start, end)),
       )
       for (const { term, end } of matches) {
@@ -162,7 +171,7 @@ export class WordMatcher {
         report({
           term: term.text,
           rule,
-          context: () => text.slice(Math.max(0, start - CONTEXT), end + CONTEXT),
+          context: () => text.slice(Math.max(0, start - CONTEXT_CHARS), end + CONTEXT_CHARS),
         })
       }
     }
@@ -170,21 +179,21 @@ export class WordMatcher {
 
   /** Finds the terms that start at `start`, each with its end, shortest first. */
   #termsAt(text: string, start: number): { term: Term; end: number }[] {
-    const found: { term: Term; end: number }[] = []
+    const candidates: { term: Term; end: number }[] = []
     let node: TrieNode | undefined = this.#root
     let position = start
     while (position < text.length) {
       const end = wordEnd(text, position)
       for (; position < end; position++) {
         node = node.next.get(LOWER_CASE[text.charCodeAt(position)]!)
-        if (node === undefined) return found
-        if (node.stems) for (const term of node.stems) found.push({ term, end })
+        if (node === undefined) return candidates
+        if (node.stems) for (const term of node.stems) candidates.push({ term, end })
       }
-      if (node.whole) for (const term of node.whole) found.push({ term, end })
-      node = node.next.get(GAP)
-      if (node === undefined) return found
+      if (node.whole) for (const term of node.whole) candidates.push({ term, end })
+      node = node.next.get(WORD_BREAK)
+      if (node === undefined) return candidates
       position = wordStart(text, end)
     }
-    return found
+    return candidates
   }
 }

@@ -8,22 +8,24 @@ import { withoutNegativeScreening } from './screening.ts'
 import { ruleOf, type Rule } from './verdict.ts'
 import { WordMatcher, type Term } from './word-matcher.ts'
 
-/**
- * Reports each sensitive term in a text. `vaccination` says that the text belongs to an
- * immunization record, `isNote` to a note, and `isMedicine` to a medicine.
- */
+/** The kind of record that a text belongs to. Each kind has its own exceptions. */
+export interface TextOrigin {
+  readonly isVaccination?: boolean
+  readonly isNote?: boolean
+  readonly isMedicine?: boolean
+}
+
+/** Reports each sensitive term in a text. */
 export type FindWords = (
   text: string,
-  vaccination: boolean,
   report: (term: string, rule: Rule) => void,
-  isNote?: boolean,
-  isMedicine?: boolean,
+  origin?: TextOrigin,
 ) => void
 
 /** A GUID is removed before the search, since its groups can spell "EDD" or "CD4". */
 const GUID = /\b[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}\b/gi
 
-let builtIn: WordMatcher | undefined
+let builtInMatcher: WordMatcher | undefined
 
 /**
  * Returns the search for sensitive words. The built-in words have exceptions, such as a negative
@@ -37,12 +39,12 @@ export function createWordFinder(lists: readonly WordList[]): FindWords {
       : new WordMatcher(
           lists.flatMap((rule) => rule.words.map((text) => ({ text, matchCase: false, rule }))),
         )
-  return (source, vaccination, report, isNote, isMedicine) => {
+  return (source, report, { isVaccination, isNote, isMedicine } = {}) => {
     const text = (isMedicine ? withoutPharmacyWarnings(source) : source).replace(GUID, '0')
-    builtIn ??= new WordMatcher(builtInTerms())
-    const searched = isNote ? searchedPartOfNote(text, builtIn) : text
-    builtIn.scan(searched, ({ term, rule, context }) => {
-      if (vaccination && VACCINE_TARGETS.includes(term)) return
+    builtInMatcher ??= new WordMatcher(builtInTerms())
+    const searched = isNote ? searchedPartOfNote(text, builtInMatcher) : text
+    builtInMatcher.scan(searched, ({ term, rule, context }) => {
+      if (isVaccination && VACCINE_TARGETS.includes(term)) return
       const isHarmlessHere = HARMLESS_CONTEXTS.some(
         ([terms, near]) => terms.includes(term) && near.test(context()),
       )
