@@ -35,34 +35,36 @@ const CODE = /^-?0\d|^\d{16,}$|^\d+E\d+$/
 /** The cells in their standard spelling, or undefined for a column of text. */
 export function parseColumn(sample: ColumnSample, file: FileContext): ParsedCells | undefined {
   const { name, expect, isDeclared, texts, weights } = sample
-  const words = wordsOfName(name)
-  const mostly = (test: (text: string) => boolean): boolean => isMajority(sample, test)
+  const headingWords = wordsOfName(name)
+  const areMostCells = (test: (text: string) => boolean): boolean => isMajority(sample, test)
   const serialRule = `if it is a spreadsheet's day number, pass --type ${name}=date`
-  const dates = (partial = false): ParsedCells =>
+  const acceptsDayNumbers = isDeclared || file.typed === true
+  const readAsDates = ({ partial } = { partial: false }): ParsedCells =>
     readDates(texts, {
       ...file,
       partial,
-      isBirth: BIRTH_NAME.test(words),
-      serials: isDeclared || file.typed === true || serialRule,
+      isBirth: BIRTH_NAME.test(headingWords),
+      serials: acceptsDayNumbers ? true : serialRule,
     })
-  const numbers = (rules: NumberRules): ParsedCells => readNumbers(texts, { ...file, ...rules })
-  const isPostal = (): boolean => isPostcodeName(name) && mostly(isPostcodeLike)
+  const readAsNumbers = (rules: NumberRules): ParsedCells =>
+    readNumbers(texts, { ...file, ...rules })
+  const isPostal = (): boolean => isPostcodeName(name) && areMostCells(isPostcodeLike)
 
   switch (expect) {
     case 'text':
     case 'verbatim':
       return undefined
     case 'integer':
-      return numbers({ simplify: true, wholeOnly: true })
+      return readAsNumbers({ simplify: true, wholeOnly: true })
     case 'decimal':
-      return numbers({ simplify: texts.some((text) => splitUnit(text) !== undefined) })
+      return readAsNumbers({ simplify: texts.some((text) => splitUnit(text) !== undefined) })
     case 'date':
-      return dates()
+      return readAsDates()
     case 'period':
-      return dates(true)
+      return readAsDates({ partial: true })
     case 'period-or-text': {
-      const holdsPeriods = texts.some(isDateLike) || mostly((text) => /^\d{4,8}$/.test(text))
-      return holdsPeriods ? dates(true) : undefined
+      const holdsPeriods = texts.some(isDateLike) || areMostCells((text) => /^\d{4,8}$/.test(text))
+      return holdsPeriods ? readAsDates({ partial: true }) : undefined
     }
     case 'zip':
       return readPostcodes(texts, weights, { name, zip: isDeclared ? 'declared' : 'expected' })
@@ -71,26 +73,27 @@ export function parseColumn(sample: ColumnSample, file: FileContext): ParsedCell
     case 'category':
       return isPostal() ? readPostcodes(texts, weights, { name }) : undefined
     case 'age':
-      if (mostly((text) => isDateLike(text) || WITH_YEAR.test(text))) return dates(true)
-      return withAgeGroups(numbers({ simplify: true, openEnds: true }), texts)
+      if (areMostCells((text) => isDateLike(text) || WITH_YEAR.test(text)))
+        return readAsDates({ partial: true })
+      return withAgeGroups(readAsNumbers({ simplify: true, openEnds: true }), texts)
   }
 
   // The command expects no particular type, so try postcodes, then dates, then numbers.
   const isGeneralised = expect === 'generalised'
   if (texts.length === 0) return undefined
   if (isPostal()) return readPostcodes(texts, weights, { name })
-  if (mostly(isDateLike)) {
+  if (areMostCells(isDateLike)) {
     // Reading dates drops their times, which only a generalised column may lose.
     const mustKeepTimes = !isGeneralised && texts.some(hasTimeOfDay)
-    return mustKeepTimes ? undefined : dates()
+    return mustKeepTimes ? undefined : readAsDates()
   }
   const isCompact = (text: string): boolean => parseCompactDate(text) !== undefined
   // Digits such as 20250131 need a name like a date's, or else a generalised column full of them.
-  const isNamedLikeDate = DATE_NAME.test(words)
-  if (isNamedLikeDate && mostly(isCompact)) return dates()
-  if (!isNamedLikeDate && isGeneralised && texts.every(isCompact)) return dates()
-  if (isGeneralised && isNamedLikeDate && mostly((text) => SERIAL.test(text))) {
-    if (file.typed === true) return dates()
+  const isNamedLikeDate = DATE_NAME.test(headingWords)
+  if (isNamedLikeDate && areMostCells(isCompact)) return readAsDates()
+  if (!isNamedLikeDate && isGeneralised && texts.every(isCompact)) return readAsDates()
+  if (isGeneralised && isNamedLikeDate && areMostCells((text) => SERIAL.test(text))) {
+    if (file.typed === true) return readAsDates()
     const problem = ambiguous(
       'a column that is named like a date holds numbers',
       `${serialRule}; if not, --type ${name}=integer`,
@@ -127,6 +130,7 @@ function parseIfNumeric(sample: ColumnSample, file: FileContext): ParsedCells | 
   return hasFalseOpenEnds ? readNumbers(texts, rules) : parsed
 }
 
+/** Respells age groups as ranges: "18 to 24 years" as `18-24`, and `<=17` as `0-17`. */
 function withAgeGroups(parsed: ParsedCells, texts: readonly string[]): ParsedCells {
   const cells = parsed.cells.map((cell, at) => {
     const group = AGE_GROUP.exec(texts[at]!)

@@ -11,7 +11,10 @@ export interface DateRules {
   readonly thisYear: number
   /** The column holds birth dates, which may lie more than a century back. */
   readonly isBirth?: boolean
-  /** Whether a five-digit number is a spreadsheet's day number. If not, this rule says how to allow it. */
+  /**
+   * Whether a five-digit number is a spreadsheet's day number. If not, this rule says how to allow
+   * it.
+   */
   readonly serials: true | string
   /** Accept a year, or a year and month. */
   readonly partial?: boolean
@@ -21,6 +24,7 @@ type Parts = readonly [year: string, month: string, day: string]
 
 /** The ways to read a date: one, or one for each possible order of its numbers. */
 interface Spelling {
+  /** The only reading, if the year has four digits and comes first, or the month is named. */
   readonly fixed?: Parts
   readonly orders?: Partial<Record<DateOrder, Parts>>
   readonly isDotted?: boolean
@@ -38,6 +42,7 @@ const TIME =
 const MIDNIGHT = /^(?:[0:.,]+|12[0:.,]+ ?a.*)$/
 const WEEKDAY = /^(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*\.?,? /
 const LIFETIME_YEARS = 110
+const DATE_CHARS_MAX = 64
 /** Days from 1899-12-30, day 0 of Excel's 1900 system for dates since March 1900, to 1970-01-01. */
 const SERIAL_OF_EPOCH = 25_569
 export const SERIAL = /^\d{5}(?:[.,]\d+)?$/
@@ -65,13 +70,16 @@ function monthOf(word: string): string | undefined {
   return word.length >= 3 && months.length === 1 ? String(months[0]) : undefined
 }
 
+/**
+ * Finds the ways to read a text as a date, without its weekday and time. Undefined if it is none.
+ */
 function parseSpelling(text: string): Spelling | undefined {
-  if (text.length > 64 || !/[\d０-９]/.test(text)) return undefined
+  if (text.length > DATE_CHARS_MAX || !/[\d０-９]/.test(text)) return undefined
   const lower = text.normalize('NFKC').toLowerCase().replaceAll(/ +/g, ' ')
   const time = TIME.exec(lower)
   const day = lower.slice(0, time?.index).replace(WEEKDAY, '')
   const spelling = numericSpelling(day) ?? namedSpelling(day)
-  return spelling && { ...spelling, time: time?.[1] }
+  return spelling === undefined ? undefined : { ...spelling, time: time?.[1] }
 }
 
 /** Reads three numbers. Unless a four-digit year comes first, each possible order is kept. */
@@ -92,8 +100,8 @@ function numericSpelling(text: string): Spelling | undefined {
 function namedSpelling(text: string): Spelling | undefined {
   const bare = text.replaceAll(/(?<=\d)(?:st|nd|rd|th|er)\b| (?:of|de)(?= )/g, '')
   if (/[^\p{L}\d ,./-]/u.test(bare)) return undefined
-  const [a = '', b = '', c = '', more] = bare.match(/\d+|\p{L}+/gu) ?? []
-  if (more !== undefined) return undefined
+  const [a = '', b = '', c = '', fourthWord] = bare.match(/\d+|\p{L}+/gu) ?? []
+  if (fourthWord !== undefined) return undefined
   const [year, name, day] = inYearMonthDayOrder(a, b, c)
   const hasYearAndDay = /^\d\d(?:\d\d)?$/.test(year) && /^\d\d?$/.test(day)
   const month = hasYearAndDay ? monthOf(name) : undefined
@@ -148,70 +156,107 @@ function possibleOrders(
 ): DateOrder[] {
   const undecided = spellings.filter((spelling) => spelling?.orders !== undefined) as Spelling[]
   let orders: DateOrder[] = ['dmy', 'mdy', 'ymd']
-  for (const { orders: ways = {} } of undecided) {
-    const valid = (Object.keys(ways) as DateOrder[]).filter((order) =>
-      isoDate(ways[order]!, latestYear),
+  for (const { orders: partsByOrder = {} } of undecided) {
+    const validOrders = (Object.keys(partsByOrder) as DateOrder[]).filter((order) =>
+      isoDate(partsByOrder[order]!, latestYear),
     )
-    if (valid.length > 0) orders = orders.filter((order) => valid.includes(order))
+    if (validOrders.length > 0) orders = orders.filter((order) => validOrders.includes(order))
   }
   // Dates with dots are written day first wherever they are in use.
   return orders.includes('dmy') && undecided.every(({ isDotted }) => isDotted) ? ['dmy'] : orders
 }
 
+/** What holds for all dates of one column. */
+interface ColumnRules extends DateRules {
+  /** The orders of day, month and year that the column allows. */
+  readonly orders: readonly DateOrder[]
+  /** A two-digit year means the latest such year up to this one. */
+  readonly yearMax: number
+}
+
+/** A cell's date or its problem, and what to tell the user about how it was read. */
+interface CellReading {
+  readonly cell: string | Problem
+  readonly notes?: readonly string[]
+}
+
+const NOT_DATE = invalid('a date')
+
 /** Reads a column's dates. The order of day and month is settled once, from all its cells. */
 export function readDates(texts: readonly string[], rules: DateRules): ParsedCells {
-  const notes = new Set<string>()
-  const latestYear = rules.latestYear ?? rules.thisYear + (rules.isBirth === true ? 0 : 1)
+  // A birth lies in the past, while another date may lie in the next year.
+  const defaultYearMax = rules.isBirth === true ? rules.thisYear : rules.thisYear + 1
+  const yearMax = rules.latestYear ?? defaultYearMax
   const spellings = texts.map(parseSpelling)
   let orders =
-    rules.dateOrder === undefined ? possibleOrders(spellings, latestYear) : [rules.dateOrder]
+    rules.dateOrder === undefined ? possibleOrders(spellings, yearMax) : [rules.dateOrder]
   // 25/01/14 is not written year first in practice, but 25-01-14 is.
   if (orders.length > 1 && texts.some((text) => text.includes('/'))) {
     orders = orders.filter((order) => order !== 'ymd')
   }
-  const notDate = invalid('a date')
+  const columnRules = { ...rules, orders, yearMax }
 
-  const readOther = (text: string): string | Problem => {
-    const compact = parseCompactDate(text)
-    if (compact !== undefined) return compact
-    const period = rules.partial === true ? parsePartial(text) : undefined
-    if (period !== undefined) return period
-    if (!SERIAL.test(text)) return notDate
-    if (rules.serials !== true) return invalid('a date', `; ${rules.serials}`)
-    notes.add('spreadsheet day numbers')
-    const days = Number(text.slice(0, 5)) - SERIAL_OF_EPOCH
-    return new Date(days * DAY_MS).toISOString().slice(0, 10)
+  const cells: (string | Problem)[] = []
+  const notes = new Set<string>()
+  for (const [at, spelling] of spellings.entries()) {
+    const reading =
+      spelling === undefined
+        ? readOtherForm(texts[at]!, rules)
+        : readSpelling(spelling, columnRules)
+    cells.push(reading.cell)
+    for (const note of reading.notes ?? []) notes.add(note)
   }
-
-  // A cell is read if all orders that its column allows give one date.
-  const read = ({ fixed, orders: ways = {}, note, time }: Spelling): string | Problem => {
-    const readings = fixed
-      ? [fixed]
-      : orders.map((order) => ways[order]).filter((parts) => parts !== undefined)
-    if (fixed === undefined && orders.length === 0) {
-      return ambiguous('the column mixes dates with the day first and the month first', ORDER_RULE)
-    }
-    const [date, other] = new Set(readings.flatMap((parts) => isoDate(parts, latestYear) ?? []))
-    if (date === undefined) return notDate
-    if (other !== undefined)
-      return ambiguous('a date can be read in more than one order', ORDER_RULE)
-    const [writtenYear] = readings[0]!
-    if (writtenYear.length === 2) {
-      const couldBeOlder = rules.thisYear - Number(date.slice(0, 4)) + 100 <= LIFETIME_YEARS
-      if (rules.isBirth === true && rules.latestYear === undefined && couldBeOlder) {
-        return ambiguous(
-          'a year of birth with two digits may lie in either century',
-          'name the latest year that occurs with --latest-year',
-        )
-      }
-      notes.add(`two-digit years up to ${latestYear}`)
-    }
-    if (fixed === undefined) notes.add(ORDER_NOTES[orders[0]!])
-    if (note !== undefined) notes.add(note)
-    if (time !== undefined) notes.add('times dropped')
-    return date
-  }
-
-  const cells = spellings.map((spelling, at) => (spelling ? read(spelling) : readOther(texts[at]!)))
   return { type: 'date', cells, notes: [...notes] }
+}
+
+/** Reads a date such as 20250131 or, if the rules allow it, a year, a month or a day number. */
+function readOtherForm(text: string, rules: DateRules): CellReading {
+  const compact = parseCompactDate(text)
+  if (compact !== undefined) return { cell: compact }
+  const period = rules.partial === true ? parsePartial(text) : undefined
+  if (period !== undefined) return { cell: period }
+  if (!SERIAL.test(text)) return { cell: NOT_DATE }
+  if (rules.serials !== true) return { cell: invalid('a date', `; ${rules.serials}`) }
+  const days = Number(text.slice(0, 5)) - SERIAL_OF_EPOCH
+  const date = new Date(days * DAY_MS).toISOString().slice(0, 10)
+  return { cell: date, notes: ['spreadsheet day numbers'] }
+}
+
+/** Reads a cell if all orders that its column allows give one date. */
+function readSpelling(spelling: Spelling, rules: ColumnRules): CellReading {
+  const { fixed, orders: partsByOrder = {}, note, time } = spelling
+  const { orders, yearMax } = rules
+  if (fixed === undefined && orders.length === 0) {
+    const message = 'the column mixes dates with the day first and the month first'
+    return { cell: ambiguous(message, ORDER_RULE) }
+  }
+  const readings =
+    fixed === undefined
+      ? orders.map((order) => partsByOrder[order]).filter((parts) => parts !== undefined)
+      : [fixed]
+  const [date, otherDate] = new Set(readings.flatMap((parts) => isoDate(parts, yearMax) ?? []))
+  if (date === undefined) return { cell: NOT_DATE }
+  if (otherDate !== undefined)
+    return { cell: ambiguous('a date can be read in more than one order', ORDER_RULE) }
+
+  const [yearDigits] = readings[0]!
+  const hasShortYear = yearDigits.length === 2
+  if (hasShortYear && mayBeBornCenturyEarlier(date, rules)) {
+    const message = 'a year of birth with two digits may lie in either century'
+    return { cell: ambiguous(message, 'name the latest year that occurs with --latest-year') }
+  }
+  const notes: string[] = []
+  if (hasShortYear) notes.push(`two-digit years up to ${yearMax}`)
+  if (fixed === undefined) notes.push(ORDER_NOTES[orders[0]!])
+  if (note !== undefined) notes.push(note)
+  if (time !== undefined) notes.push('times dropped')
+  return { cell: date, notes }
+}
+
+/**
+ * Whether a birth 100 years before this date is within a lifetime, and the user has not settled it.
+ */
+function mayBeBornCenturyEarlier(date: string, rules: DateRules): boolean {
+  if (rules.isBirth !== true || rules.latestYear !== undefined) return false
+  return rules.thisYear - Number(date.slice(0, 4)) + 100 <= LIFETIME_YEARS
 }

@@ -37,18 +37,22 @@ export class TableDecoder {
   /** Whether Windows-1252 is only assumed, so that the text must be checked for plausibility. */
   private isGuessed = false
   /** The end of the last chunk, which may be part of a character, while no decoder is chosen. */
-  private pending: Uint8Array = new Uint8Array(0)
+  private pendingBytes: Uint8Array = new Uint8Array(0)
   private line = 1
   /** The user's encoding, for a file that turns out not to be UTF-8. */
-  private readonly fallback: string | undefined
+  private readonly fallbackEncoding: string | undefined
 
-  /** `start` is the file's first bytes. `encoding` applies unless it is UTF-8 or has a byte order mark. */
+  /**
+   * `start` is the file's first bytes. `encoding` applies unless it is UTF-8 or has a byte order
+   * mark.
+   */
   constructor(start: Uint8Array, encoding?: string) {
     const namesUtf16 = encoding?.startsWith('utf-16') === true
     const confirmedUtf16 = namesUtf16 && start.includes(0) ? encoding : undefined
-    const certain = encodingOfStart(start) ?? confirmedUtf16
-    this.fallback = namesUtf16 ? undefined : encoding
-    if (certain !== undefined) this.decoder = new TextDecoder(certain, { fatal: true })
+    const certainEncoding = encodingOfStart(start) ?? confirmedUtf16
+    this.fallbackEncoding = namesUtf16 ? undefined : encoding
+    if (certainEncoding !== undefined)
+      this.decoder = new TextDecoder(certainEncoding, { fatal: true })
   }
 
   get encoding(): string {
@@ -56,14 +60,16 @@ export class TableDecoder {
   }
 
   /** The text of the next bytes. Throws `CSV_NOT_TEXT` with the line. */
-  decode(chunk: Uint8Array, isLast: boolean): string {
+  decode(chunk: Uint8Array, { isLast }: { isLast: boolean }): string {
     const bytes = this.decoder === undefined ? this.detect(chunk, isLast) : chunk
     let text: string
     try {
-      text = this.decoder?.decode(bytes, { stream: !isLast }) ?? Buffer.from(bytes).toString()
+      // Until a decoder is chosen, all bytes are ASCII.
+      if (this.decoder === undefined) text = Buffer.from(bytes).toString()
+      else text = this.decoder.decode(bytes, { stream: !isLast })
     } catch {
       const lossy = new TextDecoder(this.encoding).decode(bytes)
-      // The chunk may begin in the middle of a character.
+      // The chunk may begin in the middle of a character, so a fault at its start is passed over.
       throw this.refuse(
         `the file is not ${this.encoding} throughout`,
         lossy,
@@ -86,12 +92,12 @@ export class TableDecoder {
 
   /** Chooses the decoder at the first byte beyond ASCII. Returns the bytes to decode now. */
   private detect(chunk: Uint8Array, isLast: boolean): Uint8Array {
-    const bytes = Buffer.concat([this.pending, chunk])
+    const bytes = Buffer.concat([this.pendingBytes, chunk])
     const end = isLast ? bytes.length : endOfWholeCharacters(bytes)
-    const whole = bytes.subarray(0, end)
-    this.pending = bytes.subarray(end)
-    if (isAscii(whole)) return whole
-    const encoding = isUtf8(whole) ? 'utf-8' : this.fallback
+    const wholeCharacters = bytes.subarray(0, end)
+    this.pendingBytes = bytes.subarray(end)
+    if (isAscii(wholeCharacters)) return wholeCharacters
+    const encoding = isUtf8(wholeCharacters) ? 'utf-8' : this.fallbackEncoding
     this.isGuessed = encoding === undefined
     this.decoder = new TextDecoder(encoding ?? 'windows-1252', { fatal: true })
     return bytes
@@ -103,8 +109,8 @@ export class TableDecoder {
     fault: RegExp,
     rule = 'save it as UTF-8, or name its encoding, as in --encoding windows-1250',
   ): SteleError {
-    const before = text.slice(0, Math.max(0, text.search(fault)))
-    const line = this.line + (before.match(LINE_BREAK)?.length ?? 0)
+    const textBeforeFault = text.slice(0, Math.max(0, text.search(fault)))
+    const line = this.line + (textBeforeFault.match(LINE_BREAK)?.length ?? 0)
     return new SteleError({ code: 'CSV_NOT_TEXT', message, details: { line, rule } })
   }
 }

@@ -1,4 +1,6 @@
-/** Separates a table's header and data from the titles, units, totals and empty rows around them. */
+/**
+ * Separates a table's header and data from the titles, units, totals and empty rows around them.
+ */
 import { SteleError } from '../../primitives/error.ts'
 import { CSV_LIMITS } from '../csv/limits.ts'
 import { ColumnSums } from './column-sums.ts'
@@ -31,17 +33,18 @@ const FIGURE = /^[-+−$€£<>.]? ?\d/
 export class TableLayout {
   private readonly sink: RowSink
   private readonly options: RecordOptions
-  private readonly skips = new Map<SkippedRows['kind'], SkippedRows>()
+  private readonly skippedByKind = new Map<SkippedRows['kind'], SkippedRows>()
   /** The first rows, until the header is found. */
-  private head: Row[] | undefined = []
+  private firstRows: Row[] | undefined = []
   /** Rows that are totals or notes if no data follows them. */
-  private tail: (Row & { readonly kind: 'totals' | 'footer' })[] = []
+  private possibleEndRows: (Row & { readonly kind: 'totals' | 'footer' })[] = []
   /** Labels such as "Total" that were seen in data rows, and so are values. */
   private readonly ordinaryLabels = new Set<string>()
   private readonly sums = new ColumnSums()
   private header: readonly string[] = []
   /** The number of columns up to the last one that has a name. */
   private namedWidth = 0
+  /** The number of cells in the first data row. */
   private firstWidth: number | undefined
   private lastEmptyLine = 0
   private lastDataLine = 0
@@ -53,29 +56,30 @@ export class TableLayout {
   }
 
   get skipped(): SkippedRows[] {
-    return [...this.skips.values()].sort((a, b) => a.firstLine - b.firstLine)
+    return [...this.skippedByKind.values()].sort((a, b) => a.firstLine - b.firstLine)
   }
 
+  /** Takes the file's next row. The first rows are collected until the header can be chosen. */
   add(cells: string[], line: number): void {
-    if (this.head === undefined) return this.addBelowHeader({ cells, line })
-    if (this.head.length === 0 && filledCount(cells) === 0) return this.skip('empty', line)
-    this.head.push({ cells, line })
-    if (this.head.length === HEAD_ROWS) this.chooseHeader(this.head)
+    if (this.firstRows === undefined) return this.addBelowHeader({ cells, line })
+    if (this.firstRows.length === 0 && filledCount(cells) === 0) return this.skip('empty', line)
+    this.firstRows.push({ cells, line })
+    if (this.firstRows.length === HEAD_ROWS) this.chooseHeader(this.firstRows)
   }
 
-  /** Throws `TABLE_EMPTY` if the file had no rows at all. */
+  /** Settles the rows that were held back. Throws `TABLE_EMPTY` if the file had no rows at all. */
   end(): void {
-    if (this.head?.length === 0) {
+    if (this.firstRows?.length === 0) {
       const details = { rule: 'a table has a header and at least one row' }
       throw new SteleError({ code: 'TABLE_EMPTY', message: 'the file is empty', details })
     }
-    if (this.head !== undefined) this.chooseHeader(this.head)
-    for (const { kind, line } of this.tail) this.skip(kind, line)
+    if (this.firstRows !== undefined) this.chooseHeader(this.firstRows)
+    for (const { kind, line } of this.possibleEndRows) this.skip(kind, line)
   }
 
   /** Finds the header among the first rows, and then passes on the rows below it. */
   private chooseHeader(head: readonly Row[]): void {
-    this.head = undefined
+    this.firstRows = undefined
     const { columns, names } = this.options
     const rows = head.map(({ cells }) => cells)
     // If the user names the columns, the file has no header, and every row lies below position -1.
@@ -94,10 +98,10 @@ export class TableLayout {
       })
     }
     this.sink.onHeader(this.header)
-    const [first, ...next] = rows.slice(at + 1).filter((cells) => filledCount(cells) > 0)
+    const [first, ...laterRows] = rows.slice(at + 1).filter((cells) => filledCount(cells) > 0)
     for (const [position, row] of head.entries()) {
       if (position < at) this.skip(filledCount(row.cells) > 0 ? 'title' : 'empty', row.line)
-      else if (row.cells === first && isUnitsRow(first, next)) this.skip('units', row.line)
+      else if (row.cells === first && isUnitsRow(first, laterRows)) this.skip('units', row.line)
       else if (position > at) this.addBelowHeader(row)
     }
   }
@@ -118,15 +122,15 @@ export class TableLayout {
       this.sums.startGroup()
       return this.skip('totals', line)
     }
-    const kind = this.tail.length < HEAD_ROWS ? this.kindIfLast(cells, label) : undefined
+    const kind = this.possibleEndRows.length < HEAD_ROWS ? this.kindIfLast(cells, label) : undefined
     if (kind !== undefined) {
-      this.tail.push({ ...row, kind })
+      this.possibleEndRows.push({ ...row, kind })
       return
     }
     // Data follows the rows that were held back, so they were data too.
-    for (const held of this.tail.splice(0)) {
-      this.ordinaryLabels.add(held.cells.find((cell) => cell !== '')!)
-      this.emit(held)
+    for (const heldBackRow of this.possibleEndRows.splice(0)) {
+      this.ordinaryLabels.add(heldBackRow.cells.find((cell) => cell !== '')!)
+      this.emit(heldBackRow)
     }
     this.emit(row)
   }
@@ -138,9 +142,9 @@ export class TableLayout {
   private isSubtotal(cells: readonly string[], label: string): boolean {
     if (!cells.includes('') || !hasOnlyFigures(cells, label)) return false
     if (SUBTOTAL.test(label)) return true
-    return (
-      /\btotal\b/i.test(label) && this.sums.areIn(cells.map((cell) => (cell === label ? '' : cell)))
-    )
+    if (!/\btotal\b/i.test(label)) return false
+    const figures = cells.map((cell) => (cell === label ? '' : cell))
+    return this.sums.areIn(figures)
   }
 
   private repeatsHeader(cells: readonly string[]): boolean {
@@ -172,6 +176,7 @@ export class TableLayout {
     return cells.findLastIndex((cell) => cell !== '') < Math.min(length, firstWidth)
   }
 
+  /** Checks a data row's width and the limit on rows, counts it, and passes it to the sink. */
   private emit({ cells, line }: Row): void {
     this.firstWidth ??= cells.length
     if (!this.fits(cells, this.firstWidth)) {
@@ -200,22 +205,27 @@ export class TableLayout {
   }
 
   private skip(kind: SkippedRows['kind'], line: number): void {
-    const { count = 0, firstLine = line } = this.skips.get(kind) ?? {}
-    this.skips.set(kind, { kind, count: count + 1, firstLine })
+    const { count = 0, firstLine = line } = this.skippedByKind.get(kind) ?? {}
+    this.skippedByKind.set(kind, { kind, count: count + 1, firstLine })
   }
 }
 
+/** Whether every cell of a row, besides its label, is a figure or is missing. */
 function hasOnlyFigures(cells: readonly string[], label: string): boolean {
   const isBlank = (cell: string): boolean =>
     cell === '' || isMissingWord(cell) || isMissingMarker(cell)
   return cells.every((cell) => cell === label || isBlank(cell) || FIGURE.test(cell))
 }
 
-/** A row without figures that has a unit, or nothing but dashes, above a column of figures. */
-function isUnitsRow(cells: readonly string[], next: readonly (readonly string[])[]): boolean {
+/**
+ * Whether a row has no figures, and has a unit, or nothing but dashes, above a column of figures.
+ */
+function isUnitsRow(cells: readonly string[], laterRows: readonly (readonly string[])[]): boolean {
   if (cells.some((cell) => FIGURE.test(cell) && !isUnitLabel(cell))) return false
   const isAboveFigures = (at: number): boolean =>
-    next.filter((row) => FIGURE.test(row[at] ?? '')).length * 2 > next.length
-  const isRule = cells.every((cell) => /^[-–—=+]*$/.test(cell))
-  return cells.some((cell, at) => (isRule ? cell !== '' : isUnitLabel(cell)) && isAboveFigures(at))
+    laterRows.filter((row) => FIGURE.test(row[at] ?? '')).length * 2 > laterRows.length
+  const hasOnlyDashes = cells.every((cell) => /^[-–—=+]*$/.test(cell))
+  const isUnitOrDashes = (cell: string): boolean =>
+    hasOnlyDashes ? cell !== '' : isUnitLabel(cell)
+  return cells.some((cell, at) => isUnitOrDashes(cell) && isAboveFigures(at))
 }

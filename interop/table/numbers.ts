@@ -1,4 +1,6 @@
-/** Reads a column of numbers: decimal marks, thousands separators, exponents, units and open ends. */
+/**
+ * Reads a column of numbers: decimal marks, thousands separators, exponents, units and open ends.
+ */
 import { ambiguous, invalid } from './cells.ts'
 import type { ParsedCells, Problem } from './cells.ts'
 import type { DecimalMark } from './options.ts'
@@ -22,6 +24,12 @@ export interface NumberRules {
 const DIGITS_MAX = 15
 /** A longer text is no number: it could round to Infinity, and trimming its zeros is quadratic. */
 const LENGTH_MAX = 128
+/** The significant digits that survive the noise of a 32-bit and of a 64-bit float. */
+const FLOAT_DIGITS = { single: 7, double: 12 } as const
+/** More decimal places than this are taken for floating-point noise. */
+const MEASURED_PLACES_MAX = 9
+/** Neighbours with more decimal places than this give no pattern for a whole number to follow. */
+const PADDED_PLACES_MAX = 2
 const PLAIN = /^-?(?:0|[1-9]\d*)(?:\.\d+)?$/
 
 /**
@@ -50,9 +58,10 @@ export function parseNumber(text: string, mark: DecimalMark): string | undefined
   const point = whole.length + Number(exponent ?? 0)
   const digits = '0'.repeat(Math.max(0, -point)) + (whole + places).padEnd(point, '0')
   const cut = Math.max(0, point)
-  const before = digits.slice(0, cut).replace(/^0+/, '') || '0'
-  const after = exponent === undefined ? digits.slice(cut) : digits.slice(cut).replace(/0+$/, '')
-  return `${sign === '-' ? '-' : ''}${before}${after && `.${after}`}`
+  const wholePart = digits.slice(0, cut).replace(/^0+/, '') || '0'
+  const fraction = exponent === undefined ? digits.slice(cut) : digits.slice(cut).replace(/0+$/, '')
+  const magnitude = fraction === '' ? wholePart : `${wholePart}.${fraction}`
+  return sign === '-' ? `-${magnitude}` : magnitude
 }
 
 export const isNumber = (text: string): boolean =>
@@ -101,60 +110,89 @@ export function parseOpenEnd(text: string): string | undefined {
   return undefined
 }
 
-const placesOf = (number: string): number =>
+const decimalPlacesOf = (number: string): number =>
   number.includes('.') ? number.length - number.indexOf('.') - 1 : 0
 const wholeDigitsOf = (number: string): number => /\d+/.exec(number)![0].length
 
+type Cell = string | Problem
+
+/** A cell's number and the decimal mark with which it was read, or why it has none. */
+type CellReading =
+  | { readonly cell: string; readonly mark: DecimalMark }
+  | { readonly cell: Problem; readonly mark?: undefined }
+
+const MARK_IN_DOUBT = ambiguous(
+  'a number may have a decimal mark or a thousands separator',
+  'name the decimal mark with --decimal point or --decimal comma',
+)
+
+const isFraction = (cell: Cell): boolean => typeof cell === 'string' && /\.\d*[1-9]/.test(cell)
+
 /** Reads a column's numbers. The decimal mark of a doubtful cell is settled by the other cells. */
-export function readNumbers(written: readonly string[], rules: NumberRules): ParsedCells {
+export function readNumbers(sourceTexts: readonly string[], rules: NumberRules): ParsedCells {
+  const { simplify = false, wholeOnly = false, openEnds = false } = rules
   const notes = new Set<string>()
-  const { texts, unit } = rules.simplify === true ? withoutUnit(written) : { texts: written }
+  const { texts, unit } = simplify ? withoutUnit(sourceTexts) : { texts: sourceTexts }
   if (unit !== undefined) notes.add(`unit ${unit} removed`)
-  const proven = rules.decimal === undefined ? provenMarks(texts) : [rules.decimal]
-  const notNumber = invalid(rules.wholeOnly === true ? 'a whole number' : 'a number')
-  /** The mark for a cell such as 1.234. Undefined if the column proves both, or nothing tells. */
-  const markOfColumn = (text: string): DecimalMark | undefined => {
-    if (proven.length === 0) return rules.assumed?.(text)
-    return proven.length === 1 ? proven[0] : undefined
+
+  const columnMarks = rules.decimal === undefined ? provenMarks(texts) : [rules.decimal]
+  const notNumber = invalid(wholeOnly ? 'a whole number' : 'a number')
+  const readCells: Cell[] = []
+  for (const text of texts) {
+    const reading = readCell(text, columnMarks, rules)
+    readCells.push(reading === undefined ? notNumber : reading.cell)
+    if (reading?.mark === undefined) continue
+    if (reading.cell.includes('.')) notes.add(`decimal ${reading.mark}`)
+    if (THOUSANDS_SEPARATORS[reading.mark].test(text)) notes.add('thousands separators')
   }
-  const read = (text: string): string | Problem => {
-    const point = rules.decimal === 'comma' ? undefined : parseNumber(text, 'point')
-    const comma = rules.decimal === 'point' ? undefined : parseNumber(text, 'comma')
-    const hasTwoReadings = point !== undefined && comma !== undefined && point !== comma
-    const onlyMark = point === undefined ? 'comma' : 'point'
-    const mark = hasTwoReadings ? markOfColumn(text) : onlyMark
-    if (mark === undefined) {
-      return ambiguous(
-        'a number may have a decimal mark or a thousands separator',
-        'name the decimal mark with --decimal point or --decimal comma',
-      )
-    }
-    const number = mark === 'point' ? point : comma
-    if (number === undefined) return notNumber
-    if (number.includes('.')) notes.add(`decimal ${mark}`)
-    if (THOUSANDS_SEPARATORS[mark].test(text)) notes.add('thousands separators')
-    return number
-  }
-  const evened = evenPlaces(texts.map(read), texts, rules)
+  const evened = evenPlaces(readCells, texts, rules)
   if (evened.wasRounded) notes.add('long fractions rounded')
   let { cells } = evened
-  const isFraction = (cell: string | Problem): boolean =>
-    typeof cell === 'string' && /\.\d*[1-9]/.test(cell)
+
   // Refuse fractions where they are not allowed. If none is left, a final `.0` may go.
-  if (rules.wholeOnly === true) cells = cells.map((cell) => (isFraction(cell) ? notNumber : cell))
-  if ((rules.simplify === true || rules.wholeOnly === true) && !cells.some(isFraction)) {
+  if (wholeOnly) cells = cells.map((cell) => (isFraction(cell) ? notNumber : cell))
+  if ((simplify || wholeOnly) && !cells.some(isFraction)) {
     cells = cells.map((cell) => (typeof cell === 'string' ? cell.replace(/\.0+$/, '') : cell))
     for (const mark of ['point', 'comma']) notes.delete(`decimal ${mark}`)
   }
   const isDecimal = cells.some((cell) => typeof cell === 'string' && cell.includes('.'))
-  if (rules.openEnds === true) {
-    cells = cells.map((cell, at) => {
-      const open = cell === notNumber ? parseOpenEnd(written[at]!) : undefined
-      if (open !== undefined) notes.add(open.endsWith('+') ? 'top-coded' : 'bottom-coded')
-      return open ?? cell
-    })
+
+  // A cell that is no number may still be an open end, such as "> 89".
+  if (openEnds) {
+    for (const [at, cell] of cells.entries()) {
+      const openEnd = cell === notNumber ? parseOpenEnd(sourceTexts[at]!) : undefined
+      if (openEnd === undefined) continue
+      cells[at] = openEnd
+      notes.add(openEnd.endsWith('+') ? 'top-coded' : 'bottom-coded')
+    }
   }
   return { type: isDecimal ? 'decimal' : 'integer', cells, notes: [...notes] }
+}
+
+/** Reads one cell with each decimal mark that the user allows. Undefined if it is no number. */
+function readCell(
+  text: string,
+  columnMarks: readonly DecimalMark[],
+  rules: NumberRules,
+): CellReading | undefined {
+  const withPoint = rules.decimal === 'comma' ? undefined : parseNumber(text, 'point')
+  const withComma = rules.decimal === 'point' ? undefined : parseNumber(text, 'comma')
+  if (withPoint === undefined)
+    return withComma === undefined ? undefined : { cell: withComma, mark: 'comma' }
+  if (withComma === undefined || withComma === withPoint) return { cell: withPoint, mark: 'point' }
+  const mark = settleMark(text, columnMarks, rules)
+  if (mark === undefined) return { cell: MARK_IN_DOUBT }
+  return { cell: mark === 'point' ? withPoint : withComma, mark }
+}
+
+/** The mark for a cell such as 1.234. Undefined if the column proves both, or nothing tells. */
+function settleMark(
+  text: string,
+  columnMarks: readonly DecimalMark[],
+  rules: NumberRules,
+): DecimalMark | undefined {
+  if (columnMarks.length === 0) return rules.assumed?.(text)
+  return columnMarks.length === 1 ? columnMarks[0] : undefined
 }
 
 /** Takes off the first unit that occurs, unless some number has none. Other units do not fit. */
@@ -175,13 +213,16 @@ function withoutUnit(texts: readonly string[]): {
   return { texts: bare, unit: common }
 }
 
-/** Rounds to 7 digits if the number is a 32-bit float of those, and else to 12. Drops final zeros. */
+/**
+ * Rounds to 7 digits if the number is a 32-bit float of those, and else to 12. Drops final zeros.
+ */
 function withoutFloatNoise(number: string, placesMax: number): string {
   const exact = Number(number)
-  const single = Number(exact.toPrecision(7))
-  const short = Math.fround(single) === exact ? single : Number(exact.toPrecision(12))
+  const single = Number(exact.toPrecision(FLOAT_DIGITS.single))
+  const short =
+    Math.fround(single) === exact ? single : Number(exact.toPrecision(FLOAT_DIGITS.double))
   return short
-    .toFixed(Math.min(placesMax, Math.max(0, 12 - wholeDigitsOf(number))))
+    .toFixed(Math.min(placesMax, Math.max(0, FLOAT_DIGITS.double - wholeDigitsOf(number))))
     .replace(/(\.\d*?)0+$/, '$1')
     .replace(/\.$/, '')
     .replace(/^-0$/, '0')
@@ -192,30 +233,29 @@ function withoutFloatNoise(number: string, placesMax: number): string {
  * its written form (rounded, with an exponent, or in a workbook) gets the places of its neighbours.
  */
 function evenPlaces(
-  cells: readonly (string | Problem)[],
+  cells: readonly Cell[],
   texts: readonly string[],
   { typed }: NumberRules,
-): { cells: (string | Problem)[]; wasRounded: boolean } {
-  const most = (measure: (number: string) => number): number =>
+): { cells: Cell[]; wasRounded: boolean } {
+  const largestOf = (measure: (number: string) => number): number =>
     cells.reduce((max, cell) => (typeof cell === 'string' ? Math.max(max, measure(cell)) : max), 0)
-  const placesMax = Math.max(0, DIGITS_MAX - most(wholeDigitsOf))
-  const isTooLong = most(placesOf) > placesMax
-  let wasRounded = false
-  const rounded = cells.map((cell) => {
-    if (!isTooLong || typeof cell !== 'string' || !cell.includes('.')) return cell
-    if (placesOf(cell) <= Math.min(placesMax, 9)) return cell
-    wasRounded = true
-    return withoutFloatNoise(cell, placesMax)
-  })
+  const placesMax = Math.max(0, DIGITS_MAX - largestOf(wholeDigitsOf))
+  const isTooLong = largestOf(decimalPlacesOf) > placesMax
+  const hasNoise = (cell: Cell): cell is string =>
+    isTooLong &&
+    typeof cell === 'string' &&
+    decimalPlacesOf(cell) > Math.min(placesMax, MEASURED_PLACES_MAX)
+  const rounded = cells.map((cell) => (hasNoise(cell) ? withoutFloatNoise(cell, placesMax) : cell))
   const fewestPlaces = rounded
-    .flatMap((cell) => (typeof cell === 'string' ? placesOf(cell) : []))
+    .flatMap((cell) => (typeof cell === 'string' ? decimalPlacesOf(cell) : []))
     .filter((places) => places > 0)
     .reduce((min, places) => Math.min(min, places), Infinity)
-  // Neighbours with more than two places, or none, give no pattern to follow.
+  // If no neighbour has decimal places, `fewestPlaces` is infinite, and nothing is padded.
   const padded = rounded.map((cell, at) => {
-    if (typeof cell !== 'string' || cell.includes('.') || fewestPlaces > 2) return cell
+    if (typeof cell !== 'string' || cell.includes('.') || fewestPlaces > PADDED_PLACES_MAX)
+      return cell
     const isRespelled = typed === true || cell !== cells[at] || /e/i.test(texts[at]!)
     return isRespelled ? `${cell}.${'0'.repeat(fewestPlaces)}` : cell
   })
-  return { cells: padded, wasRounded }
+  return { cells: padded, wasRounded: cells.some(hasNoise) }
 }

@@ -28,23 +28,24 @@ export interface PostcodeRules {
  * `weights` says how many rows hold each text.
  */
 export function readPostcodes(
-  written: readonly string[],
+  sourceTexts: readonly string[],
   weights: readonly number[],
   rules: PostcodeRules,
 ): ParsedCells {
-  const texts = written.map((text) =>
+  const texts = sourceTexts.map((text) =>
     text.normalize('NFKC').toUpperCase().replace(/\.0$/, '').replaceAll(/ +/g, ' '),
   )
   const rowsWith = (test: (text: string) => boolean): number =>
     texts.reduce((sum, text, at) => sum + (test(text) ? weights[at]! : 0), 0)
-  const half = rowsWith(() => true) / 2
+  const halfOfRows = rowsWith(() => true) / 2
 
   const isZip = (text: string): boolean => /^\d{5}(?:[- ]?\d{4})?$/.test(text)
-  const zips = rowsWith(isZip)
-  const others = rowsWith((text) => !isZip(text) && !/^\d{3,4}$/.test(text))
-  const areMostlyZips = zips > 0 && zips >= others
-  if (rules.zip !== undefined || areMostlyZips) return readZips(texts, zips > 0, rules)
-  if (rowsWith((text) => BRITISH_POSTCODE.test(text)) > half) return readBritish(texts)
+  const zipRows = rowsWith(isZip)
+  const otherRows = rowsWith((text) => !isZip(text) && !/^\d{3,4}$/.test(text))
+  const hasFullZips = zipRows > 0
+  const areMostlyZips = hasFullZips && zipRows >= otherRows
+  if (rules.zip !== undefined || areMostlyZips) return readZips(texts, hasFullZips, rules)
+  if (rowsWith((text) => BRITISH_POSTCODE.test(text)) > halfOfRows) return readBritish(texts)
   return readCodesOfOneLength(texts, weights)
 }
 
@@ -72,13 +73,14 @@ function commonLength(codes: readonly string[], weights: readonly number[]): num
 /** Accepts the codes of the usual length. A number that is one digit short gets a leading zero. */
 function readCodesOfOneLength(texts: readonly string[], weights: readonly number[]): ParsedCells {
   const notCode = invalid(LIKE_THE_OTHERS)
-  const isEven = texts.every((text) => text.length === texts[0]!.length)
-  const codes = isEven ? texts : texts.map((text) => text.replaceAll(/[ -]/g, ''))
+  const haveOneLength = texts.every((text) => text.length === texts[0]!.length)
+  const codes = haveOneLength ? texts : texts.map((text) => text.replaceAll(/[ -]/g, ''))
   const length = commonLength(codes, weights)
   const notes = new Set<string>()
   const cells = codes.map((code) => {
     if (code.length === length && isPostcodeLike(code)) return code
-    if (code.length !== length - 1 || !/^[1-9]\d*$/.test(code)) return notCode
+    const lacksLeadingZero = code.length === length - 1 && /^[1-9]\d*$/.test(code)
+    if (!lacksLeadingZero) return notCode
     notes.add('leading zeros restored')
     return `0${code}`
   })
@@ -94,17 +96,16 @@ function readZips(
   const notes = new Set<string>()
   const rule = `if these are ZIP codes that lost their leading zeros, pass --type ${rules.name}=zip`
   const cells = texts.map((text): string | Problem => {
-    const long = ZIP_PLUS_FOUR.exec(text)
-    const code = long?.[1] ?? long?.[2] ?? text
+    const zipPlusFour = ZIP_PLUS_FOUR.exec(text)
+    const code = zipPlusFour?.[1] ?? zipPlusFour?.[2] ?? text
     if (!/^\d{3,5}$/.test(code)) return invalid('a five-digit postcode or ZIP+4 code')
-    if (long !== null) notes.add('ZIP+4 cut to five digits')
+    if (zipPlusFour !== null) notes.add('ZIP+4 cut to five digits')
     if (code.length === 5) return code
-    if (rules.zip !== 'declared' && long === null) {
+    if (rules.zip !== 'declared' && zipPlusFour === null) {
       // Without a whole code beside it, three digits are a ZIP area and four may be foreign.
       if (code.length === 3 && !hasFullZips) return code
-      if (code.length === 3 || !hasFullZips || code.startsWith('0')) {
-        return ambiguous('a postcode has fewer than five digits', rule)
-      }
+      const hasLostOneZero = code.length === 4 && hasFullZips && !code.startsWith('0')
+      if (!hasLostOneZero) return ambiguous('a postcode has fewer than five digits', rule)
     }
     notes.add('leading zeros restored')
     return code.padStart(5, '0')

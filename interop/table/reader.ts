@@ -97,45 +97,45 @@ export async function readTable(
   options: ReadOptions = {},
 ): Promise<ReadTable> {
   let names: string[] = []
-  let collected: CollectedColumn[] = []
+  let collectedColumns: CollectedColumn[] = []
   const lines = new IntegerList()
   let row = 0
-  const scanned = await scanRows(chunks, request, options, {
+  const fileReading = await scanRows(chunks, request, options, {
     onHeader: (header) => {
-      collected = chooseColumns(header, request, options)
+      collectedColumns = chooseColumns(header, request, options)
       names = distinctNames(header)
-      for (const { name, position } of collected) names[position] = name
+      for (const { name, position } of collectedColumns) names[position] = name
     },
     onRow: (cells, line) => {
       row++
       request.onRow?.(row)
       lines.push(line)
-      for (const column of collected) {
+      for (const column of collectedColumns) {
         const text = cells[column.position]!
-        let seen = column.cells.get(text)
-        if (seen === undefined) {
-          seen = { code: column.cells.size, count: 0, line, row }
-          column.cells.set(text, seen)
+        let occurrence = column.cells.get(text)
+        if (occurrence === undefined) {
+          occurrence = { code: column.cells.size, count: 0, line, row }
+          column.cells.set(text, occurrence)
         }
-        seen.count++
-        column.codes.push(seen.code)
+        occurrence.count++
+        column.codes.push(occurrence.code)
       }
     },
   })
   const file: FileContext = {
     ...options,
     thisYear: new Date().getUTCFullYear(),
-    typed: scanned.format === 'xlsx',
-    assumed: assumedMark(scanned, collected),
+    typed: fileReading.format === 'xlsx',
+    assumed: assumedMark(fileReading, collectedColumns),
   }
-  const read = collected.map((column) => readColumn(column, column.cells, file))
+  const columnValues = collectedColumns.map((column) => readColumn(column, column.cells, file))
   return {
     names,
-    columns: collected.map(({ name, position, codes: { items } }, at) =>
-      columnOf(name, position, read[at]!.values, items),
+    columns: collectedColumns.map(({ name, position, codes: { items } }, at) =>
+      columnOf(name, position, columnValues[at]!.values, items),
     ),
     lineAt: lookUp(lines.items),
-    reading: { ...scanned, columns: read.map(({ reading }) => reading) },
+    reading: { ...fileReading, columns: columnValues.map(({ reading }) => reading) },
   }
 }
 
@@ -160,21 +160,24 @@ function chooseColumns(
   { columns, required = [], other }: TableRequest,
   { type = [] }: ReadOptions,
 ): CollectedColumn[] {
-  const chosen = columns.map((column) => ({ ...column, position: positionOf(header, column.name) }))
+  const chosenColumns = columns.map((column) => ({
+    ...column,
+    position: positionOf(header, column.name),
+  }))
   refuseSharedColumns([
-    ...chosen,
+    ...chosenColumns,
     ...required.map((name) => ({ name, position: positionOf(header, name) })),
   ])
   for (const [position, name] of header.entries()) {
-    const isTaken = chosen.some((column) => column.position === position)
+    const isTaken = chosenColumns.some((column) => column.position === position)
     const expect = isTaken || name === '' ? undefined : other?.(name)
     if (expect === undefined) continue
     const isFirstOfItsName = positionsOf(header, name)[0] === position
-    if (isFirstOfItsName) chosen.push({ name, expect, position })
+    if (isFirstOfItsName) chosenColumns.push({ name, expect, position })
   }
-  const declared = new Map(type.map(([name, each]) => [positionOf(header, name), each]))
-  return chosen.map((column) => {
-    const declaredType = declared.get(column.position)
+  const declaredTypes = new Map(type.map(([name, each]) => [positionOf(header, name), each]))
+  return chosenColumns.map((column) => {
+    const declaredType = declaredTypes.get(column.position)
     return {
       ...column,
       expect: declaredType ?? column.expect,
@@ -211,10 +214,10 @@ function assumedMark(
   { format, separator }: FileFormat,
   columns: readonly CollectedColumn[],
 ): (text: string) => DecimalMark | undefined {
-  let proven: Set<DecimalMark> | undefined
+  let fileMarks: Set<DecimalMark> | undefined
   return (text) => {
     if (format === 'xlsx') return text.includes('.') ? 'point' : undefined
-    proven ??= new Set(
+    fileMarks ??= new Set(
       columns.flatMap(({ cells, expect }) => {
         const texts = [...cells.keys()]
         const isNumeric = expect !== 'text' && texts.filter(isNumber).length * 2 > texts.length
@@ -222,7 +225,7 @@ function assumedMark(
       }),
     )
     // Here 1.234 is a decimal number by custom, and another column can only put that in doubt.
-    if (separator === ',' && text.includes('.')) return proven.has('comma') ? undefined : 'point'
-    return proven.size === 1 ? [...proven][0] : undefined
+    if (separator === ',' && text.includes('.')) return fileMarks.has('comma') ? undefined : 'point'
+    return fileMarks.size === 1 ? [...fileMarks][0] : undefined
   }
 }

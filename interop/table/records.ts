@@ -15,6 +15,8 @@ import type { OnRecord, RecordOptions } from './record-options.ts'
 export type Chunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>
 /** The format and the separator are detected from this much of the file. */
 const SAMPLE_BYTES = 64 * 1024
+/** Excel lets a first line such as `sep=;` declare the separator. */
+const SEPARATOR_LINE = /^"?sep=([^\r\n])"?[,;\t ]*(?:\r\n?|\n)/i
 
 const OTHER_FORMATS = [
   {
@@ -80,6 +82,10 @@ function refuseOtherFormats(signature: string): void {
   })
 }
 
+/**
+ * Reads a CSV file. Its separator is the user's, else the one that it declares, else a detected
+ * one.
+ */
 async function readText(
   start: Uint8Array,
   rest: AsyncIterable<Uint8Array>,
@@ -87,20 +93,20 @@ async function readText(
   onRecord: OnRecord,
 ): Promise<FileFormat> {
   const decoder = new TableDecoder(start, options.encoding)
-  const text = decoder.decode(start, false)
-  // Excel lets a first line such as `sep=;` declare the separator.
-  const declared = /^"?sep=([^\r\n])"?[,;\t ]*(?:\r\n?|\n)/i.exec(text)
-  const sample = text.slice(declared?.[0].length ?? 0)
-  const delimiter = options.delimiter ?? declared?.[1] ?? detectDelimiter(sample, options)
+  const text = decoder.decode(start, { isLast: false })
+  const separatorLine = SEPARATOR_LINE.exec(text)
+  const sample = separatorLine === null ? text : text.slice(separatorLine[0].length)
+  const namedDelimiter = options.delimiter ?? separatorLine?.[1]
+  const delimiter = namedDelimiter ?? detectDelimiter(sample, options)
   const parser = new RecordParser(
     (cells, line) => onRecord(cells.map(cleanCell), line),
     { delimiter, trim: true },
     CSV_LIMITS,
   ).allowInnerQuotes()
-  if (declared !== null) parser.line++
+  if (separatorLine !== null) parser.line++
   parser.feed(sample)
-  for await (const chunk of rest) parser.feed(decoder.decode(chunk, false))
-  parser.feed(decoder.decode(new Uint8Array(0), true))
+  for await (const chunk of rest) parser.feed(decoder.decode(chunk, { isLast: false }))
+  parser.feed(decoder.decode(new Uint8Array(0), { isLast: true }))
   parser.finish()
   return { format: 'csv', encoding: decoder.encoding, separator: delimiter }
 }
@@ -132,9 +138,10 @@ function detectDelimiter(text: string, { names, columns, usualDelimiter }: Recor
       skip_records_with_error: true,
     })
     const { at, matches } = findHeader(rows, columns === undefined ? names : [])
-    const width = columns?.length ?? rows[at]?.length ?? 0
-    const splits = width > 1 || matches > 0 || columns !== undefined
-    const evenRows = splits ? rows.filter((cells) => cells.length === width).length : 0
+    const header = columns ?? rows[at]
+    const width = header === undefined ? 0 : header.length
+    const yieldsColumns = width > 1 || matches > 0 || columns !== undefined
+    const evenRows = yieldsColumns ? rows.filter((cells) => cells.length === width).length : 0
     const isUsual = delimiter === usualDelimiter && evenRows * 2 > rows.length
     return { delimiter, matches, isUsual, evenRows, width }
   })

@@ -3,7 +3,10 @@ import { Unzip, UnzipInflate, unzipSync, zipSync } from 'fflate'
 import { SteleError } from '../../primitives/error.ts'
 import { CSV_LIMITS } from '../csv/limits.ts'
 
-/** A workbook is read whole. `cellsMax` counts the rectangle from A1 to the last value of each sheet. */
+/**
+ * A workbook is read whole. `cellsMax` counts the rectangle from A1 to the last value of each
+ * sheet.
+ */
 export const WORKBOOK_LIMITS = {
   bytesMax: 64 * 1024 * 1024,
   unpackedBytesMax: 256 * 1024 * 1024,
@@ -16,6 +19,8 @@ export const WORKBOOK_LIMITS = {
 
 /** Deflate expands about a thousandfold at most, so one step unpacks at most 16 MiB. */
 const STEP_BYTES = 16 * 1024
+/** So many empty rows count as one cell against the limit. */
+const EMPTY_ROWS_PER_CELL = 4
 
 export function workbookTooLarge(bound: string): SteleError {
   return new SteleError({
@@ -25,7 +30,10 @@ export function workbookTooLarge(bound: string): SteleError {
   })
 }
 
-/** The same workbook as an uncompressed archive of checked parts. Throws `CSV_TOO_LARGE`, `CSV_NOT_TEXT`. */
+/**
+ * The same workbook as an uncompressed archive of checked parts. Throws `CSV_TOO_LARGE`,
+ * `CSV_NOT_TEXT`.
+ */
 export function checkedWorkbook(bytes: Uint8Array): Uint8Array {
   const parts = unpack(bytes, listParts(bytes))
   const formats = digitFormats(parts.get('xl/styles.xml')?.toString() ?? '')
@@ -79,7 +87,9 @@ function listParts(bytes: Uint8Array): Set<string> {
   })
 }
 
-/** Unpacks each named part once. It counts the bytes, because the directory's sizes may be false. */
+/**
+ * Unpacks each named part once. It counts the bytes, because the directory's sizes may be false.
+ */
 function unpack(bytes: Uint8Array, names: ReadonlySet<string>): Map<string, Buffer> {
   const remaining = new Set(names)
   const parts = new Map<string, Buffer>()
@@ -109,7 +119,9 @@ const TAG_END = /\s*(\/?)>/y
 /** The start of a `row` or `c` (cell) tag, with any namespace prefix. */
 const ROW_OR_CELL = /<(?:[^\s<>:/]*:)?(row|c)(?=[\s/>])/g
 
-/** Reads the tag whose name ends at `from`: its address (`r`, such as B7), and whether it is empty. */
+/**
+ * Reads the tag whose name ends at `from`: its address (`r`, such as B7), and whether it is empty.
+ */
 function addressAt(xml: string, from: number): { address: string; isEmpty: boolean } {
   let address: string | undefined
   ATTRIBUTE.lastIndex = from
@@ -126,7 +138,17 @@ function addressAt(xml: string, from: number): { address: string; isEmpty: boole
   return { address: address ?? '', isEmpty: end[1] === '/' }
 }
 
-/** Counts the cells that the library will allocate: the whole rectangle up to the sheet's last value. */
+/** The number of a column's letters: 1 for A, 27 for AA. */
+function columnNumber(letters: string): number {
+  let column = 0
+  for (const letter of letters) column = column * 26 + letter.charCodeAt(0) - 64
+  return column
+}
+
+/**
+ * Counts the cells that the library will allocate: the whole rectangle up to the sheet's last
+ * value.
+ */
 function countAllocatedCells(xml: string): number {
   let row = 0
   let lastFilledRow = 0
@@ -138,14 +160,13 @@ function countAllocatedCells(xml: string): number {
     row = Math.max(name === 'row' ? row + 1 : row, Number(digits))
     if (row > WORKBOOK_LIMITS.rowsMax) throw workbookTooLarge(`${WORKBOOK_LIMITS.rowsMax} rows`)
     if (isEmpty || name === 'row') continue
-    let column = 0
-    for (const letter of letters) column = column * 26 + letter.charCodeAt(0) - 64
+    const column = columnNumber(letters)
     if (column > CSV_LIMITS.columnsMax) throw workbookTooLarge(`${CSV_LIMITS.columnsMax} columns`)
     lastFilledRow = row
     columns = Math.max(columns, column)
   }
   // It also makes the empty rows below that, but drops them, so they count for less.
-  return Math.max(lastFilledRow * columns, row / 4)
+  return Math.max(lastFilledRow * columns, row / EMPTY_ROWS_PER_CELL)
 }
 
 /** By style number, the formats that only add zeros, such as `00000` and `0.00`. */
@@ -174,14 +195,16 @@ function asDisplayed(xml: string, formats: ReadonlyMap<string, string>): string 
   // Cells of the types `d` (date) and `e` (error) become strings.
   const withErrors = xml.replaceAll(/(<(?:\w+:)?c [^<>]{0,200}?)t="[de]"/g, '$1t="str"')
   if (formats.size === 0) return withErrors
-  const numbers = /(<c [^<>]*>)<v>(\d+)(?:\.(\d+))?<\/v>/g
-  return withErrors.replaceAll(numbers, (cell, tag: string, whole: string, places?: string) => {
+  const numberCells = /(<c [^<>]*>)<v>(\d+)(?:\.(\d+))?<\/v>/g
+  return withErrors.replaceAll(numberCells, (cell, tag: string, whole: string, places?: string) => {
     const format = formats.get(/ s="(\d+)"/.exec(tag)?.[1] ?? '')
     if (format === undefined) return cell
     const hasOtherTypeThanNumber = / t="(?!n")/.test(tag)
     if (hasOtherTypeThanNumber) return cell
-    const [before = '', after = ''] = format.split('.')
-    const fraction = (places ?? '').padEnd(after.length, '0')
-    return `${tag}<v>${whole.padStart(before.length, '0')}${fraction && `.${fraction}`}</v>`
+    const [wholeZeros = '', fractionZeros = ''] = format.split('.')
+    const paddedWhole = whole.padStart(wholeZeros.length, '0')
+    const fraction = (places ?? '').padEnd(fractionZeros.length, '0')
+    const number = fraction === '' ? paddedWhole : `${paddedWhole}.${fraction}`
+    return `${tag}<v>${number}</v>`
   })
 }

@@ -8,6 +8,10 @@ import type { OnRecord, RecordOptions } from './record-options.ts'
 import { cleanText, foldText } from './text.ts'
 import { checkedWorkbook, WORKBOOK_LIMITS, workbookTooLarge } from './workbook-archive.ts'
 
+const SHOWN_DIGITS = 15
+/** The most sheets that an error lists. */
+const SHEETS_NAMED_MAX = 20
+
 interface Sheet {
   readonly sheet: string
   readonly data: readonly (readonly unknown[])[]
@@ -30,8 +34,8 @@ export async function readWorkbook(
   const { sheet, data } = chooseSheet(await parseSheets(Buffer.concat(chunks), options), options)
   for (const [at, row] of data.entries()) {
     const cells = row.map(cellText)
-    const long = cells.findIndex((cell) => cell.length > CSV_LIMITS.cellCharsMax)
-    if (long !== -1) throw workbookTooLarge(`${CSV_LIMITS.cellCharsMax} characters in a cell`)
+    const hasLongCell = cells.some((cell) => cell.length > CSV_LIMITS.cellCharsMax)
+    if (hasLongCell) throw workbookTooLarge(`${CSV_LIMITS.cellCharsMax} characters in a cell`)
     onRecord(cells, at + 1)
   }
   return { format: 'xlsx', sheet }
@@ -40,8 +44,8 @@ export async function readWorkbook(
 async function parseSheets(bytes: Uint8Array, { decimal }: RecordOptions): Promise<Sheet[]> {
   const parseNumber = (stored: string): string => {
     // Excel stores 17 digits and shows 15, so a longer fraction is rounded to what it shows.
-    const isExact = /^-?\d+$/.test(stored) || (stored.length <= 15 && !/e/i.test(stored))
-    const text = isExact ? stored : String(Number(Number(stored).toPrecision(15)))
+    const isExact = /^-?\d+$/.test(stored) || (stored.length <= SHOWN_DIGITS && !/e/i.test(stored))
+    const text = isExact ? stored : String(Number(Number(stored).toPrecision(SHOWN_DIGITS)))
     return decimal === 'comma' ? text.replace('.', ',') : text
   }
   try {
@@ -62,9 +66,9 @@ async function parseSheets(bytes: Uint8Array, { decimal }: RecordOptions): Promi
  * Checks the size of the parsed sheets. Sheets can share their data and cells their text, which the
  * size of the file does not show.
  */
-function checkedSheets(found: readonly (Partial<Sheet> & Pick<Sheet, 'sheet'>)[]): Sheet[] {
+function checkedSheets(parsedSheets: readonly (Partial<Sheet> & Pick<Sheet, 'sheet'>)[]): Sheet[] {
   // A sheet that is only a chart has no data.
-  const sheets = found.map(({ sheet, data = [] }) => ({ sheet, data }))
+  const sheets = parsedSheets.map(({ sheet, data = [] }) => ({ sheet, data }))
   if (new Set(sheets.map(({ data }) => data)).size < sheets.length) {
     throw new Error('two sheets have the same part')
   }
@@ -78,32 +82,35 @@ function checkedSheets(found: readonly (Partial<Sheet> & Pick<Sheet, 'sheet'>)[]
   return sheets
 }
 
-/** The named sheet, or else the only one that has the requested columns. */
+/**
+ * The sheet with the given name or number, or else the only one with the most requested columns.
+ */
 function chooseSheet(sheets: readonly Sheet[], { sheet: name, names }: RecordOptions): Sheet {
   const refuse = (message: string, among: readonly Sheet[]): SteleError =>
     new SteleError({
       code: 'TABLE_SHEET',
       message,
       details: {
-        sheets: among.slice(0, 20).map(({ sheet }) => sheet),
+        sheets: among.slice(0, SHEETS_NAMED_MAX).map(({ sheet }) => sheet),
         rule: 'name one with --sheet',
       },
     })
   if (name !== undefined) {
-    const named =
+    const namedSheet =
       sheets.find(({ sheet }) => foldText(sheet) === foldText(name)) ?? sheets[Number(name) - 1]
-    if (named === undefined) throw refuse('the workbook has no such sheet', sheets)
-    return named
+    if (namedSheet === undefined) throw refuse('the workbook has no such sheet', sheets)
+    return namedSheet
   }
-  const filled = sheets.filter(({ data }) => data.length > 0)
-  const matches = filled.map(({ data }) => {
+  const filledSheets = sheets.filter(({ data }) => data.length > 0)
+  const matches = filledSheets.map(({ data }) => {
     const head = data.slice(0, HEAD_ROWS).map((row) => row.map(cellText))
     return findHeader(head, names).matches
   })
-  const most = Math.max(...matches)
-  const best = filled.filter((_, at) => matches[at] === most)
-  if (best.length > 1) throw refuse('several sheets of the workbook could be the table', best)
-  return best[0] ?? { sheet: '', data: [] }
+  const mostMatches = Math.max(...matches)
+  const bestSheets = filledSheets.filter((_, at) => matches[at] === mostMatches)
+  if (bestSheets.length > 1)
+    throw refuse('several sheets of the workbook could be the table', bestSheets)
+  return bestSheets[0] ?? { sheet: '', data: [] }
 }
 
 /** Writes a cell as text, with a date as `YYYY-MM-DD` and a time as `hh:mm:ss`. */

@@ -58,7 +58,7 @@ export async function* readFitbit(
   zone: TimeZone,
 ): AsyncGenerator<Point[]> {
   const bytes = await readWhole(chunks, BYTES_MAX)
-  const rows = readRows(new TableDecoder(bytes).decode(bytes, true), tally)
+  const rows = readRows(new TableDecoder(bytes).decode(bytes, { isLast: true }), tally)
   const periods = readPeriods(rows, options, zone, tally)
   const values = readNumbers(rows, options.decimal)
   const units: Partial<Record<Measure, string | undefined>> = {
