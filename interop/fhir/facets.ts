@@ -75,34 +75,36 @@ export function fullUrlOf({ resourceType, reference, id }: Named): string | unde
 export function facetsOf(resource: FhirResource, resolve: Resolver): Facets {
   const { resourceType, id, author, date, sensitivities, bytes } = resource
   const json = parseOnce(bytes)
-  const targets = (paths: readonly string[], type: string): string[] =>
+  const targetsAt = (paths: readonly string[], type: string): string[] =>
     paths
       .flatMap((path) => valuesAt(json, path))
       .flatMap((target) => targetNames(target, type, json))
       .filter((name) => !name.startsWith('#'))
-  /** Normalizes a reference to `Type/id`. An unresolved `urn:uuid:` is taken as the id of a `type`. */
+  /**
+   * Normalizes a reference to `Type/id`. An unresolved `urn:uuid:` is taken as the id of a `type`.
+   */
   const normalize = (name: string, type?: string): string =>
     resolve(name) ?? localName(type === undefined ? name : name.replace(/^urn:uuid:/, `${type}/`))
-  const references = (kind: Facet['kind'], values: readonly string[]): Facet[] =>
+  const referenceFacets = (kind: Facet['kind'], values: readonly string[]): Facet[] =>
     values.map((value) => ({ kind, system: REFERENCE_SYSTEM, value }))
 
   // Format 1 tags the author as written, so that spelling stays beside the plain one.
-  const written = author === undefined ? [] : [author]
-  const authors = [...written, ...targets(authorPaths(resourceType), 'Practitioner')]
+  const authorAsWritten = author === undefined ? [] : [author]
+  const authors = [...authorAsWritten, ...targetsAt(authorPaths(resourceType), 'Practitioner')]
   const origin = asText(asObject(json['meta'])?.['source'])
-  const encounters = targets(ENCOUNTER_PATHS, 'Encounter').map((name) =>
+  const encounters = targetsAt(ENCOUNTER_PATHS, 'Encounter').map((name) =>
     normalize(name, 'Encounter'),
   )
-  const devices = targets(['device'], 'Device').map((name) => normalize(name, 'Device'))
+  const devices = targetsAt(['device'], 'Device').map((name) => normalize(name, 'Device'))
   const ownName = id === undefined ? fullUrlOf(resource) : `${resourceType}/${id}`
   const facets: Facet[] = [
     ...categoryFacets(resourceType, json),
     ...pressureFacets(json),
-    ...references('author', [...written, ...authors.map((name) => normalize(name))]),
-    ...references('encounter', encounters),
-    ...references('device', devices),
+    ...referenceFacets('author', [...authorAsWritten, ...authors.map((name) => normalize(name))]),
+    ...referenceFacets('encounter', encounters),
+    ...referenceFacets('device', devices),
   ]
-  if (ownName !== undefined) facets.push(...references('instance', [localName(ownName)]))
+  if (ownName !== undefined) facets.push(...referenceFacets('instance', [localName(ownName)]))
   if (date !== undefined) facets.push(...dateFacets(date))
   facets.push(...topicFacets(sensitivities))
   if (origin !== undefined) facets.push({ kind: 'source', system: URI_SYSTEM, value: origin })
@@ -143,21 +145,22 @@ function statedElements({ codes, date }: FhirResource, json: JsonObject): string
   return Object.keys(json).filter((name) => (name === 'code' ? hasAllCodings : json[name] === date))
 }
 
-/** Each HL7 sensitivity category, and the category that stands for its whole topic. */
+/** A facet for each HL7 sensitivity category, and the category that stands for its whole topic. */
 export function topicFacets(sensitivities: readonly Sensitivity[]): Facet[] {
-  const wholes = topicsOf(sensitivities).map((topic) => SENSITIVITY_BY_TOPIC[topic])
-  return [...new Set([...sensitivities, ...wholes])].map((value) => ({
+  const topicCategories = topicsOf(sensitivities).map((topic) => SENSITIVITY_BY_TOPIC[topic])
+  return [...new Set([...sensitivities, ...topicCategories])].map((value) => ({
     kind: 'topic',
     system: SYSTEM.actCode,
     value,
   }))
 }
 
-/** The day, month and year of a date, in UTC. A partial date gives those tags the precision that it has. */
+/**
+ * The day, month and year of a date, in UTC. A partial date gives those tags the precision that it
+ * has.
+ */
 export function dateFacets(date: string): Facet[] {
-  // `Date` knows no leap second, so one counts as the second before it.
-  const instant = date.includes('T') ? Date.parse(date.replace(/(T\d\d:\d\d):60/, '$1:59')) : NaN
-  const day = Number.isNaN(instant) ? date : new Date(instant).toISOString()
+  const day = inUtc(date)
   return [
     { kind: 'day', system: DATE_SYSTEM, value: day.slice(0, 10) },
     { kind: 'month', system: DATE_SYSTEM, value: day.slice(0, 7) },
@@ -165,6 +168,15 @@ export function dateFacets(date: string): Facet[] {
   ]
 }
 
+/** Converts a date with a time to UTC. One without a time, or an unreadable one, stays as it is. */
+function inUtc(date: string): string {
+  if (!date.includes('T')) return date
+  // `Date` knows no leap second, so one counts as the second before it.
+  const instant = Date.parse(date.replace(/(T\d\d:\d\d):60/, '$1:59'))
+  return Number.isNaN(instant) ? date : new Date(instant).toISOString()
+}
+
+/** A facet for each coding of `category`. An allergy's categories are bare codes. */
 export function categoryFacets(resourceType: string, json: JsonObject): Facet[] {
   const isAllergy = resourceType === 'AllergyIntolerance'
   const codings = isAllergy

@@ -57,7 +57,9 @@ export function listedIn(json: JsonObject): string[] | undefined {
 /** So many codes fit among the labels of an entry, in both spellings. */
 const MESSAGE_CODES_MAX = 900
 
-/** A stored message with the clinical codes of all its segments, also of those that made no record. */
+/**
+ * A stored message with the clinical codes of all its segments, also of those that made no record.
+ */
 export function withMessageCodes<Resource extends FhirResource>(resource: Resource): Resource {
   if (!resource.codes.some(({ system }) => system === MESSAGE_TYPE_SYSTEM)) return resource
   const json: unknown = JSON.parse(new TextDecoder().decode(resource.bytes))
@@ -73,7 +75,10 @@ export const partsOf = (json: JsonObject): string[] =>
 const asWords = (text: string): string =>
   ` ${(text.toLowerCase().match(/\d+(?:[.,]\d+)+|[\p{L}\p{N}]+/gu) ?? []).map(asNumber).join(' ')} `
 
-/** Normalizes a word that is a decimal. JSON drops the zeros that end a decimal, and a letter does not. */
+/**
+ * Normalizes a word that is a decimal. JSON drops the zeros that end a decimal, and a letter does
+ * not.
+ */
 const asNumber = (word: string): string =>
   /^\d+[.,]\d+$/.test(word) ? String(Number(word.replace(',', '.'))) : word
 
@@ -102,16 +107,18 @@ const VALUE_PATHS = [
 /** Whether a file repeats what a record states, in the record's own words. */
 export function quotes(words: string, record: JsonObject): boolean {
   const type = String(record['resourceType'])
-  const found = (paths: readonly string[]): string[] =>
+  const quotedPhrases = (paths: readonly string[]): string[] =>
     paths
       .flatMap((path) => valuesAt(record, path))
       .map((value) => asWords(String(value)))
       .filter((phrase) => phrase.trim() !== '' && words.includes(phrase))
-  const names = [...codePaths(type), 'medicationCodeableConcept.coding'].flatMap((path) => [
+  const namePaths = [...codePaths(type), 'medicationCodeableConcept.coding'].flatMap((path) => [
     path.replace(/\.coding$/, '.text'),
     `${path}.display`,
   ])
-  const isNamed = found(names).length > 0
+  const isNamed = quotedPhrases(namePaths).length > 0
   if (STATED_BY_NAME.test(type)) return isNamed
-  return found(VALUE_PATHS).some((value) => isNamed || value.trim().length >= TELLING_LENGTH)
+  return quotedPhrases(VALUE_PATHS).some(
+    (value) => isNamed || value.trim().length >= TELLING_LENGTH,
+  )
 }

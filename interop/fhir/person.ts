@@ -24,20 +24,13 @@ export const NOBODY: Person = { identifiers: [], names: [], birthDates: [] }
 
 /** Values of each kind that are kept for one person. */
 const VALUES_MAX = 256
+/** A shorter identifier does not count when it appears in a display. */
+const SHOWN_IDENTIFIER_LENGTH_MIN = 4
 
 /** Reads a Patient's identifiers, names, birth date and death. */
 export function personOf(patient: JsonObject): Person {
-  const join = (value: unknown): string =>
-    asList(value)
-      .flatMap((part) => asText(part) ?? [])
-      .join(' ')
-  const names = asList(patient['name']).flatMap((name) => {
-    const given = join(asObject(name)?.['given'])
-    const family = join(asObject(name)?.['family'])
-    const text =
-      `${given} ${family}`.replace(/\s+/g, ' ').trim() || asText(asObject(name)?.['text'] ?? name)
-    return text === undefined ? [] : [{ text, given, family }]
-  })
+  const names = asList(patient['name']).flatMap((name) => readName(name) ?? [])
+  // A time behind the birth date is dropped.
   const birthDate = asText(patient['birthDate'])
     ?.trim()
     .replace(/(?<=^\d{4}-\d\d-\d\d)[T ].*/s, '')
@@ -51,19 +44,35 @@ export function personOf(patient: JsonObject): Person {
   })
 }
 
+/** Reads a HumanName, or a bare string. Its text is its given and family names, if it has any. */
+function readName(value: unknown): HumanName | undefined {
+  const name = asObject(value) ?? {}
+  const joinWords = (parts: unknown): string =>
+    asList(parts)
+      .flatMap((part) => asText(part) ?? [])
+      .join(' ')
+  const given = joinWords(name['given'])
+  const family = joinWords(name['family'])
+  const fullName = `${given} ${family}`.replace(/\s+/g, ' ').trim()
+  if (fullName !== '') return { text: fullName, given, family }
+  const text = asText(name['text'] ?? value)
+  return text === undefined ? undefined : { text, given, family }
+}
+
 export function identifierKey({ system, value }: Identifier): string {
   return `${systemKey(system)}|${value}`
 }
 
+/** Combines two descriptions of one person, without repeats. */
 export function joinPersons(a: Person, b: Person): Person {
   const distinct = <T>(values: T[], key: (value: T) => string): T[] =>
     [...new Map(values.map((value) => [key(value), value])).values()].slice(0, VALUES_MAX)
-  const both = (role: keyof NumberRoles): Identifier[] =>
+  const numbersInRole = (role: keyof NumberRoles): Identifier[] =>
     distinct(
       [a, b].flatMap(({ roles }) => roles?.[role] ?? []),
       identifierKey,
     )
-  const roles = { shared: both('shared'), secondary: both('secondary') }
+  const roles = { shared: numbersInRole('shared'), secondary: numbersInRole('secondary') }
   return {
     ...(roles.shared.length + roles.secondary.length > 0 && { roles }),
     identifiers: distinct([...a.identifiers, ...b.identifiers], identifierKey),
@@ -80,6 +89,9 @@ export interface Likeness {
   readonly name: boolean | undefined
 }
 
+/**
+ * Compares two descriptions field by field. A partial birth date agrees with any that it begins.
+ */
 export function comparePersons(a: Person, b: Person): Likeness {
   const birthDate = anyPair(
     a.birthDates,
@@ -106,6 +118,7 @@ function areOneName(a: HumanName, b: HumanName, isCorroborated: boolean): boolea
   return fitsName(a.text, b) || fitsName(b.text, a)
 }
 
+/** The fields that differ. */
 export function contradictions(likeness: Likeness): (keyof Likeness)[] {
   return (['identifier', 'birthDate', 'name'] as const).filter((field) => likeness[field] === false)
 }
@@ -115,7 +128,9 @@ export function fitsDisplay(display: string, { names, identifiers }: Person): bo
   const tokens = display.split(/[\s,;:()[\]]+/)
   return (
     names.some((name) => fitsName(display, name)) ||
-    identifiers.some(({ value }) => value.length > 3 && tokens.includes(value))
+    identifiers.some(
+      ({ value }) => value.length >= SHOWN_IDENTIFIER_LENGTH_MIN && tokens.includes(value),
+    )
   )
 }
 
@@ -128,18 +143,21 @@ export function nameWords(text: string): string[] {
   return wordsOf(text).filter((word) => !/^[a-z]?$/.test(word) && !TITLES.has(word))
 }
 
+/** Whether a display has only words of a name, or all its main words, or its letters. */
 function fitsName(display: string, { text, given, family }: HumanName): boolean {
-  const shown = nameWords(display)
-  const recorded = nameWords(text)
-  const isPartOfName = shown.every((word) => recorded.includes(word))
+  const displayWords = nameWords(display)
+  const recordedWords = nameWords(text)
+  const isPartOfName = displayWords.every((word) => recordedWords.includes(word))
   if (isPartOfName) return true
-  const main = [...nameWords(given).slice(0, 1), ...nameWords(family)]
-  const hasMainWords = main.length > 1 && main.every((word) => shown.includes(word))
+  const mainWords = [...nameWords(given).slice(0, 1), ...nameWords(family)]
+  const hasMainWords =
+    mainWords.length > 1 && mainWords.every((word) => displayWords.includes(word))
   if (hasMainWords) return true
   // The same letters with the family name first, wherever the spaces stand.
-  return shown.join('') === nameWords(`${family} ${given}`).join('')
+  return displayWords.join('') === nameWords(`${family} ${given}`).join('')
 }
 
+/** Whether two texts have a word in common. Undefined if one has no word. */
 function shareWord(a: string, b: string): boolean | undefined {
   return anyPair(nameWords(a), nameWords(b), (x, y) => x === y)
 }
@@ -152,9 +170,11 @@ function compareIdentifiers(
   const keys = new Set(a.map(identifierKey))
   const systemsOf = (list: readonly Identifier[]): string[] =>
     list.map(({ system }) => systemKey(system))
-  const agreeing = systemsOf(b.filter((each) => keys.has(identifierKey(each))))
-  const shared = systemsOf(b).filter((system) => systemsOf(a).includes(system))
-  return shared.length === 0 ? undefined : shared.every((system) => agreeing.includes(system))
+  const agreeingSystems = systemsOf(b.filter((each) => keys.has(identifierKey(each))))
+  const commonSystems = systemsOf(b).filter((system) => systemsOf(a).includes(system))
+  return commonSystems.length === 0
+    ? undefined
+    : commonSystems.every((system) => agreeingSystems.includes(system))
 }
 
 /** Whether any value of `a` agrees with any of `b`. Undefined if either list is empty. */

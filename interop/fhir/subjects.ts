@@ -34,6 +34,9 @@ export interface Scope {
   readonly mention: (mention: Mention) => number
 }
 
+/** As a `subject`, a reference that does not tell its target's type is taken to name a patient. */
+type ReferenceRole = 'subject' | 'other'
+
 /** Where types say whom they are about: most as `subject` or `patient`. */
 export const SUBJECT_FIELDS = [
   'subject',
@@ -71,54 +74,61 @@ export function findSubject(item: Item, { resolve, onlyPatient }: Scope): string
       .filter((names) => names.length > 0)
   const entryOf = (names: readonly string[]): Item | undefined =>
     names.flatMap((name) => resolve(name, item) ?? [])[0]
-  const named =
+  const subjectNames =
     targetsIn(SUBJECT_FIELDS, 'Patient')[0] ??
     targetsIn(ACTOR_FIELDS, '').find(
       (names) => names.some(saysPatient) || entryOf(names)?.resourceType === 'Patient',
     )
-  if (named === undefined) {
+  if (subjectNames === undefined) {
     return DIRECTORY_TYPES.has(resourceType) ? undefined : onlyPatient?.reference
   }
-  const entry = entryOf(named)
-  if (entry === undefined) return patientName(fullName(named[0]!, reference))
+  const entry = entryOf(subjectNames)
+  if (entry === undefined) return patientName(fullName(subjectNames[0]!, reference))
   return entry.resourceType === 'Patient' ? entry.reference : undefined
 }
 
-/** Registers a mention of each patient whose data the resource holds. Returns them, its subject first. */
+/**
+ * Registers a mention of each patient whose data the resource holds. Returns them, its subject
+ * first.
+ */
 export function findMentions(item: Item, scope: Scope): number[] {
   const { resourceType, resource, links } = item
   if (resourceType === 'Patient') return [scope.numberOf(item)]
   const subjects = valuesIn(resource, SUBJECT_FIELDS).map((value) =>
     typeof value === 'string' ? { reference: value } : asObject(value),
   )
-  const found = subjects.flatMap((target) => registerReference(target, true, item, scope) ?? [])
+  const mentionNumbers = subjects.flatMap(
+    (target) => registerReference(target, 'subject', item, scope) ?? [],
+  )
   // In MHD, a contained `sourcePatientInfo` is the subject as the document's source knew her,
   // so it does not count as a second patient.
-  if (found.length > 0 && resourceType === 'DocumentReference' && isSubmitted(resource)) {
+  if (mentionNumbers.length > 0 && resourceType === 'DocumentReference' && isSubmitted(resource)) {
     const info = asObject(valuesAt(resource, 'context.sourcePatientInfo')[0])
     if (asText(info?.['reference'])?.startsWith('#')) subjects.push(info)
   }
-  const others = links.filter(({ target, isUrl }) => !isUrl && !subjects.includes(target))
-  const add = (target: JsonObject | undefined, isSubject: boolean): void => {
-    const number = registerReference(target, isSubject, item, scope)
-    if (number !== undefined) found.push(number)
+  const otherLinks = links.filter(({ target, isUrl }) => !isUrl && !subjects.includes(target))
+  const addMention = (target: JsonObject | undefined, role: ReferenceRole): void => {
+    const number = registerReference(target, role, item, scope)
+    if (number !== undefined) mentionNumbers.push(number)
   }
   if (resourceType === 'Group' && resource['type'] === 'person') {
-    for (const member of valuesAt(resource, 'member.entity')) add(asObject(member), true)
+    for (const member of valuesAt(resource, 'member.entity'))
+      addMention(asObject(member), 'subject')
   }
   // A patient in a role such as `performer` may be a relative, so she counts only if nobody else
   // does.
   const isRelative = ({ root }: Link): boolean => RELATIVE_ROLES.has(root)
-  for (const link of others) if (!isRelative(link)) add(link.target, false)
-  if (found.length === 0) for (const link of others.filter(isRelative)) add(link.target, false)
+  for (const link of otherLinks) if (!isRelative(link)) addMention(link.target, 'other')
+  if (mentionNumbers.length === 0)
+    for (const link of otherLinks.filter(isRelative)) addMention(link.target, 'other')
   // A contained Patient counts even if nothing refers to her.
   for (const contained of containedPatients(resource)) {
     const reference = `#${asText(contained['id'])}`
     if (!links.some(({ target }) => target['reference'] === reference)) {
-      found.push(registerContained(contained, scope))
+      mentionNumbers.push(registerContained(contained, scope))
     }
   }
-  return [...new Set(found)]
+  return [...new Set(mentionNumbers)]
 }
 
 /** Builds the mention that stands for a Patient resource. */
@@ -129,16 +139,14 @@ export function patientMention(item: Item): Mention {
     addresses.add(patientName(reference)!)
   }
   if (id !== undefined && localName(reference) !== `Patient/${id}`) addresses.add(`Patient/${id}`)
-  const meta = asObject(resource['meta'])
+  const meta = asObject(resource['meta']) ?? {}
+  const hasVersionMark = 'versionId' in meta || 'lastUpdated' in meta
   return {
     kind: 'resource',
     label: reference,
     addresses: [...addresses],
     person: personOf(resource),
-    isVersion:
-      raw.bundle?.type === 'history' ||
-      'versionId' in (meta ?? {}) ||
-      'lastUpdated' in (meta ?? {}),
+    isVersion: raw.bundle?.type === 'history' || hasVersionMark,
     place: { ...placeOf(raw), entry: raw.entry },
   }
 }
@@ -148,18 +156,19 @@ export function patientLinks(item: Item, scope: Scope): NonNullable<Mention['lin
   return asList(item.resource['link']).flatMap((value) => {
     const link = asObject(value)
     const isMerge = link?.['type'] !== 'seealso'
-    const other = registerReference(asObject(link?.['other']), isMerge, item, scope)
+    const role = isMerge ? 'subject' : 'other'
+    const other = registerReference(asObject(link?.['other']), role, item, scope)
     return other === undefined ? [] : [{ other, isMerge }]
   })
 }
 
 /**
  * Registers a reference as a mention and returns its number, or undefined if it is not to a
- * patient. With `isSubject`, a target that does not tell its type is taken for a patient.
+ * patient.
  */
 function registerReference(
   target: JsonObject | undefined,
-  isSubject: boolean,
+  role: ReferenceRole,
   item: Item,
   scope: Scope,
 ): number | undefined {
@@ -167,13 +176,13 @@ function registerReference(
   const reference = asText(target['reference'])
   if (reference?.startsWith('#')) {
     const contained = containedPatients(item.resource).find(({ id }) => id === reference.slice(1))
-    return contained && registerContained(contained, scope)
+    return contained === undefined ? undefined : registerContained(contained, scope)
   }
   const entry = reference === undefined ? undefined : scope.resolve(reference, item)
   if (entry !== undefined) {
     return entry.resourceType === 'Patient' ? scope.numberOf(entry) : undefined
   }
-  return registerOutsideReference(target, isSubject, item, scope)
+  return registerOutsideReference(target, role, item, scope)
 }
 
 /**
@@ -182,21 +191,22 @@ function registerReference(
  */
 function registerOutsideReference(
   target: JsonObject,
-  isSubject: boolean,
+  role: ReferenceRole,
   item: Item,
   scope: Scope,
 ): number | undefined {
   const reference = asText(target['reference'])
   const search = reference === undefined ? undefined : parseSearch(reference)
   const type = search?.type ?? asText(target['type'])?.replace(/^.*\//, '')
-  const isPatientByType = type === undefined ? isSubject : type === 'Patient'
-  const plain = search === undefined ? reference && decoded(reference).trim() : undefined
-  const isPatientByAddress = plain !== undefined && saysPatient(plain)
+  const isPatientByType = type === undefined ? role === 'subject' : type === 'Patient'
+  const isLiteral = reference !== undefined && search === undefined
+  const literalAddress = isLiteral ? decoded(reference).trim() : undefined
+  const isPatientByAddress = literalAddress !== undefined && saysPatient(literalAddress)
   if (!isPatientByType && !isPatientByAddress) return undefined
 
   const identifiers = [...(search?.identifiers ?? []), ...identifiersOf(target['identifier'])]
   const person = { ...NOBODY, identifiers }
-  const address = search?.id === undefined ? plain : `Patient/${search.id}`
+  const address = search?.id === undefined ? literalAddress : `Patient/${search.id}`
   if (address !== undefined) {
     const name = patientName(fullName(address, item.reference))
     if (name === undefined) return undefined
@@ -217,7 +227,7 @@ function registerOutsideReference(
     addresses: [],
     person: { ...NOBODY, names },
     display,
-    ...beside(scope),
+    ...withOnlyPatient(scope),
   })
 }
 
@@ -225,10 +235,19 @@ function registerContained(patient: JsonObject, scope: Scope): number {
   const person = personOf(patient)
   const [identifier] = person.identifiers
   const label = identifier === undefined ? 'a contained Patient' : searchName('Patient', identifier)
-  return scope.mention({ kind: 'contained', label, addresses: [], person, ...beside(scope) })
+  return scope.mention({
+    kind: 'contained',
+    label,
+    addresses: [],
+    person,
+    ...withOnlyPatient(scope),
+  })
 }
 
-function beside({ onlyPatient, numberOf }: Scope): Pick<Mention, 'beside'> {
+/**
+ * Notes the bundle's only Patient, who is the first candidate for a mention that has only a name.
+ */
+function withOnlyPatient({ onlyPatient, numberOf }: Scope): Pick<Mention, 'beside'> {
   return onlyPatient === undefined ? {} : { beside: numberOf(onlyPatient) }
 }
 

@@ -1,4 +1,7 @@
-/** One spelling for each assembly, chromosome and allele, so that files and questions can be compared. */
+/**
+ * One spelling for each assembly, chromosome and allele, so that files and questions can be
+ * compared.
+ */
 import type { Site } from './site-types.ts'
 
 export const ASSEMBLIES = ['GRCh38', 'GRCh37'] as const
@@ -50,10 +53,16 @@ const GENBANK_BEFORE_FIRST = 662
 export function contigOf(name: string): string {
   const bare = name.replace(/^(refseq:|chr(om(osome)?)?_?)/i, '').toUpperCase()
   const accession = bare.replace(/\.\d+$/, '')
-  const refSeq = /^NC_0000(0[1-9]|1\d|2[0-4])$/.exec(accession)?.[1]
+  const contig = chromosomeOfAccession(accession) ?? bare
+  const alias = ALIASES.get(contig) ?? ALIASES.get(accession)
+  return alias ?? contig.replace(/^0(?=\d$)/, '')
+}
+
+/** The number, from 1 to 24, of the chromosome that a GenBank or RefSeq accession names. */
+function chromosomeOfAccession(accession: string): string | undefined {
   const genBank = /^CM000(66[3-9]|67\d|68[0-6])$/.exec(accession)?.[1]
-  const plain = genBank ? String(Number(genBank) - GENBANK_BEFORE_FIRST) : (refSeq ?? bare)
-  return ALIASES.get(plain) ?? ALIASES.get(accession) ?? plain.replace(/^0(?=\d$)/, '')
+  if (genBank !== undefined) return String(Number(genBank) - GENBANK_BEFORE_FIRST)
+  return /^NC_0000(0[1-9]|1\d|2[0-4])$/.exec(accession)?.[1]
 }
 
 /** Removes shared bases at the end and then at the start, which moves an indel furthest left. */
@@ -80,13 +89,15 @@ function typeOf(ref: string, alt: string): string {
   return alt === '' ? 'DEL' : 'INDEL'
 }
 
-/** The value of an INFO field for one ALT allele, counted from 0. */
+/** The value of an INFO field for one ALT allele, from 0. A single value holds for all. */
 function valueFor({ info }: Site, key: string, at: number): string | undefined {
   const values = info.get(key)?.split(',', at + 2)
   return values?.length === 1 ? values[0] : values?.[at]
 }
 
-/** Normalizes a site's ALT allele number `at`, from 0. Undefined for `*`, `<NON_REF>` and the like. */
+/**
+ * Normalizes a site's ALT allele number `at`, from 0. Undefined for `*`, `<NON_REF>` and the like.
+ */
 export function alleleOf(site: Site, at: number): Allele | undefined {
   const { pos, ref, alts } = site
   const alt = alts[at]!
@@ -96,8 +107,15 @@ export function alleleOf(site: Site, at: number): Allele | undefined {
   if (type === undefined || !VARIANT_TYPES.includes(type)) return undefined
   // POS counts from 1 and is the base before a symbolic allele, so it is that allele's start.
   const start = type === 'BND' ? pos - 1 : pos
-  const length = type === 'INS' ? 0 : Math.abs(Number(valueFor(site, 'SVLEN', at)) || 0)
-  // Without a usable END, the length gives the end.
-  const end = Number(site.info.get('END')) || start + length
-  return { start, end: Math.max(end, start + 1), ref: '', alt, type, slack: 0 }
+  const end = Math.max(structuralEnd(site, at, type, start), start + 1)
+  return { start, end, ref: '', alt, type, slack: 0 }
+}
+
+/** Where a structural variant ends: at END, or else after SVLEN bases. An insertion spans none. */
+function structuralEnd(site: Site, at: number, type: string, start: number): number {
+  const statedEnd = Number(site.info.get('END'))
+  if (!Number.isNaN(statedEnd) && statedEnd !== 0) return statedEnd
+  if (type === 'INS') return start
+  const length = Math.abs(Number(valueFor(site, 'SVLEN', at)))
+  return Number.isNaN(length) ? start : start + length
 }

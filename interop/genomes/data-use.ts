@@ -3,7 +3,7 @@ import { groupBy } from '../../primitives/collections/group-by.ts'
 import { genomicsError, quote } from './errors.ts'
 
 /** Shorthand → DUO number. */
-const NUMBERS = {
+const DUO_NUMBERS = {
   NRES: 4, // no restriction
   GRU: 42, // general research use
   HMB: 6, // health, medical or biomedical research
@@ -28,7 +28,7 @@ const NUMBERS = {
   IS: 28, // specific institutions
   PS: 27, // specific projects
 } as const
-export type DuoTerm = keyof typeof NUMBERS
+export type DuoTerm = keyof typeof DUO_NUMBERS
 
 export const RESEARCH_USES = ['GRU', 'HMB', 'DS', 'POA'] as const
 export type ResearchUse = (typeof RESEARCH_USES)[number]
@@ -37,7 +37,7 @@ export type ResearchUse = (typeof RESEARCH_USES)[number]
 export const CONFIRMABLE = ['NPU', 'IRB', 'GSO', 'NMDS', 'PUB', 'COL', 'RTN'] as const
 
 /** Permission → the uses that it allows. */
-const COVERS: Readonly<Record<string, readonly ResearchUse[]>> = {
+const USES_BY_PERMISSION: Readonly<Record<string, readonly ResearchUse[]>> = {
   NRES: RESEARCH_USES,
   GRU: RESEARCH_USES,
   HMB: ['HMB', 'DS'],
@@ -48,7 +48,10 @@ const COVERS: Readonly<Record<string, readonly ResearchUse[]>> = {
 export const DISEASE = /^[A-Z][A-Z0-9]{1,15}:[\w.-]{1,32}$/
 const DATE = { pattern: /^\d{4}-\d\d-\d\d$/, example: '2030-12-31' }
 const CLIENT = { pattern: /^[\w.:-]{1,100}$/, example: 'CLIENT-ID' }
-const VALUES: Partial<Record<DuoTerm, { readonly pattern: RegExp; readonly example: string }>> = {
+/** The format of the value, for each term that takes one. */
+const VALUE_FORMATS: Partial<
+  Record<DuoTerm, { readonly pattern: RegExp; readonly example: string }>
+> = {
   DS: { pattern: DISEASE, example: 'MONDO:0005148' },
   GS: { pattern: /^[A-Z]{2}$/, example: 'DE' },
   TS: DATE,
@@ -66,16 +69,19 @@ export interface DataUse {
   readonly disease: string
   readonly client: string
   readonly commercial: boolean
+  /** The conditions of `CONFIRMABLE` that the institution has confirmed. */
   readonly meets: readonly string[]
   readonly regions: readonly string[]
 }
 
-export const duoId = (term: DuoTerm): string => `DUO:${String(NUMBERS[term]).padStart(7, '0')}`
+export const duoId = (term: DuoTerm): string => `DUO:${String(DUO_NUMBERS[term]).padStart(7, '0')}`
 
 /** Finds a term by its shorthand, such as HMB, or its id, such as DUO:0000006. */
 export function duoTermOf(text: string): DuoTerm | undefined {
   const name = text.toUpperCase().replace('_', ':')
-  return (Object.keys(NUMBERS) as DuoTerm[]).find((term) => term === name || duoId(term) === name)
+  return (Object.keys(DUO_NUMBERS) as DuoTerm[]).find(
+    (term) => term === name || duoId(term) === name,
+  )
 }
 
 /**
@@ -83,29 +89,36 @@ export function duoTermOf(text: string): DuoTerm | undefined {
  * allows nothing. Throws `GENOME_LIMITS_INVALID`.
  */
 export function parseLimits(text: string): string[] {
-  const invalid = (message: string): Error => genomicsError('GENOME_LIMITS_INVALID', message)
   if (/^\s*none\s*$/i.test(text)) return []
   const words = text.split(/[\s,;+]+/).filter(Boolean)
   if (words.length > TERMS_MAX) throw invalid(`use limits may have at most ${TERMS_MAX} terms`)
-  const terms = words.map((word) => {
-    const [name = '', ...values] = word.split('=')
-    const term = duoTermOf(name)
-    if (term === undefined) throw invalid(`${quote(name)} is not a DUO term, such as HMB or NCU`)
-    const rule = VALUES[term]
-    const written = values.join('=')
-    if (rule === undefined && values.length > 0) throw invalid(`${term} takes no value`)
-    if (rule === undefined) return term
-    const value = rule === CLIENT ? written : written.toUpperCase()
-    if (!rule.pattern.test(value) || (rule === DATE && !isDate(value)))
-      throw invalid(`${term} needs a value, as in ${term}=${rule.example}`)
-    return `${term}=${value}`
-  })
+  const terms = words.map(parseTerm)
   if (!terms.some((term) => isPermission(nameOf(term))))
     throw invalid('use limits need a permission (NRES, GRU, HMB, DS or POA), or the word none')
   return [...new Set(terms)].sort()
 }
 
-const isPermission = (name: string): boolean => Object.hasOwn(COVERS, name)
+/**
+ * Normalizes one term, with its value if it takes one. Only a client's id keeps its letter case.
+ */
+function parseTerm(word: string): string {
+  const [name = '', ...values] = word.split('=')
+  const term = duoTermOf(name)
+  if (term === undefined) throw invalid(`${quote(name)} is not a DUO term, such as HMB or NCU`)
+  const format = VALUE_FORMATS[term]
+  if (format === undefined) {
+    if (values.length > 0) throw invalid(`${term} takes no value`)
+    return term
+  }
+  const rawValue = values.join('=')
+  const value = format === CLIENT ? rawValue : rawValue.toUpperCase()
+  const isValid = format.pattern.test(value) && (format !== DATE || isDate(value))
+  if (!isValid) throw invalid(`${term} needs a value, as in ${term}=${format.example}`)
+  return `${term}=${value}`
+}
+
+const invalid = (message: string): Error => genomicsError('GENOME_LIMITS_INVALID', message)
+const isPermission = (name: string): boolean => Object.hasOwn(USES_BY_PERMISSION, name)
 const isDate = (text: string): boolean => new Date(text).toJSON()?.startsWith(text) === true
 const nameOf = (term: string): string => term.split('=', 1)[0]!
 
@@ -129,12 +142,11 @@ export function allowsUse(limits: readonly string[], use: DataUse, nowMs: number
 
 /** Whether a permission covers the purpose. DS covers only the diseases that it lists. */
 function covers(name: string, diseases: readonly string[], use: DataUse): boolean {
-  if (!COVERS[name]!.includes(use.purpose)) return false
+  if (!USES_BY_PERMISSION[name]!.includes(use.purpose)) return false
   return name !== 'DS' || diseases.includes(use.disease)
 }
 
 /** Whether a use meets a modifier. One without a case here must be confirmed by the institution. */
-
 function meets(name: string, values: readonly string[], use: DataUse, today: string): boolean {
   switch (name) {
     // It allows clinical use as well, and restricts nothing.
@@ -147,9 +159,9 @@ function meets(name: string, values: readonly string[], use: DataUse, today: str
     case 'NPOA':
       return use.purpose === 'HMB' || use.purpose === 'DS'
     case 'TS':
-      return values.every((last) => today <= last)
+      return values.every((lastDay) => today <= lastDay)
     case 'MOR':
-      return values.every((last) => today > last)
+      return values.every((lastDay) => today > lastDay)
     case 'GS':
       return values.some((region) => use.regions.includes(region))
     case 'US':

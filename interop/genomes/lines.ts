@@ -29,32 +29,29 @@ export async function readLines(
   onLine: (text: string, line: number) => void,
 ): Promise<void> {
   let line = 1
-  let total = 0
+  let totalBytes = 0
   let pendingBytes = 0
-  let pending: Buffer[] = []
+  let pendingPieces: Buffer[] = []
   const invalid = (cause: string): Error =>
     genomicsError('VCF_INVALID', `line ${line}: ${cause}`, { line })
   const tooLarge = (cause: string): Error =>
     genomicsError('VCF_TOO_LARGE', `line ${line}: ${cause}`, { line })
   const appendToLine = (bytes: Buffer): void => {
-    pending.push(bytes)
+    pendingPieces.push(bytes)
     pendingBytes += bytes.length
     if (pendingBytes > VCF_LIMITS.lineBytesMax) throw tooLarge('a line may have at most 16 MiB')
   }
   for await (const chunk of decompress(chunks, invalid)) {
-    if (total === 0 && chunk.toString('latin1', 0, 4) === 'PK\x03\x04')
-      throw invalid('the file is a ZIP archive or a workbook; unpack it, or export it as VCF')
-    if (total === 0 && chunk.subarray(0, 16).includes(0))
-      throw invalid(
-        'the file is not UTF-8 text; convert BCF with bcftools, and save UTF-16 as UTF-8',
-      )
-    total += chunk.length
-    if (total > VCF_LIMITS.bytesMax) throw tooLarge('a file may hold at most 64 GiB of text')
+    if (totalBytes === 0) refuseOtherFormats(chunk, invalid)
+    totalBytes += chunk.length
+    if (totalBytes > VCF_LIMITS.bytesMax) throw tooLarge('a file may hold at most 64 GiB of text')
     let start = 0
     for (let end = chunk.indexOf(NEWLINE); end >= 0; end = chunk.indexOf(NEWLINE, start)) {
       appendToLine(chunk.subarray(start, end))
-      let text = (pending.length === 1 ? pending[0]! : Buffer.concat(pending)).toString()
-      pending = []
+      let text = (
+        pendingPieces.length === 1 ? pendingPieces[0]! : Buffer.concat(pendingPieces)
+      ).toString()
+      pendingPieces = []
       pendingBytes = 0
       if (line === 1 && text.startsWith('\ufeff')) text = text.slice(1)
       onLine(text.endsWith('\r') ? text.slice(0, -1) : text, line)
@@ -64,11 +61,22 @@ export async function readLines(
     if (start < chunk.length) appendToLine(chunk.subarray(start))
   }
   if (pendingBytes === 0) return
-  if (line === 1 && pending[0]!.includes('\r')) throw invalid('lines must end with LF or CRLF')
+  if (line === 1 && pendingPieces[0]!.includes('\r'))
+    throw invalid('lines must end with LF or CRLF')
   throw invalid('the last line has no line end; add one if the file has not been cut off')
 }
 
-/** Unpacks gzip and bgzip, and passes other bytes through. A bgzip file must have its last block. */
+/** Throws if a file starts like a ZIP archive, or has the zero bytes of BCF or UTF-16. */
+function refuseOtherFormats(start: Buffer, invalid: (cause: string) => Error): void {
+  if (start.toString('latin1', 0, 4) === 'PK\x03\x04')
+    throw invalid('the file is a ZIP archive or a workbook; unpack it, or export it as VCF')
+  if (start.subarray(0, 16).includes(0))
+    throw invalid('the file is not UTF-8 text; convert BCF with bcftools, and save UTF-16 as UTF-8')
+}
+
+/**
+ * Unpacks gzip and bgzip, and passes other bytes through. A bgzip file must have its last block.
+ */
 async function* decompress(
   chunks: Chunks,
   invalid: (cause: string) => Error,
@@ -85,7 +93,8 @@ async function* decompress(
   }
   // The last bytes that have passed, for the check of bgzip's last block.
   let tail = head
-  async function* whole(): AsyncGenerator<Buffer> {
+  /** Yields all bytes from the start, and keeps `tail` up to date. */
+  async function* allChunks(): AsyncGenerator<Buffer> {
     try {
       yield head
       for await (const chunk of source) {
@@ -97,10 +106,10 @@ async function* decompress(
     }
   }
   const isGzip = head[0] === 0x1f && head[1] === 0x8b
-  if (!isGzip) return yield* whole()
+  if (!isGzip) return yield* allChunks()
   try {
     // The pipeline passes every error on to the loop that reads its last stream.
-    yield* pipeline(Readable.from(whole()), createGunzip({ chunkSize: 2 ** 18 }), () => {})
+    yield* pipeline(Readable.from(allChunks()), createGunzip({ chunkSize: 2 ** 18 }), () => {})
   } catch (error) {
     if (errorCode(error)?.startsWith('Z_') !== true) throw error
     throw invalid('the compressed file is damaged or cut off')

@@ -57,7 +57,9 @@ const keyOf = ({ source, record }: Recorded): string => `${source}\n${record}`
 const spansSources = ({ records }: Finding): boolean =>
   records.some(({ source }) => source !== records[0]!.source)
 
-/** Lists the contradictions and duplicates between sources, once for each kind and set of records. */
+/**
+ * Lists the contradictions and duplicates between sources, once for each kind and set of records.
+ */
 export function findConflicts(
   resources: readonly SourcedResource[],
   options: ReadOptions = { nowMs: Date.now() },
@@ -66,15 +68,15 @@ export function findConflicts(
     isObject(json) ? [{ json, source, record, account }] : [],
   )
   const chart = readAll(entries, options)
-  const all = entries.map((each) => read(each, chart.links, options))
+  const readings = entries.map((each) => read(each, chart.links, options))
   const findings = [
-    ...comparePatients(all.filter(({ json }) => json!['resourceType'] === 'Patient')),
-    ...summaryFindings(buildSummary(chart, options), all),
+    ...comparePatients(readings.filter(({ json }) => json!['resourceType'] === 'Patient')),
+    ...summaryFindings(buildSummary(chart, options), readings),
     ...findConflictingResults(chart.readings, chart.links, options).map((same) => {
       const headline = `The observation ${displayName(same[0]!)} of ${same[0]!.date} has different values`
       return buildFinding('observation-value', headline, same, ({ value }) => value)
     }),
-    ...findDuplicates(all),
+    ...findDuplicates(readings),
   ].filter(spansSources)
   const positions = new Map(entries.map((each, at) => [keyOf(each), at]))
   return firstOfEach(findings, ({ kind, records }) => kind + records.map(keyOf).join()).map(
@@ -89,21 +91,23 @@ export function findConflicts(
   )
 }
 
+/** Builds a finding whose message lists what each source states, up to a limit. */
 function buildFinding(
   kind: ConflictKind,
   headline: string,
   records: readonly RecordFacts[],
-  shown: (each: RecordFacts) => string,
+  statementOf: (each: RecordFacts) => string,
 ): Finding {
   const statements = distinct(
-    records.map((each) => `${shown(each).slice(0, TEXT_SHOWN_MAX)} at ${each.source}`),
+    records.map((each) => `${statementOf(each).slice(0, TEXT_SHOWN_MAX)} at ${each.source}`),
   )
-  const listed = statements.slice(0, STATEMENTS_SHOWN_MAX).join('; ')
-  const more = statements.length - STATEMENTS_SHOWN_MAX
+  const shownStatements = statements.slice(0, STATEMENTS_SHOWN_MAX).join('; ')
+  const hiddenCount = statements.length - STATEMENTS_SHOWN_MAX
+  const ending = hiddenCount > 0 ? `; and ${hiddenCount} more.` : '.'
   return {
     kind,
     records,
-    message: `${headline}: ${listed}${more > 0 ? `; and ${more} more` : ''}.`,
+    message: `${headline}: ${shownStatements}${ending}`,
   }
 }
 
@@ -115,11 +119,13 @@ function comparePatients(patients: readonly RecordFacts[]): Finding[] {
     valueOf: (json: unknown) => string,
     differ = (a: unknown, b: unknown): boolean => disagree(valueOf(a), valueOf(b)),
   ): Finding[] => {
-    const stating = patients.filter(({ json }) => valueOf(json))
-    const isFound = stating.some((a) =>
-      stating.some((b) => a.source !== b.source && differ(a.json, b.json)),
+    const patientsWithValue = patients.filter(({ json }) => valueOf(json))
+    const doSourcesDiffer = patientsWithValue.some((a) =>
+      patientsWithValue.some((b) => a.source !== b.source && differ(a.json, b.json)),
     )
-    return isFound ? [buildFinding(kind, headline, stating, ({ json }) => valueOf(json))] : []
+    return doSourcesDiffer
+      ? [buildFinding(kind, headline, patientsWithValue, ({ json }) => valueOf(json))]
+      : []
   }
   return [
     ...compare('birth-date', 'The birth date differs', (json) => textAt(json, 'birthDate')),
@@ -133,9 +139,12 @@ function comparePatients(patients: readonly RecordFacts[]): Finding[] {
   ]
 }
 
-/** Takes over the summary's conflicts, except in personal details and values, of which it has only some. */
-function summaryFindings({ conflicts }: Summary, all: readonly RecordFacts[]): Finding[] {
-  const byKey = new Map(all.map((each) => [keyOf(each), each]))
+/**
+ * Takes over the summary's conflicts, except in personal details and values, of which it has only
+ * some.
+ */
+function summaryFindings({ conflicts }: Summary, readings: readonly RecordFacts[]): Finding[] {
+  const byKey = new Map(readings.map((each) => [keyOf(each), each]))
   return conflicts.flatMap(({ kind, text, records: cited }): Finding[] => {
     const records = cited.map((each) => byKey.get(keyOf(each))!)
     if (records.some(isBloodGroup))
@@ -143,14 +152,17 @@ function summaryFindings({ conflicts }: Summary, all: readonly RecordFacts[]): F
     if (kind === 'identity' || kind === 'details' || kind === 'value') return []
     if (records.some((each) => each.kind === 'allergies')) {
       const headline = 'An allergy is recorded at one source and denied at another'
-      return [{ kind: 'allergy', records, message: `${headline}${text.slice(text.indexOf(':'))}.` }]
+      const statements = text.slice(text.indexOf(':'))
+      return [{ kind: 'allergy', records, message: `${headline}${statements}.` }]
     }
     const isDrug = records.some((each) => each.kind === 'medicines')
     return [{ kind: isDrug ? 'medication' : 'status', records, message: `${text}.` }]
   })
 }
 
-/** Lists the keys that a duplicate of this record would share, each with the start of its message. */
+/**
+ * Lists the keys that a duplicate of this record would share, each with the start of its message.
+ */
 function duplicateKeys(reading: RecordFacts): { headline: string; key: string }[] {
   const { json = {}, value } = reading
   const type = textAt(json, 'resourceType')
@@ -186,11 +198,11 @@ function comparableDate(date: string): number | string {
 }
 
 /** Groups the records by each key that they have. The caller drops groups from a single source. */
-function findDuplicates(all: readonly RecordFacts[]): Finding[] {
-  const uses = all.flatMap((reading) =>
+function findDuplicates(readings: readonly RecordFacts[]): Finding[] {
+  const keyedReadings = readings.flatMap((reading) =>
     duplicateKeys(reading).map((each) => ({ ...each, reading })),
   )
-  return [...groupBy(uses, ({ key }) => key).values()].map((same) => {
+  return [...groupBy(keyedReadings, ({ key }) => key).values()].map((same) => {
     const records = [...new Set(same.map(({ reading }) => reading))]
     return buildFinding('duplicate', same[0]!.headline, records, ({ record }) => record)
   })

@@ -30,6 +30,15 @@ export interface Shape {
 const lastSegment = (url: string): string => url.slice(url.lastIndexOf('/') + 1)
 const capitalize = (name: string): string => name.charAt(0).toUpperCase() + name.slice(1)
 
+/**
+ * The type against which a field is checked: its profile if it has one, or else its type's code.
+ */
+function typeNameOf(element: string, code: string, profile: string | undefined): string {
+  // Element.id and Extension.url have a FHIRPath system type, so they get FHIR's own instead.
+  if (code.startsWith('http:')) return element === 'url' ? 'uri' : 'string'
+  return profile === undefined ? code : lastSegment(profile)
+}
+
 export class Definitions {
   readonly #resources: ReadonlyMap<string, () => StructureDefinition>
   readonly #types: ReadonlyMap<string, () => StructureDefinition>
@@ -72,7 +81,8 @@ export class Definitions {
     for (const element of asInR4(definition.snapshot!.element)) {
       const [, ...names] = element.path.split('.')
       const path = [type, ...names].join('.')
-      const isBackbone = ['BackboneElement', 'Element'].includes(element.type?.[0]?.code ?? '')
+      const firstType = element.type?.[0]?.code
+      const isBackbone = firstType === 'BackboneElement' || firstType === 'Element'
       const isRoot = names.length === 0
       if (isRoot || isBackbone) {
         const name = element.path.split('.').map(capitalize).join('')
@@ -101,18 +111,15 @@ export class Definitions {
     const types = typeOverride === undefined ? definition.type! : [{ code: typeOverride }]
     for (const { code, profile, targetProfile } of types) {
       const targets = targetProfile?.map(lastSegment)
-      // Element.id and Extension.url have a FHIRPath system type, so they get FHIR's own instead.
-      const systemType = element === 'url' ? 'uri' : 'string'
-      const declared = profile?.[0] === undefined ? code : lastSegment(profile[0])
+      // The shapes of backbone elements and of Extension already have the element's invariants.
+      const hasOwnInvariants = typeOverride === undefined && code !== 'Extension'
       parent.fields.set(element.replace('[x]', capitalize(code)), {
         element,
-        type: code.startsWith('http:') ? systemType : declared,
+        type: typeNameOf(element, code, profile?.[0]),
         repeats: definition.max !== '1',
-        binding: codes && { url, codes },
+        binding: codes === undefined ? undefined : { url, codes },
         targets: targets?.includes('Resource') ? undefined : targets,
-        // The shapes of backbone elements and of Extension already have these invariants.
-        invariants:
-          typeOverride === undefined && code !== 'Extension' ? invariantsOf(definition) : [],
+        invariants: hasOwnInvariants ? invariantsOf(definition) : [],
       })
     }
   }

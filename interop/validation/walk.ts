@@ -1,4 +1,7 @@
-// Walks one resource along its definition and collects the issues.
+/**
+ * Walks one resource along its definition and collects the issues. A `Shape` is the definition of a
+ * resource or data type, and a `Field` that of one of its JSON properties.
+ */
 import type { Definitions, Field, Shape } from './definitions.ts'
 import type { Invariant } from './invariants.ts'
 import type { Issue } from './issue.ts'
@@ -23,7 +26,7 @@ interface Scope {
   readonly contained: ReadonlyMap<unknown, unknown>
   readonly entries: ReadonlyMap<unknown, unknown>
   /** The ids of contained resources that something refers to. */
-  readonly used: Set<unknown>
+  readonly referencedIds: Set<unknown>
 }
 
 /**
@@ -36,7 +39,9 @@ function isToleratedStop(parent: JsonObject, key: string, shape: Shape, scope: S
   return isMisnamedEnd && isInObservation && typeof parent[key] === 'string'
 }
 
-/** The ids of the contained resources that a string refers to, as a reference, a URL or in XHTML. */
+/**
+ * The ids of the contained resources that a string refers to, as a reference, a URL or in XHTML.
+ */
 function containedIdsIn(value: string, field: Field, scope: Scope): unknown[] {
   if (value.startsWith('#')) {
     const isPlainText = field.type === 'string' && field.element !== 'reference'
@@ -46,6 +51,12 @@ function containedIdsIn(value: string, field: Field, scope: Scope): unknown[] {
   }
   if (field.type !== 'xhtml') return []
   return Array.from(value.matchAll(/=["']#([\w.-]{1,255})["']/g), ([, id]) => id)
+}
+
+/** The types of the entries that a resource can refer to: a Bundle's own, or those around it. */
+function entryTypesFor(resource: JsonObject, outer: Scope | undefined): Scope['entries'] {
+  if (outer !== undefined && resource['resourceType'] !== 'Bundle') return outer.entries
+  return typesBy(resource['entry'], 'fullUrl', (entry) => entry['resource'])
 }
 
 export class Walk {
@@ -81,17 +92,15 @@ export class Walk {
       resource: value,
       root: value,
       contained: typesBy(value['contained'], 'id', (resource) => resource),
-      entries:
-        type === 'Bundle' || outer === undefined
-          ? typesBy(value['entry'], 'fullUrl', (entry) => entry['resource'])
-          : outer.entries,
-      used: new Set(),
+      entries: entryTypesFor(value, outer),
+      referencedIds: new Set(),
     }
     this.#checkObject(value, shape, path, scope)
     if (this.#errorCount >= ERRORS_MAX) return
     objectsOf(value['contained']).forEach(({ id }, index) => {
       const rule = 'must be referred to from its container, or refer to it (dom-3)'
-      if (!scope.used.has(id)) this.#error('invariant', `${path}.contained[${index}]`, rule)
+      if (!scope.referencedIds.has(id))
+        this.#error('invariant', `${path}.contained[${index}]`, rule)
     })
   }
 
@@ -100,36 +109,38 @@ export class Walk {
     if (this.#depth >= DEPTH_MAX) {
       return this.#error('too-costly', path, `is nested more than ${DEPTH_MAX} levels deep`)
     }
-    const errors = this.#errorCount
-    const values = this.#valueCount
+    const errorsBefore = this.#errorCount
+    const valuesBefore = this.#valueCount
     /** The property that each element was given as. */
-    const present = new Map<string, string>()
+    const propertyByElement = new Map<string, string>()
     this.#depth++
     for (const key of Object.keys(value)) {
       if (this.#errorCount >= ERRORS_MAX) break
-      if (value[key] === undefined || (key === 'resourceType' && value === scope.resource)) continue
-      this.#checkProperty(value, key, shape, path, scope, present)
+      const isOwnType = key === 'resourceType' && value === scope.resource
+      if (value[key] === undefined || isOwnType) continue
+      this.#checkProperty(value, key, shape, path, scope, propertyByElement)
     }
     this.#depth--
     for (const element of shape.required) {
-      if (!present.has(element)) this.#error('required', `${path}.${element}`, 'is required')
+      if (!propertyByElement.has(element))
+        this.#error('required', `${path}.${element}`, 'is required')
     }
     // Invariants assume a sound structure, so they are skipped after an error in this object.
-    if (this.#errorCount > errors) return
-    const size = this.#valueCount - values
+    if (this.#errorCount > errorsBefore) return
+    const size = this.#valueCount - valuesBefore
     for (const invariant of [...shape.invariants, ...(field?.invariants ?? [])]) {
       this.#checkInvariant(invariant, value, shape, path, scope, size)
     }
   }
 
-  /** Checks one JSON property, and notes in `present` which element it gives. */
+  /** Checks one JSON property, and notes in `propertyByElement` which element it gives. */
   #checkProperty(
     parent: JsonObject,
     key: string,
     shape: Shape,
     parentPath: string,
     scope: Scope,
-    present: Map<string, string>,
+    propertyByElement: Map<string, string>,
   ): void {
     // `_birthDate` holds the id and extensions of the primitive `birthDate`.
     const isPrimitiveExtension = key.startsWith('_')
@@ -138,58 +149,73 @@ export class Walk {
     if (field === undefined || (isPrimitiveExtension && !PRIMITIVES.has(field.type))) {
       if (isToleratedStop(parent, key, shape, scope))
         return this.#warn('structure', `${parentPath}.stop`, 'has no effect; R4 calls it end')
-      const shown = key.slice(0, 64).replace(/\W/g, '?')
-      return this.#error('structure', `${parentPath}.${shown}`, 'is not an element of FHIR R4')
+      const printableKey = key.slice(0, 64).replace(/\W/g, '?')
+      return this.#error(
+        'structure',
+        `${parentPath}.${printableKey}`,
+        'is not an element of FHIR R4',
+      )
     }
     const path = `${parentPath}.${name}`
-    const other = present.get(field.element) ?? name
-    if (other !== name) {
-      this.#error('structure', path, `conflicts with ${other}: ${field.element} takes one type`)
+    const earlierName = propertyByElement.get(field.element)
+    if (earlierName !== undefined && earlierName !== name) {
+      this.#error(
+        'structure',
+        path,
+        `conflicts with ${earlierName}: ${field.element} takes one type`,
+      )
     }
-    present.set(field.element, name)
+    propertyByElement.set(field.element, name)
 
     const value = parent[key]
     // A primitive's partner is its `_name` property, and the reverse.
     const partner = PRIMITIVES.has(field.type)
       ? parent[isPrimitiveExtension ? name : `_${name}`]
       : undefined
-    const check = (item: unknown, at: string, beside: unknown): void => {
+    const checkItem = (item: unknown, at: string, partnerItem: unknown): void => {
       this.#valueCount++
       if (item === null || item === undefined) {
         // In a list, null keeps the values and their extensions aligned.
-        const isFiller = field.repeats && beside !== null && beside !== undefined
+        const isFiller = field.repeats && partnerItem !== null && partnerItem !== undefined
         if (!isFiller) this.#error('structure', at, 'must not be null; leave it out')
       } else if (isPrimitiveExtension)
-        this.#checkElement(item, 'Element', at, scope, undefined, beside)
+        this.#checkElement(item, 'Element', at, scope, { primitive: partnerItem })
       else this.#checkValue(item, field, at, scope)
     }
     if (!field.repeats) {
       if (Array.isArray(value)) return this.#error('structure', path, 'must not be an array')
-      return check(value, path, partner)
+      return checkItem(value, path, partner)
     }
     if (!Array.isArray(value)) return this.#error('structure', path, 'must be an array')
     if (value.length === 0) this.#error('structure', path, 'must not be empty; leave it out')
     for (let i = 0; i < value.length && this.#errorCount < ERRORS_MAX; i++) {
-      check(value[i], `${path}[${i}]`, Array.isArray(partner) ? partner[i] : undefined)
+      checkItem(value[i], `${path}[${i}]`, Array.isArray(partner) ? partner[i] : undefined)
     }
   }
 
-  /** Checks one value against its type and, if that passes, against its binding and its targets. */
+  /**
+   * Checks one value against its type and, if that passes, against its binding and its targets. It
+   * also notes in the scope which contained resources the value refers to.
+   */
   #checkValue(value: unknown, field: Field, path: string, scope: Scope): void {
     if (field.type === 'Resource') {
       return this.resource(value, path, scope, field.element === 'contained')
     }
     const isId = field.element === 'id' && typeof value === 'string'
     if (isId && this.#takesLongIds && LONG_ID.test(value)) return
-    const errors = this.#errorCount
+    const errorsBefore = this.#errorCount
     const primitive = PRIMITIVES.get(field.type)
-    if (primitive === undefined) this.#checkElement(value, field.type, path, scope, field)
-    else this.#error('value', path, primitive(value))
+    if (primitive === undefined) this.#checkElement(value, field.type, path, scope, { field })
+    else {
+      const formatRule = primitive(value)
+      if (formatRule !== undefined) this.#error('value', path, formatRule)
+    }
 
     if (typeof value === 'string')
-      for (const id of containedIdsIn(value, field, scope)) scope.used.add(id)
-    if (this.#errorCount > errors) return
-    this.#error('code-invalid', path, bindingFault(value, field))
+      for (const id of containedIdsIn(value, field, scope)) scope.referencedIds.add(id)
+    if (this.#errorCount > errorsBefore) return
+    const bindingRule = bindingFault(value, field)
+    if (bindingRule !== undefined) this.#error('code-invalid', path, bindingRule)
     if (field.type === 'Reference' && isObject(value))
       this.#checkReference(value, field, path, scope)
   }
@@ -200,8 +226,7 @@ export class Walk {
     type: string,
     path: string,
     scope: Scope,
-    field?: Field,
-    primitive?: unknown,
+    { field, primitive }: { field?: Field; primitive?: unknown },
   ): void {
     if (!isObject(value)) return this.#error('structure', path, 'must be a JSON object')
     const mayHaveOnlyId = primitive !== undefined && primitive !== null
@@ -226,9 +251,13 @@ export class Walk {
       target = scope.entries.get(reference) ?? namedType(reference)
     }
     const types = [target, type].filter((name) => this.#definitions.isResourceType(name))
-    this.#error('structure', path, targetFault(types, field))
+    const targetRule = targetFault(types, field)
+    if (targetRule !== undefined) this.#error('structure', path, targetRule)
   }
 
+  /**
+   * Reports a broken invariant, or warns if it cannot be checked. `size` counts the values inside.
+   */
   #checkInvariant(
     invariant: Invariant,
     value: JsonObject,
@@ -250,9 +279,8 @@ export class Walk {
     this.#error('invariant', path, `breaks the rule ${key}: ${human.replace(/\.$/, '')}`)
   }
 
-  /** Records an error, unless `rule` is undefined because the check has passed. */
-  #error(code: string, expression: string, rule: string | undefined): void {
-    if (rule === undefined) return
+  /** Counts an error, and adds it to the issues if it is within the limit. */
+  #error(code: string, expression: string, rule: string): void {
     this.#errorCount++
     if (this.#errorCount > ERRORS_MAX) return
     this.issues.push({ severity: 'error', code, expression, message: `${expression} ${rule}.` })

@@ -39,6 +39,8 @@ const CONVERTERS: readonly Converter[] = [
 ]
 
 const HEAD_BYTES = 16 * 1024
+/** The room for names in one warning. */
+const NAMES_CHARS_MAX = 360
 
 /** A top-level JSON value of a file, or a bundle that a converter made. */
 export interface InputValue extends SourceValue {
@@ -62,19 +64,19 @@ export async function* readOrConvert(
   try {
     const { value: head, done } = await chunks.next()
     if (done === true) return
-    const all = (async function* (): AsyncGenerator<Uint8Array> {
+    const allChunks = (async function* (): AsyncGenerator<Uint8Array> {
       yield head
       yield* chunks
     })()
     const converter = CONVERTERS.find(({ recognizes }) => recognizes(head))
-    if (converter === undefined) return yield* readValues(all, file, limits)
+    if (converter === undefined) return yield* readValues(allChunks, file, limits)
     let index = 0
-    for (const conversion of await converter.convert(await readWhole(all, limits), options)) {
-      const place = { file, line: conversion.line ?? 1 }
-      for (const warning of warningsOf(conversion)) warn({ ...warning, ...place })
+    for (const conversion of await converter.convert(await readWhole(allChunks, limits), options)) {
+      const position = { file, line: conversion.line ?? 1 }
+      for (const warning of warningsOf(conversion)) warn({ ...warning, ...position })
       options.onConversion?.(conversion)
       const text = new TextDecoder().decode(conversion.bundle)
-      yield { ...place, text, json: parseJson(text, place), index, isConverted: true }
+      yield { ...position, text, json: parseJson(text, position), index, isConverted: true }
       index++
     }
   } finally {
@@ -93,8 +95,8 @@ export const warningsOf = ({ warnings, unmapped }: Conversion): ImportWarning[] 
 function joinInLines(names: readonly string[]): string[] {
   const lines: string[] = []
   for (const name of names) {
-    const fits = lines.length > 0 && lines.at(-1)!.length + name.length <= 360
-    if (fits) lines[lines.length - 1] += `, ${name}`
+    const fitsLastLine = lines.length > 0 && lines.at(-1)!.length + name.length <= NAMES_CHARS_MAX
+    if (fitsLastLine) lines[lines.length - 1] += `, ${name}`
     else lines.push(name)
   }
   return lines

@@ -43,7 +43,9 @@ export interface Described extends Citations {
   readonly key: string
   /** The patients whose data it holds, as positions in the list of mentions. */
   readonly mentions: readonly number[]
-  /** Its confidentiality by its own content and its bundle's labels, before anything is inherited. */
+  /**
+   * Its confidentiality by its own content and its bundle's labels, before anything is inherited.
+   */
   readonly verdict: Verdict
   /** The confidentiality that it passes on under the names in `labelledAs`. */
   readonly senderVerdict: Verdict | undefined
@@ -55,21 +57,29 @@ export interface Described extends Citations {
 /** All mentions of patients in an import. Equal references are kept once. */
 export class MentionList {
   readonly all: Mention[] = []
-  readonly #numbers = new Map<string, number>()
+  readonly #positionByKey = new Map<string, number>()
 
   /** Adds a mention unless an equal reference is there, and returns its position. */
   readonly add = (mention: Mention): number => {
     const position = this.all.length
     if (mention.kind !== 'resource') {
-      const isPlain = mention.addresses.length > 0 && mention.person.identifiers.length === 0
-      const key = isPlain ? mention.addresses[0]! : ` ${JSON.stringify(mention)}`
-      const known = this.#numbers.get(key)
-      if (known !== undefined) return known
-      this.#numbers.set(key, position)
+      const key = keyOfMention(mention)
+      const earlierPosition = this.#positionByKey.get(key)
+      if (earlierPosition !== undefined) return earlierPosition
+      this.#positionByKey.set(key, position)
     }
     this.all.push(mention)
     return position
   }
+}
+
+/**
+ * The key by which equal mentions are found: the address, unless there is none or an identifier.
+ */
+function keyOfMention(mention: Mention): string {
+  const [address] = mention.addresses
+  if (address !== undefined && mention.person.identifiers.length === 0) return address
+  return ` ${JSON.stringify(mention)}`
 }
 
 /**
@@ -82,21 +92,24 @@ export function describeResources(
   mentions: MentionList,
 ): Described[] {
   const items = resources.map(toItem)
-  const find = indexReferences(items)
-  const scope = createScope(items, find, mentions)
+  const findPosition = indexReferences(items)
+  const scope = createScope(items, findPosition, mentions)
   const descriptions = items.map((item) => describe(item, scope))
   const namings = nameResources(
     descriptions.map((description, at) => ({ ...description, bytes: resources[at]!.bytes })),
   )
   const citables = items.map((item, at) => ({ ...item, key: keyOf(item, namings[at]!) }))
-  const ofEntries = judgeBundle(resources, labeller)
+  const inheritedVerdict = judgeBundle(resources, labeller)
 
   return citables.map((citable, at) => {
     const { raw, resourceType, resource, reference, key } = citable
-    const resolve = (name: string): typeof citable | undefined =>
-      citables[find(fullName(name, reference)) ?? -1]
+    const resolve = (name: string): typeof citable | undefined => {
+      const position = findPosition(fullName(name, reference))
+      return position === undefined ? undefined : citables[position]
+    }
     const awaited: { name: string; path: string }[] = []
     // An attachment's URL is followed if it names a Binary, in this bundle or in another file.
+    // One of the second kind is added to `awaited`.
     const awaitBinary = (url: string, path: string): boolean => {
       const inBundle = resolve(url)
       if (inBundle !== undefined) return inBundle.resourceType === 'Binary'
@@ -105,9 +118,9 @@ export function describeResources(
       awaited.push({ name, path })
       return true
     }
-    const own = labeller.judge(resourceType, resource, awaitBinary)
+    const ownVerdict = labeller.judge(resourceType, resource, awaitBinary)
     // A document's first entry is its Composition, which always takes the document's labels.
-    const bundleVerdict = at === 0 ? judgeBundle([raw], labeller) : ofEntries
+    const bundleVerdict = at === 0 ? judgeBundle([raw], labeller) : inheritedVerdict
     const citations = findCitations({ ...citable, resource: withTrustedNames(resource) }, resolve)
     const citationsOf = (part: JsonObject): Citations =>
       findCitations({ ...citable, resource: part, links: linksOf(part) }, resolve)
@@ -119,7 +132,7 @@ export function describeResources(
       naming: namings[at]!,
       key,
       mentions: findMentions(items[at]!, scope),
-      verdict: bundleVerdict === undefined ? own : joinVerdicts(own, bundleVerdict),
+      verdict: bundleVerdict === undefined ? ownVerdict : joinVerdicts(ownVerdict, bundleVerdict),
       senderVerdict: citations.labelledAs.length > 0 ? judgeHeading(citable, labeller) : undefined,
       stayCopy: mayHaveCopy ? stayCopyOf(resource, labeller, citationsOf) : undefined,
       awaited,
@@ -137,18 +150,23 @@ function judgeBundle(
   [first, ...entries]: readonly RawResource[],
   labeller: Labeller,
 ): Verdict | undefined {
-  const security = first?.bundle?.security ?? []
-  const ofBundle = security.length > 0 ? labeller.judgeLabels({ meta: { security } }) : undefined
-  if (first?.bundle?.type !== 'document' || first.resourceType !== 'Composition') return ofBundle
-  const ofComposition = labeller.judgeLabels(first.json)
-  const ofDocument = ofBundle === undefined ? ofComposition : joinVerdicts(ofBundle, ofComposition)
-  if (compareConfidentiality(ofDocument.confidentiality, 'N') <= 0) return ofBundle
+  if (first?.bundle === undefined) return undefined
+  const { security, type: bundleType } = first.bundle
+  const bundleVerdict =
+    security.length > 0 ? labeller.judgeLabels({ meta: { security } }) : undefined
+  if (bundleType !== 'document' || first.resourceType !== 'Composition') return bundleVerdict
+  const compositionVerdict = labeller.judgeLabels(first.json)
+  const documentVerdict =
+    bundleVerdict === undefined
+      ? compositionVerdict
+      : joinVerdicts(bundleVerdict, compositionVerdict)
+  if (compareConfidentiality(documentVerdict.confidentiality, 'N') <= 0) return bundleVerdict
   const entryBits = entries.reduce(
     (bits, { json }) => bits | packLevel(labeller.judgeLabels(json)),
     0,
   )
-  const addsNothing = (packLevel(ofDocument) | entryBits) === entryBits
-  return addsNothing && ofDocument.unjudged.length === 0 ? undefined : ofDocument
+  const addsNothing = (packLevel(documentVerdict) | entryBits) === entryBits
+  return addsNothing && documentVerdict.unjudged.length === 0 ? undefined : documentVerdict
 }
 
 /**
@@ -182,29 +200,35 @@ export function toItem(raw: RawResource): Item {
 function keyOf(item: Item, { digest }: Naming): string {
   const { raw, resourceType, reference, id } = item
   if (id !== undefined) return `${resourceType}/${id}`
-  const lasting = isLasting(reference) ? referenceNames(reference)[0] : undefined
-  return requestedName({ ...item, request: raw.request }) ?? lasting ?? `${resourceType}#${digest}`
+  const searchName = requestedName({ ...item, request: raw.request })
+  if (searchName !== undefined) return searchName
+  const fullUrlName = isLasting(reference) ? referenceNames(reference)[0] : undefined
+  return fullUrlName ?? `${resourceType}#${digest}`
 }
 
 /** Registers a bundle's Patients in `mentions`, and returns the lookups that its entries need. */
 export function createScope(
   items: readonly Item[],
-  find: (reference: string) => number | undefined,
+  findPosition: (reference: string) => number | undefined,
   mentions: MentionList,
 ): Scope {
   const patients = items.filter(({ resourceType }) => resourceType === 'Patient')
-  const numbers = new Map(patients.map((item) => [item, mentions.add(patientMention(item))]))
+  const mentionByPatient = new Map(
+    patients.map((item) => [item, mentions.add(patientMention(item))]),
+  )
   const scope: Scope = {
     resolve(reference, from) {
       const name = fullName(reference, from.reference)
-      const entry = items[find(name) ?? -1]
-      return entry === undefined || areTwoServers(name, entry.reference) ? undefined : entry
+      const position = findPosition(name)
+      if (position === undefined) return undefined
+      const entry = items[position]!
+      return areTwoServers(name, entry.reference) ? undefined : entry
     },
     onlyPatient: patients.length === 1 ? patients[0] : undefined,
-    numberOf: (patient) => numbers.get(patient)!,
+    numberOf: (patient) => mentionByPatient.get(patient)!,
     mention: mentions.add,
   }
-  for (const [item, number] of numbers) {
+  for (const [item, number] of mentionByPatient) {
     const links = patientLinks(item, scope)
     if (links.length > 0) mentions.all[number] = { ...mentions.all[number]!, links }
   }
@@ -241,8 +265,8 @@ function describe(item: Item, scope: Scope): Description {
 /** The resource's own author, or else the author or the provider of its visit. */
 function findAuthor(item: Item, { resolve }: Scope): string | undefined {
   const { resourceType, resource } = item
-  const own = authorReference(resourceType, resource)
-  if (own !== undefined) return own
+  const ownAuthor = authorReference(resourceType, resource)
+  if (ownAuthor !== undefined) return ownAuthor
   const providerOf = (visit: Item): string | undefined =>
     asText(valuesAt(visit.resource, 'serviceProvider.reference')[0])
   for (const path of ['encounter.reference', 'context.reference', 'item.encounter.reference']) {

@@ -1,4 +1,6 @@
-/** Decides what becomes of each invalid resource of a file or document, so that the rest is stored. */
+/**
+ * Decides what becomes of each invalid resource of a file or document, so that the rest is stored.
+ */
 import { SteleError } from '../../../primitives/error.ts'
 import { sha256Hex } from '../../../primitives/hash.ts'
 import { RESOURCE_TYPES } from '../../../primitives/terminology/resource-types.ts'
@@ -31,7 +33,7 @@ const ERRORS_MAX = 100
 /** The path of an element that may hold a security label or a tag. */
 const LABEL_PATH = /\.meta$|\.meta\.(?!profile|source|versionId|lastUpdated)|securit|confidential/i
 /** A code or a reference in a form that the labeller would pass over. */
-const UNREAD =
+const UNREADABLE_FORM =
   /must be a JSON object|\.resourceType |\.(?:code|reference) must (?:be a JSON|not be an)/
 /** A key such as `patientId` or `subject_ref`, which routing does not read. */
 const PATIENT_KEY = /^(?:subject|patient)(?:_?id|_?ref)?$/i
@@ -44,27 +46,37 @@ const subjectsOf = (json: JsonObject): unknown[] =>
   SUBJECT_FIELDS.flatMap((field) => valuesAt(json, field))
 
 /**
- * Validates a resource, and decides what becomes of it if it is invalid. `unusable` says why it
- * cannot be stored under its own type, if the caller knows a reason.
+ * Validates a resource, and decides what becomes of it if it is invalid. `unusableReason` says why
+ * it cannot be stored under its own type, if the caller knows a reason.
  */
 export function faultOf(
   json: JsonObject,
   validator: Validator,
-  unusable?: string,
+  unusableReason?: string,
 ): Fault | undefined {
   const type = asText(json['resourceType']) ?? ''
   const r5 = r5Element(type, json)
   const errors = validator
     .validate(json, { takesLongIds: true })
     .filter(({ severity }) => severity === 'error')
-  const rule = unusable ?? errors[0]?.message
+  const rule = unusableReason ?? errors[0]?.message
   if (rule === undefined) return undefined
   if (type !== 'Patient' && hidesPatient(json)) return { kind: 'left-out', rule }
   const isOfR5 = r5 !== undefined && type !== 'Patient'
-  if (unusable !== undefined || !isResource(json) || isOfR5) return { kind: 'original', rule }
-  // After the last error that the validator reports, anything may have gone unchecked.
-  const unread = errors.find((error) => mayHideSensitivity(error, type)) ?? errors[ERRORS_MAX - 1]
-  return unread ? { kind: 'not-understood', rule: unread.message } : { kind: 'invalid', rule }
+  if (unusableReason !== undefined || !isResource(json) || isOfR5) return { kind: 'original', rule }
+  const hidingError = findHidingError(errors, type)
+  if (hidingError === undefined) return { kind: 'invalid', rule }
+  return { kind: 'not-understood', rule: hidingError.message }
+}
+
+/**
+ * Finds an error behind which something sensitive may hide. If the validator stopped at its limit,
+ * its last error is one, since anything after it went unchecked.
+ */
+function findHidingError(errors: readonly Issue[], type: string): Issue | undefined {
+  const error = errors.find((each) => mayHideSensitivity(each, type))
+  if (error !== undefined) return error
+  return errors.length >= ERRORS_MAX ? errors[ERRORS_MAX - 1] : undefined
 }
 
 /** Whether an error lies where the labeller could miss a label, a code or a reference. */
@@ -73,7 +85,7 @@ function mayHideSensitivity({ expression, message }: Issue, type: string): boole
   if (LABEL_PATH.test(expression) && !isOnlyEmpty) return true
   // The labels of these hold for other resources, so only a fault in a label restricts them.
   const affectsOthers = type === 'Patient' || type === 'Composition' || PROVIDER_TYPES.has(type)
-  return !affectsOthers && UNREAD.test(message)
+  return !affectsOthers && UNREADABLE_FORM.test(message)
 }
 
 /** Whether it may name its patient in a way that routing misses, and so pass for anybody's. */
@@ -88,9 +100,9 @@ function hidesPatient(json: JsonObject): boolean {
   if (subjects.length > 0) return !subjects.every(isReadable)
   if (Object.keys(json).some((key) => PATIENT_KEY.test(key))) return true
   // Routing reads every `reference`, so look for a mention of a Patient anywhere else.
-  const unlinked = (key: string, value: unknown): unknown =>
+  const withoutReferences = (key: string, value: unknown): unknown =>
     key === 'reference' && typeof value === 'string' ? undefined : value
-  return PATIENT_IN_TEXT.test(JSON.stringify(json, unlinked))
+  return PATIENT_IN_TEXT.test(JSON.stringify(json, withoutReferences))
 }
 
 /** Adds a label of level R. A `meta` that is no object stays in sight of the labeller. */
@@ -125,8 +137,8 @@ export function originalOf({ json, bytes }: Pick<RawResource, 'json' | 'bytes'>)
 
 /** The type of R4 that it names, in any spelling. */
 export function typeOf(json: JsonObject): string | undefined {
-  const written = asText(json['resourceType'])?.trim().toLowerCase()
-  return RESOURCE_TYPES.find((type) => type.toLowerCase() === written)
+  const typeName = asText(json['resourceType'])?.trim().toLowerCase()
+  return RESOURCE_TYPES.find((type) => type.toLowerCase() === typeName)
 }
 
 /** Throws `FHIR_BAD_ENTRY` if the other resources cannot be routed or labelled without this one. */
@@ -145,9 +157,11 @@ export function faultWarning(name: string, { kind, rule }: Fault): ImportWarning
   return { kind, message: `${name} ${OUTCOMES[kind]}: ${rule}`, rule: rule.replace(/\[\d+\]/g, '') }
 }
 
-/** The entries of a document that have the id of an earlier one, and are no version or copy of it. */
+/**
+ * The entries of a document that have the id of an earlier one, and are no version or copy of it.
+ */
 function findIdClashes(batch: readonly RawResource[]): Set<RawResource> {
-  const first = new Map<string, RawResource>()
+  const firstEntryById = new Map<string, RawResource>()
   const versionKey = ({ json }: RawResource): string =>
     JSON.stringify([valuesAt(json, 'meta.versionId'), valuesAt(json, 'meta.lastUpdated')])
   const clashes = new Set<RawResource>()
@@ -155,9 +169,9 @@ function findIdClashes(batch: readonly RawResource[]): Set<RawResource> {
     const { resourceType, json, bundle, fullUrl = '' } = raw
     const id = asText(json['id'])
     if (bundle?.type !== 'document' || resourceType === 'Patient' || !id) continue
-    const earlier = first.get(`${resourceType}/${id}`)
-    if (earlier?.bundle !== bundle) {
-      first.set(`${resourceType}/${id}`, raw)
+    const earlier = firstEntryById.get(`${resourceType}/${id}`)
+    if (earlier === undefined || earlier.bundle !== bundle) {
+      firstEntryById.set(`${resourceType}/${id}`, raw)
       continue
     }
     const isOtherVersion = versionKey(earlier) !== versionKey(raw)
@@ -183,11 +197,12 @@ export function screen(
     let fault = raw.isConverted ? undefined : faultOf(json, validator, clash)
     if (fault === undefined) return [raw]
     // Without a bundle or a subject, nothing would say into whose chart its wrapper goes.
-    const isLoose = bundle === undefined && subjectsOf(json).length === 0
-    if (fault.kind === 'original' && isLoose) fault = { ...fault, kind: 'left-out' }
+    const hasNoPatientContext = bundle === undefined && subjectsOf(json).length === 0
+    if (fault.kind === 'original' && hasNoPatientContext) fault = { ...fault, kind: 'left-out' }
     const place = { ...placeOf(raw), entry }
     const id = asText(json['id'])
-    const name = id && isResource(json) ? `${raw.resourceType}/${id}` : `entry ${entry}`
+    const hasTypeAndId = id !== undefined && isResource(json)
+    const name = hasTypeAndId ? `${raw.resourceType}/${id}` : `entry ${entry}`
     warn({ ...faultWarning(name, fault), ...place })
     if (fault.kind === 'invalid') return [raw]
     if (fault.kind === 'not-understood') return [{ ...raw, json: restricted(json) }]

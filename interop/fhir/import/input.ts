@@ -1,4 +1,6 @@
-/** Streams the resources of several files, plain or gzipped: FHIR, or a format that is converted. */
+/**
+ * Streams the resources of several files, plain or gzipped: FHIR, or a format that is converted.
+ */
 import { pipeline, Readable } from 'node:stream'
 import { createGunzip } from 'node:zlib'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
@@ -12,7 +14,9 @@ import type { Warn } from './warnings.ts'
 /** One file to read. `listInputFiles` in host/ makes them from paths. */
 export interface InputFile {
   readonly name: string
-  /** Found in a folder, and not named by the user: it is skipped with a warning if it is not FHIR. */
+  /**
+   * Found in a folder, and not named by the user: it is skipped with a warning if it is not FHIR.
+   */
   readonly inFolder: boolean
   readonly open: () => AsyncIterable<Uint8Array>
 }
@@ -44,9 +48,9 @@ export async function* readBatches(
   files: readonly InputFile[],
   { warn, limits = BUNDLE_LIMITS, keepsInvalid = false, ...converting }: InputOptions,
 ): AsyncGenerator<RawResource[]> {
-  const counts = new Map<string, number>()
+  const countByType = new Map<string, number>()
   const manifests = new Map<string, unknown>()
-  let fhirFiles = 0
+  let fhirFileCount = 0
   let hasSourceError = false
   const warnAndNoteErrors: Warn = (warning) => {
     hasSourceError ||= warning.kind === 'source-error'
@@ -67,7 +71,8 @@ export async function* readBatches(
           if (manifests.has(file) || isExportLog(value.json)) break
           if (inFolder) continue
         }
-        // In a file that starts with something else, resources would be lost without a word.
+        // In a file that starts with something else, resources would be lost without a word, so it
+        // is refused.
         if (!isFhir && value.index > 0) throw notFhir(file)
         isFhir = true
         const unpacked = unpack(value, warnAndNoteErrors, limits, { keepsInvalid })
@@ -75,7 +80,7 @@ export async function* readBatches(
           ? unpacked.map((each) => ({ ...each, isConverted: true }))
           : unpacked
         for (const { resourceType } of batch) {
-          counts.set(resourceType, (counts.get(resourceType) ?? 0) + 1)
+          countByType.set(resourceType, (countByType.get(resourceType) ?? 0) + 1)
         }
         yield batch
       }
@@ -84,12 +89,12 @@ export async function* readBatches(
       if (!isStrayFile) throw withFile(error, file)
       skipReason = 'it is not FHIR JSON'
     }
-    if (isFhir) fhirFiles++
+    if (isFhir) fhirFileCount++
     else warn({ kind: 'skipped-file', file, message: `skipped, because ${skipReason}` })
   }
-  for (const [file, manifest] of manifests) compareManifest(file, manifest, counts, warn)
-  if (fhirFiles === 0) throw noFhirInput(files, manifests.size > 0)
-  if (counts.size === 0 && hasSourceError) throw onlyErrors()
+  for (const [file, manifest] of manifests) compareManifest(file, manifest, countByType, warn)
+  if (fhirFileCount === 0) throw noFhirInput(files, manifests.size > 0)
+  if (countByType.size === 0 && hasSourceError) throw onlyErrors()
 }
 
 function noFhirInput(files: readonly InputFile[], hasManifest: boolean): SteleError {
@@ -117,6 +122,7 @@ function maySkip(file: string, error: unknown): boolean {
   return !(error as Error).message.startsWith('the file is FHIR XML')
 }
 
+/** Returns the error with the file's name in its details, unless they already name a file. */
 function withFile(error: unknown, file: string): unknown {
   if (!(error instanceof SteleError) || 'file' in error.details || 'path' in error.details) {
     return error
@@ -125,7 +131,10 @@ function withFile(error: unknown, file: string): unknown {
   return new SteleError({ code, message, details: { file, ...details } })
 }
 
-/** Unpacks a stream if its content is gzip. The name is ignored: HTTP clients often unpack and keep it. */
+/**
+ * Unpacks a stream if its content is gzip. The name is ignored: HTTP clients often unpack and keep
+ * it.
+ */
 export async function* gunzipped(
   source: AsyncIterable<Uint8Array>,
   file: string,
@@ -134,14 +143,14 @@ export async function* gunzipped(
   try {
     const { value: head, done } = await chunks.next()
     if (done === true) return
-    const all = (async function* (): AsyncGenerator<Uint8Array> {
+    const allChunks = (async function* (): AsyncGenerator<Uint8Array> {
       yield head
       yield* chunks
     })()
     const isGzip = head[0] === 0x1f && head[1] === 0x8b
-    if (!isGzip) return yield* all
+    if (!isGzip) return yield* allChunks
     // The pipeline destroys the last stream with any error, which the iteration then throws.
-    yield* pipeline(Readable.from(all), createGunzip({ chunkSize: 256 * 1024 }), () => {})
+    yield* pipeline(Readable.from(allChunks), createGunzip({ chunkSize: 256 * 1024 }), () => {})
   } catch (cause) {
     if (!errorCode(cause)?.startsWith('Z_')) throw cause
     const message = 'the gzip file is damaged or cut short; download it again'
@@ -151,12 +160,15 @@ export async function* gunzipped(
   }
 }
 
-/** Whether a value is the manifest of HL7 FHIR Bulk Data Access: the response to a status request. */
+/**
+ * Whether a value is the manifest of HL7 FHIR Bulk Data Access: the response to a status request.
+ */
 function isManifest(json: unknown): boolean {
-  return Array.isArray(asObject(json)?.['output']) && 'transactionTime' in asObject(json)!
+  const object = asObject(json)
+  return object !== undefined && Array.isArray(object['output']) && 'transactionTime' in object
 }
 
-/** The log that bulk export clients write beside the data. */
+/** Whether a value is of the log that bulk export clients write beside the data. */
 function isExportLog(json: unknown): boolean {
   return asObject(json)?.['exportId'] !== undefined && asObject(json)?.['eventId'] !== undefined
 }
@@ -165,20 +177,22 @@ function isExportLog(json: unknown): boolean {
 function compareManifest(
   file: string,
   manifest: unknown,
-  counts: ReadonlyMap<string, number>,
+  countByType: ReadonlyMap<string, number>,
   warn: Warn,
 ): void {
-  const listed = new Map<string, number>()
+  const listedCountByType = new Map<string, number>()
   for (const output of asList(asObject(manifest)?.['output']).map(asObject)) {
     const type = asText(output?.['type']) ?? ''
     // The count is optional; a listed file holds at least one resource.
     const count = typeof output?.['count'] === 'number' ? output['count'] : 1
-    listed.set(type, (listed.get(type) ?? 0) + count)
+    listedCountByType.set(type, (listedCountByType.get(type) ?? 0) + count)
   }
-  for (const [type, count] of listed) {
-    const read = counts.get(type) ?? 0
-    if (read >= count || ['', 'Bundle', 'OperationOutcome'].includes(type)) continue
-    const message = `the manifest lists at least ${count} ${type} resources, but ${read} were read`
+  for (const [type, count] of listedCountByType) {
+    const readCount = countByType.get(type) ?? 0
+    // Bundles are unpacked and OperationOutcomes become warnings, so neither is counted.
+    const isUncounted = ['', 'Bundle', 'OperationOutcome'].includes(type)
+    if (isUncounted || readCount >= count) continue
+    const message = `the manifest lists at least ${count} ${type} resources, but ${readCount} were read`
     warn({ kind: 'incomplete', file, message })
   }
   if (asList(asObject(manifest)?.['error']).length > 0) {

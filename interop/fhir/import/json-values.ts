@@ -56,6 +56,7 @@ export async function* withHead(
   if (head !== undefined && head.length > 0) yield head
 }
 
+/** Converts UTF-16 to UTF-8, and passes UTF-8 through. It refuses files of other known formats. */
 async function* toUtf8(
   chunks: AsyncIterable<Uint8Array>,
   file: string,
@@ -68,8 +69,10 @@ async function* toUtf8(
       if (encodingOf(chunk) !== 'utf-8') decode = createDecoder(encodingOf(chunk))
       isFirst = false
     }
-    yield decode === undefined ? chunk : Buffer.from(decode(chunk, { file }, true))
+    const hasMore = true
+    yield decode === undefined ? chunk : Buffer.from(decode(chunk, { file }, hasMore))
   }
+  // A last call without bytes throws if the file ends inside a character.
   decode?.(undefined, { file })
 }
 
@@ -79,10 +82,10 @@ class Splitter {
   readonly #limits: BundleLimits
   readonly #decode = createDecoder('utf-8')
   /** The current object, as far as earlier chunks held it. */
-  #parts: Uint8Array[] = []
-  #partBytes = 0
+  #pendingChunks: Uint8Array[] = []
+  #pendingBytes = 0
   #itemCount = 0
-  #index = 0
+  #valueIndex = 0
   #line = 1
   #startLine = 1
   #depth = 0
@@ -92,7 +95,7 @@ class Splitter {
   /** The objects are items of a top-level array, which is still open. */
   #inArray = false
   /** The last byte outside strings that is not white space. */
-  #last = 0
+  #lastToken = 0
 
   constructor(file: string, limits: BundleLimits) {
     this.#file = file
@@ -107,10 +110,10 @@ class Splitter {
         continue
       }
       const end = this.#scan(chunk, at)
-      this.#parts.push(chunk.subarray(at, end))
-      this.#partBytes += end - at
+      this.#pendingChunks.push(chunk.subarray(at, end))
+      this.#pendingBytes += end - at
       const { bundleBytesMax } = this.#limits
-      if (this.#partBytes > bundleBytesMax) {
+      if (this.#pendingBytes > bundleBytesMax) {
         const message = 'a bundle or resource is larger than the limit; export it as NDJSON'
         throw this.#refuse('FHIR_TOO_LARGE', message, { bundleBytesMax })
       }
@@ -135,19 +138,19 @@ class Splitter {
     if (byte <= SPACE && byte !== 0) return false
     if (BYTE_ORDER_MARK.includes(byte)) return false
     this.#startLine = this.#line
-    const afterItem = this.#inArray && this.#last === CLOSE_OBJECT
+    const afterItem = this.#inArray && this.#lastToken === CLOSE_OBJECT
     if (byte === OPEN_OBJECT && !afterItem) {
       // `#scan` accepts an opening brace only where a value may start, as after a comma.
-      this.#last = COMMA
+      this.#lastToken = COMMA
       return true
     }
     const opensArray = byte === OPEN_ARRAY && !this.#inArray
-    const closesArray = byte === CLOSE_ARRAY && this.#inArray && this.#last !== COMMA
+    const closesArray = byte === CLOSE_ARRAY && this.#inArray && this.#lastToken !== COMMA
     const separatesItems = byte === COMMA && afterItem
     if (opensArray) this.#inArray = true
     else if (closesArray) this.#inArray = false
     else if (!separatesItems) throw this.#unexpected(byte, afterItem)
-    this.#last = byte
+    this.#lastToken = byte
     return false
   }
 
@@ -158,18 +161,20 @@ class Splitter {
       const rule = 'each value must be an object with a resourceType'
       return this.#refuse('FHIR_NOT_A_BUNDLE', 'the file is not FHIR JSON', { rule })
     }
-    const rule = syntaxRule(String.fromCharCode(this.#last), String.fromCharCode(byte))
+    const rule = syntaxRule(String.fromCharCode(this.#lastToken), String.fromCharCode(byte))
     return this.#refuse('FHIR_NOT_JSON', 'the file is not well-formed JSON', {
       ...(rule && { rule }),
     })
   }
 
-  /** Scans on in the current object. Returns the position after its end, or the end of the chunk. */
+  /**
+   * Scans on in the current object. Returns the position after its end, or the end of the chunk.
+   */
   #scan(chunk: Uint8Array, from: number): number {
     const { depthMax } = this.#limits
     let depth = this.#depth
     let inString = this.#inString
-    let last = this.#last
+    let lastToken = this.#lastToken
     let at = this.#escaped ? from + 1 : from
     while (at < chunk.length) {
       const byte = chunk[at++]!
@@ -182,7 +187,8 @@ class Splitter {
         else if (byte === COMMA) this.#itemCount++
         else if (byte === OPEN_OBJECT || byte === OPEN_ARRAY) {
           // An NDJSON line that was cut short must not swallow the rest of the file.
-          const mayStartValue = last === COLON || last === COMMA || last === OPEN_ARRAY
+          const mayStartValue =
+            lastToken === COLON || lastToken === COMMA || lastToken === OPEN_ARRAY
           if (!mayStartValue) {
             throw this.#malformed(depth === 1 ? this.#startLine : this.#line)
           }
@@ -193,25 +199,29 @@ class Splitter {
             throw this.#refuse('FHIR_TOO_LARGE', message, { depthMax })
           }
         } else if (byte === CLOSE_OBJECT || byte === CLOSE_ARRAY) depth--
-        last = byte
+        lastToken = byte
         if (depth === 0) break
       } else if (byte === NEWLINE) this.#line++
     }
     this.#depth = depth
     this.#inString = inString
-    this.#last = last
+    this.#lastToken = lastToken
     this.#escaped = at > chunk.length
     return Math.min(at, chunk.length)
   }
 
+  /** Parses the object that has just ended, and clears the state for the next one. */
   #finishValue(): SourceValue {
-    const place = { file: this.#file, line: this.#startLine }
-    const bytes = this.#parts.length === 1 ? this.#parts[0]! : Buffer.concat(this.#parts)
-    this.#parts = []
-    this.#partBytes = 0
+    const position = { file: this.#file, line: this.#startLine }
+    const bytes =
+      this.#pendingChunks.length === 1
+        ? this.#pendingChunks[0]!
+        : Buffer.concat(this.#pendingChunks)
+    this.#pendingChunks = []
+    this.#pendingBytes = 0
     this.#itemCount = 0
-    const text = this.#decode(bytes, place)
-    return { ...place, text, json: parseJson(text, place), index: this.#index++ }
+    const text = this.#decode(bytes, position)
+    return { ...position, text, json: parseJson(text, position), index: this.#valueIndex++ }
   }
 
   #malformed(line: number): SteleError {
@@ -219,7 +229,7 @@ class Splitter {
   }
 
   #refuse(code: string, message: string, details: object = {}): SteleError {
-    const place = { file: this.#file, line: this.#startLine }
-    return new SteleError({ code, message, details: { ...place, ...details } })
+    const position = { file: this.#file, line: this.#startLine }
+    return new SteleError({ code, message, details: { ...position, ...details } })
   }
 }

@@ -47,7 +47,8 @@ export function requestedName(resource: Omit<Nameable, 'bytes'>): string | undef
   const isPutUnderUuid = method === 'PUT' && reference === `urn:uuid:${id}`
   if (id !== undefined && !isPutUnderUuid) return undefined
   // A conditional update has its search in the URL, and a conditional create in `ifNoneExist`.
-  const query = method === 'PUT' ? url : `${resourceType}?${ifNoneExist?.replace(/^[^=]*\?/, '')}`
+  const createCondition = ifNoneExist?.replace(/^[^=]*\?/, '')
+  const query = method === 'PUT' ? url : `${resourceType}?${createCondition}`
   const identifiers = parseSearch(query)?.identifiers ?? []
   if (identifiers.length > 0) {
     const searches = identifiers.map((identifier) => searchName(resourceType, identifier))
@@ -63,17 +64,24 @@ export function requestedName(resource: Omit<Nameable, 'bytes'>): string | undef
  */
 export function nameResources(resources: readonly Nameable[]): Naming[] {
   // Both are keyed by an entry's `fullUrl`. A lasting name takes precedence over `Type/id`.
-  const ids = new Map<string, string>()
+  const typedIdByFullUrl = new Map<string, string>()
   const lastingNames = new Map<string, string>()
   for (const resource of resources) {
     const { resourceType, reference, id } = resource
-    if (id !== undefined) ids.set(reference, `${resourceType}/${id}`)
+    if (id !== undefined) typedIdByFullUrl.set(reference, `${resourceType}/${id}`)
+    // A `fullUrl` such as `resource:1` only counts entries, so the id takes its place.
     const isPositional = !isLasting(reference) && !reference.startsWith('urn:uuid:')
-    const name = requestedName(resource) ?? (isPositional ? ids.get(reference) : undefined)
+    const nameById = isPositional ? typedIdByFullUrl.get(reference) : undefined
+    const name = requestedName(resource) ?? nameById
     if (name !== undefined) lastingNames.set(reference, name)
   }
+  /** Replaces each `urn:uuid:` by its `preferred` name, or else by its `Type/id`, if it has one. */
   const replaceUrns = (text: string, preferred?: ReadonlyMap<string, string>): string =>
-    text.replace(/urn:uuid:[\w-]+/g, (name) => preferred?.get(name) ?? ids.get(name) ?? name)
+    text.replace(
+      /urn:uuid:[\w-]+/g,
+      (name) => preferred?.get(name) ?? typedIdByFullUrl.get(name) ?? name,
+    )
+  /** A reference as `Type/id`. An unresolved `urn:uuid:` is taken as the id of a `type`. */
   const nameOf = (reference: string, type: string): string =>
     localName(replaceUrns(reference).replace(/^urn:uuid:/, `${type}/`))
   const digestOf = (text: string): string => sha256Hex(Buffer.from(text))
@@ -82,22 +90,22 @@ export function nameResources(resources: readonly Nameable[]): Naming[] {
     const text = compactText(decoder.decode(bytes))
     // First the name and digest that version 0.1.0 gave it, then today's.
     const formerText = replaceUrns(text)
-    const patient = nameOf(subject, 'Patient')
+    const formerPatientName = nameOf(subject, 'Patient')
     const formerOwnName = areTwoServers(subject, reference)
       ? reference
       : nameOf(reference, resourceType)
     const formerDigest = digestOf(formerText)
     const formerSuffix = reference.startsWith('#') ? ` ${formerDigest}` : ''
-    const formerName = `${patient} ${formerOwnName}${formerSuffix}`
+    const formerName = `${formerPatientName} ${formerOwnName}${formerSuffix}`
 
     const newText = lastingNames.size === 0 ? formerText : replaceUrns(text, lastingNames)
     const digest = newText === formerText ? formerDigest : digestOf(newText)
     const isByContent = id === undefined && !isLasting(reference) && !lastingNames.has(reference)
-    const suffix = isByContent ? ` ${digest}` : ''
+    const digestSuffix = isByContent ? ` ${digest}` : ''
     const ownName = lastingNames.get(reference) ?? formerOwnName
-    const patientName = lastingNames.get(subject) ?? patient
+    const patientName = lastingNames.get(subject) ?? formerPatientName
     const isByIdentifier = ownName.includes('?identifier=')
-    const name = isByIdentifier ? ownName : `${patientName} ${ownName}${suffix}`
+    const name = isByIdentifier ? ownName : `${patientName} ${ownName}${digestSuffix}`
 
     if (name === formerName && digest === formerDigest) return { name, digest }
     const isUnique = isLasting(reference) || (id !== undefined && reference.startsWith('urn:uuid:'))

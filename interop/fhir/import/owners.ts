@@ -1,4 +1,7 @@
-/** Decides which patient's chart each resource of an import goes into. A row is a resource's number. */
+/**
+ * Decides which patient's chart each resource of an import goes into. A row is a resource's number.
+ * A mention is one statement about a patient, such as a reference to her.
+ */
 import { SHARED_TYPES } from '../../labels/elements.ts'
 import { hashText, type Column, type HashIndex } from './hash-index.ts'
 import type { ResourceStore } from './resource-store.ts'
@@ -38,6 +41,7 @@ export interface ImportRows {
   readonly hasOnePatient: boolean
 }
 
+/** The entry in the column of mentions for a resource of this type that names no patient. */
 export function noMention(type: string): number {
   if (DIRECTORY_TYPES.has(type)) return NO_MENTION.provider
   return SHARED_TYPES.has(type) ? NO_MENTION.shared : NO_MENTION.clinical
@@ -90,6 +94,7 @@ export function findOwners(rows: ImportRows): {
 function statedOwner(row: number, { patientsOf, firstMentions }: ImportRows): number {
   const [first, second] = patientsOf(row)
   if (second !== undefined) return OWNER.several
+  // A negative index is a mention that could be of several patients.
   if (first !== undefined) return first < 0 ? OWNER.unknown : first
   return firstMentions.get(row) === NO_MENTION.clinical ? OWNER.unknown : OWNER.nobody
 }
@@ -109,7 +114,9 @@ function isCitedBySeveral(row: number, owners: Int32Array, rows: ImportRows): bo
   return false
 }
 
-/** Whether other content has the same id. Each may be one patient's, and must not reach the other. */
+/**
+ * Whether other content has the same id. Each may be one patient's, and must not reach the other.
+ */
 function hasIdClash(row: number, { byKey, store, contents }: ImportRows): boolean {
   for (const other of byKey.values(hashText(store.head(row).key))) {
     if (contents.get(other) !== contents.get(row)) return true
@@ -138,5 +145,6 @@ function ownerByReferences(row: number, owners: Int32Array, rows: ImportRows): n
     if (owners[other]! >= 0) patients.add(owners[other]!)
     if (patients.size > 1) return OWNER.several
   }
-  return [...patients][0] ?? OWNER.unknown
+  const [onlyPatient] = patients
+  return onlyPatient ?? OWNER.unknown
 }

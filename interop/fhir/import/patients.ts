@@ -1,4 +1,7 @@
-/** Works out which people an import is about, from its Patient resources and all that names one. */
+/**
+ * Works out which people an import is about, from its Patient resources and all that names one. A
+ * group is the mentions found to be one person, and an address is a `Patient/id`.
+ */
 import { SteleError } from '../../../primitives/error.ts'
 import { isPlaceholder, type NumberRoles } from '../patient-numbers.ts'
 import {
@@ -71,10 +74,11 @@ const HOLDERS_MAX = 8
 /** The mentions that were found to be one person: a set in a union-find structure. */
 interface Group {
   /** The group that this one was merged into. */
-  into?: Group
+  mergedInto?: Group
   readonly first: Mention
   person: Person
   addresses: readonly string[]
+  /** The addresses that `Patient.link` joins. */
   linked: readonly string[]
 }
 
@@ -113,21 +117,17 @@ class Resolver {
     mentions.forEach((mention, at) => {
       if (mention.kind === 'resource') this.#groupOf[at] = this.#addResource(mention)
     })
-    const find = (at: number): void => {
-      const mention = mentions[at]!
-      if (!hasOnlyDemographics(mention)) this.#groupOf[at] ??= this.#findOrCreate(mention)
-    }
     // Links first: an identifier that two merged patients share names one person.
     mentions.forEach((mention, at) => {
-      for (const { other } of mention.links ?? []) find(other)
+      for (const { other } of mention.links ?? []) this.#assignById(other)
       this.#followLinks(mention, at)
     })
     // A reference with both an id and an identifier joins those that have only one of them.
     mentions.forEach(({ addresses, person }, at) => {
-      if (addresses.length > 0 && person.identifiers.length > 0) find(at)
+      if (addresses.length > 0 && person.identifiers.length > 0) this.#assignById(at)
     })
-    mentions.forEach((_, at) => find(at))
-    const candidates = this.#groups.filter(({ into }) => into === undefined)
+    mentions.forEach((_, at) => this.#assignById(at))
+    const candidates = this.#groups.filter(({ mergedInto }) => mergedInto === undefined)
     mentions.forEach((mention, at) => {
       if (!isPart && mention.kind !== 'resource' && hasOnlyDemographics(mention)) {
         this.#groupOf[at] = this.#findByName(mention, candidates)
@@ -136,7 +136,17 @@ class Resolver {
     return this.#result()
   }
 
-  /** Adds a Patient resource, and merges it with those that have its id or identifier and agree with it. */
+  /** Gives a mention its group by its id or identifier, unless it has neither or has a group. */
+  #assignById(at: number): void {
+    const mention = this.#mentions[at]!
+    if (hasOnlyDemographics(mention) || this.#groupOf[at] !== undefined) return
+    this.#groupOf[at] = this.#findOrCreate(mention)
+  }
+
+  /**
+   * Adds a Patient resource, and merges it with those that have its id or identifier and agree with
+   * it.
+   */
   #addResource(mention: Mention): Group {
     const group = this.#create(mention)
     if (mention.person.birthDates.some((date) => !/^\d{4}(?:-\d\d){0,2}$/.test(date))) {
@@ -154,7 +164,10 @@ class Resolver {
     return group
   }
 
-  /** One id is one person, or else a conflict. Between two versions, one field may be corrected. */
+  /**
+   * Merges the groups that have the mention's id, or records a conflict if they contradict it.
+   * Between two versions, one field may be corrected.
+   */
   #mergeById(group: Group, mention: Mention): void {
     for (const other of this.#withAddress(mention)) {
       const differing = contradictions(comparePersons(other.person, mention.person))
@@ -165,16 +178,19 @@ class Resolver {
   }
 
   /**
-   * One identifier is one person if no field contradicts that. If both have an id, their name or
-   * birth date must also agree. Placeholders and shared numbers count only if there is no other.
+   * Merges the groups that have the mention's identifier, if no field contradicts that. If both
+   * have an id, their name or birth date must also agree. Placeholders and shared numbers count
+   * only if there is no other.
    */
   #mergeByIdentifier(group: Group, mention: Mention): void {
     const { identifiers, roles } = mention.person
-    const shared = new Set(roles?.shared.map(identifierKey))
-    const personal = identifiers.filter(
-      (each) => !isPlaceholder(each) && !shared.has(identifierKey(each)),
+    const sharedKeys = new Set(roles?.shared.map(identifierKey))
+    const personalIdentifiers = identifiers.filter(
+      (each) => !isPlaceholder(each) && !sharedKeys.has(identifierKey(each)),
     )
-    for (const other of this.#withIdentifier(personal.length > 0 ? personal : identifiers)) {
+    for (const other of this.#withIdentifier(
+      personalIdentifiers.length > 0 ? personalIdentifiers : identifiers,
+    )) {
       if (root(other) === root(group)) continue
       const likeness = comparePersons(other.person, root(group).person)
       const hasNoId = mention.addresses.length === 0 || other.addresses.length === 0
@@ -184,25 +200,24 @@ class Resolver {
   }
 
   /**
-   * The person whom an id or an identifier names: a new one if nobody has it, and none if several
-   * do.
+   * Returns the group that an id or an identifier names, and adds the mention to it. The group is
+   * new if nobody has that id or identifier, and there is none if several do.
    */
   #findOrCreate(mention: Mention): Group | undefined {
     const fits = (other: Group): boolean => {
       if (mention.kind === 'reference') return true
       return contradictions(comparePersons(other.person, mention.person)).length === 0
     }
-    let found = this.#withAddress(mention)
-    if (found.length === 0) found = this.#withIdentifier(mention.person.identifiers).filter(fits)
-    if (found.length > 1) return undefined
-    const group = found[0] ?? this.#create(mention)
+    let matches = this.#withAddress(mention)
+    if (matches.length === 0)
+      matches = this.#withIdentifier(mention.person.identifiers).filter(fits)
+    if (matches.length > 1) return undefined
+    const group = matches[0] ?? this.#create(mention)
     // What a Patient resource says is not extended by what others say about it.
-    if (group.first.kind !== 'resource') group.person = joinPersons(group.person, mention.person)
+    const hasResource = group.first.kind === 'resource'
+    if (!hasResource) group.person = joinPersons(group.person, mention.person)
     group.addresses = union(group.addresses, mention.addresses)
-    this.#index(group, {
-      ...mention,
-      person: group.first.kind === 'resource' ? NOBODY : mention.person,
-    })
+    this.#index(group, { ...mention, person: hasResource ? NOBODY : mention.person })
     return group
   }
 
@@ -214,14 +229,7 @@ class Resolver {
     const inSameBundle = mention.beside === undefined ? undefined : this.#groupOf[mention.beside]
     if (inSameBundle === undefined && candidates.length > 1) return undefined
     const candidate = inSameBundle ?? candidates[0]
-    if (candidate !== undefined) {
-      const { person } = root(candidate)
-      const fits =
-        mention.display === undefined
-          ? contradictions(comparePersons(person, mention.person)).length === 0
-          : fitsDisplay(mention.display, person)
-      if (fits) return candidate
-    }
+    if (candidate !== undefined && mayDescribe(mention, root(candidate).person)) return candidate
     return this.#findByDemographics(mention, () => this.#create(mention))
   }
 
@@ -238,14 +246,18 @@ class Resolver {
       if (name === false || birthDate === false) {
         // Some systems use "seealso" for relatives.
         if (!isMerge) continue
+        const differingFields = name === false ? 'names' : 'birth dates'
         const message =
           `${label} and ${this.#mentions[other]!.label} count as one person because ` +
-          `Patient.link merges them, although their ${name === false ? 'names' : 'birth dates'} differ`
+          `Patient.link merges them, although their ${differingFields} differ`
         this.#warn({ kind: 'merged', message, ...placeOf(place) })
       }
       const group = merge(one, linked)
-      const ends = [...this.#mentions[at]!.addresses, ...this.#mentions[other]!.addresses]
-      group.linked = union(group.linked, ends)
+      const linkedAddresses = [
+        ...this.#mentions[at]!.addresses,
+        ...this.#mentions[other]!.addresses,
+      ]
+      group.linked = union(group.linked, linkedAddresses)
     }
   }
 
@@ -260,7 +272,9 @@ class Resolver {
     return group
   }
 
-  /** Finds the group with the same names and birth date, or registers the one that `create` gives. */
+  /**
+   * Finds the group with the same names and birth date, or registers the one that `create` gives.
+   */
   #findByDemographics({ person }: Mention, create: () => Group): Group {
     const names = person.names.map(({ text }) => nameWords(text).sort())
     if (names.length === 0) return create()
@@ -288,30 +302,31 @@ class Resolver {
 
   /** The groups that have one of the mention's ids, unless they have it on another server. */
   #withAddress({ addresses }: Mention): Group[] {
-    const found = addresses.flatMap((address) => {
+    const matches = addresses.flatMap((address) => {
       const isElsewhere = (other: string): boolean =>
         localName(other) === localName(address) && areTwoServers(other, address)
       const holders = (this.#byAddress.get(localName(address)) ?? []).map(root)
       return holders.filter((holder) => !holder.addresses.some(isElsewhere))
     })
-    return [...new Set(found)]
+    return [...new Set(matches)]
   }
 
   #withIdentifier(identifiers: readonly Identifier[]): Group[] {
-    const found = identifiers.flatMap((each) => this.#byIdentifier.get(identifierKey(each)) ?? [])
-    return [...new Set(found.map(root))]
+    const matches = identifiers.flatMap((each) => this.#byIdentifier.get(identifierKey(each)) ?? [])
+    return [...new Set(matches.map(root))]
   }
 
+  /** Turns the remaining groups into patients. A label that an earlier one has gets a number. */
   #result(): ResolvedPatients {
-    const groups = this.#groups.filter(({ into }) => into === undefined)
+    const groups = this.#groups.filter(({ mergedInto }) => mergedInto === undefined)
     const indexes = new Map(groups.map((group, index) => [group, index]))
-    const taken = new Set<string>()
+    const usedLabels = new Set<string>()
     const idsOf = (addresses: readonly string[]): string[] => [
       ...new Set(addresses.map((address) => localName(address).replace(/^Patient\//, ''))),
     ]
     const patients = groups.map(({ first, person, addresses, linked }, index) => {
-      const isTaken = taken.has(localName(first.label))
-      taken.add(localName(first.label))
+      const isTaken = usedLabels.has(localName(first.label))
+      usedLabels.add(localName(first.label))
       return {
         index,
         reference: isTaken ? `${first.label} (${index + 1})` : first.label,
@@ -333,6 +348,14 @@ class Resolver {
   }
 }
 
+/**
+ * Whether a mention can be of this person: by its display if it has one, or else field by field.
+ */
+function mayDescribe(mention: Mention, person: Person): boolean {
+  if (mention.display !== undefined) return fitsDisplay(mention.display, person)
+  return contradictions(comparePersons(person, mention.person)).length === 0
+}
+
 /** Whether a mention has neither an id nor an identifier. */
 function hasOnlyDemographics({ addresses, person }: Mention): boolean {
   return addresses.length === 0 && person.identifiers.length === 0
@@ -341,21 +364,21 @@ function hasOnlyDemographics({ addresses, person }: Mention): boolean {
 /** The group that stands for this one after all merges. It also shortens the path there. */
 function root(group: Group): Group {
   let top = group
-  while (top.into !== undefined) top = top.into
-  if (top !== group) group.into = top
+  while (top.mergedInto !== undefined) top = top.mergedInto
+  if (top !== group) group.mergedInto = top
   return top
 }
 
 /** Merges two groups into the first one's root, and returns that. */
 function merge(a: Group, b: Group): Group {
-  const kept = root(a)
-  const added = root(b)
-  if (kept === added) return kept
-  added.into = kept
-  kept.person = joinPersons(kept.person, added.person)
-  kept.addresses = union(kept.addresses, added.addresses)
-  kept.linked = union(kept.linked, added.linked)
-  return kept
+  const survivor = root(a)
+  const absorbed = root(b)
+  if (survivor === absorbed) return survivor
+  absorbed.mergedInto = survivor
+  survivor.person = joinPersons(survivor.person, absorbed.person)
+  survivor.addresses = union(survivor.addresses, absorbed.addresses)
+  survivor.linked = union(survivor.linked, absorbed.linked)
+  return survivor
 }
 
 function union(a: readonly string[], b: readonly string[]): readonly string[] {

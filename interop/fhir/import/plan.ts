@@ -34,6 +34,8 @@ import { WarningList, type ImportWarning, type Warn, type WarningGroup } from '.
 
 export type { PlannedPatient } from './patients.ts'
 
+const NO_ROW = -1
+
 /** A level above N under a name that later resources may cite. Names hold ids and identifiers. */
 export interface NamedVerdict extends Level {
   readonly name: string
@@ -78,7 +80,9 @@ export interface PlannedConversion {
 export interface PlanOptions extends Pick<ConverterOptions, 'senders' | 'isCheck'> {
   readonly labeller: Labeller
   readonly spool: Spool
-  /** With it, invalid resources are reported, and one that cannot be read does not stop the rest. */
+  /**
+   * With it, invalid resources are reported, and one that cannot be read does not stop the rest.
+   */
   readonly validator?: Validator | undefined
   /** Keep only what `summaries` needs; the plan then gives no resources. */
   readonly isPreview?: boolean | undefined
@@ -140,10 +144,10 @@ export class ImportPlan {
   readonly conversions: readonly PlannedConversion[]
   readonly labeller: Labeller
   readonly #decisions: Decisions
-  /** For each row, the next row of the same owner, or -1 after the last. `#first` has the first. */
-  readonly #next: Int32Array
-  readonly #first = new Map<number, number>()
-  readonly #counts = new Map<number, number>()
+  /** For each row, the next row of the same owner, or `NO_ROW` after the last. */
+  readonly #nextRowOfOwner: Int32Array
+  readonly #firstRowByOwner = new Map<number, number>()
+  readonly #countByOwner = new Map<number, number>()
   /** Puts the versions of a resource, newest first, into the positions that they have in a list. */
   readonly #versionAt = new Map<number, number>()
 
@@ -158,13 +162,13 @@ export class ImportPlan {
     this.labeller = labeller
     this.conversions = conversions
     this.patients = patients
-    this.#next = new Int32Array(count)
+    this.#nextRowOfOwner = new Int32Array(count)
     for (let row = count - 1; row >= 0; row--) {
       if (repeats[row] === 1) continue
       const owner = owners[row]!
-      this.#next[row] = this.#first.get(owner) ?? -1
-      this.#first.set(owner, row)
-      this.#counts.set(owner, (this.#counts.get(owner) ?? 0) + 1)
+      this.#nextRowOfOwner[row] = this.#firstRowByOwner.get(owner) ?? NO_ROW
+      this.#firstRowByOwner.set(owner, row)
+      this.#countByOwner.set(owner, (this.#countByOwner.get(owner) ?? 0) + 1)
     }
     // A resource's versions swap their positions in the list, so that the newest comes first.
     for (const rows of decisions.versions) {
@@ -202,11 +206,11 @@ export class ImportPlan {
 
   /** The number of all resources. */
   get count(): number {
-    return [...this.#counts.values()].reduce((sum, count) => sum + count, 0)
+    return [...this.#countByOwner.values()].reduce((sum, count) => sum + count, 0)
   }
 
   countOf({ index }: PlannedPatient): number {
-    return this.#counts.get(index) ?? 0
+    return this.#countByOwner.get(index) ?? 0
   }
 
   /** Whether any of the patient's resources came as FHIR, and not from a converter. */
@@ -258,10 +262,12 @@ export class ImportPlan {
     throw severalPatients(store.head(Math.max(row, 0)))
   }
 
-  /** Every resource, the shared ones included, for one account. Throws as `requireOnePatient` does. */
+  /**
+   * Every resource, the shared ones included, for one account. Throws as `requireOnePatient` does.
+   */
   allResources(earlier: Iterable<NamedVerdict> = []): PlannedResource[] {
     this.requireOnePatient()
-    const rows = [...this.#first.keys()].flatMap((owner) => [...this.#rowsOf(owner)])
+    const rows = [...this.#firstRowByOwner.keys()].flatMap((owner) => [...this.#rowsOf(owner)])
     return this.#resources(
       rows.sort((a, b) => a - b),
       earlier,
@@ -269,19 +275,21 @@ export class ImportPlan {
   }
 
   *#rowsOf(owner: number): Generator<number> {
-    for (let row = this.#first.get(owner) ?? -1; row >= 0; row = this.#next[row]!) yield row
+    for (
+      let row = this.#firstRowByOwner.get(owner) ?? NO_ROW;
+      row !== NO_ROW;
+      row = this.#nextRowOfOwner[row]!
+    )
+      yield row
   }
 
+  /** What a preview shows of a row, with its level after all spreading within this import. */
   #summary(row: number, head: Head): ResourceSummary {
-    const { graph, owners, store, lacksBinary } = this.#decisions
+    const { graph, owners, store } = this.#decisions
     const level = unpackLevel(graph.levelOf(row))
     const owner = owners[row]!
     const raisedBy = graph.raisedBy(row)
-    const source = raisedBy === undefined ? undefined : store.head(raisedBy)
-    const missing =
-      lacksBinary[row] === 1
-        ? this.labeller.judgeMissingAttachment(head.awaited![0]!.path)
-        : undefined
+    const missingFile = this.#judgeMissingBinary(row, head)
     return {
       resourceType: head.type,
       entry: head.entry,
@@ -289,15 +297,19 @@ export class ImportPlan {
       confidentiality: level.confidentiality,
       sensitivities: level.sensitivities,
       topics: topicsOf(level.sensitivities),
-      reasons: [...(head.reasons ?? []), ...(missing?.reasons ?? [])],
-      unjudged: [...(head.unjudged ?? []), ...(missing?.unjudged ?? [])],
+      reasons: [...(head.reasons ?? []), ...(missingFile?.reasons ?? [])],
+      unjudged: [...(head.unjudged ?? []), ...(missingFile?.unjudged ?? [])],
       ...placeOf(head),
       ...(head.id !== undefined && { id: head.id }),
       ...(head.converted !== undefined && { converted: head.converted }),
-      ...(source && {
-        follows: source.key === head.key ? 'another version of it' : nameOf(source),
-      }),
+      ...(raisedBy !== undefined && { follows: nameOfCause(store.head(raisedBy), head) }),
     }
+  }
+
+  /** The verdict on a row's first awaited attachment, if the import lacks one of its Binaries. */
+  #judgeMissingBinary(row: number, { awaited }: Head): Verdict | undefined {
+    if (this.#decisions.lacksBinary[row] !== 1) return undefined
+    return this.labeller.judgeMissingAttachment(awaited![0]!.path)
   }
 
   /** Loads rows from the spool, and raises their levels by what earlier imports left. */
@@ -306,7 +318,8 @@ export class ImportPlan {
     const loaded = rows
       .map((row) => this.#versionAt.get(row) ?? row)
       .map((row) => ({ row, head: store.head(row), body: store.body(row) }))
-    const citesOf = ({ row, body }: Loaded): readonly string[] =>
+    // A patient's resource also cites `PATIENT_LABEL`, so that it takes her Patient's label.
+    const citesOf = ({ row, body }: LoadedRow): readonly string[] =>
       owners[row] === OWNER.nobody ? body.cites : [...body.cites, PATIENT_LABEL]
 
     const earlierGraph = spreadEarlierVerdicts(loaded, citesOf, earlier)
@@ -316,8 +329,6 @@ export class ImportPlan {
       const plannedBits = this.#decisions.graph.levelOf(row)
       const bits = plannedBits | earlierGraph.levelOf(at)
       const level = unpackLevel(bits)
-      const raisedBy = loaded[earlierGraph.raisedBy(at) ?? EARLIER_IMPORT]
-      const follows = raisedBy === undefined ? 'an earlier import' : nameOf(raisedBy.head)
       const stayCopy = this.#decisions.stayCopyOf(row, head)
       return {
         ...body.description,
@@ -327,7 +338,9 @@ export class ImportPlan {
         ...patientFields(this.#decisions, row),
         ...level,
         topics: topicsOf(level.sensitivities),
-        ...(bits !== plannedBits && { follows }),
+        ...(bits !== plannedBits && {
+          follows: nameOfEarlierCause(earlierGraph.raisedBy(at), loaded),
+        }),
         ...(head.order === 'converted' && { isConverted: true }),
         ...(stayCopy && { stayCopy }),
         bytes: store.bytes(row),
@@ -346,15 +359,26 @@ export class ImportPlan {
     if (medication === undefined) return { codes }
     const { store, owners, repeats, rowsWithKey } = this.#decisions
     const key = localName(medication.replace(/^urn:uuid:/, 'Medication/'))
-    const found = [...rowsWithKey(key)]
+    const medications = [...rowsWithKey(key)]
       .filter((at) => repeats[at] === 0 && [OWNER.nobody, owners[row]].includes(owners[at]))
       .filter((at) => store.head(at).key === key)
       .map((at) => store.body(at).description)
       .filter(
         (each) => each.resourceType === 'Medication' && !areTwoServers(medication, each.reference),
       )
-    return { codes: joinCodings(commonCodings(found.map((each) => each.codes)), codes) }
+    return { codes: joinCodings(commonCodings(medications.map((each) => each.codes)), codes) }
   }
+}
+
+/** Names, for people, the resource from which another took its level. */
+function nameOfCause(cause: Head, raised: Head): string {
+  return cause.key === raised.key ? 'another version of it' : nameOf(cause)
+}
+
+/** Names what passed an earlier import's level on: that import, or the resource at a position. */
+function nameOfEarlierCause(raisedBy: number | undefined, loaded: readonly LoadedRow[]): string {
+  if (raisedBy === undefined || raisedBy === EARLIER_IMPORT) return 'an earlier import'
+  return nameOf(loaded[raisedBy]!.head)
 }
 
 const namedVerdicts = (names: readonly string[], level: Level): NamedVerdict[] =>
@@ -365,21 +389,24 @@ function senderVerdicts({ labelled }: Head): NamedVerdict[] {
   return labelled === undefined ? [] : namedVerdicts(labelled.names, unpackLevel(labelled.level))
 }
 
-interface Loaded {
+interface LoadedRow {
   readonly row: number
   readonly head: Head
   readonly body: Body
 }
 
-/** Builds a second graph, of these resources alone, with the levels that earlier imports give them. */
+/**
+ * Builds a second graph, of these resources alone, with the levels that earlier imports give them.
+ */
 function spreadEarlierVerdicts(
-  loaded: readonly Loaded[],
-  citesOf: (resource: Loaded) => readonly string[],
+  loaded: readonly LoadedRow[],
+  citesOf: (resource: LoadedRow) => readonly string[],
   earlier: Iterable<NamedVerdict>,
 ): CitationGraph {
   const graph = new CitationGraph()
   for (const each of loaded) {
-    const cites = citesOf(each).map((name) => [name, false] as const)
+    const isLocal = false
+    const cites = citesOf(each).map((name) => [name, isLocal] as const)
     graph.add(0, cites)
   }
   const passOn = (name: string, level: number, from: number): void => {

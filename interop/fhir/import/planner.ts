@@ -39,6 +39,9 @@ export const IMPORT_LIMITS: ImportLimits = {
   patientCountMax: 1_000_000,
 }
 
+/** So many hexadecimal digits of a digest fit exactly into a number. */
+const HASH_HEX_DIGITS = 13
+
 export interface PlannerOptions {
   readonly labeller: Labeller
   readonly spool: Spool
@@ -127,7 +130,7 @@ export class Planner {
     if (resources[0]?.bundle !== undefined) this.#bundles.push({ start, end: this.count })
     this.#valueCount++
     const limits = this.#options.limits ?? IMPORT_LIMITS
-    const check = (name: keyof ImportLimits, count: number): void => {
+    const requireWithin = (name: keyof ImportLimits, count: number): void => {
       if (count <= limits[name]) return
       throw new SteleError({
         code: 'FHIR_TOO_LARGE',
@@ -136,9 +139,9 @@ export class Planner {
         details: { ...placeOf(resources[0] ?? {}), [name]: limits[name] },
       })
     }
-    check('resourceCountMax', this.count)
-    check('referenceCountMax', this.#graph.citationCount)
-    check('patientCountMax', this.#mentions.all.length)
+    requireWithin('resourceCountMax', this.count)
+    requireWithin('referenceCountMax', this.#graph.citationCount)
+    requireWithin('patientCountMax', this.#mentions.all.length)
   }
 
   /** Adds a line of another part of the export. It only passes on its labels, unless patients share it. */
@@ -152,7 +155,8 @@ export class Planner {
   finish(): Decisions {
     const { warn, isPart = false } = this.#options
     const resolved = resolvePatients(this.#mentions.all, warn, isPart)
-    // A message may correct a name, and the patient index judges each message by itself.
+    // A message may correct a name, and the patient index judges each message by itself. So two
+    // people under one id refuse only an import that has FHIR of its own and goes into charts.
     if (this.#options.isCohort !== true && !this.#isAllConverted) this.#refusal = resolved.conflict
     const patientsOf = (row: number): number[] => {
       const mentions = [this.#firstMentions.get(row), ...(this.#laterMentions.get(row) ?? [])]
@@ -174,6 +178,7 @@ export class Planner {
     for (const row of this.#fromOtherParts) if (owners[row] !== OWNER.nobody) this.#leftOut.add(row)
     const firstCopies = this.#findRepeats(owners)
     const lacksBinary = this.#spreadLevels(owners, firstCopies)
+    if (!isPart) this.#refusal ??= this.#nothingToRoute(owners)
     return {
       count: this.count,
       store: this.#store,
@@ -188,13 +193,15 @@ export class Planner {
       ),
       lacksBinary,
       versions: [...this.#versions.values()].map((rows) => this.#newestFirst(rows)),
-      stayCopyOf: (row, { stayCopy }) => {
-        if (this.#closedStays.has(this.#nameHashes.get(row))) return undefined
-        const isAtClosedPlace = stayCopy?.guards.some((name) => this.#closedProviders.has(name))
-        return isAtClosedPlace ? undefined : stayCopy
-      },
-      refusal: this.#refusal ?? (isPart ? undefined : this.#nothingToRoute(owners)),
+      stayCopyOf: (row, head) => this.#usableStayCopy(row, head),
+      refusal: this.#refusal,
     }
+  }
+
+  /** A stay's copy, unless the stay is closed as a whole in any row, or cites a closed provider. */
+  #usableStayCopy(row: number, { stayCopy }: Head): StayCopy | undefined {
+    if (stayCopy === undefined || this.#closedStays.has(this.#nameHashes.get(row))) return undefined
+    return stayCopy.guards.some((name) => this.#closedProviders.has(name)) ? undefined : stayCopy
   }
 
   /**
@@ -236,7 +243,7 @@ export class Planner {
     this.#graph.add(packLevel(verdict), described.cites)
     this.#valueIndexes.push(this.#valueCount)
     this.#nameHashes.push(hashText(naming.name))
-    this.#contentHashes.push(Number.parseInt(naming.digest.slice(0, 13), 16))
+    this.#contentHashes.push(Number.parseInt(naming.digest.slice(0, HASH_HEX_DIGITS), 16))
     this.#byKey.add(hashText(key), row)
     this.#firstMentions.push(mentions[0] ?? noMention(type))
     if (mentions.length > 1) this.#laterMentions.set(row, mentions.slice(1))
@@ -350,6 +357,7 @@ export class Planner {
     })
   }
 
+  /** Whether a row is an entry of a bundle, by binary search. */
   #isInBundle(row: number): boolean {
     let low = 0
     let high = this.#bundles.length
@@ -358,7 +366,7 @@ export class Planner {
       if (this.#bundles[middle]!.end <= row) low = middle + 1
       else high = middle
     }
-    return (this.#bundles[low]?.start ?? Infinity) <= row
+    return low < this.#bundles.length && this.#bundles[low]!.start <= row
   }
 
   /** Spreads confidentiality along references. Returns a 1 for each row whose Binary is missing. */
@@ -406,13 +414,14 @@ export class Planner {
   /** Passes each closed row's level to its first copy and to its citers, until no level rises. */
   #raiseCiters(firstCopies: Int32Array, citers: Citers): void {
     const graph = this.#graph
-    const passedOn = new Int32Array(this.count)
+    const levelPassedOn = new Int32Array(this.count)
     graph.spread((row, level) => {
       const first = firstCopies[row]!
       graph.raise(first, level, graph.raisedBy(row) ?? row)
       // A copy outside a bundle has the same names as the first one, so once is enough.
-      if (passedOn[first] === level && !this.#isInBundle(row) && !this.#isInBundle(first)) return
-      if (row === first) passedOn[first] = level
+      if (levelPassedOn[first] === level && !this.#isInBundle(row) && !this.#isInBundle(first))
+        return
+      if (row === first) levelPassedOn[first] = level
       for (const name of this.#store.head(row).citedAs) citers.raise(name, level, row)
     })
   }

@@ -76,12 +76,15 @@ const TYPE_NAME = /^[A-Z][A-Za-z]{1,63}$/
 /** Unknown types pass, but a "BUNDLE" or "PATIENT" would escape the checks of its type. */
 const TYPE_BY_LOWER_CASE = new Map([...RESOURCE_TYPES].map((type) => [type.toLowerCase(), type]))
 
-/** Only the members of a place that are known, for the details of an error. */
+/** The file and the line of something, as far as they are known, for an error or a warning. */
 export function placeOf({ file, line }: SourcePosition): SourcePosition {
   return { ...(file !== undefined && { file }), ...(line !== undefined && { line }) }
 }
 
-/** Parses JSON. Throws `FHIR_NOT_JSON` without the engine's message, which quotes the patient's record. */
+/**
+ * Parses JSON. Throws `FHIR_NOT_JSON` without the engine's message, which quotes the patient's
+ * record.
+ */
 export function parseJson(text: string, place: SourcePosition): unknown {
   try {
     return JSON.parse(text)
@@ -90,10 +93,12 @@ export function parseJson(text: string, place: SourcePosition): unknown {
     const position = /position (\d+)/.exec(cause.message)?.[1]
     const details: Record<string, unknown> = { ...placeOf(place) }
     if (position !== undefined) {
-      details['position'] = Number(position)
-      const rule = syntaxRule(text.slice(0, +position).trimEnd().at(-1), text[+position])
+      const offset = Number(position)
+      details['position'] = offset
+      const characterBefore = text.slice(0, offset).trimEnd().at(-1)
+      const rule = syntaxRule(characterBefore, text[offset])
       if (rule !== undefined) details['rule'] = rule
-      if (place.line !== undefined) details['line'] = place.line + lineBreaks(text, +position)
+      if (place.line !== undefined) details['line'] = place.line + lineBreaks(text, offset)
     }
     throw new SteleError({
       code: 'FHIR_NOT_JSON',
@@ -141,15 +146,15 @@ export function unpack(
 /** Walks one JSON value together with its text, so that each resource keeps its exact bytes. */
 class Unpacker {
   readonly #value: SourceValue
-  readonly #place: SourcePosition
+  readonly #position: SourcePosition
   readonly #warn: Warn
   readonly #limits: BundleLimits
   readonly #keepsInvalid: boolean
-  readonly #found: RawResource[] = []
+  readonly #resources: RawResource[] = []
 
   constructor(value: SourceValue, warn: Warn, limits: BundleLimits, keepsInvalid: boolean) {
     this.#value = value
-    this.#place = placeOf(value)
+    this.#position = placeOf(value)
     this.#warn = warn
     this.#limits = limits
     this.#keepsInvalid = keepsInvalid
@@ -167,7 +172,7 @@ class Unpacker {
     const isBundle = json['resourceType'] === 'Bundle'
     const span = isBundle ? wholeSpan(text) : { start: 0, end: text.length }
     this.#visitResource(json, span, { entry: index })
-    return this.#found
+    return this.#resources
   }
 
   /** Keeps a resource. A Bundle is unpacked instead, and an OperationOutcome becomes a warning. */
@@ -180,9 +185,9 @@ class Unpacker {
       throw this.#refuse('FHIR_NOT_R4', message, { entry: envelope.entry, element })
     }
     if (resourceType === 'Bundle') return this.#visitBundle(json, span, envelope.bundle)
-    if (resourceType === 'OperationOutcome') return this.#warn(outcomeWarning(json, this.#place))
+    if (resourceType === 'OperationOutcome') return this.#warn(outcomeWarning(json, this.#position))
     const bytes = Buffer.from(this.#value.text.slice(span.start, span.end))
-    this.#found.push({ resourceType, json, bytes, ...this.#place, ...envelope })
+    this.#resources.push({ resourceType, json, bytes, ...this.#position, ...envelope })
   }
 
   /** Checks a bundle's limits, and visits its entries. They inherit its security labels. */
@@ -200,7 +205,7 @@ class Unpacker {
       const message =
         'the bundle is one page of a longer result (it has a "next" link); ' +
         'make sure that you also import the other pages'
-      this.#warn({ kind: 'more-pages', message, ...this.#place })
+      this.#warn({ kind: 'more-pages', message, ...this.#position })
     }
     const type = asText(json['type'])
     const security = [...(outer?.security ?? []), ...valuesAt(json, 'meta.security')]
@@ -224,7 +229,7 @@ class Unpacker {
     const resourceSpan = objectSpans(this.#value.text, span).get('resource')
     const fullUrl = asText(entry['fullUrl'])
     const request = readRequest(entry['request'])
-    const status = /^\d{3}/.exec(asText(valuesAt(entry, 'response.status')[0]) ?? '')?.[0]
+    const status = responseStatus(entry)
     if (request?.method === 'DELETE') {
       const reference = request.url ?? fullUrl ?? `entry ${envelope.entry}`
       const message =
@@ -235,13 +240,13 @@ class Unpacker {
         message,
         reference,
         entry: envelope.entry,
-        ...this.#place,
+        ...this.#position,
       })
     }
     if (resourceSpan === undefined) {
       if (request === undefined && status === undefined)
         return rejectEntry('an entry must have a resource')
-      return this.#warn({ ...emptyEntryWarning(envelope.entry, status), ...this.#place })
+      return this.#warn({ ...emptyEntryWarning(envelope.entry, status), ...this.#position })
     }
     const json = asObject(entry['resource'])
     if (json === undefined) return rejectEntry('resource must be an object')
@@ -249,7 +254,7 @@ class Unpacker {
       return rejectEntry('resourceType must be the name of a FHIR type')
     if (request?.method === 'PATCH') {
       const message = `entry ${envelope.entry} is a PATCH, which was not applied; export the whole resource`
-      return this.#warn({ kind: 'no-resource', message, entry: envelope.entry, ...this.#place })
+      return this.#warn({ kind: 'no-resource', message, entry: envelope.entry, ...this.#position })
     }
     this.#visitResource(json, resourceSpan, {
       ...envelope,
@@ -266,19 +271,31 @@ class Unpacker {
         rule,
       })
     const message = `entry ${entry} was left out: ${rule}`
-    this.#warn({ kind: 'left-out', message, rule, entry, ...this.#place })
+    this.#warn({ kind: 'left-out', message, rule, entry, ...this.#position })
   }
 
   #refuse(code: string, message: string, details: object): SteleError {
-    return new SteleError({ code, message, details: { ...this.#place, ...details } })
+    return new SteleError({ code, message, details: { ...this.#position, ...details } })
   }
 }
 
+/** What the bundle or the file around a resource says about it. */
 type Envelope = Pick<RawResource, 'entry' | 'fullUrl' | 'request' | 'bundle'>
 
+/**
+ * Whether a value names a resource type. That may be unknown, but not a known one in other case.
+ */
 export function isResource(value: unknown): value is JsonObject {
-  const name = asText(asObject(value)?.['resourceType']) ?? ''
-  return TYPE_NAME.test(name) && (TYPE_BY_LOWER_CASE.get(name.toLowerCase()) ?? name) === name
+  const name = asText(asObject(value)?.['resourceType'])
+  if (name === undefined || !TYPE_NAME.test(name)) return false
+  const knownSpelling = TYPE_BY_LOWER_CASE.get(name.toLowerCase())
+  return knownSpelling === undefined || knownSpelling === name
+}
+
+/** The HTTP status code of an entry's response, such as `404` of "404 Not Found". */
+function responseStatus(entry: JsonObject): string | undefined {
+  const status = asText(valuesAt(entry, 'response.status')[0])
+  return status === undefined ? undefined : /^\d{3}/.exec(status)?.[0]
 }
 
 function readRequest(value: unknown): EntryRequest | undefined {
@@ -300,19 +317,22 @@ function emptyEntryWarning(entry: number, status: string | undefined): ImportWar
   return { kind: 'no-resource', message, entry }
 }
 
-/** Reports an OperationOutcome by its issues' codes. Their text is left out: it may be about a patient. */
+/**
+ * Reports an OperationOutcome by its issues' codes. Their text is left out: it may be about a
+ * patient.
+ */
 function outcomeWarning(outcome: JsonObject, place: SourcePosition): ImportWarning {
   const issues = asList(outcome['issue']).map(asObject)
-  const failed = issues.some((issue) =>
+  const hasError = issues.some((issue) =>
     ['error', 'fatal'].includes(asText(issue?.['severity']) ?? ''),
   )
   const codes = [...new Set(issues.flatMap((issue) => asText(issue?.['code']) ?? []))]
-  const what = `an OperationOutcome (${codes.slice(0, 3).join(', ') || 'no code'})`
-  return failed
+  const outcomeName = `an OperationOutcome (${codes.slice(0, 3).join(', ') || 'no code'})`
+  return hasError
     ? {
         kind: 'source-error',
-        message: `the source reported an error in ${what}; data may be missing`,
+        message: `the source reported an error in ${outcomeName}; data may be missing`,
         ...place,
       }
-    : { kind: 'source-notice', message: `${what} was skipped`, ...place }
+    : { kind: 'source-notice', message: `${outcomeName} was skipped`, ...place }
 }

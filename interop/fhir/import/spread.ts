@@ -1,4 +1,7 @@
-/** Raises each resource's confidentiality to that of the resources it cites, through chains and cycles. */
+/**
+ * Raises each resource's confidentiality to that of the resources it cites, through chains and
+ * cycles.
+ */
 import { CONFIDENTIALITY_LEVELS, type Confidentiality } from '../../labels/verdict.ts'
 import { Column, HashIndex, hashText } from './hash-index.ts'
 import { LEVEL_BY_SENSITIVITY, type Sensitivity } from '../sensitivity-table.ts'
@@ -10,11 +13,16 @@ export interface Level {
 
 const SENSITIVITIES = (Object.keys(LEVEL_BY_SENSITIVITY) as Sensitivity[]).sort()
 const LEVEL_BITS = CONFIDENTIALITY_LEVELS.length - 1
-/** The low bits of a packed level, which hold its confidentiality. The categories lie above them. */
+/**
+ * The low bits of a packed level, which hold its confidentiality. The categories lie above them.
+ */
 const LEVEL_MASK = (1 << LEVEL_BITS) - 1
 const NO_ROW = -1
 
-/** Packs a level into bits, one for each step and each category, so that joining two is a bitwise or. */
+/**
+ * Packs a level into bits, one for each step and each category, so that joining two is a bitwise
+ * or.
+ */
 export function packLevel({ confidentiality, sensitivities }: Level): number {
   let bits = (1 << CONFIDENTIALITY_LEVELS.indexOf(confidentiality)) - 1
   for (const one of sensitivities) {
@@ -47,18 +55,19 @@ export class CitationGraph {
   readonly #raisedBy = new Column()
   /** By cited name: twice the citing row, plus one if the name holds only within one chart. */
   readonly #citers = new HashIndex()
-  readonly #waiting: number[] = []
+  readonly #rowsToSpread: number[] = []
 
   get citationCount(): number {
     return this.#citers.size
   }
 
+  /** Adds the next row, with its level and the names that it cites. A closed row is queued. */
   add(level: number, cites: Iterable<readonly [name: string, isLocal: boolean]>): void {
     const row = this.#levels.length
     this.#levels.push(level)
     this.#raisedBy.push(NO_ROW)
     for (const [name, isLocal] of cites) this.#citers.add(hashText(name), 2 * row + Number(isLocal))
-    if (isClosed(level)) this.#waiting.push(row)
+    if (isClosed(level)) this.#rowsToSpread.push(row)
   }
 
   levelOf(row: number): number {
@@ -77,14 +86,14 @@ export class CitationGraph {
   }
 
   /** Joins `level` into a row's own. If the row has risen, it is queued for `spread`. */
-  raise(row: number, level: number, by = NO_ROW): void {
-    const before = this.#levels.get(row)
-    if ((before | level) === before) return
+  raise(row: number, level: number, causeRow = NO_ROW): void {
+    const oldLevel = this.#levels.get(row)
+    if ((oldLevel | level) === oldLevel) return
     // A higher confidentiality takes over as the cause. A further category does not.
-    const isHigher = (level & ~before & LEVEL_MASK) !== 0
-    if (isHigher || this.#raisedBy.get(row) === NO_ROW) this.#raisedBy.set(row, by)
-    this.#levels.set(row, before | level)
-    if (isClosed(level)) this.#waiting.push(row)
+    const isHigher = (level & ~oldLevel & LEVEL_MASK) !== 0
+    if (isHigher || this.#raisedBy.get(row) === NO_ROW) this.#raisedBy.set(row, causeRow)
+    this.#levels.set(row, oldLevel | level)
+    if (isClosed(level)) this.#rowsToSpread.push(row)
   }
 
   /**
@@ -92,10 +101,10 @@ export class CitationGraph {
    * few bits, so this ends after O(bits × citations) steps.
    */
   spread(passOn: (row: number, level: number) => void): void {
-    while (this.#waiting.length > 0) {
+    while (this.#rowsToSpread.length > 0) {
       // In the order of the rows, which is that of their storage.
-      const rows = Int32Array.from(this.#waiting).sort()
-      this.#waiting.length = 0
+      const rows = Int32Array.from(this.#rowsToSpread).sort()
+      this.#rowsToSpread.length = 0
       for (const [at, row] of rows.entries()) {
         if (row !== rows[at - 1]) passOn(row, this.#levels.get(row))
       }
