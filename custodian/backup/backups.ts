@@ -52,6 +52,9 @@ const SMALL_COPY_ITEMS = 256
 /** Bounds the staged backups. A caller stages one at a time, and then searches for at most 30 s. */
 const STAGED = { max: 16, ttl: 40_000, ttlAutopurge: true } as const
 
+/** As `ifUnknown` of `mayHaveLostFile`: without other evidence, a missing file counts as lost. */
+const ASSUME_LOST = true
+
 /** Causes that concern one account, and that trying again does not cure. */
 const PERMANENT_CAUSES: ReadonlySet<unknown> = new Set([
   'RPC_NOT_FOUND',
@@ -108,26 +111,26 @@ export class Backups {
   readonly background: readonly Task[]
   readonly #member: number
   readonly #times: Readonly<Record<keyof typeof BACKUP_TIMES, number>>
-  readonly #parts: BackupParts
+  readonly #services: BackupParts
   readonly #locks = new KeyedLock()
   /** Subject → since when its backup may be out of date. */
-  readonly #due = new Map<string, number>()
+  readonly #dueSinceMs = new Map<string, number>()
   /** The accounts of this member whose backup was given up, for a cause that needs the operator. */
-  readonly #failed = new Set<string>()
+  readonly #failedAccounts = new Set<string>()
   /** By account, the first backups that wait for their enrolments. */
   readonly #staged = new LRUCache<string, StagedBackup>(STAGED)
   #backgroundBackup: { readonly name: string; readonly done: Promise<unknown> } | undefined
-  #busyAt = performance.now()
+  #importerBusyAtMs = performance.now()
   #isScanned = false
   #protocol = 0
 
   constructor(
     { member, ...times }: { member: number } & Partial<Record<keyof typeof BACKUP_TIMES, number>>,
-    parts: BackupParts,
+    services: BackupParts,
   ) {
     this.#member = member
     this.#times = { ...BACKUP_TIMES, ...times }
-    this.#parts = parts
+    this.#services = services
     const { pollMs } = this.#times
     const schedule = { firstMs: pollMs, intervalMs: pollMs, retryMs: 5 * pollMs }
     const failure = 'patient files could not be backed up'
@@ -136,13 +139,13 @@ export class Backups {
 
   /** Postpones background backups, because an importer is at work and will ask for its own. */
   busy(): void {
-    this.#busyAt = performance.now()
+    this.#importerBusyAtMs = performance.now()
   }
 
   /** Schedules a background backup of a subject whose tag key, identity or labels may have changed. */
   changed(subject: Uint8Array): void {
     const name = toHex(subject)
-    if (!this.#due.has(name)) this.#due.set(name, performance.now())
+    if (!this.#dueSinceMs.has(name)) this.#dueSinceMs.set(name, performance.now())
   }
 
   /**
@@ -150,7 +153,7 @@ export class Backups {
    * Throws what `storeEntries` throws; the background task then tries again.
    */
   async backUp(subject: Uint8Array): Promise<void> {
-    await this.#update(subject, true).catch(unlessBeforeUpgrade)
+    await this.#update(subject, { mayInterrupt: true }).catch(unlessBeforeUpgrade)
   }
 
   /**
@@ -158,7 +161,7 @@ export class Backups {
    * the labels.
    */
   async isCurrent(subject: Uint8Array, isSaved = isAllSaved): Promise<boolean> {
-    const { keys } = this.#parts
+    const { keys } = this.#services
     const [tagKey, identity] = await Promise.all([
       keys.tagKey(subject),
       keys.patients.settledIdentity(subject),
@@ -176,21 +179,23 @@ export class Backups {
    */
   async restoreFile(subject: Uint8Array, isListed: boolean): Promise<void> {
     // An enrolment is not listed yet, and so needs no node.
-    if (!(await this.#restoreFile(subject, isListed))) throw backupUnreadError()
+    const isWhole = await this.#restoreIfLost(subject, isListed)
+    if (!isWhole) throw backupUnreadError()
   }
 
-  async #restoreFile(subject: Uint8Array, ifUnknown: boolean): Promise<boolean> {
-    if (!(await mayHaveLostFile(this.#parts.keys, subject, ifUnknown))) return true
-    const parts = { ...this.#parts, member: this.#member }
-    return restoreLostFile(parts, subject)
+  /** Restores the patient file if it may be lost. Returns false if a backup did not open. */
+  async #restoreIfLost(subject: Uint8Array, ifUnknown: boolean): Promise<boolean> {
+    if (!(await mayHaveLostFile(this.#services.keys, subject, ifUnknown))) return true
+    const services = { ...this.#services, member: this.#member }
+    return restoreLostFile(services, subject)
   }
 
   #unflagIfCurrent(subject: Uint8Array): Promise<boolean> {
-    return this.#parts.keys.unsaved.unflagIf(subject, () => this.isCurrent(subject))
+    return this.#services.keys.unsaved.unflagIf(subject, () => this.isCurrent(subject))
   }
 
   async #hasRounds(): Promise<boolean> {
-    const { client, signal } = this.#parts
+    const { client, signal } = this.#services
     if (this.#protocol < ROUNDS_PROTOCOL)
       this.#protocol = (await client.call('node_info', {}, { signal })).protocol ?? 1
     return this.#protocol >= ROUNDS_PROTOCOL
@@ -199,8 +204,8 @@ export class Backups {
   /** Stages a newcomer's backup, so that `enrol` has only to commit it. */
   async stage(backup: FirstBackup): Promise<void> {
     if (!(await this.#hasRounds())) return
-    const parts = { ...this.#parts, member: this.#member, timeoutMs: this.#times.enrolMs / 2 }
-    const staged = await stageNewcomer(parts, backup)
+    const services = { ...this.#services, member: this.#member, timeoutMs: this.#times.enrolMs / 2 }
+    const staged = await stageNewcomer(services, backup)
     if (staged !== undefined) this.#staged.set(backup.enrolment.key, staged)
   }
 
@@ -213,11 +218,12 @@ export class Backups {
     const staged = this.#staged.get(enrolment.key)
     this.#staged.delete(enrolment.key)
     return this.#locks.run(enrolment.key, async () => {
-      const parts = { ...this.#parts, member: this.#member, timeoutMs: this.#times.enrolMs }
-      const height = await enrolNewcomer(parts, enrolment, claim, staged)
+      const services = { ...this.#services, member: this.#member, timeoutMs: this.#times.enrolMs }
+      const height = await enrolNewcomer(services, enrolment, claim, staged)
       if (height === undefined) return undefined
-      this.#due.delete(enrolment.key)
-      if (!(await this.#unflagIfCurrent(enrolment.id))) this.changed(enrolment.id)
+      this.#dueSinceMs.delete(enrolment.key)
+      const isCurrent = await this.#unflagIfCurrent(enrolment.id)
+      if (!isCurrent) this.changed(enrolment.id)
       return height
     })
   }
@@ -229,9 +235,9 @@ export class Backups {
    * either comes second and restores her file, or comes first and makes the item fail.
    */
   async settleEnrolment(subject: Uint8Array): Promise<void> {
-    const { client, keys, signal } = this.#parts
-    if (!(await mayHaveLostFile(keys, subject, true))) return
-    if (!(await sendKeptEnrolment(this.#parts, subject))) return
+    const { client, keys, signal } = this.#services
+    if (!(await mayHaveLostFile(keys, subject, ASSUME_LOST))) return
+    if (!(await sendKeptEnrolment(this.#services, subject))) return
     const { head } = await followChartLog(client, subject, { signal })
     if (head.revision === 0) await this.backUp(subject)
   }
@@ -266,34 +272,42 @@ export class Backups {
     if (!this.#isScanned) await this.#scan()
     this.#isScanned = true
     let isDone = true
-    for (const [name, changedMs] of [...this.#due]) {
-      if (!this.#due.has(name)) continue
+    for (const [name, changedMs] of [...this.#dueSinceMs]) {
+      if (!this.#dueSinceMs.has(name)) continue
       if (changedMs > sinceMs && !(await this.#isDue(name, changedMs))) continue
-      if (!(await this.#storeInBackground(name, changedMs))) isDone = false
+      const isSettled = await this.#storeInBackground(name, changedMs)
+      if (!isSettled) isDone = false
     }
-    return isDone && this.#failed.size === 0
+    return isDone && this.#failedAccounts.size === 0
   }
 
   /** Finds what changed before a crash, or before the network had charts. */
   async #scan(): Promise<void> {
-    const { keys, logger } = this.#parts
+    const { keys, logger } = this.#services
     const onDamaged = (error: unknown): void => {
       if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
       logger.error({ error }, 'a file of the key store is damaged')
     }
     for await (const { id: subject } of keys.unsaved.flagged(onDamaged)) {
-      this.#parts.signal.throwIfAborted()
+      this.#services.signal.throwIfAborted()
       const isCurrent = await this.#unflagIfCurrent(subject).catch(onDamaged)
       if (isCurrent === false) this.changed(subject)
     }
   }
 
+  /**
+   * Whether the background task should store a change now: once importers are quiet, or it is
+   * overdue. While the member is leaving, only a change of labels alone waits, and at most
+   * `quietMs`.
+   */
   async #isDue(name: string, changedMs: number): Promise<boolean> {
     const { quietMs, overdueMs } = this.#times
     const now = performance.now()
-    if (this.#parts.isLeaving?.() !== true)
-      return now - changedMs >= overdueMs || now - Math.max(this.#busyAt, changedMs) >= quietMs
-    if (now - changedMs >= quietMs) return true
+    const waitedMs = now - changedMs
+    const silenceMs = now - Math.max(this.#importerBusyAtMs, changedMs)
+    const isLeaving = this.#services.isLeaving?.() === true
+    if (!isLeaving) return waitedMs >= overdueMs || silenceMs >= quietMs
+    if (waitedMs >= quietMs) return true
     try {
       // The labels of a running write are about to be saved in its own entries.
       return !(await this.isCurrent(fromHex(name), () => true))
@@ -306,7 +320,7 @@ export class Backups {
 
   /** Backs up one account for the background task. Returns false if the account stays due. */
   async #storeInBackground(name: string, changedMs: number): Promise<boolean> {
-    const update = this.#update(fromHex(name), false).finally(() => {
+    const update = this.#update(fromHex(name), { mayInterrupt: false }).finally(() => {
       this.#backgroundBackup = undefined
     })
     this.#backgroundBackup = { name, done: Promise.allSettled([update]) }
@@ -319,9 +333,9 @@ export class Backups {
       if (resultOf(error) === 'CHART_CHANGED' || mayBeEnrolling) return false
       if (!PERMANENT_CAUSES.has(cause)) throw error
       // A full chart or an account that was never enrolled must not hold up the others.
-      this.#due.delete(name)
-      if (!NO_CHART_CAUSES.has(cause)) this.#failed.add(name)
-      this.#parts.logger.warn({ account: name, error }, 'a patient file was not backed up')
+      this.#dueSinceMs.delete(name)
+      if (!NO_CHART_CAUSES.has(cause)) this.#failedAccounts.add(name)
+      this.#services.logger.warn({ account: name, error }, 'a patient file was not backed up')
       return true
     }
   }
@@ -330,12 +344,12 @@ export class Backups {
    * Brings the subject's backup up to date, and returns false if it must wait. A new pack drops a
    * running import of the chart, so the backup waits for one unless `mayInterrupt` is set.
    */
-  #update(subject: Uint8Array, mayInterrupt: boolean): Promise<boolean> {
+  #update(subject: Uint8Array, { mayInterrupt }: { mayInterrupt: boolean }): Promise<boolean> {
     const name = toHex(subject)
     return this.#locks.run(name, async () => {
-      const since = this.#due.get(name) ?? performance.now()
+      const since = this.#dueSinceMs.get(name) ?? performance.now()
       // A change from here on marks the subject again.
-      this.#due.delete(name)
+      this.#dueSinceMs.delete(name)
       let isDone = false
       try {
         isDone = await retry(() => this.#attempt(subject, mayInterrupt), {
@@ -343,25 +357,28 @@ export class Backups {
           attempts: ATTEMPTS,
         })
         if (!isDone) return false
-        this.#failed.delete(name)
+        this.#failedAccounts.delete(name)
         await this.#unflagIfCurrent(subject)
         return true
       } finally {
-        if (!isDone) this.#due.set(name, since)
+        if (!isDone) this.#dueSinceMs.set(name, since)
       }
     })
   }
 
+  /**
+   * Stores a copy if one is needed. Returns false if it must wait for a succession or an import.
+   */
   async #attempt(subject: Uint8Array, mayInterrupt: boolean): Promise<boolean> {
-    const { client, keys, signal } = this.#parts
-    if (await this.#parts.isPending?.(subject)) return false
+    const { client, keys, signal } = this.#services
+    if (await this.#services.isPending?.(subject)) return false
     const tagKey = await keys.tagKey(subject)
     if (tagKey === undefined) return true
     const log = await followChartLog(client, subject, { signal })
     if (log.head.erased || log.chart.isClosed) return true
     if (!mayInterrupt && this.#isImporting(log)) return false
     // Copies without keys are not replaced, so they need not hold this one up.
-    await this.#restoreFile(subject, true)
+    await this.#restoreIfLost(subject, ASSUME_LOST)
     const identity = await keys.patients.identity(subject)
     const digest = identityDigest(tagKey, identity)
     const plan = await keys.patients.labels.read(subject, (state) => planBackup(state, digest, log))
@@ -369,13 +386,13 @@ export class Backups {
     const { base, labels, snapshot } = plan
     // The copy is stored at the log's revision, so it reflects every erasure below it.
     const files = divideFile({ identity, labels: withoutErased(labels, log) })
-    const parts = files.map((file) => ({ tagKey, file, memosFrom: snapshot.memosFrom }))
+    const copyContents = files.map((file) => ({ tagKey, file, memosFrom: snapshot.memosFrom }))
     const writer = { client, keys, signal, member: this.#member }
     const tags = await sealTombstoneTags(writer, log, blocksOf(identity))
     const stored =
       base === undefined
-        ? await replaceCopies(writer, log, parts, tags)
-        : await storeCopy(writer, log, parts, tags)
+        ? await replaceCopies(writer, log, copyContents, tags)
+        : await storeCopy(writer, log, copyContents, tags)
     const copies = [...(base ?? []), ...stored.map(toHex)]
     await keys.patients.labels.backedUp(subject, snapshot, {
       digest,
@@ -387,6 +404,6 @@ export class Backups {
 
   #isImporting({ head, rows }: ChartLog): boolean {
     if (head.pending === null) return false
-    return this.#parts.client.nowMs() - Number(rows.at(-1)!.timeMs) < this.#times.overdueMs
+    return this.#services.client.nowMs() - Number(rows.at(-1)!.timeMs) < this.#times.overdueMs
   }
 }

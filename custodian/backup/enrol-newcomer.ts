@@ -33,7 +33,7 @@ import { identityDigest } from './backup-copy.ts'
 import { buildEntry, commitStaged, stageBackup } from './first-backup.ts'
 import type { FirstBackup, StagedBackup, StoredBackup } from './first-backup.ts'
 
-interface Parts {
+interface EnrolmentServices {
   readonly client: Client
   readonly keys: CustodianKeys
   readonly member: number
@@ -44,12 +44,12 @@ interface Parts {
 
 /** Stages the backup that `enrolNewcomer` will store, unless other patients' numbers change her claim. */
 export function stageNewcomer(
-  parts: Parts,
+  services: EnrolmentServices,
   claimed: FirstBackup,
 ): Promise<StagedBackup | undefined> {
   const identity = withSplitNumbers(storedForm(mergeIdentities(NO_IDENTITY, claimed.identity)))
-  return tryInTime(parts, claimed.enrolment, 'a first backup was not staged early', (signal) =>
-    stageBackup({ ...parts, signal }, { ...claimed, identity }),
+  return tryInTime(services, claimed.enrolment, 'a first backup was not staged early', (signal) =>
+    stageBackup({ ...services, signal }, { ...claimed, identity }),
   )
 }
 
@@ -61,24 +61,24 @@ export function stageNewcomer(
  * one, which also names the fault.
  */
 export async function enrolNewcomer(
-  parts: Parts,
+  services: EnrolmentServices,
   enrolment: Transaction,
   claim: PatientIdentity,
   staged: StagedBackup | undefined,
 ): Promise<number | undefined> {
-  const { keys } = parts
+  const { keys } = services
   const tagKey = await keys.tagKey(enrolment.id)
   if (tagKey === undefined) return undefined
   return keys.patients.reserve(enrolment.id, claim, (identity) =>
-    tryInTime(parts, enrolment, 'an enrolment goes on outside a round', (signal) =>
-      commitEnrolment({ ...parts, signal }, { enrolment, tagKey, identity }, staged),
+    tryInTime(services, enrolment, 'an enrolment goes on outside a round', (signal) =>
+      commitEnrolment({ ...services, signal }, { enrolment, tagKey, identity }, staged),
     ),
   )
 }
 
 /** Runs a step that has a slower substitute. If it is refused or late, this logs `failure`. */
 async function tryInTime<T>(
-  { logger, signal, timeoutMs }: Parts,
+  { logger, signal, timeoutMs }: EnrolmentServices,
   enrolment: Transaction,
   failure: string,
   step: (signal: AbortSignal) => Promise<T>,
@@ -99,23 +99,26 @@ async function tryInTime<T>(
  * false if the transaction has expired or no round can have enrolled it.
  */
 export async function sendKeptEnrolment(
-  { client, keys }: Pick<Parts, 'client' | 'keys'>,
+  { client, keys }: Pick<EnrolmentServices, 'client' | 'keys'>,
   account: Uint8Array,
 ): Promise<boolean> {
   const [card] = await keys.enrolments.first(toHex(account), 1)
-  const kept = card && (await keys.enrolments.get(card))
-  const enrolment = kept && inspectTransaction(kept)
-  if (enrolment?.key !== toHex(account) || enrolment.body.call !== 'enrollUnclaimed') return false
-  return (await finish(client, enrolment, 'patient')) !== undefined
+  if (card === undefined) return false
+  const transaction = await keys.enrolments.get(card)
+  if (transaction === undefined) return false
+  const enrolment = inspectTransaction(transaction)
+  if (enrolment.key !== toHex(account) || enrolment.body.call !== 'enrollUnclaimed') return false
+  const outcome = await finish(client, enrolment, 'patient')
+  return outcome !== undefined
 }
 
 /** Commits the round, writes her patient file, and notes the backup. Returns the height. */
 async function commitEnrolment(
-  parts: Parts,
+  services: EnrolmentServices,
   { enrolment, tagKey, identity: stored }: FirstBackup,
   staged: StagedBackup | undefined,
 ): Promise<number> {
-  const { keys } = parts
+  const { keys } = services
   const subject = enrolment.id
   const identity = withSplitNumbers(stored)
   const snapshot = await keys.patients.labels.read(subject, ({ epoch }) => ({
@@ -126,8 +129,8 @@ async function commitEnrolment(
   const digest = identityDigest(tagKey, identity)
   const { record, height } =
     staged?.digest === digest
-      ? await commitStaged(parts, staged)
-      : await joinRound(parts, { enrolment, tagKey, identity })
+      ? await commitStaged(services, staged)
+      : await joinRound(services, { enrolment, tagKey, identity })
   await keys.patients.putIfMissing(subject, stored, () => keys.requireNotErased(subject))
   const mark = { digest, revision: 0, copies: [toHex(record)] }
   await keys.patients.labels.backedUp(subject, snapshot, mark)
@@ -135,11 +138,11 @@ async function commitEnrolment(
 }
 
 /** Stores a backup that was not staged, in a round that other writes may share. */
-async function joinRound(parts: Parts, backup: FirstBackup): Promise<StoredBackup> {
-  const { client, keys, member, signal } = parts
+async function joinRound(services: EnrolmentServices, backup: FirstBackup): Promise<StoredBackup> {
+  const { client, keys, member, signal } = services
   const { enrolment } = backup
   const subject = enrolment.id
-  const entry = await buildEntry(parts, backup)
+  const entry = await buildEntry(services, backup)
   const [pack] = await storeEntries(
     client,
     { subject, custodian: member, revision: 0, kinds: [], entries: [entry], enrolment },

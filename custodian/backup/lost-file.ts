@@ -74,8 +74,11 @@ export async function mayHaveLostFile(
  * their keys. Throws `CLIENT_CHUNK_UNAVAILABLE` or `KEY_STORE_DAMAGED` if one does not open
  * although its key file is here, because a later backup would replace it unread.
  */
-export async function restoreLostFile(parts: LostFileParts, subject: Uint8Array): Promise<boolean> {
-  const { client, keys, signal, logger } = parts
+export async function restoreLostFile(
+  services: LostFileParts,
+  subject: Uint8Array,
+): Promise<boolean> {
+  const { client, keys, signal, logger } = services
   const log = await followChartLog(client, subject, { signal }).catch((error: unknown) => {
     if (errorCode(error) !== 'RPC_NOT_FOUND') unlessBeforeUpgrade(error)
   })
@@ -86,38 +89,43 @@ export async function restoreLostFile(parts: LostFileParts, subject: Uint8Array)
   const recordHex = (entry: ChartEntry): string => toHex(recordIdOf(chart, entry))
   const opened = await openCopies({ client, signal, packs: keys.packs }, copies, recordHex)
   const replaced = new Set([...opened.values()].flatMap(({ replaces }) => replaces.map(toHex)))
-  const unread = copies.filter(
+  const unopenedCopies = copies.filter(
     (each) => !opened.has(recordHex(each)) && !replaced.has(recordHex(each)),
   )
-  const awaited = await withoutAccepted(parts, log, unread)
-  for (const { pack } of awaited) {
+  const awaitedCopies = await withoutAccepted(services, log, unopenedCopies)
+  for (const { pack } of awaitedCopies) {
     if (await keys.packs.getIntact(pack.pack))
       throw clientError('CLIENT_CHUNK_UNAVAILABLE', { retryable: true })
     if (await keys.packs.has(pack.pack)) throw backupUnreadError()
   }
   // An unread copy may have corrected the ones before it, so those are not used.
-  const lastUnreadPosition = unread.at(-1)?.position ?? 0
+  const lastUnreadPosition = unopenedCopies.at(-1)?.position ?? 0
   for (const each of copies) if (each.position < lastUnreadPosition) opened.delete(recordHex(each))
   const identity = copiesToApply(chart, opened).reduce(
-    (known, { file }) => mergeIdentities(decodePatientFile(file).identity, known),
+    (mergedSoFar, { file }) => mergeIdentities(decodePatientFile(file).identity, mergedSoFar),
     NO_IDENTITY,
   )
   const check = (): Promise<void> => keys.requireNotErased(subject)
-  const isRestored = opened.size > 0 && (await keys.patients.putIfMissing(subject, identity, check))
-  if (isRestored)
-    logger.warn({ account: toHex(subject) }, 'a missing patient file was restored from its backup')
-  return awaited.length === 0
+  if (opened.size > 0) {
+    const isRestored = await keys.patients.putIfMissing(subject, identity, check)
+    if (isRestored)
+      logger.warn(
+        { account: toHex(subject) },
+        'a missing patient file was restored from its backup',
+      )
+  }
+  return awaitedCopies.length === 0
 }
 
 /** Opens backup copies, and returns them by record id in hex. Damaged ones are left out. */
 async function openCopies(
-  parts: ReadParts,
+  services: ReadParts,
   copies: readonly ChartEntry[],
   recordHex: (entry: ChartEntry) => string,
 ): Promise<Map<string, BackupCopy>> {
-  const { client, signal } = parts
+  const { client, signal } = services
   const opened = new Map<string, BackupCopy>()
-  for await (const { entry, open } of findEntries(parts, copies)) {
+  for await (const { entry, open } of findEntries(services, copies)) {
     try {
       const copy = decodeCopy(await entryContent(client, open(), COPY_BYTES_MAX, { signal }))
       decodePatientFile(copy.file)
@@ -133,11 +141,11 @@ async function openCopies(
 async function withoutAccepted(
   { client, keys, member, signal }: LostFileParts,
   { chart: { subject }, lost }: ChartLog,
-  unread: ChartEntry[],
+  unopenedCopies: ChartEntry[],
 ): Promise<ChartEntry[]> {
-  if (unread.length === 0) return unread
+  if (unopenedCopies.length === 0) return unopenedCopies
   const acceptedHeight = await readRecoveryMark(keys.directory)
-  if (acceptedHeight === 'unfinished') return unread
+  if (acceptedHeight === 'unfinished') return unopenedCopies
   // That acceptance may predate an unfinished succession, and then did not cover the inherited
   // charts. For those, the ledger must show the loss too.
   const { member: enroller } = await provenAccount(client, subject, { signal })
@@ -145,7 +153,10 @@ async function withoutAccepted(
   const wasCovered =
     enroller === member ||
     (await state.read((reader) => settledEnrollers(reader, member))).includes(enroller)
-  const isAccepted = (copy: ChartEntry): boolean =>
-    copy.changedAt <= acceptedHeight && (wasCovered || lost?.has(placeNumberOf(copy)) === true)
-  return unread.filter((copy) => !isAccepted(copy))
+  const isAccepted = (copy: ChartEntry): boolean => {
+    if (copy.changedAt > acceptedHeight) return false
+    const isLostOnLedger = lost?.has(placeNumberOf(copy)) === true
+    return wasCovered || isLostOnLedger
+  }
+  return unopenedCopies.filter((copy) => !isAccepted(copy))
 }

@@ -66,7 +66,7 @@ export interface RestoredChart {
 }
 
 /** The entries of one logged pack that are not erased. */
-interface Pack {
+interface LoggedPack {
   readonly id: Uint8Array
   readonly entries: readonly ChartEntry[]
   /** A key is missing, or the file is damaged. */
@@ -76,7 +76,7 @@ interface Pack {
 type OpenedEntry = Required<MemoEntry> & { readonly key: Uint8Array }
 
 /** What a batch gave: its entries, and the copies among them by record id. */
-interface Opened {
+interface OpenedBatch {
   readonly entries: Map<ChartEntry, OpenedEntry>
   readonly copies: Map<string, BackupCopy>
   /** The entries that did not open, each with the error code. */
@@ -88,11 +88,11 @@ interface Opened {
  * access, so a recovery can be run again.
  */
 export async function restoreChart(
-  parts: RestoreParts,
+  services: RestoreParts,
   subject: Uint8Array,
 ): Promise<RestoredChart> {
-  const { client, keys } = parts
-  const log = await followChartLog(client, subject, signedOf(parts))
+  const { client, keys } = services
+  const log = await followChartLog(client, subject, signedOf(services))
   const { chart } = log
   if (log.head.erased) {
     await keys.tombstones.add(subject)
@@ -100,9 +100,9 @@ export async function restoreChart(
   }
   const failed: RestoredChart['failed'][number][] = []
   let packs = 0
-  const lacksLabels = await beginLabelRecovery(parts, log)
-  for (const batch of divideIntoBatches(await packsToOpen(keys, chart, lacksLabels))) {
-    const { opened, faults } = await openPacks(parts, chart, batch)
+  const lacksLabels = await beginLabelRecovery(services, log)
+  for (const batch of divideIntoBatches(await packsToOpen(keys, chart, { lacksLabels }))) {
+    const { opened, faults } = await openPacks(services, chart, batch)
     // A later run skips a pack whose keys are stored, so its copies and memos are applied first.
     await applyCopies(keys, log, opened)
     await applyMemos(keys, subject, opened)
@@ -117,12 +117,13 @@ export async function restoreChart(
       if (entries.length === 0 || !pack.lacksKeys) continue
       const restored = { subject, pack: pack.id, entries }
       await keys.packs.restore(restored, client.nowMs())
-      parts.onPack?.(restored)
+      services.onPack?.(restored)
       packs++
     }
   }
   if (lacksLabels && failed.length === 0) await keys.patients.labels.setPartial(subject, false)
-  if (equalBytes(subject, client.signer().id) && (await keys.tagKey(subject)) === undefined)
+  const isInstitutionChart = equalBytes(subject, client.signer().id)
+  if (isInstitutionChart && (await keys.tagKey(subject)) === undefined)
     await keys.putTagKey(subject, firstInstitutionTagKey(client.signer()))
   const lacksTagKey = (await keys.tagKey(subject)) === undefined
   if (lacksTagKey) await keys.tombstones.add(subject)
@@ -130,15 +131,15 @@ export async function restoreChart(
 }
 
 /** Says why an entry of the pack did not open, if one did not. Any other cause goes before a loss. */
-function findEntryFault(pack: Pack, opened: Opened): string | undefined {
+function findEntryFault(pack: LoggedPack, opened: OpenedBatch): string | undefined {
   const codes = pack.entries.flatMap((entry) => opened.missing.get(entry) ?? [])
   return codes.find((code) => code !== RECORD_LOST) ?? codes[0]
 }
 
-function listOpenedKeys(pack: Pack, opened: Opened): PackKeys['entries'] {
+function listOpenedKeys(pack: LoggedPack, opened: OpenedBatch): PackKeys['entries'] {
   return pack.entries.flatMap((entry) => {
-    const found = opened.entries.get(entry)
-    return found ? [{ slot: entry.slot, key: found.key, note: found.note }] : []
+    const openedEntry = opened.entries.get(entry)
+    return openedEntry ? [{ slot: entry.slot, key: openedEntry.key, note: openedEntry.note }] : []
   })
 }
 
@@ -147,29 +148,30 @@ function listOpenedKeys(pack: Pack, opened: Opened): PackKeys['entries'] {
  * present. An erased chart gets its tombstone, which is all that is left of it.
  */
 export async function inspectChart(
-  parts: Omit<RestoreParts, 'recoveryKeys'>,
+  services: Omit<RestoreParts, 'recoveryKeys'>,
   subject: Uint8Array,
 ): Promise<{ readonly isWhole: boolean; readonly hasIdentity: boolean }> {
-  const { client, keys } = parts
-  const { chart, head, lost } = await followChartLog(client, subject, signedOf(parts))
+  const { client, keys } = services
+  const { chart, head, lost } = await followChartLog(client, subject, signedOf(services))
   if (head.erased) {
     await keys.tombstones.add(subject)
     return { isWhole: true, hasIdentity: true }
   }
-  const lacking = await packsToOpen(keys, chart, false)
-  const awaited: Pack[] = []
-  for (const pack of lacking) {
+  const packsWithoutKeys = await packsToOpen(keys, chart, { lacksLabels: false })
+  const awaitedPacks: LoggedPack[] = []
+  for (const pack of packsWithoutKeys) {
     const isLost = pack.entries.some((entry) => lost?.has(placeNumberOf(entry)))
-    if (!isLost || !(await isLossAccepted(keys, pack))) awaited.push(pack)
+    const isGivenUp = isLost && (await isLossAccepted(keys, pack))
+    if (!isGivenUp) awaitedPacks.push(pack)
   }
   // A recovery that ended with a loss leaves the labels partial for good, so that counts only if
   // no pack lacks keys.
   const lacksLabels =
-    lacking.length === 0 &&
+    packsWithoutKeys.length === 0 &&
     (await keys.patients.labels.read(subject, ({ recovery }) => recovery.isPartial))
   return {
-    isWhole: awaited.length === 0 && !lacksLabels,
-    hasIdentity: !awaited.some(({ entries }) => entries.some(isBackupCopy)),
+    isWhole: awaitedPacks.length === 0 && !lacksLabels,
+    hasIdentity: !awaitedPacks.some(({ entries }) => entries.some(isBackupCopy)),
   }
 }
 
@@ -178,7 +180,10 @@ export async function inspectChart(
  * The node's report of an accepted loss is not enough, because a stolen operator key can declare
  * one.
  */
-async function isLossAccepted({ directory }: CustodianKeys, { entries }: Pack): Promise<boolean> {
+async function isLossAccepted(
+  { directory }: CustodianKeys,
+  { entries }: LoggedPack,
+): Promise<boolean> {
   const acceptedHeight = await readRecoveryMark(directory)
   if (acceptedHeight === 'unfinished') return false
   return entries.some(({ changedAt }) => changedAt <= acceptedHeight)
@@ -196,7 +201,9 @@ async function beginLabelRecovery(
   await keys.patients.dropDamaged(chart.subject)
   // The log comes from the node without proof, and a time in the future would void later erasures.
   // So the time is capped at the present.
-  const asOfMs = Math.min(Number(rows[chart.lastErasure]?.timeMs ?? 0), client.nowMs())
+  const lastErasure = rows[chart.lastErasure]
+  const erasedMs = lastErasure === undefined ? 0 : Number(lastErasure.timeMs)
+  const asOfMs = Math.min(erasedMs, client.nowMs())
   return keys.patients.labels.beginRecovery(chart.subject, asOfMs)
 }
 
@@ -207,13 +214,13 @@ async function beginLabelRecovery(
 async function packsToOpen(
   keys: CustodianKeys,
   chart: Chart,
-  lacksLabels: boolean,
-): Promise<Pack[]> {
-  const kept = chart.entries.filter(({ state }) => state !== 'erased')
-  const packs: Pack[] = []
-  for (const [{ pack: id }, entries] of groupBy(kept, (entry) => entry.pack)) {
-    const held = await keys.packs.getIntact(id)
-    const slots = new Set(held?.entries.map(({ slot }) => slot))
+  { lacksLabels }: { lacksLabels: boolean },
+): Promise<LoggedPack[]> {
+  const unerasedEntries = chart.entries.filter(({ state }) => state !== 'erased')
+  const packs: LoggedPack[] = []
+  for (const [{ pack: id }, entries] of groupBy(unerasedEntries, (entry) => entry.pack)) {
+    const storedKeys = await keys.packs.getIntact(id)
+    const slots = new Set(storedKeys?.entries.map(({ slot }) => slot))
     const lacksKeys = !entries.every(({ slot }) => slots.has(slot))
     if (lacksKeys || lacksLabels) packs.push({ id, entries, lacksKeys })
   }
@@ -224,8 +231,8 @@ async function packsToOpen(
  * Divides the packs into batches. All copies are in the first batch, because memos open with their
  * tag key.
  */
-function* divideIntoBatches(packs: readonly Pack[]): Generator<Pack[]> {
-  const hasCopy = ({ entries }: Pack): boolean => entries.some(isBackupCopy)
+function* divideIntoBatches(packs: readonly LoggedPack[]): Generator<LoggedPack[]> {
+  const hasCopy = ({ entries }: LoggedPack): boolean => entries.some(isBackupCopy)
   const batch = packs.filter(hasCopy)
   const records = new Set<ChartEntry['history']>()
   for (const pack of packs.filter((each) => !hasCopy(each))) {
@@ -239,7 +246,7 @@ function* divideIntoBatches(packs: readonly Pack[]): Generator<Pack[]> {
 }
 
 /** Restores the tag key, the identity and the labels that the backup copies hold. */
-async function applyCopies(keys: CustodianKeys, log: ChartLog, opened: Opened): Promise<void> {
+async function applyCopies(keys: CustodianKeys, log: ChartLog, opened: OpenedBatch): Promise<void> {
   if (opened.copies.size === 0) return
   const { subject } = log.chart
   const { patients } = keys
@@ -256,13 +263,18 @@ async function applyCopies(keys: CustodianKeys, log: ChartLog, opened: Opened): 
 }
 
 /** Restores the labels that the entries carry in their own memos. */
-async function applyMemos(keys: CustodianKeys, subject: Uint8Array, opened: Opened): Promise<void> {
+async function applyMemos(
+  keys: CustodianKeys,
+  subject: Uint8Array,
+  opened: OpenedBatch,
+): Promise<void> {
   const { labels } = keys.patients
   const tagKey = await keys.tagKey(subject)
-  const from = await labels.read(subject, ({ memosFrom }) => memosFrom)
-  if (tagKey === undefined || from === null) return
+  // Only the memos from this chart position on count, and with null none do.
+  const memosFrom = await labels.read(subject, (state) => state.memosFrom)
+  if (tagKey === undefined || memosFrom === null) return
   const items = [...opened.entries]
-    .filter(([{ position }]) => position >= from)
+    .filter(([{ position }]) => position >= memosFrom)
     .sort(([a], [b]) => a.position - b.position)
     .flatMap(([, entry]) => readMemo(entry, tagKey))
   await labels.add(subject, labelsOf(items), 'packed')
@@ -273,17 +285,17 @@ async function applyMemos(keys: CustodianKeys, subject: Uint8Array, opened: Open
  * take the others with it. `faults` has the error code of each pack that failed.
  */
 async function openPacks(
-  parts: RestoreParts,
+  services: RestoreParts,
   chart: Chart,
-  batch: readonly Pack[],
-): Promise<{ readonly opened: Opened; readonly faults: Map<Pack, string | undefined> }> {
-  const opened: Opened = { entries: new Map(), copies: new Map(), missing: new Map() }
+  batch: readonly LoggedPack[],
+): Promise<{ readonly opened: OpenedBatch; readonly faults: Map<LoggedPack, string | undefined> }> {
+  const opened: OpenedBatch = { entries: new Map(), copies: new Map(), missing: new Map() }
 
-  /** Returns the error code if the packs do not open. Entries that opened before that are kept. */
-  async function attempt(packs: readonly Pack[]): Promise<string | undefined> {
+  /** Adds the packs' entries to `opened`. On a fault it returns the code, and what opened stays. */
+  async function addToOpened(packs: readonly LoggedPack[]): Promise<string | undefined> {
     const entries = packs.flatMap((pack) => pack.entries)
     try {
-      for await (const { logged, entry } of openEntries(parts, chart, entries)) {
+      for await (const { logged, entry } of openEntries(services, chart, entries)) {
         if ('code' in entry) {
           opened.missing.set(logged, entry.code)
           continue
@@ -297,7 +309,12 @@ async function openPacks(
           note: body!.note.slice(),
         })
         if (!isBackupCopy(logged)) continue
-        const content = await entryContent(parts.client, entry, COPY_BYTES_MAX, signedOf(parts))
+        const content = await entryContent(
+          services.client,
+          entry,
+          COPY_BYTES_MAX,
+          signedOf(services),
+        )
         opened.copies.set(toHex(record), decodeCopy(content))
       }
       return undefined
@@ -307,42 +324,42 @@ async function openPacks(
     }
   }
 
-  const faults = new Map<Pack, string | undefined>()
-  const batchFault = await attempt(batch)
+  const faults = new Map<LoggedPack, string | undefined>()
+  const batchFault = await addToOpened(batch)
   if (batchFault === undefined) return { opened, faults }
-  for (const pack of batch) faults.set(pack, await attempt([pack]))
+  for (const pack of batch) faults.set(pack, await addToOpened([pack]))
   return { opened, faults }
 }
 
 /** Yields each of these logged entries with what the node served for it. */
-async function* openEntries(parts: RestoreParts, chart: Chart, entries: readonly ChartEntry[]) {
+async function* openEntries(services: RestoreParts, chart: Chart, entries: readonly ChartEntry[]) {
   // A decision may name a compacted pack, whose slots are not those in the log, so entries are
   // matched by record and version.
   const nameOf = (record: Uint8Array, version: number): string => `${toHex(record)} ${version}`
-  const wanted = new Map(
+  const entriesByName = new Map(
     entries.map((each) => [nameOf(recordIdOf(chart, each), each.version), each]),
   )
   const records = [...new Set(entries.map(({ history }) => history[0]!))].map((first) =>
     recordIdOf(chart, first),
   )
-  for await (const entry of openRecords(parts, chart.subject, records)) {
-    const logged = wanted.get(nameOf(entry.record, entry.version))
+  for await (const entry of openRecords(services, chart.subject, records)) {
+    const logged = entriesByName.get(nameOf(entry.record, entry.version))
     if (logged !== undefined) yield { logged, entry }
   }
 }
 
 /** Opens every version of these records that is not erased, under the recovery's authority. */
 async function* openRecords(
-  parts: RestoreParts,
+  services: RestoreParts,
   subject: Uint8Array,
   records: readonly Uint8Array[],
 ) {
-  const { client, recoveryKeys } = parts
-  const options = signedOf(parts)
+  const { client, recoveryKeys } = services
+  const options = signedOf(services)
   const open = (decided: ChartDecision) =>
     openChartPage(client, decided, { ...options, partial: true })
   for (let at = 0; at < records.length; at += PAGE_LIMITS.entriesMax) {
-    const asked = {
+    const request = {
       subject,
       records: records.slice(at, at + PAGE_LIMITS.entriesMax),
       purpose: 'RECORDMGT',
@@ -350,7 +367,7 @@ async function* openRecords(
       details: DETAILS,
       readerKeys: recoveryKeys,
     } as const
-    for await (const { entries, missing = [] } of readPages(client, asked, options, { open }))
+    for await (const { entries, missing = [] } of readPages(client, request, options, { open }))
       yield* [...entries, ...missing]
   }
 }

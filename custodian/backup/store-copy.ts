@@ -27,7 +27,7 @@ interface CopyWriter {
   readonly signal: AbortSignal
 }
 
-type Content = Omit<BackupCopy, 'replaces'>
+type CopyContent = Omit<BackupCopy, 'replaces'>
 
 /**
  * Seals the blocks of the patient's tombstone as tags, leaving out those that an earlier copy has.
@@ -39,9 +39,9 @@ export async function sealTombstoneTags(
   blocks: readonly Block[],
 ): Promise<Uint8Array[]> {
   if (equalBytes(chart.subject, client.signer().id)) return []
-  const known = new Set(chart.entries.filter(isBackupCopy).flatMap(tagsOf).map(toHex))
+  const storedTags = new Set(chart.entries.filter(isBackupCopy).flatMap(tagsOf).map(toHex))
   const key = await readInstitutionTagKey(keys, client.signer())
-  return sealBlocks(key, chart.subject, blocks).filter((tag) => !known.has(toHex(tag)))
+  return sealBlocks(key, chart.subject, blocks).filter((tag) => !storedTags.has(toHex(tag)))
 }
 
 /**
@@ -51,31 +51,35 @@ export async function sealTombstoneTags(
 export async function replaceCopies(
   writer: CopyWriter,
   log: ChartLog,
-  parts: readonly Content[],
+  parts: readonly CopyContent[],
   tags: readonly Uint8Array[],
 ): Promise<Uint8Array[]> {
-  const known = await listKnownCopies(writer, log)
-  const newest = known.at(-1)
+  const knownCopies = await listKnownCopies(writer, log)
+  const newest = knownCopies.at(-1)
+  // Only a copy in one part has a hash as its note, by which an unchanged one is recognized.
   const note = parts.length === 1 ? hashCopy(parts[0]!) : undefined
   const isCurrent =
     note !== undefined && newest?.entry.state === 'live' && equalBytes(newest.note, note)
-  const old = (isCurrent ? known.slice(0, -1) : known).map(({ entry }) => entry)
-  const replaces = old.map((entry) => recordIdOf(log.chart, entry))
+  const outdatedCopies = (isCurrent ? knownCopies.slice(0, -1) : knownCopies).map(
+    ({ entry }) => entry,
+  )
+  const replaces = outdatedCopies.map((entry) => recordIdOf(log.chart, entry))
   const stored = isCurrent
     ? [recordIdOf(log.chart, newest.entry)]
     : await storeCopy(writer, log, parts, tags, replaces, note)
   // Copies from before an erasure go at once. A call that also named others would have to wait.
-  const { lastErasure, waiting } = log.chart
+  const { lastErasure, waiting: delayedErasures } = log.chart
   await eraseCopies(
     writer,
     log,
-    old.filter(({ position }) => position < lastErasure),
+    outdatedCopies.filter(({ position }) => position < lastErasure),
   )
-  const others = old.filter(
+  const newerOutdated = outdatedCopies.filter(
     (entry) =>
-      entry.position > lastErasure && !waiting.has(bytesToText(recordIdOf(log.chart, entry))),
+      entry.position > lastErasure &&
+      !delayedErasures.has(bytesToText(recordIdOf(log.chart, entry))),
   )
-  if (others.length >= OLD_COPIES_MAX) await eraseCopies(writer, log, others)
+  if (newerOutdated.length >= OLD_COPIES_MAX) await eraseCopies(writer, log, newerOutdated)
   return stored
 }
 
@@ -100,8 +104,8 @@ async function listKnownCopies(
 ): Promise<{ entry: ChartEntry; note: Uint8Array }[]> {
   const found = await Promise.all(
     listCopies(chart).map(async (entry) => {
-      const held = await keys.packs.getIntact(entry.pack.pack)
-      const note = held?.entries.find(({ slot }) => slot === entry.slot)?.note
+      const packKeys = await keys.packs.getIntact(entry.pack.pack)
+      const note = packKeys?.entries.find(({ slot }) => slot === entry.slot)?.note
       return note === undefined ? [] : [{ entry, note }]
     }),
   )
@@ -112,7 +116,7 @@ async function listKnownCopies(
 export async function storeCopy(
   { client, keys, member, signal }: CopyWriter,
   { chart: { subject }, head }: ChartLog,
-  parts: readonly Content[],
+  parts: readonly CopyContent[],
   tags: readonly Uint8Array[],
   replaces: Uint8Array[] = [],
   note: Uint8Array = NO_NOTE,

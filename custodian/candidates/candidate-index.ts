@@ -66,38 +66,44 @@ const candidatesFrom = (subject: Uint8Array, matches: readonly Match[]): Candida
     outline,
   }))
 
-const withinLimit = (found: Candidate[]): Candidate[] | undefined =>
-  found.length <= CANDIDATE_LIMITS.records ? found : undefined
+/** Returns the candidates, or undefined if they are too many for an answer. */
+function withinLimit(candidates: Candidate[] | undefined): Candidate[] | undefined {
+  if (candidates === undefined || candidates.length > CANDIDATE_LIMITS.records) return undefined
+  return candidates
+}
 
 /** An answer that leaves no candidate out. */
 const unrankedAnswer = (revision: number, found: Candidate[] | undefined): RankedRecords => ({
   revision,
-  candidates: candidatesAnswer.wrap(found && withinLimit(found)).value,
+  candidates: candidatesAnswer.wrap(withinLimit(found)).value,
   first: [],
   hasMore: false,
   groups: [],
 })
 
+/** The answer that makes the caller list the whole chart. */
+const noProposal = (): RankedRecords => unrankedAnswer(0, undefined)
+
 export class CandidateIndex {
   readonly background: readonly Task[]
-  readonly #parts: CandidateParts
+  readonly #services: CandidateParts
   readonly #lock = new KeyedLock()
   /**
    * The indexes in use, by subject. Each is boxed, because the cache takes a new size only with a
    * new value.
    */
-  readonly #charts = new LRUCache<string, { readonly indexed: ChartIndex }>({
+  readonly #cachedIndexes = new LRUCache<string, { readonly chartIndex: ChartIndex }>({
     maxSize: CACHED_ENTRIES_MAX,
-    sizeCalculation: ({ indexed }) =>
-      Math.min(1 + indexed.chart.entries.length, CACHED_ENTRIES_MAX / 2),
+    sizeCalculation: ({ chartIndex }) =>
+      Math.min(1 + chartIndex.chart.entries.length, CACHED_ENTRIES_MAX / 2),
   })
-  readonly #due = new Set<string>()
+  readonly #changedCharts = new Set<string>()
   readonly #changes = new Changes()
   /** Facts that wait for their place in a chart's index. */
-  #learned = new WeakMap<ChartEntry, Facts>()
+  #learnedFacts = new WeakMap<ChartEntry, Facts>()
 
-  constructor(parts: CandidateParts) {
-    this.#parts = parts
+  constructor(services: CandidateParts) {
+    this.#services = services
     const failure = 'the index of a large chart could not be updated'
     const pass = (): Promise<void> => this.catchUp()
     this.background = [{ schedule: SCHEDULE, failure, pass, changes: this.#changes }]
@@ -105,7 +111,7 @@ export class CandidateIndex {
 
   /** Has the chart indexed in the background, so that no question waits for that. */
   changed(subject: Uint8Array): void {
-    this.#due.add(toHex(subject))
+    this.#changedCharts.add(toHex(subject))
     this.#changes.notify()
   }
 
@@ -114,7 +120,7 @@ export class CandidateIndex {
    * fetch them again. What the callback gets after an erasure is not used.
    */
   learner(): (read: ReadEntry) => void {
-    const learned = this.#learned
+    const learned = this.#learnedFacts
     return ({ entry, descriptor, bytes }) => {
       learned.set(entry, extractFacts(descriptor, bytes))
     }
@@ -126,31 +132,36 @@ export class CandidateIndex {
    * only a listing reports.
    */
   async propose(subject: Uint8Array, question: Question): Promise<Candidate[] | undefined> {
-    const isLoaded = this.#charts.has(toHex(subject))
-    const saved = isLoaded ? undefined : await proposeFromDisk(this.#parts, subject, question)
-    if (saved !== undefined) return withinLimit(saved)
+    const isLoaded = this.#cachedIndexes.has(toHex(subject))
+    const candidatesOnDisk = isLoaded
+      ? undefined
+      : await proposeFromDisk(this.#services, subject, question)
+    if (candidatesOnDisk !== undefined) return withinLimit(candidatesOnDisk)
     const found = await this.#matchesInLog(subject, question)
-    return found && withinLimit(candidatesFrom(subject, found.matches))
+    if (found === undefined) return undefined
+    return withinLimit(candidatesFrom(subject, found.matches))
   }
 
   /** As `propose`, but it leaves out and counts the candidates that are not among the first. */
   async rank(subject: Uint8Array, question: Question, ranking: Ranking): Promise<RankedRecords> {
-    const isLoaded = this.#charts.has(toHex(subject))
-    const checkpoint = isLoaded ? undefined : this.#parts.store.checkpoint(subject)
-    const saved = checkpoint && (await proposeFromDisk(this.#parts, subject, question))
-    if (checkpoint && saved) {
+    const isLoaded = this.#cachedIndexes.has(toHex(subject))
+    const checkpoint = isLoaded ? undefined : this.#services.store.checkpoint(subject)
+    const candidatesOnDisk = checkpoint
+      ? await proposeFromDisk(this.#services, subject, question)
+      : undefined
+    if (checkpoint && candidatesOnDisk) {
       // Only the log has the labels. It is loaded for the next question.
       this.changed(subject)
-      return unrankedAnswer(checkpoint.revision, saved)
+      return unrankedAnswer(checkpoint.revision, candidatesOnDisk)
     }
     const found = await this.#matchesInLog(subject, question)
-    if (found === undefined) return unrankedAnswer(0, undefined)
+    if (found === undefined) return noProposal()
     const { head, rows } = found.log
     // Labels that are newer than the revision must not form groups, so the answer is then unranked.
     if (rows.length !== head.revision)
       return unrankedAnswer(head.revision, candidatesFrom(subject, found.matches))
     const { listed, ...ranked } = rank({ subject }, found.matches, ranking)
-    if (listed.length > CANDIDATE_LIMITS.records) return unrankedAnswer(0, undefined)
+    if (listed.length > CANDIDATE_LIMITS.records) return noProposal()
     return { ...unrankedAnswer(head.revision, candidatesFrom(subject, listed)), ...ranked }
   }
 
@@ -163,15 +174,15 @@ export class CandidateIndex {
     question: Question,
   ): Promise<{ readonly log: ChartLog; readonly matches: Match[] } | undefined> {
     const deadline = performance.now() + WORK_MS_MAX
-    const log = await this.#parts.logOf(subject)
+    const log = await this.#services.logOf(subject)
     const { chart, lost } = log
     if (lost !== undefined) return undefined
-    const indexed = this.#getOrCreateIndex(chart)
-    const { facts, unsaved } = indexed
+    const chartIndex = this.#getOrCreateIndex(chart)
+    const { facts, unsaved } = chartIndex
     const end = chart.entries.length
-    const pause = gently(this.#parts.signal, FULL_SPEED)
+    const pause = gently(this.#services.signal, FULL_SPEED)
     while (facts.length < end && performance.now() < deadline)
-      await this.#extend(indexed).then(pause)
+      await this.#extend(chartIndex).then(pause)
     if (facts.length < end || unsaved.size > 0) this.changed(subject)
     if (facts.length < end) return undefined
 
@@ -181,7 +192,7 @@ export class CandidateIndex {
     chart.entries.forEach((entry, at) => {
       if (!isCandidate(entry)) return
       const outline = outlineOf(facts[at] ?? null)
-      if (outline !== undefined) matches.push({ entry, outline, timeMs: indexed.times[at] })
+      if (outline !== undefined) matches.push({ entry, outline, timeMs: chartIndex.times[at] })
     })
     return { log, matches }
   }
@@ -191,78 +202,84 @@ export class CandidateIndex {
    * their facts cannot come back.
    */
   erase(subjects: readonly Uint8Array[]): void {
-    for (const subject of subjects) this.#charts.delete(toHex(subject))
-    if (subjects.length > 0) this.#learned = new WeakMap()
-    this.#parts.store.destroy(subjects)
+    for (const subject of subjects) this.#cachedIndexes.delete(toHex(subject))
+    if (subjects.length > 0) this.#learnedFacts = new WeakMap()
+    this.#services.store.destroy(subjects)
   }
 
   /** Indexes and saves the charts that have changed. One that fails waits for its next use. */
   async catchUp(): Promise<void> {
-    const { store, logOf, erasuresApplied, signal } = this.#parts
+    const { store, logOf, erasuresApplied, signal } = this.#services
     const pause = gently(signal)
-    for (const name of Array.from(this.#due)) {
+    for (const name of Array.from(this.#changedCharts)) {
       await erasuresApplied()
-      this.#due.delete(name)
+      this.#changedCharts.delete(name)
       const log = await logOf(fromHex(name))
       const { chart, head } = log
       if (head.erased) continue
-      const indexed = this.#getOrCreateIndex(chart)
+      const chartIndex = this.#getOrCreateIndex(chart)
       const end = chart.entries.length
       // An erasure drops the chart from the cache. What was read before it must not be saved.
-      while (this.#charts.get(name)?.indexed === indexed) {
-        this.#save(indexed)
-        if (indexed.facts.length >= end) {
-          const checkpoint = buildCheckpoint(log, indexed.facts)
+      while (this.#cachedIndexes.get(name)?.chartIndex === chartIndex) {
+        this.#save(chartIndex)
+        if (chartIndex.facts.length >= end) {
+          const checkpoint = buildCheckpoint(log, chartIndex.facts)
           if (checkpoint) store.putCheckpoint(chart.subject, checkpoint)
           break
         }
-        await this.#extend(indexed).then(pause)
+        await this.#extend(chartIndex).then(pause)
       }
     }
   }
 
   close(): void {
-    this.#parts.store.close()
+    this.#services.store.close()
   }
 
+  /** Returns the cached index of this very chart object, or caches an empty one. */
   #getOrCreateIndex(chart: Chart): ChartIndex {
     const name = toHex(chart.subject)
-    const known = this.#charts.get(name)?.indexed
-    const indexed: ChartIndex =
-      known?.chart === chart ? known : { chart, facts: [], times: [], unsaved: new Set() }
-    this.#charts.set(name, { indexed })
-    return indexed
+    const cachedIndex = this.#cachedIndexes.get(name)?.chartIndex
+    const chartIndex: ChartIndex =
+      cachedIndex?.chart === chart
+        ? cachedIndex
+        : { chart, facts: [], times: [], unsaved: new Set() }
+    this.#cachedIndexes.set(name, { chartIndex })
+    return chartIndex
   }
 
-  /** Adds the facts up to the end of the next block: from the disk, or else from the packs. */
+  /**
+   * Extends a chart's index to the end of the next block: from the disk, or else from the packs.
+   */
   #extend({ chart, facts, times, unsaved }: ChartIndex): Promise<void> {
-    const { store, read } = this.#parts
+    const { store, read } = this.#services
     return this.#lock.run(toHex(chart.subject), async () => {
       // The last block may be partly indexed. Only a block that is begun anew is read from the
       // disk.
-      const done = facts.length % BLOCK_ENTRIES
-      const block = blockAt(chart, facts.length - done)
-      const stored = done === 0 ? store.get(block) : []
-      const entries = block.entries.slice(done)
-      const known = entries.map((entry, at) => stored[at] ?? this.#learned.get(entry))
-      const lacking = entries.filter((entry, at) => !known[at] && mayBeServed(entry))
+      const indexedInBlock = facts.length % BLOCK_ENTRIES
+      const block = blockAt(chart, facts.length - indexedInBlock)
+      const stored = indexedInBlock === 0 ? store.get(block) : []
+      const entries = block.entries.slice(indexedInBlock)
+      const knownFacts = entries.map((entry, at) => stored[at] ?? this.#learnedFacts.get(entry))
+      const entriesToOpen = entries.filter((entry, at) => !knownFacts[at] && mayBeServed(entry))
       const opened = new Map<ChartEntry, Facts>()
-      for await (const { entry, descriptor, bytes } of read(lacking))
+      for await (const { entry, descriptor, bytes } of read(entriesToOpen))
         opened.set(entry, extractFacts(descriptor, bytes))
       entries.forEach((entry, at) => {
-        const found = known[at] ?? opened.get(entry) ?? null
-        const entryFacts = entry.state === 'erased' ? null : found
+        const foundFacts = knownFacts[at] ?? opened.get(entry)
+        const entryFacts = entry.state === 'erased' || !foundFacts ? null : foundFacts
         if (entryFacts !== stored[at]) unsaved.add(block.start)
-        this.#learned.delete(entry)
+        this.#learnedFacts.delete(entry)
         facts.push(entryFacts)
         times.push(entryFacts?.date ? parseRange(entryFacts.date)?.start : undefined)
       })
     })
   }
 
+  /** Writes the index's unsaved blocks to disk, and takes them out of `unsaved`. */
   #save({ chart, facts, unsaved }: ChartIndex): void {
     for (const start of unsaved) {
-      this.#parts.store.put(blockAt(chart, start), facts.slice(start, start + BLOCK_ENTRIES))
+      this.#services.store.put(blockAt(chart, start), facts.slice(start, start + BLOCK_ENTRIES))
       unsaved.delete(start)
     }
   }

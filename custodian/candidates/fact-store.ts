@@ -83,8 +83,9 @@ export class FactStore {
    * other entries.
    */
   get({ subject, start, entries }: Block): (Facts | null)[] {
-    const { stamp, facts = [] } =
-      this.#read<StoredBlock>(selectBlockSql('facts'), subject, start) ?? {}
+    const stored = this.#read<StoredBlock>(selectBlockSql('facts'), subject, start)
+    if (stored === undefined) return []
+    const { stamp, facts = [] } = stored
     return stamp === hashEntries(entries.slice(0, facts.length)) ? facts : []
   }
 
@@ -105,9 +106,9 @@ export class FactStore {
 
   /** Stores a block, and deletes the chart's checkpoint, which no longer holds. */
   put({ subject, start, entries }: Block, facts: (Facts | null)[]): void {
-    const known = entries.slice(0, facts.length)
-    const stamp = hashEntries(known)
-    const places = known.map(
+    const describedEntries = entries.slice(0, facts.length)
+    const stamp = hashEntries(describedEntries)
+    const places = describedEntries.map(
       (entry) => [toHex(recordIdOf({ subject }, entry)), entry.version, entry.position] as const,
     )
     const summary = this.#seal(subject, {
@@ -158,9 +159,9 @@ export class FactStore {
   }
 
   /** Reads and decrypts one value. Undefined if the row is missing or damaged. */
-  #read<T>(sql: string, subject: Uint8Array, ...rest: number[]): T | undefined {
+  #read<T>(sql: string, subject: Uint8Array, ...parameters: number[]): T | undefined {
     const patient = this.#cipher.mac('name', subject)
-    const row = this.#openIfExists()?.get<{ value: Uint8Array }>(sql, patient, ...rest)
+    const row = this.#openIfExists()?.get<{ value: Uint8Array }>(sql, patient, ...parameters)
     if (row === undefined) return undefined
     try {
       const { value } = this.#cipher.decrypt(toHex(patient), row.value)
@@ -183,6 +184,7 @@ export class FactStore {
 
   /** Opens the database without creating it. An institution without a large chart has no file. */
   #openIfExists(): IndexDb | undefined {
-    return this.#db || fileExists(this.#path) ? this.#open() : undefined
+    const exists = this.#db !== undefined || fileExists(this.#path)
+    return exists ? this.#open() : undefined
   }
 }

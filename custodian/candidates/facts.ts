@@ -54,9 +54,11 @@ const identifiersIn = (json: JsonObject): number[] =>
 export function extractFacts(descriptor: Descriptor, content: Uint8Array | undefined): Facts {
   const { resourceType: type = '', codes, date = null, elements, id, fullUrl } = descriptor
   const json = resourceIn(content, type)
+  // Without a type, or any field that a FHIR import sets, the record may be a plain file.
+  const hasFhirFields = (id ?? fullUrl ?? elements) !== undefined
   return {
     type,
-    mayBeFile: type === '' || (id ?? fullUrl ?? elements) === undefined,
+    mayBeFile: type === '' || !hasFhirFields,
     date,
     elements: [...(elements ?? [])],
     codes: elements?.includes('code') ? codes.map(({ system, code }) => ({ system, code })) : [],
@@ -70,18 +72,27 @@ export function extractFacts(descriptor: Descriptor, content: Uint8Array | undef
  * summary.
  */
 export function summarizeFacts(versions: readonly (Facts | null)[]): Facts[] {
-  const known = versions.filter((each) => each !== null)
-  return [...groupBy(known, ({ type }) => type)].map(([type, alike]) => ({
+  const openedVersions = versions.filter((each) => each !== null)
+  return [...groupBy(openedVersions, ({ type }) => type)].map(([type, sameType]) => ({
     type,
-    mayBeFile: alike.some(({ mayBeFile }) => mayBeFile),
+    mayBeFile: sameType.some(({ mayBeFile }) => mayBeFile),
     date: null,
     elements: [],
     codes: [],
-    identifiers: alike.every(({ identifiers }) => identifiers !== null)
-      ? alike.flatMap(({ identifiers }) => identifiers!)
+    identifiers: sameType.every(({ identifiers }) => identifiers !== null)
+      ? sameType.flatMap(({ identifiers }) => identifiers!)
       : null,
-    names: alike.flatMap(({ names }) => names),
+    names: sameType.flatMap(({ names }) => names),
   }))
+}
+
+/** Whether values were asked for, and the version's are known and include none of them. */
+function rulesOut(
+  asked: ReadonlySet<number> | null | undefined,
+  values: readonly number[] | null,
+): boolean {
+  if (!asked || !values) return false
+  return values.every((each) => !asked.has(each))
 }
 
 /**
@@ -102,11 +113,10 @@ export function outlinerFor(
     const { mayBeFile, date, elements } = facts
     const fitsType = !type || type === facts.type || (mayBeFile && type === 'DocumentReference')
     if (!fitsType) return undefined
-    if (identifiers && facts.identifiers?.every((each) => !identifiers.has(each))) return undefined
-    if (names && facts.names.every((each) => !names.has(each))) return undefined
+    if (rulesOut(identifiers, facts.identifiers) || rulesOut(names, facts.names)) return undefined
     if (!type || mayBeFile) return null
-    const asked = codes ? facts.codes.filter(({ code }) => codes.has(code)) : []
-    if (codes && asked.length === 0 && elements.includes('code')) return undefined
-    return { date, elements, codes: asked }
+    const askedCodes = codes ? facts.codes.filter(({ code }) => codes.has(code)) : []
+    if (codes && askedCodes.length === 0 && elements.includes('code')) return undefined
+    return { date, elements, codes: askedCodes }
   }
 }

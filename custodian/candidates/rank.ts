@@ -34,16 +34,16 @@ export function rank(
 ): Pick<RankedRecords, 'first' | 'hasMore' | 'groups'> & { readonly listed: Match[] } {
   const ranked = matches.filter((match) => canBeRanked(match, ranking))
   const { first, hasMore } = takeFirst(chart, ranked, ranking)
-  const others = new Set(ranked)
-  for (const match of first) others.delete(match)
+  const beyondFirstPage = new Set(ranked)
+  for (const match of first) beyondFirstPage.delete(match)
   return {
-    listed: matches.filter((match) => !others.has(match)),
+    listed: matches.filter((match) => !beyondFirstPage.has(match)),
     first: first.map(({ timeMs, entry }) => ({
       timeMs: String(timeMs),
       record: recordIdOf(chart, entry),
     })),
     hasMore,
-    groups: ranking.tags === null ? [] : countAlike(chart, others, ranking.tags),
+    groups: ranking.tags === null ? [] : countAlike(chart, beyondFirstPage, ranking.tags),
   }
 }
 
@@ -65,17 +65,18 @@ function takeFirst(
   const sign = isDescending ? -1 : 1
   const sortKey = ({ timeMs }: Match): number => sign * timeMs!
   const idOf = memoize(({ entry }: Match) => recordIdOf(chart, entry))
-  const start = after === null ? -Infinity : sign * Number(after.timeMs)
-  const rest = matches.filter((match) =>
-    sortKey(match) === start
+  const cursorKey = after === null ? -Infinity : sign * Number(after.timeMs)
+  const afterCursor = matches.filter((match) =>
+    sortKey(match) === cursorKey
       ? compareBytes(idOf(match), after!.record) > 0
-      : sortKey(match) > start,
+      : sortKey(match) > cursorKey,
   )
   // Plain numbers sort fast, and only the few matches up to the bound then need their ids.
-  const bound = Float64Array.from(rest.map(sortKey)).sort()[count - 1] ?? Infinity
-  const near = rest.filter((match) => sortKey(match) <= bound)
-  near.sort((a, b) => sortKey(a) - sortKey(b) || compareBytes(idOf(a), idOf(b)))
-  return { first: near.slice(0, count), hasMore: rest.length > count }
+  const sortedKeys = Float64Array.from(afterCursor.map(sortKey)).sort()
+  const bound = sortedKeys[count - 1] ?? Infinity
+  const withinBound = afterCursor.filter((match) => sortKey(match) <= bound)
+  withinBound.sort((a, b) => sortKey(a) - sortKey(b) || compareBytes(idOf(a), idOf(b)))
+  return { first: withinBound.slice(0, count), hasMore: afterCursor.length > count }
 }
 
 /**
@@ -87,19 +88,20 @@ function countAlike(
   matches: Iterable<Match>,
   tags: readonly Uint8Array[],
 ): RankedRecords['groups'] {
-  const numbers = new Map(tags.map((tag, number) => [bytesToText(tag), number]))
+  const numberByTag = new Map(tags.map((tag, number) => [bytesToText(tag), number]))
   const readPack = memoize((labels: PackLabels) => ({
     kinds: labels.kinds.join(),
-    tagNumbers: numbers.size === 0 ? [] : labels.tags.map((tag) => numbers.get(bytesToText(tag))),
+    tagNumbers:
+      numberByTag.size === 0 ? [] : labels.tags.map((tag) => numberByTag.get(bytesToText(tag))),
   }))
   const groups = new Map<string, { readonly sample: Uint8Array; count: number }>()
   for (const { entry } of matches) {
     const { kinds, tagNumbers } = readPack(entry.labels)
-    let name = `${flagsOf(entry)} ${kinds}`
+    let groupKey = `${flagsOf(entry)} ${kinds}`
     for (const index of entry.labels.indexes[entry.at]!)
-      if (tagNumbers[index] !== undefined) name += ` ${tagNumbers[index]}`
-    const group = groups.get(name)
-    if (group === undefined) groups.set(name, { sample: recordIdOf(chart, entry), count: 1 })
+      if (tagNumbers[index] !== undefined) groupKey += ` ${tagNumbers[index]}`
+    const group = groups.get(groupKey)
+    if (group === undefined) groups.set(groupKey, { sample: recordIdOf(chart, entry), count: 1 })
     else group.count++
   }
   return [...groups.values()]

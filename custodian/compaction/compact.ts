@@ -46,7 +46,7 @@ export interface CompactParts extends ReadParts {
   readonly masterKey: Uint8Array
 }
 
-interface Source extends PackChange {
+interface SourcePack extends PackChange {
   readonly position: number
   readonly entries: ReadonlyMap<number, ServedEntry>
 }
@@ -70,53 +70,57 @@ async function loadIntactSources(
   state: RemoteState,
   subject: Uint8Array,
   positions: readonly number[],
-): Promise<Source[]> {
+): Promise<SourcePack[]> {
   // Only a row in force never changes. The head does, and is read again after the plan.
   const revision = await state.read((reader) => reader.get(heads, subject)?.revision ?? 0)
   state.forget(heads.keyOf(subject))
   const inForce = positions.filter((position) => position < revision)
-  const logged = await state.readEach(inForce, (reader, position) => {
+  const loggedPacks = await state.readEach(inForce, (reader, position) => {
     const change = packAt(reader, subject, position)
     return change ? [{ ...change, position, stored: reader.get(packRows, change.pack)! }] : []
   })
-  const sources: Source[] = []
-  const lackingKeys: Source[] = []
-  const check = async (each: (typeof logged)[number][number]): Promise<void> => {
-    const held = await packs.getIntact(each.pack)
-    if (held === undefined) return
+  const sources: SourcePack[] = []
+  const lackingKeys: SourcePack[] = []
+  // Adds an intact pack to `sources`, or to `lackingKeys` if one of its keys is absent.
+  const sortIntoLists = async (each: (typeof loggedPacks)[number][number]): Promise<void> => {
+    const storedKeys = await packs.getIntact(each.pack)
+    if (storedKeys === undefined) return
     const blob = await download(client, each.stored, signal)
     const entries = entriesInPack(blob)
     const isWhole = each.slots.every((slot) => entries.has(slot))
     if (!isWhole || !equalBytes(loadPack(each.pack, blob).root, each.root)) return
-    const keys = held.entries.filter(({ slot }) => each.slots.includes(slot))
+    const keys = storedKeys.entries.filter(({ slot }) => each.slots.includes(slot))
     for (const { slot, key } of keys) openEntry(each.pack, entries.get(slot)!, 'body', key)
     if (keys.length === each.slots.length) sources.push({ ...each, entries })
     else lackingKeys.push({ ...each, entries })
   }
-  await forEachBounded(logged.flat(), DOWNLOADS_AT_ONCE, (each) => check(each).catch(unlessDamaged))
-  // A key may be absent only because its entry is erased.
+  await forEachBounded(loggedPacks.flat(), DOWNLOADS_AT_ONCE, (each) =>
+    sortIntoLists(each).catch(unlessDamaged),
+  )
+  // A key may be absent only because its entry is erased. Otherwise `keysToDeal` gives a string,
+  // which says why it has no keys, and the pack is left out.
   const ids = lackingKeys.map(({ pack }) => pack)
-  const left = await keysToDeal(remoteState(client, 'rising', { signal }), packs, ids)
-  sources.push(...lackingKeys.filter((_, i) => typeof left[i] !== 'string'))
+  const provenKeys = await keysToDeal(remoteState(client, 'rising', { signal }), packs, ids)
+  sources.push(...lackingKeys.filter((_, i) => typeof provenKeys[i] !== 'string'))
   return sources.sort((a, b) => a.position - b.position)
 }
 
 /** Compacts the intact packs at these positions of the log. Returns how many it moved. */
 export async function compact(
-  parts: CompactParts,
+  services: CompactParts,
   subject: Uint8Array,
   offered: readonly number[],
 ): Promise<number> {
-  const { client, packs, signal, member, masterKey } = parts
+  const { client, packs, signal, member, masterKey } = services
   const state = remoteState(client, 'rising', { signal })
   const holders = await findHolders(client, { signal })
-  const sources = await loadIntactSources(parts, state, subject, offered)
+  const sources = await loadIntactSources(services, state, subject, offered)
   if (sources.length < 2) return 0
 
   const pack = idInChart(subject, client.random.bytes(16))
   const sealed = sources.flatMap(({ slots, entries }) => slots.map((slot) => entries.get(slot)!))
-  const placed = placeEntries(sealed, client.random)
-  const slotOf = new Map(placed.map(({ entry, slot }) => [entry, slot]))
+  const slottedEntries = placeEntries(sealed, client.random)
+  const slotOf = new Map(slottedEntries.map(({ entry, slot }) => [entry, slot]))
   const positions = sources.map(({ position }) => position)
   const plan = { subject, pack, positions, slots: sealed.map((entry) => slotOf.get(entry)!) }
   await sendAndWait(client, { contract: 'charts', call: 'planCompaction', args: plan }, { signal })
@@ -124,9 +128,9 @@ export async function compact(
   // Erasures before the plan are left out here. The holders apply later ones to both copies.
   const [keys] = await keysToDeal(state, packs, [pack])
   if (keys === undefined || keys === 'needless' || keys === 'missing') return 0
-  const kept = new Set(keys.entries.map(({ slot }) => slot))
-  const left = placed.filter(({ slot }) => kept.has(slot))
-  const { blob: bytes, root } = joinEntries(pack, client.random.bytes(32), left)
+  const unerasedSlots = new Set(keys.entries.map(({ slot }) => slot))
+  const unerasedEntries = slottedEntries.filter(({ slot }) => unerasedSlots.has(slot))
+  const { blob: bytes, root } = joinEntries(pack, client.random.bytes(32), unerasedEntries)
   const spool = memorySpool()
   const chunkRoot = await spoolBlob(spool, bytes)
   const size = BigInt(bytes.length)

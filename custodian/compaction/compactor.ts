@@ -30,24 +30,35 @@ const REVIEW_MS = 60_000
 
 type Options = Pick<CompactParts, 'member' | 'masterKey'> & { readonly directory: string }
 
-interface CompactorParts extends RepairParts {
+interface CompactorServices extends RepairParts {
   /** Whether an inherited chart is not whole yet. */
   readonly isPending?: (subject: Uint8Array) => Promise<boolean>
+}
+
+/** Reads how many compactions were seen. Undefined without a file, and 0 if it holds no number. */
+async function readSeenCount(path: string): Promise<number | undefined> {
+  try {
+    const text = await readFile(path, 'utf8')
+    return /^\d{1,10}\n$/.test(text) ? Number(text) : 0
+  } catch (error) {
+    if (!isMissing(error)) throw error
+    return undefined
+  }
 }
 
 export class Compactor {
   readonly background: readonly Task[]
   /** How often it has found an activated compaction that it did not make. */
   foreign = 0
-  readonly #parts: CompactParts & CompactorParts & Options
+  readonly #services: CompactParts & CompactorServices & Options
   /** Enroller → how many of its compactions were looked at. A recovery of the chain outdates it. */
   #checked = { untilMs: 0, counts: new Map<number, number>() }
   #reviewAtMs = 0
   /** The node's count of changes to compactions, as of the last pass. */
-  #changes = 0
+  #lastChangeCount = 0
 
-  constructor(options: Options, parts: CompactorParts) {
-    this.#parts = { ...options, ...parts }
+  constructor(options: Options, services: CompactorServices) {
+    this.#services = { ...options, ...services }
     const pass = (): Promise<void> => this.pass().catch(unlessBeforeUpgrade)
     this.background = [{ schedule: SCHEDULE, failure: 'small packs could not be compacted', pass }]
   }
@@ -57,22 +68,22 @@ export class Compactor {
    * nothing to do, this is one small request.
    */
   async pass(): Promise<void> {
-    const { client, erasuresApplied, logger, signal } = this.#parts
+    const { client, erasuresApplied, logger, signal } = this.#services
     for (;;) {
       if (client.nowMs() >= this.#reviewAtMs) await this.#review()
-      const { changes, due } = await client.callSigned(
+      const { changes, due: offer } = await client.callSigned(
         'custody_compactable',
         {},
         { signal, retries: 0 },
       )
-      if (changes !== this.#changes) await this.#review()
-      this.#changes = changes
-      if (due === null) return
+      if (changes !== this.#lastChangeCount) await this.#review()
+      this.#lastChangeCount = changes
+      if (offer === null) return
       await erasuresApplied()
-      const subject = bytesOf('subject', due.subject, 32)
-      if (await this.#parts.isPending?.(subject)) return
-      const moved = await compact(this.#parts, subject, due.positions)
-      logger.info({ moved, left: due.positions.length - moved }, 'small packs were compacted')
+      const subject = bytesOf('subject', offer.subject, 32)
+      if (await this.#services.isPending?.(subject)) return
+      const moved = await compact(this.#services, subject, offer.positions)
+      logger.info({ moved, left: offer.positions.length - moved }, 'small packs were compacted')
       if (moved === 0) return
     }
   }
@@ -82,7 +93,7 @@ export class Compactor {
    * review.
    */
   async #review(): Promise<void> {
-    const { client, member, signal } = this.#parts
+    const { client, member, signal } = this.#services
     const nowMs = client.nowMs()
     if (nowMs >= this.#checked.untilMs)
       this.#checked = { untilMs: nowMs + HOUR_MS, counts: new Map() }
@@ -102,41 +113,39 @@ export class Compactor {
    * have undone or completed his, so settled ones are read too. A file counts those that were seen.
    */
   async #detectForeign(queue: Queue): Promise<void> {
-    const { client, directory, signal } = this.#parts
+    const { client, directory, signal } = this.#services
     const path = join(directory, `compactions-${queue.enroller}`)
-    const seen = await readFile(path, 'utf8').then(
-      (text) => (/^\d{1,10}\n$/.test(text) ? Number(text) : 0),
-      (error: unknown) => {
-        if (!isMissing(error)) throw error
-        // A new folder or a successor has another master key, and cannot judge settled ones.
-        return undefined
-      },
-    )
-    const isInherited = seen === undefined && queue.enroller !== this.#parts.member
-    for await (const each of openCompactions(client, queue, { signal }, seen))
+    // A new folder or a successor has no file and another master key, and cannot judge settled
+    // ones.
+    const seenCount = await readSeenCount(path)
+    const isInherited = seenCount === undefined && queue.enroller !== this.#services.member
+    for await (const each of openCompactions(client, queue, { signal }, seenCount))
       await this.#undoUnlessOwn(each, isInherited)
-    if (seen !== queue.count) await replaceFile(path, `${path}.new`, utf8Bytes(`${queue.count}\n`))
+    if (seenCount !== queue.count)
+      await replaceFile(path, `${path}.new`, utf8Bytes(`${queue.count}\n`))
   }
 
   /** Completes the queue's compactions whose delay has passed. Returns when the next one is due. */
   async #completeDue(queue: Queue): Promise<number> {
-    const { client, signal } = this.#parts
+    const { client, signal } = this.#services
     for await (const each of openCompactions(client, queue, { signal })) {
-      if (await this.#undoUnlessOwn(each)) continue
+      const wasForeign = await this.#undoUnlessOwn(each)
+      if (wasForeign) continue
       const dueMs = Number(each.activation!.dueMs)
       if (client.nowMs() < dueMs) return dueMs
-      if (!(await this.#settle('completeCompaction', each.pack))) return dueMs
+      const isCompleted = await this.#settle('completeCompaction', each.pack)
+      if (!isCompleted) return dueMs
     }
     return Infinity
   }
 
   /**
    * Undoes a compaction, unless this custodian has activated it, in which case it returns false.
-   * One that another key activated is logged as an error, unless it is a predecessor's.
+   * One that another key activated is counted and logged, unless it is a predecessor's.
    */
   async #undoUnlessOwn(stored: OpenCompaction, isInherited = false): Promise<boolean> {
     const { activation, pack, subject, state } = stored
-    const { masterKey, logger } = this.#parts
+    const { masterKey, logger } = this.#services
     if (activation !== null) {
       const mac = compactionMac(masterKey, { ...stored, ...activation })
       if (equalBytes(mac, activation.mac)) return false
@@ -157,7 +166,7 @@ export class Compactor {
    * behind this clock.
    */
   async #settle(call: Parameters<typeof settle>[1], pack: Uint8Array): Promise<boolean> {
-    const { client, signal } = this.#parts
+    const { client, signal } = this.#services
     try {
       await settle(client, call, pack, { signal })
       return true

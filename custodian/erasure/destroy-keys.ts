@@ -46,26 +46,26 @@ const damageReporter =
 
 /** Carries out proven erasures. It can be repeated after a crash at any step. */
 export async function destroyErased(
-  parts: DestroyParts,
+  services: DestroyParts,
   scopes: readonly ProvenErasure[],
 ): Promise<void> {
-  const { keys, logger, signal } = parts
+  const { keys, logger, signal } = services
   for (const { subject, all, packs, records, timeMs } of scopes) {
     signal.throwIfAborted()
     // This comes first, so that an import that is still running cannot store anything afterwards.
     if (all) await keys.markErased(subject)
-    for (const { pack, slots } of packs) await keepOnly(parts, pack, new Set(slots))
+    for (const { pack, slots } of packs) await keepOnly(services, pack, new Set(slots))
     if (all) continue
-    await destroyFormatOneKeys(parts, subject, records)
+    await destroyFormatOneKeys(services, subject, records)
     const wasFileDamaged = await keys.patients.forgetRecords(subject, records, timeMs)
     if (wasFileDamaged) {
       const message = 'an erasure deleted a damaged patient file; see stele custody recover'
       logger.error({ account: toHex(subject) }, message)
     }
   }
-  await destroyLeftOverPacks(parts, scopes)
+  await destroyLeftOverPacks(services, scopes)
   await destroyPatients(
-    parts,
+    services,
     scopes.filter(({ all }) => all).map(({ subject }) => subject),
   )
   for (const store of keys.stores) await store.purge()
@@ -76,22 +76,22 @@ async function destroyFormatOneKeys(
   subject: Uint8Array,
   records: readonly Uint8Array[],
 ): Promise<void> {
-  const latest = await latestVersions(state.values, records)
+  const latestByRecord = await latestVersions(state.values, records)
   for (const [i, record] of records.entries()) {
     // One more, because a failed attempt to register the next version leaves its keys.
-    for (let version = 1; version <= latest[i]! + 1; version++)
+    for (let version = 1; version <= latestByRecord[i]! + 1; version++)
       await keys.sections.erase({ subject, record, version })
   }
 }
 
-/** Destroys a pack's keys except those of the `kept` slots. A damaged key file is destroyed whole. */
+/** Destroys a pack's keys except those of `sparedSlots`. A damaged key file is destroyed whole. */
 async function keepOnly(
   { keys, logger }: DestroyParts,
   pack: Uint8Array,
-  kept: ReadonlySet<number>,
+  sparedSlots: ReadonlySet<number>,
 ): Promise<void> {
   try {
-    await keys.packs.keepOnly(pack, kept)
+    await keys.packs.keepOnly(pack, sparedSlots)
   } catch (error) {
     if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
     // It is of no use to the custodian, but most of it could still be decrypted by hand.
@@ -110,11 +110,14 @@ async function destroyLeftOverPacks(
 ): Promise<void> {
   const bySubject = groupBy(scopes, ({ subject }) => toHex(subject))
   const candidates: { pack: Uint8Array; afterMs: number }[] = []
-  for (const [subject, own] of bySubject) {
+  for (const [subject, subjectErasures] of bySubject) {
     for await (const { id, note } of keys.packs.find(subject, damageReporter(logger))) {
       signal.throwIfAborted()
-      const ending = own.find((each) => erasesUnregistered(each, BigInt(note.keptAtMs)))
-      if (ending !== undefined) candidates.push({ pack: id, afterMs: ending.timeMs })
+      const coveringErasure = subjectErasures.find((each) =>
+        erasesUnregistered(each, BigInt(note.keptAtMs)),
+      )
+      if (coveringErasure !== undefined)
+        candidates.push({ pack: id, afterMs: coveringErasure.timeMs })
     }
   }
   await destroyIfAbsent({ keys, state }, candidates)
@@ -183,23 +186,23 @@ async function destroyPatients(
 
 /** Destroys the keys of packs that the ledger still lacks a day after they came. Returns how many. */
 export async function destroyAbandoned(
-  parts: DestroyParts,
+  services: DestroyParts,
   nowMs: number,
   rechecked = RECHECKED,
 ): Promise<number> {
   const candidates: { pack: Uint8Array; afterMs: number }[] = []
-  const { unconfirmed } = parts.keys.packs
+  const { unconfirmed } = services.keys.packs
   let destroyed = 0
   unconfirmed.flagNext(rechecked)
-  for await (const { id, note } of unconfirmed.flagged(damageReporter(parts.logger))) {
-    parts.signal.throwIfAborted()
+  for await (const { id, note } of unconfirmed.flagged(damageReporter(services.logger))) {
+    services.signal.throwIfAborted()
     const afterMs = note.keptAtMs + UNREGISTERED_KEPT_MS
     if (afterMs > nowMs) continue
     candidates.push({ pack: id, afterMs })
     if (candidates.length === PACKS_PER_PROOF)
-      destroyed += await destroyIfAbsent(parts, candidates.splice(0))
+      destroyed += await destroyIfAbsent(services, candidates.splice(0))
   }
-  return destroyed + (await destroyIfAbsent(parts, candidates))
+  return destroyed + (await destroyIfAbsent(services, candidates))
 }
 
 /**

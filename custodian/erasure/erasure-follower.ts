@@ -78,29 +78,34 @@ export class ErasureFollower {
   readonly #beforeErase: ErasureFollowerParts['beforeErase']
   readonly #alsoErase: ErasureFollowerParts['alsoErase']
   readonly #eraseLinked: ErasureFollowerParts['eraseLinked']
-  readonly #parts: DestroyParts
+  readonly #services: DestroyParts
   readonly #cursor: ErasureCursor
-  readonly #call: RequestOptions
+  readonly #callOptions: RequestOptions
   /** Notified when erasures have been applied, and so await their confirmation. */
-  readonly #batches = new Changes()
+  readonly #appliedBatches = new Changes()
   /**
    * By erasure, once its linked records are erased too: how many erasures of the ledger's list must
    * be applied before it is confirmed, so that the keys of those records are gone as well.
    */
-  readonly #confirmFrom = new Map<string, number>()
+  readonly #countNeededToConfirm = new Map<string, number>()
   #isApplied = false
   #confirmBackoff = { atMs: 0, waitMs: 0 }
 
-  constructor(options: ErasureFollowerOptions, parts: ErasureFollowerParts) {
-    const { client, keys, logger, signal, state, changes } = parts
+  constructor(options: ErasureFollowerOptions, services: ErasureFollowerParts) {
+    const { client, keys, logger, signal, state, changes } = services
     this.#options = options
     this.#client = client
-    this.#call = { timeoutMs: CALL_MS, retries: 0, signal }
-    this.#onApplied = parts.onApplied
-    this.#beforeErase = parts.beforeErase
-    this.#alsoErase = parts.alsoErase
-    this.#eraseLinked = parts.eraseLinked
-    this.#parts = { keys, logger, signal, state: state ?? createProvenState(client, this.#call) }
+    this.#callOptions = { timeoutMs: CALL_MS, retries: 0, signal }
+    this.#onApplied = services.onApplied
+    this.#beforeErase = services.beforeErase
+    this.#alsoErase = services.alsoErase
+    this.#eraseLinked = services.eraseLinked
+    this.#services = {
+      keys,
+      logger,
+      signal,
+      state: state ?? createProvenState(client, this.#callOptions),
+    }
     this.#cursor = new ErasureCursor(join(options.directory, 'erasures'), logger)
     const schedule = { firstMs: 0, intervalMs: options.pollMs, retryMs: options.pollMs }
     this.background = [
@@ -109,7 +114,7 @@ export class ErasureFollower {
         schedule,
         failure: 'erasures could not be confirmed',
         pass: () => this.#confirmWhenDue(),
-        changes: this.#batches,
+        changes: this.#appliedBatches,
         hasWorkLeft: () => this.#cursor.saved.unconfirmed.length > 0,
       },
       {
@@ -133,7 +138,7 @@ export class ErasureFollower {
   async applied(waitMs = Infinity): Promise<void> {
     const deadline = performance.now() + waitMs
     while (!this.#isApplied) {
-      if (this.#parts.signal.aborted || performance.now() >= deadline) {
+      if (this.#services.signal.aborted || performance.now() >= deadline) {
         throw new SteleError({
           code: 'CUSTODIAN_CATCHING_UP',
           message: "the custodian has not applied the ledger's erasures yet; is its node running?",
@@ -144,9 +149,12 @@ export class ErasureFollower {
     }
   }
 
-  /** Works through the list up to the end that the node reports. */
+  /** Applies the erasures of the ledger's list, up to the end that the node reports. */
   async applyNew(): Promise<void> {
-    if (this.#isApplied && this.#cursor.endsWith((await this.#listEnd('local')).last)) return
+    if (this.#isApplied) {
+      const localEnd = await this.#listEnd('local')
+      if (this.#cursor.endsWith(localEnd.last)) return
+    }
     // A node that is behind would hide erasures from an old copy of the folder, so this read is
     // linearizable.
     const end = await this.#listEnd('linearizable')
@@ -159,16 +167,17 @@ export class ErasureFollower {
 
   /** Sends what the ledger lacks of each open erasure. One stays open while a voter is missing. */
   async confirm(): Promise<void> {
-    const done = new Set<string>()
+    const fullyConfirmed = new Set<string>()
     try {
       for (const id of this.#cursor.saved.unconfirmed) {
-        if (await this.#confirmOne(id)) done.add(toHex(id))
+        const isComplete = await this.#confirmOne(id)
+        if (isComplete) fullyConfirmed.add(toHex(id))
       }
     } finally {
-      for (const id of done) this.#confirmFrom.delete(id)
-      if (done.size > 0) {
+      for (const id of fullyConfirmed) this.#countNeededToConfirm.delete(id)
+      if (fullyConfirmed.size > 0) {
         await this.#cursor.update(({ unconfirmed }) => ({
-          unconfirmed: unconfirmed.filter((id) => !done.has(toHex(id))),
+          unconfirmed: unconfirmed.filter((id) => !fullyConfirmed.has(toHex(id))),
         }))
       }
     }
@@ -181,14 +190,18 @@ export class ErasureFollower {
       unconfirmed: [...new Set([...unconfirmed, ...ids].map(toHex))].map(fromHex),
     }))
     this.#confirmBackoff = { atMs: 0, waitMs: 0 }
-    this.#batches.notify()
+    this.#appliedBatches.notify()
   }
 
   async #listEnd(
     consistency: 'local' | 'linearizable',
   ): Promise<{ count: number; last: Uint8Array | null }> {
     try {
-      const end = await this.#client.callSigned('chart_erasures', { consistency }, this.#call)
+      const end = await this.#client.callSigned(
+        'chart_erasures',
+        { consistency },
+        this.#callOptions,
+      )
       return { count: end.count, last: end.last === null ? null : fromHex(end.last) }
     } catch (error) {
       // A node of release 0.1.0 cannot follow a chain that has erasures.
@@ -207,20 +220,22 @@ export class ErasureFollower {
   async #rewindIfReplaced(): Promise<void> {
     const { count } = this.#cursor.saved
     if (count === 0) return
-    if (this.#cursor.endsWith(await listedAt(this.#parts.state.values, count - 1))) return
-    this.#confirmFrom.clear()
+    if (this.#cursor.endsWith(await listedAt(this.#services.state.values, count - 1))) return
+    this.#countNeededToConfirm.clear()
     await this.#cursor.update(() => ({ count: 0, last: null, unconfirmed: [] }))
   }
 
+  /** Proves and applies the next erasures before list position `end`, and then moves the cursor. */
   async #applyBatch(end: number): Promise<void> {
     const from = this.#cursor.saved.count
     const count = Math.min(end, from + BATCH)
-    const erasures = await proveErasures(this.#parts.state, from, count)
+    const erasures = await proveErasures(this.#services.state, from, count)
     for (const erasure of erasures) await this.#beforeErase?.(erasure)
-    await destroyErased(this.#parts, erasures)
+    await destroyErased(this.#services, erasures)
     await this.#alsoErase?.(erasures)
     for (const { subject } of erasures) this.#onApplied?.(subject)
-    for (const { id } of erasures.filter(erasesOnlyCopies)) this.#confirmFrom.set(toHex(id), 0)
+    for (const { id } of erasures.filter(erasesOnlyCopies))
+      this.#countNeededToConfirm.set(toHex(id), 0)
     const ids = erasures.map(({ id }) => id)
     await this.#cursor.update(({ unconfirmed }) => ({
       count,
@@ -228,8 +243,8 @@ export class ErasureFollower {
       unconfirmed: [...unconfirmed, ...ids],
     }))
     this.#confirmBackoff = { atMs: 0, waitMs: 0 }
-    this.#batches.notify()
-    this.#parts.logger.info({ count: ids.length }, 'erasures applied')
+    this.#appliedBatches.notify()
+    this.#services.logger.info({ count: ids.length }, 'erasures applied')
   }
 
   async #confirmWhenDue(): Promise<void> {
@@ -249,16 +264,19 @@ export class ErasureFollower {
   /** Sends the confirmations that the ledger lacks of one erasure. Returns true when none is left. */
   async #confirmOne(erasure: Uint8Array): Promise<boolean> {
     const { member } = this.#options
-    const found = await collectConfirmations(this.#client, erasure, this.#call)
-    if (!found.custodians.includes(member)) return true
-    const isConfirmed = found.row.custodians.includes(member)
-    if (!isConfirmed && !(await this.#destroyLinked(erasure, found.row.subject))) return false
-    if (found.receipts.length > 0 || !isConfirmed) {
-      const args = { erasure, own: true, receipts: [...found.receipts] }
-      const call = { contract: 'charts', call: 'confirmErasure', args } as const
-      await sendAndWait(this.#client, call, { signal: this.#parts.signal })
+    const confirmations = await collectConfirmations(this.#client, erasure, this.#callOptions)
+    if (!confirmations.custodians.includes(member)) return true
+    const isConfirmed = confirmations.row.custodians.includes(member)
+    if (!isConfirmed) {
+      const areLinkedGone = await this.#destroyLinked(erasure, confirmations.row.subject)
+      if (!areLinkedGone) return false
     }
-    return found.missing.length === 0
+    if (confirmations.receipts.length > 0 || !isConfirmed) {
+      const args = { erasure, own: true, receipts: [...confirmations.receipts] }
+      const call = { contract: 'charts', call: 'confirmErasure', args } as const
+      await sendAndWait(this.#client, call, { signal: this.#services.signal })
+    }
+    return confirmations.missing.length === 0
   }
 
   /**
@@ -267,22 +285,22 @@ export class ErasureFollower {
    */
   async #destroyLinked(erasure: Uint8Array, subject: Uint8Array): Promise<boolean> {
     const id = toHex(erasure)
-    if (!this.#confirmFrom.has(id)) {
+    if (!this.#countNeededToConfirm.has(id)) {
       try {
         await this.#eraseLinked?.(subject)
       } catch (error) {
-        this.#parts.signal.throwIfAborted()
+        this.#services.signal.throwIfAborted()
         // One chart must not hold up the confirmations of the others.
-        this.#parts.logger.warn({ erasure: id, error }, 'linked records are not erased yet')
+        this.#services.logger.warn({ erasure: id, error }, 'linked records are not erased yet')
         return false
       }
-      this.#confirmFrom.set(id, (await this.#listEnd('linearizable')).count)
+      this.#countNeededToConfirm.set(id, (await this.#listEnd('linearizable')).count)
     }
-    return this.#cursor.saved.count >= this.#confirmFrom.get(id)!
+    return this.#cursor.saved.count >= this.#countNeededToConfirm.get(id)!
   }
 
   async #cleanUp(): Promise<void> {
-    const count = await destroyAbandoned(this.#parts, this.#client.nowMs())
-    if (count > 0) this.#parts.logger.info({ count }, 'keys of unregistered packs were deleted')
+    const count = await destroyAbandoned(this.#services, this.#client.nowMs())
+    if (count > 0) this.#services.logger.info({ count }, 'keys of unregistered packs were deleted')
   }
 }

@@ -49,7 +49,7 @@ interface PartlyErased {
 interface Destination {
   readonly account: string
   /** The height at which she erased everything, or Infinity. */
-  readonly allHeight: number
+  readonly wholeErasureHeight: number
   readonly charts: readonly PartlyErased[]
 }
 
@@ -66,34 +66,34 @@ export async function listDestinations(
  * Returns false if it must be repeated, because a record did not open.
  */
 export async function eraseFirstCopies(
-  parts: FollowUpParts,
+  services: FollowUpParts,
   subject: Uint8Array,
 ): Promise<boolean> {
-  const [log] = await mergedLogs(parts, subject)
+  const [log] = await mergedLogs(services, subject)
   if (log === undefined || log.head.erased || log.chart.isClosed) return true
-  const notes = movesNotedIn([await parts.keys.patients.identity(subject)])
+  const notes = movesNotedIn([await services.keys.patients.identity(subject)])
   const accounts = [...new Set(notes.map(({ to }) => to))]
-  const allDestinations = await Promise.all(accounts.map((each) => readDestination(parts, each)))
+  const allDestinations = await Promise.all(accounts.map((each) => readDestination(services, each)))
   const destinations = allDestinations.filter(
-    ({ allHeight, charts }) => allHeight < Infinity || charts.length > 0,
+    ({ wholeErasureHeight, charts }) => wholeErasureHeight < Infinity || charts.length > 0,
   )
   if (destinations.length === 0) return true
 
   const undos = indexUndos(log)
   let isComplete = true
   for (const versions of listMisfiled(log)) {
-    const visit = await readLeftVisit(parts, log, versions)
-    isComplete &&= !visit.isIncomplete
+    const visit = await readLeftVisit(services, log, versions)
+    if (visit.isIncomplete) isComplete = false
     const moves = findMoves(visit, notes)
-    const due = visit.copies.filter((copy) =>
+    const copiesToErase = visit.copies.filter((copy) =>
       destinations
         .flatMap((destination) => listErasureHeights(copy, moves, destination))
         .some((height) => !isKeptOnPurpose(copy, height, undos)),
     )
     await eraseInBatches(
-      parts,
+      services,
       subject,
-      due.map(({ record }) => record),
+      copiesToErase.map(({ record }) => record),
     )
   }
   return isComplete
@@ -103,23 +103,25 @@ export async function eraseFirstCopies(
  * Erases first copies along a whole chain of moves, the farthest chart first. The background task
  * would need one pass for each move.
  */
-export async function eraseAlongMoves(parts: FollowUpParts, subject: Uint8Array): Promise<void> {
+export async function eraseAlongMoves(services: FollowUpParts, subject: Uint8Array): Promise<void> {
   // The iteration also visits what it adds.
   const accounts = new Set([toHex(subject)])
   for (const account of accounts) {
-    for (const to of await listDestinations(parts, fromHex(account))) accounts.add(to)
+    for (const to of await listDestinations(services, fromHex(account))) accounts.add(to)
   }
   for (const account of [...accounts].reverse()) {
-    if (await eraseFirstCopies(parts, fromHex(account))) continue
+    const isComplete = await eraseFirstCopies(services, fromHex(account))
+    if (isComplete) continue
     const message = `a withdrawn record of account ${account} does not open, so it is unknown whether its patient has erased it`
     throw new SteleError({ code: 'CLIENT_CHUNK_UNAVAILABLE', message })
   }
 }
 
-async function readDestination(parts: FollowUpParts, account: string): Promise<Destination> {
-  const { client, keys, signal } = parts
+/** Reads what a patient has erased: everything, or single records in her merged accounts. */
+async function readDestination(services: FollowUpParts, account: string): Promise<Destination> {
+  const { client, keys, signal } = services
   const charts: PartlyErased[] = []
-  for (const log of await mergedLogs(parts, fromHex(account))) {
+  for (const log of await mergedLogs(services, fromHex(account))) {
     const { subject } = log.chart
     const heights = new Map<string, number>()
     for (const { records, height } of await listErasures(client, { subject, signal }))
@@ -129,7 +131,7 @@ async function readDestination(parts: FollowUpParts, account: string): Promise<D
     if (tagKey) charts.push({ log, heights, tagOf: taggerOf(createTagDictionary(tagKey)) })
   }
   // Only its own erasure counts: until staff decide, a merged account may be a stranger's.
-  return { account, charts, allHeight: await findErasureHeight(parts, [account]) }
+  return { account, charts, wholeErasureHeight: await findErasureHeight(services, [account]) }
 }
 
 /** The moves of this visit, newest first. A withdrawal that staff made for another cause has none. */
@@ -144,20 +146,23 @@ export function findMoves({ names }: LeftVisit, notes: readonly MoveNote[]): rea
 function listErasureHeights(
   copy: FirstCopy,
   moves: readonly MoveNote[],
-  { account, allHeight, charts }: Destination,
+  { account, wholeErasureHeight, charts }: Destination,
 ): number[] {
   // A visit that has moved back is no longer hers.
   const latestMove = ({ visit }: MoveNote): MoveNote =>
     moves.find((each) => isSameVisit(each.visit, visit))!
   const hasVisit = moves.some((move) => latestMove(move).to === account)
   const recordHeights = charts.flatMap((chart) => {
-    const named = findSecondCopies(copy, chart)
-    const entries = named.length === 0 && hasVisit ? findByTypeCodeAndDay(copy, chart) : named
+    const secondCopies = findSecondCopies(copy, chart)
+    const entries =
+      secondCopies.length === 0 && hasVisit ? findByTypeCodeAndDay(copy, chart) : secondCopies
     return entries.flatMap(
       (entry) => chart.heights.get(bytesToText(recordIdOf(chart.log.chart, entry))) ?? [],
     )
   })
-  return hasVisit && allHeight < Infinity ? [allHeight, ...recordHeights] : recordHeights
+  return hasVisit && wholeErasureHeight < Infinity
+    ? [wholeErasureHeight, ...recordHeights]
+    : recordHeights
 }
 
 /** Finds the second copies by the id that a move derives from the first copy. */
@@ -180,13 +185,18 @@ function findByTypeCodeAndDay({ resource }: FirstCopy, { log, tagOf }: PartlyEra
   const date = recordDate(type, resource)
   const [typeTag, ...codeTags] = typeAndCodes(type, mainCodings(type, resource)).map(tagOf)
   const dayTags = date === undefined ? [] : dateFacets(date).slice(0, 1).map(tagOf)
-  const fits = (entry: ChartEntry, wanted: readonly Uint8Array[]): boolean =>
+  const hasAnyOrNoneWanted = (entry: ChartEntry, wanted: readonly Uint8Array[]): boolean =>
     wanted.length === 0 || tagsOf(entry).some((tag) => wanted.some((each) => equalBytes(each, tag)))
-  return everTagged(log, typeTag!).filter((entry) => fits(entry, codeTags) && fits(entry, dayTags))
+  return everTagged(log, typeTag!).filter(
+    (entry) => hasAnyOrNoneWanted(entry, codeTags) && hasAnyOrNoneWanted(entry, dayTags),
+  )
 }
 
 /** Record, by `bytesToText` → the height at which its withdrawal, or its erasure, was last undone. */
 type Undos = Readonly<Record<'withdrawals' | 'erasures', ReadonlyMap<string, number>>>
+
+/** Stands for the height of an undo that never happened, and is below that of every erasure. */
+const NEVER_UNDONE = 0
 
 function indexUndos({ rows }: ChartLog): Undos {
   const heights = new Map<string, number>()
@@ -209,6 +219,9 @@ function indexUndos({ rows }: ChartLog): Undos {
  */
 function isKeptOnPurpose({ record, entry }: FirstCopy, erasedAt: number, undos: Undos): boolean {
   const name = bytesToText(record)
-  if ((undos.erasures.get(name) ?? 0) > erasedAt) return true
-  return newestOf(entry).state === 'live' && (undos.withdrawals.get(name) ?? 0) < erasedAt
+  const erasureUndoneAt = undos.erasures.get(name) ?? NEVER_UNDONE
+  if (erasureUndoneAt > erasedAt) return true
+  // A withdrawn record is live again after an undo, or through a new version without any undo.
+  const withdrawalUndoneAt = undos.withdrawals.get(name) ?? NEVER_UNDONE
+  return newestOf(entry).state === 'live' && withdrawalUndoneAt < erasedAt
 }

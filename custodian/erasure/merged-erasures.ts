@@ -32,10 +32,10 @@ async function readGroupErasure(
 
 /** The erasure in the account's group, if staff have yet to decide on this account. */
 async function findUndecided(
-  parts: FollowUpParts,
+  services: FollowUpParts,
   account: Uint8Array,
 ): Promise<GroupErasure | undefined> {
-  const erasure = await readGroupErasure(parts, account)
+  const erasure = await readGroupErasure(services, account)
   return erasure?.undecided.includes(toHex(account)) ? erasure : undefined
 }
 
@@ -56,33 +56,36 @@ export async function findErasureHeight(
 }
 
 export class MergedErasures {
-  readonly #parts: FollowUpParts & PackParts
+  readonly #services: FollowUpParts & PackParts
   readonly #lock = new KeyedLock()
 
-  constructor(parts: FollowUpParts & PackParts) {
-    this.#parts = parts
+  constructor(services: FollowUpParts & PackParts) {
+    this.#services = services
   }
 
   /** Opens a review for each undecided account of this chart's group. */
   async ask({ head, rows, chart }: ChartLog): Promise<void> {
     // Only an erasure of the whole account raises the question. Its announcement names no records.
     // One that was undone counts too, because the account may be undecided again.
-    if (!head.erased && !rows.some((row) => announcedBy(row)?.length === 0)) return
+    const announcesWholeErasure = (row: ChartLog['rows'][number]): boolean =>
+      announcedBy(row)?.length === 0
+    if (!head.erased && !rows.some(announcesWholeErasure)) return
     return this.#lock.run('reviews', async () => {
-      const undecided = (await readGroupErasure(this.#parts, chart.subject))?.undecided ?? []
-      for (const account of undecided) await this.#openReview(fromHex(account))
+      const erasure = await readGroupErasure(this.#services, chart.subject)
+      if (erasure === undefined) return
+      for (const account of erasure.undecided) await this.#openReview(fromHex(account))
     })
   }
 
   /** Lists the reviews, and drops the questions that an undo, an unmerge or an erasure has settled. */
   list(): Promise<Review[]> {
-    const { reviews } = this.#parts.keys
+    const { reviews } = this.#services.keys
     return this.#lock.run('reviews', async () => {
       const current: Review[] = []
       for (const review of await reviews.list()) {
         if (review.reason !== 'erased-merge') continue
         const isOutdated =
-          review.status === 'pending' && !(await findUndecided(this.#parts, review.about))
+          review.status === 'pending' && !(await findUndecided(this.#services, review.about))
         if (isOutdated) await reviews.remove(review)
         else current.push(review)
       }
@@ -96,11 +99,11 @@ export class MergedErasures {
    * pending.
    */
   decide(id: Uint8Array, status: ReviewDecision, nowMs: number): Promise<Review | undefined> {
-    const { reviews } = this.#parts.keys
+    const { reviews } = this.#services.keys
     return this.#lock.run('reviews', async () => {
       const review = await reviews.find(id)
       if (review?.reason !== 'erased-merge') return undefined
-      const erasure = await findUndecided(this.#parts, review.about)
+      const erasure = await findUndecided(this.#services, review.about)
       // A signed decision works once, even if its effect was undone since, so a repeat changes
       // nothing.
       if (erasure === undefined || review.status !== 'pending')
@@ -113,7 +116,7 @@ export class MergedErasures {
 
   /** Opens a pending review of the account, in place of any that was decided before. */
   async #openReview(account: Uint8Array): Promise<void> {
-    const { patients, reviews } = this.#parts.keys
+    const { patients, reviews } = this.#services.keys
     const { identity } = splitNotes(await patients.identity(account))
     const doubt: Doubt = { reason: 'erased-merge', about: account, account, identity, others: [] }
     const { status } = await reviews.open(doubt, Date.now())
@@ -123,26 +126,26 @@ export class MergedErasures {
   }
 
   async #separate(from: Uint8Array, { erased }: GroupErasure): Promise<void> {
-    const { client, signal } = this.#parts
+    const { client, signal } = this.#services
     for (const into of erased.map(fromHex))
       await unmergeAccounts(client, { from, into }, { signal })
   }
 
   /** Erases the account. If it has taken new care since her erasure, only the older records go. */
   async #erase(subject: Uint8Array, { erased, areClosed }: GroupErasure): Promise<void> {
-    const { client, signal } = this.#parts
-    const height = await findErasureHeight(this.#parts, erased)
-    const stored = await readStoredChart(this.#parts, subject)
-    const { older, hasNewer } = await splitCare(
+    const { client, signal } = this.#services
+    const height = await findErasureHeight(this.#services, erased)
+    const stored = await readStoredChart(this.#services, subject)
+    const { older: olderRecords, hasNewer } = await splitCare(
       stored,
-      await this.#parts.keys.tagKey(subject),
+      await this.#services.keys.tagKey(subject),
       height,
     )
     if (!hasNewer) {
       await erasePatient(client, { subject, signal })
       return
     }
-    await eraseInBatches(this.#parts, subject, older)
+    await eraseInBatches(this.#services, subject, olderRecords)
     if (!areClosed) return
     const call = { contract: 'identity', call: 'spareMerged', args: { account: subject } } as const
     await sendAndWait(client, call, { signal })

@@ -50,9 +50,14 @@ export interface ProvenState {
 export function createProvenState(client: Client, options: SignedOptions): ProvenState {
   return {
     async values(keys) {
-      const found = new Map<string, Uint8Array | undefined>()
-      await getStateProofs(client, keys, (key, value) => found.set(toHex(key), value), options)
-      return keys.map((key) => found.get(toHex(key)))
+      const valuesByKey = new Map<string, Uint8Array | undefined>()
+      await getStateProofs(
+        client,
+        keys,
+        (key, value) => valuesByKey.set(toHex(key), value),
+        options,
+      )
+      return keys.map((key) => valuesByKey.get(toHex(key)))
     },
     rows: () => remoteState(client, 'rising', options),
     async absentAtMs(key) {
@@ -93,15 +98,15 @@ async function proveScope(
   const packs: KeptPack[] = []
   for (let from = 0; from < positions.length; from += ROWS_AT_ONCE) {
     const page = positions.slice(from, from + ROWS_AT_ONCE)
-    const found = await state.read((reader) => {
-      const kept = new KeptSlots(reader, subject)
+    const packsOfPage = await state.read((reader) => {
+      const keptSlots = new KeptSlots(reader, subject)
       return state.map(page, (at) => {
         const pack = packAt(reader, subject, at)?.pack.slice()
         if (pack === undefined) return []
-        return [{ pack, slots: scope.all ? [] : kept.logged(at) }]
+        return [{ pack, slots: scope.all ? [] : keptSlots.logged(at) }]
       })
     })
-    packs.push(...found.flat())
+    packs.push(...packsOfPage.flat())
     for (const at of page) state.forget(erasureKeys.chartRow(subject, at))
   }
   return { ...scope, packs }
@@ -110,7 +115,7 @@ async function proveScope(
 /** The erasure at a position of the list, if there is one. */
 export async function listedAt(prove: Prove, position: number): Promise<Uint8Array | undefined> {
   const [value] = await prove([erasureKeys.listed(position)])
-  return value && decode(fixedBytes(32), value)
+  return value === undefined ? undefined : decode(fixedBytes(32), value)
 }
 
 /** Erasures `from` to before `to` of the list. Throws `CUSTODIAN_ERASURE_UNPROVEN`. */
@@ -136,10 +141,10 @@ export async function* erasedPatients(state: ProvenState): AsyncGenerator<Uint8A
     if (ids.length === 0) return
     const rows = await proveRequired(state.values, erasureRow, ids.map(erasureKeys.erasure))
     const charts = state.rows()
-    const found = await charts.read((reader) =>
+    const chartHeads = await charts.read((reader) =>
       charts.map(rows, ({ subject }) => reader.get(heads, subject)),
     )
-    yield* rows.filter((_, i) => found[i]?.erased).map(({ subject }) => subject)
+    yield* rows.filter((_, i) => chartHeads[i]?.erased).map(({ subject }) => subject)
   }
 }
 
@@ -147,7 +152,7 @@ export async function* erasedPatients(state: ProvenState): AsyncGenerator<Uint8A
 export async function proveKeeper(state: ProvenState, subject: Uint8Array): Promise<number> {
   const keeper = await state.rows().read((reader) => {
     const account = reader.get(accounts, subject)
-    return account && custodianMember(reader, account.member)
+    return account === undefined ? undefined : custodianMember(reader, account.member)
   })
   if (keeper === undefined) throw unprovenError(accounts.keyOf(subject))
   return keeper

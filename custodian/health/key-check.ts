@@ -19,11 +19,11 @@ import { readRecoveryMark } from '../backup/recovery-mark.ts'
 import { settledEnrollers } from '../backup/custody.ts'
 
 /** Charts compared at each end of the list: a new folder lacks the oldest, an old copy the newest. */
-const SAMPLE = 3
+const CHARTS_PER_END = 3
 /** Erased charts have no keys to compare. At most this many charts are read at each end. */
-const READ_MAX = 100
+const CHARTS_READ_MAX = 100
 /** Of a long log, this many rows are compared at each end. */
-const ROWS = 32
+const ROWS_PER_END = 32
 const SCHEDULE = { firstMs: 0, intervalMs: 600_000, retryMs: 1_000 }
 const CALL_MS = 10_000
 
@@ -40,13 +40,13 @@ export class KeyCheck {
   readonly background: readonly Task[]
   /** Whether the folder lacks keys. Undefined until a comparison has completed. */
   isMissing: boolean | undefined
-  readonly #parts: KeyCheckParts
-  readonly #call: RequestOptions
+  readonly #services: KeyCheckParts
+  readonly #callOptions: RequestOptions
   readonly #compared = Promise.withResolvers<void>()
 
-  constructor(parts: KeyCheckParts) {
-    this.#parts = parts
-    this.#call = { timeoutMs: CALL_MS, retries: 0, signal: parts.signal }
+  constructor(services: KeyCheckParts) {
+    this.#services = services
+    this.#callOptions = { timeoutMs: CALL_MS, retries: 0, signal: services.signal }
     const failure = 'the keys could not be compared with the ledger'
     this.background = [{ schedule: SCHEDULE, failure, pass: () => this.#compare() }]
   }
@@ -66,16 +66,16 @@ export class KeyCheck {
   }
 
   /**
-   * Keys count as missing after an unfinished recovery, or if a sampled pack lacks them and is
-   * newer than the height up to which the operator has accepted a loss.
+   * Sets `isMissing`. Keys count as missing after an unfinished recovery, or if a sampled pack
+   * lacks them and is newer than the height up to which the operator has accepted a loss.
    */
   async #compare(): Promise<void> {
-    const { client, directory, member, logger } = this.#parts
-    const listed = await client
-      .callSigned('custody_subjects', { consistency: 'linearizable' }, this.#call)
+    const { client, directory, member, logger } = this.#services
+    const ownCharts = await client
+      .callSigned('custody_subjects', { consistency: 'linearizable' }, this.#callOptions)
       .catch(unlessBeforeUpgrade)
-    const state = remoteState(client, 'rising', this.#call)
-    const hasCharts = listed !== undefined && listed.total > 0
+    const state = remoteState(client, 'rising', this.#callOptions)
+    const hasCharts = ownCharts !== undefined && ownCharts.total > 0
     const enrollers = hasCharts
       ? await state.read((reader) => settledEnrollers(reader, member))
       : []
@@ -83,7 +83,12 @@ export class KeyCheck {
     if (acceptedHeight === 'unfinished') this.isMissing = true
     else {
       const isRequired = ({ height }: SampledPack): boolean => height > acceptedHeight
-      this.isMissing = await lacksSampledKeys(this.#parts, enrollers, this.#call, isRequired)
+      this.isMissing = await lacksSampledKeys(
+        this.#services,
+        enrollers,
+        this.#callOptions,
+        isRequired,
+      )
     }
     this.#compared.resolve()
     if (!this.isMissing) return
@@ -107,8 +112,10 @@ export async function lacksSampledKeys(
   call: RequestOptions,
   isRequired: (pack: SampledPack) => boolean | Promise<boolean>,
 ): Promise<boolean> {
-  for (const each of await samplePacks(client, enrollers, call))
-    if ((await packs.getIntact(each.pack)) === undefined && (await isRequired(each))) return true
+  for (const each of await samplePacks(client, enrollers, call)) {
+    const storedKeys = await packs.getIntact(each.pack)
+    if (storedKeys === undefined && (await isRequired(each))) return true
+  }
   return false
 }
 
@@ -122,14 +129,18 @@ export async function samplePacks(
   async function sampleEnd(enroller: number, end: 'oldest' | 'newest'): Promise<SampledPack[]> {
     const state = remoteState(client, 'rising', call)
     const count = await state.read((reader) => reader.get(subjectCounts, enroller) ?? 0)
-    const found: SampledPack[][] = []
-    for (let i = 0; i < Math.min(count, READ_MAX) && found.length < SAMPLE; i++) {
+    const packsByChart: SampledPack[][] = []
+    for (
+      let i = 0;
+      i < Math.min(count, CHARTS_READ_MAX) && packsByChart.length < CHARTS_PER_END;
+      i++
+    ) {
       const position = end === 'oldest' ? i : count - 1 - i
       const subject = await state.read((reader) => reader.get(subjects, enroller, position))
-      const kept = await packsAtEnds(remoteState(client, 'rising', call), subject!)
-      if (kept.some(isWanted)) found.push(kept.filter(isWanted))
+      const chartPacks = await packsAtEnds(remoteState(client, 'rising', call), subject!)
+      if (chartPacks.some(isWanted)) packsByChart.push(chartPacks.filter(isWanted))
     }
-    return found.flat()
+    return packsByChart.flat()
   }
   const samples = enrollers.flatMap((each) => [
     sampleEnd(each, 'oldest'),
@@ -145,12 +156,16 @@ export function packsAtEnds(state: RemoteState, subject: Uint8Array): Promise<Sa
   const expected = [progress.keyOf(subject)]
   return state.read((reader) => {
     const head = reader.get(heads, subject)
-    const count = (head?.revision ?? 0) + (head?.pending?.packs.length ?? 0)
-    const length = Math.min(count, 2 * ROWS)
-    const kept = new KeptSlots(reader, subject)
-    const positionsAtEnds = Array.from({ length }, (_, i) => (i < ROWS ? i : count - length + i))
+    // The packs of an unfinished import have rows beyond the chart's revision.
+    const pendingRows = head?.pending?.packs.length ?? 0
+    const count = (head?.revision ?? 0) + pendingRows
+    const length = Math.min(count, 2 * ROWS_PER_END)
+    const keptSlots = new KeptSlots(reader, subject)
+    const positionsAtEnds = Array.from({ length }, (_, i) =>
+      i < ROWS_PER_END ? i : count - length + i,
+    )
     return positionsAtEnds
-      .filter((at) => kept.logged(at).length > 0)
+      .filter((at) => keptSlots.logged(at).length > 0)
       .map((at) => ({
         ...packAt(reader, subject, at)!,
         height: reader.get(rows, subject, at)!.height,

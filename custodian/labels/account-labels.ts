@@ -65,17 +65,18 @@ export type Frame =
 /** Groups items into `add` frames by their backup state. */
 export function* addFrames(
   items: Iterable<Item>,
-  placeOf: (item: Item) => BackupState,
+  backupStateOf: (item: Item) => BackupState,
 ): Generator<Frame> {
-  const waiting: Record<BackupState, ItemJson[]> = { copied: [], packed: [], unsaved: [] }
+  const unframedItems: Record<BackupState, ItemJson[]> = { copied: [], packed: [], unsaved: [] }
   for (const item of items) {
-    const place = placeOf(item)
-    waiting[place].push(toJson(item))
-    if (waiting[place].length === ITEMS_PER_FRAME)
-      yield { kind: 'add', place, items: waiting[place].splice(0) }
+    const backupState = backupStateOf(item)
+    unframedItems[backupState].push(toJson(item))
+    if (unframedItems[backupState].length === ITEMS_PER_FRAME)
+      yield { kind: 'add', place: backupState, items: unframedItems[backupState].splice(0) }
   }
-  for (const place of Object.keys(waiting) as BackupState[])
-    if (waiting[place].length > 0) yield { kind: 'add', place, items: waiting[place] }
+  for (const backupState of Object.keys(unframedItems) as BackupState[])
+    if (unframedItems[backupState].length > 0)
+      yield { kind: 'add', place: backupState, items: unframedItems[backupState] }
 }
 
 export class AccountLabels {
@@ -92,12 +93,13 @@ export class AccountLabels {
   recovery: Recovery = { kind: 'recovery', isPartial: false, asOfMs: 0 }
 
   /** Adds an item, and returns whether it must be appended to the log. */
-  add(item: Item, place: BackupState): boolean {
+  add(item: Item, backupState: BackupState): boolean {
     const id = idOf(item)
     const isNew = this.graph.add(item)
-    if (place === 'copied') this.copied.add(id)
-    if (place === 'unsaved' && isNew) this.unsaved.set(id, mergeItems(this.unsaved.get(id), item))
-    return isNew || place === 'copied'
+    if (backupState === 'copied') this.copied.add(id)
+    if (backupState === 'unsaved' && isNew)
+      this.unsaved.set(id, mergeItems(this.unsaved.get(id), item))
+    return isNew || backupState === 'copied'
   }
 
   apply(frame: Frame): void {

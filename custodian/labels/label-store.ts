@@ -57,7 +57,7 @@ export interface EarlierFiles {
   dropLabels(account: Uint8Array): Promise<void>
 }
 
-interface LabelParts extends EarlierFiles {
+interface LabelServices extends EarlierFiles {
   /** Awaited before a write that may outdate the account's backup. */
   readonly beforeChange: (account: Uint8Array) => Promise<void>
 }
@@ -89,14 +89,16 @@ const newEpoch = (memosFrom: number | null): Frame => ({
   memosFrom,
 })
 
+const IGNORE_ALL_MEMOS = null
+
 function* encodeFrames(...lists: Iterable<Frame>[]): Generator<string> {
   for (const frames of lists) for (const frame of frames) yield JSON.stringify(frame)
 }
 
 export class LabelStore {
   readonly #files: LogFiles
-  readonly #earlier: EarlierFiles
-  readonly #beforeChange: LabelParts['beforeChange']
+  readonly #earlierFiles: EarlierFiles
+  readonly #beforeChange: LabelServices['beforeChange']
   readonly #locks = new KeyedLock()
   readonly #cache = new LRUCache<string, OpenLog>({
     maxSize: CACHE.items,
@@ -105,10 +107,10 @@ export class LabelStore {
   /** Raising this makes every cached log load again from its file. */
   #generation = 0
 
-  constructor(directory: string, masterKey: Uint8Array, parts: LabelParts) {
+  constructor(directory: string, masterKey: Uint8Array, services: LabelServices) {
     this.#files = new LogFiles(directory, masterKey)
-    this.#earlier = parts
-    this.#beforeChange = parts.beforeChange
+    this.#earlierFiles = services
+    this.#beforeChange = services.beforeChange
   }
 
   start(): Promise<void> {
@@ -127,7 +129,9 @@ export class LabelStore {
   beginRecovery(account: Uint8Array, asOfMs: number): Promise<boolean> {
     return this.#withLog(account, async (log) => {
       const { graph, recovery } = log.state
-      const isMissing = graph.size === 0 && (log.end === 0 || recovery.isPartial)
+      // An empty log is missing if it has no frames, or if an earlier recovery did not finish.
+      const hasNoFrames = log.end === 0
+      const isMissing = graph.size === 0 && (hasNoFrames || recovery.isPartial)
       if (isMissing) await this.#applyAndAppend(log, { kind: 'recovery', isPartial: true, asOfMs })
       return log.state.recovery.isPartial
     })
@@ -152,7 +156,8 @@ export class LabelStore {
     const added: Item[] = []
     const pause = gently(undefined, FULL_SPEED)
     for (const item of itemsOf(labels)) {
-      if (log.state.add(item, backupState)) added.push(item)
+      const isNew = log.state.add(item, backupState)
+      if (isNew) added.push(item)
       await pause()
     }
     const frames = addFrames(added, () => backupState)
@@ -174,16 +179,16 @@ export class LabelStore {
    * closed in another, it gets a verdict with that level. This repeats until no level rises.
    */
   async share(accounts: readonly Uint8Array[]): Promise<void> {
-    const due = new Set(accounts)
-    // The loop also visits the accounts that it puts back into `due`.
-    for (const from of due) {
-      due.delete(from)
-      const closed = await this.read(from, ({ graph }) => graph.closedNames())
+    const accountsToVisit = new Set(accounts)
+    // The loop also visits the accounts that it puts back into `accountsToVisit`.
+    for (const from of accountsToVisit) {
+      accountsToVisit.delete(from)
+      const closedNames = await this.read(from, ({ graph }) => graph.closedNames())
       for (const to of accounts.filter((each) => each !== from)) {
-        const verdicts = await this.read(to, ({ graph }) => graph.lacks(closed))
+        const verdicts = await this.read(to, ({ graph }) => graph.lacks(closedNames))
         if (verdicts.length === 0) continue
         await this.add(to, { verdicts, resources: [] }, 'unsaved')
-        due.add(to)
+        accountsToVisit.add(to)
       }
     }
   }
@@ -195,21 +200,24 @@ export class LabelStore {
   replace({ subject, labels, isPreview }: AddLabels): Promise<LabelsAdded> {
     return this.#withLog(subject, async (log) => {
       const { graph, recovery } = log.state
-      const known = labelsOf([...graph.items()])
-      const ids = new Set([...labels.resources, ...labels.resources.map(remnantId)].map(idOf))
-      const resources = known.resources.filter((each) => !ids.has(idOf(each)))
-      const outdated = new Set(known.resources.flatMap(({ citedAs }) => citedAs))
-      for (const { citedAs } of resources) for (const name of citedAs) outdated.delete(name)
-      const verdicts = known.verdicts.filter(({ name }) => !outdated.has(name))
-      const next = LabelGraph.of(labels, LabelGraph.of({ verdicts, resources }))
+      const storedLabels = labelsOf([...graph.items()])
+      const replacedIds = new Set(
+        [...labels.resources, ...labels.resources.map(remnantId)].map(idOf),
+      )
+      const resources = storedLabels.resources.filter((each) => !replacedIds.has(idOf(each)))
+      // A name's verdict is outdated if only replaced resources were cited under that name.
+      const outdatedNames = new Set(storedLabels.resources.flatMap(({ citedAs }) => citedAs))
+      for (const { citedAs } of resources) for (const name of citedAs) outdatedNames.delete(name)
+      const verdicts = storedLabels.verdicts.filter(({ name }) => !outdatedNames.has(name))
+      const newGraph = LabelGraph.of(labels, LabelGraph.of({ verdicts, resources }))
       if (!isPreview) {
         await this.#migrate(log)
         // The memos of stored entries would bring the old labels back in a recovery. So the new
         // epoch disregards all memos, and every item must go into the next full copy.
-        const frames = addFrames(next.items(), () => 'copied')
-        await this.#rewrite(subject, encodeFrames([newEpoch(null), recovery], frames))
+        const frames = addFrames(newGraph.items(), () => 'copied')
+        await this.#rewrite(subject, encodeFrames([newEpoch(IGNORE_ALL_MEMOS), recovery], frames))
       }
-      return next.about(labels.resources)
+      return newGraph.about(labels.resources)
     })
   }
 
@@ -222,8 +230,8 @@ export class LabelStore {
     return this.#withLog(subject, async (log) => {
       const ids = log.state.savedBy(packed)
       if (ids.length > 0) await this.#applyAndAppend(log, { kind: 'packed', ids })
-      const written = others && [...packed.resources, ...others]
-      return log.state.graph.needs(written)
+      const writtenResources = others === null ? null : [...packed.resources, ...others]
+      return log.state.graph.needs(writtenResources)
     })
   }
 
@@ -272,8 +280,10 @@ export class LabelStore {
   /** Makes the next backup a full copy. A recovery passes the `memosFrom` of the copies. */
   outdateCopies(account: Uint8Array, memosFrom = 0): Promise<void> {
     return this.#withLog(account, (log) => {
-      const own = log.state.memosFrom
-      return this.#applyAndAppend(log, newEpoch(own === null ? null : Math.max(own, memosFrom)))
+      // A log that ignores all memos goes on doing so. Otherwise the later position holds.
+      const logMemosFrom = log.state.memosFrom
+      const position = logMemosFrom === null ? null : Math.max(logMemosFrom, memosFrom)
+      return this.#applyAndAppend(log, newEpoch(position))
     })
   }
 
@@ -294,7 +304,7 @@ export class LabelStore {
         graph.withKey(toHex(firstHalf(record))).every(isRemnant)
       if (records.every(isForgotten)) return
       await this.#migrate(log)
-      const rest = itemsOf(withoutRecords(labelsOf([...graph.items()]), records))
+      const remainingItems = itemsOf(withoutRecords(labelsOf([...graph.items()]), records))
       // The new epoch makes the next backup a full copy, which will hold every 'copied' item. So
       // each item that may be in no memo becomes 'copied', even if no copy has it yet.
       const newBackupState = (item: Item): BackupState => {
@@ -305,7 +315,7 @@ export class LabelStore {
       }
       await this.#rewrite(
         account,
-        encodeFrames([newEpoch(memosFrom), recovery], addFrames(rest, newBackupState)),
+        encodeFrames([newEpoch(memosFrom), recovery], addFrames(remainingItems, newBackupState)),
       )
     })
   }
@@ -313,8 +323,8 @@ export class LabelStore {
   /** Forgets every label, also for a later recovery. */
   clear(account: Uint8Array): Promise<void> {
     return this.#exclusive(account, async () => {
-      await this.#earlier.dropLabels(account)
-      await this.#rewrite(account, encodeFrames([newEpoch(null)]))
+      await this.#earlierFiles.dropLabels(account)
+      await this.#rewrite(account, encodeFrames([newEpoch(IGNORE_ALL_MEMOS)]))
     })
   }
 
@@ -359,7 +369,7 @@ export class LabelStore {
     const frames = addFrames(log.unmigrated, () => 'copied')
     log.unmigrated = []
     await this.#writeFrames(log, frames, { sync: true })
-    await this.#earlier.dropLabels(log.account)
+    await this.#earlierFiles.dropLabels(log.account)
   }
 
   /**
@@ -397,7 +407,7 @@ export class LabelStore {
     const state = new AccountLabels()
     const apply = (text: string): void => state.apply(JSON.parse(text) as Frame)
     const end = changeToken === undefined ? 0 : await this.#files.read(account, apply)
-    const unmigrated = itemsOf(await this.#earlier.labels(account))
+    const unmigrated = itemsOf(await this.#earlierFiles.labels(account))
     for (const item of unmigrated) state.add(item, 'copied')
     return {
       account: Uint8Array.from(account),

@@ -34,30 +34,32 @@ const CHUNK_BYTES = 256 * 1024
 const datasync = promisify(fdatasync)
 
 export class LogFiles {
-  readonly #files: string
-  readonly #temporary: string
+  readonly #filesFolder: string
+  readonly #temporaryFolder: string
   readonly #masterKey: KeyObject
   /** Caches each account's path, which is an HMAC that one write needs a dozen times. */
   readonly #paths = new LRUCache<string, string>({ max: 1_024 })
 
   constructor(directory: string, masterKey: Uint8Array) {
-    this.#files = join(directory, 'files')
-    this.#temporary = join(directory, 'temporary')
+    this.#filesFolder = join(directory, 'files')
+    this.#temporaryFolder = join(directory, 'temporary')
     this.#masterKey = createSecretKey(masterKey)
   }
 
   /** Finishes the destructions that a crash interrupted. */
   async start(): Promise<void> {
-    for (const path of [this.#files, this.#temporary])
+    for (const path of [this.#filesFolder, this.#temporaryFolder])
       await mkdir(path, { recursive: true, mode: 0o700 })
-    await syncDirectory(join(this.#files, '..'))
-    for (const name of await namesIn(this.#temporary)) await destroy(join(this.#temporary, name))
+    await syncDirectory(join(this.#filesFolder, '..'))
+    for (const name of await namesIn(this.#temporaryFolder))
+      await destroy(join(this.#temporaryFolder, name))
   }
 
   /** Returns a text that changes whenever the account's file does. Undefined if it has no file. */
   changeToken(account: Uint8Array): string | undefined {
-    const found = statSync(this.#pathOf(account), { throwIfNoEntry: false })
-    return found && `${found.ino} ${found.size} ${found.mtimeMs}`
+    const stats = statSync(this.#pathOf(account), { throwIfNoEntry: false })
+    if (stats === undefined) return undefined
+    return `${stats.ino} ${stats.size} ${stats.mtimeMs}`
   }
 
   /**
@@ -67,23 +69,23 @@ export class LogFiles {
   read(account: Uint8Array, onFrame: (text: string) => void): Promise<number> {
     return withFile(this.#pathOf(account), 'r', async (file) => {
       let end = 0
-      let rest = Buffer.alloc(0)
+      let unread = Buffer.alloc(0)
       for await (const chunk of file.createReadStream({
         highWaterMark: CHUNK_BYTES,
         autoClose: false,
       })) {
-        rest = Buffer.concat([rest, chunk as Buffer])
-        while (rest.length >= HEADER_BYTES) {
-          const hasValidLength = rest.readInt32BE(0) === ~rest.readInt32BE(4)
-          const length = HEADER_BYTES + (hasValidLength ? rest.readUInt32BE(0) : 0)
-          if (rest.length < length) break
+        unread = Buffer.concat([unread, chunk as Buffer])
+        while (unread.length >= HEADER_BYTES) {
+          const hasValidLength = unread.readInt32BE(0) === ~unread.readInt32BE(4)
+          const length = HEADER_BYTES + (hasValidLength ? unread.readUInt32BE(0) : 0)
+          if (unread.length < length) break
           const text = hasValidLength
-            ? this.#decryptFrame(account, end, rest.subarray(0, length))
+            ? this.#decryptFrame(account, end, unread.subarray(0, length))
             : undefined
           if (text === undefined) {
             // A power failure can leave zeros where the end of an append should be, so such a frame
             // counts as torn, and not as damage.
-            if (rest.subarray(length - 1).every((byte) => byte === 0)) break
+            if (unread.subarray(length - 1).every((byte) => byte === 0)) break
             throw new SteleError({
               code: 'KEY_STORE_DAMAGED',
               message: 'a label log does not open',
@@ -92,7 +94,7 @@ export class LogFiles {
           }
           onFrame(text)
           end += length
-          rest = rest.subarray(length)
+          unread = unread.subarray(length)
         }
       }
       return end
@@ -106,33 +108,33 @@ export class LogFiles {
     frames: Iterable<string>,
     { sync }: { sync: boolean },
   ): Promise<number> {
-    const next = await this.#write(this.#pathOf(account), account, end, frames, sync)
-    if (end === 0) await syncDirectory(this.#files)
-    return next
+    const newEnd = await this.#write(this.#pathOf(account), account, end, frames, { sync })
+    if (end === 0) await syncDirectory(this.#filesFolder)
+    return newEnd
   }
 
   /** Replaces the whole log. A crash leaves the old log or the new one. The old one is destroyed. */
   async replace(account: Uint8Array, frames: Iterable<string>): Promise<void> {
     const path = this.#pathOf(account)
-    const fresh = this.#newTemporaryPath()
-    const old = this.#newTemporaryPath()
+    const newPath = this.#newTemporaryPath()
+    const oldPath = this.#newTemporaryPath()
     try {
-      await this.#write(fresh, account, 0, frames, true)
-      if (this.changeToken(account) !== undefined) await link(path, old)
-      await rename(fresh, path)
-      await syncDirectory(this.#files)
+      await this.#write(newPath, account, 0, frames, { sync: true })
+      if (this.changeToken(account) !== undefined) await link(path, oldPath)
+      await rename(newPath, path)
+      await syncDirectory(this.#filesFolder)
     } finally {
-      await destroy(fresh)
-      await destroy(old)
+      await destroy(newPath)
+      await destroy(oldPath)
     }
   }
 
   async delete(account: Uint8Array): Promise<void> {
     if (this.changeToken(account) === undefined) return
-    const old = this.#newTemporaryPath()
-    await rename(this.#pathOf(account), old)
-    await syncDirectory(this.#files)
-    await destroy(old)
+    const oldPath = this.#newTemporaryPath()
+    await rename(this.#pathOf(account), oldPath)
+    await syncDirectory(this.#filesFolder)
+    await destroy(oldPath)
   }
 
   /**
@@ -144,7 +146,7 @@ export class LogFiles {
     account: Uint8Array,
     from: number,
     frames: Iterable<string>,
-    sync: boolean,
+    { sync }: { sync: boolean },
   ): Promise<number> {
     const file = openSync(path, 'a', 0o600)
     try {
@@ -192,23 +194,24 @@ export class LogFiles {
 
   #pathOf(account: Uint8Array): string {
     const key = toHex(account)
-    if (!this.#paths.has(key)) this.#paths.set(key, join(this.#files, this.#fileName(account)))
+    if (!this.#paths.has(key))
+      this.#paths.set(key, join(this.#filesFolder, this.#fileName(account)))
     return this.#paths.get(key)!
   }
 
   #newTemporaryPath(): string {
-    return join(this.#temporary, randomBytes(16).toString('hex'))
+    return join(this.#temporaryFolder, randomBytes(16).toString('hex'))
   }
 }
 
-/** Overwrites before it unlinks, unless the file is still a log under another name. */
+/** Removes a file. It overwrites it first, unless the file is still a log under another name. */
 async function destroy(path: string): Promise<void> {
-  const found = statSync(path, { throwIfNoEntry: false })
-  if (found === undefined) return
-  if (found.nlink === 1) {
+  const stats = statSync(path, { throwIfNoEntry: false })
+  if (stats === undefined) return
+  if (stats.nlink === 1) {
     await withFile(path, 'r+', async (file) => {
-      for (let at = 0; at < found.size; at += CHUNK_BYTES)
-        await writeFully(file, at, randomBytes(Math.min(CHUNK_BYTES, found.size - at)))
+      for (let at = 0; at < stats.size; at += CHUNK_BYTES)
+        await writeFully(file, at, randomBytes(Math.min(CHUNK_BYTES, stats.size - at)))
       await file.datasync()
     })
   }

@@ -49,10 +49,10 @@ export const hasErasure = ({ head, chart }: ChartLog): boolean =>
 /** The records that wait for their erasure, or that an undo has saved since the chart's last one. */
 function findWaitingOrSpared({ chart, rows }: ChartLog): Set<string> {
   const undone = undoneIn(rows.slice(chart.lastErasure + 1))
-  const saved = rows
+  const sparedRecords = rows
     .filter(({ transaction }) => undone.has(bytesToText(transaction)))
     .flatMap((row) => announcedBy(row) ?? [])
-  return new Set([...chart.waiting.keys(), ...saved.map(bytesToText)])
+  return new Set([...chart.waiting.keys(), ...sparedRecords.map(bytesToText)])
 }
 
 /**
@@ -71,7 +71,9 @@ export function findLeftovers(logs: readonly ChartLog[]): Leftovers[] {
       const link = leftoverOf(folds[at]!, history, () => others)
       if (link === undefined) continue
       const record = recordIdOf(chart, history[0]!)
-      if (link === 'added' && (chart.isClosed || waitingOrSpared.has(bytesToText(record)))) continue
+      // A delayed erasure is not announced twice, after an undo, or in a closed chart.
+      const mayAnnounce = !chart.isClosed && !waitingOrSpared.has(bytesToText(record))
+      if (link === 'added' && !mayAnnounce) continue
       const call = calls.findLast((each) => each.link === link)
       if (call !== undefined && call.records.length < RECORDS_PER_CALL) call.records.push(record)
       else calls.push({ subject: chart.subject, link, records: [record] })
@@ -84,13 +86,13 @@ export function findLeftovers(logs: readonly ChartLog[]): Leftovers[] {
  * Erases a patient's leftovers until none is left, since an erased document may leave its file
  * over. A call fails if the chart has changed under it, and the caller tries again.
  */
-export async function eraseLeftovers(parts: LeftoverParts, subject: Uint8Array): Promise<void> {
+export async function eraseLeftovers(services: LeftoverParts, subject: Uint8Array): Promise<void> {
   for (;;) {
     let count = 0
-    for (const call of findLeftovers(await mergedLogs(parts, subject)))
-      count += await erase(parts, call)
+    for (const call of findLeftovers(await mergedLogs(services, subject)))
+      count += await erase(services, call)
     if (count === 0) return
-    parts.logger.info({ account: toHex(subject), count }, 'linked records erased')
+    services.logger.info({ account: toHex(subject), count }, 'linked records erased')
   }
 }
 
@@ -99,11 +101,11 @@ export async function eraseLeftovers(parts: LeftoverParts, subject: Uint8Array):
  * announced.
  */
 async function erase(
-  parts: LeftoverParts,
+  services: LeftoverParts,
   { subject, records }: Omit<Leftovers, 'link'>,
   call: 'eraseLinked' | 'erase' = 'eraseLinked',
 ): Promise<number> {
-  const { client, signal } = parts
+  const { client, signal } = services
   const send = (): Promise<unknown> =>
     sendAndWait(client, { contract: 'charts', call, args: { subject, records } }, { signal })
   try {
@@ -119,8 +121,8 @@ async function erase(
     if (cause !== 'TX_COST_TOO_HIGH' || call === 'erase') throw error
   }
   // The contract cannot check so many links, so this erasure waits like any other.
-  if (records.length === 1) return erase(parts, { subject, records }, 'erase')
+  if (records.length === 1) return erase(services, { subject, records }, 'erase')
   let count = 0
-  for (const record of records) count += await erase(parts, { subject, records: [record] })
+  for (const record of records) count += await erase(services, { subject, records: [record] })
   return count
 }

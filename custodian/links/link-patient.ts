@@ -32,11 +32,11 @@ export interface LinkParts extends LeftoverParts {
 
 /** Links originals, files and drugs to the records that they belong with. */
 export function linkPatient(
-  parts: LinkParts,
+  services: LinkParts,
   logs: readonly ChartLog[],
   since: bigint,
 ): Promise<boolean> {
-  return planAndRelabel(parts, logs, async (accounts) => {
+  return planAndRelabel(services, logs, async (accounts) => {
     const { planLinks } = await import('./link-stored.ts')
     return planLinks(accounts, since)
   })
@@ -47,13 +47,13 @@ export function linkPatient(
  * complete, because a new version takes them over.
  */
 export function removeNames(
-  parts: LinkParts & NameParts,
+  services: LinkParts & NameParts,
   logs: readonly ChartLog[],
   options: { readonly since: bigint; readonly canLimit: boolean },
 ): Promise<boolean> {
-  return planAndRelabel(parts, logs, async (accounts) => {
+  return planAndRelabel(services, logs, async (accounts) => {
     const { rewriteNames } = await import('./rewrite-names.ts')
-    return rewriteNames(parts, accounts, options)
+    return rewriteNames(services, accounts, options)
   })
 }
 
@@ -62,11 +62,11 @@ export function removeNames(
  * leaves its account.
  */
 export function completeSummary(
-  parts: LinkParts,
+  services: LinkParts,
   logs: readonly ChartLog[],
   since: bigint,
 ): Promise<boolean> {
-  return planAndRelabel(parts, logs.slice(0, 1), async ([account]) => {
+  return planAndRelabel(services, logs.slice(0, 1), async ([account]) => {
     const { planSummary } = await import('./summary-stored.ts')
     return planSummary(account!, since)
   })
@@ -77,7 +77,7 @@ export function completeSummary(
  * tried again, because a record did not open or the chart is being written.
  */
 export async function planAndRelabel(
-  parts: LinkParts,
+  services: LinkParts,
   logs: readonly ChartLog[],
   plan: (accounts: readonly AccountToLink[]) => Promise<LinkPlan>,
 ): Promise<boolean> {
@@ -87,22 +87,26 @@ export async function planAndRelabel(
     // Only the labels of a FHIR resource have this kind.
     const hasResources = entries.some(({ labels }) => labels.kinds.includes('instance'))
     if (log.head.erased || !hasResources) continue
-    const tagKey = await parts.keys.tagKey(subject)
+    const tagKey = await services.keys.tagKey(subject)
     if (tagKey === undefined) return false
-    accounts.push({ log, tagKey, open: (wanted) => openRecords(parts, subject, wanted) })
+    accounts.push({ log, tagKey, open: (wanted) => openRecords(services, subject, wanted) })
   }
   if (accounts.length === 0) return true
   const { calls, isComplete } = await plan(accounts)
-  const when = (error: unknown): boolean => resultOf(error) === 'CHART_CHANGED'
+  const isChartChanged = (error: unknown): boolean => resultOf(error) === 'CHART_CHANGED'
   for (const call of calls) {
-    const isSent = await retry(() => relabel(parts, call), { when, attempts: ATTEMPTS })
+    const isSent = await retry(() => relabel(services, call), {
+      when: isChartChanged,
+      attempts: ATTEMPTS,
+    })
     if (!isSent) return false
   }
   // The logs advance in place, so the next plan starts from these labels.
-  if (calls.length > 0) await mergedLogs(parts, calls[0]!.subject)
+  if (calls.length > 0) await mergedLogs(services, calls[0]!.subject)
   return isComplete
 }
 
+/** Opens these entries of one patient, and leaves out those that are damaged. */
 async function* openRecords(
   { client, keys, signal }: LinkParts,
   subject: Uint8Array,
@@ -111,11 +115,12 @@ async function* openRecords(
   // The log comes from the node without proof, and could list another patient's pack in this chart.
   // So a pack opens only if the custodian's own keys say that it is hers.
   const getIntact: CustodianKeys['packs']['getIntact'] = async (pack) => {
-    const held = await keys.packs.getIntact(pack)
-    return held && equalBytes(held.subject, subject) ? held : undefined
+    const packKeys = await keys.packs.getIntact(pack)
+    const isHerPack = packKeys !== undefined && equalBytes(packKeys.subject, subject)
+    return isHerPack ? packKeys : undefined
   }
-  const found = findEntries({ client, packs: { getIntact }, signal }, entries)
-  for await (const { entry, open } of found) {
+  const locatedEntries = findEntries({ client, packs: { getIntact }, signal }, entries)
+  for await (const { entry, open } of locatedEntries) {
     const opened = await Promise.resolve().then(open).catch(unlessDamaged)
     if (opened === undefined) continue
     const content = (): Promise<Uint8Array | undefined> =>

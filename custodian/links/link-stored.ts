@@ -38,7 +38,7 @@ const USUAL_CITERS = [
 ]
 
 type Tags = readonly Uint8Array[]
-type Planned = LinkCall['records'][number] & { readonly account: StoredAccount }
+type PlannedLabels = LinkCall['records'][number] & { readonly account: StoredAccount }
 
 const isCitation = (tag: Uint8Array): boolean => isLinkTag(tag, 'citation')
 /** How many records an original's tags say were made from it. 0 for any other record. */
@@ -62,11 +62,11 @@ export const planLinks = (accounts: readonly AccountToLink[], since: bigint): Pr
 class LinkPlanner {
   readonly #accounts: readonly StoredAccount[]
   /** The planned labels, by the newest version of each record, which alone can be relabelled. */
-  readonly #planned = new Map<ChartEntry, Planned>()
+  readonly #plannedLabels = new Map<ChartEntry, PlannedLabels>()
   /** The entries that were already opened for this plan. */
-  readonly #read = new Set<ChartEntry>()
+  readonly #openedEntries = new Set<ChartEntry>()
   /** The files and drugs that this plan marks, by their newest versions. */
-  readonly #marked = new Map<ChartEntry, StoredFile & { readonly account: StoredAccount }>()
+  readonly #markedFiles = new Map<ChartEntry, StoredFile & { readonly account: StoredAccount }>()
 
   constructor(accounts: readonly AccountToLink[]) {
     this.#accounts = accounts.map((each) => new StoredAccount(each))
@@ -80,16 +80,18 @@ class LinkPlanner {
     const newFiles = this.#accounts.flatMap((account) => account.ofTypes(CITED_TYPES, since))
     const mayCite = this.#accounts.some((each) => each.unlinked(since, USUAL_CITERS).length > 0)
     const hasFiles = mayCite && this.#accounts.some((each) => each.hasAny(CITED_TYPES))
-    await this.#link((account) => account.unlinked(since, hasFiles ? USUAL_CITERS : ORIGINAL_TYPES))
+    await this.#openAndPlanLinks((account) =>
+      account.unlinked(since, hasFiles ? USUAL_CITERS : ORIGINAL_TYPES),
+    )
     // A record may have cited a file before that came, so older records are opened too.
-    if (this.#marked.size > 0 || this.#uncited(newFiles).length > 0)
-      await this.#link((account) => account.unlinked(0n, USUAL_CITERS))
-    if (this.#uncited([...this.#marked.keys()]).length > 0) {
-      await this.#link((account) => account.unlinked(0n))
+    if (this.#markedFiles.size > 0 || this.#uncitedAmong(newFiles).length > 0)
+      await this.#openAndPlanLinks((account) => account.unlinked(0n, USUAL_CITERS))
+    if (this.#uncitedAmong([...this.#markedFiles.keys()]).length > 0) {
+      await this.#openAndPlanLinks((account) => account.unlinked(0n))
       if (this.#isComplete) this.#linkUncited()
     }
     if (this.#accounts.some((account) => account.hasErasure(since)))
-      await this.#link((account) => this.#partlyListed(account))
+      await this.#openAndPlanLinks((account) => this.#partlyListed(account))
     return { calls: this.#buildCalls(), isComplete: this.#isComplete }
   }
 
@@ -98,7 +100,7 @@ class LinkPlanner {
   }
 
   #tagsOf(entry: ChartEntry): Tags {
-    return this.#planned.get(entry)?.tags ?? tagsOf(entry)
+    return this.#plannedLabels.get(entry)?.tags ?? tagsOf(entry)
   }
 
   /** The newest versions of the records whose keys are among the tags. */
@@ -115,26 +117,30 @@ class LinkPlanner {
   #partlyListed(account: StoredAccount): ChartEntry[] {
     return account.ofTypes(ORIGINAL_TYPES, 0n).filter((entry) => {
       const tags = tagsOf(entry)
-      const listed = this.#recordsIn(tags)
-      return listed.length < madeCountIn(tags) && !listed.some(isErased)
+      const listedRecords = this.#recordsIn(tags)
+      return listedRecords.length < madeCountIn(tags) && !listedRecords.some(isErased)
     })
   }
 
   /** Opens the selected entries of each account, unless it has before, and plans their links. */
-  async #link(select: (account: StoredAccount) => readonly ChartEntry[]): Promise<void> {
+  async #openAndPlanLinks(
+    select: (account: StoredAccount) => readonly ChartEntry[],
+  ): Promise<void> {
     for (const account of this.#accounts) {
-      const due = new Set(select(account).filter((entry) => !this.#read.has(entry)))
+      const entriesToOpen = new Set(
+        select(account).filter((entry) => !this.#openedEntries.has(entry)),
+      )
       const merged = this.#accounts.filter((other) => other !== account)
-      for await (const resources of account.inputsOf([...due])) {
+      for await (const resources of account.inputsOf([...entriesToOpen])) {
         const links = account.linksOf(resources, merged)
         for (const resource of resources)
-          if (due.has(resource.entry)) this.#linkOne(account, resource, links)
+          if (entriesToOpen.has(resource.entry)) this.#linkOne(account, resource, links)
       }
-      for (const entry of due) this.#read.add(entry)
+      for (const entry of entriesToOpen) this.#openedEntries.add(entry)
     }
   }
 
-  /** Plans the links of one opened record. */
+  /** Plans the links of one opened record, and adds it to `#markedFiles` if it is a new file. */
   #linkOne(
     account: StoredAccount,
     resource: StoredResource,
@@ -146,49 +152,60 @@ class LinkPlanner {
     // An original that has its links is relabelled only to list an erased record.
     if (madeCountIn(tagsOf(entry)) > 0 && !this.#recordsIn(tags).some(isErased)) return
     if (CITED_TYPES.has(resourceType) && !isFile(this.#tagsOf(newest)))
-      this.#marked.set(newest, { account, entry, descriptor })
+      this.#markedFiles.set(newest, { account, entry, descriptor })
     // A converter's record is missing if collecting it was forbidden, and a Composition's `fullUrl`
     // is erased with its record. Counting one more closes the original, and keeps it.
-    const mayListClosed =
-      links.unknownNamesIn(resource).some((name) => name.startsWith('urn:')) &&
-      (resource.madeInto !== undefined || account.storedWith(entry).some(isErased))
-    this.#planTags(account, newest, tags, madeCountIn(tags) + Number(mayListClosed))
+    const listsUnknownRecord = links
+      .unknownNamesIn(resource)
+      .some((name) => name.startsWith('urn:'))
+    const mayHaveLostRecord = (): boolean =>
+      resource.madeInto !== undefined || account.storedWith(entry).some(isErased)
+    const missingCount = listsUnknownRecord && mayHaveLostRecord() ? 1 : 0
+    this.#planTags(account, newest, tags, madeCountIn(tags) + missingCount)
   }
 
-  /** Joins a record's new tags with the links that it has, also from its other versions. */
-  #planTags(account: StoredAccount, newest: ChartEntry, given: Tags, madeCount = 0): void {
-    const before = this.#tagsOf(newest)
-    const isKept = (tag: Uint8Array): boolean => !isLinkTag(tag, 'original')
-    const joined = distinct([...before, ...given]).filter(isKept)
-    const count = Math.max(madeCount, madeCountIn(before), this.#recordsIn(joined).length)
-    const tags = fitsInEntry([...joined, originalMark(count)]) ? joined : given.filter(isKept)
-    const listed = this.#recordsIn(tags).map(({ key }) => key)
-    if (count > 0) tags.push(originalMark(count, listed))
-    const hasNewTag = distinct([...before, ...tags]).length !== before.length
+  /** Plans a record's new tags, joined with the links that it has, also from its other versions. */
+  #planTags(account: StoredAccount, newest: ChartEntry, newTags: Tags, madeCount = 0): void {
+    const oldTags = this.#tagsOf(newest)
+    const isNotOriginalMark = (tag: Uint8Array): boolean => !isLinkTag(tag, 'original')
+    const joinedTags = distinct([...oldTags, ...newTags]).filter(isNotOriginalMark)
+    const count = Math.max(madeCount, madeCountIn(oldTags), this.#recordsIn(joinedTags).length)
+    // If the joined tags do not fit in an entry, the new ones alone are used.
+    const tags = fitsInEntry([...joinedTags, originalMark(count)])
+      ? joinedTags
+      : newTags.filter(isNotOriginalMark)
+    const listedRecords = this.#recordsIn(tags).map(({ key }) => key)
+    if (count > 0) tags.push(originalMark(count, listedRecords))
+    const hasNewTag = distinct([...oldTags, ...tags]).length !== oldTags.length
     if (!hasNewTag) return
     const { version, changedAt } = newest
     const record = recordIdOf(account.log.chart, newest)
     const labels = { ...decodeFlags(flagsOf(newest)), account, record, version, changedAt }
     // The version that was read first stays, so that the sending step notices a change in between.
-    this.#planned.set(newest, { ...(this.#planned.get(newest) ?? labels), tags })
+    this.#plannedLabels.set(newest, { ...(this.#plannedLabels.get(newest) ?? labels), tags })
   }
 
   /** Lists those of the files that no record cites, or only an erased one. */
-  #uncited(files: readonly ChartEntry[]): ChartEntry[] {
+  #uncitedAmong(files: readonly ChartEntry[]): ChartEntry[] {
     if (files.length === 0) return []
-    const planned = [...this.#planned.values()].flatMap(({ tags }) => tags.filter(isCitation))
+    const planned = [...this.#plannedLabels.values()].flatMap(({ tags }) => tags.filter(isCitation))
     const cited = new Set(planned.map(bytesToText))
     const isCited = (tag: Uint8Array): boolean =>
       cited.has(bytesToText(tag)) || this.#accounts.some((account) => account.hasTagged(tag))
-    return files.filter((file) => !marksIn(this.#tagsOf(newestOf(file)))?.citedBy.some(isCited))
+    return files.filter((file) => {
+      const citationTags = marksIn(this.#tagsOf(newestOf(file)))?.citedBy ?? []
+      return !citationTags.some(isCited)
+    })
   }
 
   /** Links each file that nothing cites to the erased record that must have cited it. */
   #linkUncited(): void {
-    const files = this.#uncited([...this.#marked.keys()]).map((each) => this.#marked.get(each)!)
+    const files = this.#uncitedAmong([...this.#markedFiles.keys()]).map((each) =>
+      this.#markedFiles.get(each)!,
+    )
     const kindOf = ({ entry, descriptor }: StoredFile): string =>
       importOf(entry) + descriptor.resourceType
-    const alike = groupBy(files, kindOf)
+    const sameKind = groupBy(files, kindOf)
     const citesAny = (entry: ChartEntry): boolean => this.#tagsOf(newestOf(entry)).some(isCitation)
     const hasErasedDose = this.#accounts.some((account) =>
       account.log.chart.entries.some((each) => isErased(each) && account.isOf(DOSE_TYPES, each)),
@@ -199,7 +216,7 @@ class LinkPlanner {
         const tags = [...this.#tagsOf(newestOf(to)), tag]
         if (fitsInEntry(tags)) this.#planTags(account, newestOf(to), tags)
       }
-      const citer = inferErasedCiter(account, file, alike.get(kindOf(file))!.length, citesAny)
+      const citer = inferErasedCiter(account, file, sameKind.get(kindOf(file))!.length, citesAny)
       if (citer !== undefined) addTag(citer, linkTag('citation', entry.key))
       // With the mark of a file, a drug stays closed until a record cites it, and is not destroyed.
       if (hasErasedDose) addTag(entry, linkTag('file', entry.key))
@@ -208,17 +225,17 @@ class LinkPlanner {
 
   /** Groups the planned labels into calls. Files are left out while any record did not open. */
   #buildCalls(): LinkCall[] {
-    const due = [...this.#planned]
+    const relabellings = [...this.#plannedLabels]
       .filter(([{ history }, { account }]) => !history.some((each) => account.unread.has(each)))
       .filter(([, { tags }]) => this.#isComplete || !isFile(tags))
       .map(([{ labels }, planned]) => ({ ...planned, kinds: labels.kinds }))
       .sort((a, b) => sendingOrder(a.tags) - sendingOrder(b.tags))
-    const groups = groupBy(due, ({ account, kinds, tags }) =>
+    const groups = groupBy(relabellings, ({ account, kinds, tags }) =>
       [sendingOrder(tags), this.#accounts.indexOf(account), kinds].join(),
     )
-    return [...groups.values()].flatMap((alike) => {
-      const { account, kinds } = alike[0]!
-      return divideIntoCalls(account.log.chart.subject, kinds, alike)
+    return [...groups.values()].flatMap((sameKind) => {
+      const { account, kinds } = sameKind[0]!
+      return divideIntoCalls(account.log.chart.subject, kinds, sameKind)
     })
   }
 }

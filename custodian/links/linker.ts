@@ -42,6 +42,8 @@ import { noProgress, ProgressFile } from './progress.ts'
 
 const SCHEDULE = { firstMs: 2_000, intervalMs: 5_000, retryMs: 10_000 } as const
 const AT_ONCE = 4
+/** The value of `since` at which nothing of a chart is done. */
+const WHOLE_CHART = 0
 /**
  * A `batch` of failed charts is tried again every `everyMs`. With `max` of them, all other work
  * waits.
@@ -78,19 +80,19 @@ export type UnlinkedCharts = Readonly<Record<'waiting' | 'failed', number>>
 
 export class Linker {
   readonly background: readonly Task[]
-  readonly #parts: LinkerParts
-  readonly #file: ProgressFile
+  readonly #services: LinkerParts
+  readonly #progressFile: ProgressFile
   readonly #locks = new KeyedLock()
-  readonly #call: RequestOptions
+  readonly #callOptions: RequestOptions
   #progress = noProgress()
   #protocol = 0
   #retryAtMs = 0
 
-  constructor({ directory, masterKey }: LinkerOptions, parts: LinkerParts) {
-    this.#parts = parts
-    this.#call = { signal: parts.signal, retries: 0 }
-    this.#file = new ProgressFile(directory, masterKey)
-    const { changes } = parts
+  constructor({ directory, masterKey }: LinkerOptions, services: LinkerParts) {
+    this.#services = services
+    this.#callOptions = { signal: services.signal, retries: 0 }
+    this.#progressFile = new ProgressFile(directory, masterKey)
+    const { changes } = services
     const failure = 'stored records could not be linked'
     this.background = [
       { schedule: SCHEDULE, failure, pass: () => this.pass(), changes },
@@ -107,7 +109,7 @@ export class Linker {
    * applied.
    */
   async open(): Promise<void> {
-    this.#progress = await this.#file.load()
+    this.#progress = await this.#progressFile.load()
   }
 
   get unlinked(): UnlinkedCharts {
@@ -133,7 +135,7 @@ export class Linker {
     const { feed, scan, failed, hasLinks } = this.#progress
     const account = toHex(subject)
     const isCaughtUp = hasLinks && scan === null && !failed.includes(account)
-    const since = isCaughtUp ? (feed?.height ?? 0) : 0
+    const since = isCaughtUp && feed ? feed.height : WHOLE_CHART
     // The erasure is also a change, so `pass` comes back to whatever does not open now.
     await this.#withLogs(account, (logs) => this.#link(account, logs, since))
   }
@@ -143,7 +145,7 @@ export class Linker {
    * the new one.
    */
   async settleNow(subject: Uint8Array): Promise<void> {
-    await this.#attempt(toHex(subject), this.#progress.feed?.height ?? 0)
+    await this.#runAndTrackFailure(toHex(subject), this.#progress.feed?.height ?? WHOLE_CHART)
   }
 
   /**
@@ -159,21 +161,22 @@ export class Linker {
       if (this.#progress.failed.length >= FAILED.max) return
       const isAtEnd = await this.#followChanges()
       // Changes go first: a node keeps only so many blocks, and a gap would start the scan again.
-      const mayScan = this.#parts.isInheriting?.() !== true
+      const mayScan = this.#services.isInheriting?.() !== true
       if (isAtEnd && mayScan) await this.#scanPage()
-      await this.#file.save(this.#progress)
-      isDone = isAtEnd && (!mayScan || this.#progress.scan === null)
+      await this.#progressFile.save(this.#progress)
+      const hasScanToContinue = mayScan && this.#progress.scan !== null
+      isDone = isAtEnd && !hasScanToContinue
     }
   }
 
   /** Takes the mark from the current items that have run out. The next `pass` saves the progress. */
   async age(): Promise<void> {
-    if (this.#protocol < CURRENT_PROTOCOL || this.#parts.isInheriting?.() === true) return
+    if (this.#protocol < CURRENT_PROTOCOL || this.#services.isInheriting?.() === true) return
     const recheck = async (logs: ChartLog[]): Promise<boolean> =>
-      !logs.some(hasMarks) || markCurrent(this.#parts, logs, 0n)
+      logs.some(hasMarks) ? markCurrent(this.#services, logs, 0n) : true
     const visit = (account: string): Promise<void> =>
-      this.#attempt(account, Infinity, () => this.#withLogs(account, recheck))
-    for await (const ageing of visitDaily(this.#parts, this.#progress.ageing, visit))
+      this.#runAndTrackFailure(account, Infinity, () => this.#withLogs(account, recheck))
+    for await (const ageing of visitDaily(this.#services, this.#progress.ageing, visit))
       this.#progress.ageing = ageing
   }
 
@@ -191,7 +194,8 @@ export class Linker {
 
   async #readProtocol(): Promise<number> {
     if (this.#protocol < NAMES_PROTOCOL)
-      this.#protocol = (await this.#parts.client.call('node_info', {}, this.#call)).protocol ?? 1
+      this.#protocol =
+        (await this.#services.client.call('node_info', {}, this.#callOptions)).protocol ?? 1
     return this.#protocol
   }
 
@@ -200,29 +204,37 @@ export class Linker {
    * block.
    */
   async #followChanges(): Promise<boolean> {
-    const { client } = this.#parts
+    const { client } = this.#services
     const { feed } = this.#progress
     const params = { ...(feed && { after: feed.height }), consistency: 'linearizable' } as const
-    const found = await client.callSigned('index_changes', params, this.#call)
-    const { subjects, height, inherited } = found
+    const changes = await client.callSigned('index_changes', params, this.#callOptions)
+    const { subjects, height, inherited } = changes
     // If the node cannot list the changes, or the inherited charts have changed, a scan starts.
     if (subjects === null || inherited !== feed?.inherited)
       this.#progress.scan = { from: null, done: 0, total: 0 }
-    else await forEachBounded(subjects, AT_ONCE, (account) => this.#attempt(account, feed.height))
+    else
+      await forEachBounded(subjects, AT_ONCE, (account) =>
+        this.#runAndTrackFailure(account, feed.height),
+      )
     this.#progress.feed = { height, inherited }
-    return height === found.newest
+    return height === changes.newest
   }
 
+  /** Completes the scan's next page of charts, and advances the scan in `#progress`. */
   async #scanPage(): Promise<void> {
-    const { client, logger, signal } = this.#parts
+    const { client, logger, signal } = this.#services
     const { scan } = this.#progress
     if (scan === null) return
     const { from } = scan
-    const page = await client.callSigned('custody_subjects', from ? { from } : {}, this.#call)
+    const page = await client.callSigned(
+      'custody_subjects',
+      from ? { from } : {},
+      this.#callOptions,
+    )
     scan.total = page.total
     await forEachBounded(page.items, AT_ONCE, async (account) => {
       const startMs = performance.now()
-      await this.#attempt(account, 0)
+      await this.#runAndTrackFailure(account, WHOLE_CHART)
       // Resting as long as the work took makes the scan give way when the network is busy.
       await sleep(performance.now() - startMs, signal)
     })
@@ -237,21 +249,23 @@ export class Linker {
   async #retryFailed(): Promise<void> {
     const { failed } = this.#progress
     if (failed.length === 0 || performance.now() < this.#retryAtMs) return
-    const before = failed.length
-    await forEachBounded(failed.slice(0, FAILED.batch), AT_ONCE, (each) => this.#attempt(each, 0))
-    if (failed.length === before) this.#retryAtMs = performance.now() + FAILED.everyMs
+    const failedBefore = failed.length
+    await forEachBounded(failed.slice(0, FAILED.batch), AT_ONCE, (each) =>
+      this.#runAndTrackFailure(each, WHOLE_CHART),
+    )
+    if (failed.length === failedBefore) this.#retryAtMs = performance.now() + FAILED.everyMs
   }
 
   /**
    * Runs `work` on a chart, and lists the chart as failed if that does not finish, unless the fault
    * is the network's. Only work on the whole chart (`since` 0) takes it off the list.
    */
-  async #attempt(
+  async #runAndTrackFailure(
     account: string,
     since: number,
     work = () => this.#completeChart(account, since),
   ): Promise<void> {
-    const { logger, signal } = this.#parts
+    const { logger, signal } = this.#services
     const { failed } = this.#progress
     let code: string | undefined
     const isDone = await work().catch((error: unknown) => {
@@ -260,7 +274,7 @@ export class Linker {
       code = causeOf(error) ?? 'INTERNAL'
       return false
     })
-    if (isDone && since > 0) return
+    if (isDone && since > WHOLE_CHART) return
     // A chart that fails again moves to the end of the list, and is logged only the first time.
     const at = failed.indexOf(account)
     if (at >= 0) failed.splice(at, 1)
@@ -274,16 +288,19 @@ export class Linker {
    */
   #completeChart(account: string, since: number): Promise<boolean> {
     return this.#withLogs(account, async (logs) => {
-      const isFollowed = logs[0] === undefined || (await this.#followErasures(logs[0]))
-      const isLinked = !this.#progress.hasLinks || (await this.#link(account, logs, since))
-      if (since === 0) await this.#parts.restoreLevels?.(logs)
-      const isSummarized = await completeSummary(this.#parts, logs, BigInt(since))
+      // A step that does not apply counts as finished.
+      const [ownLog] = logs
+      const isFollowed = ownLog ? await this.#followErasures(ownLog) : true
+      const isLinked = this.#progress.hasLinks ? await this.#link(account, logs, since) : true
+      if (since === WHOLE_CHART) await this.#services.restoreLevels?.(logs)
+      const isSummarized = await completeSummary(this.#services, logs, BigInt(since))
       const names = { since: BigInt(since), canLimit: this.#progress.limitsVersions === true }
-      const areNamesRemoved =
-        !this.#progress.hasLinks || (await removeNames(this.#parts, logs, names))
+      const areNamesRemoved = this.#progress.hasLinks
+        ? await removeNames(this.#services, logs, names)
+        : true
       // This comes last, so that a current medicine no longer names its diagnosis when it opens.
-      const isMarked =
-        this.#protocol < CURRENT_PROTOCOL || (await markCurrent(this.#parts, logs, BigInt(since)))
+      const canMark = this.#protocol >= CURRENT_PROTOCOL
+      const isMarked = canMark ? await markCurrent(this.#services, logs, BigInt(since)) : true
       return isFollowed && isLinked && isSummarized && areNamesRemoved && isMarked
     })
   }
@@ -293,11 +310,11 @@ export class Linker {
    * chart must be tried again. Another chart that must is listed as failed.
    */
   async #followErasures(log: ChartLog): Promise<boolean> {
-    const { followUps } = this.#parts
+    const { followUps } = this.#services
     // Before protocol 3, nothing is merged, and an erasure has no delay in which to undo it.
     if (followUps === undefined || this.#protocol < AUTHORITY_PROTOCOL) return true
     const { movedFrom, failed } = this.#progress
-    const { subject, waiting, isClosed } = log.chart
+    const { subject, waiting: delayedErasures, isClosed } = log.chart
     const account = toHex(subject)
     await followUps.askAboutMerged(log)
     const hasMisfiled = log.rows.some(
@@ -308,8 +325,9 @@ export class Linker {
       for (const to of await followUps.listDestinations(subject))
         movedFrom[to] = [...new Set([...(movedFrom[to] ?? []), account])]
     }
-    const isDone = !hasMisfiled || (await followUps.eraseFirstCopies(subject))
-    if (!hasErasure(log) && !isClosed && waiting.size === 0) return isDone
+    const isDone = hasMisfiled ? await followUps.eraseFirstCopies(subject) : true
+    const hasAnyErasure = hasErasure(log) || isClosed || delayedErasures.size > 0
+    if (!hasAnyErasure) return isDone
     const group = [account, ...(log.merged ?? [])]
     for (const source of new Set(group.flatMap((each) => movedFrom[each] ?? []))) {
       const isComplete = await followUps.eraseFirstCopies(fromHex(source))
@@ -320,10 +338,10 @@ export class Linker {
 
   async #link(account: string, logs: readonly ChartLog[], since: number): Promise<boolean> {
     try {
-      return await linkPatient(this.#parts, logs, BigInt(since))
+      return await linkPatient(this.#services, logs, BigInt(since))
     } finally {
       // The links that are there already must take effect in any case.
-      if (logs.some(hasErasure)) await eraseLeftovers(this.#parts, fromHex(account))
+      if (logs.some(hasErasure)) await eraseLeftovers(this.#services, fromHex(account))
     }
   }
 
@@ -332,13 +350,13 @@ export class Linker {
    * inherited.
    */
   async #withLogs(account: string, work: (logs: ChartLog[]) => Promise<boolean>): Promise<boolean> {
-    const parts = this.#parts
+    const services = this.#services
     // An institution's own chart has no patient's records.
-    if (isInstitutionChart(parts.client, fromHex(account))) return true
-    await parts.erasuresApplied()
+    if (isInstitutionChart(services.client, fromHex(account))) return true
+    await services.erasuresApplied()
     return this.#locks.run(account, async () => {
-      const logs = await mergedLogs(parts, fromHex(account))
-      for (const { chart } of logs) if (await parts.isPending?.(chart.subject)) return false
+      const logs = await mergedLogs(services, fromHex(account))
+      for (const { chart } of logs) if (await services.isPending?.(chart.subject)) return false
       return work(logs)
     })
   }

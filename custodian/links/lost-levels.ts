@@ -92,10 +92,13 @@ function gapsOfDirective({ active, rules }: DirectiveTerms, sinceMs: number, tag
     .filter(({ effect, actions }) => active && effect === 'deny' && actions.includes('collect'))
     .flatMap(({ labels, filters }) => (labels ? [labels, ...filters] : filters))
   const tags = new Set(conditions.flatMap((each) => each.tags.map(toHex)))
-  return (Object.keys(LEVEL_BY_SENSITIVITY) as Sensitivity[])
-    .filter((each) => tags.has(toHex(tagOf(topicFacets([each])[0]!))))
+  const isRefusedTopic = (topic: Sensitivity): boolean =>
+    tags.has(toHex(tagOf(topicFacets([topic])[0]!)))
+  const levelsOfTopics = (Object.keys(LEVEL_BY_SENSITIVITY) as Sensitivity[])
+    .filter(isRefusedTopic)
     .map((each): Confidentiality => LEVEL_BY_SENSITIVITY[each])
-    .concat(conditions.flatMap(({ levels }) => levels))
+  const namedLevels = conditions.flatMap(({ levels }) => levels)
+  return [...levelsOfTopics, ...namedLevels]
     .map((confidentiality) => packLevel({ confidentiality, sensitivities: [] }))
     .filter(isClosed)
     .map((level) => ({ sinceMs, types: REASON_TYPES, level }))
@@ -135,19 +138,25 @@ export async function guessLevels(
   if (entry?.state !== 'live' || cites.includes(KEEPS_REMNANTS)) return []
   // A later version may only repeat a reference that was stored during a gap, so all versions
   // count.
-  const times = entry.history.map(({ position }) => Number(chart.stored.log.rows[position]!.timeMs))
-  const earlier = gaps.filter(({ sinceMs, untilMs = Infinity }) =>
-    times.some((storedMs) => sinceMs <= storedMs && storedMs <= untilMs),
+  const storedTimes = entry.history.map(({ position }) =>
+    Number(chart.stored.log.rows[position]!.timeMs),
   )
-  if (earlier.length === 0) return []
-  const names = cites.filter((name) => qualifierOf(name) === '' && isDangling(name))
-  const [opened] = names.every(typeIn) ? [] : await chart.read([entry])
-  const implied = impliedTypes(opened?.resource ?? {})
-  return names.flatMap((name) => {
-    const level = earlier
-      .filter(({ types }) => types.includes(typeIn(name) ?? implied.get(name) ?? ''))
-      .filter(({ hasFingerprints }) => !hasFingerprints || !name.includes('?'))
-      .reduce((all, gap) => all | gap.level, 0)
+  const gapsWhenStored = gaps.filter(({ sinceMs, untilMs = Infinity }) =>
+    storedTimes.some((storedMs) => sinceMs <= storedMs && storedMs <= untilMs),
+  )
+  if (gapsWhenStored.length === 0) return []
+  const danglingNames = cites.filter((name) => qualifierOf(name) === '' && isDangling(name))
+  // The record is opened only if some name does not show its type.
+  const [opened] = danglingNames.every(typeIn) ? [] : await chart.read([entry])
+  const impliedTypeByName = impliedTypes(opened?.resource ?? {})
+  return danglingNames.flatMap((name) => {
+    const type = typeIn(name) ?? impliedTypeByName.get(name)
+    if (type === undefined) return []
+    const isByIdentifier = name.includes('?')
+    const level = gapsWhenStored
+      .filter(({ types }) => types.includes(type))
+      .filter(({ hasFingerprints }) => !(hasFingerprints && isByIdentifier))
+      .reduce((highestLevel, gap) => highestLevel | gap.level, 0)
     return level === 0 ? [] : [{ name, level }]
   })
 }

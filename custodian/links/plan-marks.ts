@@ -116,9 +116,9 @@ async function readEntries(
     if (bytes !== undefined) unread.delete(entry)
     const json = resourceOf(bytes)
     if (json === undefined) continue
-    const place = { source: toHex(account.log.chart.subject), record: idOf(account, entry) }
+    const recordAddress = { source: toHex(account.log.chart.subject), record: idOf(account, entry) }
     const storedMs = storedMsOf(account.log, entry.history[0]!)
-    records.push({ ...place, fullUrl: descriptor.fullUrl, json, storedMs })
+    records.push({ ...recordAddress, fullUrl: descriptor.fullUrl, json, storedMs })
   }
   return { records, unread }
 }
@@ -164,16 +164,16 @@ async function planAccountCalls(
   current: ReadonlyMap<string, CurrentKind>,
 ): Promise<LinkCall[]> {
   const { account } = names
-  const isDue = (entry: ChartEntry): boolean => {
+  const deservesMark = (entry: ChartEntry): boolean => {
     const kind = isCandidate(account, entry) ? current.get(idOf(account, entry)) : undefined
     return kind !== undefined && mayOpenAs(kind, account, entry)
   }
-  const ended = entries.filter((each) => isMarked(each) && !isDue(each))
-  const due = entries.filter((each) => !isMarked(each) && isDue(each))
-  const naming = await names.findNaming(due)
-  const begun = due.filter((each) => !naming.has(each))
+  const entriesToUnmark = entries.filter((each) => isMarked(each) && !deservesMark(each))
+  const entriesToMark = entries.filter((each) => !isMarked(each) && deservesMark(each))
+  const namingOthers = await names.findNaming(entriesToMark)
+  const markableEntries = entriesToMark.filter((each) => !namingOthers.has(each))
   // What closes comes first, in case only some of the calls are sent.
-  return relabelCalls(account.log, [...ended, ...begun], (entry) => ({
+  return relabelCalls(account.log, [...entriesToUnmark, ...markableEntries], (entry) => ({
     tags: isMarked(entry) ? withoutCurrentMark(tagsOf(entry)) : [...tagsOf(entry), CURRENT_MARK],
   }))
 }
@@ -188,24 +188,28 @@ export async function planMarks(
 ): Promise<MarkPlan> {
   const accounts = sources.map((source) => new StoredAccount(source))
   // A merge changes no log, so merged accounts are always judged.
-  if (accounts.length + erased.length === 1 && !hasRelevantChange(accounts[0]!, since))
+  const isMerged = accounts.length + erased.length !== 1
+  if (!isMerged && !hasRelevantChange(accounts[0]!, since))
     return { calls: [], isComplete: true, hasCurrent: false }
   // The logs advance in place, and a version that arrives meanwhile must not get an older one's
   // mark. So the entries are listed once, here.
   const entries = accounts.map(liveEntries)
 
-  async function read(isWanted: Selector): Promise<StoredRecord[]> {
+  /**
+   * Opens the selected entries of all accounts. Those that do not open go into `account.unread`.
+   */
+  async function readAndNoteUnread(isWanted: Selector): Promise<StoredRecord[]> {
     const lists = accounts.map(async (account, at) => {
-      const wanted = entries[at]!.filter((each) => isWanted(account, each))
-      const { records, unread } = await readEntries(sources[at]!, account, wanted)
+      const wantedEntries = entries[at]!.filter((each) => isWanted(account, each))
+      const { records, unread } = await readEntries(sources[at]!, account, wantedEntries)
       for (const entry of unread) account.unread.add(entry)
       return records
     })
     return (await Promise.all(lists)).flat()
   }
 
-  const candidates = await read(isCandidate)
-  const records = [...candidates, ...(await read(selectContext(candidates)))]
+  const candidates = await readAndNoteUnread(isCandidate)
+  const records = [...candidates, ...(await readAndNoteUnread(selectContext(candidates)))]
   const storedTimes = new Map(records.map(({ record, storedMs }) => [record, storedMs]))
   const storedMs = (record: string): number => storedTimes.get(record)!
   const current = findCurrentItems(

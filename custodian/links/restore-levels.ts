@@ -37,7 +37,7 @@ import {
 import type { RememberedResource } from '../../custodian-api/patients/patient-file.ts'
 import { CurrentChart } from '../../institution/updates/current-chart.ts'
 
-type Parts = ImportRun['parts'] &
+type LevelServices = ImportRun['parts'] &
   Pick<CustodianKeys, 'packs'> & { readonly keys: Pick<CustodianKeys, 'tagKey' | 'patients'> }
 
 interface Account extends Required<LogKeys> {
@@ -48,22 +48,25 @@ interface Account extends Required<LogKeys> {
  * Restores the levels in the first log's chart. The other logs are those of the accounts merged
  * with it.
  */
-export async function restoreLevels(parts: Parts, logs: readonly ChartLog[]): Promise<void> {
+export async function restoreLevels(
+  services: LevelServices,
+  logs: readonly ChartLog[],
+): Promise<void> {
   const [log] = logs
   if (log === undefined || log.head.erased || log.chart.isClosed) return
   const { subject } = log.chart
-  const { labels } = parts.keys.patients
-  const tagKey = await parts.keys.tagKey(subject)
+  const { labels } = services.keys.patients
+  const tagKey = await services.keys.tagKey(subject)
   const { resources } = await labels.all(subject)
   if (tagKey === undefined || resources.length === 0) return
 
-  const run = new ImportRun(withAnswers(parts), { source: IMPORTER, indexSoon: true })
+  const run = new ImportRun(withAnswers(services), { source: IMPORTER, indexSoon: true })
   const route = { subject, tagKey }
   const chart = await readStoredChart(run.parts, subject, log)
   const listNames = (): string[] => resources.flatMap(({ cites }) => cites)
   const erasedLevels = await findErasedLevels(chart, run.scopeOf(route), listNames)
-  const current = new CurrentChart(run.parts, chart, run.scopeOf(route))
-  const guessedLevels = await guessDanglingLevels(parts, current, logs, resources)
+  const currentChart = new CurrentChart(run.parts, chart, run.scopeOf(route))
+  const guessedLevels = await guessDanglingLevels(services, currentChart, logs, resources)
   const knownLevels = Array.from(erasedLevels, ([name, level]) => ({ name, level }))
   const levels = [...knownLevels, ...guessedLevels]
   if (levels.length === 0) return
@@ -74,28 +77,30 @@ export async function restoreLevels(parts: Parts, logs: readonly ChartLog[]): Pr
 
 /** Guesses a level for each cited name that none of her records has, in any state. */
 async function guessDanglingLevels(
-  parts: Parts,
+  services: LevelServices,
   chart: CurrentChart,
   logs: readonly ChartLog[],
   resources: readonly RememberedResource[],
 ): Promise<NamedLevel[]> {
   const accounts: Account[] = []
   for (const log of logs) {
-    const tagKey = await parts.keys.tagKey(log.chart.subject)
-    const tags = tagKey && createTagDictionary(tagKey)
-    if (tags) accounts.push({ log, tagOf: taggerOf(tags), fingerprintKey: fingerprintKeyOf(tags) })
+    const tagKey = await services.keys.tagKey(log.chart.subject)
+    if (tagKey === undefined) continue
+    const tags = createTagDictionary(tagKey)
+    accounts.push({ log, tagOf: taggerOf(tags), fingerprintKey: fingerprintKeyOf(tags) })
   }
-  const gaps = (await Promise.all(accounts.map((each) => readGaps(parts, each)))).flat()
+  const gaps = (await Promise.all(accounts.map((each) => readGaps(services, each)))).flat()
   if (gaps.length === 0) return []
-  const known = new Set<string>()
+  const rememberedNames = new Set<string>()
   for (const { log } of accounts) {
-    const remembered = await parts.keys.patients.labels.all(log.chart.subject)
+    const remembered = await services.keys.patients.labels.all(log.chart.subject)
     for (const name of remembered.resources.flatMap(({ citedAs }) => citedAs))
-      known.add(termOf(name))
+      rememberedNames.add(termOf(name))
   }
   const isLogged = (name: string): boolean =>
     accounts.some((each) => entriesNamed(each.log, each, REASON_TYPES, name).length > 0)
-  const isDangling = (name: string): boolean => !known.has(termOf(name)) && !isLogged(name)
+  const isDangling = (name: string): boolean =>
+    !rememberedNames.has(termOf(name)) && !isLogged(name)
   const guessed: NamedLevel[] = []
   for (const each of resources)
     guessed.push(...(await guessLevels({ chart, gaps, isDangling }, each)))
@@ -106,7 +111,7 @@ async function guessDanglingLevels(
  * Reads when records may have gone missing from an account: under her limits on collection, or by
  * erasure.
  */
-async function readGaps({ client }: Parts, { log, tagOf }: Account): Promise<Gap[]> {
+async function readGaps({ client }: LevelServices, { log, tagOf }: Account): Promise<Gap[]> {
   const patient = toHex(log.chart.subject)
   const directives = await collectPages((page) =>
     client.callSigned('consent_directives', { ...page, patient }),
@@ -121,16 +126,16 @@ async function readGaps({ client }: Parts, { log, tagOf }: Account): Promise<Gap
   const rowOf = await provenValues(client, earlierKeys.flat(), {})
   return directives
     .flatMap(({ status, keepsLimits = false, terms, changedAtMs }, at) => {
-      const earlier = earlierKeys[at]!.flatMap((key) => rowOf(key) ?? [])
+      const earlierVersions = earlierKeys[at]!.flatMap((key) => rowOf(key) ?? [])
         .map((bytes) => decode(directiveRow, bytes))
         // A revocation is the last version, so each of these was in force.
         .map((row) => ({ terms: row.terms, sinceMs: Number(row.sinceMs), isBinding: true }))
-      const newest = {
+      const newestVersion = {
         terms: decode(directiveTerms, fromHex(terms)),
         sinceMs: changedAtMs,
         isBinding: status === 'active' || keepsLimits,
       }
-      return gapsOfVersions([...earlier, newest], tagOf)
+      return gapsOfVersions([...earlierVersions, newestVersion], tagOf)
     })
     .concat(gapsOfErasures(log, tagOf))
 }

@@ -62,12 +62,15 @@ const namesRefused = (versions: readonly NamingVersion[]): boolean =>
  * Returns a finder of references to records that she refused. It reads her limits on collection at
  * first use.
  */
-export function lazyRefusedFinder(parts: NameParts, { log, tagKey }: AccountToLink): FindRefused {
+export function lazyRefusedFinder(
+  services: NameParts,
+  { log, tagKey }: AccountToLink,
+): FindRefused {
   const { subject } = log.chart
   const load = memoize<void, Promise<FindRefused>>(async () => {
-    const rules = await collectionRule(parts, subject)
-    const others = await otherAccounts(parts, subject)
-    return refusedFinder(parts, { subject, tags: createTagDictionary(tagKey), rules, others })
+    const rules = await collectionRule(services, subject)
+    const others = await otherAccounts(services, subject)
+    return refusedFinder(services, { subject, tags: createTagDictionary(tagKey), rules, others })
   })
   return async (missing, kinds) => (await load())(missing, kinds)
 }
@@ -77,7 +80,7 @@ export function lazyRefusedFinder(parts: NameParts, { log, tagKey }: AccountToLi
  * versions whose named record may still come.
  */
 export async function rewriteNames(
-  parts: NameParts,
+  services: NameParts,
   accounts: readonly AccountToLink[],
   { since, canLimit }: { readonly since: bigint; readonly canLimit: boolean },
 ): Promise<LinkPlan> {
@@ -88,21 +91,32 @@ export async function rewriteNames(
     if (chart.isClosed) continue
     const names = new StoredNames(
       [source, ...accounts.filter((each) => each !== source)],
-      lazyRefusedFinder(parts, source),
+      lazyRefusedFinder(services, source),
     )
     const records = await names.find(since)
-    const naming = records.map((versions) => versions.filter(hasMention))
-    const hasChanged = (versions: readonly NamingVersion[]): boolean =>
-      versions.some((each) => isCurrent(each) || each.entry.changedAt > since) ||
-      namesRefused(versions) ||
-      mentionedIn(versions).some((each) => each.changedAt > since || each.state !== 'live')
-    if (canLimit) await sendLimits(parts, source, naming.filter(hasChanged))
-    const due = naming.flat().filter((each) => isCurrent(each) && keepsItsLinks(source, each.entry))
-    const areStored = await storeVersions(parts, source, due)
-    isComplete &&= areStored && names.isComplete
+    const namingVersions = records.map((versions) => versions.filter(hasMention))
+    if (canLimit) {
+      const changedRecords = namingVersions.filter((versions) => mayNeedNewLimit(versions, since))
+      await sendLimits(services, source, changedRecords)
+    }
+    const due = namingVersions
+      .flat()
+      .filter((each) => isCurrent(each) && keepsItsLinks(source, each.entry))
+    const areStored = await storeVersions(services, source, due)
+    if (!areStored || !names.isComplete) isComplete = false
     calls.push(...planWaitingTags(names.account, records.flat()))
   }
   return { calls, isComplete }
+}
+
+/**
+ * Whether a record's limit must be planned again: one of its naming versions is current or has
+ * changed, or a named record is refused, has changed, or is no longer live.
+ */
+function mayNeedNewLimit(versions: readonly NamingVersion[], since: bigint): boolean {
+  if (versions.some((each) => isCurrent(each) || each.entry.changedAt > since)) return true
+  if (namesRefused(versions)) return true
+  return mentionedIn(versions).some((each) => each.changedAt > since || each.state !== 'live')
 }
 
 /**
@@ -110,12 +124,13 @@ export async function rewriteNames(
  * versions that its records had when it was stored, and its new version would go by newer ones.
  */
 function keepsItsLinks({ log }: AccountToLink, entry: ChartEntry): boolean {
-  const made = [...madeFrom({ chart: linkedFold(log.chart), entry }, () => [])]
-  return made.every(({ entry: then }) => {
-    const now = newestOf(then)
+  const sourceRecords = [...madeFrom({ chart: linkedFold(log.chart), entry }, () => [])]
+  return sourceRecords.every(({ entry: versionThen }) => {
+    const versionNow = newestOf(versionThen)
     const hasSameLabels =
-      flagsOf(then) === flagsOf(now) && tagsOf(then).every((tag) => hasTag(now, tag))
-    return then.state === 'live' && hasSameLabels
+      flagsOf(versionThen) === flagsOf(versionNow) &&
+      tagsOf(versionThen).every((tag) => hasTag(versionNow, tag))
+    return versionThen.state === 'live' && hasSameLabels
   })
 }
 
@@ -131,14 +146,15 @@ function planLimit({ log }: AccountToLink, versions: readonly NamingVersion[]): 
   const keys = distinct(closedFirst.map(({ key }) => key))
   // If the list is incomplete, it gets a key that no record has, so only the patient opens the
   // versions.
-  const isWhole = keys.length <= NAMED_MAX && !namesRefused(versions)
-  const named = isWhole ? keys : [...keys.slice(0, NAMED_MAX - 1), firstHalf(UNKNOWN_RECORD)]
+  const isListComplete = keys.length <= NAMED_MAX && !namesRefused(versions)
+  const named = isListComplete ? keys : [...keys.slice(0, NAMED_MAX - 1), firstHalf(UNKNOWN_RECORD)]
   return { record: recordIdOf(log.chart, last), upTo: last.version, named }
 }
 
 /** The limit that was last sent for each history of a followed log. */
 const sentLimits = new WeakMap<readonly ChartEntry[], string>()
 
+/** Sends each record's limit, unless the same was sent before, and notes it in `sentLimits`. */
 async function sendLimits(
   { client, signal }: NameParts,
   source: AccountToLink,
@@ -163,42 +179,44 @@ async function sendLimits(
  * its record did not open or was being written.
  */
 async function storeVersions(
-  parts: NameParts,
+  services: NameParts,
   source: AccountToLink,
   due: readonly NamingVersion[],
 ): Promise<boolean> {
-  const when = (error: unknown): boolean => resultOf(error) === 'CHART_CHANGED'
-  let stored = 0
-  for (const alike of groupBy(due, ({ entry }) => entry.labels.kinds.join()).values()) {
-    const { kinds } = alike[0]!.entry.labels
-    for (let at = 0; at < alike.length; at += VERSIONS_PER_IMPORT) {
-      const batch = new Map(alike.slice(at, at + VERSIONS_PER_IMPORT).map((it) => [it.entry, it]))
+  const isChartChanged = (error: unknown): boolean => resultOf(error) === 'CHART_CHANGED'
+  let storedCount = 0
+  for (const sameKinds of groupBy(due, ({ entry }) => entry.labels.kinds.join()).values()) {
+    const { kinds } = sameKinds[0]!.entry.labels
+    for (let at = 0; at < sameKinds.length; at += VERSIONS_PER_IMPORT) {
+      const batch = new Map(
+        sameKinds.slice(at, at + VERSIONS_PER_IMPORT).map((it) => [it.entry, it]),
+      )
       const rewritten: Rewritten[] = []
       for await (const opened of source.open([...batch.keys()])) {
         const next = await nextVersion(
           source,
           opened,
           batch.get(opened.entry)!,
-          parts.client.random,
+          services.client.random,
         )
         if (next !== undefined) rewritten.push(next)
       }
       const attempt = async (): Promise<void> => {
-        const chart = await readStoredChart(parts, source.log.chart.subject)
+        const chart = await readStoredChart(services, source.log.chart.subject)
         const entries = rewritten.filter((each) => followsNewest(chart, each))
-        if (entries.length === 0 || isBeingImported(parts.client, chart.log)) return
-        await appendEntries(parts, chart, {
+        if (entries.length === 0 || isBeingImported(services.client, chart.log)) return
+        await appendEntries(services, chart, {
           kinds,
           entries,
           onStored: () => {
-            stored++
+            storedCount++
           },
         })
       }
-      await retry(attempt, { when, attempts: ATTEMPTS })
+      await retry(attempt, { when: isChartChanged, attempts: ATTEMPTS })
     }
   }
-  return stored === due.length
+  return storedCount === due.length
 }
 
 /**
@@ -246,7 +264,8 @@ async function nextVersion(
     : plain
   const items = readMemo({ record, descriptor, note }, tagKey)
   if (items.length === 0) return next
-  return { ...next, descriptor: withMemo(next, items, tagKey, random) ?? next.descriptor }
+  const descriptorWithMemo = withMemo(next, items, tagKey, random)
+  return descriptorWithMemo === undefined ? next : { ...next, descriptor: descriptorWithMemo }
 }
 
 /** Replaces the note's digest by a keyed one, so that it confirms no guess of the removed names. */
@@ -261,10 +280,13 @@ function withKeyedDigest(note: Uint8Array, tags: TagDictionary): Uint8Array {
 
 /** Plans the tag `KEEPS_DISPLAY` for the records that name one which may still come. */
 function planWaitingTags(account: StoredAccount, versions: readonly NamingVersion[]): LinkCall[] {
-  const mark = account.tagOf(KEEPS_DISPLAY)
-  const waiting = versions.filter((each) => each.isWaiting && !hasMention(each))
-  const due = [...new Set(waiting.map(({ entry }) => newestOf(entry)))]
-    .filter(({ state, history }) => state === 'live' && !history.some((it) => hasTag(it, mark)))
-    .filter((entry) => fitsInEntry([...tagsOf(entry), mark]))
-  return relabelCalls(account.log, due, (entry) => ({ tags: [...tagsOf(entry), mark] }))
+  const keepsDisplayTag = account.tagOf(KEEPS_DISPLAY)
+  const waitingVersions = versions.filter((each) => each.isWaiting && !hasMention(each))
+  const due = [...new Set(waitingVersions.map(({ entry }) => newestOf(entry)))]
+    .filter(
+      ({ state, history }) =>
+        state === 'live' && !history.some((it) => hasTag(it, keepsDisplayTag)),
+    )
+    .filter((entry) => fitsInEntry([...tagsOf(entry), keepsDisplayTag]))
+  return relabelCalls(account.log, due, (entry) => ({ tags: [...tagsOf(entry), keepsDisplayTag] }))
 }

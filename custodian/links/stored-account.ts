@@ -75,8 +75,9 @@ export class StoredAccount {
 
   /** The versions that still have content and changed above a height. No types means all. */
   ofTypes(types: Iterable<string> | undefined, since: bigint): ChartEntry[] {
+    const hasWantedType = (entry: ChartEntry): boolean => !types || this.isOf(types, entry)
     return this.log.chart.entries.filter(
-      (each) => each.changedAt > since && this.isKept(each) && (!types || this.isOf(types, each)),
+      (each) => each.changedAt > since && this.isKept(each) && hasWantedType(each),
     )
   }
 
@@ -86,8 +87,10 @@ export class StoredAccount {
       this.isKept(entry) && !this.#wasStoredLinked(entry.pack) && !hasLinkTag(tagsOf(entry))
     const records = new Set(this.ofTypes(types, since).filter(mayLackLinks).map(newestOf))
     // A record that was relabelled, and has a link now, is done.
+    const isRelabelledWithLink = (newest: ChartEntry): boolean =>
+      newest.labels !== newest.pack.labels && hasLinkTag(tagsOf(newest))
     return [...records]
-      .filter((newest) => newest.labels === newest.pack.labels || !hasLinkTag(tagsOf(newest)))
+      .filter((newest) => !isRelabelledWithLink(newest))
       .flatMap(({ history }) => history.filter(mayLackLinks))
   }
 
@@ -99,13 +102,15 @@ export class StoredAccount {
     return [...types].some((type) => this.hasTagged(this.tagOf(typeAndCodes(type, [])[0]!)))
   }
 
+  /** Whether the chart has an erasure above this height. */
   hasErasure(since: bigint): boolean {
-    return (this.log.rows[this.log.chart.lastErasure]?.height ?? 0n) > since
+    const lastErasure = this.log.rows[this.log.chart.lastErasure]
+    return lastErasure !== undefined && lastErasure.height > since
   }
 
   isOf(types: Iterable<string>, entry: ChartEntry): boolean {
-    const wanted = this.#typeTags(types)
-    return tagsOf(entry).some((tag) => wanted.has(bytesToText(tag)))
+    const typeTags = this.#typeTags(types)
+    return tagsOf(entry).some((tag) => typeTags.has(bytesToText(tag)))
   }
 
   /** The entries of the same import, in any state. */
@@ -122,9 +127,11 @@ export class StoredAccount {
    */
   async *inputsOf(entries: readonly ChartEntry[]): AsyncGenerator<StoredResource[]> {
     let batch: ChartEntry[] = []
-    for (const due of groupBy(entries, importOf).values()) {
-      const linked = this.storedWith(due[0]!).filter((each) => this.isOf(LINKED_TYPES, each))
-      batch = batch.concat([...new Set([...due, ...linked])])
+    for (const importEntries of groupBy(entries, importOf).values()) {
+      const linked = this.storedWith(importEntries[0]!).filter((each) =>
+        this.isOf(LINKED_TYPES, each),
+      )
+      batch = batch.concat([...new Set([...importEntries, ...linked])])
       if (batch.length >= ENTRIES_AT_ONCE) yield* this.#readImports(batch.splice(0))
     }
     if (batch.length > 0) yield* this.#readImports(batch)
@@ -145,7 +152,7 @@ export class StoredAccount {
     // Of the records with one name, this prefers the same import, then the same writer, then one
     // that is not erased. In doubt a name means no erased record, because that link would destroy
     // the original.
-    const choose = (named: readonly ChartEntry[]): ChartEntry | undefined =>
+    const chooseRecord = (named: readonly ChartEntry[]): ChartEntry | undefined =>
       named.find((each) => importOf(each) === importOf(entry)) ??
       named.findLast((each) => hasTag(each, writer)) ??
       named.findLast((each) => each.state !== 'erased')
@@ -159,7 +166,7 @@ export class StoredAccount {
       { log, byId },
       { subject: log.chart.subject, tags: this.#tags, source },
       (resource) => recordIdOf(log.chart, resource.entry),
-      { choose, merged: merged.map((other) => other.linksOf(resources, [])) },
+      { choose: chooseRecord, merged: merged.map((other) => other.linksOf(resources, [])) },
     )
   }
 
@@ -174,27 +181,32 @@ export class StoredAccount {
 
   /** Yields the resources of each import, unless one of its records did not open. */
   async *#readImports(entries: readonly ChartEntry[]): AsyncGenerator<StoredResource[]> {
-    const read = await this.#read(entries, false)
-    for (const some of groupBy(read, ({ entry }) => importOf(entry)).values()) {
-      const { entry } = some[0]!
-      const all = needsRecords(some) ? await this.#read(this.storedWith(entry), true) : some
-      if (!this.unread.has(entry)) yield all
+    const resources = await this.#read(entries, { withFiles: false })
+    for (const openedResources of groupBy(resources, ({ entry }) => importOf(entry)).values()) {
+      const { entry } = openedResources[0]!
+      const importResources = needsRecords(openedResources)
+        ? await this.#read(this.storedWith(entry), { withFiles: true })
+        : openedResources
+      if (!this.unread.has(entry)) yield importResources
     }
   }
 
   /** Opens entries as resources. If one does not open, its whole import is added to `unread`. */
-  async #read(entries: readonly ChartEntry[], withFiles: boolean): Promise<StoredResource[]> {
-    const missing = new Set(entries.filter((each) => this.isKept(each)))
+  async #read(
+    entries: readonly ChartEntry[],
+    { withFiles }: { withFiles: boolean },
+  ): Promise<StoredResource[]> {
+    const unopenedEntries = new Set(entries.filter((each) => this.isKept(each)))
     const resources: StoredResource[] = []
-    for await (const opened of this.#open([...missing])) {
+    for await (const opened of this.#open([...unopenedEntries])) {
       const isSkipped = opened.descriptor.resourceType === 'Binary' && !withFiles
       const bytes = isSkipped ? SKIPPED_CONTENT : await opened.content()
       if (bytes === undefined) continue
-      missing.delete(opened.entry)
+      unopenedEntries.delete(opened.entry)
       const json = parseObject(bytes)
       if (json !== undefined) resources.push(toStoredResource(opened, bytes, json))
     }
-    for (const entry of missing) {
+    for (const entry of unopenedEntries) {
       if (this.unread.has(entry)) continue
       for (const each of this.storedWith(entry)) this.unread.add(each)
     }
@@ -208,9 +220,11 @@ export class StoredAccount {
  * their records or name them by `fullUrl`, and a letter beside an original may quote them.
  */
 function needsRecords(resources: readonly StoredResource[]): boolean {
-  const isOtherDocument = ({ resourceType, madeInto, reference, id }: StoredResource): boolean =>
-    (resourceType === 'Binary' || ORIGINAL_TYPES.has(resourceType)) &&
-    (madeInto === undefined || reference !== `urn:uuid:${id}`)
+  const isOtherDocument = ({ resourceType, madeInto, reference, id }: StoredResource): boolean => {
+    const isDocument = resourceType === 'Binary' || ORIGINAL_TYPES.has(resourceType)
+    const isConvertedMessage = madeInto !== undefined && reference === `urn:uuid:${id}`
+    return isDocument && !isConvertedMessage
+  }
   return resources.some(({ isOriginal }) => isOriginal) && resources.some(isOtherDocument)
 }
 
@@ -233,13 +247,14 @@ function toStoredResource(
   json: JsonObject,
 ): StoredResource {
   const { resourceType = '', id, fullUrl } = descriptor
-  const key =
-    id === undefined ? (fullUrl ?? `#entry-${placeNumberOf(entry)}`) : `${resourceType}/${id}`
+  // A resource without an id goes by its `fullUrl`, or else by its number in the log.
+  const keyWithoutId = fullUrl ?? `#entry-${placeNumberOf(entry)}`
+  const key = id === undefined ? keyWithoutId : `${resourceType}/${id}`
   const reference = fullUrl ?? key
   const links = linksOf(json)
   const item = { resourceType, resource: json, reference, id, key, links }
   const { citedAs, cites } = findCitations(item, () => undefined)
-  const listed = listedIn(json)
+  const listedRecords = listedIn(json)
   const isInline = resourceType === 'DocumentReference' && !links.some(({ isUrl }) => isUrl)
   return {
     entry,
@@ -250,7 +265,7 @@ function toStoredResource(
     bytes,
     citedAs,
     cites: [...cites.keys()],
-    isOriginal: listed !== undefined,
-    ...(isInline && listed && { madeInto: listed }),
+    isOriginal: listedRecords !== undefined,
+    ...(isInline && listedRecords && { madeInto: listedRecords }),
   }
 }

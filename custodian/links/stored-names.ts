@@ -53,7 +53,7 @@ export interface NamingVersion {
   readonly isWaiting: boolean
 }
 
-interface Citing extends Citer {
+interface CitingVersion extends Citer {
   readonly references: readonly NamedReference[]
 }
 
@@ -61,7 +61,27 @@ interface Citing extends Citer {
  * Caches each version's references that have a display, or null if it has none, so that it is not
  * opened at each change of its chart. It lasts as long as the followed log.
  */
-const referenceCache = new WeakMap<ChartEntry, Citing | null>()
+const referenceCache = new WeakMap<ChartEntry, CitingVersion | null>()
+
+/**
+ * Says who wrote a version: an account, or else a named source, which by default is the importer.
+ */
+function writerOf({ writerAccount, writer }: Descriptor): Citer['writer'] {
+  if (writerAccount) return writtenBy(writerAccount)
+  return { kind: 'source', system: IMPORTER.system, value: writer ?? IMPORTER.value }
+}
+
+/**
+ * Returns the mention of these targets by a version, if any counts. A record may name itself. An
+ * original may name the records that its tags list, because it opens only with them.
+ */
+function mentionOf(targets: readonly StoredTarget[], citing: ChartEntry): Mention | undefined {
+  const entries = targets
+    .map((target) => target.entry)
+    .filter(({ key, history }) => history !== citing.history && !hasTag(citing, key))
+  if (entries.length === 0) return undefined
+  return { record: targets.length === 1 ? targets[0]!.record : UNKNOWN_RECORD, entries }
+}
 
 export class StoredNames {
   readonly account: StoredAccount
@@ -81,13 +101,17 @@ export class StoredNames {
     this.#findRefused = findRefused
   }
 
-  /** Finds the versions whose references have a display, by record and oldest first. */
+  /**
+   * Finds the versions whose references have a display, by record and oldest first. A record with a
+   * version that does not open is left out, and clears `isComplete`.
+   */
   async find(since: bigint): Promise<NamingVersion[][]> {
-    const records = [...new Set(this.#candidates(since).map(({ history }) => history))].map(
-      (history) => history.filter((entry) => this.account.isKept(entry)),
+    const histories = new Set(this.#candidates(since).map(({ history }) => history))
+    const records = [...histories].map((history) =>
+      history.filter((entry) => this.account.isKept(entry)),
     )
     await this.#cacheReferences(records.flat().filter((entry) => !referenceCache.has(entry)))
-    const found: NamingVersion[][] = []
+    const namingRecords: NamingVersion[][] = []
     for (const history of records) {
       if (!history.every((entry) => referenceCache.has(entry))) {
         this.isComplete = false
@@ -98,23 +122,25 @@ export class StoredNames {
         const citing = referenceCache.get(entry)
         if (citing) versions.push(await this.#resolveMentions(entry, citing))
       }
-      if (versions.length > 0) found.push(versions)
+      if (versions.length > 0) namingRecords.push(versions)
     }
-    return found
+    return namingRecords
   }
 
   /** Returns those of these versions that name another record, or may name one that does not open. */
   async findNaming(entries: readonly ChartEntry[]): Promise<Set<ChartEntry>> {
     await this.#cacheReferences(entries.filter((entry) => !referenceCache.has(entry)))
-    const naming = new Set(entries.filter((entry) => !referenceCache.has(entry)))
-    if (naming.size > 0) this.isComplete = false
+    const namingEntries = new Set(entries.filter((entry) => !referenceCache.has(entry)))
+    if (namingEntries.size > 0) this.isComplete = false
     for (const entry of entries) {
       const citing = referenceCache.get(entry)
       if (!citing) continue
       const { mentions, isWaiting } = await this.#resolveMentions(entry, citing)
-      if (mentions.some(Boolean) || (isWaiting && !this.isComplete)) naming.add(entry)
+      const namesRecord = mentions.some((mention) => mention !== undefined)
+      const mayNameUnopenedRecord = isWaiting && !this.isComplete
+      if (namesRecord || mayNameUnopenedRecord) namingEntries.add(entry)
     }
-    return naming
+    return namingEntries
   }
 
   /**
@@ -125,8 +151,8 @@ export class StoredNames {
   #candidates(since: bigint): ChartEntry[] {
     const { account } = this
     const hasUndo = account.log.rows.some((row) => row.height > since && undoneBy(row))
-    const isWhole = since === 0n || hasUndo || account.hasErasure(since)
-    const entries = isWhole
+    const needsAllVersions = since === 0n || hasUndo || account.hasErasure(since)
+    const entries = needsAllVersions
       ? account.ofTypes(undefined, 0n)
       : [
           ...everTagged(account.log, account.tagOf(KEEPS_DISPLAY)),
@@ -143,36 +169,36 @@ export class StoredNames {
       const bytes = mayBeResource ? await content() : new Uint8Array(0)
       if (bytes === undefined) continue
       const references = findNamedReferences(resourceOf(bytes) ?? {})
-      const { writerAccount, writer: value = IMPORTER.value, fullUrl } = descriptor
-      const writer = writerAccount
-        ? writtenBy(writerAccount)
-        : ({ kind: 'source', system: IMPORTER.system, value } as const)
+      const writer = writerOf(descriptor)
+      const { fullUrl } = descriptor
       referenceCache.set(entry, references.length === 0 ? null : { references, writer, fullUrl })
     }
   }
 
   /** Finds out which of the patient's records each reference of a version means. */
-  async #resolveMentions(entry: ChartEntry, citing: Citing): Promise<NamingVersion> {
+  async #resolveMentions(entry: ChartEntry, citing: CitingVersion): Promise<NamingVersion> {
     const mentions: (Mention | undefined)[] = []
     let isWaiting = false
     for (const named of citing.references) {
       const targets = await this.#findTargets(named, entry, citing)
       if (targets === undefined) {
-        const isMarked = hasTag(entry, this.account.tagOf(KEEPS_DISPLAY))
-        const refused = await this.#findRefused([named], isMarked ? LABEL_KINDS : KINDS_BUT_CODE)
-        mentions.push(refused.has(named) ? { record: UNKNOWN_RECORD, entries: [] } : undefined)
+        mentions.push(await this.#mentionIfRefused(named, entry))
         isWaiting = true
         continue
       }
-      // A record may name itself. An original may name the records that its tags list, because it
-      // opens only with them. So neither counts as a mention.
-      const entries = targets
-        .map((target) => target.entry)
-        .filter(({ key, history }) => history !== entry.history && !hasTag(entry, key))
-      const record = targets.length === 1 ? targets[0]!.record : UNKNOWN_RECORD
-      mentions.push(entries.length === 0 ? undefined : { record, entries })
+      mentions.push(mentionOf(targets, entry))
     }
     return { entry, mentions, isWaiting }
+  }
+
+  /** A reference to a record that the chart lacks is a mention only if that record was refused. */
+  async #mentionIfRefused(named: NamedReference, citing: ChartEntry): Promise<Mention | undefined> {
+    const hasNotedRefusals = hasTag(citing, this.account.tagOf(KEEPS_DISPLAY))
+    const refused = await this.#findRefused(
+      [named],
+      hasNotedRefusals ? LABEL_KINDS : KINDS_BUT_CODE,
+    )
+    return refused.has(named) ? { record: UNKNOWN_RECORD, entries: [] } : undefined
   }
 
   /**
@@ -206,15 +232,17 @@ export class StoredNames {
     if (reference === '') return undefined
     const writer = this.account.tagOf(citer.writer)
     const isRelative = type !== undefined && reference.startsWith(`${type}/`)
+    const isRelativeToSameWriter = (entry: ChartEntry): boolean =>
+      isRelative && hasTag(entry, writer)
     const targets: StoredTarget[] = []
     const erased: ChartEntry[] = []
     for (const each of type === undefined ? PRIVATE_TYPES : [type]) {
       const names = await this.#senderNames(each)
-      this.isComplete &&= names.isComplete
+      if (!names.isComplete) this.isComplete = false
       erased.push(...names.erased)
       for (const { entry } of names.byName.get(localName(reference)) ?? []) {
-        const isCertain = type === undefined || (isRelative && hasTag(entry, writer))
-        const target = this.#targetOf(entry, isCertain)
+        const isCertain = type === undefined || isRelativeToSameWriter(entry)
+        const target = this.#targetOf(entry, { isCertain })
         if (isCertain || (await this.#mayHaveName(target, display))) targets.push(target)
       }
     }
@@ -222,18 +250,25 @@ export class StoredNames {
     // The gateway resolves a client's relative reference to an earlier record of the same client
     // when it is written. So an unresolved one does not mean such a record, but may mean any other
     // erased one.
-    const doubtful = erased.filter(
-      (entry) => !isRelative || entry.position >= from.position || !hasTag(entry, writer),
-    )
-    if (doubtful.length === 0) return undefined
-    return doubtful.map((entry) => ({ ...this.#targetOf(entry, false), record: UNKNOWN_RECORD }))
+    const wouldHaveResolved = (entry: ChartEntry): boolean =>
+      entry.position < from.position && isRelativeToSameWriter(entry)
+    return this.#erasedTargets(erased.filter((entry) => !wouldHaveResolved(entry)))
+  }
+
+  /** Makes uncertain targets of erased records that a reference may mean. Undefined with none. */
+  #erasedTargets(entries: readonly ChartEntry[]): StoredTarget[] | undefined {
+    if (entries.length === 0) return undefined
+    return entries.map((entry) => ({
+      ...this.#targetOf(entry, { isCertain: false }),
+      record: UNKNOWN_RECORD,
+    }))
   }
 
   readonly #senderNames = memoize((type: string) =>
     readSenderNames(this.#sources[0]!, this.account, type),
   )
 
-  #targetOf(entry: ChartEntry, isCertain: boolean): StoredTarget {
+  #targetOf(entry: ChartEntry, { isCertain }: { isCertain: boolean }): StoredTarget {
     const { chart } = this.account.log
     const record = recordIdOf(chart, entry)
     return { subject: chart.subject, record, entry: newestOf(entry), isCertain }
@@ -257,28 +292,30 @@ export class StoredNames {
    */
   async #findInImport(fullUrl: string, from: ChartEntry): Promise<StoredTarget[] | undefined> {
     const { account } = this
-    const together = account.storedWith(from)
-    const known = (await this.#byFullUrl(together)).get(fullUrl)
-    const meant = known ? [known] : together.filter(({ state }) => state === 'erased')
-    const clinical = meant.filter((each) => account.isOf(PRIVATE_TYPES, each))
-    if (known !== undefined) return clinical.map((entry) => this.#targetOf(entry, true))
-    if (clinical.length === 0) return undefined
-    return clinical.map((entry) => ({ ...this.#targetOf(entry, false), record: UNKNOWN_RECORD }))
+    const importedTogether = account.storedWith(from)
+    const isClinical = (entry: ChartEntry): boolean => account.isOf(PRIVATE_TYPES, entry)
+    const exactMatch = (await this.#byFullUrl(importedTogether)).get(fullUrl)
+    if (exactMatch !== undefined)
+      return isClinical(exactMatch) ? [this.#targetOf(exactMatch, { isCertain: true })] : []
+    const erased = importedTogether.filter(({ state }) => state === 'erased')
+    return this.#erasedTargets(erased.filter(isClinical))
   }
 
   readonly #byFullUrl = memoize(async (entries: readonly ChartEntry[]) => {
-    const described = await this.#readDescriptors(this.#sources[0]!, entries)
-    return new Map([...described].map(([entry, { fullUrl }]) => [fullUrl, entry]))
+    const descriptors = await this.#readDescriptors(this.#sources[0]!, entries)
+    return new Map([...descriptors].map(([entry, { fullUrl }]) => [fullUrl, entry]))
   })
 
+  /** Reads these versions' descriptors, and clears `isComplete` if one does not open. */
   async #readDescriptors(
     source: AccountToLink,
     entries: readonly ChartEntry[],
   ): Promise<Map<ChartEntry, Descriptor>> {
-    const kept = entries.filter((each) => this.account.isKept(each))
-    const described = new Map<ChartEntry, Descriptor>()
-    for await (const { entry, descriptor } of source.open(kept)) described.set(entry, descriptor)
-    if (described.size < kept.length) this.isComplete = false
-    return described
+    const storedEntries = entries.filter((each) => this.account.isKept(each))
+    const descriptors = new Map<ChartEntry, Descriptor>()
+    for await (const { entry, descriptor } of source.open(storedEntries))
+      descriptors.set(entry, descriptor)
+    if (descriptors.size < storedEntries.length) this.isComplete = false
+    return descriptors
   }
 }

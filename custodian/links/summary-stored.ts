@@ -26,7 +26,7 @@ import { StoredAccount } from './stored-account.ts'
 
 const OBSERVATION = ['Observation']
 
-interface Stored extends Entry {
+interface OpenedResource extends Entry {
   readonly json: Json
   readonly entry: ChartEntry
   readonly references: readonly string[]
@@ -42,18 +42,24 @@ const hasFlag = (entry: ChartEntry): boolean => decodeFlags(flagsOf(entry)).summ
  */
 export async function planSummary(source: AccountToLink, since: bigint): Promise<LinkPlan> {
   const account = new StoredAccount(source)
-  const kept = new Map<ChartEntry, Stored>()
+  const relevantRecords = new Map<ChartEntry, OpenedResource>()
   const unread = new Set<ChartEntry>()
   const flaggedAlerts = new Set<ChartEntry>()
 
   /**
-   * Opens the entries that were not read yet, and returns those that it keeps. A chart may be
-   * larger than memory, so ordinary results are dropped unless something cites them.
+   * Opens the entries that were not read yet, notes them in the three collections above, and
+   * returns the relevant ones. A chart may be larger than memory, so ordinary results are dropped
+   * unless something cites them.
    */
-  async function read(entries: readonly ChartEntry[], areCited: boolean): Promise<Stored[]> {
-    const wanted = [...new Set(entries)].filter((each) => !kept.has(each) && !unread.has(each))
-    for (const each of wanted) unread.add(each)
-    for await (const { entry, descriptor, content } of source.open(wanted)) {
+  async function readRelevant(
+    entries: readonly ChartEntry[],
+    { areCited }: { areCited: boolean },
+  ): Promise<OpenedResource[]> {
+    const entriesToOpen = [...new Set(entries)].filter(
+      (each) => !relevantRecords.has(each) && !unread.has(each),
+    )
+    for (const each of entriesToOpen) unread.add(each)
+    for await (const { entry, descriptor, content } of source.open(entriesToOpen)) {
       const bytes = await content()
       if (bytes !== undefined) unread.delete(entry)
       const json = resourceOf(bytes)
@@ -61,27 +67,29 @@ export async function planSummary(source: AccountToLink, since: bigint): Promise
       if (hasFlag(entry) && isAdministrativeAlert(json)) flaggedAlerts.add(entry)
       const isIncluded = isInSummary(json)
       const references = textsAt(summaryReferences(json, isIncluded || areCited), 'reference')
-      const place = { source: '', record: toHex(entry.key), fullUrl: descriptor.fullUrl }
-      if (areCited || isIncluded || references.length > 0 || 'result' in json)
-        kept.set(entry, { ...place, json, entry, references })
+      const recordAddress = { source: '', record: toHex(entry.key), fullUrl: descriptor.fullUrl }
+      const mayCiteOthers = references.length > 0 || 'result' in json
+      if (areCited || isIncluded || mayCiteOthers)
+        relevantRecords.set(entry, { ...recordAddress, json, entry, references })
     }
-    return wanted.flatMap((each) => kept.get(each) ?? [])
+    return entriesToOpen.flatMap((each) => relevantRecords.get(each) ?? [])
   }
 
-  let found = await read(listUnjudged(account, since), false)
+  let newlyRead = await readRelevant(listUnjudged(account, since), { areCited: false })
   // This follows the references until they lead to nothing new.
-  while (found.length > 0) found = await read(citedBy(account, found), true)
-  const all = [...kept.values()]
+  while (newlyRead.length > 0)
+    newlyRead = await readRelevant(citedBy(account, newlyRead), { areCited: true })
+  const allRelevant = [...relevantRecords.values()]
   const needed = summaryRecords(
-    all.filter(({ entry }) => mayBringOthers(decodeFlags(flagsOf(entry)))),
+    allRelevant.filter(({ entry }) => mayBringOthers(decodeFlags(flagsOf(entry)))),
   )
   // What explains a record comes first, in case only some of the calls are sent.
   const explaining = [...needed].filter(({ json }) => !isInSummary(json))
-  const included = all.filter(({ json }) => isInSummary(json))
-  const due = [...explaining, ...included]
+  const included = allRelevant.filter(({ json }) => isInSummary(json))
+  const entriesToFlag = [...explaining, ...included]
     .map(({ entry }) => entry)
     .filter((entry) => !hasFlag(entry) && isCurrent(entry))
-  const calls = relabelCalls(account.log, [...due, ...flaggedAlerts], (entry) => ({
+  const calls = relabelCalls(account.log, [...entriesToFlag, ...flaggedAlerts], (entry) => ({
     summary: !flaggedAlerts.has(entry),
   }))
   return { calls, isComplete: unread.size === 0 }
@@ -89,20 +97,20 @@ export async function planSummary(source: AccountToLink, since: bigint): Promise
 
 /** Lists the changed records whose flag may be wrong, with the flagged ones that may need them. */
 function listUnjudged(account: StoredAccount, since: bigint): ChartEntry[] {
-  const isReading = (entry: ChartEntry): boolean =>
+  const isDeviceReading = (entry: ChartEntry): boolean =>
     decodeFlags(flagsOf(entry)).class === 'device' && account.isOf(OBSERVATION, entry)
   const changed = account.ofTypes(JUDGED_TYPES, since).filter(isCurrent)
   const judgedTag = account.tagOf(SUMMARY_RULE)
-  const unjudged = changed.filter((each) => !hasTag(each, judgedTag) && !isReading(each))
+  const unjudged = changed.filter((each) => !hasTag(each, judgedTag) && !isDeviceReading(each))
   // A new version that came alone may have lost its flag although another record needs it. So such
   // a record is judged again, together with the flagged ones.
-  const dropped = changed.filter(
+  const lostTheirFlag = changed.filter(
     (each) => !hasFlag(each) && each.history.some(hasFlag) && account.isOf(RELATED_TYPES, each),
   )
-  if (dropped.length === 0) return unjudged
+  if (lostTheirFlag.length === 0) return unjudged
   return [
     ...unjudged,
-    ...dropped,
+    ...lostTheirFlag,
     ...account.ofTypes(RELATED_TYPES, 0n).filter(isCurrent).filter(hasFlag),
   ]
 }
@@ -111,7 +119,7 @@ function listUnjudged(account: StoredAccount, since: bigint): ChartEntry[] {
  * Lists the current records that these cite. A `urn:uuid:` is the target's id, or else a `fullUrl`
  * within the same import.
  */
-function citedBy(account: StoredAccount, citers: readonly Stored[]): ChartEntry[] {
+function citedBy(account: StoredAccount, citers: readonly OpenedResource[]): ChartEntry[] {
   const lists = new Set<readonly ChartEntry[]>()
   for (const { entry, references } of citers) {
     for (const reference of references) {
@@ -119,9 +127,8 @@ function citedBy(account: StoredAccount, citers: readonly Stored[]): ChartEntry[
       const named = [...new Set([reference, ...names])].flatMap((name) =>
         everTagged(account.log, account.tagOf(instanceOf(localName(name)))),
       )
-      lists.add(
-        named.length === 0 && reference.startsWith('urn:') ? account.storedWith(entry) : named,
-      )
+      const mayBeFullUrl = named.length === 0 && reference.startsWith('urn:')
+      lists.add(mayBeFullUrl ? account.storedWith(entry) : named)
     }
   }
   const cited = new Set([...lists].flat().map(newestOf))

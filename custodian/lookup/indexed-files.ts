@@ -24,6 +24,9 @@ import { Lookup, PAGE, type Description, type Row } from './lookup.ts'
 
 /** A build resumes at one of these parts of the store. */
 const BUCKETS = 256
+const COUNT_LIMIT_GROWTH = 8
+/** Below the number of every row of the lookup. */
+const NO_ROW = 0
 const FILES_PER_TRANSACTION = 32
 const EDIT_BATCH_LIMITS: RoundLimits = {
   itemsMax: 256,
@@ -73,13 +76,13 @@ export class IndexedFiles<Note = null> {
   readonly #locks = new KeyedLock()
   /** Concurrent changes of the lookup share a transaction, and a sync if one of them needs it. */
   readonly #edits = new Rounds<Edit, boolean>(EDIT_BATCH_LIMITS, async (edits) => {
-    const needs = this.#lookup.db.transaction(() => edits.map((edit) => edit() === 'sync'))
-    if (needs.includes(true)) await this.#lookup.flush()
-    return needs
+    const needsSync = this.#lookup.db.transaction(() => edits.map((edit) => edit() === 'sync'))
+    if (needsSync.includes(true)) await this.#lookup.flush()
+    return needsSync
   })
-  #opened: Lookup<Note> | undefined
+  #openLookup: Lookup<Note> | undefined
   /** The ids that were changed while a build reads a bucket. What it read of them may be old. */
-  #touched: Set<string> | undefined
+  #changedDuringBuild: Set<string> | undefined
 
   constructor(folder: Folder, layout: StoreLayout<Note>, masterKey: Uint8Array) {
     this.#folder = folder
@@ -92,8 +95,8 @@ export class IndexedFiles<Note = null> {
   }
 
   get #lookup(): Lookup<Note> {
-    invariant(this.#opened !== undefined, 'the store is started')
-    return this.#opened
+    invariant(this.#openLookup !== undefined, 'the store is started')
+    return this.#openLookup
   }
 
   /**
@@ -103,7 +106,7 @@ export class IndexedFiles<Note = null> {
    * it aside meanwhile.
    */
   async start(): Promise<void> {
-    if (this.#opened !== undefined) return
+    if (this.#openLookup !== undefined) return
     const store = join(this.#folder.directory, this.#layout.name)
     const marker = join(store, 'temporary', 'indexed')
     const aside = join(store, 'indexed')
@@ -124,7 +127,7 @@ export class IndexedFiles<Note = null> {
   async #open(markerId: string): Promise<void> {
     const { name } = this.#layout
     const path = join(this.#folder.directory, 'lookups', `${name}.db`)
-    this.#opened = new Lookup(path, this.#masterKey, name)
+    this.#openLookup = new Lookup(path, this.#masterKey, name)
     const found = this.#lookup.db.get<{ stamp: string }>('SELECT stamp FROM state')
     if (found !== undefined && found.stamp !== markerId) {
       this.stop()
@@ -155,8 +158,8 @@ export class IndexedFiles<Note = null> {
   }
 
   stop(): void {
-    this.#opened?.close()
-    this.#opened = undefined
+    this.#openLookup?.close()
+    this.#openLookup = undefined
   }
 
   get(id: Uint8Array): Promise<Uint8Array | undefined> {
@@ -182,11 +185,12 @@ export class IndexedFiles<Note = null> {
     this.#lookup.purge()
   }
 
+  /** Announces a change in the lookup, makes it with `write`, and then indexes the new value. */
   #change<T>(id: Uint8Array, value: Uint8Array | undefined, write: () => Promise<T>): Promise<T> {
     return this.#locks.run(toHex(id), async () => {
       try {
         await this.#edits.join(() => {
-          this.#touched?.add(toHex(id))
+          this.#changedDuringBuild?.add(toHex(id))
           this.#lookup.announce(id)
           return 'sync'
         }, 0)
@@ -199,18 +203,21 @@ export class IndexedFiles<Note = null> {
     })
   }
 
+  /** Enters a value in the lookup, or removes the id if it has no value. */
   #index(id: Uint8Array, value: Uint8Array | undefined): void {
     const lookup = this.#lookup
     const isTaken = (term: string): boolean => {
       for (const row of lookup.listed(term)) if (row !== lookup.rowOf(id)) return true
       return false
     }
-    lookup.set(id, value && this.#layout.describe(value, id, isTaken))
+    const description = value === undefined ? undefined : this.#layout.describe(value, id, isTaken)
+    lookup.set(id, description)
   }
 
   /** The part of the store that a build has yet to read, from 0 to 1. */
   get unread(): number {
-    return (this.#opened?.db.all('SELECT 1 FROM unread WHERE damaged = 0').length ?? 0) / BUCKETS
+    if (this.#openLookup === undefined) return 0
+    return this.#openLookup.db.all('SELECT 1 FROM unread WHERE damaged = 0').length / BUCKETS
   }
 
   /**
@@ -220,10 +227,11 @@ export class IndexedFiles<Note = null> {
   async complete(onDamaged?: OnDamaged): Promise<void> {
     await this.#locks.run('build', async () => {
       // A bucket with a damaged file is read again only for a caller that cannot do without it.
+      const retriesDamaged = onDamaged === undefined
       const sql = 'SELECT bucket FROM unread WHERE damaged <= ?'
-      for (const { bucket } of this.#lookup.db.all<{ bucket: number }>(sql, onDamaged ? 0 : 1))
+      for (const { bucket } of this.#lookup.db.all<{ bucket: number }>(sql, Number(retriesDamaged)))
         await this.#readBucket(bucket, onDamaged).finally(() => {
-          this.#touched = undefined
+          this.#changedDuringBuild = undefined
         })
     })
     await this.#reindexChanging()
@@ -243,15 +251,15 @@ export class IndexedFiles<Note = null> {
   /** Indexes one bucket's files, except those that change meanwhile, which their change indexes. */
   async #readBucket(bucket: number, onDamaged: OnDamaged | undefined): Promise<void> {
     const { db } = this.#lookup
-    const touched = new Set(this.#lookup.changing().map(toHex))
-    this.#touched = touched
+    const changedIds = new Set(this.#lookup.changing().map(toHex))
+    this.#changedDuringBuild = changedIds
     const batch: { id: Uint8Array; value: Uint8Array }[] = []
     const commit = (): void => {
       for (const { id, value } of batch.splice(0))
-        if (!touched.has(toHex(id))) this.#index(id, value)
+        if (!changedIds.has(toHex(id))) this.#index(id, value)
     }
-    const damage: unknown[] = []
-    for await (const entry of this.#files.entries((error) => damage.push(error), bucket)) {
+    const damageErrors: unknown[] = []
+    for await (const entry of this.#files.entries((error) => damageErrors.push(error), bucket)) {
       batch.push(entry)
       if (batch.length < FILES_PER_TRANSACTION) continue
       db.transaction(commit)
@@ -259,10 +267,10 @@ export class IndexedFiles<Note = null> {
     }
     db.transaction(() => {
       commit()
-      if (damage.length === 0) db.run('DELETE FROM unread WHERE bucket = ?', bucket)
+      if (damageErrors.length === 0) db.run('DELETE FROM unread WHERE bucket = ?', bucket)
       else db.run('UPDATE unread SET damaged = 1 WHERE bucket = ?', bucket)
     })
-    for (const error of damage) {
+    for (const error of damageErrors) {
       if (onDamaged === undefined) throw error
       onDamaged(error)
     }
@@ -290,14 +298,15 @@ export class IndexedFiles<Note = null> {
   async rarest(choices: readonly string[][]): Promise<string[] | undefined> {
     if (choices.length < 2) return choices[0]
     await this.complete()
-    for (let max = PAGE; ; max *= 8) {
+    // Each round counts up to a higher limit, until some choice stays below it.
+    for (let max = PAGE; ; max *= COUNT_LIMIT_GROWTH) {
       const sizes: number[] = []
       for (const terms of choices) {
         sizes.push(terms.reduce((sum, term) => sum + this.#lookup.count(term, max - sum), 0))
         if (max > PAGE) await this.#pause()
       }
-      const least = sizes.reduce((a, b) => Math.min(a, b))
-      if (least < max) return choices[sizes.indexOf(least)]
+      const smallestSize = sizes.reduce((a, b) => Math.min(a, b))
+      if (smallestSize < max) return choices[sizes.indexOf(smallestSize)]
     }
   }
 
@@ -316,6 +325,7 @@ export class IndexedFiles<Note = null> {
       const row = this.#lookup.rowOf(id)
       if (row === undefined) return undefined
       const timesFlagged = this.#lookup.flag(row)
+      // Only a new flag needs a sync.
       return timesFlagged === 1 ? 'sync' : undefined
     }, 0)
   }
@@ -324,7 +334,7 @@ export class IndexedFiles<Note = null> {
   unflagIf(id: Uint8Array, isDone: () => Promise<boolean>): Promise<boolean> {
     return this.#locks.run(`flag ${toHex(id)}`, async () => {
       const { db } = this.#lookup
-      const row = this.#lookup.rowOf(id) ?? 0
+      const row = this.#lookup.rowOf(id) ?? NO_ROW
       const flag = db.get<{ count: number }>('SELECT count FROM flags WHERE row = ?', row)
       if (!(await isDone())) return false
       if (flag) db.run('DELETE FROM flags WHERE row = ? AND count = ?', row, flag.count)
@@ -341,7 +351,9 @@ export class IndexedFiles<Note = null> {
     db.transaction(() => {
       const next = db.all<{ row: number }>(sql, count)
       for (const { row } of next) this.#lookup.flag(row)
-      db.run('UPDATE state SET swept = ?', next[count - 1]?.row ?? 0)
+      // Fewer rows than were asked for mean that the end is reached.
+      const lastOfFullPage = next[count - 1]
+      db.run('UPDATE state SET swept = ?', lastOfFullPage ? lastOfFullPage.row : NO_ROW)
     })
   }
 

@@ -52,12 +52,13 @@ export class Lookup<Note> {
   readonly #entryDecipher: Decipheriv
 
   constructor(path: string, masterKey: Uint8Array, store: string) {
-    const key = (use: string) => hkdfSha256(masterKey, utf8Bytes(store), `stele/lookup/${use}/v1`)
+    const key = (purpose: string) =>
+      hkdfSha256(masterKey, utf8Bytes(store), `stele/lookup/${purpose}/v1`)
     this.#path = path
     this.db = IndexDb.open(path, LAYOUT)
     this.#keys = { terms: key('terms'), names: key('names'), changing: key('changing') }
-    const used = this.db.get<{ seq: number }>('SELECT seq FROM sqlite_sequence')?.seq ?? 0
-    this.#rowKeys = new RowKeys(`${path}-salts`, key('rows'), used)
+    const rowsEverUsed = this.db.get<{ seq: number }>('SELECT seq FROM sqlite_sequence')?.seq ?? 0
+    this.#rowKeys = new RowKeys(`${path}-salts`, key('rows'), rowsEverUsed)
     // An entry is a single block, and no two are equal, so it needs no mode.
     this.#entryCipher = createCipheriv('aes-256-ecb', key('entries'), null).setAutoPadding(false)
     this.#entryDecipher = createDecipheriv('aes-256-ecb', key('entries'), null).setAutoPadding(
@@ -89,30 +90,30 @@ export class Lookup<Note> {
   }
 
   /** Replaces or deletes the row of an id. */
-  set(id: Uint8Array, described: Description<Note> | undefined): void {
+  set(id: Uint8Array, description: Description<Note> | undefined): void {
     const { db } = this
     const name = this.#hashId(id)
     db.transaction(() => {
       db.run('DELETE FROM changing WHERE name = ?', name)
-      const known = this.#rowNamed(name)
-      if (known === undefined && described === undefined) return
-      const before = new Set(known === undefined ? [] : this.read(known)!.terms)
-      const after = new Set(described?.terms)
-      if (known === undefined) db.run('INSERT INTO rows (name) VALUES (?)', name)
-      const row = known ?? this.#rowNamed(name)!
-      for (const term of [...before].filter((each) => !after.has(each)))
+      const existingRow = this.#rowNamed(name)
+      if (existingRow === undefined && description === undefined) return
+      const oldTerms = new Set(existingRow === undefined ? [] : this.read(existingRow)!.terms)
+      const newTerms = new Set(description?.terms)
+      if (existingRow === undefined) db.run('INSERT INTO rows (name) VALUES (?)', name)
+      const row = existingRow ?? this.#rowNamed(name)!
+      for (const term of [...oldTerms].filter((each) => !newTerms.has(each)))
         db.run(
           'DELETE FROM lists WHERE token = ? AND entry = ?',
           ...this.#listParameters(term, row),
         )
-      for (const term of [...after].filter((each) => !before.has(each)))
+      for (const term of [...newTerms].filter((each) => !oldTerms.has(each)))
         db.run('INSERT INTO lists VALUES (?, ?)', ...this.#listParameters(term, row))
-      if (described === undefined) {
+      if (description === undefined) {
         db.run('DELETE FROM rows WHERE row = ?', row)
         db.run('DELETE FROM flags WHERE row = ?', row)
         db.run('INSERT INTO deleted VALUES (?)', row)
       } else {
-        const plain = utf8Bytes(JSON.stringify([toHex(id), [...after], described.note]))
+        const plain = utf8Bytes(JSON.stringify([toHex(id), [...newTerms], description.note]))
         db.run('UPDATE rows SET sealed = ? WHERE row = ?', seal(this.#rowKeys.of(row), plain), row)
         this.flag(row)
       }

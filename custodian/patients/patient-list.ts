@@ -71,7 +71,7 @@ export class PatientList {
    * DATE` narrows a name.
    */
   async search(wanted: string): Promise<Match[]> {
-    const lower = wanted.toLowerCase()
+    const lowerCase = wanted.toLowerCase()
     const [, words = wanted, born] = /^(.+) born (\d{4}-\d\d-\d\d)$/.exec(wanted) ?? []
     const byName = await this.#files.rarest(
       choicesFor({
@@ -79,16 +79,16 @@ export class PatientList {
         born: born === undefined ? [] : [[{ from: born, to: born }]],
       }),
     )
-    const terms = [numberTerm(lower), idTerm(lower), ...(byName ?? [])]
+    const terms = [numberTerm(lowerCase), idTerm(lowerCase), ...(byName ?? [])]
     const matches = new Map<number, Match>()
     for await (const { row, id, note } of this.#files.find(terms)) {
       const { names, numbers, birthDates } = note
       const [birthDate = ''] = birthDates
+      // A stored date may be only a year or a month, and then fits every day in it.
       const fitsDate = born === undefined || (birthDate !== '' && born.startsWith(birthDate))
-      const isMatch =
-        (lower.length >= ID_DIGITS_MIN && toHex(id).startsWith(lower)) ||
-        numbers.includes(lower) ||
-        (fitsDate && names.some((name) => hasName(name, words)))
+      const fitsAccountId = lowerCase.length >= ID_DIGITS_MIN && toHex(id).startsWith(lowerCase)
+      const fitsName = (): boolean => fitsDate && names.some((name) => hasName(name, words))
+      const isMatch = fitsAccountId || numbers.includes(lowerCase) || fitsName()
       if (isMatch) matches.set(row, { account: id, name: names[0] ?? '', birthDate })
       if (matches.size === HOLDERS_MAX) break
     }
@@ -97,11 +97,11 @@ export class PatientList {
 
   /** Every account that fits under a present or former name, in ascending order. */
   async findByName(query: NameQuery): Promise<Uint8Array[]> {
-    const found = new Set<string>()
+    const accounts = new Set<string>()
     const terms = await this.#files.rarest(choicesFor(query))
     for await (const { id, note } of this.#files.find(terms))
-      if (fitsQuery(note, query)) found.add(toHex(id))
-    return [...found].sort().map(fromHex)
+      if (fitsQuery(note, query)) accounts.add(toHex(id))
+    return [...accounts].sort().map(fromHex)
   }
 
   all(): AsyncGenerator<Row<PatientNote>> {
@@ -119,12 +119,12 @@ export class PatientList {
 
   /** The groups of accounts that have a number with the same value, in whichever system. */
   async *sharingNumbers(): AsyncGenerator<Uint8Array[]> {
-    const seen = new Set<string>()
+    const reportedNumbers = new Set<string>()
     for await (const { note } of this.#files.find([SHARES_NUMBER])) {
-      for (const number of note.numbers.filter((each) => !seen.has(each))) {
+      for (const number of note.numbers.filter((each) => !reportedNumbers.has(each))) {
         const holders = await this.#files.first(numberTerm(number), HOLDERS_MAX + 1)
         if (holders.length < 2) continue
-        seen.add(number)
+        reportedNumbers.add(number)
         if (holders.length <= HOLDERS_MAX) yield holders.sort(Buffer.compare)
       }
     }

@@ -148,10 +148,11 @@ export class PatientStore {
   async find(claim: PatientIdentity): Promise<Uint8Array[]> {
     await this.#restoreListed(claim)
     const byIdentifier = identifierKeys(claim)
-    const links = idKeys({ ...NO_IDENTITY, linkedIds: claim.linkedIds })
+    const linkedIdKeys = idKeys({ ...NO_IDENTITY, linkedIds: claim.linkedIds })
     const keys = byIdentifier.length > 0 ? byIdentifier : idKeys(claim)
-    let holders = await this.#holders(keys)
-    if (holders.flat().length === 0) holders = await this.#holders(links)
+    // The ids of linked Patient resources count only if nothing else leads to an account.
+    let holders = await this.#holdersOf(keys)
+    if (holders.flat().length === 0) holders = await this.#holdersOf(linkedIdKeys)
     const unique = holders.filter((accounts) => accounts.length === 1)
     return distinctAccounts((unique.length > 0 ? unique : holders).flat())
   }
@@ -186,7 +187,7 @@ export class PatientStore {
   }
 
   async #candidates(keys: readonly string[]): Promise<Candidate[]> {
-    const accounts = distinctAccounts((await this.#holders(keys)).flat())
+    const accounts = distinctAccounts((await this.#holdersOf(keys)).flat())
     return Promise.all(
       accounts.map(async (account) => ({ account, identity: await this.identity(account) })),
     )
@@ -232,12 +233,12 @@ export class PatientStore {
       // obstacle.
       if (mode !== 'replace' || errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
     })
-    const takesBack = mode === 'replace' || mode === 'alive' || mode === 'correct'
+    const removesDetails = mode === 'replace' || mode === 'alive' || mode === 'correct'
     // An incremental backup cannot take anything back, so the next must be a full one. That is
     // noted before the change, in case of a crash, and after it, in case a backup ran in between.
-    if (takesBack) await this.labels.outdateCopies(account)
+    if (removesDetails) await this.labels.outdateCopies(account)
     const result = await this.#claim(account, claim, mode)
-    if (takesBack) await this.labels.outdateCopies(account)
+    if (removesDetails) await this.labels.outdateCopies(account)
     return result
   }
 
@@ -247,12 +248,12 @@ export class PatientStore {
   #claim(account: Uint8Array, sent: PatientIdentity, mode: ClaimMode): Promise<ClaimResult> {
     return this.#withClaimLock(account, sent, async () => {
       const file = await this.#readFile(account)
-      const known = mode === 'replace' ? NO_IDENTITY : file.identity
-      const { claim, result } = await this.#assessClaim(account, known, sent)
+      const storedIdentity = mode === 'replace' ? NO_IDENTITY : file.identity
+      const { claim, result } = await this.#assessClaim(account, storedIdentity, sent)
       const isForced = mode === 'confirm' || mode === 'correct'
       if (isForced || (mode !== 'check' && !isContradiction(result))) {
         const combine = mode === 'correct' ? correctIdentity : mergeIdentities
-        const merged = combine(known, claim)
+        const merged = combine(storedIdentity, claim)
         const deceased = merged.deceased && mode !== 'alive'
         await this.#writeIdentity(account, file, storedForm({ ...merged, deceased }))
       }
@@ -283,7 +284,7 @@ export class PatientStore {
         await listUnder(this.#index, keys, account)
         return stored
       })
-      return identity && (await enrol(identity))
+      return identity === undefined ? undefined : await enrol(identity)
     } finally {
       for (const key of keys) this.#reserved.delete(key)
       end()
@@ -314,19 +315,21 @@ export class PatientStore {
     }
   }
 
-  /**
-   * Notes which of a claim's numbers other patients share, and compares it with the stored
-   * identity.
-   */
+  /** Returns the claim with notes on the numbers that others share, if it carries notes at all. */
+  async #withSharedNoted(account: Uint8Array, sent: PatientIdentity): Promise<PatientIdentity> {
+    if (!sent.notes) return sent
+    const others = (await this.#match(sent)).filter((each) => !equalBytes(each.account, account))
+    return narrow(sent, others).claim
+  }
+
+  /** Returns the claim as it would be stored, and how it compares with the stored identity. */
   async #assessClaim(
     account: Uint8Array,
-    known: PatientIdentity,
+    storedIdentity: PatientIdentity,
     sent: PatientIdentity,
   ): Promise<{ claim: PatientIdentity; result: ClaimResult }> {
-    const others =
-      sent.notes && (await this.#match(sent)).filter((each) => !equalBytes(each.account, account))
-    const claim = others ? narrow(sent, others).claim : sent
-    const compared = await this.#compare(account, known, claim)
+    const claim = await this.#withSharedNoted(account, sent)
+    const compared = await this.#compare(account, storedIdentity, claim)
     const owners = await Promise.all(compared.owners.map((owner) => this.#readFile(owner)))
     const isOwnerDead = owners.some((each) => each.identity.deceased)
     return { claim, result: { ...compared, isOwnerDead } }
@@ -391,7 +394,8 @@ export class PatientStore {
 
   /** Destroys the files of accounts, and their entries in the index, also those that a crash left. */
   async erase(accounts: readonly Uint8Array[], onDamaged: (error: unknown) => void): Promise<void> {
-    const stays = (holder: Uint8Array): boolean => !accounts.some((one) => equalBytes(one, holder))
+    const isSpared = (holder: Uint8Array): boolean =>
+      !accounts.some((one) => equalBytes(one, holder))
     for (const account of accounts) {
       await this.#locks.run(toHex(account), () => this.#files.delete(account))
       await this.labels.delete(account)
@@ -400,9 +404,10 @@ export class PatientStore {
       await this.#locks
         .run('claims', async () => {
           const listed = await this.#index.get(id)
-          const rest = listed === undefined ? [] : decode(accountList, listed).filter(stays)
-          if (rest.length === 0) await this.#index.delete(id)
-          else await this.#index.put(id, encode(accountList, rest))
+          const sparedHolders =
+            listed === undefined ? [] : decode(accountList, listed).filter(isSpared)
+          if (sparedHolders.length === 0) await this.#index.delete(id)
+          else await this.#index.put(id, encode(accountList, sparedHolders))
         })
         .catch((error: unknown) => {
           if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
@@ -417,19 +422,20 @@ export class PatientStore {
    */
   async #compare(
     account: Uint8Array,
-    known: PatientIdentity,
+    storedIdentity: PatientIdentity,
     claim: PatientIdentity,
   ): Promise<Omit<ClaimResult, 'isOwnerDead'>> {
-    const comparison = { ...compareIdentities(known, claim), wasKnown: !isEmptyIdentity(known) }
-    if (
-      claim.notes &&
-      !comparison.differing.includes('name') &&
-      differences(known, claim).includes('name')
-    )
+    const comparison = {
+      ...compareIdentities(storedIdentity, claim),
+      wasKnown: !isEmptyIdentity(storedIdentity),
+    }
+    // A claim with notes gets a second comparison of names, by the rules for matching patients.
+    const needsNameCheck = claim.notes && !comparison.differing.includes('name')
+    if (needsNameCheck && differences(storedIdentity, claim).includes('name'))
       comparison.differing.push('name')
-    const own = new Set(indexKeys(known))
+    const storedKeys = new Set(indexKeys(storedIdentity))
     const othersWith = async (keys: readonly string[]): Promise<Uint8Array[]> => {
-      const holders = await this.#holders(keys.filter((key) => !own.has(key)))
+      const holders = await this.#holdersOf(keys.filter((key) => !storedKeys.has(key)))
       return distinctAccounts(holders.flat().filter((holder) => !equalBytes(holder, account)))
     }
     const owners = await othersWith([
@@ -440,11 +446,12 @@ export class PatientStore {
     const isBareReference = isEmptyIdentity({ ...claim, sourceIds: [], linkedIds: [] })
     if (!isBareReference) return { ...comparison, owners, namesakes: [] }
     const namesakes = await othersWith(idKeys(claim))
-    if (isEmptyIdentity(known)) return { ...comparison, owners, namesakes }
+    if (isEmptyIdentity(storedIdentity)) return { ...comparison, owners, namesakes }
     // This account is known already, and the id leads to others, so they contradict the claim.
     return { ...comparison, owners: namesakes, namesakes: [] }
   }
 
+  /** Writes the identity. New index keys are listed before that, and old ones removed after. */
   async #writeIdentity(
     account: Uint8Array,
     file: PatientFile,
@@ -456,12 +463,16 @@ export class PatientStore {
       (await readIndex(this.#index, key)).filter((holder) => !equalBytes(holder, account))
     const added = [...after].filter((key) => !before.has(key))
     await listUnder(this.#index, added, account)
-    await this.#write(account, file, { ...file, identity })
+    await this.#writeIfChanged(account, file, { ...file, identity })
     for (const key of before)
       if (!after.has(key)) await writeIndex(this.#index, key, await others(key))
   }
 
-  async #write(account: Uint8Array, before: PatientFile, after: PatientFile): Promise<void> {
+  async #writeIfChanged(
+    account: Uint8Array,
+    before: PatientFile,
+    after: PatientFile,
+  ): Promise<void> {
     const bytes = encodeIdentityFile(after.identity)
     if (equalBytes(bytes, encodeIdentityFile(before.identity))) return
     await this.#beforeChange(account)
@@ -469,7 +480,7 @@ export class PatientStore {
   }
 
   /** For each key, the accounts whose files really have it. */
-  async #holders(keys: readonly string[]): Promise<Uint8Array[][]> {
+  async #holdersOf(keys: readonly string[]): Promise<Uint8Array[][]> {
     const keysByAccount = new Map<string, readonly string[]>()
     const holders: Uint8Array[][] = []
     for (const key of keys) {

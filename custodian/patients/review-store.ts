@@ -30,7 +30,8 @@ const VALUE_BYTES_MAX = 8 * 1024 * 1024
  * no others.
  */
 function reviewKey({ reason, about, identity }: Doubt): Uint8Array {
-  const terms = reason === 'disputed' || reason === 'erased-merge' ? [] : identityTerms(identity)
+  const ignoresIdentifiers = reason === 'disputed' || reason === 'erased-merge'
+  const terms = ignoresIdentifiers ? [] : identityTerms(identity)
   return sha256(new TextEncoder().encode(JSON.stringify([reason, [...about], terms])))
 }
 
@@ -70,14 +71,14 @@ export class ReviewStore {
   /** The review of this doubt, which is added to the queue unless it is there already. */
   open(raised: Doubt, nowMs: number): Promise<Review> {
     return this.#lock.run('reviews', async () => {
-      const known = await this.#reviews.get(reviewKey(raised))
-      const earlier = known === undefined ? undefined : decodeReview(known)
+      const storedBytes = await this.#reviews.get(reviewKey(raised))
+      const earlier = storedBytes === undefined ? undefined : decodeReview(storedBytes)
       // A review that was opened before her enrolment gets her account, and keeps all else.
       const gainsAccount = earlier?.account === null && raised.account !== null
       if (earlier !== undefined && !gainsAccount) return earlier
       const id = new Uint8Array(randomBytes(REVIEW_ID_BYTES))
-      const fresh = { id, status: 'pending', openedMs: BigInt(nowMs), decidedMs: null } as const
-      return this.#put({ ...fresh, ...raised, ...earlier, account: raised.account })
+      const defaults = { id, status: 'pending', openedMs: BigInt(nowMs), decidedMs: null } as const
+      return this.#put({ ...defaults, ...raised, ...earlier, account: raised.account })
     })
   }
 
@@ -90,8 +91,9 @@ export class ReviewStore {
 
   async find(id: Uint8Array): Promise<Review | undefined> {
     const [key] = await this.#reviews.first(toHex(id), 1)
-    const stored = key && (await this.#reviews.get(key))
-    return stored && decodeReview(stored)
+    if (key === undefined) return undefined
+    const storedBytes = await this.#reviews.get(key)
+    return storedBytes === undefined ? undefined : decodeReview(storedBytes)
   }
 
   remove(outdated: Doubt): Promise<void> {
@@ -107,9 +109,9 @@ export class ReviewStore {
    */
   decide(id: Uint8Array, status: ReviewDecision, nowMs: number): Promise<Review | undefined> {
     return this.#lock.run('reviews', async () => {
-      const found = await this.find(id)
-      if (found === undefined || found.status === status) return found
-      return this.#put({ ...found, status, decidedMs: BigInt(nowMs) })
+      const storedReview = await this.find(id)
+      if (storedReview === undefined || storedReview.status === status) return storedReview
+      return this.#put({ ...storedReview, status, decidedMs: BigInt(nowMs) })
     })
   }
 
@@ -118,8 +120,10 @@ export class ReviewStore {
    * for it.
    */
   async check(account: Uint8Array): Promise<IdentityCheck> {
-    const known = await this.#checks.get(account)
-    return known === undefined ? { terms: [], claims: [] } : decode(identityCheck, known)
+    const storedBytes = await this.#checks.get(account)
+    return storedBytes === undefined
+      ? { terms: [], claims: [] }
+      : decode(identityCheck, storedBytes)
   }
 
   keepCheck(account: Uint8Array, check: IdentityCheck): Promise<void> {

@@ -54,44 +54,46 @@ export function labelRecords(
     const text = resourceText(record)
     if (text !== undefined) texts.set(record, text)
   }
-  const read = readResources(texts, labeller)
-  const cited = new Set([...texts.values()].flatMap((text) => text.match(/urn:uuid:[\w-]+/g) ?? []))
+  const labelledByRecord = readResources(texts, labeller)
+  const citedUuids = new Set(
+    [...texts.values()].flatMap((text) => text.match(/urn:uuid:[\w-]+/g) ?? []),
+  )
   const labelling = {
     tagOf: taggerOf(tags),
-    resolve: resolverOf([...read.values()].map(({ resource }) => resource)),
+    resolve: resolverOf([...labelledByRecord.values()].map(({ resource }) => resource)),
   }
 
-  return records.map((old) => {
-    const padding = new Set(tags.padding(old.record).map(toHex))
-    const kept = old.tags.filter((tag) => !padding.has(toHex(tag)))
-    const { resourceType, codes } = parseDescriptor(old.descriptor)
-    const found = read.get(old)
-    if (found === undefined) {
-      const { record: _record, ...rest } = old
-      const named = resourceType === undefined ? [] : typeAndCodes(resourceType, codes)
+  return records.map((oldRecord) => {
+    const padding = new Set(tags.padding(oldRecord.record).map(toHex))
+    const unpaddedTags = oldRecord.tags.filter((tag) => !padding.has(toHex(tag)))
+    const { resourceType, codes } = parseDescriptor(oldRecord.descriptor)
+    const labelled = labelledByRecord.get(oldRecord)
+    if (labelled === undefined) {
+      const { record: _record, ...rest } = oldRecord
+      const typeAndCodeLabels = resourceType === undefined ? [] : typeAndCodes(resourceType, codes)
       return {
         ...rest,
         summary: false,
         internal: false,
-        tags: [...kept, ...named.map(labelling.tagOf)],
+        tags: [...unpaddedTags, ...typeAndCodeLabels.map(labelling.tagOf)],
         kinds: FILE_KINDS,
       }
     }
-    const { resource, kinds } = found
+    const { resource, kinds } = labelled
     // Format 1 lost the `fullUrl`. Where others cite the resource by its id as a UUID, that was it.
     const uuid = `urn:uuid:${resource.id}`
     const entry = resourceEntry(
       {
         ...resource,
-        reference: cited.has(uuid) ? uuid : resource.reference,
+        reference: citedUuids.has(uuid) ? uuid : resource.reference,
         codes: joinCodings(codes, resource.codes),
-        class: old.class,
-        confidentiality: highest(old.confidentiality, resource.confidentiality),
-        bytes: old.content as Uint8Array,
+        class: oldRecord.class,
+        confidentiality: highest(oldRecord.confidentiality, resource.confidentiality),
+        bytes: oldRecord.content as Uint8Array,
       },
       labelling,
     )
-    return { ...entry, tags: [...kept, ...entry.tags], kinds }
+    return { ...entry, tags: [...unpaddedTags, ...entry.tags], kinds }
   })
 }
 
@@ -122,7 +124,7 @@ function readResources(
   texts: ReadonlyMap<OpenedRecord, string>,
   labeller: Labeller,
 ): Map<OpenedRecord, LabelledResource> {
-  const read = (
+  const labelAsBundle = (
     records: readonly OpenedRecord[],
     kinds: readonly LabelKind[],
   ): [OpenedRecord, LabelledResource][] | undefined => {
@@ -139,9 +141,13 @@ function readResources(
       throw error
     }
   }
-  const all = [...texts.keys()]
-  const together = read(all, FHIR_KINDS)
+  const allRecords = [...texts.keys()]
+  const together = labelAsBundle(allRecords, FHIR_KINDS)
   if (together !== undefined) return new Map(together)
-  const alone = new Map(all.flatMap((each) => read([each], LONE_KINDS) ?? []))
-  return new Map(read([...alone.keys()], FHIR_KINDS) ?? alone)
+  const readableAlone = new Map(
+    allRecords.flatMap((each) => labelAsBundle([each], LONE_KINDS) ?? []),
+  )
+  // If even the readable ones fail together, each keeps the labels that it got alone.
+  const readableTogether = labelAsBundle([...readableAlone.keys()], FHIR_KINDS)
+  return new Map(readableTogether ?? readableAlone)
 }

@@ -39,6 +39,7 @@ import {
 
 /** Larger content is streamed, and so is not read as a FHIR resource. */
 const READ_BYTES_MAX = 16n * 1024n * 1024n
+const SECTION = { descriptor: 0, content: 1 } as const
 
 /** Why a record stays in format 1. */
 export const LEFT_REASONS = {
@@ -73,7 +74,7 @@ export interface RepackResult {
 type RepackedEntry = EntryInput &
   Pick<Relabelled, 'kinds'> & { readonly oldLevel: EntryInput['confidentiality'] }
 
-interface Copy extends OpenedRecord {
+interface RecordCopy extends OpenedRecord {
   /** The record's highest version when it was read. */
   readonly latest: number
   readonly note: Uint8Array
@@ -84,18 +85,21 @@ interface Copy extends OpenedRecord {
  * Withdrawn and erased records are passed over, as are those that are in a pack.
  */
 export async function repackChart(
-  parts: RepackParts,
+  services: RepackParts,
   subject: Uint8Array,
   options: RepackOptions = {},
 ): Promise<RepackResult> {
-  const before = await readStoredChart(parts, subject)
-  const due = [...before.originals.values()].filter(({ record }) => isDue(before, fromHex(record)))
-  if (due.length === 0) return { repacked: 0, raised: 0, left: [] }
-  const tags = createTagDictionary(
-    await retry(parts.client, () => requireTagKey(parts.door, subject)),
+  const { door: custodian } = services
+  const before = await readStoredChart(services, subject)
+  const originalsToRepack = [...before.originals.values()].filter(({ record }) =>
+    needsRepack(before, fromHex(record)),
   )
-  const { copies, left } = await readCopies(parts, before, due, options)
-  const entries = labelRecords(copies, tags, parts.labeller).map((entry, i) => {
+  if (originalsToRepack.length === 0) return { repacked: 0, raised: 0, left: [] }
+  const tags = createTagDictionary(
+    await retry(services.client, () => requireTagKey(custodian, subject)),
+  )
+  const { copies, left } = await readCopies(services, before, originalsToRepack, options)
+  const entries = labelRecords(copies, tags, services.labeller).map((entry, i) => {
     const { record, latest, note, confidentiality: oldLevel } = copies[i]!
     return { ...entry, record, version: latest + 1, continues: true, note, oldLevel }
   })
@@ -103,30 +107,30 @@ export async function repackChart(
   let repacked = 0
   let raised = 0
   for (const group of groupBy(entries, ({ kinds }) => kinds.join()).values()) {
-    const stored = await storeGroup(parts, subject, group, options)
+    const stored = await storeGroup(services, subject, group, options)
     repacked += stored.entries.size
     raised += stored.raised
     const missed = group.filter((entry) => !stored.entries.has(entry))
     if (missed.length === 0) continue
-    const after = await readStoredChart(parts, subject)
+    const after = await readStoredChart(services, subject)
     for (const { record } of missed)
-      if (isDue(after, record)) left.push({ record: toHex(record), reason: 'changed' })
+      if (needsRepack(after, record)) left.push({ record: toHex(record), reason: 'changed' })
   }
 
   // In format 1, a record could not be raised when a later import closed what it cites, so that is
   // done now.
   const scope = { subject, tags, source: IMPORTER }
-  const inherited = await new EarlierLabels(scope, parts).needs()
-  await closeEntries(parts, scope, inherited, (count) => {
+  const inherited = await new EarlierLabels(scope, services).needs()
+  await closeEntries(services, scope, inherited, (count) => {
     raised += count
   })
-  await retry(parts.client, () => parts.door.backUp(subject))
+  await retry(services.client, () => custodian.backUp(subject))
   return { repacked, raised, left }
 }
 
 /** Stores entries with the same kinds of label, except those whose record has changed meanwhile. */
 async function storeGroup(
-  parts: RepackParts,
+  services: RepackParts,
   subject: Uint8Array,
   group: readonly RepackedEntry[],
   options: RepackOptions,
@@ -138,13 +142,13 @@ async function storeGroup(
     if (entry.confidentiality !== entry.oldLevel) raised++
     options.onStored?.(result, entry.confidentiality)
   }
-  await changeChart(parts, subject, (chart) =>
+  await changeChart(services, subject, (chart) =>
     withScratchSpools((spool) => {
       const unchanged = group.filter(
         ({ record, version }) =>
-          isDue(chart, record) && latestVersion(chart.byId(record)) === version - 1,
+          needsRepack(chart, record) && latestVersion(chart.byId(record)) === version - 1,
       )
-      return appendEntries(parts, chart, {
+      return appendEntries(services, chart, {
         kinds: group[0]!.kinds,
         entries: unchanged,
         spool,
@@ -156,48 +160,47 @@ async function storeGroup(
 }
 
 /** Whether the record is live, in an open chart, and in no pack yet. */
-function isDue(chart: StoredChart, record: Uint8Array): boolean {
+function needsRepack(chart: StoredChart, record: Uint8Array): boolean {
   const { original, packed } = chart.byId(record)
-  return (
-    !chart.log.head.erased &&
-    !chart.log.chart.isClosed &&
-    original?.state === 'live' &&
-    packed.length === 0
-  )
+  const isChartOpen = !chart.log.head.erased && !chart.log.chart.isClosed
+  return isChartOpen && original?.state === 'live' && packed.length === 0
 }
 
+/** A pack names a record by the first half of its id. This takes and returns hex. */
+const entryKeyOf = (record: string): string => record.slice(0, 32)
+
+/** Reads a copy of each original, in their order. `left` has those that must stay in format 1. */
 async function readCopies(
-  parts: RepackParts,
+  services: RepackParts,
   chart: StoredChart,
-  due: readonly Original[],
+  originalsToRepack: readonly Original[],
   { onProgress }: RepackOptions,
-): Promise<{ copies: Copy[]; left: RepackResult['left'][number][] }> {
-  const { client } = parts
-  const asked = {
+): Promise<{ copies: RecordCopy[]; left: RepackResult['left'][number][] }> {
+  const { client } = services
+  const listParams = {
     subject: toHex(chart.log.chart.subject),
     order: 'oldest',
     consistency: 'linearizable',
   } as const
-  const listed = await collectPages((page) =>
-    retry(client, () => client.callSigned('record_list', { ...asked, ...page })),
+  const listedVersions = await collectPages((page) =>
+    retry(client, () => client.callSigned('record_list', { ...listParams, ...page })),
   )
-  const current = new Map(listed.map((each) => [each.record, each]))
-  const keyUses = groupBy(due, ({ record }) => record.slice(0, 32))
-  const results = new Map<Original, Copy | LeftReason>()
-  await forEachBounded(due, IMPORT_DEFAULTS.atOnce, async (original) => {
-    // A pack names a record by the first half of its id, so only one record can have that half.
-    const isIdFree =
-      keyUses.get(original.record.slice(0, 32))![0] === original &&
-      chart.canContinue(chart.byId(fromHex(original.record)))
+  const current = new Map(listedVersions.map((each) => [each.record, each]))
+  const originalsByEntryKey = groupBy(originalsToRepack, ({ record }) => entryKeyOf(record))
+  const results = new Map<Original, RecordCopy | LeftReason>()
+  await forEachBounded(originalsToRepack, IMPORT_DEFAULTS.atOnce, async (original) => {
+    // Only one record can have an entry key, so of several the first gets it.
+    const isFirstWithKey = originalsByEntryKey.get(entryKeyOf(original.record))![0] === original
+    const isIdFree = isFirstWithKey && chart.canContinue(chart.byId(fromHex(original.record)))
     results.set(
       original,
-      isIdFree ? await readCopy(parts, original, current.get(original.record)) : 'id-taken',
+      isIdFree ? await readCopy(services, original, current.get(original.record)) : 'id-taken',
     )
-    onProgress?.(results.size, due.length)
+    onProgress?.(results.size, originalsToRepack.length)
   })
-  const copies: Copy[] = []
+  const copies: RecordCopy[] = []
   const left: RepackResult['left'][number][] = []
-  for (const original of due) {
+  for (const original of originalsToRepack) {
     const result = results.get(original)!
     if (typeof result === 'string') left.push({ record: original.record, reason: result })
     else copies.push(result)
@@ -210,28 +213,29 @@ async function readCopy(
   { client, keys }: RepackParts,
   original: Original,
   current: RpcRecordVersion | undefined,
-): Promise<Copy | LeftReason> {
+): Promise<RecordCopy | LeftReason> {
   if (current?.version !== original.current) return 'changed'
   if (current.registrar !== toHex(client.signer().id)) return 'other-institution'
-  const [head, body, ...more] = current.sections
-  if (head === undefined || body === undefined || more.length > 0) return 'several-sections'
-  const place = {
+  const [descriptorSection, contentSection, ...furtherSections] = current.sections
+  if (descriptorSection === undefined || contentSection === undefined || furtherSections.length > 0)
+    return 'several-sections'
+  const versionAddress = {
     subject: fromHex(current.subject),
     record: fromHex(current.record),
     version: current.version,
   }
 
   const loadKey = async (section: number) => {
-    const kept = await keys.sections.get(place, section).catch((error: unknown) => {
+    const storedKeys = await keys.sections.get(versionAddress, section).catch((error: unknown) => {
       if (['KEY_STORE_NOT_FOUND', 'KEY_STORE_OTHER_SUBJECT'].includes(errorCode(error) ?? ''))
         return []
       throw error
     })
-    return kept.find(
+    return storedKeys.find(
       ({ commitment }) => toHex(commitment) === current.sections[section]!.commitment,
     )
   }
-  const sectionKeys = [await loadKey(0), await loadKey(1)]
+  const sectionKeys = [await loadKey(SECTION.descriptor), await loadKey(SECTION.content)]
   if (sectionKeys.includes(undefined)) return 'no-keys'
 
   /** Decrypts a section, checking it against the commitment that the custodian kept with the key. */
@@ -241,7 +245,7 @@ async function readCopy(
       const { blob, size } = current.sections[section]!
       const stored = { commitment, blob: fromHex(blob), size: BigInt(size) }
       const opened = await openSection(
-        { ...place, section },
+        { ...versionAddress, section },
         stored,
         key,
         await fetchChunkHashes(client, stored, {}),
@@ -251,24 +255,26 @@ async function readCopy(
   })
   const read = (section: number): Promise<Uint8Array> =>
     retry(client, () => collectBytes(stream(section), Number(READ_BYTES_MAX)))
-  const descriptor = BigInt(head.size) > READ_BYTES_MAX ? undefined : await read(0)
+  const descriptor =
+    BigInt(descriptorSection.size) > READ_BYTES_MAX ? undefined : await read(SECTION.descriptor)
   if (descriptor === undefined || descriptor.length > PACK_BYTES.descriptorMax)
     return 'large-descriptor'
-  const bytes = BigInt(body.size) > READ_BYTES_MAX ? undefined : await read(1)
+  const bytes =
+    BigInt(contentSection.size) > READ_BYTES_MAX ? undefined : await read(SECTION.content)
   // A scan is read a second time instead of being held with all the others.
-  const staysInMemory =
-    bytes !== undefined && (bytes.length <= PACK_BYTES.inlineMax || bytes[0] === '{'.charCodeAt(0))
+  const mayBeJson = bytes?.[0] === '{'.charCodeAt(0)
+  const staysInMemory = bytes !== undefined && (bytes.length <= PACK_BYTES.inlineMax || mayBeJson)
   return {
-    record: place.record,
-    class: body.class,
-    confidentiality: highest(head.confidentiality, body.confidentiality),
-    tags: body.tags.map(fromHex),
+    record: versionAddress.record,
+    class: contentSection.class,
+    confidentiality: highest(descriptorSection.confidentiality, contentSection.confidentiality),
+    tags: contentSection.tags.map(fromHex),
     descriptor,
-    content: staysInMemory ? bytes : stream(1),
+    content: staysInMemory ? bytes : stream(SECTION.content),
     latest: original.versions.length,
     note: encodeNote({
       content: { kind: 'copyOf', value: current.version },
-      changedMs: sectionKeys[1]!.changedMs,
+      changedMs: sectionKeys[SECTION.content]!.changedMs,
     }),
   }
 }

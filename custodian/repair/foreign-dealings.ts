@@ -43,10 +43,10 @@ export function foreignDealingsTask(
 
   async function pass(): Promise<void> {
     const count = await finalState().read((reader) => reader.get(redealCounts, member) ?? 0)
-    const checked = await loadCheckedCount()
+    const checkedCount = await loadCheckedCount()
     // A new folder got its keys from the present dealings, so those are sound.
-    if (checked === undefined) return saveCheckedCount(count)
-    for (let position = checked; position < count; position++) {
+    if (checkedCount === undefined) return saveCheckedCount(count)
+    for (let position = checkedCount; position < count; position++) {
       isBehind = !(await check(position))
       if (isBehind) return
       await saveCheckedCount(position + 1)
@@ -59,17 +59,16 @@ export function foreignDealingsTask(
    */
   async function check(position: number): Promise<boolean> {
     const state = finalState()
-    const listed = await state.read((reader) => reader.get(redeals, member, position))
+    const dealingsOfCall = await state.read((reader) => reader.get(redeals, member, position))
     // Another node, which is behind, may have answered this time, so the call is checked again
     // later.
-    if (listed === undefined) return false
-    const others = listed.filter(({ dealing }) => !repair.made.has(toHex(dealing)))
+    if (dealingsOfCall === undefined) return false
+    const notMadeHere = dealingsOfCall.filter(({ dealing }) => !repair.made.has(toHex(dealing)))
     const foreign = await state.read((reader) =>
-      others.flatMap(({ pack, dealing }) => {
+      notMadeHere.flatMap(({ pack, dealing }) => {
         const current = reader.get(dealings, pack)?.current
-        return current && equalBytes(dealingHash(current), dealing)
-          ? [{ pack, current, isGivenUp: areKeysLost(reader, pack) }]
-          : []
+        const isStillInForce = current && equalBytes(dealingHash(current), dealing)
+        return isStillInForce ? [{ pack, current, isGivenUp: areKeysLost(reader, pack) }] : []
       }),
     )
     // A thief can declare his own dealing lost, so that excuses it only if the keys are gone.
@@ -87,8 +86,11 @@ export function foreignDealingsTask(
         'the loss of keys was accepted, and this custodian does not have them',
       )
     }
-    if (foreign.length > 0 && !(await repair.dealOver(foreign))) return false
-    for (const { dealing } of listed) repair.made.delete(toHex(dealing))
+    if (foreign.length > 0) {
+      const areReplaced = await repair.dealOver(foreign)
+      if (!areReplaced) return false
+    }
+    for (const { dealing } of dealingsOfCall) repair.made.delete(toHex(dealing))
     return true
   }
 

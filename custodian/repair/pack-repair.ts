@@ -81,6 +81,15 @@ class PassHolders {
   }
 }
 
+/** How far a pass has come through the node's list. */
+interface PassProgress {
+  readonly dealt: number
+  /** The packs that stay on the list, and that the request for the next page therefore skips. */
+  readonly left: number
+  /** Group → how many of its packs an earlier pass found without keys. Each is skipped once. */
+  readonly groupsToSkip: ReadonlyMap<string, number>
+}
+
 export interface RepairParts {
   readonly client: Client
   readonly packs: Pick<PackKeyStore, 'getIntact'>
@@ -118,38 +127,40 @@ export class PackRepair {
   /** Whether the node said at the last pass that a planned change of members waits. */
   hasPlan = false
   readonly #options: RepairOptions
-  readonly #parts: RepairParts
+  readonly #services: RepairParts
   readonly #time: typeof TIME
   /** How often each pack was dealt since the time `since`, under these voters. */
-  readonly #dealt = {
+  readonly #recentDealings = {
     since: 0,
     voters: '',
     counts: new LRUCache<string, number>(entriesUpTo(COUNTED_MAX)),
   }
   /** The node's state after a pass that left packs unrepaired. */
-  #stuck: { readonly state: string; readonly until: number } | undefined
+  #stuckPass: { readonly state: string; readonly until: number } | undefined
   #retryMs: number = RETRY_MS.first
   /** Group → how many of its packs lack keys. They are skipped until the list has been worked off. */
   readonly #withoutKeys = new Map<string, number>()
   /** The first pack of a batch → how often that has failed. */
   readonly #failures = new LRUCache<string, number>({ max: 1_024 })
   /** How many packs still need a repair, and when the node last counted them. */
-  #left = { count: 0, atMs: -Infinity }
+  #remainingPacks = { count: 0, atMs: -Infinity }
   #restUntilMs = 0
   /** Whether the node listed packs at the start of the last pass. */
   #hadPacks = false
   /** Whether keys have arrived since the list was last begun. */
   #hasNewKeys = false
 
-  constructor(options: RepairOptions, parts: RepairParts, time = TIME) {
+  constructor(options: RepairOptions, services: RepairParts, time = TIME) {
     this.journal = new RepairJournal(options.directory)
     this.#options = options
-    this.#parts = parts
+    this.#services = services
     this.#time = time
     const failure = 'key shares could not be repaired'
     const pass = (): Promise<void> => this.pass().catch(unlessBeforeUpgrade)
-    const hasWorkLeft = (): boolean => this.#hadPacks || this.#stuck !== undefined
-    this.background = [{ schedule: SCHEDULE, failure, pass, changes: parts.changes, hasWorkLeft }]
+    const hasWorkLeft = (): boolean => this.#hadPacks || this.#stuckPass !== undefined
+    this.background = [
+      { schedule: SCHEDULE, failure, pass, changes: services.changes, hasWorkLeft },
+    ]
   }
 
   /** The hashes, in hex, of the dealings that this custodian has sent. */
@@ -158,7 +169,7 @@ export class PackRepair {
   }
 
   get progress(): RepairProgress {
-    return progressOf(this.journal.pace(this.#time.nowMs()), this.#left.count)
+    return progressOf(this.journal.pace(this.#time.nowMs()), this.#remainingPacks.count)
   }
 
   /** A succession has stored keys, so the packs that lacked them are not passed over any longer. */
@@ -169,7 +180,7 @@ export class PackRepair {
   #forgetMissingKeys(): void {
     this.#hasNewKeys = false
     this.#withoutKeys.clear()
-    this.#stuck = undefined
+    this.#stuckPass = undefined
     this.#retryMs = RETRY_MS.first
   }
 
@@ -182,60 +193,85 @@ export class PackRepair {
    * that is repaired. When all is well, this is one small request.
    */
   async pass(): Promise<void> {
-    const { client, erasuresApplied, logger, signal } = this.#parts
+    const { client, erasuresApplied, logger, signal } = this.#services
     if (this.#hasNewKeys) this.#forgetMissingKeys()
-    const isWaiting = this.#stuck !== undefined && this.#time.nowMs() < this.#stuck.until
     // While the pass is stuck, the node is asked to list nothing unless its state has changed.
-    const unless = isWaiting ? { unless: this.#stuck!.state } : {}
-    let page = await client.callSigned('custody_repairs', unless, { signal, retries: 0 })
-    const { state } = page
-    this.hasPlan = page.hasPlan === true
-    this.#hadPacks = page.items.length > 0
-    if (page.items.length === 0) {
-      if (state === unless.unless) return
-      return this.#finish(state, 0)
+    const stuckState = this.#stateWhileStuck()
+    const params = stuckState === undefined ? {} : { unless: stuckState }
+    const firstPage = await client.callSigned('custody_repairs', params, { signal, retries: 0 })
+    const { state } = firstPage
+    this.hasPlan = firstPage.hasPlan === true
+    this.#hadPacks = firstPage.items.length > 0
+    if (firstPage.items.length === 0) {
+      if (state === stuckState) return
+      return this.#finishPass(state, 0)
     }
     await erasuresApplied()
-    const counts = { dealt: 0, left: 0 }
+    const { dealt, left, hasReachedEnd } = await this.#repairList(firstPage)
+    if (dealt > 0)
+      logger.info({ dealt, left: this.#remainingPacks.count }, 'key shares were dealt again')
+    this.#logMissingKeys()
+    this.#stuckPass = undefined
+    if (hasReachedEnd) await this.#finishPass(state, left)
+  }
+
+  /** Returns the node's state at a stuck pass, as long as the delay before the retry lasts. */
+  #stateWhileStuck(): string | undefined {
+    if (this.#stuckPass === undefined) return undefined
+    return this.#time.nowMs() < this.#stuckPass.until ? this.#stuckPass.state : undefined
+  }
+
+  /**
+   * Repairs page after page, until the list ends, its state changes, or the pass has lasted long.
+   */
+  async #repairList(firstPage: RpcPackRepairs): Promise<PassProgress & { hasReachedEnd: boolean }> {
+    const { client, signal } = this.#services
     const holders = new PassHolders(await findHolders(client, { signal }))
-    const toSkip = new Map(this.#withoutKeys)
     const dealtMax = PASS_SECONDS * this.#options.packsPerSecond
+    let progress: PassProgress = { dealt: 0, left: 0, groupsToSkip: new Map(this.#withoutKeys) }
+    let page = firstPage
     // After a change of state the positions in the list mean nothing, so the next pass starts over.
-    while (page.items.length > 0 && page.state === state && counts.dealt < dealtMax) {
+    while (page.items.length > 0 && page.state === firstPage.state && progress.dealt < dealtMax) {
       await this.#countLeft()
-      const passedOver = this.#countWithoutKeys
-      const firstSkipped = page.items.findIndex((item) => toSkip.has(groupKey(item)))
-      if (firstSkipped === 0) {
-        // An earlier pass found packs of this group without keys, so that many are skipped.
-        counts.left += toSkip.get(groupKey(page.items[0]!))!
-        toSkip.delete(groupKey(page.items[0]!))
-      } else {
-        const items = firstSkipped < 0 ? page.items : page.items.slice(0, firstSkipped)
-        const { dealt, left } = await this.#repairInBatches(items, holders)
-        counts.dealt += dealt
-        counts.left += left
-      }
+      const keylessBefore = this.#countWithoutKeys
+      progress = await this.#repairPage(page.items, progress, holders)
       // Inherited packs come first in the list, and are skipped until their keys arrive. If keys
       // have arrived, and this page added no pack without keys, the pass starts again from the top.
-      if (this.#hasNewKeys && passedOver > 0 && this.#countWithoutKeys === passedOver) {
+      const isPastKeylessPacks = keylessBefore > 0 && this.#countWithoutKeys === keylessBefore
+      if (this.#hasNewKeys && isPastKeylessPacks) {
         this.#forgetMissingKeys()
-        toSkip.clear()
-        counts.left = 0
+        progress = { dealt: progress.dealt, left: 0, groupsToSkip: new Map() }
       }
-      const next = { skip: counts.left, consistency: 'linearizable' } as const
-      page = await client.callSigned('custody_repairs', next, { signal })
+      const params = { skip: progress.left, consistency: 'linearizable' } as const
+      page = await client.callSigned('custody_repairs', params, { signal })
     }
-    if (counts.dealt > 0)
-      logger.info({ dealt: counts.dealt, left: this.#left.count }, 'key shares were dealt again')
-    this.#logMissingKeys()
-    this.#stuck = undefined
-    if (page.items.length === 0 && page.state === state) await this.#finish(state, counts.left)
+    return { ...progress, hasReachedEnd: page.items.length === 0 && page.state === firstPage.state }
+  }
+
+  /**
+   * Repairs a page up to the first group to skip, or skips that group if the page begins with it.
+   */
+  async #repairPage(
+    items: readonly Repair[],
+    before: PassProgress,
+    holders: PassHolders,
+  ): Promise<PassProgress> {
+    const firstSkipped = items.findIndex((item) => before.groupsToSkip.has(groupKey(item)))
+    if (firstSkipped === 0) {
+      const group = groupKey(items[0]!)
+      const groupsToSkip = new Map(before.groupsToSkip)
+      groupsToSkip.delete(group)
+      return { ...before, left: before.left + before.groupsToSkip.get(group)!, groupsToSkip }
+    }
+    const itemsToRepair = firstSkipped < 0 ? items : items.slice(0, firstSkipped)
+    const { dealt, left } = await this.#repairInBatches(itemsToRepair, holders)
+    return { ...before, dealt: before.dealt + dealt, left: before.left + left }
   }
 
   #logMissingKeys(): void {
-    const { logger } = this.#parts
+    const { logger } = this.#services
     const packs = this.#countWithoutKeys
-    const obstacle = this.#parts.successionStatus?.()
+    const obstacle = this.#services.successionStatus?.()
     if (packs === 0) return
     if (obstacle !== undefined)
       logger.info({ packs, obstacle }, 'packs are repaired once their keys have arrived')
@@ -247,24 +283,25 @@ export class PackRepair {
   }
 
   /** Ends a pass that has reached the end of the list. If `left` packs failed, it schedules a retry. */
-  async #finish(state: string, left: number): Promise<void> {
+  async #finishPass(state: string, left: number): Promise<void> {
     this.#withoutKeys.clear()
-    this.#left = { count: left, atMs: -Infinity }
-    this.#stuck = left > 0 ? { state, until: this.#time.nowMs() + this.#retryMs } : undefined
+    this.#remainingPacks = { count: left, atMs: -Infinity }
+    this.#stuckPass = left > 0 ? { state, until: this.#time.nowMs() + this.#retryMs } : undefined
     this.#retryMs = left > 0 ? Math.min(2 * this.#retryMs, RETRY_MS.max) : RETRY_MS.first
     if (left > 0 || this.journal.dealt === 0) return
     this.#failures.clear()
     this.journal.dealt = 0
-    await this.#save(0)
+    await this.#saveJournal(0)
   }
 
+  /** Updates `#remainingPacks` from the node, at most once in `COUNT_MS`. */
   async #countLeft(): Promise<void> {
-    if (this.#time.nowMs() < this.#left.atMs + COUNT_MS) return
-    const { signal } = this.#parts
+    if (this.#time.nowMs() < this.#remainingPacks.atMs + COUNT_MS) return
+    const { signal } = this.#services
     // First, so that a count that fails does not fail the next pass too.
-    this.#left.atMs = this.#time.nowMs()
-    const status = await this.#parts.client.callSigned('custody_status', {}, { signal })
-    this.#left.count = packsToRepair(status, this.#options.member)
+    this.#remainingPacks.atMs = this.#time.nowMs()
+    const status = await this.#services.client.callSigned('custody_status', {}, { signal })
+    this.#remainingPacks.count = packsToRepair(status, this.#options.member)
   }
 
   /**
@@ -276,19 +313,19 @@ export class PackRepair {
     holders: PassHolders,
   ): Promise<{ dealt: number; left: number }> {
     const counts = { dealt: 0, left: 0 }
-    const named = holders.now.voters.length + (holders.now.planned?.incoming ? 1 : 0)
-    const size = Math.min(
+    const holderCount = holders.now.voters.length + (holders.now.planned?.incoming ? 1 : 0)
+    const batchSize = Math.min(
       this.#options.packsPerSecond,
       CHART_LIMITS.dealingsPerCallMax,
-      Math.floor(BYTES.call / (BYTES.dealing + BYTES.holder * named)),
+      Math.floor(BYTES.call / (BYTES.dealing + BYTES.holder * holderCount)),
     )
     const untilMs = this.#time.nowMs() + SCHEDULE.intervalMs
-    for (let at = 0; at < items.length && this.#time.nowMs() < untilMs; at += size) {
-      const batch = items.slice(at, at + size)
-      const dealt = await this.#attempt(batch, holders)
+    for (let at = 0; at < items.length && this.#time.nowMs() < untilMs; at += batchSize) {
+      const batch = items.slice(at, at + batchSize)
+      const dealt = await this.#repairOrHalve(batch, holders)
       counts.dealt += dealt
       counts.left += batch.length - dealt
-      this.#left.count = Math.max(0, this.#left.count - dealt)
+      this.#remainingPacks.count = Math.max(0, this.#remainingPacks.count - dealt)
     }
     return counts
   }
@@ -297,27 +334,29 @@ export class PackRepair {
    * Repairs a batch, and returns how many packs it dealt. One pack can fail the whole transaction,
    * so a batch that fails is tried in halves.
    */
-  async #attempt(batch: readonly Repair[], holders: PassHolders): Promise<number> {
+  async #repairOrHalve(batch: readonly Repair[], holders: PassHolders): Promise<number> {
     try {
-      const { dealt, withoutKeys } = await this.#repair(batch, holders)
+      const { dealt, withoutKeys } = await this.#repairBatch(batch, holders)
       for (const group of withoutKeys.map(groupKey))
         this.#withoutKeys.set(group, (this.#withoutKeys.get(group) ?? 0) + 1)
       return dealt
     } catch (error) {
-      if (!(error instanceof SteleError) || this.#parts.signal.aborted) throw error
+      if (!(error instanceof SteleError) || this.#services.signal.aborted) throw error
       // The first failures end the pass: the holders or the list may just be out of date.
       const { pack } = batch[0]!
       const failures = (this.#failures.get(pack) ?? 0) + 1
       this.#failures.set(pack, failures)
       if (failures < ATTEMPTS) throw error
       if (batch.length === 1) {
-        this.#parts.logger.warn({ pack, error }, 'a pack could not be dealt again')
+        this.#services.logger.warn({ pack, error }, 'a pack could not be dealt again')
         return 0
       }
-      const first = batch.slice(0, batch.length >> 1)
-      const second = batch.slice(batch.length >> 1)
+      const first = batch.slice(0, Math.floor(batch.length / 2))
+      const second = batch.slice(Math.floor(batch.length / 2))
       this.#failures.set(second[0]!.pack, failures)
-      return (await this.#attempt(first, holders)) + (await this.#attempt(second, holders))
+      return (
+        (await this.#repairOrHalve(first, holders)) + (await this.#repairOrHalve(second, holders))
+      )
     }
   }
 
@@ -329,30 +368,30 @@ export class PackRepair {
     const nowMs = this.#time.nowMs()
     const fromMs = Math.max(nowMs, this.#restUntilMs)
     this.#restUntilMs = fromMs + (1_000 * packs) / this.#options.packsPerSecond
-    if (fromMs > nowMs) await this.#time.sleep(fromMs - nowMs, this.#parts.signal)
+    if (fromMs > nowMs) await this.#time.sleep(fromMs - nowMs, this.#services.signal)
     return fromMs
   }
 
   /** Saves the journal. A failure is only logged, because a full disk must not stop a repair. */
-  #save(sending: number): Promise<void> {
+  #saveJournal(sending: number): Promise<void> {
     return this.journal
       .save(sending)
       .catch((error: unknown) =>
-        this.#parts.logger.warn({ error }, 'the progress of the repair was not saved'),
+        this.#services.logger.warn({ error }, 'the progress of the repair was not saved'),
       )
   }
 
   /** Whether the folder has all the keys of at least one of these packs. */
   async hasKeysOfAny(packs: readonly Uint8Array[]): Promise<boolean> {
-    const found = await this.#loadKeys(packs.map((pack) => ({ pack: toHex(pack) })))
-    return found.some((keys) => typeof keys !== 'string')
+    const loadedKeys = await this.#loadKeys(packs.map((pack) => ({ pack: toHex(pack) })))
+    return loadedKeys.some((keys) => typeof keys !== 'string')
   }
 
   /** Replaces dealings whose shares are not trusted. False if a pack has to be tried again. */
   async dealOver(packs: readonly { pack: Uint8Array; current: Dealing }[]): Promise<boolean> {
-    const { client, erasuresApplied } = this.#parts
+    const { client, erasuresApplied } = this.#services
     await erasuresApplied()
-    const holders = new PassHolders(await findHolders(client, { signal: this.#parts.signal }))
+    const holders = new PassHolders(await findHolders(client, { signal: this.#services.signal }))
     let isDone = true
     for (const { pack, current } of packs) {
       const { number, threshold } = current
@@ -360,7 +399,7 @@ export class PackRepair {
       // Without its keys, which an erasure may have destroyed, trying again does not help.
       const [keys] = await this.#loadKeys([item])
       if (typeof keys === 'string') continue
-      const { dealt } = await this.#repair([item], holders)
+      const { dealt } = await this.#repairBatch([item], holders)
       if (dealt === 0) isDone = false
     }
     return isDone
@@ -370,49 +409,51 @@ export class PackRepair {
    * Deals fresh shares for those packs of the batch that would gain by it, and whose keys are here,
    * and registers them in one transaction.
    */
-  async #repair(batch: readonly Repair[], holders: PassHolders) {
-    const { client, signal } = this.#parts
+  async #repairBatch(batch: readonly Repair[], holders: PassHolders) {
+    const { client, signal } = this.#services
     const voters = holders.now.voters.map(({ node }) => node)
-    const helps = (item: Repair, nodes: readonly { readonly node: number }[]): boolean =>
+    const gainsBy = (item: Repair, nodes: readonly { readonly node: number }[]): boolean =>
       isRepairable(item, {
         voters,
         incoming: holders.now.planned?.incoming?.node,
         answering: nodes.map(({ node }) => node),
         hasHandoff: holders.hasHandoff,
       })
-    const due = batch.filter(
+    const packsToDeal = batch.filter(
       (item) =>
-        helps(item, holders.now.nodes) &&
+        gainsBy(item, holders.now.nodes) &&
         this.#countRecentDealings(item.pack) < DEALINGS_PER_HOUR_MAX,
     )
-    const found = await this.#loadKeys(due)
-    const withoutKeys = due.filter((_, i) => found[i] === 'missing')
-    const ready = found.filter((keys) => typeof keys !== 'string').length
-    const fromMs = await this.#waitForRateLimit(ready + (batch.length - ready) * PASSING_COST)
+    const loadedKeys = await this.#loadKeys(packsToDeal)
+    const withoutKeys = packsToDeal.filter((_, i) => loadedKeys[i] === 'missing')
+    const readyCount = loadedKeys.filter((keys) => typeof keys !== 'string').length
+    const fromMs = await this.#waitForRateLimit(
+      readyCount + (batch.length - readyCount) * PASSING_COST,
+    )
     const dealings: { pack: Uint8Array; dealing: SignedDealing }[] = []
-    await forEachBounded([...due.entries()], AT_ONCE, async ([i, item]) => {
-      const keys = found[i]!
-      if (typeof keys === 'string' || !helps(item, holders.now.nodes)) return
+    await forEachBounded([...packsToDeal.entries()], AT_ONCE, async ([i, item]) => {
+      const keys = loadedKeys[i]!
+      if (typeof keys === 'string' || !gainsBy(item, holders.now.nodes)) return
       const dealing = await dealKeys(client, keys, item.number + 1, holders.now, { signal })
       holders.learnFrom(dealing)
-      if (helps(item, signersOf(dealing))) dealings.push({ pack: keys.pack, dealing })
+      if (gainsBy(item, signersOf(dealing))) dealings.push({ pack: keys.pack, dealing })
     })
     if (dealings.length === 0) return { dealt: 0, withoutKeys }
     for (const { dealing } of dealings)
       this.made.add(toHex(dealingHash(withoutSignatures(dealing))))
-    await this.#save(dealings.length)
+    await this.#saveJournal(dealings.length)
     const call = { contract: 'charts', call: 'deal', args: { dealings } } as const
     await sendAndWait(client, call, { signal, until: 'committed' })
     for (const { pack } of dealings)
-      this.#dealt.counts.set(toHex(pack), this.#countRecentDealings(toHex(pack)) + 1)
+      this.#recentDealings.counts.set(toHex(pack), this.#countRecentDealings(toHex(pack)) + 1)
     this.journal.count(dealings.length, fromMs, Math.max(this.#time.nowMs(), this.#restUntilMs))
     return { dealt: dealings.length, withoutKeys }
   }
 
   /** Loads each pack's keys. A string in their place says why the pack cannot be dealt. */
   #loadKeys(items: readonly Pick<Repair, 'pack'>[]): Promise<KeysToDeal[]> {
-    const { client, packs } = this.#parts
-    const state = remoteState(client, 'rising', { signal: this.#parts.signal })
+    const { client, packs } = this.#services
+    const state = remoteState(client, 'rising', { signal: this.#services.signal })
     const ids = items.map(({ pack }) => bytesOf('pack', pack, 32))
     return keysToDeal(state, packs, ids)
   }
@@ -422,13 +463,16 @@ export class PackRepair {
    * no single holder can cause.
    */
   #countRecentDealings(pack: string): number {
-    const { members } = this.#parts.client.chain
+    const { members } = this.#services.client.chain
     const voters = members.voters.map(({ attestationKey }) => toHex(attestationKey)).join()
-    if (this.#time.nowMs() - this.#dealt.since > HOUR_MS || voters !== this.#dealt.voters) {
-      this.#dealt.voters = voters
-      this.#dealt.since = this.#time.nowMs()
-      this.#dealt.counts.clear()
+    if (
+      this.#time.nowMs() - this.#recentDealings.since > HOUR_MS ||
+      voters !== this.#recentDealings.voters
+    ) {
+      this.#recentDealings.voters = voters
+      this.#recentDealings.since = this.#time.nowMs()
+      this.#recentDealings.counts.clear()
     }
-    return this.#dealt.counts.get(pack) ?? 0
+    return this.#recentDealings.counts.get(pack) ?? 0
   }
 }

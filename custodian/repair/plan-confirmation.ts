@@ -43,17 +43,19 @@ export interface ConfirmationParts {
 function isConfirmationDue({ plan, open, underWay }: RpcMembership, member: number): boolean {
   if (plan === undefined) return false
   if (plan.awaited.length > 0) return plan.awaited.includes(member)
-  return plan.incoming === null && open === null && underWay === null
+  const isDeparture = plan.incoming === null
+  return isDeparture && open === null && underWay === null
 }
 
 function findPackObstacle({
   height,
   undealt,
-  silent,
+  silent: silentNodes,
   copying,
 }: NonNullable<RpcCustodyStatus['plan']>): string | undefined {
   if (height === null) return 'the node is still listing its packs'
-  if (silent.length > 0) return 'a node that stays does not answer, or still checks its key shares'
+  if (silentNodes.length > 0)
+    return 'a node that stays does not answer, or still checks its key shares'
   if (undealt > 0) return 'packs are still being dealt'
   return copying.length > 0 ? 'nodes are still copying data' : undefined
 }
@@ -63,12 +65,12 @@ export class PlanConfirmation {
   /** Why this custodian has not confirmed the change that waits for it. */
   obstacle: string | undefined
   readonly #member: number
-  readonly #parts: ConfirmationParts
+  readonly #services: ConfirmationParts
 
-  constructor({ member }: { readonly member: number }, parts: ConfirmationParts) {
+  constructor({ member }: { readonly member: number }, services: ConfirmationParts) {
     this.#member = member
-    this.#parts = parts
-    const { changes, repair } = parts
+    this.#services = services
+    const { changes, repair } = services
     const failure = 'the planned change of members could not be confirmed'
     const hasWorkLeft = (): boolean => repair.hasPlan || this.obstacle !== undefined
     this.background = [
@@ -77,7 +79,7 @@ export class PlanConfirmation {
   }
 
   async pass(): Promise<void> {
-    const { repair, logger } = this.#parts
+    const { repair, logger } = this.#services
     const obstacle = repair.hasPlan ? await this.#tryToConfirm() : undefined
     if (obstacle !== undefined && obstacle !== this.obstacle)
       logger.info({ obstacle }, 'a planned change of members waits for this custodian')
@@ -86,28 +88,30 @@ export class PlanConfirmation {
 
   /** Confirms the plan if it is due and all is ready. Returns the obstacle, if there is one. */
   async #tryToConfirm(): Promise<string | undefined> {
-    const { client, checks, logger, signal } = this.#parts
+    const { client, checks, logger, signal } = this.#services
     const membership = await client.call('cluster_membership', {}, { signal })
     if (!isConfirmationDue(membership, this.#member)) return undefined
     const plan = membership.plan!
-    if (membership.successions?.some(({ successor }) => successor === this.#member))
-      return (
-        this.#parts.successionStatus?.() ?? "a departed member's keys are still being recovered"
-      )
+    const isInheriting = membership.successions?.some(({ successor }) => successor === this.#member)
+    if (isInheriting) {
+      const successionStatus = this.#services.successionStatus?.()
+      return successionStatus ?? "a departed member's keys are still being recovered"
+    }
     for (const check of checks) {
       const obstacle = await check(plan)
       if (obstacle !== undefined) return obstacle
     }
     // The packs come last, so that the confirmation rests on the newest answers of the nodes.
-    const { plan: packs } = await client.callSigned('custody_status', {}, { signal })
+    const { plan: packStatus } = await client.callSigned('custody_status', {}, { signal })
     // This answer is about another plan, so the last obstacle stands until the next pass.
-    if (packs?.proposal !== plan.proposal || packs.since !== plan.since) return this.obstacle
-    const obstacle = findPackObstacle(packs)
+    if (packStatus?.proposal !== plan.proposal || packStatus.since !== plan.since)
+      return this.obstacle
+    const obstacle = findPackObstacle(packStatus)
     if (obstacle !== undefined) return obstacle
 
     // The checks may have missed what was written after they began, so the earlier height is
     // confirmed.
-    const height = BigInt(Math.min(membership.asOf.height, packs.height!))
+    const height = BigInt(Math.min(membership.asOf.height, packStatus.height!))
     const args = { proposal: bytesOf('proposal', plan.proposal, 32), height }
     try {
       const call = { contract: 'membership', call: 'confirmDealt', args } as const

@@ -15,6 +15,7 @@ import { HOUR_MS } from '../../primitives/time.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
 import { countFormatOne } from './format-one.ts'
+import { QUEUE } from './index-progress.ts'
 import type { IndexWriter } from './index-writer.ts'
 
 export interface FinderParts {
@@ -26,14 +27,14 @@ export interface FinderParts {
 }
 
 export class ChangeFinder {
-  readonly #parts: FinderParts
+  readonly #services: FinderParts
   readonly #lock = new KeyedLock()
   #scannedAtMs = -Infinity
   /** Since when `follow` has been trying to reach the newest block. */
   behindSinceMs: number | undefined
 
-  constructor(parts: FinderParts) {
-    this.#parts = parts
+  constructor(services: FinderParts) {
+    this.#services = services
   }
 
   /** Marks every chart that changed before this call, or starts a scan if the node cannot tell. */
@@ -41,19 +42,19 @@ export class ChangeFinder {
     return this.#readChanges().catch((error: unknown) => {
       if (errorCode(error) !== 'RPC_METHOD_UNKNOWN') throw error
       // A node of release 0.2.0 lists no changes, so scan after a start and every hour.
-      const { progress } = this.#parts.writer
+      const { progress } = this.#services.writer
       const isFirst = this.#scannedAtMs === -Infinity
       const isIdle = progress.noted('scan')!.kind === 'sweep'
       this.behindSinceMs = undefined
-      const isDue = isFirst || (isIdle && performance.now() >= this.#scannedAtMs + HOUR_MS)
-      if (!isDue) return
+      const isHourlyScanDue = isIdle && performance.now() >= this.#scannedAtMs + HOUR_MS
+      if (!isFirst && !isHourlyScanDue) return
       progress.startScan(isFirst ? 'needed' : 'asked')
       this.#scannedAtMs = performance.now()
     })
   }
 
   #readChanges(): Promise<void> {
-    const { client, writer, signal } = this.#parts
+    const { client, writer, signal } = this.#services
     const { progress } = writer
     return this.#lock.run('', async () => {
       for (;;) {
@@ -68,7 +69,7 @@ export class ChangeFinder {
         // The node cannot list the changes, or the inherited charts have changed, so all are
         // compared.
         if (subjects === null || inherited !== feed?.inherited) progress.startScan('needed')
-        progress.mark(subjects ?? [], true)
+        progress.mark(subjects ?? [], QUEUE.urgent)
         progress.note('feed', { height, inherited })
         if (height === newest) break
       }
@@ -78,7 +79,7 @@ export class ChangeFinder {
 
   /** Compares the next page of charts with the index. Call it when the last page is indexed. */
   async scanPage(): Promise<void> {
-    const { client, writer, signal } = this.#parts
+    const { client, writer, signal } = this.#services
     const { progress } = writer
     const scan = progress.noted('scan')!
     const { kind, from } = scan
@@ -89,7 +90,7 @@ export class ChangeFinder {
       signal.throwIfAborted()
       if (state === null) continue
       if (!writer.isIndexedAt(name, state.revision) || (await writer.changedIdentity(name)))
-        progress.mark([name], false)
+        progress.mark([name], QUEUE.background)
       // The index cannot hold records of format 1, so it only counts them as a gap.
       if (state.originals > 0)
         progress.setGap(name, 'formatOne', await countFormatOne(client, name, signal))
@@ -102,13 +103,14 @@ export class ChangeFinder {
 
   /** Queues the accounts that have a tag key, but no indexed chart yet. */
   async #markWithoutChart(lastPage: readonly string[]): Promise<void> {
-    const { keys, writer, logger, signal } = this.#parts
-    const seen = new Set(lastPage)
+    const { keys, writer, logger, signal } = this.#services
+    const lastPageNames = new Set(lastPage)
     const onDamaged = (error: unknown): void => logger.error({ error }, 'a tag key is damaged')
     for await (const { subject } of keys.tagKeys(onDamaged)) {
       signal.throwIfAborted()
       const name = toHex(subject)
-      if (!seen.has(name) && !writer.progress.revisionOf(name)) writer.progress.mark([name], false)
+      if (!lastPageNames.has(name) && !writer.progress.revisionOf(name))
+        writer.progress.mark([name], QUEUE.background)
     }
   }
 }

@@ -69,17 +69,17 @@ export async function keysMatchDealing(
 export class IndexLedger {
   readonly #client: Client
   readonly #member: number
-  readonly #call: { readonly signal: AbortSignal }
+  readonly #callOptions: { readonly signal: AbortSignal }
 
   constructor(client: Client, member: number, signal: AbortSignal) {
     this.#client = client
     this.#member = member
-    this.#call = { signal }
+    this.#callOptions = { signal }
   }
 
   async state(): Promise<LedgerIndex> {
     const params = { consistency: 'linearizable' } as const
-    const options = { ...this.#call, retries: 1 }
+    const options = { ...this.#callOptions, retries: 1 }
     const { row, details, hasNameKey } = await this.#client.callSigned(
       'index_state',
       params,
@@ -94,7 +94,7 @@ export class IndexLedger {
     for (let at = 0; at < subjects.length; at += CHARTS_AT_ONCE) {
       const batch = subjects.slice(at, at + CHARTS_AT_ONCE)
       const params = { subjects: batch, consistency: 'linearizable' } as const
-      const options = { ...this.#call, retries: 1 }
+      const options = { ...this.#callOptions, retries: 1 }
       const { items } = await this.#client.callSigned('index_charts', params, options)
       batch.forEach((name, i) => states.set(name, items[i] ?? null))
     }
@@ -103,10 +103,10 @@ export class IndexLedger {
 
   /** Asks the voters about the dealing on the ledger. Undefined if there is none. */
   async survey(noted: DealingNote | undefined): Promise<KeySurvey | undefined> {
-    const options = { ...this.#call, retries: 0 }
+    const options = { ...this.#callOptions, retries: 0 }
     const state = await this.#client.callSigned('index_state', { survey: true }, options)
     const row = parseRow(state.row)
-    return row && judgeDealing(row, state, noted)
+    return row === undefined ? undefined : judgeDealing(row, state, noted)
   }
 
   /**
@@ -116,36 +116,37 @@ export class IndexLedger {
   async deliver(keys: readonly bigint[], number: number): Promise<DeliveredKeys> {
     const client = this.#client
     // A box must be sealed to an absent voter's present key, so the members are read first.
-    await followMembers(client, this.#call)
-    const { threshold, voters, nodes, planned } = await findHolders(client, this.#call)
+    await followMembers(client, this.#callOptions)
+    const { threshold, voters, nodes, planned } = await findHolders(client, this.#callOptions)
     const group = await loadGroup()
     const holders = planned?.incoming ? [...voters, planned.incoming] : voters
     const ids = holders.map(({ node }) => node)
     const splits = keys.map((key) => splitKey(group, key, threshold, ids, client.random))
     const dealing = { number, threshold, commitments: splits.map((each) => each.commitments) }
-    const place = { chain: client.chain.id, member: this.#member, dealing }
+    const shareContext = { chain: client.chain.id, member: this.#member, dealing }
     const sealFor = async (recipients: readonly { node: number; key: Uint8Array }[]) => {
       const sealing = recipients.map(async ({ node, key }) => {
-        const own = splits.map((each) => each.shares[ids.indexOf(node)]!)
-        return { node, sealed: toHex(await sealKeyShares(key, place, own)) }
+        const nodeShares = splits.map((each) => each.shares[ids.indexOf(node)]!)
+        return { node, sealed: toHex(await sealKeyShares(key, shareContext, nodeShares)) }
       })
       return { dealing: toHex(encode(keyDealing, dealing)), shares: await Promise.all(sealing) }
     }
-    const answer = await client.callSigned('index_deal', await sealFor(nodes), this.#call)
-    const message = keyReceiptBytes(place.chain, place.member, dealing)
+    const answer = await client.callSigned('index_deal', await sealFor(nodes), this.#callOptions)
+    const message = keyReceiptBytes(shareContext.chain, shareContext.member, dealing)
     const receipts = nodes
       .flatMap(({ node, attestationKey }) => {
-        const found = answer.receipts.find((each) => each.node === node)
-        const signature = found && bytesOf('signature', found.signature, 64)
-        return signature && verify(attestationKey, message, signature) ? [{ node, signature }] : []
+        const receipt = answer.receipts.find((each) => each.node === node)
+        if (receipt === undefined) return []
+        const signature = bytesOf('signature', receipt.signature, 64)
+        return verify(attestationKey, message, signature) ? [{ node, signature }] : []
       })
       .sort((a, b) => a.node - b.node)
     if (receipts.length < threshold) throw tooFew(receipts.length, threshold, answer.refusals)
-    const absent = holders
+    const absentVoters = holders
       .filter((voter) => receipts.every(({ node }) => node !== voter.node))
       .filter(canTakeBox)
       .map(({ node, attestationKey }) => ({ node, key: boxKeyOf(attestationKey) }))
-    if (absent.length > 0) await this.#leaveBoxes(await sealFor(absent), threshold)
+    if (absentVoters.length > 0) await this.#leaveBoxes(await sealFor(absentVoters), threshold)
     const args = { dealing, receipts, handleKey: client.random.bytes(32) }
     return { args, recipients: digestRecipients(holders) }
   }
@@ -156,7 +157,11 @@ export class IndexLedger {
    */
   async #leaveBoxes(params: RpcParams<'index_keep'>, needed: number): Promise<void> {
     try {
-      const { keepers, refusals } = await this.#client.callSigned('index_keep', params, this.#call)
+      const { keepers, refusals } = await this.#client.callSigned(
+        'index_keep',
+        params,
+        this.#callOptions,
+      )
       if (keepers.length < needed) throw tooFew(keepers.length, needed, refusals)
     } catch (error) {
       if (!isBeforeHandoff(error)) throw error
@@ -181,7 +186,12 @@ export class IndexLedger {
     const spool = memorySpool()
     for (const [i, chunk] of chunks.entries()) await spool.put(0, i, chunk)
     const upload = { register, chunkRoots: [root] }
-    return { id, blob, size, receipts: await uploadRecord(this.#client, upload, spool, this.#call) }
+    return {
+      id,
+      blob,
+      size,
+      receipts: await uploadRecord(this.#client, upload, spool, this.#callOptions),
+    }
   }
 
   /**
@@ -193,6 +203,6 @@ export class IndexLedger {
     args: Infer<(typeof searchCalls)[C]>,
   ): Promise<void> {
     const sent = { contract: 'search', call, args } as Parameters<typeof sendAndWait>[1]
-    await sendAndWait(this.#client, sent, this.#call)
+    await sendAndWait(this.#client, sent, this.#callOptions)
   }
 }

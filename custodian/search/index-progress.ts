@@ -25,6 +25,9 @@ const LAYOUT = {
     CREATE INDEX due_by_urgency ON due (urgent, turn)`,
 }
 
+/** The two queues, as the argument `isUrgent`. */
+export const QUEUE = { urgent: true, background: false } as const
+
 export interface Scan {
   /**
    * While a `needed` scan runs, nobody knows what the index lacks. An `asked` scan was only
@@ -56,7 +59,7 @@ interface Notes {
 
 /** Why records of a chart are not in the index. With `identity`, her identifiers are not. */
 type GapKind = 'unreadable' | 'formatOne' | 'identity'
-type Sealed = Readonly<Record<'patient' | 'account', Uint8Array>>
+type SealedAccount = Readonly<Record<'patient' | 'account', Uint8Array>>
 
 export interface Due {
   /** The account, in hex. */
@@ -85,8 +88,8 @@ export class IndexProgress {
   readonly #path: string
   readonly #cipher: ReturnType<typeof fileCipher>
   /** Those marked as urgent since the queue was last read. To mark them again changes nothing. */
-  readonly #marked = new Set<string>()
-  #opened: IndexDb | undefined
+  readonly #markedUrgent = new Set<string>()
+  #openDb: IndexDb | undefined
 
   constructor(dataDir: string, masterKey: Uint8Array) {
     this.#path = join(dataDir, 'search', 'progress.db')
@@ -94,17 +97,18 @@ export class IndexProgress {
   }
 
   get #db(): IndexDb {
-    this.#opened ??= IndexDb.open(this.#path, LAYOUT)
-    return this.#opened
+    this.#openDb ??= IndexDb.open(this.#path, LAYOUT)
+    return this.#openDb
   }
 
   close(): void {
-    this.#opened?.close()
+    this.#openDb?.close()
   }
 
+  /** Reads one of the `Notes`, which `note` writes. */
   noted<K extends keyof Notes>(name: K): Notes[K] | undefined {
     const row = this.#db.get<{ value: string }>('SELECT value FROM notes WHERE name = ?', name)
-    return row && (JSON.parse(row.value) as Notes[K])
+    return row === undefined ? undefined : (JSON.parse(row.value) as Notes[K])
   }
 
   note<K extends keyof Notes>(name: K, value: Notes[K]): void {
@@ -173,7 +177,7 @@ export class IndexProgress {
   /** Lists accounts with records or an identity that did not open, those tried longest ago first. */
   unreadable(limit: number): string[] {
     const sql = "SELECT * FROM gaps WHERE kind <> 'formatOne' ORDER BY rowid LIMIT ?"
-    return this.#db.all<Sealed>(sql, limit).flatMap((row) => this.#decryptAccount(row) ?? [])
+    return this.#db.all<SealedAccount>(sql, limit).flatMap((row) => this.#decryptAccount(row) ?? [])
   }
 
   /** Queues accounts for indexing. Flushes and searches wait for the urgent ones. */
@@ -194,8 +198,8 @@ export class IndexProgress {
 
   /** As an urgent `mark`, but a chart that takes many writes costs one transaction for all. */
   markWritten(name: string): void {
-    if (!this.#marked.has(name)) this.mark([name], true)
-    this.#marked.add(name)
+    if (!this.#markedUrgent.has(name)) this.mark([name], QUEUE.urgent)
+    this.#markedUrgent.add(name)
   }
 
   /** Returns the last position in the urgent or the ordinary queue, or 0 if it is empty. */
@@ -206,12 +210,14 @@ export class IndexProgress {
 
   /** Lists the first queued accounts, up to position `lastTurn`. */
   due(isUrgent: boolean, lastTurn: number, limit: number): Due[] {
-    this.#marked.clear()
+    this.#markedUrgent.clear()
     const sql = 'SELECT * FROM due WHERE urgent = ? AND turn <= ? ORDER BY turn LIMIT ?'
-    return this.#db.all<Sealed & Due>(sql, Number(isUrgent), lastTurn, limit).flatMap((row) => {
-      const name = this.#decryptAccount(row)
-      return name === undefined ? [] : [{ name, turn: row.turn, marks: row.marks }]
-    })
+    return this.#db
+      .all<SealedAccount & Due>(sql, Number(isUrgent), lastTurn, limit)
+      .flatMap((row) => {
+        const name = this.#decryptAccount(row)
+        return name === undefined ? [] : [{ name, turn: row.turn, marks: row.marks }]
+      })
   }
 
   /**
@@ -228,6 +234,7 @@ export class IndexProgress {
     })
   }
 
+  /** How many accounts are in the two queues. */
   get waiting(): number {
     return this.#db.get<{ n: number }>('SELECT count(*) AS n FROM due')!.n
   }
@@ -245,7 +252,7 @@ export class IndexProgress {
   }
 
   /** Decrypts a row's account. A damaged row is deleted, and a scan is started to find its account. */
-  #decryptAccount({ patient, account }: Sealed): string | undefined {
+  #decryptAccount({ patient, account }: SealedAccount): string | undefined {
     try {
       return toHex(this.#cipher.decrypt(toHex(patient), account).id)
     } catch (error) {

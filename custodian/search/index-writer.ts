@@ -34,7 +34,7 @@ import { FreshEntries } from './fresh-entries.ts'
 import { IndexFiles } from './index-files.ts'
 import { keysMatchDealing, IndexLedger } from './index-ledger.ts'
 import type { ChartState, DeliveredKeys } from './index-ledger.ts'
-import { IndexProgress } from './index-progress.ts'
+import { IndexProgress, QUEUE } from './index-progress.ts'
 import { weightOf } from './item-terms.ts'
 import type { KeySurvey } from './key-survey.ts'
 import { PART_SIZES, WEIGHT_MAX } from './merge-plan.ts'
@@ -78,39 +78,39 @@ interface MissingItems extends PatientItems {
   /** More records follow these items. */
   readonly isPartial: boolean
   /** How many entries of the chart were looked at. */
-  readonly seen?: { readonly chart: Chart; readonly entries: number }
+  readonly examined?: { readonly chart: Chart; readonly entries: number }
 }
 
 export class IndexWriter {
   readonly ledger: IndexLedger
   readonly progress: IndexProgress
   readonly fresh = new FreshEntries()
-  readonly #parts: WriterParts
+  readonly #services: WriterParts
   readonly #member: number
   readonly #files: IndexFiles
-  readonly #set: SegmentSet
-  readonly #segments: SegmentWriter
+  readonly #segmentSet: SegmentSet
+  readonly #segmentWriter: SegmentWriter
   /** How many of a chart's entries are dealt with. An undo gives a new chart, which starts over. */
   readonly #cursors = new WeakMap<Chart, number>()
   /** Accounts with an erasure since `index` began. */
-  #erased: Set<string> | undefined
+  #erasedDuringStep: Set<string> | undefined
   #group: Group | undefined
   #keys: bigint[] | undefined
 
   constructor(
     { directory, member, masterKey, sizes = PART_SIZES }: WriterOptions,
-    parts: WriterParts,
+    services: WriterParts,
   ) {
-    const { client, signal } = parts
+    const { client, signal } = services
     const folder = join(directory, 'search')
-    this.#parts = parts
+    this.#services = services
     this.#member = member
     this.ledger = new IndexLedger(client, member, signal)
     this.progress = new IndexProgress(directory, masterKey)
     this.#files = new IndexFiles(folder, masterKey)
-    this.#set = new SegmentSet(folder, masterKey, this.ledger)
-    this.#segments = new SegmentWriter(sizes, {
-      set: this.#set,
+    this.#segmentSet = new SegmentSet(folder, masterKey, this.ledger)
+    this.#segmentWriter = new SegmentWriter(sizes, {
+      set: this.#segmentSet,
       ledger: this.ledger,
       random: client.random,
       outputOf: (field, input) =>
@@ -125,8 +125,8 @@ export class IndexWriter {
 
   async start(): Promise<void> {
     await this.#files.start()
-    await this.#set.start((error) =>
-      this.#parts.logger.error({ error }, 'a file of search terms is damaged'),
+    await this.#segmentSet.start((error) =>
+      this.#services.logger.error({ error }, 'a file of search terms is damaged'),
     )
     this.#keys = await this.#files.keys()
     if (this.progress.noted('scan') === undefined) this.progress.startScan('needed')
@@ -134,22 +134,22 @@ export class IndexWriter {
 
   async close(): Promise<void> {
     this.fresh.clear()
-    await this.#set.terms.close()
+    await this.#segmentSet.terms.close()
     this.progress.close()
   }
 
   /** The index's row on the ledger, as of the last step. */
   get row(): SearchIndex | undefined {
-    return this.#set.state.row
+    return this.#segmentSet.state.row
   }
 
   /** The published segments, oldest first. */
   get segments(): KeptSegment[] {
-    return this.#set.kept
+    return this.#segmentSet.kept
   }
 
   get isMergeDue(): boolean {
-    return this.#set.lost.length > 0 || this.#segments.isMergeDue
+    return this.#segmentSet.lost.length > 0 || this.#segmentWriter.isMergeDue
   }
 
   isIndexedAt(name: string, revision: number): boolean {
@@ -183,15 +183,15 @@ export class IndexWriter {
    */
   async erase(erasures: readonly Erasure[]): Promise<void> {
     if (erasures.length > 0) this.fresh.clear()
-    await this.#set.terms.erase(erasures)
+    await this.#segmentSet.terms.erase(erasures)
     // An erasure that is applied again may remove a later version too, so each chart is indexed
     // anew.
     const names = erasures.map(({ subject }) => toHex(subject))
     for (const name of names) {
-      this.#erased?.add(name)
+      this.#erasedDuringStep?.add(name)
       this.progress.setRevision(name, undefined)
     }
-    this.progress.mark(names, false)
+    this.progress.mark(names, QUEUE.background)
   }
 
   /**
@@ -200,34 +200,43 @@ export class IndexWriter {
    * lost.
    */
   async sync(): Promise<void> {
-    await this.#set.refresh()
+    await this.#segmentSet.refresh()
     const { row } = this
     // Before protocol 5, `hasNameKey` is undefined, and patients are indexed only by their numbers.
-    const patients = this.#set.state.hasNameKey === undefined ? 'numbers' : 'names'
+    const patients = this.#segmentSet.state.hasNameKey === undefined ? 'numbers' : 'names'
     if (this.progress.noted('patients') !== patients) {
       this.progress.startScan('asked')
       this.progress.note('patients', patients)
     }
     if (row !== undefined) this.#group ??= await loadGroup()
-    if (row !== undefined && !(this.#keys && (await keysMatchDealing(this.#keys, row)))) {
-      this.#parts.logger.warn({}, 'the search index starts again under new keys')
+    if (row !== undefined && !(await this.#hasKeysOf(row))) {
+      this.#services.logger.warn({}, 'the search index starts again under new keys')
       await this.#reset()
       await this.#deal()
-      await this.#set.dropUnlisted([])
+      await this.#segmentSet.dropUnlisted([])
     }
-    const { lost } = this.#set
+    const { lost: lostSegments } = this.#segmentSet
     // A recovery of the chain may have discarded segments.
-    const isRolledBack = (row?.revision ?? 0) < (this.progress.noted('revision') ?? 0)
-    if (isRolledBack || lost.length > 0) await this.#reset()
+    const ledgerRevision = row?.revision ?? 0
+    const lastSeenRevision = this.progress.noted('revision') ?? 0
+    const isRolledBack = ledgerRevision < lastSeenRevision
+    if (isRolledBack || lostSegments.length > 0) await this.#reset()
     this.progress.note('revision', this.row?.revision ?? 0)
-    if (lost.length === 0) return
-    this.#parts.logger.warn({ count: lost.length }, 'segments without terms are indexed again')
-    await this.#segments.replace(lost, [])
+    if (lostSegments.length === 0) return
+    this.#services.logger.warn(
+      { count: lostSegments.length },
+      'segments without terms are indexed again',
+    )
+    await this.#segmentWriter.replace(lostSegments, [])
+  }
+
+  async #hasKeysOf(row: SearchIndex): Promise<boolean> {
+    return this.#keys !== undefined && keysMatchDealing(this.#keys, row)
   }
 
   /** Draws new search keys. The next `sync` then starts an empty index. */
   async replaceKeys(): Promise<void> {
-    this.#keys = await this.#files.newKeys(this.#parts.client.random)
+    this.#keys = await this.#files.newKeys(this.#services.client.random)
   }
 
   survey(): Promise<KeySurvey | undefined> {
@@ -238,7 +247,7 @@ export class IndexWriter {
   async redeal({ helps }: KeySurvey): Promise<boolean> {
     await this.sync()
     if (this.row === undefined) return false
-    const delivered = await this.#deliver(this.#set.state.hasNameKey === true)
+    const delivered = await this.#deliver(this.#segmentSet.state.hasNameKey === true)
     const signers = delivered.args.receipts.map(({ node }) => node)
     if (!helps(signers, delivered.recipients)) return false
     await this.#register(delivered)
@@ -252,56 +261,59 @@ export class IndexWriter {
   async addNameKey(): Promise<void> {
     await this.sync()
     const isScanned = this.progress.noted('scan')!.kind === 'sweep'
-    if (isScanned && this.#set.state.hasNameKey === false) await this.#deal()
+    if (isScanned && this.#segmentSet.state.hasNameKey === false) await this.#deal()
   }
 
   /** Publishes what the index lacks of these accounts. Returns those that did not fit in. */
   async index(names: readonly string[]): Promise<string[]> {
     await this.sync()
     if (this.segments.length >= SEARCH_LIMITS.segmentsMax && this.isMergeDue) {
-      await this.#segments.merge()
+      await this.#segmentWriter.merge()
       return [...names]
     }
     const erased = new Set<string>()
-    this.#erased = erased
+    this.#erasedDuringStep = erased
     const states = await this.ledger.charts(names)
-    const behind = names.filter((name) => {
+    const outdatedNames = names.filter((name) => {
       const state = states.get(name)
       return state && this.#isBehind(name, state.revision)
     })
-    const logOf = readingAhead(behind, (name) => readLog(this.#parts.client, fromHex(name)))
-    return this.#set.terms.reading(async () => {
-      const { added, left, done } = await this.#fillSegment(names, states, logOf)
+    const logOf = readingAhead(outdatedNames, (name) =>
+      readLog(this.#services.client, fromHex(name)),
+    )
+    return this.#segmentSet.terms.reading(async () => {
+      const { added, unfinished, finished } = await this.#fillSegment(names, states, logOf)
       if (added.length > 0) {
         if (this.row === undefined) await this.#deal()
-        await this.#segments.replace([], added)
+        await this.#segmentWriter.replace([], added)
         this.progress.note('revision', this.row!.revision)
       }
-      for (const [name, { revision, seen }] of done) {
+      for (const [name, { revision, examined }] of finished) {
         if (!erased.has(name)) this.progress.setRevision(name, revision)
-        if (seen !== undefined) this.#cursors.set(seen.chart, seen.entries)
+        if (examined !== undefined) this.#cursors.set(examined.chart, examined.entries)
       }
-      return left
+      return unfinished
     })
   }
 
   /**
-   * Collects the missing items of these accounts until a segment is full. `left` has the accounts
-   * that need another step, and `done` those that are complete once `added` is published.
+   * Collects the missing items of these accounts until a segment is full. `unfinished` has the
+   * accounts that need another step, and `finished` those that are complete once `added` is
+   * published. It also updates each account's gaps in `progress`.
    */
   async #fillSegment(
     names: readonly string[],
     states: ReadonlyMap<string, ChartState>,
     logOf: (name: string) => Promise<ChartLog>,
-  ): Promise<{ added: PatientItems[]; left: string[]; done: Map<string, MissingItems> }> {
+  ): Promise<{ added: PatientItems[]; unfinished: string[]; finished: Map<string, MissingItems> }> {
     const added: PatientItems[] = []
-    const left: string[] = []
-    const done = new Map<string, MissingItems>()
+    const unfinished: string[] = []
+    const finished = new Map<string, MissingItems>()
     let weight = 0
     await forEachBounded(names, CHARTS_READ_AT_ONCE, async (name) => {
       const state = states.get(name)
-      if (weight >= this.#segments.blobWeight * FULL_RATIO) {
-        left.push(name)
+      if (weight >= this.#segmentWriter.blobWeight * FULL_RATIO) {
+        unfinished.push(name)
         return
       }
       await this.#countFormatOne(name, state)
@@ -317,16 +329,16 @@ export class IndexWriter {
         if (weight <= WEIGHT_MAX) items.push(item)
       }
       if (items.length > 0) added.push({ ...missing, items })
-      if (missing.isPartial || items.length < missing.items.length) left.push(name)
-      else if (!this.progress.hasGap(name, 'unreadable')) done.set(name, missing)
+      if (missing.isPartial || items.length < missing.items.length) unfinished.push(name)
+      else if (!this.progress.hasGap(name, 'unreadable')) finished.set(name, missing)
     })
-    return { added, left, done }
+    return { added, unfinished, finished }
   }
 
   /** Carries out the next merge, if one is due. */
   async merge(): Promise<void> {
     await this.sync()
-    await this.#segments.merge()
+    await this.#segmentWriter.merge()
   }
 
   /**
@@ -335,12 +347,12 @@ export class IndexWriter {
    */
   async changedIdentity(name: string): Promise<IndexedItem | undefined> {
     const subject = fromHex(name)
-    const indexedDigest = (await this.#set.identityOf(subject))?.value
+    const indexedDigest = (await this.#segmentSet.identityOf(subject))?.value
     const identity = await this.#readIdentity(name, indexedDigest !== undefined).catch(
       (error: unknown) => {
         if (errorCode(error) === 'CHART_ERASED') return
         if (errorCode(error) !== 'KEY_STORE_DAMAGED') unlessDamaged(error)
-        this.#parts.logger.error({ error }, 'a damaged or lost patient file is not indexed')
+        this.#services.logger.error({ error }, 'a damaged or lost patient file is not indexed')
         if (indexedDigest === undefined) this.progress.setGap(name, 'identity', 1)
       },
     )
@@ -358,14 +370,14 @@ export class IndexWriter {
    * keeps what it has.
    */
   async #readIdentity(name: string, isIndexed: boolean): Promise<PatientIdentity | undefined> {
-    const { patients } = this.#parts.keys
+    const { patients } = this.#services.keys
     const subject = fromHex(name)
     // Without other evidence, assume a lost file if the index has her identity, or has never seen
     // her chart. A chart that was indexed without an identity had no file then either.
     const ifUnknown = isIndexed || !this.progress.revisionOf(name)
     const isInDoubt = this.progress.hasGap(name, 'identity')
-    if (isInDoubt || (await mayHaveLostFile(this.#parts.keys, subject, ifUnknown))) {
-      const isWhole = await restoreLostFile({ ...this.#parts, member: this.#member }, subject)
+    if (isInDoubt || (await mayHaveLostFile(this.#services.keys, subject, ifUnknown))) {
+      const isWhole = await restoreLostFile({ ...this.#services, member: this.#member }, subject)
       this.progress.setGap(name, 'identity', isWhole ? 0 : 1)
     }
     return (await patients.hasFile(subject)) ? patients.identity(subject) : undefined
@@ -375,30 +387,41 @@ export class IndexWriter {
     return !this.isIndexedAt(name, revision) || this.progress.hasGap(name, 'unreadable')
   }
 
+  /**
+   * Reads the items that the index lacks of an account, and notes its unreadable records as a gap.
+   */
   async #readMissingItems(
     name: string,
     revision: number,
     logOf: (name: string) => Promise<ChartLog>,
   ): Promise<MissingItems> {
-    const { client, keys, signal } = this.#parts
+    const { client, keys, signal } = this.#services
     const subject = fromHex(name)
     const identity = await this.changedIdentity(name)
-    const own = identity === undefined ? [] : [identity]
-    if (!this.#isBehind(name, revision)) return { subject, revision, items: own, isPartial: false }
+    const identityItems = identity === undefined ? [] : [identity]
+    if (!this.#isBehind(name, revision))
+      return { subject, revision, items: identityItems, isPartial: false }
     const log = await logOf(name)
     const { chart, head } = log
-    const onRead = this.#parts.onChart?.(log)
-    const seen = { chart, entries: chart.entries.length }
+    const onRead = this.#services.onChart?.(log)
+    const examined = { chart, entries: chart.entries.length }
     const entries = await this.#unindexed(name, chart)
-    const parts = { client, packs: keys.packs, fresh: this.fresh, onRead, signal }
-    const items = await readItems(parts, subject, entries, RECORDS_PER_STEP)
+    const readServices = { client, packs: keys.packs, fresh: this.fresh, onRead, signal }
+    const items = await readItems(readServices, subject, entries, RECORDS_PER_STEP)
     const isPartial = items.length === RECORDS_PER_STEP
     this.progress.setGap(name, 'unreadable', isPartial ? 0 : entries.length - items.length)
-    return { subject, revision: head.revision, items: [...own, ...items], isPartial, seen }
+    return {
+      subject,
+      revision: head.revision,
+      items: [...identityItems, ...items],
+      isPartial,
+      examined,
+    }
   }
 
   /**
    * Lists the chart's current entries that the index lacks: from the cursor on, if there is one.
+   * It takes the cursor away, and `index` sets the next one after a success.
    */
   async #unindexed(name: string, chart: Chart): Promise<ChartEntry[]> {
     const cursor = this.progress.revisionOf(name) ? this.#cursors.get(chart) : undefined
@@ -407,25 +430,28 @@ export class IndexWriter {
     if (cursor !== undefined) return chart.entries.slice(cursor).filter(isCurrent)
     // The chart may grow during the wait.
     const entries = currentEntries(chart)
-    const held = await this.#segments.versionsOf(fromHex(name))
-    return entries.filter((entry) => !held.has(versionName(entry)))
+    const indexedVersions = await this.#segmentWriter.versionsOf(fromHex(name))
+    return entries.filter((entry) => !indexedVersions.has(versionName(entry)))
   }
 
   /** Notes how many format 1 records the index lacks. A repack or an erasure lowers the count. */
   async #countFormatOne(name: string, state: ChartState | undefined): Promise<void> {
-    const { client, signal } = this.#parts
-    const isKnownEmpty = this.progress.revisionOf(name) && !this.progress.hasGap(name, 'formatOne')
-    const mayHaveAny = state?.originals && !isKnownEmpty
-    const count = mayHaveAny ? await countFormatOne(client, name, signal) : 0
+    const { client, signal } = this.#services
+    const wasIndexed = Boolean(this.progress.revisionOf(name))
+    const isKnownEmpty = wasIndexed && !this.progress.hasGap(name, 'formatOne')
+    const hasOriginals = Boolean(state?.originals)
+    const count = hasOriginals && !isKnownEmpty ? await countFormatOne(client, name, signal) : 0
     this.progress.setGap(name, 'formatOne', count)
   }
 
+  /** Deals the keys, first drawing them if there are none. From protocol 5 on, the name key too. */
   async #deal(): Promise<void> {
     if (this.#keys === undefined) await this.replaceKeys()
     this.#group ??= await loadGroup()
-    await this.#register(await this.#deliver(this.#set.state.hasNameKey !== undefined))
+    await this.#register(await this.#deliver(this.#segmentSet.state.hasNameKey !== undefined))
   }
 
+  /** Sends the nodes their shares of the next dealing. The last key is the one for names. */
   #deliver(withNames: boolean): Promise<DeliveredKeys> {
     const keys = withNames ? this.#keys! : this.#keys!.slice(0, -1)
     return this.ledger.deliver(keys, (this.row?.dealing.number ?? 0) + 1)
@@ -435,7 +461,7 @@ export class IndexWriter {
     const withNames = args.dealing.commitments.length === INDEX_FIELDS.length
     await this.ledger.send(withNames ? 'dealWithNames' : 'deal', args)
     this.progress.note('dealt', { number: args.dealing.number, recipients })
-    await this.#set.refresh()
+    await this.#segmentSet.refresh()
   }
 
   /**
@@ -444,7 +470,7 @@ export class IndexWriter {
    */
   async #reset(): Promise<void> {
     this.progress.reset()
-    await this.#parts.onReset()
+    await this.#services.onReset()
   }
 }
 

@@ -4,6 +4,7 @@
  *
  * Changed charts wait in two queues. A flush indexes the urgent one, for which writers and searches
  * wait. The background task works off the other, and merges segments. `IndexWriter` does each step.
+ * A chart's turn is its number in the order of queueing.
  *
  * To deal the keys is to split them into shares for the nodes, and a survey asks the nodes whether
  * they still have theirs. A scan compares every chart with the index, and a sweep is a slow,
@@ -24,7 +25,7 @@ import type { ReadEntry } from '../../institution/charts/read-entries.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
 import { ChangeFinder } from './change-finder.ts'
 import { CHARTS_AT_ONCE } from './index-ledger.ts'
-import type { IndexProgress } from './index-progress.ts'
+import { QUEUE, type IndexProgress } from './index-progress.ts'
 import { IndexWriter } from './index-writer.ts'
 import type { WriterOptions, WriterParts } from './index-writer.ts'
 import type { KeySurvey } from './key-survey.ts'
@@ -79,15 +80,15 @@ export interface IndexerParts extends Pick<
 
 export class Indexer {
   readonly background: readonly Task[] = this.#tasks()
-  readonly #parts: IndexerParts
+  readonly #services: IndexerParts
   readonly #writer: IndexWriter
   readonly #lock = new KeyedLock()
   readonly #finder: ChangeFinder
   readonly #progress: IndexProgress
   /** When keys last came from an importer, and for how many records since the last flush. */
-  #imports = { atMs: -Infinity, records: 0 }
+  #recentImports = { atMs: -Infinity, records: 0 }
   /** The times of the dealings that count towards `DEALINGS_PER_HOUR_MAX`. */
-  #dealings: number[] = []
+  #dealingTimesMs: number[] = []
   #flushAtMs = Infinity
   #gatherUntilMs = 0
   #sweepAtMs = 0
@@ -99,18 +100,18 @@ export class Indexer {
    * The gap on the ledger: null for none, and `unsupported` before protocol 3. Undefined if it must
    * be read again.
    */
-  #reported: IndexGap | null | 'unsupported' | undefined
+  #reportedGap: IndexGap | null | 'unsupported' | undefined
   /** Background work pauses until then, because the network lacks an upgrade. */
   #restUntilMs = 0
   #failure: string | null = null
 
-  constructor(options: WriterOptions, parts: IndexerParts) {
+  constructor(options: WriterOptions, services: IndexerParts) {
     const onReset = (): Promise<void> => this.#report('backlog')
-    const writer = new IndexWriter(options, { ...parts, onReset })
-    this.#parts = parts
+    const writer = new IndexWriter(options, { ...services, onReset })
+    this.#services = services
     this.#writer = writer
     this.#progress = writer.progress
-    this.#finder = new ChangeFinder({ ...parts, writer })
+    this.#finder = new ChangeFinder({ ...services, writer })
   }
 
   /** Looks for changes at once, because charts have changed without an importer. */
@@ -161,7 +162,10 @@ export class Indexer {
     // The node may not list the change, if it is old or a recovery has made it use a height again.
     // So the chart is queued here.
     this.#progress.markWritten(toHex(subject))
-    this.#imports = { atMs: performance.now(), records: this.#imports.records + records }
+    this.#recentImports = {
+      atMs: performance.now(),
+      records: this.#recentImports.records + records,
+    }
     // The flush comes before searchers would be warned of a backlog.
     this.#flushWithin(TIMES.quietMs)
   }
@@ -173,7 +177,7 @@ export class Indexer {
 
   /** Opens entries. It fetches only those that did not just come with their keys. */
   read(entries: readonly ChartEntry[]): AsyncIterable<ReadEntry> {
-    return this.#writer.fresh.read({ ...this.#parts, packs: this.#parts.keys.packs }, entries)
+    return this.#writer.fresh.read({ ...this.#services, packs: this.#services.keys.packs }, entries)
   }
 
   tokens(request: TokensRequest): Promise<Uint8Array[][] | undefined> {
@@ -195,7 +199,7 @@ export class Indexer {
 
   /** Queues an inherited chart whose keys have arrived. No writer's flush waits for it. */
   restored(subject: Uint8Array): void {
-    this.#progress.mark([toHex(subject)], false)
+    this.#progress.mark([toHex(subject)], QUEUE.background)
     this.#flushWithin(TIMES.gatherMs)
   }
 
@@ -208,6 +212,9 @@ export class Indexer {
     await this.#writer.erase(erasures)
   }
 
+  /**
+   * Carries out a command, and returns the status. All but `catchUp`, `flush` and `status` scan.
+   */
   async carryOut(command: IndexCommand): Promise<IndexStatus> {
     if (command === 'catchUp') {
       const failure = await this.#awaitAtMost(TIMES.searchWaitMs, () => this.#catchUp())
@@ -218,9 +225,9 @@ export class Indexer {
         this.#recordOutcome(() => this.#flush()),
       )
     } else if (command !== 'status') {
-      if (command === 'rebuild') await this.#step(() => this.#writer.replaceKeys())
+      if (command === 'rebuild') await this.#runStep(() => this.#writer.replaceKeys())
       this.#progress.startScan('asked')
-      this.#imports.atMs = -Infinity
+      this.#recentImports.atMs = -Infinity
       this.#restUntilMs = 0
       this.#failure = null
     }
@@ -251,8 +258,8 @@ export class Indexer {
     const working = work().then(
       () => null,
       (error: unknown) => {
-        if (!(error instanceof SteleError) && !this.#parts.signal.aborted)
-          this.#parts.logger.error({ error }, 'the search index could not be updated')
+        if (!(error instanceof SteleError) && !this.#services.signal.aborted)
+          this.#services.logger.error({ error }, 'the search index could not be updated')
         return failureCode(error)
       },
     )
@@ -263,26 +270,26 @@ export class Indexer {
   async #catchUp(): Promise<void> {
     const deadline = performance.now() + TIMES.searchWaitMs
     const pending = (): Error => new SteleError({ code: PENDING, message: 'the index is behind' })
-    if (this.#isLate) throw pending()
-    await this.#follow()
+    if (this.#isFarBehind) throw pending()
+    await this.#queueChanges()
     // With nothing new, a search does not wait for a merge.
     await this.#indexUrgent()
     while (!this.#isSynced || this.#progress.noted('scan')!.kind === 'needed') {
       if (performance.now() >= deadline) throw pending()
-      await sleep(TIMES.pollMs / 10, undefined, { signal: this.#parts.signal })
+      await sleep(TIMES.pollMs / 10, undefined, { signal: this.#services.signal })
     }
   }
 
   async #flush(): Promise<void> {
     const startMs = Date.now()
-    await this.#follow()
+    await this.#queueChanges()
     await this.#indexUrgent()
     this.#flushedAsOfMs = startMs
     await this.#reportIfChanged()
   }
 
-  #follow(): Promise<void> {
-    this.#imports.records = 0
+  #queueChanges(): Promise<void> {
+    this.#recentImports.records = 0
     this.#flushAtMs = Infinity
     return this.#finder.follow()
   }
@@ -294,27 +301,25 @@ export class Indexer {
   async #indexUrgent(): Promise<void> {
     let lastTurn: number | undefined
     const indexBatch = (): Promise<boolean> => {
-      lastTurn ??= this.#progress.lastTurn(true)
-      return this.#index(true, lastTurn)
+      lastTurn ??= this.#progress.lastTurn(QUEUE.urgent)
+      return this.#indexBatch(QUEUE.urgent, lastTurn)
     }
-    let hasMore = this.#progress.lastTurn(true) > 0
-    while (hasMore) hasMore = await this.#step(indexBatch)
+    let hasMore = this.#progress.lastTurn(QUEUE.urgent) > 0
+    while (hasMore) hasMore = await this.#runStep(indexBatch)
   }
 
   /** Flushes once writes have gathered long enough, importers are quiet, or many records wait. */
   async #flushIfDue(): Promise<void> {
     const now = performance.now()
-    const isQuiet = now - this.#imports.atMs >= TIMES.quietMs
-    const isDue =
-      now >= Math.max(this.#flushAtMs, this.#gatherUntilMs) ||
-      isQuiet ||
-      this.#imports.records >= BULK_RECORDS
+    const isQuiet = now - this.#recentImports.atMs >= TIMES.quietMs
+    const hasGathered = now >= Math.max(this.#flushAtMs, this.#gatherUntilMs)
+    const isDue = hasGathered || isQuiet || this.#recentImports.records >= BULK_RECORDS
     if (!isDue || now < this.#restUntilMs) return
     await this.#recordOutcome(() => this.#flush())
     const end = performance.now()
     this.#gatherUntilMs = end + Math.min(GATHER_FACTOR * (end - now), TIMES.gatherMaxMs)
     // Without new keys, the next look at the ledger can wait.
-    if (isQuiet) this.#imports.atMs = end
+    if (isQuiet) this.#recentImports.atMs = end
   }
 
   get #isScanning(): boolean {
@@ -335,16 +340,16 @@ export class Indexer {
   #nextWork(): (() => Promise<unknown>) | undefined {
     if (performance.now() >= this.#sweepAtMs) return () => this.#sweep()
     const isMergeDue = this.#writer.isMergeDue
-    const lastTurn = this.#progress.lastTurn(false)
+    const lastTurn = this.#progress.lastTurn(QUEUE.background)
     // Merging and indexing alternate, because a large merge is long.
     if (isMergeDue || lastTurn > 0)
       return async () => {
-        if (isMergeDue) await this.#step(() => this.#writer.merge())
-        if (lastTurn > 0) await this.#step(() => this.#index(false, lastTurn))
+        if (isMergeDue) await this.#runStep(() => this.#writer.merge())
+        if (lastTurn > 0) await this.#runStep(() => this.#indexBatch(QUEUE.background, lastTurn))
       }
     if (!this.#isScanning) return undefined
     return async () => {
-      await this.#step(() => this.#writer.sync())
+      await this.#runStep(() => this.#writer.sync())
       await this.#indexUrgent()
       await this.#finder.scanPage()
     }
@@ -354,55 +359,56 @@ export class Indexer {
    * Looks for what no change on the ledger announces: retries unreadable records, and scans a page.
    */
   async #sweep(): Promise<void> {
-    await this.#step(() => this.#writer.sync())
+    await this.#runStep(() => this.#writer.sync())
     await this.#finder.follow()
     this.#flushWithin(0)
     const unreadable = this.#progress.unreadable(CHARTS_AT_ONCE)
-    this.#progress.mark(unreadable, false)
+    this.#progress.mark(unreadable, QUEUE.background)
     const message = 'records without keys or blobs are not indexed; see stele custody status'
-    if (unreadable.length > 0) this.#parts.logger.warn({ patients: unreadable.length }, message)
+    if (unreadable.length > 0) this.#services.logger.warn({ patients: unreadable.length }, message)
     const { kind, sinceMs } = this.#progress.noted('scan')!
     if (kind === 'sweep' && Date.now() - sinceMs >= TIMES.sweepRestMs) await this.#finder.scanPage()
     // A recovery of the chain may have discarded a report.
-    this.#reported = undefined
+    this.#reportedGap = undefined
     this.#isSynced = true
     this.#sweepAtMs = performance.now() + TIMES.sweepMs
   }
 
   /** Indexes the first accounts in the queue. Returns whether any up to `lastTurn` may be left. */
-  async #index(isUrgent: boolean, lastTurn: number): Promise<boolean> {
+  async #indexBatch(isUrgent: boolean, lastTurn: number): Promise<boolean> {
     const batch = this.#progress.due(isUrgent, lastTurn, CHARTS_AT_ONCE)
     if (batch.length === 0) return false
-    const left = new Set(await this.#writer.index(batch.map(({ name }) => name)))
-    this.#progress.finish(batch.filter(({ name }) => !left.has(name)))
-    return left.size > 0 || batch.length === CHARTS_AT_ONCE
+    const unfinished = new Set(await this.#writer.index(batch.map(({ name }) => name)))
+    this.#progress.finish(batch.filter(({ name }) => !unfinished.has(name)))
+    return unfinished.size > 0 || batch.length === CHARTS_AT_ONCE
   }
 
-  get #isLate(): boolean {
+  get #isFarBehind(): boolean {
     return [this.#progress.waitingSinceMs, this.#finder.behindSinceMs].some(isLongAgo)
   }
 
   /** A backlog ends only when what came in meanwhile is indexed too. */
   get #isBacklogUnflushed(): boolean {
-    return this.#reported === 'backlog' && isLongAgo(this.#flushedAsOfMs)
+    return this.#reportedGap === 'backlog' && isLongAgo(this.#flushedAsOfMs)
   }
 
   /** What searchers must be told that the index lacks, or null if nothing. */
-  get #gap(): IndexGap | null {
-    if (this.#parts.isInheriting?.() === true) return 'backlog'
+  get #currentGap(): IndexGap | null {
+    if (this.#services.isInheriting?.() === true) return 'backlog'
     const { kind, sinceMs } = this.#progress.noted('scan')!
-    const backlogContinues =
-      this.#isBacklogUnflushed ||
-      (this.#reported === 'backlog' && (!this.#isSynced || kind === 'needed'))
-    if (backlogContinues || this.#isLate || (kind === 'needed' && isLongAgo(sinceMs)))
-      return 'backlog'
+    const needsScan = kind === 'needed'
+    // A backlog that was reported lasts until the index has wholly caught up.
+    const isCatchingUp = this.#isBacklogUnflushed || !this.#isSynced || needsScan
+    if (this.#reportedGap === 'backlog' && isCatchingUp) return 'backlog'
+    const isScanOverdue = needsScan && isLongAgo(sinceMs)
+    if (this.#isFarBehind || isScanOverdue) return 'backlog'
     if (!this.#progress.hasGaps) return null
     // Only a backlog warns those who search by identifier.
     return this.#progress.lacksIdentities ? 'backlog' : 'records'
   }
 
   get #isReportDue(): boolean {
-    return this.#reported !== 'unsupported' && this.#reported !== this.#gap
+    return this.#reportedGap !== 'unsupported' && this.#reportedGap !== this.#currentGap
   }
 
   async #reportIfChanged(): Promise<void> {
@@ -414,19 +420,19 @@ export class Indexer {
     const { ledger } = this.#writer
     return this.#lock.run('report', async () => {
       const { details } = await ledger.state()
-      this.#reported = details === undefined ? 'unsupported' : details.gap
-      const gap = given ?? this.#gap
+      this.#reportedGap = details === undefined ? 'unsupported' : details.gap
+      const gap = given ?? this.#currentGap
       if (details === undefined || gap === details.gap) return
-      this.#reported = undefined
+      this.#reportedGap = undefined
       await ledger.send('report', { gap })
-      this.#reported = gap
+      this.#reportedGap = gap
     })
   }
 
   /** Deals the keys for a planned change of members. Returns what the change must still wait for. */
   prepareForPlan(): Promise<string | undefined> {
     // As a step, so that no dealing from before the vote is still on its way to the ledger.
-    return this.#step(async () => {
+    return this.#runStep(async () => {
       const survey = await this.#writer.survey()
       if (survey === undefined || survey.isReady) return undefined
       await this.#dealIfDue(survey)
@@ -434,30 +440,36 @@ export class Indexer {
     })
   }
 
+  /** Asks the nodes for their shares, and deals the keys if a node or the name key needs it. */
   async #checkHolders(): Promise<void> {
-    const survey = this.#writer.row && (await this.#writer.survey())
-    if (survey?.lacksNameKey) await this.#step(() => this.#writer.addNameKey())
+    if (this.#writer.row === undefined) return
+    const survey = await this.#writer.survey()
+    if (survey?.lacksNameKey) await this.#runStep(() => this.#writer.addNameKey())
     if (!survey?.isDue) return
     // The step before this one may be a dealing, so the voters are asked again.
-    await this.#step(async () => this.#dealIfDue(await this.#writer.survey()))
+    await this.#runStep(async () => this.#dealIfDue(await this.#writer.survey()))
   }
 
-  /** A dealing that follows from a vote is not limited, because no single holder can cause it. */
+  /**
+   * Deals the keys again if the survey calls for it, within the hourly limit. A dealing that
+   * follows from a vote (`isOutdated`) is not limited, because no single holder can cause it.
+   */
   async #dealIfDue(survey: KeySurvey | undefined): Promise<void> {
     if (!survey?.isDue) return
     const now = performance.now()
-    this.#dealings = this.#dealings.filter((atMs) => now - atMs < HOUR_MS)
-    if (!survey.isOutdated && this.#dealings.length >= DEALINGS_PER_HOUR_MAX) return
-    if (!(await this.#writer.redeal(survey))) return
-    this.#dealings = survey.isOutdated ? [] : [...this.#dealings, now]
-    this.#parts.logger.info({}, 'the search keys were dealt again')
+    this.#dealingTimesMs = this.#dealingTimesMs.filter((atMs) => now - atMs < HOUR_MS)
+    if (!survey.isOutdated && this.#dealingTimesMs.length >= DEALINGS_PER_HOUR_MAX) return
+    const hasDealt = await this.#writer.redeal(survey)
+    if (!hasDealt) return
+    this.#dealingTimesMs = survey.isOutdated ? [] : [...this.#dealingTimesMs, now]
+    this.#services.logger.info({}, 'the search keys were dealt again')
   }
 
   /** Runs one step of the writer at a time, once the erasures are applied. */
-  async #step<T>(work: () => Promise<T>): Promise<T> {
-    await this.#parts.erasuresApplied()
+  async #runStep<T>(work: () => Promise<T>): Promise<T> {
+    await this.#services.erasuresApplied()
     return this.#lock.run('', () => {
-      this.#parts.signal.throwIfAborted()
+      this.#services.signal.throwIfAborted()
       return work()
     })
   }

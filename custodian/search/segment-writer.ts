@@ -48,7 +48,7 @@ export interface PatientItems {
   readonly items: IndexedItem[]
 }
 
-export interface SegmentWriterParts extends Required<SegmentSources> {
+export interface SegmentWriterServices extends Required<SegmentSources> {
   readonly set: SegmentSet
   readonly ledger: Pick<IndexLedger, 'upload' | 'send' | 'charts'>
   /** Reads a chart that has changed since it was indexed. */
@@ -68,8 +68,14 @@ interface Draft {
   readonly inputs: Set<string>
   readonly parts: Part[]
   readonly outputOf: SegmentSources['outputOf']
-  /** The last account that is merged. */
-  after: Uint8Array | undefined
+  /** Accounts are merged in the order of their ids. Undefined before the first step. */
+  lastMergedAccount: Uint8Array | undefined
+}
+
+/** Whether a running merge has already put this account into its new parts. */
+function hasMergedAccount(draft: Draft | undefined, subject: Uint8Array): boolean {
+  if (draft?.lastMergedAccount === undefined) return false
+  return compareBytes(subject, draft.lastMergedAccount) <= 0
 }
 
 const fileLost = (): Error =>
@@ -77,12 +83,12 @@ const fileLost = (): Error =>
 
 export class SegmentWriter {
   readonly #sizes: PartSizes
-  readonly #services: SegmentWriterParts
+  readonly #services: SegmentWriterServices
   #draft: Draft | undefined
 
-  constructor(sizes: PartSizes, parts: SegmentWriterParts) {
+  constructor(sizes: PartSizes, services: SegmentWriterServices) {
     this.#sizes = sizes
-    this.#services = parts
+    this.#services = services
   }
 
   /** The weight up to which segments are merged into one blob. */
@@ -104,17 +110,20 @@ export class SegmentWriter {
   async versionsOf(subject: Uint8Array): Promise<Set<string>> {
     const { set } = this.#services
     const draft = this.#intactDraft()
-    // If the merge has passed this account, its new parts count in place of its inputs.
-    const passed = draft?.after && compareBytes(subject, draft.after) <= 0 ? draft : undefined
-    const held = (await set.terms.held(subject, 'versions')).filter(({ file }) => {
-      const segment = set.segmentOf(file)
-      if (segment !== undefined) return !passed?.inputs.has(toHex(segment))
-      return passed?.parts.some(({ id }) => equalBytes(id, file))
-    })
-    return new Set(held.flatMap(({ value }) => versionNames({ versions: value })))
+    const isMerged = draft !== undefined && hasMergedAccount(draft, subject)
+    // Published files count. For a merged account, the draft's parts count in place of its inputs.
+    const isFileCounted = (file: Uint8Array): boolean => {
+      const publishedIn = set.segmentOf(file)
+      if (!isMerged) return publishedIn !== undefined
+      if (publishedIn !== undefined) return !draft.inputs.has(toHex(publishedIn))
+      return draft.parts.some(({ id }) => equalBytes(id, file))
+    }
+    const versionsByFile = await set.terms.held(subject, 'versions')
+    const countedVersions = versionsByFile.filter(({ file }) => isFileCounted(file))
+    return new Set(countedVersions.flatMap(({ value }) => versionNames({ versions: value })))
   }
 
-  /** Retires segments and adds one with these items, in one transaction. */
+  /** Retires segments and adds one with these items, in one transaction. Returns its id, if any. */
   async replace(retires: Uint8Array[], patients: PatientItems[]): Promise<Uint8Array | undefined> {
     const { set, ledger, random } = this.#services
     let segment: StoredSegment | null = null
@@ -147,11 +156,14 @@ export class SegmentWriter {
     const { state } = this.#services.set
     const draft = this.#draft
     if (draft === undefined) return undefined
-    const { id, parts } = state.details?.draft ?? { id: toHex(draft.id), parts: 0 }
-    const inputs = state.row?.segments.filter((each) => draft.inputs.has(toHex(each)))
-    const isIntact =
-      id === toHex(draft.id) && parts === draft.parts.length && inputs?.length === draft.inputs.size
-    return isIntact ? draft : undefined
+    const ledgerDraft = state.details?.draft
+    // The ledger learns of a draft only with its first part.
+    const matchesLedger = ledgerDraft
+      ? ledgerDraft.id === toHex(draft.id) && ledgerDraft.parts === draft.parts.length
+      : draft.parts.length === 0
+    if (!matchesLedger || state.row === undefined) return undefined
+    const publishedInputs = state.row.segments.filter((each) => draft.inputs.has(toHex(each)))
+    return publishedInputs.length === draft.inputs.size ? draft : undefined
   }
 
   /**
@@ -159,24 +171,27 @@ export class SegmentWriter {
    * large one.
    */
   #nextStep(): (() => Promise<void>) | undefined {
-    const { kept, state } = this.#services.set
+    const { kept: publishedSegments, state } = this.#services.set
     const draft = this.#intactDraft()
-    const staged = state.details?.draft
+    const ledgerDraft = state.details?.draft
     // The ledger has parts of a merge that this process cannot continue.
-    if (staged && draft === undefined) return () => this.#abandonDraft(fromHex(staged.id))
+    if (ledgerDraft && draft === undefined) return () => this.#abandonDraft(fromHex(ledgerDraft.id))
     // The inputs of the running merge are left alone, unless an erasure has made one stale.
-    const free = kept.filter(({ id, stale }) => stale || !draft?.inputs.has(toHex(id)))
-    const small = planMerge(free, this.blobWeight)
-    const isStaleInParts = small[0]?.stale && small[0].head !== undefined
-    if (isStaleInParts) return () => this.#amend(small[0]!)
-    if (small.length > 0) return () => this.#rewrite(small)
+    const mergeableSegments = publishedSegments.filter(
+      ({ id, stale }) => stale || !draft?.inputs.has(toHex(id)),
+    )
+    const smallMerge = planMerge(mergeableSegments, this.blobWeight)
+    const [firstInput] = smallMerge
+    // A stale segment that has a head, and so parts, is rewritten one part at a time.
+    if (firstInput?.stale && firstInput.head !== undefined) return () => this.#amend(firstInput)
+    if (smallMerge.length > 0) return () => this.#rewrite(smallMerge)
     if (draft !== undefined) return () => this.#extend(draft)
     if (state.details === undefined) return undefined
-    const large = planMerge(
-      kept.filter(({ weight }) => weight >= this.blobWeight / 2),
+    const largeMerge = planMerge(
+      publishedSegments.filter(({ weight }) => weight >= this.blobWeight / 2),
       this.#sizes.segment,
     )
-    return large.length === 0 ? undefined : () => this.#extend(this.#beginDraft(large))
+    return largeMerge.length === 0 ? undefined : () => this.#extend(this.#beginDraft(largeMerge))
   }
 
   async #abandonDraft(draft: Uint8Array): Promise<void> {
@@ -186,10 +201,10 @@ export class SegmentWriter {
   }
 
   /** Replaces these segments by one blob with those of their items that are still current. */
-  async #rewrite(chosen: readonly KeptSegment[]): Promise<void> {
-    const ids = chosen.map(({ id }) => id)
+  async #rewrite(inputSegments: readonly KeptSegment[]): Promise<void> {
+    const ids = inputSegments.map(({ id }) => id)
     const draft = this.#intactDraft()
-    const patients = await this.#stillCurrent(await this.#readBlocks(chosen))
+    const patients = await this.#stillCurrent(await this.#readBlocks(inputSegments))
     const added = await this.replace(ids, patients)
     if (!draft?.inputs.has(toHex(ids[0]!))) return
     // An erasure has met an input of the running merge, which goes on with what is left of it.
@@ -198,28 +213,34 @@ export class SegmentWriter {
   }
 
   /** Rewrites one part after an erasure. It only removes items, so old tokens open nothing new. */
-  async #amend(chosen: KeptSegment): Promise<void> {
+  async #amend(segment: KeptSegment): Promise<void> {
     const { set, ledger, random, outputOf } = this.#services
-    if (chosen.files.length === 1) return this.#rewrite([chosen])
-    const parts = await set.heads.withFilters(chosen.head!)
+    if (segment.files.length === 1) return this.#rewrite([segment])
+    const parts = await set.heads.withFilters(segment.head!)
     if (parts === undefined) throw fileLost()
-    const at = parts.findIndex(({ id }) => set.terms.get(id)?.stale)
-    if (at < 0) throw fileLost()
-    const patients = await this.#stillCurrent(await this.#readBlocks([{ files: [parts[at]!] }]))
-    const added =
-      patients.length === 0 ? [] : [await this.#storePart({ id: chosen.id, outputOf }, patients)]
-    const [dropped] = parts.splice(at, 1, ...added.map(({ part }) => part))
+    const staleAt = parts.findIndex(({ id }) => set.terms.get(id)?.stale)
+    if (staleAt < 0) throw fileLost()
+    const stalePart = parts[staleAt]!
+    const patients = await this.#stillCurrent(await this.#readBlocks([{ files: [stalePart] }]))
+    // A part with nothing left is dropped without a replacement.
+    const replacement =
+      patients.length > 0
+        ? await this.#storePart({ id: segment.id, outputOf }, patients)
+        : undefined
+    if (replacement === undefined) parts.splice(staleAt, 1)
+    else parts[staleAt] = replacement.part
     await ledger.send('amend', {
       revision: this.#revision,
-      segment: await this.#storeHead(chosen.id, parts),
+      segment: await this.#storeHead(segment.id, parts),
       former: random.bytes(16),
-      part: added[0]?.stored ?? null,
-      drops: dropped!.id,
+      part: replacement?.stored ?? null,
+      drops: stalePart.id,
     })
     await this.#refreshAndDropRetired()
   }
 
-  #beginDraft(chosen: readonly KeptSegment[]): Draft {
+  /** Makes a merge of these segments the running one, with a cache for the terms that recur. */
+  #beginDraft(inputSegments: readonly KeptSegment[]): Draft {
     const outputs = new LRUCache<string, Uint8Array>(entriesUpTo(OUTPUTS_REMEMBERED))
     const outputOf: Draft['outputOf'] = (field, input) => {
       const name = field + bytesToText(input)
@@ -228,27 +249,37 @@ export class SegmentWriter {
       return output
     }
     const id = this.#services.random.bytes(16)
-    const inputs = new Set(chosen.map((each) => toHex(each.id)))
-    this.#draft = { id, asOf: this.#revision, inputs, parts: [], outputOf, after: undefined }
+    const inputs = new Set(inputSegments.map((each) => toHex(each.id)))
+    this.#draft = {
+      id,
+      asOf: this.#revision,
+      inputs,
+      parts: [],
+      outputOf,
+      lastMergedAccount: undefined,
+    }
     return this.#draft
   }
 
-  /** Stages the next patients, or publishes the draft after the last. */
+  /** Stages the next patients and advances `draft` past them, or publishes it after the last. */
   async #extend(draft: Draft): Promise<void> {
     const { set, ledger } = this.#services
     const inputs = set.kept.filter(({ id }) => draft.inputs.has(toHex(id)))
     if (inputs.length < draft.inputs.size) throw fileLost()
-    const next = await this.#readBlocks(inputs, draft)
-    if (next.length === 0) return this.#assemble(draft)
+    const nextPatients = await this.#readBlocks(inputs, draft)
+    if (nextPatients.length === 0) return this.#assemble(draft)
     const parts: Part[] = []
-    for (const patients of divideIntoParts(await this.#stillCurrent(next), this.#sizes.part)) {
+    for (const patients of divideIntoParts(
+      await this.#stillCurrent(nextPatients),
+      this.#sizes.part,
+    )) {
       const { part, stored } = await this.#storePart(draft, patients)
       const revision = this.#revision + parts.length
       await ledger.send('stage', { revision, draft: draft.id, part: stored })
       parts.push(part)
     }
     draft.parts.push(...parts)
-    draft.after = Uint8Array.from(next.at(-1)![0]!.subject)
+    draft.lastMergedAccount = Uint8Array.from(nextPatients.at(-1)![0]!.subject)
     await this.#refreshAndDropRetired()
   }
 
@@ -273,15 +304,16 @@ export class SegmentWriter {
     draft?: Draft,
   ): Promise<FiledBlock[][]> {
     const { terms } = this.#services.set
-    const isUnmerged = (subject: Uint8Array | undefined): boolean =>
-      !subject || !draft?.after || compareBytes(subject, draft.after) > 0
     async function* blocksOf({
       files,
     }: Pick<KeptSegment, 'files'>): AsyncGenerator<FiledBlock, undefined> {
-      for (const { id } of files.filter(({ last }) => isUnmerged(last))) {
+      // Only a part names its last account. Any other file is always read.
+      const unmergedFiles = files.filter(({ last }) => !last || !hasMergedAccount(draft, last))
+      for (const { id } of unmergedFiles) {
         const blocks = await terms.blocks(id)
         if (blocks === undefined) throw fileLost()
-        for (const block of blocks) if (isUnmerged(block.subject)) yield { ...block, file: id }
+        for (const block of blocks)
+          if (!hasMergedAccount(draft, block.subject)) yield { ...block, file: id }
       }
     }
     const patients: FiledBlock[][] = []
@@ -306,33 +338,36 @@ export class SegmentWriter {
     const states = await ledger.charts(patients.map(nameOf))
     const isChanged = (patientBlocks: readonly FiledBlock[]): boolean => {
       const state = states.get(nameOf(patientBlocks))
-      return patientBlocks.some(
-        ({ versions, revision }) => state && versions.length > 0 && revision !== state.revision,
-      )
+      if (!state) return false
+      const blocksWithRecords = patientBlocks.filter(({ versions }) => versions.length > 0)
+      return blocksWithRecords.some(({ revision }) => revision !== state.revision)
     }
-    const read = readingAhead(patients.filter(isChanged).map(nameOf), (name) =>
+    const readChart = readingAhead(patients.filter(isChanged).map(nameOf), (name) =>
       chartOf(fromHex(name)),
     )
-    const result: PatientItems[] = []
+    const currentPatients: PatientItems[] = []
     for (const patientBlocks of patients) {
       const { subject } = patientBlocks[0]!
       const state = states.get(toHex(subject))
       if (!state) continue
-      const chart = isChanged(patientBlocks) ? await read(nameOf(patientBlocks)) : undefined
+      const chart = isChanged(patientBlocks) ? await readChart(nameOf(patientBlocks)) : undefined
       // The new segment ranks above the old ones, so it must not bring back an older identity.
-      const newest = await set.identityOf(subject)
+      const newestIdentity = await set.identityOf(subject)
       const isCurrent = (item: IndexedItem, { file }: FiledBlock): boolean => {
-        if (isPatientItem(item)) return newest !== undefined && equalBytes(file, newest.file)
-        return chart?.isCurrent(item) ?? true
+        if (isPatientItem(item))
+          return newestIdentity !== undefined && equalBytes(file, newestIdentity.file)
+        // In an unchanged chart, every indexed record is still current.
+        return chart === undefined || chart.isCurrent(item)
       }
       const current = patientBlocks.flatMap((block) =>
         decodeItems(block).filter((item) => isCurrent(item, block)),
       )
       const items = [...new Map(current.map((item) => [versionName(item), item])).values()]
-      if (items.length > 0) result.push({ subject, revision: (chart ?? state).revision, items })
+      const revision = chart === undefined ? state.revision : chart.revision
+      if (items.length > 0) currentPatients.push({ subject, revision, items })
       await pause()
     }
-    return result
+    return currentPatients
   }
 
   /** Encodes the patients' blocks in a segment's own order, so that building it needs no long sort. */
@@ -376,17 +411,21 @@ export class SegmentWriter {
  */
 function* divideIntoParts(patients: PatientItems[], weightMax: number): Generator<PatientItems[]> {
   if (patients.length > 1) yield patients
-  if (patients.length !== 1) return
+  else if (patients.length === 1) yield* divideChart(patients[0]!, weightMax)
+}
+
+/** Divides one patient's items into parts of at most `weightMax`, each with at least one item. */
+function* divideChart(patient: PatientItems, weightMax: number): Generator<PatientItems[]> {
   let items: IndexedItem[] = []
-  let weight: number = 0
-  for (const item of patients[0]!.items) {
+  let weight = 0
+  for (const item of patient.items) {
     weight += weightOf(item)
     if (weight > weightMax && items.length > 0) {
-      yield [{ ...patients[0]!, items }]
+      yield [{ ...patient, items }]
       items = []
       weight = weightOf(item)
     }
     items.push(item)
   }
-  yield [{ ...patients[0]!, items }]
+  yield [{ ...patient, items }]
 }

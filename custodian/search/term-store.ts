@@ -46,6 +46,7 @@ export interface KeptFile extends Mergeable {
   readonly records: number
 }
 
+const SALT_BYTES = 16
 const LIMITS = { maxBytes: TERMS_FILE_BYTES_MAX, share: true }
 
 export class TermStore {
@@ -58,9 +59,9 @@ export class TermStore {
   #isCatalogued = false
   #onDamaged: ((error: unknown) => void) | undefined
   readonly #lock = new KeyedLock()
-  readonly #kept = new Map<string, KeptFile>()
+  readonly #filesById = new Map<string, KeptFile>()
   /** Erasures since `reading` began. What was read before them may still hold their terms. */
-  #recent: Erasure[] | undefined
+  #erasuresWhileReading: Erasure[] | undefined
 
   constructor(directory: string, masterKey: Uint8Array) {
     const options = { directory: join(directory, 'terms'), valueBytesMax: TERMS_FILE_BYTES_MAX }
@@ -88,11 +89,11 @@ export class TermStore {
   }
 
   get(id: Uint8Array): KeptFile | undefined {
-    return this.#kept.get(toHex(id))
+    return this.#filesById.get(toHex(id))
   }
 
   all(): KeptFile[] {
-    return [...this.#kept.values()]
+    return [...this.#filesById.values()]
   }
 
   /**
@@ -100,11 +101,11 @@ export class TermStore {
    * Calls must not overlap.
    */
   async reading<T>(work: () => Promise<T>): Promise<T> {
-    this.#recent = []
+    this.#erasuresWhileReading = []
     try {
       return await work()
     } finally {
-      this.#recent = undefined
+      this.#erasuresWhileReading = undefined
     }
   }
 
@@ -113,9 +114,10 @@ export class TermStore {
     return this.#locked(async () => (await this.#read(id))?.blocks)
   }
 
+  /** Writes a new file, without the terms that were erased since `reading` began. */
   add(id: Uint8Array, blocks: PatientBlock[]): Promise<void> {
     return this.#locked(() =>
-      this.#write(id, withoutErased({ stale: false, blocks }, this.#recent ?? [])),
+      this.#write(id, withoutErased({ stale: false, blocks }, this.#erasuresWhileReading ?? [])),
     )
   }
 
@@ -126,17 +128,17 @@ export class TermStore {
   /** Destroys the terms of erased records, and marks their segments as stale. */
   erase(erasures: readonly Erasure[]): Promise<void> {
     return this.#locked(async () => {
-      this.#recent?.push(...erasures)
+      this.#erasuresWhileReading?.push(...erasures)
       const affected = erasures.flatMap((erasure) =>
         this.#catalog!.readBlockFields(erasure.subject, 'versions')
           .filter(({ value }) => affects(erasure, { versions: value }))
           .map(({ file }) => ({ id: file, erasure })),
       )
-      for (const same of groupBy(affected, ({ id }) => toHex(id)).values()) {
-        const { id } = same[0]!
-        const own = same.map(({ erasure }) => erasure)
+      for (const ofOneFile of groupBy(affected, ({ id }) => toHex(id)).values()) {
+        const { id } = ofOneFile[0]!
+        const fileErasures = ofOneFile.map(({ erasure }) => erasure)
         const file = await this.#read(id)
-        if (file !== undefined) await this.#write(id, withoutErased(file, own))
+        if (file !== undefined) await this.#write(id, withoutErased(file, fileErasures))
       }
       this.#catalog!.db.sync()
     })
@@ -158,20 +160,20 @@ export class TermStore {
    * as after a kill, an upgrade or a restore, and drops the rows of files that are gone.
    */
   async #reconcile(): Promise<void> {
-    const unseen = new Map(this.#catalog!.files().map((row) => [row.name, row]))
+    const rowsWithoutFile = new Map(this.#catalog!.files().map((row) => [row.name, row]))
     const root = join(this.#directory, 'terms', 'files')
     for (const bucket of await namesIn(root)) {
       for (const name of await namesIn(join(root, bucket))) {
-        const known = unseen.get(name)
-        if (known?.stamp === (await this.#readStamp(name))) this.#remember(known)
+        const catalogRow = rowsWithoutFile.get(name)
+        if (catalogRow?.stamp === (await this.#readStamp(name))) this.#remember(catalogRow)
         else {
           const isAdopted = await this.#adopt(name)
           if (!isAdopted) continue
         }
-        unseen.delete(name)
+        rowsWithoutFile.delete(name)
       }
     }
-    for (const { id } of unseen.values()) await this.#destroy(id)
+    for (const { id } of rowsWithoutFile.values()) await this.#destroy(id)
     this.#isCatalogued = true
   }
 
@@ -200,10 +202,13 @@ export class TermStore {
   /** Reads the salt at the start of a file, which every write draws anew. */
   #readStamp(name: string): Promise<string> {
     return withFile(this.#pathOf(name), 'r', async (file) =>
-      toHex((await file.read(new Uint8Array(16))).buffer),
+      toHex((await file.read(new Uint8Array(SALT_BYTES))).buffer),
     )
   }
 
+  /**
+   * Reads a file. If it is missing or damaged, this destroys what is left, and returns undefined.
+   */
   async #read(id: Uint8Array): Promise<TermsFile | undefined> {
     const value = await readIfIntact(this.#files, id)
     if (value !== undefined) return decode(termsFile, value, LIMITS)
@@ -213,7 +218,7 @@ export class TermStore {
 
   async #destroy(id: Uint8Array): Promise<void> {
     await this.#files.delete(id)
-    this.#kept.delete(toHex(id))
+    this.#filesById.delete(toHex(id))
     this.#catalog!.delete({ name: this.#nameOf(id), id })
   }
 
@@ -228,7 +233,7 @@ export class TermStore {
   }
 
   #remember({ id, weight, records, stale }: FileRow): void {
-    this.#kept.set(toHex(id), { id: Uint8Array.from(id), weight, records, stale: stale === 1 })
+    this.#filesById.set(toHex(id), { id: Uint8Array.from(id), weight, records, stale: stale === 1 })
   }
 }
 
@@ -236,11 +241,11 @@ const erasedEntryKeys = ({ records }: Erasure): Set<string> =>
   new Set(records.map((record) => bytesToText(firstHalf(record))))
 
 /** Whether the erasure covers the whole chart, or a record of which this block has a version. */
-function affects(erasure: Erasure, held: Pick<PatientBlock, 'versions'>): boolean {
+function affects(erasure: Erasure, block: Pick<PatientBlock, 'versions'>): boolean {
   if (erasure.all) return true
   const keys = erasedEntryKeys(erasure)
   // A version's name begins with the 16 characters of its record's entry key.
-  return versionNames(held).some((name) => keys.has(name.slice(0, 16)))
+  return versionNames(block).some((name) => keys.has(name.slice(0, 16)))
 }
 
 /** Removes the erased items. The file becomes stale if it had any. */
@@ -255,12 +260,14 @@ function withoutErased(file: TermsFile, erasures: readonly Erasure[]): TermsFile
     if (affected.size > 0) stale = true
     blocks = blocks.flatMap((block) => {
       if (!affected.has(block)) return [block]
-      const rest = decodeItems(block).filter((item) => {
+      const remainingItems = decodeItems(block).filter((item) => {
         if (erasure.all) return false
         // Her identity stays when only some of her records are erased.
         return isPatientItem(item) || !keys.has(bytesToText(item.key))
       })
-      return rest.length === 0 ? [] : [encodeBlock(block.subject, block.revision, rest)]
+      return remainingItems.length === 0
+        ? []
+        : [encodeBlock(block.subject, block.revision, remainingItems)]
     })
   }
   return { stale, blocks }

@@ -65,7 +65,7 @@ export interface HandlerParts {
 export type Handlers = {
   readonly [Name in Exclude<RequestName, 'round' | AddOnRequest>]: (
     request: RequestValue<Name>,
-    parts: HandlerParts,
+    services: HandlerParts,
   ) => Promise<RequestResult<Name>>
 }
 
@@ -99,13 +99,16 @@ export const HANDLERS: Handlers = {
     if (enrolment.body.call !== 'enrollUnclaimed') return
     await backups.stage({ enrolment, tagKey, identity: notes ? { ...identity, notes } : identity })
   },
-  async enrolNewcomer({ subject, transaction, identity, notes }, parts) {
+  async enrolNewcomer({ subject, transaction, identity, notes }, services) {
     const enrolment = inspectTransaction(transaction)
     if (!equalBytes(enrolment.id, subject) || enrolment.body.call !== 'enrollUnclaimed')
       return undefined
-    const height = await parts.backups.enrol(enrolment, notes ? { ...identity, notes } : identity)
+    const height = await services.backups.enrol(
+      enrolment,
+      notes ? { ...identity, notes } : identity,
+    )
     if (height === undefined) return undefined
-    await identityChanged(subject, notes !== null, parts)
+    await identityChanged(subject, notes !== null, services)
     return BigInt(height)
   },
   enrolment: async ({ card }, { keys }) => ({
@@ -116,20 +119,22 @@ export const HANDLERS: Handlers = {
     for (const addOn of addOns) addOn.packKept?.(pack)
     indexer.packKept(pack.subject, pack.entries.length)
   },
-  async keepOpenPack(pack, parts) {
+  async keepOpenPack(pack, services) {
     const entries = pack.entries.map(({ slot, key, note }) => ({ slot, key, note }))
-    await this.keepPack({ ...pack, entries }, parts)
-    parts.indexer.expect(pack)
+    await this.keepPack({ ...pack, entries }, services)
+    services.indexer.expect(pack)
     return {}
   },
-  async keepWrite({ pack, labels }, parts) {
+  async keepWrite({ pack, labels }, services) {
     const { subject } = pack
-    const store = parts.keys.patients.labels
+    const store = services.keys.patients.labels
     const [added] = await Promise.all([
       store.begin({ subject, labels, isPreview: false }),
-      this.keepOpenPack(pack, parts),
+      this.keepOpenPack(pack, services),
     ])
-    const isSettled = await parts.backups.isCurrent(subject, (state) => state.isSettledBy(labels))
+    const isSettled = await services.backups.isCurrent(subject, (state) =>
+      state.isSettledBy(labels),
+    )
     return { added, isSettled }
   },
   async packNotes({ pack }, { keys }) {
@@ -154,8 +159,8 @@ export const HANDLERS: Handlers = {
 
   // Patients
 
-  findAccounts: async ({ identity }, { keys, distinct }) =>
-    distinct(await keys.patients.find(identity)),
+  findAccounts: async ({ identity }, { keys, distinct: withoutMerged }) =>
+    withoutMerged(await keys.patients.find(identity)),
   async matchPatients({ identity, notes }, { keys }) {
     const found = await keys.patients.match({ ...identity, notes })
     return found.map(({ account, identity }) => ({ account, ...splitNotes(identity) }))
@@ -165,9 +170,9 @@ export const HANDLERS: Handlers = {
   ],
   identity: async ({ subject }, { keys }) =>
     splitNotes(await keys.patients.identity(subject)).identity,
-  async searchPatients({ text }, { keys, distinct }) {
+  async searchPatients({ text }, { keys, distinct: withoutMerged }) {
     const found = await keys.patients.search(text)
-    const accounts = await distinct(found.map(({ account }) => account))
+    const accounts = await withoutMerged(found.map(({ account }) => account))
     return found.filter(({ account }) => accounts.includes(account))
   },
   findByName: (query, { keys }) => keys.patients.everyone.findByName(query),
@@ -254,8 +259,8 @@ async function identityChanged(
   hasNotes: boolean,
   { keys, backups, indexer }: HandlerParts,
 ): Promise<void> {
-  const sharing = hasNotes ? await keys.patients.spreadShared(subject) : []
-  for (const other of sharing) {
+  const accountsSharingNumber = hasNotes ? await keys.patients.spreadShared(subject) : []
+  for (const other of accountsSharingNumber) {
     backups.changed(other)
     indexer.identityChanged(other)
   }
@@ -268,22 +273,22 @@ async function identityChanged(
  */
 async function claim(
   request: RequestValue<'claimIdentity' | 'claimNoted'>,
-  parts: HandlerParts,
+  services: HandlerParts,
 ): Promise<ClaimResult> {
-  const { keys, logger } = parts
+  const { keys, logger } = services
   const { subject, mode } = request
   const hasNotes = 'notes' in request
   const identity = hasNotes ? { ...request.identity, notes: request.notes } : request.identity
   const result = await keys.patients.claim(subject, identity, mode)
-  if (mode !== 'check') await identityChanged(subject, hasNotes, parts)
-  const logged = { account: toHex(subject), fields: result.differing }
-  if (mode === 'correct') logger.info(logged, 'a patient identity was corrected')
+  if (mode !== 'check') await identityChanged(subject, hasNotes, services)
+  const logFields = { account: toHex(subject), fields: result.differing }
+  if (mode === 'correct') logger.info(logFields, 'a patient identity was corrected')
   else if (isContradiction(result)) {
     const message =
       mode === 'confirm'
         ? 'the operator confirmed a differing patient identity'
         : 'a patient identity contradicts what is known'
-    logger.warn({ ...logged, otherAccounts: result.owners.length }, message)
+    logger.warn({ ...logFields, otherAccounts: result.owners.length }, message)
   }
   return result
 }

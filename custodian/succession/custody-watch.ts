@@ -28,7 +28,7 @@ import type { Inheritance } from './inheritance.ts'
 const SCHEDULE = { firstMs: 0, intervalMs: 2_000, retryMs: 500 } as const
 const CALL_MS = 10_000
 
-interface WatchParts {
+interface WatchServices {
   readonly client: Client
   readonly inheritance: Inheritance
   readonly manual: { follow(successions: readonly Succession[]): Promise<void> }
@@ -49,19 +49,19 @@ function isAboutNewPatient({ kind, value }: DoorRequest): boolean {
 export class CustodyWatch {
   readonly background: readonly Task[]
   readonly #member: number
-  readonly #parts: WatchParts
+  readonly #services: WatchServices
   readonly #lock = new KeyedLock()
   readonly #firstRead = Promise.withResolvers<void>()
   #custody: Custody | undefined
   /** The read that has not begun yet. All who ask meanwhile share it. */
   #nextRead: Promise<void> | undefined
 
-  constructor({ member }: { readonly member: number }, parts: WatchParts) {
+  constructor({ member }: { readonly member: number }, services: WatchServices) {
     this.#member = member
-    this.#parts = parts
+    this.#services = services
     const failure = "the ledger's successions could not be read"
     const pass = (): Promise<void> => this.refresh()
-    this.background = [{ schedule: SCHEDULE, failure, pass, changes: parts.changes }]
+    this.background = [{ schedule: SCHEDULE, failure, pass, changes: services.changes }]
   }
 
   get current(): Custody {
@@ -84,7 +84,7 @@ export class CustodyWatch {
 
   /** Whether this is the own account of an institution whose charts this member has inherited. */
   isPredecessor(account: Uint8Array): boolean {
-    const { chain } = this.#parts.client
+    const { chain } = this.#services.client
     return this.current.successions
       .flatMap(({ enrollers }) => enrollers)
       .some((member) => equalBytes(account, genesisAccountId(chain.id, member)))
@@ -101,11 +101,12 @@ export class CustodyWatch {
    * the request must wait for a succession.
    */
   async admit(request: DoorRequest, account: Uint8Array | undefined): Promise<void> {
-    const { inheritance } = this.#parts
+    const { inheritance } = this.#services
     const isNewPatient = isAboutNewPatient(request)
     // During a planned departure, custody may pass in any block. The ledger then refuses a write,
     // but not an enrolment, so custody is read again first.
-    if (isNewPatient && this.current.role !== undefined) await this.refresh()
+    const isDeparturePlanned = this.current.role !== undefined
+    if (isNewPatient && isDeparturePlanned) await this.refresh()
     if (isNewPatient || account !== undefined) this.requireKeeping()
     if (request.kind === 'keepKeys' && this.current.role === 'leaving') {
       const message =
@@ -118,7 +119,8 @@ export class CustodyWatch {
     if (account === undefined) return
     // The commands that list and accept a loss must be able to ask about the chart that has it.
     const isOnlyAsking = ROWS[request.kind].servesErased === true && request.kind !== 'update'
-    if (!isOnlyAsking || !inheritance.isDamaged(account)) inheritance.requireRestored(account)
+    if (isOnlyAsking && inheritance.isDamaged(account)) return
+    inheritance.requireRestored(account)
   }
 
   /** Throws `CUSTODIAN_LEAVING` if this member's charts have passed to a successor. */
@@ -141,9 +143,9 @@ export class CustodyWatch {
   }
 
   async #applyCustody(custody: Custody): Promise<void> {
-    const { inheritance, manual, logger } = this.#parts
+    const { inheritance, manual: manualSuccession, logger } = this.#services
     await inheritance.follow(custody.successions.filter(({ state }) => state === 'open'))
-    await manual.follow(custody.successions.filter(({ state }) => state === 'manual'))
+    await manualSuccession.follow(custody.successions.filter(({ state }) => state === 'manual'))
     if (custody.passedTo !== undefined && this.current.passedTo === undefined)
       logger.warn({ successor: custody.passedTo }, 'the charts have passed to the successor')
     this.#custody = custody
@@ -151,21 +153,22 @@ export class CustodyWatch {
   }
 
   async #hasNoBlock(call: RequestOptions): Promise<boolean> {
-    const { client } = this.#parts
+    const { client } = this.#services
     await catchUp(client, call)
     return (await client.call('chain_head', {}, call)).committed.height === 0
   }
 
+  /** Reads custody with proofs. If the node cannot answer for it yet, the last result stands. */
   async #read(): Promise<Custody> {
-    const { client, signal } = this.#parts
+    const { client, signal } = this.#services
     // After a start the node may be far behind, and during a departure custody may pass at any
     // time. In both cases the read is linearizable.
     const isQuiet = this.#custody !== undefined && this.#custody.role === undefined
     const call = { timeoutMs: CALL_MS, retries: 0, signal }
     const state = remoteState(client, isQuiet ? 'rising' : 'linearizable', call)
-    const expected = client.chain.members.voters.map(({ member }) => successors.keyOf(member))
+    const keysToPrefetch = client.chain.members.voters.map(({ member }) => successors.keyOf(member))
     try {
-      return await state.read((reader) => readCustody(reader, this.#member), expected)
+      return await state.read((reader) => readCustody(reader, this.#member), keysToPrefetch)
     } catch (error) {
       // A network without a block, or without charts, has nothing to prove.
       if (errorCode(error) === 'RPC_UNAVAILABLE' && (await this.#hasNoBlock(call))) return NO_CHANGE

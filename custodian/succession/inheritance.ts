@@ -67,14 +67,14 @@ async function blockTimeMs(client: Client, height: bigint, signal: AbortSignal):
 export class Inheritance {
   readonly background: readonly Task[]
   readonly #member: number
-  readonly #parts: InheritanceParts
+  readonly #services: InheritanceParts
   readonly #changes = new Changes()
   readonly #locks = new KeyedLock()
   #estates: readonly Estate[] = []
 
-  constructor({ member }: { readonly member: number }, parts: InheritanceParts) {
+  constructor({ member }: { readonly member: number }, services: InheritanceParts) {
     this.#member = member
-    this.#parts = parts
+    this.#services = services
     this.background = [
       {
         schedule: SCHEDULE,
@@ -88,12 +88,14 @@ export class Inheritance {
 
   /** Takes the successions that the ledger has open for this member. Calls must not overlap. */
   async follow(open: readonly Succession[]): Promise<void> {
-    const { client, signal } = this.#parts
+    const { client, signal } = this.#services
     const estates: Estate[] = []
     for (const succession of open) {
-      const known = this.#estates.find((each) => each.succession.departed === succession.departed)
-      if (known !== undefined) known.succession = succession
-      estates.push(known ?? (await loadEstate(client, succession, signal)))
+      const existingEstate = this.#estates.find(
+        (each) => each.succession.departed === succession.departed,
+      )
+      if (existingEstate !== undefined) existingEstate.succession = succession
+      estates.push(existingEstate ?? (await loadEstate(client, succession, signal)))
     }
     this.#estates = estates
     if (estates.length > 0) this.#changes.notify()
@@ -102,7 +104,7 @@ export class Inheritance {
   /** What the first unfinished succession waits for, as a sentence for the operator. */
   get status(): string | undefined {
     const estate = this.#estates.find(({ pending }) => pending.size > 0)
-    return estate && this.#refusal(estate).message
+    return estate === undefined ? undefined : this.#waitingError(estate).message
   }
 
   isPending(account: Uint8Array): boolean {
@@ -116,13 +118,13 @@ export class Inheritance {
   /** Throws `CUSTODIAN_CATCHING_UP` for a pending chart. */
   requireRestored(account: Uint8Array): void {
     const estate = this.#estates.find(({ pending }) => pending.has(toHex(account)))
-    if (estate !== undefined) throw this.#refusal(estate)
+    if (estate !== undefined) throw this.#waitingError(estate)
   }
 
   /** Throws `CUSTODIAN_CATCHING_UP` while an inherited patient could be taken for a new one. */
   requireIdentities(): void {
     const estate = this.#estates.find(({ unidentified }) => unidentified.size > 0)
-    if (estate !== undefined) throw this.#refusal(estate)
+    if (estate !== undefined) throw this.#waitingError(estate)
   }
 
   /** Resolves when a running restore of this chart has ended. */
@@ -131,39 +133,42 @@ export class Inheritance {
   }
 
   /** Builds the error that tells a caller, or the operator, what the succession waits for. */
-  #refusal({ succession, total, pending, damaged }: Estate): SteleError {
+  #waitingError({ succession, total, pending, damaged }: Estate): SteleError {
     const { departed, key } = succession
-    if (this.#namedKeys(succession) === undefined) {
+    if (this.#keysIfNamed(succession) === undefined) {
       const fault = key === undefined ? 'no key' : "another key than this custodian's"
-      const cure = `stele custody vote-successor --departed ${departed} --successor ${this.#member}`
-      return successionWaits(departed, `the ledger names ${fault} for its charts; run \`${cure}\``)
+      const remedy = `stele custody vote-successor --departed ${departed} --successor ${this.#member}`
+      return successionWaits(
+        departed,
+        `the ledger names ${fault} for its charts; run \`${remedy}\``,
+      )
     }
     const restored = `${total - pending.size} of ${total} charts are restored`
     if (damaged.size === 0) return successionWaits(departed, restored)
-    const cure =
+    const remedy =
       'start any node that is down, or run `stele custody losses` and then `stele custody accept-loss`'
-    return successionWaits(departed, `${restored}, and ${damaged.size} did not open; ${cure}`)
+    return successionWaits(departed, `${restored}, and ${damaged.size} did not open; ${remedy}`)
   }
 
   /** This custodian's key pair, if the ledger names it. */
-  #namedKeys({ departed, key }: Succession): SealKeyPair | undefined {
-    const own = this.#parts.successionKeys(departed)
-    return key !== undefined && equalBytes(key, own.publicKey) ? own : undefined
+  #keysIfNamed({ departed, key }: Succession): SealKeyPair | undefined {
+    const ownKeys = this.#services.successionKeys(departed)
+    return key !== undefined && equalBytes(key, ownKeys.publicKey) ? ownKeys : undefined
   }
 
   async #pass(): Promise<void> {
     for (const estate of this.#estates) {
       if (estate.pending.size > 0) await this.#restoreIfDue(estate)
-      if (estate.pending.size === 0 && !estate.isEnded) await this.#end(estate)
+      if (estate.pending.size === 0 && !estate.isEnded) await this.#endSuccession(estate)
     }
   }
 
   /**
    * Tries all pending charts, at once if the situation has changed, and otherwise after a growing
-   * wait.
+   * wait. It records the outcome, and the time of the next try, in `estate`.
    */
   async #restoreIfDue(estate: Estate): Promise<void> {
-    const { erasuresApplied, logger } = this.#parts
+    const { erasuresApplied, logger } = this.#services
     await erasuresApplied()
     const { retry, succession } = estate
     const situation = await this.#readSituation(succession)
@@ -172,7 +177,7 @@ export class Inheritance {
     const { departed } = succession
     logger.info({ departed, charts: estate.pending.size }, "restoring a departed member's charts")
     const failedBefore = [...estate.damaged]
-    await forEachBounded([...estate.pending], AT_ONCE, (name) => this.#attempt(estate, name))
+    await forEachBounded([...estate.pending], AT_ONCE, (name) => this.#tryRestore(estate, name))
     await this.#giveUpIfAccepted(
       estate,
       failedBefore.filter((name) => estate.damaged.has(name)),
@@ -180,7 +185,7 @@ export class Inheritance {
     if (estate.pending.size === 0) return
     const waitMs = isUnchanged ? Math.min(2 * retry.waitMs, RETRY_MS.max) : RETRY_MS.first
     estate.retry = { situation, waitMs, atMs: performance.now() + waitMs }
-    logger.error({ obstacle: this.#refusal(estate).message }, 'a succession cannot finish')
+    logger.error({ obstacle: this.#waitingError(estate).message }, 'a succession cannot finish')
   }
 
   /**
@@ -189,7 +194,7 @@ export class Inheritance {
    * member could otherwise keep its successor from ever enrolling a patient again.
    */
   async #giveUpIfAccepted(estate: Estate, failedAgain: readonly string[]): Promise<void> {
-    const { onChart, logger } = this.#parts
+    const { onChart, logger } = this.#services
     if (failedAgain.length === 0 || !(await this.#isLossAccepted(estate.succession))) return
     for (const name of failedAgain) {
       await onChart(fromHex(name))
@@ -200,7 +205,7 @@ export class Inheritance {
 
   /** Whether the operator has accepted a loss since custody passed, and no node may still help. */
   async #isLossAccepted({ departed }: Succession): Promise<boolean> {
-    const { client, keys, signal } = this.#parts
+    const { client, keys, signal } = this.#services
     const acceptedHeight = await readRecoveryMark(keys.directory)
     if (acceptedHeight === 'unfinished' || acceptedHeight === 0n) return false
     const { voters, answering, checking } = await client.callSigned(
@@ -211,7 +216,9 @@ export class Inheritance {
     if (answering.length < voters.length || checking.length > 0) return false
     const state = remoteState(client, 'final', { signal })
     const sinceMs = await state.read((reader) => reader.get(openSuccessions, departed))
-    return sinceMs !== undefined && (await blockTimeMs(client, acceptedHeight, signal)) >= sinceMs
+    if (sinceMs === undefined) return false
+    const acceptedMs = await blockTimeMs(client, acceptedHeight, signal)
+    return acceptedMs >= sinceMs
   }
 
   /**
@@ -219,17 +226,17 @@ export class Inheritance {
    * operator accepts a loss.
    */
   async #readSituation({ key }: Succession): Promise<string> {
-    const { client, keys, signal } = this.#parts
+    const { client, keys, signal } = this.#services
     const { answering, checking } = await client.callSigned('custody_status', {}, { signal })
     return [key, answering, checking, await readRecoveryMark(keys.directory)].join(' ')
   }
 
   /**
-   * Tries to restore one chart, and notes a failure. Throws only an error that may hit every chart,
-   * such as an outage.
+   * Tries to restore one chart, and notes a failure in `estate`. Throws only an error that may hit
+   * every chart, such as an outage.
    */
-  async #attempt(estate: Estate, name: string): Promise<void> {
-    const { logger, signal } = this.#parts
+  async #tryRestore(estate: Estate, name: string): Promise<void> {
+    const { logger, signal } = this.#services
     signal.throwIfAborted()
     if (!this.#estates.includes(estate)) return
     try {
@@ -250,19 +257,20 @@ export class Inheritance {
    */
   async #restore(estate: Estate, name: string): Promise<void> {
     const subject = fromHex(name)
-    const recoveryKeys = this.#namedKeys(estate.succession)
-    if (recoveryKeys !== undefined) await restoreChart({ ...this.#parts, recoveryKeys }, subject)
-    const { isWhole, hasIdentity } = await inspectChart(this.#parts, subject)
+    const recoveryKeys = this.#keysIfNamed(estate.succession)
+    if (recoveryKeys !== undefined) await restoreChart({ ...this.#services, recoveryKeys }, subject)
+    const { isWhole, hasIdentity } = await inspectChart(this.#services, subject)
     if (hasIdentity) {
-      await this.#parts.onChart(subject)
+      await this.#services.onChart(subject)
       estate.unidentified.delete(name)
     }
     if (isWhole) estate.markRestored(name)
     else if (recoveryKeys !== undefined) estate.damaged.add(name)
   }
 
-  async #end(estate: Estate): Promise<void> {
-    const { client, mayAnswer, logger, signal } = this.#parts
+  /** Ends the succession on the ledger, and marks `estate` as ended. */
+  async #endSuccession(estate: Estate): Promise<void> {
+    const { client, mayAnswer, logger, signal } = this.#services
     const { departed } = estate.succession
     // A folder without the member's own patients may be the wrong volume, and be replaced. The
     // inherited keys would go with it, so the succession stays open until then.

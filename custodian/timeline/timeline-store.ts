@@ -69,7 +69,7 @@ export interface IndexedChart {
 }
 
 /** Where a version stands in the timeline. */
-export interface Place {
+export interface TimelinePosition {
   readonly timeMs: number
   /** Numbers its entry within the chart's log (`placeNumberOf`). */
   readonly number: number
@@ -79,10 +79,10 @@ export interface NewVersion {
   readonly record: Uint8Array
   readonly version: number
   readonly facts: VersionFacts
-  readonly place: Place
+  readonly place: TimelinePosition
   /** The places of the same record's previous and next versions. */
-  readonly previous: Place | undefined
-  readonly next: Place | undefined
+  readonly previous: TimelinePosition | undefined
+  readonly next: TimelinePosition | undefined
 }
 
 interface StoredVersion extends VersionFacts {
@@ -94,7 +94,7 @@ interface StoredVersion extends VersionFacts {
 type Keyed = { readonly key: Uint8Array }
 type Sealed = Keyed & { readonly sealed: Uint8Array }
 
-function versionKey(patient: Uint8Array, { timeMs, number }: Place): Uint8Array {
+function versionKey(patient: Uint8Array, { timeMs, number }: TimelinePosition): Uint8Array {
   const key = Buffer.alloc(KEY_BYTES)
   key.writeUIntBE(timeMs, 0, BYTES.time)
   key.set(patient, BYTES.time)
@@ -108,6 +108,13 @@ const boundAt = (timeMs: bigint): Uint8Array =>
 const timeIn = (key: Uint8Array): number => Buffer.from(key).readUIntBE(0, BYTES.time)
 const toSqlList = (values: readonly Uint8Array[]): string =>
   JSON.stringify(values.map((each) => toHex(each)))
+
+/** Begins a WHERE clause that takes a list of patients, and chooses the index for so many seeks. */
+function wherePatientIsListed(seeks: number): string {
+  if (seeks <= SEEKS_MAX) return `INDEXED BY by_patient WHERE patient ${IN_LIST} AND`
+  // With too many seeks, a unary plus keeps SQLite from using the index by patient.
+  return `WHERE +patient ${IN_LIST} AND`
+}
 
 export class TimelineStore {
   readonly #db: IndexDb
@@ -183,8 +190,8 @@ export class TimelineStore {
   put(subject: string, versions: readonly NewVersion[]): void {
     const db = this.#db
     const patient = this.#hashSubject(subject)
-    const post = 'REPLACE INTO postings VALUES (?, ?, ?, ?)'
-    const replace = 'UPDATE postings SET replacedMs = ? WHERE term = ? AND key = ?'
+    const insertPosting = 'REPLACE INTO postings VALUES (?, ?, ?, ?)'
+    const markReplaced = 'UPDATE postings SET replacedMs = ? WHERE term = ? AND key = ?'
     db.transaction(() => {
       for (const { record, version, facts, place, previous, next } of versions) {
         const key = versionKey(patient, place)
@@ -193,13 +200,14 @@ export class TimelineStore {
         for (const term of this.#hashTerms(this.#readVersion(key), [EVER]))
           db.run('DELETE FROM postings WHERE term = ? AND key = ?', term, key)
         db.run('REPLACE INTO versions VALUES (?, ?)', key, this.#seal(key, stored))
-        for (const type of facts.types) db.run(post, this.#hashTerm(type, EVER), key, patient, null)
+        for (const type of facts.types)
+          db.run(insertPosting, this.#hashTerm(type, EVER), key, patient, null)
         for (const term of this.#hashTerms(facts))
-          db.run(post, term, key, patient, next?.timeMs ?? null)
+          db.run(insertPosting, term, key, patient, next?.timeMs ?? null)
         if (previous === undefined) continue
-        const older = versionKey(patient, previous)
-        for (const term of this.#hashTerms(this.#readVersion(older)))
-          db.run(replace, place.timeMs, term, older)
+        const previousKey = versionKey(patient, previous)
+        for (const term of this.#hashTerms(this.#readVersion(previousKey)))
+          db.run(markReplaced, place.timeMs, term, previousKey)
       }
     })
   }
@@ -244,7 +252,8 @@ export class TimelineStore {
     const { type, isHistory, clauses } = question
     const limit = Math.max(1, Math.min(question.limit, TIMELINE_LIMITS.versions))
     const keys = this.#findKeys({ ...question, limit }, this.#rarest(this.#termChoices(question)))
-    const wanted = clauses.map((names) => new Set([...names, ANY]))
+    const clauseTerms = clauses.map((names) => new Set([...names, ANY]))
+    const wantsCurrentPatients = type === 'Patient' && !isHistory
     const versions: ProposedVersion[] = []
     let weight = 0
     for (const name of new Set(keys.map((key) => toHex(key)))) {
@@ -252,10 +261,10 @@ export class TimelineStore {
       const stored = this.#requireVersion(key)
       const { types, terms, version, bytes, outline } = stored
       const isUnopened = types.includes(ANY)
-      if (!isUnopened && !wanted.every((names) => terms.some((term) => names.has(term)))) continue
+      const fitsEveryClause = clauseTerms.every((names) => terms.some((term) => names.has(term)))
+      if (!isUnopened && !fitsEveryClause) continue
       const ids = { subject: fromHex(stored.subject), record: fromHex(stored.record) }
-      const newer =
-        type === 'Patient' && !isHistory ? this.#findNewerPatients(question, key, stored) : []
+      const newer = wantsCurrentPatients ? this.#findNewerPatients(question, key, stored) : []
       versions.push({
         key,
         ...ids,
@@ -266,7 +275,8 @@ export class TimelineStore {
         isUnopened,
         newer,
       })
-      weight += newer.length + (outline?.length ?? 0) / 1024
+      const outlineKib = (outline?.length ?? 0) / 1024
+      weight += newer.length + outlineKib
       if (weight >= PAGE_WEIGHT_MAX) return { versions, next: key }
     }
     return { versions, next: keys.length === limit ? keys.at(-1)! : null }
@@ -274,13 +284,14 @@ export class TimelineStore {
 
   /** Lists sets of terms, each of which finds every version that may fit. */
   #termChoices({ type, isHistory, clauses }: TimelineQuestion): Uint8Array[][] {
-    const base = isHistory ? EVER : NEWEST
-    const counted = clauses.slice(0, COUNTED_MAX.clauses).map((names) => [...names, ANY])
-    const choices = counted.length > 0 ? counted : [[base]]
-    const unopened = this.#hashTerm(ANY, base)
+    const universalTerm = isHistory ? EVER : NEWEST
+    const countedClauses = clauses.slice(0, COUNTED_MAX.clauses).map((names) => [...names, ANY])
+    const choices = countedClauses.length > 0 ? countedClauses : [[universalTerm]]
+    const unopened = this.#hashTerm(ANY, universalTerm)
     return choices.map((names) => [unopened, ...names.map((name) => this.#hashTerm(type, name))])
   }
 
+  /** Picks the set of terms that has the fewest postings. */
   #rarest(choices: readonly Uint8Array[][]): Uint8Array[] {
     if (choices.length === 1) return choices[0]!
     const sql = `SELECT count(*) AS n FROM (SELECT 1 FROM postings WHERE term ${IN_LIST} LIMIT ?)`
@@ -296,16 +307,15 @@ export class TimelineStore {
    */
   #findKeys(question: TimelineQuestion, terms: readonly Uint8Array[]): Uint8Array[] {
     const { subjects, asOfMs, fromMs, toMs, isDescending, after, limit } = question
+    // The cursor `after` replaces the bound at which the list begins.
     const lower = after !== null && !isDescending ? after : boundAt(fromMs)
     const upper = after !== null && isDescending ? after : boundAt(toMs + 1n)
     const patients = subjects
       ? [toSqlList(subjects.map((each) => this.#hashSubject(toHex(each))))]
       : []
-    const seeks = (subjects?.length ?? 0) * terms.length
-    // With too many seeks, a unary plus keeps SQLite from using the index by patient.
-    const byPatient = seeks <= SEEKS_MAX ? 'INDEXED BY by_patient WHERE patient' : 'WHERE +patient'
-    const sql = `SELECT key FROM postings
-      ${subjects ? `${byPatient} ${IN_LIST} AND` : 'WHERE'}
+    const where = subjects ? wherePatientIsListed(subjects.length * terms.length) : 'WHERE'
+    // A version counts if it was never replaced, or only after `asOfMs`.
+    const sql = `SELECT key FROM postings ${where}
       term ${IN_LIST} AND key > ? AND key < ? AND ifnull(replacedMs > ?, 1)
       ORDER BY key ${isDescending ? 'DESC' : 'ASC'} LIMIT ?`
     return this.#db
@@ -320,25 +330,26 @@ export class TimelineStore {
   #findNewerPatients(
     question: TimelineQuestion,
     key: Uint8Array,
-    own: StoredVersion,
+    patientRecord: StoredVersion,
   ): ProposedVersion['newer'] {
     const since = { fromMs: BigInt(timeIn(key)), toMs: question.asOfMs, after: null }
-    const inChart = { subjects: [fromHex(own.subject)], limit: TIMELINE_LIMITS.versions }
+    const inChart = { subjects: [fromHex(patientRecord.subject)], limit: TIMELINE_LIMITS.versions }
     return this.#findKeys({ ...question, ...since, ...inChart }, [
       this.#hashTerm('Patient', NEWEST),
     ])
       .filter((other) => Buffer.compare(other, key) !== 0)
       .flatMap((other) => {
         const { record, version } = this.#requireVersion(other)
-        const isNewer = timeIn(other) > timeIn(key) || record < own.record
+        const isNewer = timeIn(other) > timeIn(key) || record < patientRecord.record
         return isNewer ? [{ record: fromHex(record), version }] : []
       })
   }
 
-  #hashTerms(facts: VersionFacts | undefined, more: readonly string[] = []): Uint8Array[] {
+  /** Hashes each term of a version for each of its types. Without a version, there are none. */
+  #hashTerms(facts: VersionFacts | undefined, extraTerms: readonly string[] = []): Uint8Array[] {
     const { types = [], terms = [] } = facts ?? {}
     return types.flatMap((type) =>
-      [NEWEST, ...terms, ...more].map((name) => this.#hashTerm(type, name)),
+      [NEWEST, ...terms, ...extraTerms].map((name) => this.#hashTerm(type, name)),
     )
   }
 
@@ -352,7 +363,7 @@ export class TimelineStore {
 
   #readVersion(key: Uint8Array): StoredVersion | undefined {
     const row = this.#db.get<Sealed>('SELECT key, sealed FROM versions WHERE key = ?', key)
-    return row && this.#unseal(row)
+    return row === undefined ? undefined : this.#unseal(row)
   }
 
   #requireVersion(key: Uint8Array): StoredVersion {

@@ -30,7 +30,7 @@ import type { ChartRow } from '../../primitives/calls/charts/chart-row.ts'
 import type { RpcCustodySubjects } from '../../primitives/rpc-types.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import type { ReadEntry } from '../../institution/charts/read-entries.ts'
-import type { NewVersion, Place, TimelineStore } from './timeline-store.ts'
+import type { IndexedChart, NewVersion, TimelinePosition, TimelineStore } from './timeline-store.ts'
 import { UNOPENED, extractVersionFacts, type VersionFacts } from './version-facts.ts'
 
 const SCHEDULE = { firstMs: 5_000, intervalMs: 5_000, retryMs: 5_000 } as const
@@ -54,38 +54,54 @@ export interface TimelineParts {
   readonly signal: AbortSignal
 }
 
+/** Identifies a row of a log, also across a recovery of the chain. Empty for an empty log. */
 const rowIdentity = (row: ChartRow | undefined): string =>
   row ? `${toHex(row.transaction)} ${row.timeMs}` : ''
 
 /** Gives a version's time as reads serve it: that of the block in which it became visible. */
-function createPlaceFinder(
+function createPositionFinder(
   rows: readonly ChartRow[],
-): (entry: ChartEntry | undefined) => Place | undefined {
+): (entry: ChartEntry | undefined) => TimelinePosition | undefined {
   const timeAt = new Map(rows.map(({ height, timeMs }) => [height, Number(timeMs)]))
   const heights = visibleHeights(rows)
-  return (entry) =>
-    entry && entry.position < rows.length
-      ? { timeMs: timeAt.get(heights[entry.position]!)!, number: placeNumberOf(entry) }
-      : undefined
+  return (entry) => {
+    if (entry === undefined || entry.position >= rows.length) return undefined
+    return { timeMs: timeAt.get(heights[entry.position]!)!, number: placeNumberOf(entry) }
+  }
+}
+
+/**
+ * Returns the position in the log from which to index. An earlier release may have applied an
+ * erasure, or the file may be an old copy. So a chart is indexed from its start if its log differs,
+ * or has an erasure since it was last indexed.
+ */
+function firstUnindexedPosition(
+  indexed: IndexedChart | undefined,
+  rows: readonly ChartRow[],
+  lastErasure: number,
+): number {
+  if (indexed === undefined) return 0
+  const isSameLog = rowIdentity(rows[indexed.revision - 1]) === indexed.lastRow
+  return isSameLog && lastErasure < indexed.revision ? indexed.revision : 0
 }
 
 export class Timeline {
   readonly background: readonly Task[]
-  readonly #parts: TimelineParts
+  readonly #services: TimelineParts
   readonly #lock = new KeyedLock()
   readonly #changes = new Changes()
   /** The charts with an erasure since the present batch began. What was read of them is dropped. */
-  readonly #erased = new Set<string>()
+  readonly #erasedDuringBatch = new Set<string>()
   /** The facts of entries that were opened for another purpose, until they are stored. */
-  #learned = new WeakMap<ChartEntry, VersionFacts>()
-  #opened: TimelineStore | undefined
+  #learnedFacts = new WeakMap<ChartEntry, VersionFacts>()
+  #openStore: TimelineStore | undefined
   /** The store has every version up to this block. It is -1 while that is not known of any. */
-  #height = -1
+  #indexedHeight = -1
   /** The round that has not begun yet. All who ask meanwhile share it. */
   #nextRound: Promise<void> | undefined
 
-  constructor(parts: TimelineParts) {
-    this.#parts = parts
+  constructor(services: TimelineParts) {
+    this.#services = services
     const failure = 'the index for lists and polling could not be updated'
     const pass = (): Promise<void> => this.maintain(Date.now()).catch(unlessBeforeUpgrade)
     this.background = [{ schedule: SCHEDULE, failure, pass, changes: this.#changes }]
@@ -97,7 +113,7 @@ export class Timeline {
    * used.
    */
   learner(): (read: ReadEntry) => void {
-    const learned = this.#learned
+    const learned = this.#learnedFacts
     this.#changes.notify()
     return (read) => {
       learned.set(read.entry, extractVersionFacts(read))
@@ -115,11 +131,15 @@ export class Timeline {
    * question's block.
    */
   async propose(question: TimelineQuestion): Promise<TimelinePage | undefined> {
-    const isBehind = (): boolean => this.#opened?.isDamaged || this.#height < question.height
+    const isBehind = (): boolean =>
+      this.#openStore?.isDamaged || this.#indexedHeight < question.height
     // A recovery of the chain uses heights again, so a new list always looks at the ledger.
     if (question.after === null || isBehind()) {
-      const late = await Promise.race([this.#catchUp(), sleep(WAIT_MS, true, { ref: false })])
-      if (late || isBehind()) return undefined
+      const hasTimedOut = await Promise.race([
+        this.#catchUp(),
+        sleep(WAIT_MS, true, { ref: false }),
+      ])
+      if (hasTimedOut || isBehind()) return undefined
     }
     return this.#store().page(question)
   }
@@ -131,22 +151,22 @@ export class Timeline {
   erase(subjects: readonly Uint8Array[]): void {
     if (subjects.length === 0) return
     const names = subjects.map((subject) => toHex(subject))
-    for (const name of names) this.#erased.add(name)
-    this.#learned = new WeakMap()
-    this.#height = -1
+    for (const name of names) this.#erasedDuringBatch.add(name)
+    this.#learnedFacts = new WeakMap()
+    this.#indexedHeight = -1
     this.#store().destroy(names)
     this.#changes.notify()
   }
 
   /** Catches up, tries entries again that did not open, and prunes. */
   async maintain(nowMs: number): Promise<void> {
-    const { signal } = this.#parts
+    const { signal } = this.#services
     await this.#catchUp()
     const retry = async (): Promise<boolean> => {
       const store = this.#store()
-      const due = store.due(nowMs, AT_ONCE.retried)
-      if (due.length > 0) await this.#indexCharts(store, due, nowMs)
-      return due.length === AT_ONCE.retried
+      const dueCharts = store.due(nowMs, AT_ONCE.retried)
+      if (dueCharts.length > 0) await this.#indexCharts(store, dueCharts, nowMs)
+      return dueCharts.length === AT_ONCE.retried
     }
     for (;;) {
       const hasMoreDue = await this.#lock.run('', retry)
@@ -166,7 +186,7 @@ export class Timeline {
    * began it.
    */
   close(): Promise<void> {
-    return this.#lock.run('', async () => this.#opened?.close())
+    return this.#lock.run('', async () => this.#openStore?.close())
   }
 
   /**
@@ -174,13 +194,13 @@ export class Timeline {
    * fails, and so notes no progress in the new one.
    */
   #store(): TimelineStore {
-    if (this.#opened?.isDamaged) {
-      this.#opened.close()
-      this.#opened = undefined
-      this.#height = -1
+    if (this.#openStore?.isDamaged) {
+      this.#openStore.close()
+      this.#openStore = undefined
+      this.#indexedHeight = -1
     }
-    this.#opened ??= this.#parts.openStore()
-    return this.#opened
+    this.#openStore ??= this.#services.openStore()
+    return this.#openStore
   }
 
   /** Indexes all that was committed before the call. */
@@ -188,23 +208,23 @@ export class Timeline {
     this.#nextRound ??= this.#lock.run('', async () => {
       await setImmediate()
       this.#nextRound = undefined
-      this.#parts.signal.throwIfAborted()
-      await this.#parts.erasuresApplied()
+      this.#services.signal.throwIfAborted()
+      await this.#services.erasuresApplied()
       const store = this.#store()
       const height = await this.#markChanged(store)
       for (;;) {
-        const due = store.due(0, AT_ONCE.due)
-        if (due.length === 0) break
-        await this.#indexCharts(store, due)
+        const dueCharts = store.due(0, AT_ONCE.due)
+        if (dueCharts.length === 0) break
+        await this.#indexCharts(store, dueCharts)
       }
-      this.#height = height
+      this.#indexedHeight = height
     })
     return this.#nextRound
   }
 
   /** Queues the charts that have changed on the ledger. Returns the newest height. */
   async #markChanged(store: TimelineStore): Promise<number> {
-    const { client, signal } = this.#parts
+    const { client, signal } = this.#services
     for (;;) {
       const feed = store.feed()
       const params = { ...(feed && { after: feed.height }), ...LINEARIZABLE }
@@ -219,8 +239,8 @@ export class Timeline {
   }
 
   async #markAll(store: TimelineStore): Promise<void> {
-    const { client, signal } = this.#parts
-    this.#height = -1
+    const { client, signal } = this.#services
+    this.#indexedHeight = -1
     let from: RpcCustodySubjects['next'] = null
     do {
       const page: RpcCustodySubjects = await client.callSigned(
@@ -233,17 +253,18 @@ export class Timeline {
     } while (from !== null)
   }
 
+  /** Indexes these charts, and drops those of which the node reports no state. */
   async #indexCharts(store: TimelineStore, subjects: string[], nowMs = 0): Promise<void> {
-    const { client, signal } = this.#parts
-    this.#erased.clear()
+    const { client, signal } = this.#services
+    this.#erasedDuringBatch.clear()
     const { items } = await client.callSigned(
       'index_charts',
       { subjects, ...LINEARIZABLE },
       { signal },
     )
-    const kept = new Set(subjects.filter((_, at) => items[at] !== null))
+    const ownCharts = new Set(subjects.filter((_, at) => items[at] !== null))
     await forEachBounded(subjects, AT_ONCE.charts, async (subject) => {
-      if (kept.has(subject)) return this.#indexChart(store, subject, nowMs)
+      if (ownCharts.has(subject)) return this.#indexChart(store, subject, nowMs)
       store.drop(subject)
       store.finish(subject)
     })
@@ -251,63 +272,64 @@ export class Timeline {
 
   /** Adds a chart's new entries, and those that did not open before. */
   async #indexChart(store: TimelineStore, subject: string, nowMs: number): Promise<void> {
-    const { logOf, signal } = this.#parts
-    const { chart, head, rows: followed, lost } = await logOf(fromHex(subject))
+    const { logOf, signal } = this.#services
+    const { chart, head, rows: followedRows, lost } = await logOf(fromHex(subject))
     // The log advances in place, and may end with an incomplete import, so only the rows up to its
     // revision are copied.
-    const rows = followed.slice(0, head.revision)
-    const known = store.chart(subject)
-    const isSameLog = known && rowIdentity(rows[known.revision - 1]) === known.lastRow
-    // An earlier release may have applied an erasure, or the file may be an old copy. So the chart
-    // is indexed from its start if its log differs, or has an erasure since it was last indexed.
-    const canContinue = isSameLog && chart.lastErasure < known.revision
-    const from = canContinue ? known.revision : 0
+    const rows = followedRows.slice(0, head.revision)
+    const indexedChart = store.chart(subject)
+    const from = firstUnindexedPosition(indexedChart, rows, chart.lastErasure)
     if (from === 0) store.drop(subject)
     const unopened = store.unopened(subject)
-    const isDue = (entry: ChartEntry): boolean =>
-      entry.position < from
-        ? unopened.size > 0 && unopened.has(placeNumberOf(entry))
-        : entry.position < rows.length
+    const isDue = (entry: ChartEntry): boolean => {
+      const isNew = entry.position >= from
+      if (isNew) return entry.position < rows.length
+      return unopened.size > 0 && unopened.has(placeNumberOf(entry))
+    }
     const entries = chart.entries.filter(
       (entry) => isDue(entry) && entry.state !== 'erased' && !isStoredAsInternal(entry),
     )
-    const placeOf = createPlaceFinder(rows)
+    const positionOf = createPositionFinder(rows)
     const isLost = (entry: ChartEntry): boolean => lost?.has(placeNumberOf(entry)) === true
-    let hasGaps = false
+    let hasUnopened = false
     while (entries.length > 0) {
       const batch = entries.splice(0, AT_ONCE.read)
-      const found = await this.#readFacts(batch.filter((entry) => !isLost(entry)))
+      const factsByEntry = await this.#readFacts(batch.filter((entry) => !isLost(entry)))
       const versions = batch.map((entry): NewVersion => {
         const { version, history } = entry
         const at = version - history[0]!.version
+        const factsIfUnread = isLost(entry) ? LOST : UNOPENED
         return {
           record: recordIdOf(chart, entry),
           version,
-          facts: found.get(entry) ?? (isLost(entry) ? LOST : UNOPENED),
-          place: placeOf(entry)!,
-          previous: placeOf(history[at - 1]),
-          next: placeOf(history[at + 1]),
+          facts: factsByEntry.get(entry) ?? factsIfUnread,
+          place: positionOf(entry)!,
+          previous: positionOf(history[at - 1]),
+          next: positionOf(history[at + 1]),
         }
       })
-      hasGaps ||= versions.some(({ facts }) => facts === UNOPENED)
+      if (versions.some(({ facts }) => facts === UNOPENED)) hasUnopened = true
       while (versions.length > 0) {
-        if (this.#erased.has(subject)) return
+        if (this.#erasedDuringBatch.has(subject)) return
         store.put(subject, versions.splice(0, AT_ONCE.stored))
         await setImmediate(undefined, { signal })
       }
     }
-    if (this.#erased.has(subject)) return
-    const retryAtMs = hasGaps ? Math.max(nowMs, Date.now()) + RETRY_MS : undefined
+    if (this.#erasedDuringBatch.has(subject)) return
+    const retryAtMs = hasUnopened ? Math.max(nowMs, Date.now()) + RETRY_MS : undefined
     store.finish(subject, { revision: rows.length, lastRow: rowIdentity(rows.at(-1)) }, retryAtMs)
   }
 
+  /** Takes the facts that were learned already, and opens the other entries. */
   async #readFacts(
     entries: readonly ChartEntry[],
   ): Promise<Map<ChartEntry, VersionFacts | undefined>> {
-    const found = new Map(entries.map((entry) => [entry, this.#learned.get(entry)]))
-    for await (const read of this.#parts.read(entries.filter((entry) => !found.get(entry))))
-      found.set(read.entry, extractVersionFacts(read))
-    for (const entry of entries) this.#learned.delete(entry)
-    return found
+    const factsByEntry = new Map(entries.map((entry) => [entry, this.#learnedFacts.get(entry)]))
+    for await (const read of this.#services.read(
+      entries.filter((entry) => !factsByEntry.get(entry)),
+    ))
+      factsByEntry.set(read.entry, extractVersionFacts(read))
+    for (const entry of entries) this.#learnedFacts.delete(entry)
+    return factsByEntry
   }
 }

@@ -32,6 +32,7 @@ export interface VersionFacts {
 export const ANY = '?'
 const LARGE_FILE_BYTES = 2 ** 25
 const OUTLINE_CHARACTERS_MAX = 16_384
+const DATE_LENGTH = 'YYYY-MM-DD'.length
 const TERMS_MAX = 1_000
 
 /** The facts of an entry that did not open, which is proposed for every question. */
@@ -41,13 +42,14 @@ export const UNOPENED: VersionFacts = { types: [ANY], terms: [], outline: null, 
  * Lists the terms of a date or a period: those of its first day, and `LONG` unless it ends soon.
  */
 function dateTerms(value: unknown): string[] {
+  // A single date counts as a period that starts and ends then.
   const { start, end } = asObject(value) ?? { start: value, end: value }
-  const first = asText(start)?.slice(0, 10) ?? ''
-  const last = asText(end)?.slice(0, 10) ?? ''
-  const firstMs = first ? Date.parse(first) : -Infinity
+  const startDay = asText(start)?.slice(0, DATE_LENGTH) ?? ''
+  const endDay = asText(end)?.slice(0, DATE_LENGTH) ?? ''
+  const firstMs = startDay ? Date.parse(startDay) : -Infinity
   if (Number.isNaN(firstMs)) return [ANY]
   // An end of fewer than ten characters is open, or a whole month or year, so the period is long.
-  const isShort = last.length === 10 && Date.parse(last) - firstMs < SHORT_MS
+  const isShort = endDay.length === DATE_LENGTH && Date.parse(endDay) - firstMs < SHORT_MS
   return [...termsOfDay(firstMs), ...(isShort ? [] : [LONG])]
 }
 
@@ -98,11 +100,12 @@ export function extractVersionFacts(read: Omit<ReadEntry, 'entry'>): VersionFact
 function extractFacts({ descriptor, bytes: content }: Omit<ReadEntry, 'entry'>): VersionFacts {
   const { resourceType: type = '', id, fullUrl, elements } = descriptor
   const bytes = content ? 2 ** Math.ceil(Math.log2(content.length + 1)) : LARGE_FILE_BYTES
-  const plain = { types: [type], terms: [], outline: '{}', bytes }
+  const factsWithoutTerms = { types: [type], terms: [], outline: '{}', bytes }
   const fields = Object.values(WORKLISTS.get(type) ?? {})
   // Without a type, or any sign of a FHIR import, the record may be a plain file.
-  const mayBeFile = type === '' || (id ?? fullUrl ?? elements) === undefined
-  if (!mayBeFile && fields.length === 0) return plain
+  const hasFhirFields = (id ?? fullUrl ?? elements) !== undefined
+  const mayBeFile = type === '' || !hasFhirFields
+  if (!mayBeFile && fields.length === 0) return factsWithoutTerms
 
   const json = resourceIn(content, type)
   if (json === undefined) {
@@ -121,7 +124,7 @@ function extractFacts({ descriptor, bytes: content }: Omit<ReadEntry, 'entry'>):
     Object.assign({}, ...fields.map((field) => fieldOutline(field, json))),
   )
   return {
-    ...plain,
+    ...factsWithoutTerms,
     terms: terms.size > TERMS_MAX ? [ANY] : [...terms],
     outline: outline.length > OUTLINE_CHARACTERS_MAX ? null : outline,
   }

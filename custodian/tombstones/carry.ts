@@ -47,47 +47,44 @@ interface RefusalCopy extends Restated {
  * she has lifted stays lifted. Returns false if any must wait for the vote on a protocol.
  */
 export async function carryRefusals(
-  parts: CarryParts,
+  services: CarryParts,
   patient: Uint8Array,
   formers: readonly Uint8Array[],
 ): Promise<boolean> {
-  const { client, signal } = parts
-  const { tags } = await parts.remainsOf(patient)
+  const { client, signal } = services
+  const { tags } = await services.remainsOf(patient)
   // An account without a tag key takes no records.
   if (tags === undefined) return true
   const state = remoteState(client, 'linearizable')
-  const binding = await state.read((reader) =>
+  const bindingAccounts = await state.read((reader) =>
     selectBindingAccounts(reader, client, patient, formers),
   )
-  const refusals = await readFormerRefusals(parts, state, patient, binding)
+  const refusals = await readFormerRefusals(services, state, patient, bindingAccounts)
   const nowMs = client.nowMs()
   const copies = refusals.flatMap((refusal) => restateRefusal(refusal, tags, nowMs))
-  const due = await state.read((reader) => {
-    const fitting = fitToDirectiveLimit(
-      reader,
-      patient,
-      withoutAlreadyCarried(reader, patient, copies, nowMs),
-      tags,
-    )
+  const copiesToSend = await state.read((reader) => {
+    const newCopies = withoutAlreadyCarried(reader, patient, copies, nowMs)
+    const fitting = fitToDirectiveLimit(reader, patient, newCopies, tags)
+    // Fitting may add a stand-in, which may itself have been carried before.
     return withoutAlreadyCarried(reader, patient, fitting, nowMs)
   })
-  if (due.length === 0) return true
+  if (copiesToSend.length === 0) return true
   const { protocol = 1 } = await client.call('node_info', {})
   if (protocol < CARRYING_PROTOCOL) {
-    const isOut = isOptOut(
+    const hasOptedOut = isOptOut(
       refusals.map(({ terms }) => terms),
       BigInt(nowMs),
     )
-    if (isOut && protocol >= OPT_OUT_PROTOCOL) await carryOptOut(client, state, patient)
+    if (hasOptedOut && protocol >= OPT_OUT_PROTOCOL) await carryOptOut(client, state, patient)
     return false
   }
   // Her new wallet describes the copies by their tags' meanings, and a later account needs those
   // too, so they are stored first.
   const meanings = await saveMeanings(
-    parts,
+    services,
     patient,
     tags,
-    due.map(({ terms }) => terms),
+    copiesToSend.map(({ terms }) => terms),
   )
   if (meanings.size > 0)
     await sendMeanings(
@@ -97,7 +94,7 @@ export async function carryRefusals(
       { meanings, sequence: 0 },
       { signal },
     )
-  for (const copy of due) await sendCopy(client, patient, copy)
+  for (const copy of copiesToSend) await sendCopy(client, patient, copy)
   return true
 }
 
@@ -113,7 +110,8 @@ function selectBindingAccounts(
 ): readonly Uint8Array[] {
   if (!isOwnPatient(reader, client, patient)) return []
   const row = reader.get(accounts, patient)!
-  if (row.signKeys.length === 0) return formers
+  const isUnclaimed = row.signKeys.length === 0
+  if (isUnclaimed) return formers
   return formers.filter((former) => createdHeightOf(reader, former) < row.createdHeight)
 }
 
@@ -140,16 +138,16 @@ function withoutAlreadyCarried(
   copies: readonly RefusalCopy[],
   nowMs: number,
 ): RefusalCopy[] {
-  const had = allDirectives(reader, patient).map(({ terms }) => terms)
-  const due: RefusalCopy[] = []
+  const earlierTerms = allDirectives(reader, patient).map(({ terms }) => terms)
+  const copiesToSend: RefusalCopy[] = []
   for (const copy of copies) {
     if (reader.get(origins, patient, copy.origin) !== undefined) continue
-    const isRepeat = had.some((terms) => meansTheSame(terms, copy.terms, nowMs))
+    const isRepeat = earlierTerms.some((terms) => meansTheSame(terms, copy.terms, nowMs))
     if (isRepeat && copy.carried === 'exact') continue
-    due.push(copy)
-    had.push(copy.terms)
+    copiesToSend.push(copy)
+    earlierTerms.push(copy.terms)
   }
-  return due
+  return copiesToSend
 }
 
 /**
@@ -159,17 +157,19 @@ function withoutAlreadyCarried(
 export function fitToDirectiveLimit(
   reader: Reader,
   patient: Uint8Array,
-  due: RefusalCopy[],
+  copiesToSend: RefusalCopy[],
   tags: TagDictionary,
 ): RefusalCopy[] {
-  const listed = reader.get(liveLists, patient) ?? []
-  const fit = (copies: readonly RefusalCopy[]): boolean =>
-    leavesHerRoom([...listed, ...copies.map(({ terms }) => sizeOf(terms))])
-  const chosen: RefusalCopy[] = []
-  for (const copy of due) if (fit([...chosen, copy])) chosen.push(copy)
-  if (chosen.length === due.length || hasStandIn(listed)) return chosen
+  const liveDirectives = reader.get(liveLists, patient) ?? []
+  const fitsInList = (copies: readonly RefusalCopy[]): boolean =>
+    leavesHerRoom([...liveDirectives, ...copies.map(({ terms }) => sizeOf(terms))])
+  const fittingCopies: RefusalCopy[] = []
+  for (const copy of copiesToSend)
+    if (fitsInList([...fittingCopies, copy])) fittingCopies.push(copy)
+  if (fittingCopies.length === copiesToSend.length || hasStandIn(liveDirectives))
+    return fittingCopies
   const origin = deriveOrigin(fingerprintKeyOf(tags), patient)
-  return [{ terms: STAND_IN, carried: 'widened', origin }, ...chosen]
+  return [{ terms: STAND_IN, carried: 'widened', origin }, ...fittingCopies]
 }
 
 async function sendCopy(client: Client, patient: Uint8Array, copy: RefusalCopy): Promise<void> {

@@ -69,44 +69,45 @@ export const createdHeightOf = (reader: Reader, account: Uint8Array): bigint =>
  * leaves out a refusal that a later account has taken over, because her choice there counts.
  */
 export async function readFormerRefusals(
-  parts: CarryParts,
+  services: CarryParts,
   state: RemoteState,
   patient: Uint8Array,
   formers: readonly Uint8Array[],
 ): Promise<FormerRefusal[]> {
-  const { client, remainsOf } = parts
+  const { client, remainsOf } = services
   const logs = await Promise.all(formers.map((account) => followChartLog(client, account)))
   const names = new Set([...formers.map(toHex), ...logs.flatMap(({ merged = [] }) => merged)])
   names.delete(toHex(patient))
-  const all = await Promise.all(
+  const formerAccounts = await Promise.all(
     [...names].map(fromHex).map(async (account) => ({ account, ...(await remainsOf(account)) })),
   )
   const areMerged = (a: FormerAccount, b: FormerAccount): boolean =>
     logs.some(({ merged = [] }) => [a, b].every(({ account }) => merged.includes(toHex(account))))
   const nowMs = client.nowMs()
-  const lists = await state.readEach(all, (reader, former) => {
-    const since = createdHeightOf(reader, former.account)
-    const later = all.filter(
-      (other) => createdHeightOf(reader, other.account) > since && !areMerged(former, other),
+  const lists = await state.readEach(formerAccounts, (reader, former) => {
+    const createdHeight = createdHeightOf(reader, former.account)
+    const laterAccounts = formerAccounts.filter(
+      (other) =>
+        createdHeightOf(reader, other.account) > createdHeight && !areMerged(former, other),
     )
     return listRefusalsInForce(reader, former, nowMs).filter(
-      (refusal) => !later.some((other) => hasTakenOver(reader, other, refusal, nowMs)),
+      (refusal) => !laterAccounts.some((other) => hasTakenOver(reader, other, refusal, nowMs)),
     )
   })
   const refusals = await Promise.all(
-    all.map((former, at) => withMeanings(parts, former, lists[at]!)),
+    formerAccounts.map((former, at) => withMeanings(services, former, lists[at]!)),
   )
   return refusals.flat()
 }
 
 /** Files the meanings of an account's refusals before its erasure destroys the tag key. Safe to repeat. */
 export async function keepLastMeanings(
-  parts: MeaningParts,
+  services: MeaningParts,
   account: Uint8Array,
   erasedMs: number,
 ): Promise<void> {
-  const { client, signal } = parts
-  const tags = await remainingTags(parts, account)
+  const { client, signal } = services
+  const tags = await remainingTags(services, account)
   if (tags === undefined) return
   const refusals = await remoteState(client, 'final', { signal }).read((reader) =>
     isOwnPatient(reader, client, account)
@@ -114,7 +115,7 @@ export async function keepLastMeanings(
       : [],
   )
   await saveMeanings(
-    parts,
+    services,
     account,
     tags,
     refusals.map(({ terms }) => terms),
@@ -143,8 +144,8 @@ function listRefusalsInForce(
     erasedMs !== null && sinceMs >= erasedMs && hasEffect(terms, 'permit')
   const isEndedByHer = (each: ListedDirective): boolean =>
     each.state === 'revoked' && !isEndedByErasure(each)
-  const listed = allDirectives(reader, account)
-  const holding = listed
+  const directives = allDirectives(reader, account)
+  const refusalsInForce = directives
     .filter(({ terms }) => isRefusal(terms) && nowMs < terms.rules[0]!.until)
     // A revoked directive still counts if the ledger keeps its limits in force.
     .filter((each) => !isEndedByHer(each) || reader.get(keptLimits, each.id) !== undefined)
@@ -155,19 +156,19 @@ function listRefusalsInForce(
     }))
   // When she took back her permit for restricted data in emergencies, that also refused restricted
   // allergies. So this becomes an explicit refusal, unless she has given such a permit again.
-  const ended = listed
+  const revokedTerms = directives
     .filter((each) => isEndedByHer(each) && each.version > 1)
     .map(({ terms }) => terms)
-  const hasPermitAgain = listed.some(
+  const hasPermitAgain = directives.some(
     (each) => !isEndedByHer(each) && hasWithdrawnRestricted([each.terms]),
   )
-  if (hasPermitAgain || !hasWithdrawnRestricted(ended.toReversed())) return holding
+  if (hasPermitAgain || !hasWithdrawnRestricted(revokedTerms.toReversed())) return refusalsInForce
   const terms = compileDirective(
     { effect: 'deny', purposes: ['BTG'], actions: ['query', 'read'], levels: ['R'] },
     undefined,
     0,
   )
-  return [...holding, { id: account, terms, isWidened: false }]
+  return [...refusalsInForce, { id: account, terms, isWidened: false }]
 }
 
 /** Whether a later account has had the refusal too. What she did with it there is her last choice. */
@@ -178,20 +179,24 @@ function hasTakenOver(
   nowMs: number,
 ): boolean {
   const { account, fingerprintKey } = later
-  if (fingerprintKey && reader.get(origins, account, deriveOrigin(fingerprintKey, id))) return true
+  if (fingerprintKey !== undefined) {
+    const wasCarried = reader.get(origins, account, deriveOrigin(fingerprintKey, id))
+    if (wasCarried) return true
+  }
   return allDirectives(reader, account).some((each) => meansTheSame(each.terms, terms, nowMs))
 }
 
 /** Adds what the refusals' tags stand for, as far as that is still known. */
 async function withMeanings(
-  parts: MeaningParts,
+  services: MeaningParts,
   { account, fingerprintKey, tags }: FormerAccount,
   refusals: readonly Refusal[],
 ): Promise<FormerRefusal[]> {
   const hasTags = refusals.some(({ terms }) => tagsOfTerms(terms).length > 0)
-  const kept = hasTags && fingerprintKey ? await readMeanings(parts, account, fingerprintKey) : []
+  const savedMeanings =
+    hasTags && fingerprintKey ? await readMeanings(services, account, fingerprintKey) : []
   return refusals.map((refusal) => {
     const byTrial = tags ? findMeanings(refusal.terms, tags) : []
-    return { ...refusal, meanings: new Map([...kept, ...byTrial]) }
+    return { ...refusal, meanings: new Map([...savedMeanings, ...byTrial]) }
   })
 }

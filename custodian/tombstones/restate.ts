@@ -42,17 +42,18 @@ export function restate(
 ): Restated[] {
   const hasMeaning = (tag: Uint8Array): boolean => meanings.has(toHex(tag))
   const isKnown = (each: Condition): boolean => [...each.tags, ...each.doubtful].every(hasMeaning)
-  const copy = (rules: readonly Rule[], carried: Restated['carried']): Restated => ({
+  const retaggedCopy = (rules: readonly Rule[], carried: Restated['carried']): Restated => ({
     carried,
     terms: { ...terms, document: null, rules: rules.map((each) => retag(each, meanings, tags)) },
   })
   const { rules } = terms
-  if (rules.flatMap(conditionsOf).every(isKnown)) return [copy(rules, 'exact')]
+  if (rules.flatMap(conditionsOf).every(isKnown)) return [retaggedCopy(rules, 'exact')]
 
-  const widened = copy(
+  const widened = retaggedCopy(
     rules.map((_, at) => widen(pathTo(rules, at), isKnown)),
     'widened',
   )
+  // A record can still meet a condition that has a level, a class, or a tag with a meaning.
   const canBeMet = (each: Condition): boolean =>
     each.levels.length + each.classes.length > 0 || each.tags.some(hasMeaning)
   const stillLimitsCollection = rules.some(({ effect }, at) => {
@@ -61,10 +62,12 @@ export function restate(
       effect === 'deny' && path.some(namesCollection) && path.flatMap(conditionsOf).every(canBeMet)
     )
   })
-  return stillLimitsCollection ? [widened, copy(rules, 'widened')] : [widened]
+  return stillLimitsCollection ? [widened, retaggedCopy(rules, 'widened')] : [widened]
 }
 
 const namesCollection = ({ actions }: Rule): boolean => actions.includes('collect')
+
+const isOnlyAboutCollection = ({ actions }: Rule): boolean => String(actions) === 'collect'
 
 /** The rules from the root down to the one at `at`. */
 const pathTo = (rules: readonly Rule[], at: number): Rule[] =>
@@ -75,13 +78,14 @@ function widen(path: readonly Rule[], isKnown: (each: Condition) => boolean): Ru
   const rule = path.at(-1)!
   const denials = path.slice(0, -1).filter(({ effect }) => effect === 'deny')
   // An exception that only repeats a condition of its refusal holds wherever that refusal holds.
-  const refused = denials.slice(0, 1).flatMap(conditionsOf)
+  const refusalConditions = denials.slice(0, 1).flatMap(conditionsOf)
   const isRepeated = (own: Condition): boolean =>
-    refused.some((each) => equalBytes(encode(conditionSchema, each), encode(conditionSchema, own)))
+    refusalConditions.some((each) =>
+      equalBytes(encode(conditionSchema, each), encode(conditionSchema, own)),
+    )
   const isInDoubt = conditionsOf(rule).some((each) => !isKnown(each) && !isRepeated(each))
   // An exception for storing must not become one for reading.
-  const isAboutStoring =
-    namesCollection(rule) && !denials.every(({ actions }) => String(actions) === 'collect')
+  const isAboutStoring = namesCollection(rule) && !denials.every(isOnlyAboutCollection)
   const dropsException = denials.length > 0 && (isInDoubt || isAboutStoring)
   const actions = rule.actions.flatMap((action) => (action === 'collect' ? READ_ACTIONS : [action]))
   return {
@@ -111,7 +115,7 @@ function retag(rule: Rule, meanings: Meanings, tags: TagDictionary): Rule {
     })
   return {
     ...rule,
-    labels: rule.labels && convert(rule.labels),
+    labels: rule.labels === null ? null : convert(rule.labels),
     filters: rule.filters.map(convert),
   }
 }

@@ -60,7 +60,7 @@ import { levelsInBlocks } from '../../custodian-api/labels/level-blocks.ts'
 const SCHEDULE = { firstMs: 0, intervalMs: 1_000, retryMs: 5_000 }
 const VOTE_SCHEDULE = { firstMs: 1_000, intervalMs: 5_000, retryMs: 30_000 }
 
-interface Parts {
+interface TombstoneServices {
   readonly client: Client
   readonly keys: CustodianKeys
   readonly member: number
@@ -82,15 +82,18 @@ export class Tombstones {
   readonly background: readonly Task[]
   /** Notify it after an erasure. */
   readonly changes = new Changes()
-  readonly #parts: Parts
+  readonly #services: TombstoneServices
   readonly #byAccount = new Map<string, Tombstone>()
   readonly #accountsByBlock = new Map<Block, string[]>()
   /** Account → the blocks that the ledger lacks. */
   readonly #notOnLedger = new Map<string, Block[]>()
   /** The finished transfers of refusals, each named by the new account and its former ones. */
-  readonly #carried = new Set<string>()
+  readonly #finishedTransfers = new Set<string>()
   /** By the same names, the accounts whose refusals wait for the vote on a protocol. */
-  readonly #awaitingVote = new Map<string, { subject: Uint8Array; formers: readonly Tombstone[] }>()
+  readonly #awaitingVote = new Map<
+    string,
+    { subject: Uint8Array; formerAccounts: readonly Tombstone[] }
+  >()
   readonly #locks = new KeyedLock()
   /** Whether all tombstones in the folder have been queued for the index. */
   #isListed = false
@@ -101,11 +104,11 @@ export class Tombstones {
   /**
    * The network's protocol when the waiting refusals were last tried, or 0 before the first time.
    */
-  #protocol = 0
+  #lastTriedProtocol = 0
   #hasCarriedAll = false
 
-  constructor(parts: Parts) {
-    this.#parts = parts
+  constructor(services: TombstoneServices) {
+    this.#services = services
     const failure = 'the tombstones of erased patients could not be backed up'
     this.background = [
       { schedule: SCHEDULE, failure, pass: () => this.#pass(), changes: this.changes },
@@ -141,34 +144,39 @@ export class Tombstones {
    * it goes through all accounts once, and the file `carried` then shows that this is done.
    */
   async #carryAfterVote(): Promise<void> {
-    const { client, keys, mayAnswer, signal } = this.#parts
+    const { client, keys, mayAnswer, signal } = this.#services
     // Before the vote, and without a tombstone, there is nothing to ask the node about.
-    const isBeforeVote = this.#protocol > 0 && this.#protocol < CARRYING_PROTOCOL
+    const isBeforeVote = this.#lastTriedProtocol > 0 && this.#lastTriedProtocol < CARRYING_PROTOCOL
     if (isBeforeVote && this.#byAccount.size === 0) return
     const { protocol = 1 } = await client.call('node_info', {}, { signal })
     await this.#catchUp()
-    if (protocol > this.#protocol)
-      for (const { subject, formers } of this.#awaitingVote.values())
-        await this.#carry(subject, formers)
-    this.#protocol = protocol
+    if (protocol > this.#lastTriedProtocol)
+      for (const { subject, formerAccounts } of this.#awaitingVote.values())
+        await this.#carry(subject, formerAccounts)
+    this.#lastTriedProtocol = protocol
     if (protocol < CARRYING_PROTOCOL) return
     const doneFile = join(keys.tombstones.directory, 'carried')
     if (this.#byAccount.size > 0 && !exists(doneFile)) {
       await mayAnswer()
-      // One account that fails must not keep the others waiting.
-      const failures: unknown[] = []
-      const onFailure = (error: unknown): void => {
-        failures.push(error)
-      }
-      for await (const { subject } of keys.tagKeys(onFailure)) {
-        signal.throwIfAborted()
-        if (!isInstitutionChart(client, subject))
-          await this.#findFormersAndCarryRefusals([subject]).catch(onFailure)
-      }
-      if (failures.length > 0) throw failures[0]
+      await this.#carryForAllAccounts()
       await writeDurably(doneFile, '')
     }
     this.#hasCarriedAll = true
+  }
+
+  /** Carries refusals to every patient's account. A failure is thrown only after all were tried. */
+  async #carryForAllAccounts(): Promise<void> {
+    const { client, keys, signal } = this.#services
+    const failures: unknown[] = []
+    const onFailure = (error: unknown): void => {
+      failures.push(error)
+    }
+    for await (const { subject } of keys.tagKeys(onFailure)) {
+      signal.throwIfAborted()
+      if (!isInstitutionChart(client, subject))
+        await this.#findFormersAndCarryRefusals([subject]).catch(onFailure)
+    }
+    if (failures.length > 0) throw failures[0]
   }
 
   /** Stores all that a successor needs to recognize those who are erased, now or later. */
@@ -191,15 +199,15 @@ export class Tombstones {
   async answer({ kind, value }: TombstoneRequest): Promise<TombstoneAnswer> {
     await this.#catchUp()
     if (this.#byAccount.size === 0) return []
-    const found =
+    const tombstones =
       kind === 'person'
         ? this.#findByIdentity({ ...value.identity, notes: value.notes })
         : await this.#findFormersAndCarryRefusals(value)
-    return found.flatMap(({ account, erasedMs, blocks }) =>
-      erasedMs === null
-        ? []
-        : [{ account, erasedMs, fingerprintKey: fingerprintKeyIn(blocks) ?? null }],
-    )
+    return tombstones.flatMap(({ account, erasedMs, blocks }) => {
+      // An account that has only lost its tag key is not listed.
+      if (erasedMs === null) return []
+      return [{ account, erasedMs, fingerprintKey: fingerprintKeyIn(blocks) ?? null }]
+    })
   }
 
   /** The packed level that an erased account's records pass on under each name, or 0. */
@@ -227,58 +235,68 @@ export class Tombstones {
   /** Finds the former accounts of a merged group, and gives each account the refusals of its own. */
   async #findFormersAndCarryRefusals(group: readonly Uint8Array[]): Promise<Tombstone[]> {
     const subject = group[0]!
-    const identities = await Promise.all(group.map((id) => this.#parts.keys.patients.identity(id)))
+    const identities = await Promise.all(
+      group.map((id) => this.#services.keys.patients.identity(id)),
+    )
     const isOther = ({ account }: Tombstone): boolean => !equalBytes(account, subject)
-    const fitting = identities.map((identity) => this.#findByIdentity(identity).filter(isOther))
-    for (const [at, formers] of fitting.entries()) await this.#carry(group[at]!, formers)
+    const formersByAccount = identities.map((identity) =>
+      this.#findByIdentity(identity).filter(isOther),
+    )
+    for (const [at, formerAccounts] of formersByAccount.entries())
+      await this.#carry(group[at]!, formerAccounts)
     const merged = group.slice(1).flatMap((id) => this.#byAccount.get(toHex(id)) ?? [])
-    return [...new Set([...fitting.flat(), ...merged])]
+    return [...new Set([...formersByAccount.flat(), ...merged])]
   }
 
   /**
    * Copies the former accounts' refusals to this account once, or notes that they wait for a vote.
    */
-  async #carry(subject: Uint8Array, formers: readonly Tombstone[]): Promise<void> {
-    if (formers.length === 0) return
-    const { logger } = this.#parts
-    const name = [subject, ...formers.map(({ account }) => account)].map(toHex).join()
+  async #carry(subject: Uint8Array, formerAccounts: readonly Tombstone[]): Promise<void> {
+    if (formerAccounts.length === 0) return
+    const { logger } = this.#services
+    const name = [subject, ...formerAccounts.map(({ account }) => account)].map(toHex).join()
     await this.#locks.run(name, async () => {
-      if (this.#carried.has(name)) return
-      const parts = {
-        ...this.#parts,
+      if (this.#finishedTransfers.has(name)) return
+      const services = {
+        ...this.#services,
         remainsOf: (account: Uint8Array) => this.#readRemains(account),
       }
-      const accounts = formers.map(({ account }) => account)
-      if (await carryRefusals(parts, subject, accounts)) {
-        this.#carried.add(name)
+      const accounts = formerAccounts.map(({ account }) => account)
+      const isFinished = await carryRefusals(services, subject, accounts)
+      if (isFinished) {
+        this.#finishedTransfers.add(name)
         this.#awaitingVote.delete(name)
         return
       }
       if (this.#awaitingVote.has(name)) return
-      this.#awaitingVote.set(name, { subject, formers })
+      this.#awaitingVote.set(name, { subject, formerAccounts })
       const message =
         'refusals need protocol 5 to hold for a new account, and an opt-out protocol 4'
       logger.warn({ account: toHex(subject) }, message)
     })
   }
 
+  /**
+   * Reads what is left of an account. Without its tag key, its tombstone may have the other key.
+   */
   async #readRemains(account: Uint8Array): Promise<AccountRemains> {
     const { erasedMs = null, blocks = [] } = this.#byAccount.get(toHex(account)) ?? {}
-    const tagKey = await this.#parts.keys.tagKey(account)
-    const tags = tagKey && createTagDictionary(tagKey)
-    return {
-      erasedMs,
-      tags,
-      fingerprintKey: tags ? fingerprintKeyOf(tags) : fingerprintKeyIn(blocks),
-    }
+    const tagKey = await this.#services.keys.tagKey(account)
+    if (tagKey === undefined)
+      return { erasedMs, tags: undefined, fingerprintKey: fingerprintKeyIn(blocks) }
+    const tags = createTagDictionary(tagKey)
+    return { erasedMs, tags, fingerprintKey: fingerprintKeyOf(tags) }
   }
 
   /** Queues every former account for the index. Throws while a file is damaged. */
   async #listAll(): Promise<void> {
-    const { keys } = this.#parts
+    const { keys } = this.#services
     let accounts = await this.#listFiles()
-    if (accounts === undefined && this.#beyondRepair === undefined) {
-      this.#beyondRepair = await rebuildDamaged(this.#parts, (account) => this.#isOnLedger(account))
+    const needsRebuild = accounts === undefined && this.#beyondRepair === undefined
+    if (needsRebuild) {
+      this.#beyondRepair = await rebuildDamaged(this.#services, (account) =>
+        this.#isOnLedger(account),
+      )
       accounts = await this.#listFiles()
     }
     if (accounts === undefined) {
@@ -290,14 +308,17 @@ export class Tombstones {
         retryable: true,
       })
     }
-    const missing = [...(await findMissing(this.#parts, accounts)), ...(this.#beyondRepair ?? [])]
+    const missing = [
+      ...(await findMissing(this.#services, accounts)),
+      ...(this.#beyondRepair ?? []),
+    ]
     for (const name of [...accounts, ...missing.map(toHex)]) keys.tombstones.added.add(name)
     this.#beyondRepair = undefined
   }
 
   /** The accounts that have files, or undefined if any file is damaged. It keeps `#fault` up to date. */
   async #listFiles(): Promise<Set<string> | undefined> {
-    const { tombstones } = this.#parts.keys
+    const { tombstones } = this.#services.keys
     const { accounts, damaged } = await tombstones.list().catch((error: unknown) => {
       this.#fault = `${errorCode(error)}: make every file below ${tombstones.directory} readable, or delete it`
       throw error
@@ -308,7 +329,7 @@ export class Tombstones {
 
   /** Whether the ledger has all of a tombstone. Its fingerprint key goes there last. */
   async #isOnLedger(account: Uint8Array): Promise<boolean> {
-    const { client, signal } = this.#parts
+    const { client, signal } = this.#services
     const ledger = await readTombstone(client, account, { signal })
     // Only the file of an erased account has blocks of its own.
     if (ledger === undefined || ledger.erasedMs === null) return true
@@ -317,7 +338,7 @@ export class Tombstones {
 
   /** Indexes the tombstones that were added since the last call, or all of them the first time. */
   #catchUp(): Promise<void> {
-    const { added } = this.#parts.keys.tombstones
+    const { added } = this.#services.keys.tombstones
     return this.#locks.run('index', async () => {
       if (!this.#isListed) await this.#listAll()
       this.#isListed = true
@@ -334,26 +355,26 @@ export class Tombstones {
 
   /** Reads an account's tombstone from its file and the ledger, and indexes it by its blocks. */
   async #index(account: Uint8Array): Promise<void> {
-    const { client, keys } = this.#parts
+    const { client, keys } = this.#services
     const file = await keys.tombstones.change(account, async (before) => {
       if (before.ledger !== null) return before
-      const ledger = await readTombstone(client, account, { signal: this.#parts.signal })
-      return ledger && { ...before, ledger }
+      const ledger = await readTombstone(client, account, { signal: this.#services.signal })
+      return ledger === undefined ? undefined : { ...before, ledger }
     })
     if (!file?.ledger) return
     const name = toHex(account)
     const onLedger = new Set(await this.#unsealBlocks(account, file.ledger))
-    const lacking = file.blocks.map(toHex).filter((block) => !onLedger.has(block))
+    const blocksToStore = file.blocks.map(toHex).filter((block) => !onLedger.has(block))
     // The file's own key is certain, so it comes first.
     const blocks = new Set([...file.blocks.map(toHex), ...onLedger])
     this.#byAccount.set(name, { account, erasedMs: file.ledger.erasedMs, blocks })
     for (const block of blocks)
       this.#accountsByBlock.set(block, [...(this.#accountsByBlock.get(block) ?? []), name])
-    if (lacking.length > 0) this.#notOnLedger.set(name, lacking)
+    if (blocksToStore.length > 0) this.#notOnLedger.set(name, blocksToStore)
   }
 
   async #unsealBlocks(account: Uint8Array, { keepers, sealed }: LedgerPart): Promise<Block[]> {
-    const { client, keys } = this.#parts
+    const { client, keys } = this.#services
     const institutionKeys = await Promise.all([
       readInstitutionTagKey(keys, client.signer()),
       ...keepers.slice(1).map((predecessor) => keys.tagKey(predecessor)),
@@ -367,29 +388,29 @@ export class Tombstones {
 
   /** Returns the key of the blocks, and has it backed up: a successor cannot derive it. */
   async #keepInstitutionKey(): Promise<Uint8Array> {
-    const { client, keys, backups, mayAnswer } = this.#parts
-    const own = client.signer()
+    const { client, keys, backups, mayAnswer } = this.#services
+    const institution = client.signer()
     await mayAnswer()
-    const key = await readInstitutionTagKey(keys, own)
-    if ((await keys.tagKey(own.id)) === undefined) {
-      await keys.putTagKey(own.id, key)
-      backups.changed(own.id)
+    const key = await readInstitutionTagKey(keys, institution)
+    if ((await keys.tagKey(institution.id)) === undefined) {
+      await keys.putTagKey(institution.id, key)
+      backups.changed(institution.id)
     }
     return key
   }
 
   /** Makes each tombstone survive the loss of this folder. */
   async #backUpToLedger(): Promise<void> {
-    const { client, keys, member, signal } = this.#parts
+    const { client, keys, member, signal } = this.#services
     await this.#catchUp()
     if (this.#notOnLedger.size === 0) return
     // A fingerprint key alone waits until something else has begun the institution's own chart.
     const hasOnlyKeys = [...this.#notOnLedger.values()].flat().every(isKeyBlock)
     if (hasOnlyKeys && (await keys.tagKey(client.signer().id)) === undefined) return
     const key = await this.#keepInstitutionKey()
-    for (const [name, lacking] of this.#notOnLedger) {
+    for (const [name, blocksToStore] of this.#notOnLedger) {
       const account = fromHex(name)
-      const tags = sealBlocks(key, account, inStoringOrder(lacking))
+      const tags = sealBlocks(key, account, inStoringOrder(blocksToStore))
       await storeSupplement({ client, packs: keys.packs, member }, account, tags, signal)
       await keys.tombstones.add(account)
       this.#notOnLedger.delete(name)

@@ -22,9 +22,9 @@ import type { Resource } from '../../../interop/updates/view.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import type { Correction } from './corrections.ts'
 import type { Replay } from './replay.ts'
-import { REREAD, type Arrived } from './stored-patient.ts'
+import { REREAD, type ArrivedOriginal } from './stored-patient.ts'
 
-interface Found extends Pick<Replay, 'made'> {
+interface Comparison extends Pick<Replay, 'made'> {
   readonly records: ReadonlyMap<string, RecordInChart>
   readonly corrections: ReadonlyMap<string, Correction>
 }
@@ -33,29 +33,40 @@ interface Found extends Pick<Replay, 'made'> {
 export function draftCorrections(
   { labeller }: UpdateContext,
   view: WorkingView,
-  found: Found,
+  comparison: Comparison,
 ): Drafted {
-  const { records, corrections } = found
-  const { context, newParties } = findCited(found)
-  const due = [...corrections.values(), ...newParties]
+  const { records, corrections } = comparison
+  const { context, newParties } = findCited(comparison)
+  const allCorrections = [...corrections.values(), ...newParties]
   const patient = { resourceType: 'Patient', id: toHex(view.receivingChart.scope.subject) }
   const referenceOf = (each: Resource): string =>
     records.get(idOf(each))?.fullUrl ?? `urn:uuid:${idOf(each)}`
-  const resources = new Set([...due.map(({ resource }) => resource), ...context, patient])
+  const resources = new Set([
+    ...allCorrections.map(({ resource }) => resource),
+    ...context,
+    patient,
+  ])
   const planned = planResources([...resources], referenceOf, referenceOf(patient), labeller)
 
-  const drafts = due.map((correction, at) => draftCorrection(correction, planned[at]!, found))
+  const drafts = allCorrections.map((correction, at) =>
+    draftCorrection(correction, planned[at]!, comparison),
+  )
   view.known.clear()
   for (const each of [...records.values(), ...drafts]) view.known.set(nameOf(each.resource), each)
   const changed = linkDrafts(drafts, planned, view)
-  return { changed, planned, fresh: planned.slice(corrections.size, due.length), warnings: [] }
+  return {
+    changed,
+    planned,
+    fresh: planned.slice(corrections.size, allCorrections.length),
+    warnings: [],
+  }
 }
 
 /**
  * Finds the resources that the corrections cite, which lend them codes, authors and labels. A cited
  * doctor or device that is not stored yet must be added too.
  */
-function findCited({ records, made, corrections }: Found): {
+function findCited({ records, made, corrections }: Comparison): {
   context: Set<Resource>
   newParties: Correction[]
 } {
@@ -64,9 +75,11 @@ function findCited({ records, made, corrections }: Found): {
   for (const { resource, originals } of corrections.values()) {
     // This finds the id in each `urn:uuid:` reference.
     for (const [id] of JSON.stringify(resource).matchAll(/(?<="urn:uuid:)[^"]+/g)) {
-      const cited = (records.get(id) ?? made.get(id))?.resource
-      if (!cited || corrections.has(id) || context.has(cited) || typeOf(cited) === 'Patient')
-        continue
+      const storedOrReplayed = records.get(id) ?? made.get(id)
+      if (storedOrReplayed === undefined) continue
+      const cited = storedOrReplayed.resource
+      const isListed = corrections.has(id) || context.has(cited)
+      if (isListed || typeOf(cited) === 'Patient') continue
       context.add(cited)
       if (isFixed(cited) && !records.has(id))
         newParties.push({ action: 'add', resource: cited, originals, relatedIds: [] })
@@ -78,14 +91,14 @@ function findCited({ records, made, corrections }: Found): {
 /** Drafts one version, with at least its content's earlier level and with its sender's tag. */
 function draftCorrection(
   { action, resource, originals, relatedIds }: Correction,
-  { former: _former, ...own }: PlannedResource,
-  { records, made }: Found,
+  { former: _former, ...plannedResource }: PlannedResource,
+  { records, made }: Comparison,
 ): ChangedRecord {
-  const known = records.get(idOf(resource))
-  const sources = originals as readonly Arrived[]
+  const storedRecord = records.get(idOf(resource))
+  const sources = originals as readonly ArrivedOriginal[]
   // Content keeps the level of the records that have held it, or else of its originals.
-  const holders = [idOf(resource), ...relatedIds].flatMap((id) => records.get(id) ?? [])
-  const floor = (holders.length > 0 ? holders : sources).reduce(
+  const earlierHolders = [idOf(resource), ...relatedIds].flatMap((id) => records.get(id) ?? [])
+  const minimumLevel = (earlierHolders.length > 0 ? earlierHolders : sources).reduce(
     (bits, { chart, entry }) => bits | chart.levelOf(entry),
     0,
   )
@@ -95,27 +108,29 @@ function draftCorrection(
   const source = writerAccount
     ? writtenBy(writerAccount)
     : ({ kind: 'source', ...IMPORTER, value: writer } as const)
-  const successors = relatedIds.filter((id) => action === 'supersede' && made.has(id))
+  const successors = action === 'supersede' ? relatedIds.filter((id) => made.has(id)) : []
   const draft = {
-    ...atLeast(own, floor),
-    name: known ? `${own.resourceType}/${toHex(known.record)}` : stableName(resource, sources[0]!),
+    ...atLeast(plannedResource, minimumLevel),
+    name: storedRecord
+      ? `${plannedResource.resourceType}/${toHex(storedRecord.record)}`
+      : stableName(resource, sources[0]!),
     moreTags: [...keyTagsOf(resource), REREAD, source],
     ...(successors.length > 0 && {
       madeInto: successors.map((id) => nameOf(made.get(id)!.resource)),
     }),
     isCurrent: true,
-    isChange: known !== undefined,
+    isChange: storedRecord !== undefined,
   }
   return {
     chart: sources[0]!.chart,
-    ...known,
+    ...storedRecord,
     resource,
-    draft: own.owner === 'nobody' ? own : draft,
+    draft: plannedResource.owner === 'nobody' ? plannedResource : draft,
   }
 }
 
 /** The name that the feed would give a new record, by which an erasure also keeps it out. */
-function stableName(resource: Resource, { conversion }: Arrived): string {
+function stableName(resource: Resource, { conversion }: ArrivedOriginal): string {
   const patient = resourcesOf(conversion).find((each) => typeOf(each) === 'Patient')!
   return `${nameOf(patient)} ${nameOf(resource)}`
 }

@@ -89,16 +89,18 @@ export function findCorrections(
   stored: StoredById,
   alreadyHeld: HeldRecords,
 ): { corrections: Map<string, Correction>; held: HeldRecords } {
-  const messages = [...replayed.lists].map(([original, now]) => compareLists(original, now))
-  const unsafe = holdUnsafeRecords(messages, replayed, stored, alreadyHeld)
-  const held = holdDependentRecords(messages, unsafe)
-  const corrections = correctRecords(messages, replayed, stored, held)
-  // An original must close with its new records too.
-  for (const { original, added } of messages) {
-    const due = added.filter((id) => !held.has(id) && (stored.has(id) || corrections.has(id)))
-    if (due.length > 0) corrections.set(idOf(original.resource), linkOriginal(original, due))
+  const listChanges = [...replayed.lists].map(([original, now]) => compareLists(original, now))
+  const unsafeRecords = holdUnsafeRecords(listChanges, replayed, stored, alreadyHeld)
+  const heldRecords = holdDependentRecords(listChanges, unsafeRecords)
+  const corrections = correctRecords(listChanges, replayed, stored, heldRecords)
+  // An original must be closed whenever one of its records is, so it has to list the new ones too.
+  const willExist = (id: string): boolean => stored.has(id) || corrections.has(id)
+  for (const { original, added } of listChanges) {
+    const idsToLink = added.filter((id) => !heldRecords.has(id) && willExist(id))
+    if (idsToLink.length > 0)
+      corrections.set(idOf(original.resource), linkOriginal(original, idsToLink))
   }
-  return { corrections, held }
+  return { corrections, held: heldRecords }
 }
 
 function compareLists(original: Original, now: readonly string[]): ListChange {
@@ -113,38 +115,54 @@ function compareLists(original: Original, now: readonly string[]): ListChange {
  * stored under another `snapshots` setting of its sender, and one that would newly span a merge.
  */
 function holdUnsafeRecords(
-  messages: readonly ListChange[],
+  listChanges: readonly ListChange[],
   { made }: Replay,
   stored: StoredById,
   alreadyHeld: HeldRecords,
 ): HeldRecords {
-  const held = new Map(alreadyHeld)
-  for (const { original, ids, added } of messages) {
-    for (const id of ids.filter((each) => !held.has(each))) {
-      // A version from a sender of snapshots has a stamp that covers all its fields.
-      const versions = [stored.get(id), made.get(id)?.resource].filter(stateOf)
-      const snapshots = versions.filter((each) => lastWriterStamp(each!, ALL_FIELDS))
-      if (!stored.has(id) && !added.includes(id)) held.set(id, 'closed')
-      else if (snapshots.length > 0 && snapshots.length < versions.length) held.set(id, 'settings')
+  const heldRecords = new Map(alreadyHeld)
+  for (const { original, ids, added } of listChanges) {
+    for (const id of ids.filter((each) => !heldRecords.has(each))) {
+      const isStored = stored.has(id)
+      const isNewlyListed = added.includes(id)
+      const spansMerge = original.accounts.length > 1
+      if (!isStored && !isNewlyListed) heldRecords.set(id, 'closed')
+      else if (differInSnapshotSetting([stored.get(id), made.get(id)?.resource]))
+        heldRecords.set(id, 'settings')
       // An unmerge must find each account's records whole.
-      else if (original.accounts.length > 1 && added.includes(id) && stored.has(id))
-        held.set(id, 'unclear')
+      else if (spansMerge && isNewlyListed && isStored) heldRecords.set(id, 'unclear')
     }
   }
-  return held
+  return heldRecords
+}
+
+/**
+ * Whether only some of these versions came from a sender of snapshots. Such a version has a stamp
+ * that covers all its fields. Versions without the update rules' state are not compared.
+ */
+function differInSnapshotSetting(versions: readonly (Resource | undefined)[]): boolean {
+  const comparable = versions.filter(stateOf)
+  const snapshots = comparable.filter((each) => lastWriterStamp(each!, ALL_FIELDS))
+  return snapshots.length > 0 && snapshots.length < comparable.length
 }
 
 /**
  * Adds the records that cannot change without a held one. Where a message now gives other records,
  * content passes between them, so all change or none. A refused record is held only in that case.
  */
-function holdDependentRecords(messages: readonly ListChange[], unsafe: HeldRecords): HeldRecords {
-  const reasons = new Map(unsafe)
-  const heldIds = new Set([...unsafe.keys()].filter((id) => unsafe.get(id) !== 'refused'))
+function holdDependentRecords(
+  listChanges: readonly ListChange[],
+  unsafeRecords: HeldRecords,
+): HeldRecords {
+  const reasons = new Map(unsafeRecords)
+  const heldIds = new Set(
+    [...unsafeRecords.keys()].filter((id) => unsafeRecords.get(id) !== 'refused'),
+  )
+  // A newly held record may hold others, so this repeats until no more are added.
   let countBefore: number
   do {
     countBefore = heldIds.size
-    for (const { ids, original } of messages.filter(({ differing }) => differing.length > 0)) {
+    for (const { ids, original } of listChanges.filter(({ differing }) => differing.length > 0)) {
       const reason = [...ids, idOf(original.resource)].map((id) => reasons.get(id)).find(Boolean)
       if (reason === undefined) continue
       for (const id of ids) {
@@ -158,13 +176,13 @@ function holdDependentRecords(messages: readonly ListChange[], unsafe: HeldRecor
 
 /** Adds, updates or supersedes each record that differs from its replay and is not held. */
 function correctRecords(
-  messages: readonly ListChange[],
+  listChanges: readonly ListChange[],
   { made }: Replay,
   stored: StoredById,
-  held: HeldRecords,
+  heldRecords: HeldRecords,
 ): Map<string, Correction> {
-  const sources = groupBy(
-    messages.flatMap((message) => message.ids.map((id) => ({ id, ...message }))),
+  const listingsById = groupBy(
+    listChanges.flatMap((message) => message.ids.map((id) => ({ id, ...message }))),
     ({ id }) => id,
   )
   const codesOf = (id: string): string[] =>
@@ -172,28 +190,51 @@ function correctRecords(
       .filter((each) => each !== undefined)
       .flatMap(typedCodes)
   const corrections = new Map<string, Correction>()
-  for (const id of new Set([...made.keys(), ...sources.keys()])) {
-    if (held.has(id)) continue
-    const before = stored.get(id)
-    const now = made.get(id)
-    const resource = now ? withLabelsOf(before, now.resource) : superseded(before!)
-    if (isFixed(resource) || differences(before, resource).length === 0) continue
-    if (isOutdatedDenial(resource, before, stored)) continue
-    const from = sources.get(id) ?? []
-    const codes = codesOf(id)
-    // A record that joins or leaves a message's list may have exchanged content with any other on
-    // it. One that stays may have done so only with those. Either way, the two must share a code.
-    const exchanged = new Set(
-      from.flatMap(({ ids, differing }) => (differing.includes(id) ? ids : differing)),
-    )
-    const relatedIds = [...exchanged].filter(
-      (other) => other !== id && codesOf(other).some((code) => codes.includes(code)),
-    )
-    const originals = from.length > 0 ? from.map(({ original }) => original) : [now!.first]
-    const action = before ? 'update' : 'add'
-    corrections.set(id, { action: now ? action : 'supersede', resource, originals, relatedIds })
+  for (const id of new Set([...made.keys(), ...listingsById.keys()])) {
+    if (heldRecords.has(id)) continue
+    const storedVersion = stored.get(id)
+    const replayed = made.get(id)
+    const resource = replayed
+      ? withLabelsOf(storedVersion, replayed.resource)
+      : superseded(storedVersion!)
+    if (isFixed(resource) || differences(storedVersion, resource).length === 0) continue
+    if (isOutdatedDenial(resource, storedVersion, stored)) continue
+    const listings = listingsById.get(id) ?? []
+    const relatedIds = findRelatedIds(id, listings, codesOf)
+    // A record that no original lists is ascribed to the first one that gave it in the replay.
+    const originals =
+      listings.length > 0 ? listings.map(({ original }) => original) : [replayed!.first]
+    const action = actionFor(storedVersion, replayed?.resource)
+    corrections.set(id, { action, resource, originals, relatedIds })
   }
   return corrections
+}
+
+function actionFor(
+  stored: Resource | undefined,
+  replayed: Resource | undefined,
+): Correction['action'] {
+  if (replayed === undefined) return 'supersede'
+  return stored === undefined ? 'add' : 'update'
+}
+
+/**
+ * Lists the records with which this one may have exchanged content. A record that joins or leaves a
+ * message's list may have done so with any other on it, and one that stays only with those that
+ * join or leave. Either way, the two must share a code.
+ */
+function findRelatedIds(
+  id: string,
+  listings: readonly ListChange[],
+  codesOf: (id: string) => string[],
+): string[] {
+  const ownCodes = codesOf(id)
+  const sharesCode = (other: string): boolean =>
+    codesOf(other).some((code) => ownCodes.includes(code))
+  const candidates = listings.flatMap(({ ids, differing }) =>
+    differing.includes(id) ? ids : differing,
+  )
+  return [...new Set(candidates)].filter((other) => other !== id && sharesCode(other))
 }
 
 function typedCodes(resource: Resource): string[] {

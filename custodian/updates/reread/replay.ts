@@ -67,7 +67,8 @@ export async function replay(
       const resource = parseWithDecimals(JSON.stringify(each)) as Resource
       const id = idOf(resource)
       const type = typeOf(resource)
-      made.set(id, { first: original, ...made.get(id), resource })
+      const firstOriginal = made.get(id)?.first ?? original
+      made.set(id, { first: firstOriginal, resource })
       for (const term of [type, ...keysOf(resource).map((key) => `${type} ${key}`)]) {
         const ids = index.get(term) ?? new Set<string>()
         // Adding the id anew moves it to the end, where the newest belongs.
@@ -88,16 +89,16 @@ function createView(
   index: ReadonlyMap<string, ReadonlySet<string>>,
   accounts: readonly string[],
 ): ChartView {
-  const visible = (ids: Iterable<string> = []): Resource[] =>
+  const visibleRecords = (ids: Iterable<string> = []): Resource[] =>
     [...ids]
       .flatMap((id) => made.get(id) ?? [])
       .filter(({ first }) => accounts.includes(first.accounts[0]!))
       .map(({ resource }) => resource)
   return {
-    get: async (reference) => visible(reference.split('/').slice(1))[0],
-    all: async (type) => visible(index.get(type)),
+    get: async (reference) => visibleRecords(reference.split('/').slice(1))[0],
+    all: async (type) => visibleRecords(index.get(type)),
     find: async (type, key, limit = Infinity) =>
-      visible(index.get(`${type} ${key}`))
+      visibleRecords(index.get(`${type} ${key}`))
         .slice(-limit)
         .filter((each) => stillHasKey(each, key)),
   }
@@ -112,45 +113,56 @@ function matchStoredIds(
   stored: ReadonlyMap<string, Resource>,
 ): Map<string, string> {
   const ids = new Map<string, string>()
-  const taken = new Set<string>()
+  const matchedStoredIds = new Set<string>()
   for (const likeness of LIKENESSES) {
     const keyOf = (each: Resource): string => JSON.stringify([typeOf(each), likeness(each)])
     for (const [original, list] of lists) {
-      const free = [...new Set(listedRecordIds(original.resource))].filter((id) => !taken.has(id))
+      const unmatchedStoredIds = [...new Set(listedRecordIds(original.resource))].filter(
+        (id) => !matchedStoredIds.has(id),
+      )
       const candidates = groupBy(
-        free.flatMap<Resource>((id) => stored.get(id) ?? []),
+        unmatchedStoredIds.flatMap<Resource>((id) => stored.get(id) ?? []),
         keyOf,
       )
       for (const id of list) {
         if (ids.has(id)) continue
-        const same = candidates.get(keyOf(made.get(id)!.resource))?.shift()
-        if (!same) continue
-        ids.set(id, idOf(same))
-        taken.add(idOf(same))
+        const equalCandidates = candidates.get(keyOf(made.get(id)!.resource))
+        // Each stored record is matched once, so it is taken off the list.
+        const storedMatch = equalCandidates?.shift()
+        if (!storedMatch) continue
+        ids.set(id, idOf(storedMatch))
+        matchedStoredIds.add(idOf(storedMatch))
       }
     }
   }
   // An unmatched record must not take the id of a stored one that an original lists, so it gets
   // another id, derived from its own.
-  const listed = new Set([...lists.values()].flat())
-  const used = new Set([...lists.keys()].flatMap(({ resource }) => listedRecordIds(resource)))
-  for (const id of listed)
-    if (!ids.has(id) && used.has(id) && stored.has(id))
-      ids.set(id, digestOf(id).slice(-8) + id.slice(8))
+  const replayedIds = new Set([...lists.values()].flat())
+  const formerlyListedIds = new Set(
+    [...lists.keys()].flatMap(({ resource }) => listedRecordIds(resource)),
+  )
+  for (const id of replayedIds) {
+    const wouldTakeStoredId = !ids.has(id) && formerlyListedIds.has(id) && stored.has(id)
+    if (wouldTakeStoredId) ids.set(id, deriveOtherId(id))
+  }
   return ids
 }
 
+/** Replaces the first group of a UUID, which has 8 digits, by digits of its digest. */
+const deriveOtherId = (id: string): string => digestOf(id).slice(-8) + id.slice(8)
+
 /** Rewrites a replay with the stored ids and subjects, and without its Patients. */
 function withStoredIds(replayed: Replay, stored: ReadonlyMap<string, Resource>): Replay {
-  const names = new Map<string, string>()
+  const newNames = new Map<string, string>()
   for (const [from, to] of matchStoredIds(replayed, stored)) {
     if (from === to) continue
-    names.set(from, to)
+    newNames.set(from, to)
     // A result's state refers to its report and to a rival result by these digests of their ids, so
     // they are renamed too.
-    for (const prefix of ['', 'rival ']) names.set(digestOf(prefix + from), digestOf(prefix + to))
+    for (const prefix of ['', 'rival '])
+      newNames.set(digestOf(prefix + from), digestOf(prefix + to))
   }
-  const rename = (name: string): string => names.get(name) ?? name
+  const rename = (name: string): string => newNames.get(name) ?? name
   const made: Replay['made'] = new Map()
   for (const [id, { resource, first }] of replayed.made) {
     if (typeOf(resource) === 'Patient') continue

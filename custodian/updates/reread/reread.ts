@@ -34,7 +34,13 @@ import { WorkingView } from '../../../institution/updates/working-view.ts'
 import { draftCorrections } from './correction-drafts.ts'
 import { differences, findCorrections, statusOf, type HeldRecords } from './corrections.ts'
 import { listedRecordIds, replay, type Replay } from './replay.ts'
-import { byArrival, readPatient, REREAD, type Arrived, type RereadParts } from './stored-patient.ts'
+import {
+  byArrival,
+  readPatient,
+  REREAD,
+  type ArrivedOriginal,
+  type RereadParts,
+} from './stored-patient.ts'
 
 export interface Rereading extends UpdateContext {
   readonly parts: RereadParts
@@ -61,7 +67,8 @@ export async function rereadPatient(job: Rereading): Promise<Reread> {
   const wasReread = charts.some(
     ({ stored, scope }) => everTagged(stored.log, scope.tags.tagOf(REREAD)).length > 0,
   )
-  if (job.isPreview || (result.changes.length === 0 && !wasReread)) return result
+  const needsStoring = result.changes.length > 0 || wasReread
+  if (job.isPreview || !needsStoring) return result
   const providers = result.drafted.fresh.filter(isForInstitutionChart)
   if (providers.length > 0) await run.storeProviders(providers)
   // Each attempt drafts again, against the revision that it will store on.
@@ -78,24 +85,29 @@ export async function rereadPatient(job: Rereading): Promise<Reread> {
  */
 async function keepLevels({ run }: UpdateContext, leftOut: Drafted['changed']): Promise<void> {
   const sensitive = leftOut.filter(({ draft }) => draft.leaves.length > 0)
-  for (const [{ scope }, own] of groupBy(sensitive, ({ chart }) => chart)) {
+  for (const [{ scope }, changesInChart] of groupBy(sensitive, ({ chart }) => chart)) {
     const { route } = await openChart(run, scope.subject)
     await run.leaveOut(
       route,
-      own.map(({ draft }) => draft),
+      changesInChart.map(({ draft }) => draft),
     )
   }
 }
 
 /** Reads the patient, replays her originals, and drafts the differences. */
 async function draftPatient(job: Rereading, view: WorkingView) {
-  const { records, originals: all, held: unexplained } = await readPatient(job.parts, view.charts)
-  const isChosen = job.sender === undefined || all.some((each) => isFrom(each, job.sender!))
-  const originals = isChosen ? all : []
+  const {
+    records,
+    originals: allOriginals,
+    held: unexplained,
+  } = await readPatient(job.parts, view.charts)
+  const isChosen =
+    job.sender === undefined || allOriginals.some((each) => isFrom(each, job.sender!))
+  const originals = isChosen ? allOriginals : []
   const stored = new Map([...records].map(([id, { resource }]) => [id, resource]))
   const replayed = await replay(originals, stored)
-  const unclear = await findOrderDependent(originals, replayed, stored)
-  for (const id of unclear) unexplained.set(id, 'unclear')
+  const orderDependentIds = await findOrderDependent(originals, replayed, stored)
+  for (const id of orderDependentIds) unexplained.set(id, 'unclear')
   const made = withoutForeignNames(replayed, records)
   const { corrections, held, drafted, leftOut } = await draftStorable(job, view, {
     records,
@@ -125,16 +137,16 @@ async function draftPatient(job: Rereading, view: WorkingView) {
  * reverse.
  */
 async function findOrderDependent(
-  originals: readonly Arrived[],
+  originals: readonly ArrivedOriginal[],
   replayed: Replay,
   stored: ReadonlyMap<string, Resource>,
 ): Promise<string[]> {
   const { made } = replayed
   const reversed = originals.toReversed().sort(byArrival)
   if (reversed.every((each, at) => each === originals[at])) return []
-  const other = await replay(reversed, stored)
-  return [...made.keys(), ...other.made.keys()].filter(
-    (id) => differences(made.get(id)?.resource, other.made.get(id)?.resource).length > 0,
+  const reversedReplay = await replay(reversed, stored)
+  return [...made.keys(), ...reversedReplay.made.keys()].filter(
+    (id) => differences(made.get(id)?.resource, reversedReplay.made.get(id)?.resource).length > 0,
   )
 }
 
@@ -145,7 +157,11 @@ function withoutForeignNames(
 ): Replay['made'] {
   const chartOf = (name: string) => {
     const id = name.split('/')[1]!
-    return (records.get(id) ?? (made.get(id)?.first as Arrived | undefined))?.chart
+    const storedRecord = records.get(id)
+    if (storedRecord !== undefined) return storedRecord.chart
+    // A new record goes into the chart of the original that began it.
+    const firstOriginal = made.get(id)?.first as ArrivedOriginal | undefined
+    return firstOriginal?.chart
   }
   const result: Replay['made'] = new Map()
   for (const [id, each] of made)
@@ -174,12 +190,13 @@ async function draftStorable(
   for (;;) {
     const { corrections, held } = findCorrections(replayed, stored, excluded)
     const drafted = draftCorrections(job, view, { records, made: replayed.made, corrections })
-    const barred = await findUnstorable(job, drafted)
-    for (const id of barred) excluded.set(id, 'closed')
+    const unstorableIds = await findUnstorable(job, drafted)
+    for (const id of unstorableIds) excluded.set(id, 'closed')
     leftOut = leftOut.concat(
-      drafted.changed.filter(({ resource }) => barred.includes(idOf(resource))),
+      drafted.changed.filter(({ resource }) => unstorableIds.includes(idOf(resource))),
     )
-    if (barred.some((id) => !held.has(id))) continue
+    const hasNewExclusion = unstorableIds.some((id) => !held.has(id))
+    if (hasNewExclusion) continue
     // Without its link, a superseded record would stay open when its successor is erased. So
     // records are superseded only once the network has links.
     const superseded = [...corrections].filter(([, { action }]) => action === 'supersede')
@@ -192,7 +209,7 @@ async function draftStorable(
 /**
  * Whether an original is from a sender, given by its name on the feed page or by its application.
  */
-const isFrom = ({ conversion: { sender } }: Arrived, name: string): boolean =>
+const isFrom = ({ conversion: { sender } }: ArrivedOriginal, name: string): boolean =>
   [sender.name, sender.name.split(' at ')[0], sender.application].some(
     (each) => each?.toUpperCase() === name.toUpperCase(),
   )
@@ -206,16 +223,19 @@ async function findUnstorable(
   { changed, planned }: Drafted,
 ): Promise<string[]> {
   const ids: string[] = []
-  for (const [{ stored, scope }, own] of groupBy(changed, ({ chart }) => chart)) {
-    const drafts = own.map(({ draft }) => draft)
+  for (const [{ stored, scope }, changesInChart] of groupBy(changed, ({ chart }) => chart)) {
+    const drafts = changesInChart.map(({ draft }) => draft)
     const allowed = new Set(
       await collectable(parts, scope, drafts, { format: 2, resolve: resolverOf(planned) }),
     )
     for (const { resource } of (await findBarred(stored, scope, recognise(drafts))).keys())
       allowed.delete(resource as PlannedResource)
-    for (const { draft, resource, record } of own) {
+    for (const { draft, resource, record } of changesInChart) {
+      // A new record must not take the name of one that the chart has had.
       const isTaken = !record && latestVersion(stored.byName(scope, draft.name)) > 0
-      if (draft.owner === 'nobody' || (allowed.has(draft) && !isTaken)) continue
+      const isStorable = allowed.has(draft) && !isTaken
+      if (draft.owner === 'nobody' || isStorable) continue
+      // An original that cannot be stored holds back all the records that it lists.
       for (const id of isOriginal(resource) ? listedRecordIds(resource) : [idOf(resource)])
         ids.push(id)
     }

@@ -45,7 +45,7 @@ const ONCE_UNCHARTED = new Map([
 
 export type RereadParts = Pick<Institution, 'client' | 'door' | 'member'> & ReadParts & Settings
 /** A stored original, with its author and today's conversion. */
-export type Arrived = Original & RecordInChart & { readonly by: Authorship }
+export type ArrivedOriginal = Original & RecordInChart & { readonly by: Authorship }
 
 const importOf = ({ pack }: ChartEntry): string => toHex(pack.import)
 const accountOf = ({ chart }: RecordInChart): string => toHex(chart.scope.subject)
@@ -70,32 +70,34 @@ export function byArrival(a: RecordInChart, b: RecordInChart): number {
   const one = arrivalOf(a)
   const other = arrivalOf(b)
   if (importOf(one) === importOf(other)) return sentMs(a) - sentMs(b)
-  return Number(storedMs(a) - storedMs(b)) || one.position - other.position
+  const byTime = Number(storedMs(a) - storedMs(b))
+  return byTime !== 0 ? byTime : one.position - other.position
 }
 
 interface StoredPatient {
   /** By the converter's id, or else by record id. */
   readonly records: Map<string, RecordInChart>
   /** Those that can be replayed, in the order of their arrival. */
-  readonly originals: Arrived[]
+  readonly originals: ArrivedOriginal[]
   /** The records that must stay as they are. */
   readonly held: Map<string, LeftReason>
 }
 
 /** Opens the patient's records and originals, and says which records must stay as they are. */
 export async function readPatient(
-  parts: RereadParts,
+  services: RereadParts,
   charts: readonly CurrentChart[],
 ): Promise<StoredPatient> {
-  const { records, originals, held } = await openRecords(parts, charts)
+  const { records, originals, held } = await openRecords(services, charts)
   const traceVersions = createTracer(originals)
-  const refused = await refusedTags(parts, charts[0]!.scope.subject)
+  const deniedTags = await refusedTags(services, charts[0]!.scope.subject)
+  // This loop adds to `held`, and to the `accounts` of originals that reached a merged account.
   for (const [id, each] of records) {
     if (held.has(id) || !originOf(each.resource)) continue
     const trace = isFixed(each.resource) ? undefined : traceVersions(each)
     for (const original of trace?.fromOtherAccounts ?? []) original.accounts.push(accountOf(each))
-    if (trace?.gap) held.set(id, trace.gap)
-    else if (isRefused(each, refused)) held.set(id, 'refused')
+    if (trace?.unexplainedReason) held.set(id, trace.unexplainedReason)
+    else if (isRefused(each, deniedTags)) held.set(id, 'refused')
   }
   const mayBeCancelled = [
     ...findBesideMissing(originals, charts),
@@ -107,25 +109,27 @@ export async function readPatient(
 
 /** Opens every current record, and converts the originals among them again. */
 async function openRecords(
-  parts: RereadParts,
+  services: RereadParts,
   charts: readonly CurrentChart[],
 ): Promise<StoredPatient> {
   const records = new Map<string, RecordInChart>()
   const held = new Map<string, LeftReason>()
-  const originals: Arrived[] = []
+  const originals: ArrivedOriginal[] = []
   for (const chart of charts) {
-    const found = await chart.read(newest([chart.stored.log.chart.entries], Infinity))
-    const firsts = new Map<ChartEntry, RecordInChart>()
-    for (const each of found.map((current) => ({ ...current, chart }))) {
+    const currentRecords = await chart.read(newest([chart.stored.log.chart.entries], Infinity))
+    const originalsByArrival = new Map<ChartEntry, RecordInChart>()
+    for (const each of currentRecords.map((current) => ({ ...current, chart }))) {
       const id = originOf(each.resource) ? idOf(each.resource) : toHex(each.record)
       if (records.has(id) && !isFixed(each.resource)) held.set(id, 'unclear')
       records.set(id, each)
-      if (isOriginal(each.resource)) firsts.set(arrivalOf(each), each)
+      if (isOriginal(each.resource)) originalsByArrival.set(arrivalOf(each), each)
     }
-    for await (const { entry, descriptor: by } of readEntries(parts, [...firsts.keys()])) {
-      const original = firsts.get(entry)!
+    for await (const { entry, descriptor: by } of readEntries(services, [
+      ...originalsByArrival.keys(),
+    ])) {
+      const original = originalsByArrival.get(entry)!
       const { resource } = original
-      const conversion = isEdited(original) ? 'edited' : convertAgain(resource, by, parts)
+      const conversion = isEdited(original) ? 'edited' : convertAgain(resource, by, services)
       if (typeof conversion === 'string')
         for (const id of [idOf(resource), ...listedRecordIds(resource)]) held.set(id, conversion)
       else originals.push({ ...original, by, conversion, accounts: [accountOf(original)] })
@@ -133,50 +137,53 @@ async function openRecords(
   }
   originals.sort((a, b) => byArrival(a, b) || idOf(a.resource).localeCompare(idOf(b.resource)))
   for (const { resource, accounts } of originals) {
-    const reached = listedRecordIds(resource)
+    const listedAccounts = listedRecordIds(resource)
       .flatMap((id) => records.get(id) ?? [])
       .map(accountOf)
-    accounts.push(...reached.filter((each) => each !== accounts[0]))
+    accounts.push(...listedAccounts.filter((each) => each !== accounts[0]))
   }
   return { records, originals, held }
 }
 
-const isUncharted = ({ resource }: Arrived): boolean => listedRecordIds(resource).length === 0
+const isUncharted = ({ resource }: ArrivedOriginal): boolean =>
+  listedRecordIds(resource).length === 0
 
 /** Finds the uncharted messages of a type of which another message can no longer be replayed. */
 function findBesideMissing(
-  originals: readonly Arrived[],
+  originals: readonly ArrivedOriginal[],
   charts: readonly CurrentChart[],
-): Arrived[] {
+): ArrivedOriginal[] {
   return [...ONCE_UNCHARTED].flatMap(([type, events]) => {
-    const own = originals.filter(({ conversion }) => conversion.type === type)
+    const originalsOfType = originals.filter(({ conversion }) => conversion.type === type)
     const codes = events
       .split(' ')
       .map((event) => ({ system: MESSAGE_TYPE_SYSTEM, code: `${type}^${event}` }))
-    const ever = charts.flatMap(({ stored, scope }) =>
+    const everStored = charts.flatMap(({ stored, scope }) =>
       typeAndCodes(type, codes)
         .slice(1)
         .flatMap((code) => everTagged(stored.log, scope.tags.tagOf(code))),
     )
-    const isWhole = ever.every(({ history }) => own.some(({ entry }) => entry.history === history))
-    return isWhole ? [] : own.filter(isUncharted)
+    const areAllReplayable = everStored.every(({ history }) =>
+      originalsOfType.some(({ entry }) => entry.history === history),
+    )
+    return areAllReplayable ? [] : originalsOfType.filter(isUncharted)
   })
 }
 
 /** Finds the uncharted messages that one which must stay a document may have cancelled. */
-function findBesideDocuments(originals: readonly Arrived[]): Arrived[] {
+function findBesideDocuments(originals: readonly ArrivedOriginal[]): ArrivedOriginal[] {
   const byType = groupBy(originals.filter(isUncharted), ({ conversion }) => conversion.type)
-  return [...byType.values()].flatMap((own) => {
-    const earlier = own.filter(({ resource }) => !isDocumentOnly(resource))
-    return earlier.length === own.length ? [] : earlier
+  return [...byType.values()].flatMap((originalsOfType) => {
+    const notDocumentOnly = originalsOfType.filter(({ resource }) => !isDocumentOnly(resource))
+    return notDocumentOnly.length === originalsOfType.length ? [] : notDocumentOnly
   })
 }
 
 interface Trace {
   /** Why the originals do not explain every version, if they do not. */
-  readonly gap: LeftReason | undefined
+  readonly unexplainedReason: LeftReason | undefined
   /** The originals in merged accounts that made a version. */
-  readonly fromOtherAccounts: readonly Arrived[]
+  readonly fromOtherAccounts: readonly ArrivedOriginal[]
 }
 
 /**
@@ -184,40 +191,48 @@ interface Trace {
  * version is explained if it shares its import with an original, comes from a rereading, or was
  * followed soon by an original in a merged account.
  */
-function createTracer(originals: readonly Arrived[]): (record: RecordInChart) => Trace {
+function createTracer(originals: readonly ArrivedOriginal[]): (record: RecordInChart) => Trace {
   const imports = groupBy(originals, (each) => importOf(arrivalOf(each)))
-  const times = new Set(originals.flatMap((each) => [sentMs(each), msOf(each.conversion.recorded)]))
+  const originalTimes = new Set(
+    originals.flatMap((each) => [sentMs(each), msOf(each.conversion.recorded)]),
+  )
   return (record) => {
     const { chart, entry, resource } = record
-    const fromOtherAccounts: Arrived[] = []
+    const fromOtherAccounts: ArrivedOriginal[] = []
     if (entry.history.some(({ state }) => state !== 'live'))
-      return { gap: 'closed', fromOtherAccounts }
+      return { unexplainedReason: 'closed', fromOtherAccounts }
     for (const version of entry.history) {
-      if (imports.has(importOf(version)) || hasTag(version, chart.scope.tags.tagOf(REREAD)))
-        continue
-      if (!chart.isMerged(version) && version.version > 1)
-        return { gap: 'edited', fromOtherAccounts }
+      const cameWithOriginal = imports.has(importOf(version))
+      if (cameWithOriginal || hasTag(version, chart.scope.tags.tagOf(REREAD))) continue
+      const isFhirEdit = !chart.isMerged(version) && version.version > 1
+      if (isFhirEdit) return { unexplainedReason: 'edited', fromOtherAccounts }
       const atMs = storedMs(record, version)
-      const next = originals.find((each) => each.chart !== chart && storedMs(each) >= atMs)
-      if (!next || storedMs(next) - atMs > FOLLOWS_WITHIN_MS)
-        return { gap: 'incomplete', fromOtherAccounts }
-      fromOtherAccounts.push(next)
+      const nextOriginal = originals.find((each) => each.chart !== chart && storedMs(each) >= atMs)
+      if (!nextOriginal || storedMs(nextOriginal) - atMs > FOLLOWS_WITHIN_MS)
+        return { unexplainedReason: 'incomplete', fromOtherAccounts }
+      fromOtherAccounts.push(nextOriginal)
     }
     // One import may have had many messages, of which one is gone. So each time at which the
     // record's state says that it was written must be the time of an original.
-    const { written = [], claims = [] } = stateOf(resource) ?? {}
-    const stamps = [...written.map(([stamp]) => stamp), ...claims]
-    const writtenAt = [
-      msOf(textAt(resource, 'meta.lastUpdated')),
-      ...stamps.map(({ sent, recorded }) => sent ?? recorded),
-    ]
-    const isIncomplete = entry.original || writtenAt.some((ms) => ms && !times.has(ms))
-    return { gap: isIncomplete ? 'incomplete' : undefined, fromOtherAccounts }
+    const hasUnexplainedTime = writeTimesOf(resource).some((ms) => ms && !originalTimes.has(ms))
+    const isRepacked = entry.original !== undefined
+    const isIncomplete = isRepacked || hasUnexplainedTime
+    return { unexplainedReason: isIncomplete ? 'incomplete' : undefined, fromOtherAccounts }
   }
 }
 
-async function refusedTags(parts: RereadParts, subject: Uint8Array): Promise<Set<string>> {
-  const rules = (await directivesOf(parts, subject)).flatMap((each) => each.rules)
+/** Lists the times, where known, at which the record's state says that a message wrote it. */
+function writeTimesOf(resource: RecordInChart['resource']): (number | undefined)[] {
+  const { written: fieldStamps = [], claims: claimStamps = [] } = stateOf(resource) ?? {}
+  const stamps = [...fieldStamps.map(([stamp]) => stamp), ...claimStamps]
+  // A message without a time of sending goes by the time at which it was recorded.
+  const stampTimes = stamps.map(({ sent, recorded }) => sent ?? recorded)
+  return [msOf(textAt(resource, 'meta.lastUpdated')), ...stampTimes]
+}
+
+/** Collects, in hex, the tags that the patient's consents deny. */
+async function refusedTags(services: RereadParts, subject: Uint8Array): Promise<Set<string>> {
+  const rules = (await directivesOf(services, subject)).flatMap((each) => each.rules)
   const filters = rules.flatMap((rule) => (rule.effect === 'deny' ? rule.filters : []))
   return new Set(filters.flatMap(({ tags }) => tags.map(toHex)))
 }
@@ -228,9 +243,9 @@ async function refusedTags(parts: RereadParts, subject: Uint8Array): Promise<Set
  */
 function isRefused(
   { chart, record, resource }: RecordInChart,
-  refused: ReadonlySet<string>,
+  deniedTags: ReadonlySet<string>,
 ): boolean {
-  if (refused.size === 0) return false
+  if (deniedTags.size === 0) return false
   const type = typeOf(resource)
   const coding = { system: textAt(resource, 'code.coding.system'), code: codeOf(resource) }
   const names = [nameOf(resource), `${type}/${toHex(record)}`, `urn:uuid:${idOf(resource)}`].map(
@@ -238,5 +253,5 @@ function isRefused(
   )
   return [...names, ...typeAndCodes(type, [coding]).slice(1)]
     .map(taggerOf(chart.scope.tags))
-    .some((tag) => refused.has(toHex(tag)))
+    .some((tag) => deniedTags.has(toHex(tag)))
 }
