@@ -19,6 +19,7 @@ import { named, type Segment } from './message.ts'
 import { addObservations } from './observations.ts'
 
 const visitClass = table({ IMP: 'I B', AMB: 'O R', EMER: 'E', PRENC: 'P' })
+const UNKNOWN_CLASS = { system: `${TERMINOLOGY}/v3-NullFlavor`, code: 'UNK' }
 /** What each event says has happened to the visit. Its status follows from these facts. */
 const FACTS = Object.entries<Record<string, boolean>>({
   'A01 A04': { begun: true, cancelled: false, deleted: false },
@@ -38,7 +39,7 @@ const FACTS = Object.entries<Record<string, boolean>>({
  * time of the event that they update or cancel.
  */
 const MOVEMENTS = /^A(?:0[1-467]|2[12])$/
-/** The events whose PV1-45 holds a discharge that is undoneDischarge or only planned. */
+/** The events whose PV1-45 holds a discharge that is undone or only planned. */
 const NOT_DISCHARGED = /^A(?:05|13|14|16|25)$/
 const CLASS_CHANGES = /^A0[67]$/
 const verification = table({ provisional: 'A W', confirmed: 'F' })
@@ -64,10 +65,11 @@ export function isMove(chart: Chart): boolean {
   })
 }
 
+/** Adds the visit, the allergies, diagnoses and procedures, and the observations to the chart. */
 export function mapAdmission(chart: Chart): void {
   const { segments } = chart
   const [pv1] = named(segments, 'PV1')
-  const visitKey = identifierKey(visitNumber(chart)) ?? (pv1?.get(44) || chart.digest)
+  const visitKey = identifyVisit(chart, pv1)
   if (pv1 && describesVisit(chart, pv1)) chart.encounter = addVisit(chart, pv1, visitKey)
   if (pv1 && CLASS_CHANGES.test(chart.event)) endFormerVisit(chart, pv1)
   addAllergies(chart, 'statement')
@@ -76,12 +78,19 @@ export function mapAdmission(chart: Chart): void {
   addObservations(chart, segments, {})
 }
 
+/** Returns a visit's key: its number, or else its start (PV1-44), or else the message's hash. */
+function identifyVisit(chart: Chart, pv1: Segment | undefined): string {
+  const numberKey = identifierKey(visitNumber(chart))
+  if (numberKey !== undefined) return numberKey
+  const start = pv1?.get(44)
+  return start || chart.digest
+}
+
 /** PV1-19, or else the account number. */
 export function visitNumber({ segments, pid, facility }: Chart): Identifier | undefined {
   const [pv1] = named(segments, 'PV1')
-  return (
-    pv1 && (identifier(pv1.first(19), facility, 'VN') ?? identifier(pid.first(18), facility, 'AN'))
-  )
+  if (pv1 === undefined) return undefined
+  return identifier(pv1.first(19), facility, 'VN') ?? identifier(pid.first(18), facility, 'AN')
 }
 
 const factsOfEvent = (event: string): Record<string, boolean> | undefined =>
@@ -107,7 +116,9 @@ function describesVisit(chart: Chart, pv1: Segment): boolean {
 function formerNumber(chart: Chart, pv1: Segment): Identifier | undefined {
   const cx = named(chart.segments, 'MRG')[0]?.first(pv1.get(19) ? 5 : 3)
   const current = visitNumber(chart)
-  if (!current || !cx?.(1) || cx(1) === current.value) return undefined
+  if (!current || !cx) return undefined
+  const isAnotherNumber = cx(1) !== '' && cx(1) !== current.value
+  if (!isAnotherNumber) return undefined
   const hasAuthority = cx(4, 1) !== '' || cx(4, 2) !== ''
   return hasAuthority ? identifier(cx, chart.facility, 'VN') : { ...current, value: cx(1) }
 }
@@ -122,7 +133,7 @@ function endFormerVisit(chart: Chart, pv1: Segment): void {
   const visit = {
     identifier: [former],
     status: 'finished',
-    class: { system: `${TERMINOLOGY}/v3-NullFlavor`, code: 'UNK' },
+    class: UNKNOWN_CLASS,
     subject: chart.subject,
     period: { end: chart.recorded ?? chart.times.sent },
   }
@@ -144,7 +155,11 @@ function readVisitFacts(
   end: string | undefined,
 ): Record<string, boolean> {
   const facts: Record<string, boolean> = {}
-  if (start) facts[visitClass(pv1.get(2)) === 'PRENC' ? 'planned' : 'described'] = true
+  if (start) {
+    // The start of a pre-admission is only a plan.
+    const isPreadmission = visitClass(pv1.get(2)) === 'PRENC'
+    facts[isPreadmission ? 'planned' : 'described'] = true
+  }
   // An empty PV1-45 says that the visit goes on only if it is `""`, or if its sender omits nothing.
   const statesDischarge = end || pv1.cleared(45) || pv1.first(2).sender.snapshots
   if (statesDischarge) facts['ended'] = end !== undefined
@@ -166,7 +181,7 @@ function addVisit(chart: Chart, pv1: Segment, key: string): Reference {
   const [evn] = named(segments, 'EVN')
   const start = times.dateTime(pv1, 44)
   const end = NOT_DISCHARGED.test(event) ? undefined : times.dateTime(pv1, 45)
-  const code = visitClass(pv1.get(2))
+  const classCode = visitClass(pv1.get(2))
   const undoneDischarge = event === 'A13' ? CLEARED : undefined
   const facts = readVisitFacts(event, pv1, start, end)
   const former = event === 'A50' ? formerNumber(chart, pv1) : undefined
@@ -174,7 +189,7 @@ function addVisit(chart: Chart, pv1: Segment, key: string): Reference {
   const visit = {
     identifier: [visitNumber(chart), former && { use: 'old', ...former }],
     status: deriveVisit({}, facts)['status'],
-    class: { system: `${TERMINOLOGY}/v3-${code ? 'ActCode' : 'NullFlavor'}`, code: code ?? 'UNK' },
+    class: classCode ? { system: `${TERMINOLOGY}/v3-ActCode`, code: classCode } : UNKNOWN_CLASS,
     type: pv1.cleared(4) ?? [concept(pv1.first(4), 'HL70007')],
     serviceType: pv1.cleared(10) ?? concept(pv1.first(10), 'HL70069'),
     subject: chart.subject,
@@ -225,6 +240,7 @@ function addDiagnosis(chart: Chart, dg1: Segment, visitKey: string): void {
     recordedDate: chart.times.dateTime(dg1, 19),
     asserter: dg1.cleared(16) ?? clinician(dg1.first(16)),
   }
+  // Within its visit, a diagnosis is known by its number, or else its code, or else its words.
   const key = [visitKey, dg1.get(20) || conceptKey(dg1.first(3)) || dg1.get(4)]
   const labels = /^Y/i.test(dg1.get(18)) ? [RESTRICTED] : []
   chart.add('Condition', key, condition, labels, actionHints(dg1.get(21)))
@@ -237,7 +253,7 @@ function addProcedure(chart: Chart, pr1: Segment, visitKey: string): void {
     chart.warnings.add('a PR1 without a procedure was left out')
     return
   }
-  const key = pr1.get(19) || `${conceptKey(pr1.first(3)) || pr1.get(4)} ${pr1.get(5)}`
+  const key = identifyProcedure(pr1)
   const performedDateTime = chart.times.dateTime(pr1, 5)
   const status = performedDateTime === undefined ? 'unknown' : 'completed'
   const procedure = {
@@ -253,6 +269,16 @@ function addProcedure(chart: Chart, pr1: Segment, visitKey: string): void {
     reasonCode: pr1.cleared(15) ?? [concept(pr1.first(15))],
   }
   chart.add('Procedure', [visitKey, key], procedure, [], actionHints(pr1.get(20)))
+}
+
+/**
+ * Returns a procedure's key within its visit: its number, or else its code or words and its time.
+ */
+function identifyProcedure(pr1: Segment): string {
+  const number = pr1.get(19)
+  if (number !== '') return number
+  const codeOrWords = conceptKey(pr1.first(3)) || pr1.get(4)
+  return `${codeOrWords} ${pr1.get(5)}`
 }
 
 /**

@@ -41,6 +41,7 @@ const ROLES: Readonly<Record<string, string>> = { AIG: 'DEV', AIL: 'LOC', AIP: '
 /** The events that add, change or remove a service or a resource, and may list only that one. */
 const CHANGES_PART = /^S(?:1[89]|2[012])$/
 
+/** Adds the Appointment of an SIU message, and the observations that come with it. */
 export function mapAppointment(chart: Chart): void {
   const { segments, facility, event } = chart
   const [sch] = named(segments, 'SCH')
@@ -50,23 +51,23 @@ export function mapAppointment(chart: Chart): void {
   const filler = entityIdentifier(sch.first(2), facility, 'FILL')
   // An event that ends the whole appointment may mark every part, and the parts are then kept.
   const isRemoved = (part: Segment): boolean => !statusByEvent(event) && isMarkedRemoved(part)
-  const listed = segments.filter(({ name }) => name in START_FIELDS)
-  const parts = listed.filter((part) => !isRemoved(part))
-  const participants = parts.flatMap((part) => {
+  const listedParts = segments.filter(({ name }) => name in START_FIELDS)
+  const remainingParts = listedParts.filter((part) => !isRemoved(part))
+  const participants = remainingParts.flatMap((part) => {
     const type = [standardConcept('v3-ParticipationType', ROLES[part.name])]
     return mapActors(part, facility).map((actor) => actor && { type, actor })
   })
-  for (const ais of named(listed, 'AIS').filter(isRemoved)) ais.markRead(3)
-  const stated =
+  for (const ais of named(listedParts, 'AIS').filter(isRemoved)) ais.markRead(3)
+  const statedStatus =
     statusByEvent(event) ??
     chart.lookUp(sch, 25, (code) => statusByCode(code.replace(/[ _-]/g, '')))
-  const status = stated ?? 'booked'
-  const time = readTimes(chart, sch, CHANGES_PART.test(event) ? [] : parts)
+  const status = statedStatus ?? 'booked'
+  const time = readTimes(chart, sch, CHANGES_PART.test(event) ? [] : remainingParts)
   const appointment = {
     identifier: [placer, filler],
     status,
-    cancelationReason: mapCancelationReason(sch, stated),
-    serviceType: named(parts, 'AIS').map((ais) => concept(ais.first(3))),
+    cancelationReason: mapCancelationReason(sch, statedStatus),
+    serviceType: named(remainingParts, 'AIS').map((ais) => concept(ais.first(3))),
     appointmentType: sch.cleared(8) ?? concept(sch.first(8)),
     reasonCode: sch.cleared(7) ?? [
       concept(sch.first(7)),
@@ -78,16 +79,16 @@ export function mapAppointment(chart: Chart): void {
       (each) => each && { ...each, status: 'accepted' },
     ),
   }
-  const isSecret = named(segments, 'DG1').some((dg1) => /^Y/i.test(dg1.get(18)))
+  const isRestricted = named(segments, 'DG1').some((dg1) => /^Y/i.test(dg1.get(18)))
   // If the message removes all parts of a kind that it lists, the stored ones are cleared.
-  const emptied = [...new Set(listed.map(({ name }) => name))]
-    .filter((name) => named(parts, name).length === 0)
+  const emptiedElements = [...new Set(listedParts.map(({ name }) => name))]
+    .filter((name) => named(remainingParts, name).length === 0)
     .map((name) => (ROLES[name] ? `participant.${ROLES[name]}` : 'serviceType'))
   const key = identifierKey(filler ?? placer) ?? chart.digest
   // A booking (S12) or a rescheduling (S13) implies `booked`. Otherwise that is only a default.
-  const statesStatus = stated !== undefined || event === 'S12' || event === 'S13'
-  chart.add('Appointment', [key], appointment, isSecret ? [RESTRICTED] : [], {
-    cleared: [...clearedPaths(appointment), ...emptied],
+  const statesStatus = statedStatus !== undefined || event === 'S12' || event === 'S13'
+  chart.add('Appointment', [key], appointment, isRestricted ? [RESTRICTED] : [], {
+    cleared: [...clearedPaths(appointment), ...emptiedElements],
     defaults: statesStatus ? [] : ['status'],
     isPartial: !/^S1[234]$/.test(event),
   })
@@ -95,7 +96,8 @@ export function mapAppointment(chart: Chart): void {
 }
 
 /**
- * SCH-6 is the reason for a cancellation or a no-show. Any other stated status clears the reason.
+ * Maps SCH-6, the reason for a cancellation or a no-show. Any other stated status clears the
+ * reason.
  */
 function mapCancelationReason(sch: Segment, status: string | undefined): unknown {
   if (status === undefined) return undefined
@@ -143,10 +145,7 @@ function readTimes(chart: Chart, sch: Segment, parts: readonly Segment[]): Eleme
   const { times } = chart
   const [tq1] = named(chart.segments, 'TQ1')
   const part = parts.find((each) => each.get(START_FIELDS[each.name]!))
-  const sentStart =
-    (tq1 && times.dateTime(tq1, 7)) ??
-    times.dateTime(sch, 11, 4) ??
-    (part && times.dateTime(part, START_FIELDS[part.name]!))
+  const sentStart = readStart(chart, sch, tq1, part)
   const sentEnd = tq1?.get(7) ? times.dateTime(tq1, 8) : times.dateTime(sch, 11, 5)
   const { start, end } = times.period(sentStart, sentEnd, 'SCH-11') as {
     start?: string
@@ -163,6 +162,19 @@ function readTimes(chart: Chart, sch: Segment, parts: readonly Segment[]): Eleme
   const seconds = readDuration(sch, tq1, part)
   // FHIR allows no start without an end, so a missing end is computed from the duration.
   return { start, end: end?.includes('T') ? end : addSeconds(start, seconds) }
+}
+
+/** Reads the start from TQ1-7, or else SCH-11.4, or else the part. */
+function readStart(
+  { times }: Chart,
+  sch: Segment,
+  tq1: Segment | undefined,
+  part: Segment | undefined,
+): string | undefined {
+  const inTq1 = tq1 ? times.dateTime(tq1, 7) : undefined
+  const start = inTq1 ?? times.dateTime(sch, 11, 4)
+  if (start !== undefined || part === undefined) return start
+  return times.dateTime(part, START_FIELDS[part.name]!)
 }
 
 /** Reads the length in seconds from TQ1-6, SCH-9, the part or SCH-11. It is 0 if none gives one. */
@@ -187,9 +199,10 @@ function readDuration(sch: Segment, tq1: Segment | undefined, part: Segment | un
  * says seconds.
  */
 function toSeconds(length = '', unit = ''): number {
-  return /^\d{1,5}(?:\.\d+)?$/.test(length)
-    ? Number(length) * Number(secondsPer(unit || 'M') ?? 0)
-    : 0
+  const isNumber = /^\d{1,5}(?:\.\d+)?$/.test(length)
+  const unitSeconds = secondsPer(unit || 'M')
+  if (!isNumber || unitSeconds === undefined) return 0
+  return Number(length) * Number(unitSeconds)
 }
 
 /** Adds seconds to a time, and keeps its offset from UTC. */

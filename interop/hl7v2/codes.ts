@@ -36,7 +36,7 @@ const otherSystem = table({
  * The codes that HL7 defines in each table. Sites extend HL7's tables, and a code that HL7 does not
  * define is invalid in HL7's system.
  */
-const isStandard = new Map(
+const standardCodes = new Map(
   Object.entries({
     '0002': 'A B C D E G I M N O P R S T U W',
     '0063': `ASC BRO CGV CHD DEP DOM EMC EME EMR EXF FCH FND FTH GCH GRD GRP MGR MTH NCH NON OAD OTH
@@ -50,6 +50,8 @@ const isStandard = new Map(
   }).map(([number, codes]) => [number, new Set(codes.split(/\s+/))]),
 )
 
+/** A CE ends after its first translation. A CWE has further components. */
+const CE_COMPONENT_COUNT = 6
 /** The components of a CWE that hold the versions and OIDs of code systems and value sets. */
 const VERSIONS = [7, 8, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22]
 /** The components at which the code and its two translations begin. Text and system follow each. */
@@ -88,39 +90,72 @@ export function standardConcept(system: string, code: string | undefined): Eleme
  * Maps a coded value to a CodeableConcept. `system` applies where the value names none. A suffix,
  * as in `71020&IMP`, is no part of the code.
  */
-export function concept(sent: Value, system = '', hasSuffix = false): Element | undefined {
-  const end = textEnd(sent.parts)
-  // Reads a component as if every `&`, and any `^` in the text, had been escaped.
-  const value = (at: number): string => {
-    if (at === 1) return hasSuffix ? sent(1) : sent.whole(1)
-    return at === 2 ? sent.whole(2, end) : sent.whole(at + end - 2)
-  }
+export function concept(sent: Value, system = '', { hasSuffix = false } = {}): Element | undefined {
+  const component = componentReader(sent, hasSuffix)
   // Versions and OIDs say nothing about the patient. Reading them keeps them out of the warnings.
-  if (sent.parts.length > 6) for (const at of VERSIONS) value(at)
+  if (sent.parts.length > CE_COMPONENT_COUNT) for (const at of VERSIONS) component(at)
   const coding = CODE_POSITIONS.flatMap((at) => {
-    const systemName = value(at + 2).split('&')[0]!
-    const code = value(at).replace(/\s+/g, ' ')
-    if (code === '') return []
     const defaultSystem = at === 1 ? system : ''
-    const uri = systemUri(systemName || defaultSystem, code)
-    const words = value(at + 1)
-    // The sender's words become the display, except for a code in one of HL7's own systems.
-    const full = { system: uri, code, display: uri?.startsWith(TERMINOLOGY) ? '' : words }
-    // Stored records and consents have a code such as `U&E` only up to its `&`, so both are written.
-    const cut = code.includes('&') ? sent(at, 1).replace(/\s+/g, ' ') : code
-    const codes = cut && cut !== code ? [{ ...full, code: cut }, full] : [full]
-    // A system with a short OID has two URIs, so the code is written under both.
-    const oid = shortOidUri(systemName)
-    return oid ? [{ ...codes[0]!, system: oid }, ...codes] : codes
+    return codingsAt(sent, component, at, defaultSystem)
   })
-  for (const to of mappedCodings(sent, system)) {
-    const isSent = coding.some((each) => each.system === to.system && each.code === to.code)
-    if (!isSent) coding.push({ display: '', ...to })
+  for (const mapped of mappedCodings(sent, system)) {
+    const isSent = coding.some((each) => each.system === mapped.system && each.code === mapped.code)
+    if (!isSent) coding.push({ display: '', ...mapped })
   }
-  const wordsInCode = (): string => (sent(1, 1) === value(1) ? '' : value(1))
-  // The original text comes first, then the displays, and last a code with an `&`, such as `U&E`.
-  const text = value(9) || value(2) || value(5) || wordsInCode()
+  const text = conceptText(sent, component)
   return coding.length === 0 && text === '' ? undefined : { coding, text }
+}
+
+type ComponentReader = (position: number) => string
+
+/**
+ * Returns a function that reads a component as if every `&`, and any `^` in the text, were escaped.
+ */
+function componentReader(sent: Value, hasSuffix: boolean): ComponentReader {
+  const lastTextComponent = textEnd(sent.parts)
+  const unescapedCarets = lastTextComponent - 2
+  return (position) => {
+    if (position === 1) return hasSuffix ? sent(1) : sent.whole(1)
+    if (position === 2) return sent.whole(2, lastTextComponent)
+    return sent.whole(position + unescapedCarets)
+  }
+}
+
+/** Maps the code at one of the `CODE_POSITIONS` to a coding for each of its spellings. */
+function codingsAt(
+  sent: Value,
+  component: ComponentReader,
+  at: number,
+  defaultSystem: string,
+): { system: string | undefined; code: string; display: string }[] {
+  const systemName = component(at + 2).split('&')[0]!
+  const code = component(at).replace(/\s+/g, ' ')
+  if (code === '') return []
+  const system = systemUri(systemName || defaultSystem, code)
+  const sentText = component(at + 1)
+  // The sender's words become the display, except for a code in one of HL7's own systems.
+  const display = system?.startsWith(TERMINOLOGY) ? '' : sentText
+  const codings = [{ system, code, display }]
+  if (code.includes('&')) {
+    // Stored records and consents have a code like `U&E` only up to its `&`, so both are written.
+    const shortCode = sent(at, 1).replace(/\s+/g, ' ')
+    if (shortCode !== '' && shortCode !== code)
+      codings.unshift({ system, code: shortCode, display })
+  }
+  // A system with a short OID has two URIs, so the code is written under both.
+  const oidSystem = shortOidUri(systemName)
+  return oidSystem ? [{ ...codings[0]!, system: oidSystem }, ...codings] : codings
+}
+
+/**
+ * Returns a concept's text: the original text (component 9), or else the display of the code or of
+ * its translation. Without those, a code with an `&`, such as `U&E`, is also the text.
+ */
+function conceptText(sent: Value, component: ComponentReader): string {
+  const text = component(9) || component(2) || component(5)
+  if (text !== '') return text
+  const codeHasAmpersand = sent(1, 1) !== component(1)
+  return codeHasAmpersand ? component(1) : ''
 }
 
 /**
@@ -132,10 +167,12 @@ function textEnd(parts: readonly string[]): number {
   if (!text || !third || isSystemName(third)) return 2
   // The text runs up to a system in the fourth or fifth place. One in the sixth is a translation's.
   const lastIndex = parts.findLastIndex(Boolean)
-  if (parts[3] && lastIndex < 5 && isSystemName(parts[lastIndex]!)) return lastIndex
+  const endsInFourthOrFifth = Boolean(parts[3]) && lastIndex < 5
+  if (endsInFourthOrFifth && isSystemName(parts[lastIndex]!)) return lastIndex
   // Without a code, the third is a system only if it looks like a short name.
   const mayBeSystem = Boolean(code) || /^[A-Z\d_]{1,5}$/.test(third)
-  return hasExponent(text, third) || !mayBeSystem ? 3 : 2
+  const thirdContinuesText = hasExponent(text, third) || !mayBeSystem
+  return thirdContinuesText ? 3 : 2
 }
 
 function isSystemName(name: string): boolean {
@@ -164,7 +201,9 @@ export function readWords(value: Value): string {
     return value.whole(1, value.parts.findLastIndex(Boolean) + 1)
   const end = textEnd(value.parts)
   // This marks the code, its system and a translation as read, since the words stand for them.
-  value.whole(1, value.parts[5] ? 8 : end + 1)
+  const hasTranslationSystem = Boolean(value.parts[5])
+  value.whole(1, hasTranslationSystem ? 8 : end + 1)
+  // The words are the code's text, or else the code itself, or else the translation's text.
   return value.whole(2, end) || value.whole(1) || value.whole(5)
 }
 
@@ -177,29 +216,35 @@ export function describedConcept(segment: Segment): Element | undefined {
   const text = segment.first(4).text()
   if (text === '') return code
   // A coding keeps its own words. The other words of field 3 have no place but the text.
-  const words = segment.get(3) ? segment.first(3).whole(9) : code?.['text']
-  return { ...code, text: words && words !== text ? `${text} (${String(words)})` : text }
+  const hasCode = segment.get(3) !== ''
+  const otherWords = hasCode ? segment.first(3).whole(9) : code?.['text']
+  if (!otherWords || otherWords === text) return { ...code, text }
+  return { ...code, text: `${text} (${String(otherWords)})` }
 }
 
 /** The standard codes that the sender's settings give for its own. */
 export function mappedCodings(value: Value, system = ''): LocalCode['to'][] {
   if (value.sender.codes === undefined) return []
   return CODE_POSITIONS.flatMap((at) => {
-    const name = value(at + 2) || (at === 1 ? system : '')
+    const defaultSystem = at === 1 ? system : ''
+    const name = value(at + 2) || defaultSystem
     const isStandard = /^HL7\d{4}$/i.test(name) || clinicalSystem(name) !== undefined
     return mappedCode(value.sender, value(at), name, isStandard) ?? []
   })
 }
 
-/** What tells one concept from another, for ids. */
+/** What tells concepts apart in ids: the code, or else its translation, text or original text. */
 export function conceptKey(value: Value): string {
   return value(1, 1) || value(4, 1) || value(2, 1) || value(9, 1)
 }
 
 export function isStandardCode(tableNumber: string, code: string): boolean {
-  return isStandard.get(tableNumber)?.has(code) === true
+  return standardCodes.get(tableNumber)?.has(code) === true
 }
 
+/**
+ * Gives a code system's URI: HL7's own for a code that HL7 defines, a known one, or a local one.
+ */
 function systemUri(name: string, code: string): string | undefined {
   if (name === '') return undefined
   const number = /^HL7(\d{4})$/i.exec(name)?.[1] ?? ''

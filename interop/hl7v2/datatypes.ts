@@ -60,7 +60,7 @@ export function identifier(cx: Value, facility: string, type = ''): Identifier |
 
 /** Maps an EI, which is the number of an order or a document. */
 export function entityIdentifier(
-  ei: Value,
+  ei: (component: number, subcomponent?: number) => string,
   facility: string,
   type: string,
 ): Identifier | undefined {

@@ -106,6 +106,9 @@ export interface Observed {
   readonly isPartial: boolean
 }
 
+/** Parses OBX-1. One that is 0 or no number counts as absent. */
+const parseSetId = (text: string): number | undefined => Number.parseInt(text) || undefined
+
 const isFile = (obx: Segment): boolean => /^(?:ED|RP)$/.test(valueType(obx))
 
 /**
@@ -151,9 +154,9 @@ function readResults(
   segments: readonly Segment[],
   context: OrderContext,
 ): { readings: SentResult[]; attachments: Map<Segment, Element[]> } {
-  const all = named(segments, 'OBX')
-  const keepsSetIds = skipsSetIds(all)
-  const attachments = mapAttachments(chart, all)
+  const obxSegments = named(segments, 'OBX')
+  const keepsSetIds = skipsSetIds(obxSegments)
+  const attachments = mapAttachments(chart, obxSegments)
   // A file's attachment is listed under its first OBX, so one with data and no entry continues it.
   const isLaterPiece = (obx: Segment): boolean =>
     isFile(obx) && !attachments.has(obx) && obx.all(5).length > 0
@@ -212,8 +215,10 @@ function readResult(
     for (const field of REPEATED_FIELDS)
       if (line.raw(field) === obx.raw(field)) line.markRead(field)
   const section = text === 'addendum' ? 'ADT' : sectionIn(name)
+  const sectionSuffix = section === '' ? '' : `&${section}`
   const isStatusOnly = obx.get(11).toUpperCase() === 'U'
-  const meaning = classifyResult(obx, context.service)
+  const resultClass = classifyResult(obx, context.service)
+  // A line without a known status in OBX-11 has that of its order.
   const statuses = lines.map(
     ([line]) => chart.lookUp(line, 11, resultStatus) ?? context.status ?? 'unknown',
   )
@@ -221,25 +226,30 @@ function readResult(
   const isProse = /^(?:TX|FT)$/.test(valueType(obx)) || text !== undefined
   return {
     ...result,
-    ...meaning,
+    ...resultClass,
     obx,
-    pressure: hasOneValue ? pressureKind(meaning.vitalCode) : undefined,
+    pressure: hasOneValue ? pressureKind(resultClass.vitalCode) : undefined,
     section,
     status: jointStatus(statuses),
     isStatusOnly,
-    // Outside an order, the time identifies a result, or else the message does.
-    key: [context.key ?? (obx.get(14) || chart.digest), conceptKey(name), obx.get(4)],
+    key: [scopeKey(chart, obx, context), conceptKey(name), obx.get(4)],
     hints: {
       recorded: context.recorded,
-      subId: (context.subId ?? '') + obx.get(4) + (section && `&${section}`),
+      subId: [context.subId, obx.get(4), sectionSuffix].join(''),
       isProse: isProse ? true : undefined,
       text,
-      setId: Number.parseInt(obx.get(1).slice(0, 9)) || undefined,
+      setId: parseSetId(obx.get(1).slice(0, 9)),
       keepsSetIds,
       isChange: isStatusOnly,
       isPartial: isStatusOnly || text === 'addendum',
     },
   }
+}
+
+/** Names what a result belongs to: its order, or else its time, or else its message. */
+function scopeKey(chart: Chart, obx: Segment, context: OrderContext): string {
+  if (context.key !== undefined) return context.key
+  return obx.get(14) || chart.digest
 }
 
 /**
@@ -324,6 +334,7 @@ function inferTime(
     if (context.service || category === 'laboratory') return undefined
     if (emergencyKindOf({ ...observation, resourceType: 'Observation' })) return undefined
   }
+  // The report's time comes first, then the event's (EVN), and last the message's (MSH-7).
   const time = context.recorded ?? recorded ?? times.dateTime(segments[0]!, 7)
   return time === undefined ? undefined : eventTimeElements(time)
 }
@@ -337,7 +348,8 @@ function mapObservation(chart: Chart, reading: SentResult, context: OrderContext
   const values = mapResultValues(chart, reading, unit)
   const text = notesAfter(group, 'OBX')
   // Of several lines, the first with an abnormal flag gives the interpretation.
-  const flagged = lines.find(([line]) => !/^N?$/.test(line.raw(8)))?.[0] ?? obx
+  const abnormalLine = lines.find(([line]) => !/^N?$/.test(line.raw(8)))
+  const flaggedObx = abnormalLine ? abnormalLine[0] : obx
   return {
     identifier: [entityIdentifier(obx.first(21), chart.facility, 'observation')],
     partOf: [context.partOf],
@@ -355,7 +367,7 @@ function mapObservation(chart: Chart, reading: SentResult, context: OrderContext
     ...(values.length === 1 && values[0]),
     dataAbsentReason:
       values.length === 0 ? standardConcept('data-absent-reason', 'unknown') : undefined,
-    interpretation: obx.cleared(8) ?? flagged.all(8).map(interpretation),
+    interpretation: obx.cleared(8) ?? flaggedObx.all(8).map(interpretation),
     note: text ? [{ text }] : notesCleared(group, 'OBX'),
     bodySite: obx.cleared(20) ?? concept(obx.first(20)),
     method: obx.cleared(17) ?? concept(obx.first(17)),
@@ -410,7 +422,7 @@ function withUcumCode({ name, code }: Unit, test: ResultClass['test']): Unit {
  */
 function mapCode({ obx, section, vitalCode }: SentResult): Element {
   const name = obx.first(3)
-  const sent = concept(name, '', sectionIn(name) !== '')
+  const sent = concept(name, '', { hasSuffix: sectionIn(name) !== '' })
   const coding = (sent?.['coding'] ?? []) as Element[]
   if (section) {
     const text = [...new Set([sent?.['text'], sectionName(section) ?? section])].filter(Boolean)
@@ -451,7 +463,7 @@ function describeParent(
   if (subId) return { display: `Result group ${subId}`, source: { identifier, code: '', subId } }
   // With no organism before it, a child order leaves the rules to find one in its parent order.
   if (!organism) return isChild ? { source: { identifier, code: '' } } : {}
-  const setId = Number.parseInt(organism.get(1)) || undefined
+  const setId = parseSetId(organism.get(1))
   return { source: { identifier, code: organism.get(3), subId: organism.get(4), setId } }
 }
 

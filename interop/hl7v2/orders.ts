@@ -50,36 +50,44 @@ const NO_ORDER = /^(?:PR|UX|DE|SS|RF|DF)$/
 const RESTATES = /^(?:XO|XX|XR|RE|SC)$/
 /** The control codes with which a sender describes an order of its own. */
 const DESCRIBES = /^(?:NW|RO|PA|XX)$/
+const REREADING_COST_PER_CHARACTER = 32
 
 /**
  * Maps each order of a message. A prior result, a diet or a supply is only kept in the original.
  */
 export function mapOrders(chart: Chart): void {
-  const [head, ...orders] = cutOrders(chart.segments, 'OBR')
-  const isPharmacy = /^(?:RDE|RRE|OMP|ORP)$/i.test(head[0]!.get(9))
+  const [beforeOrders, ...orders] = cutOrders(chart.segments, 'OBR')
+  const isPharmacy = /^(?:RDE|RRE|OMP|ORP)$/i.test(beforeOrders[0]!.get(9))
   addAllergies(chart, 'copy')
-  addObservations(chart, head, {})
+  addObservations(chart, beforeOrders, {})
   let orc: Segment | undefined
   for (const order of orders) {
-    const start = order[0]!
-    const hasOwnOrc = start.name === 'ORC'
-    if (hasOwnOrc) orc = start
-    // An ORC is read again for each of its tests. That is counted, so it cannot take quadratic
-    // time.
-    else chart.spend(32 * (orc?.source.length ?? 0))
+    const firstSegment = order[0]!
+    const hasOwnOrc = firstSegment.name === 'ORC'
+    if (hasOwnOrc) orc = firstSegment
+    else chart.spend(rereadingCost(orc))
 
-    const has = (...names: string[]): boolean => order.some(({ name }) => names.includes(name))
-    const isDrug = has('RXO', 'RXE')
-    const isDietOrSupply = has('ODS', 'ODT', 'RQD') && !has('OBR') && !isDrug
+    const hasSegment = (...names: string[]): boolean =>
+      order.some(({ name }) => names.includes(name))
+    const isDrug = hasSegment('RXO', 'RXE')
+    const isDietOrSupply = hasSegment('ODS', 'ODT', 'RQD') && !hasSegment('OBR') && !isDrug
     // Without an ORC of its own, an OBR is a further test of the order, or a prior result.
-    const isPriorResult = !hasOwnOrc && /^[FC]$/.test(start.get(25))
+    const isPriorResult = !hasOwnOrc && /^[FC]$/.test(firstSegment.get(25))
     if (isPriorResult || NO_ORDER.test(orc?.get(1) ?? '') || isDietOrSupply) {
       chart.warnings.add('an ORC or OBR that orders no test or drug is only in the original')
       continue
     }
     const withOrc = orc && !hasOwnOrc ? [orc, ...order] : order
-    addOrder(chart, withOrc, isPharmacy || isDrug)
+    addOrder(chart, withOrc, isPharmacy || isDrug ? 'drug' : 'service')
   }
+}
+
+/**
+ * Gives what it costs of the message's size limit to read an ORC again for a further test. That is
+ * counted so that many tests under a long ORC cannot take quadratic time.
+ */
+function rereadingCost(orc: Segment | undefined): number {
+  return orc ? REREADING_COST_PER_CHARACTER * orc.source.length : 0
 }
 
 /**
@@ -107,23 +115,24 @@ function readOrderNumbers({ facility }: Chart, order: readonly Segment[]): Ident
  * Adds the ServiceRequest or MedicationRequest of one order, and the observations that come with
  * it.
  */
-export function addOrder(chart: Chart, order: readonly Segment[], isDrug: boolean): void {
+export function addOrder(chart: Chart, order: readonly Segment[], kind: 'drug' | 'service'): void {
+  const isDrug = kind === 'drug'
   const [orc] = named(order, 'ORC')
   const [obr] = named(order, 'OBR')
   const diagnoses = named(order, 'DG1')
   const identifier = readOrderNumbers(chart, order)
   const control = orc?.get(1).toUpperCase() ?? 'NW'
   const isNew = NEW.test(control)
-  const stated = statusByControl(control) ?? statusByState(orc?.get(5) ?? '')
-  const status = stated ?? (isNew ? 'active' : 'unknown')
-  const group = orc && (orc.cleared(4) ?? entityIdentifier(orc.first(4), chart.facility, 'group'))
+  const statedStatus = statusByControl(control) ?? statusByState(orc?.get(5) ?? '')
+  const status = statedStatus ?? (isNew ? 'active' : 'unknown')
+  const group = orc && readGroupNumber(chart, orc)
   const reason = orc && concept(orc.first(16))
   const detail = isDrug ? mapPrescription(chart, order) : mapService(chart, order)
   // One order number may cover several tests, so a test's code is part of its key.
   const testCode = isDrug ? '' : obr && conceptKey(obr.first(4))
   const key = [identifierKey(identifier[0]) ?? chart.digest, testCode]
   const note = mapNotes(order, detail['note'], isDrug)
-  const orderer = (orc && clinician(orc.first(12))) ?? (obr && clinician(obr.first(16)))
+  const orderer = findOrderer(orc, obr)
   const prescriber = orderer ? undefined : findPrescriber(order)
   const statusElements = isDrug
     ? { status, statusReason: reason, groupIdentifier: group }
@@ -146,12 +155,27 @@ export function addOrder(chart: Chart, order: readonly Segment[], isDrug: boolea
   const labels = diagnoses.some((dg1) => /^Y/i.test(dg1.get(18))) ? [RESTRICTED] : []
   chart.add(isDrug ? 'MedicationRequest' : 'ServiceRequest', key, request, labels, {
     recorded: orc && chart.times.instant(orc, 9),
-    ...readClaims(chart, order, control, stated),
+    ...readClaims(chart, order, control, statedStatus),
     ...defaultsHint(control, prescriber !== undefined),
   })
   addObservations(chart, order, { key: JSON.stringify(['order', key]) })
 }
 
+/** Reads ORC-4, the number of the requisition, or the mark that `""` has cleared it. */
+function readGroupNumber({ facility }: Chart, orc: Segment): Identifier | symbol | undefined {
+  return orc.cleared(4) ?? entityIdentifier(orc.first(4), facility, 'group')
+}
+
+/** Reads the ordering provider from ORC-12, or else from OBR-16. */
+function findOrderer(orc: Segment | undefined, obr: Segment | undefined): Element | undefined {
+  const inOrc = orc && clinician(orc.first(12))
+  if (inOrc) return inOrc
+  return obr && clinician(obr.first(16))
+}
+
+/**
+ * Collects an order's notes: those of its schedule, OBR-13, its NTE segments and a test's ORC-16.
+ */
 function mapNotes(order: readonly Segment[], scheduleNotes: unknown, isDrug: boolean): unknown {
   const [orc] = named(order, 'ORC')
   const [obr] = named(order, 'OBR')
@@ -205,19 +229,19 @@ function inferRole(control: string, isEncoded: boolean): Role {
   return NOTICES.test(control) ? 'notice' : 'copy'
 }
 
-/** Who speaks in an ORC, and what it asks for, refuses or reports. */
+/** Returns the role of an ORC's sender, and what it asks for, refuses or reports (its claims). */
 function readClaims(
   chart: Chart,
   order: readonly Segment[],
   control: string,
-  stated?: string,
+  statedStatus?: string,
 ): Hints {
   const type = chart.segments[0]!.get(9)
   const isEncoded = /^RDE$/i.test(type) || named(order, 'RXE').length > 0
   const role = inferRole(control, isEncoded)
   // A new order implies the status `active` only if it is the placer's own, and not a copy.
   const isPlacersNewOrder = NEW.test(control) && role === 'statement'
-  const status = stated ?? (isPlacersNewOrder ? 'active' : undefined)
+  const status = statedStatus ?? (isPlacersNewOrder ? 'active' : undefined)
   const abandoned = readAbandoned(chart, order, control)
   const refused = refusedBy(control)
   const claims: Record<string, string[]> = {}
@@ -241,23 +265,27 @@ function readAbandoned(
   // The filler cancels the order, marks its report as cancelled, and names it by the filler's
   // number.
   const isWithdrawn = control === 'OC' && obr?.get(25) === 'X' && obr.get(3) !== ''
-  const reach = isWithdrawn
-    ? `final ${chart.times.dateTime(obr, 7) ?? ''}`.trim()
-    : abandonedBy(control)
+  const highestStatus = isWithdrawn ? finalWithSpecimenTime(chart, obr) : abandonedBy(control)
   // A report says itself which results it withdraws, so its ORC gives up none.
   const isReport = obr !== undefined && /^(?:ORU|OUL)$/i.test(chart.segments[0]!.get(9))
-  return isReport ? undefined : reach
+  return isReport ? undefined : highestStatus
+}
+
+function finalWithSpecimenTime({ times }: Chart, obr: Segment): string {
+  const specimenTime = times.dateTime(obr, 7)
+  return specimenTime ? `final ${specimenTime}` : 'final'
 }
 
 /** Maps the part of a ServiceRequest that says which test is wanted, and when. */
 function mapService(chart: Chart, order: readonly Segment[]): Element {
   const [obr] = named(order, 'OBR')
-  const [step, next] = readSchedules(chart, order)
-  if (next !== undefined) chart.omit('TQ', "only the first schedule of a test's order was mapped")
-  const start =
-    step?.period['start'] ?? (obr && (chart.times.dateTime(obr, 6) ?? chart.times.dateTime(obr, 7)))
+  const [step, secondStep] = readSchedules(chart, order)
+  if (secondStep !== undefined)
+    chart.omit('TQ', "only the first schedule of a test's order was mapped")
+  const start = step?.period['start'] ?? readRequestedTime(chart, obr)
+  // Without a start, a `""` in any field that could give one clears the stored start.
   const clearedStart = scheduleCleared(order, 3, 7) ?? obr?.cleared(6) ?? obr?.cleared(7)
-  const once = step?.period['end']
+  const singleOccurrence = step?.period['end']
     ? { occurrencePeriod: step.period }
     : { occurrenceDateTime: start ?? clearedStart }
   return {
@@ -265,9 +293,15 @@ function mapService(chart: Chart, order: readonly Segment[]): Element {
     priority:
       step?.priority ?? priority(obr?.get(5) ?? '') ?? scheduleCleared(order, 9) ?? obr?.cleared(5),
     code: obr && concept(obr.first(4)),
-    ...(step?.isRepeated ? { occurrenceTiming: step.timing } : once),
+    ...(step?.isRepeated ? { occurrenceTiming: step.timing } : singleOccurrence),
     asNeededBoolean: step?.isAsNeeded || scheduleCleared(order, 3),
     reasonCode: obr?.cleared(31) ?? obr?.all(31).map((reason) => concept(reason)),
     note: [{ text: step?.condition }, { text: step?.text }],
   }
+}
+
+/** Reads when a test is wanted from OBR-6, or else from the time of its observation in OBR-7. */
+function readRequestedTime({ times }: Chart, obr: Segment | undefined): string | undefined {
+  if (obr === undefined) return undefined
+  return times.dateTime(obr, 6) ?? times.dateTime(obr, 7)
 }

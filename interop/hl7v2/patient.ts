@@ -37,19 +37,22 @@ const CLEARED_BY = {
 /** Adds the Patient, and returns what the message says about her that the resource cannot hold. */
 export function addPatient(chart: Chart, message: Message): PatientFacts {
   const { pid, times, segments } = chart
-  const current = patientIdentifiers(pid, [3, 2, 4], chart)
-  const currentKeys = new Set(current.map(identifierKey))
-  const merged = MERGES.test(chart.event) ? named(segments, 'MRG') : []
-  const former = merged
+  const currentNumbers = patientIdentifiers(pid, [3, 2, 4], chart)
+  const currentKeys = new Set(currentNumbers.map(identifierKey))
+  const mergeSegments = MERGES.test(chart.event) ? named(segments, 'MRG') : []
+  const formerNumbers = mergeSegments
     .flatMap((mrg) => patientIdentifiers(mrg, [1, 4, 2], chart))
     .filter((each) => !currentKeys.has(identifierKey(each)))
   const death = times.dateTime(pid, 29)
+  // A placeholder in PID-29 is no date of death.
   const diedAt = death && !isFillerDate(death) ? death : undefined
   const hasDied = yesOrNo(pid.get(30))
   const isMultiple = yesOrNo(pid.get(24))
   const birthOrder = pid.get(25)
+  // A birth order from 1 to 9 counts, unless PID-24 denies a multiple birth.
+  const hasBirthOrder = isMultiple !== false && /^[1-9]$/.test(birthOrder)
   chart.addPatient({
-    identifier: [...current, ...former.map((each) => ({ use: 'old', ...each }))],
+    identifier: [...currentNumbers, ...formerNumbers.map((each) => ({ use: 'old', ...each }))],
     name: [...pid.all(5), ...pid.all(9)].map(humanName),
     telecom: phones(pid, 13, 14),
     gender: gender(pid.get(8)),
@@ -57,17 +60,17 @@ export function addPatient(chart: Chart, message: Message): PatientFacts {
     ...(diedAt ? { deceasedDateTime: diedAt } : { deceasedBoolean: hasDied }),
     address: pid.all(11).map(address),
     maritalStatus: concept(pid.first(16), 'HL70002'),
-    ...(isMultiple !== false && /^[1-9]$/.test(birthOrder)
+    ...(hasBirthOrder
       ? { multipleBirthInteger: Number(birthOrder) }
       : { multipleBirthBoolean: isMultiple }),
     contact: named(segments, 'NK1').map(contact),
     ...mapDemographics(chart),
-    link: former.map((identifier) => ({
+    link: formerNumbers.map((identifier) => ({
       other: { type: 'Patient', identifier },
       type: 'replaces',
     })),
   })
-  return readFacts(chart, message, merged, { diedAt, hasDied })
+  return readFacts(chart, message, mergeSegments, { diedAt, hasDied })
 }
 
 /** Lists the fields of the Patient that were sent as `""`. */
@@ -85,18 +88,21 @@ function findClearedFields({ pid, segments }: Chart): string[] {
 function readFacts(
   chart: Chart,
   message: Message,
-  merged: readonly Segment[],
+  mergeSegments: readonly Segment[],
   { diedAt, hasDied }: { diedAt: string | undefined; hasDied: boolean | undefined },
 ): PatientFacts {
   const { pid, times, segments } = chart
   const cleared = findClearedFields(chart)
   // An A37 unlinks two patients, and names the other one in a second PID or in an MRG.
   const unlinked = [...named(message.segments, 'PID').slice(0, 2), ...named(segments, 'MRG')]
-  const others = chart.event === 'A37' ? unlinked.filter((each) => each !== pid) : merged
-  checkLimit('patientCountMax', others.length)
+  const otherPatients =
+    chart.event === 'A37' ? unlinked.filter((each) => each !== pid) : mergeSegments
+  checkLimit('patientCountMax', otherPatients.length)
   const [evn] = named(segments, 'EVN')
   const { sendingApplication, sendingFacility } = message.header
-  const visitNumber = rawField(named(segments, 'PV1')[0] ?? pid, 19).split('^')[0]
+  // PV1-19 names the visit. Without a PV1, PID-19 is read in its place.
+  const visitField = rawField(named(segments, 'PV1')[0] ?? pid, 19)
+  const visitNumber = visitField.split('^')[0]
   const omitsDeath = !diedAt && hasDied === undefined && !cleared.includes('deceased')
   const deniesDeath = hasDied === false || (hasDied === undefined && cleared.includes('deceased'))
   return {
@@ -104,14 +110,15 @@ function readFacts(
     makesRegistrar: chart.event !== 'A08' || message.sender.registration === true,
     discharges: chart.event === 'A03' ? visitNumber : undefined,
     readmits: chart.event === 'A13' && omitsDeath ? visitNumber : undefined,
+    // `leads` says that the message speaks for patient registration.
     leads: message.header.type === 'ADT' || message.sender.registration === true,
     time: (evn && times.instant(evn, 2)) ?? times.sent,
     announcesChange: chart.event === 'A08' || chart.event === 'A31',
     cleared,
     numbers: numbersIn(pid, chart),
-    others: others.map((segment) => numbersIn(segment, chart)),
+    others: otherPatients.map((segment) => numbersIn(segment, chart)),
     isAlive: !diedAt && deniesDeath,
-    visit: rawField(named(segments, 'PV1')[0] ?? pid, 19) + rawField(pid, 18),
+    visit: visitField + rawField(pid, 18),
   }
 }
 
@@ -128,11 +135,11 @@ export function numbersIn(segment: Segment, chart: Chart): PatientNumbers {
   const fields = segment.name === 'PID' ? [3, 2, 4] : [1, 4, 2]
   // Some senders repeat the account number, or the mother's number, among the patient's own. Such a
   // number counts as shared with others, provided that she has a record number besides.
-  const borrowed = [18, 21].map((at) => /^[\w.-]+/.exec(rawField(segment, at))?.[0])
-  const [accountNumber, mothersNumber] = borrowed
+  const borrowedNumbers = [18, 21].map((at) => /^[\w.-]+/.exec(rawField(segment, at))?.[0])
+  const [accountNumber, mothersNumber] = borrowedNumbers
   const hasRecordNumber = segment
     .all(fields[0]!)
-    .some((cx) => !borrowed.includes(cx(1)) && roleOfType(cx(5) || 'MR') === 'record')
+    .some((cx) => !borrowedNumbers.includes(cx(1)) && roleOfType(cx(5) || 'MR') === 'record')
   const numbers = fields.flatMap((field, at) =>
     segment.all(field).flatMap((cx) => {
       const isMainField = at === 0

@@ -25,40 +25,50 @@ const completion = table({
 
 /** The drug's part of a MedicationRequest. What the pharmacy encoded replaces what was asked for. */
 export function mapPrescription(chart: Chart, order: readonly Segment[]): Element {
-  const [asked, encoded] = cutBefore(order, ({ name }) => name === 'RXE')
-  const rx = encoded?.[0] ?? named(asked, 'RXO')[0]
+  const [requestedSegments, encodedSegments] = cutBefore(order, ({ name }) => name === 'RXE')
+  const rx = encodedSegments?.[0] ?? named(requestedSegments, 'RXO')[0]
   if (rx === undefined) return { medicationCodeableConcept: UNKNOWN }
-  const at = FIELDS[encoded ? 'RXE' : 'RXO']
-  const current = encoded ?? asked
+  const fieldNumbers = FIELDS[encodedSegments ? 'RXE' : 'RXO']
+  const currentSegments = encodedSegments ?? requestedSegments
   // The route and the schedule that were asked for hold, unless the pharmacy gives others.
-  const [rxr] = [...named(current, 'RXR'), ...named(asked, 'RXR')]
-  const currentSteps = readSchedules(chart, current)
-  const steps = currentSteps.length > 0 ? currentSteps : readSchedules(chart, asked)
-  const dosageInstruction = mapDosages(chart, rx, at, rxr, steps)
-  const [rxo] = named(asked, 'RXO')
-  // An order in free text has it in RXO-6.
-  const drug =
-    concept(rx.first(at.drug)) ?? (rxo && (concept(rxo.first(1)) ?? concept(rxo.first(6))))
-  const refills = rx.get(at.refills)
+  const [rxr] = [...named(currentSegments, 'RXR'), ...named(requestedSegments, 'RXR')]
+  const currentSteps = readSchedules(chart, currentSegments)
+  const steps = currentSteps.length > 0 ? currentSteps : readSchedules(chart, requestedSegments)
+  const dosageInstruction = mapDosages(chart, rx, fieldNumbers, rxr, steps)
+  const [rxo] = named(requestedSegments, 'RXO')
+  const drug = concept(rx.first(fieldNumbers.drug)) ?? requestedDrug(rxo)
+  const refills = rx.get(fieldNumbers.refills)
   return {
-    ...mapMedication(drug, named(current, 'RXC')),
-    priority: steps[0]?.priority ?? scheduleCleared(current, 9),
-    reasonCode: rx.cleared(at.reason) ?? rx.all(at.reason).map((reason) => concept(reason)),
+    ...mapMedication(drug, named(currentSegments, 'RXC')),
+    priority: steps[0]?.priority ?? scheduleCleared(currentSegments, 9),
+    reasonCode:
+      rx.cleared(fieldNumbers.reason) ??
+      rx.all(fieldNumbers.reason).map((reason) => concept(reason)),
     dosageInstruction,
     // Only for the update rules: none of these reaches the JSON.
     dosage: {
       route: rxr?.cleared(1),
       site: rxr?.cleared(2),
-      timing: scheduleCleared(current, 3),
-      dose: rx.cleared(at.drug + 1),
-      text: at.instructions.map((field) => rx.cleared(field)).find(Boolean),
+      timing: scheduleCleared(currentSegments, 3),
+      dose: rx.cleared(fieldNumbers.drug + 1),
+      text: fieldNumbers.instructions.map((field) => rx.cleared(field)).find(Boolean),
     },
     dispenseRequest: {
-      numberOfRepeatsAllowed: /^\d{1,4}$/.test(refills) ? Number(refills) : rx.cleared(at.refills),
-      quantity: rx.cleared(at.dispense) ?? quantity(rx.get(at.dispense), rx.first(at.dispense + 1)),
+      numberOfRepeatsAllowed: /^\d{1,4}$/.test(refills)
+        ? Number(refills)
+        : rx.cleared(fieldNumbers.refills),
+      quantity:
+        rx.cleared(fieldNumbers.dispense) ??
+        quantity(rx.get(fieldNumbers.dispense), rx.first(fieldNumbers.dispense + 1)),
     },
     substitution: rxo && mapSubstitution(rxo),
   }
+}
+
+/** Maps the drug that was asked for: RXO-1, or else RXO-6, where an order in free text has it. */
+function requestedDrug(rxo: Segment | undefined): Element | undefined {
+  if (rxo === undefined) return undefined
+  return concept(rxo.first(1)) ?? concept(rxo.first(6))
 }
 
 /** Maps RXO-9, which forbids a substitute (N), or allows a generic (G) or a therapeutic one (T). */
@@ -71,26 +81,29 @@ function mapSubstitution(rxo: Segment): unknown {
 function mapDosages(
   chart: Chart,
   rx: Segment,
-  at: (typeof FIELDS)[keyof typeof FIELDS],
+  fieldNumbers: (typeof FIELDS)[keyof typeof FIELDS],
   rxr: Segment | undefined,
   steps: readonly Schedule[],
 ): Element[] {
-  const instructions = at.instructions.flatMap((field) => wordsIn(rx, field)).filter(Boolean)
-  const dose = readDose(chart, rx, at.drug + 1)
+  const instructions = fieldNumbers.instructions
+    .flatMap((field) => wordsIn(rx, field))
+    .filter(Boolean)
+  const dose = readDose(chart, rx, fieldNumbers.drug + 1)
   const route = mapRoute(rxr)
-  const rateQuantity = quantity(rx.get(at.rate), rx.first(at.rate + 1))
+  const rateQuantity = quantity(rx.get(fieldNumbers.rate), rx.first(fieldNumbers.rate + 1))
   // Without a stated rate, a dose that is given over a time is itself a rate.
   const rate = rateQuantity
     ? undefined
-    : toRate(dose.value?.['doseQuantity'] as Element | undefined, rx.get(at.per))
+    : toRate(dose.value?.['doseQuantity'] as Element | undefined, rx.get(fieldNumbers.per))
 
   const mapStep = (step?: Schedule): Element => {
     const { amount, condition, isAsNeeded } = step ?? {}
     // A step's quantity with a unit is the dose in a taper, or if the order has no dose of its own.
-    const isDose = Boolean(amount?.['unit']) && (steps.length > 1 || rx.get(at.drug + 1) === '')
+    const isDose =
+      Boolean(amount?.['unit']) && (steps.length > 1 || rx.get(fieldNumbers.drug + 1) === '')
     const phrases = [
       dose.text,
-      perTime(rx.get(at.per)),
+      perTime(rx.get(fieldNumbers.per)),
       isDose ? undefined : describeQuantity(amount),
       ...instructions,
       step?.text,
@@ -98,13 +111,13 @@ function mapDosages(
     ]
     const text = phrases.filter(Boolean).join('; ')
     chart.spend(text.length)
-    const given = isDose ? { doseQuantity: amount } : (rate ?? dose.value)
+    const doseOrRate = isDose ? { doseQuantity: amount } : (rate ?? dose.value)
     return {
       text,
       timing: step?.timing,
       ...mapAsNeeded(step),
       ...route,
-      doseAndRate: [{ rateQuantity, ...given }],
+      doseAndRate: [{ rateQuantity, ...doseOrRate }],
     }
   }
   if (steps.length < 2) return [mapStep(steps[0])]
@@ -138,18 +151,20 @@ function mapAsNeeded(step: Schedule | undefined): Element {
  * text.
  */
 function readDose(chart: Chart, rx: Segment, field: number): { value?: Element; text?: string } {
-  const least = rx.get(field)
-  const most = rx.get(field + 1)
+  const minimumText = rx.get(field)
+  const maximumText = rx.get(field + 1)
   const unit = rx.first(field + 2)
-  const low = quantity(least, unit)
-  const high = quantity(most, unit)
-  if (least + most === '') return {}
+  const low = quantity(minimumText, unit)
+  const high = quantity(maximumText, unit)
+  if (minimumText + maximumText === '') return {}
   // A maximum that is empty, 0 or equal to the minimum makes no range.
-  const isSingleDose = Number(most) === 0 || Number(most) === Number(least)
+  const isSingleDose = Number(maximumText) === 0 || Number(maximumText) === Number(minimumText)
   if (low && isSingleDose) return { value: { doseQuantity: low } }
-  if (high && Number(least) < Number(most)) return { value: { doseRange: { low, high } } }
+  if (high && Number(minimumText) < Number(maximumText))
+    return { value: { doseRange: { low, high } } }
   chart.warnings.add(`${rx.name}-${field} is not a number or a range and was kept as text`)
-  return { text: `${[least, most].filter(Boolean).join('-')} ${readUnit(unit).name}`.trim() }
+  const rangeText = [minimumText, maximumText].filter(Boolean).join('-')
+  return { text: `${rangeText} ${readUnit(unit).name}`.trim() }
 }
 
 /**
@@ -194,8 +209,8 @@ export function addAdministrations(
   number: Identifier | undefined,
 ): void {
   const { times } = chart
-  const [head, ...doses] = cutBefore(order, ({ name }) => name === 'RXA')
-  const routes = findRoutes(head, doses)
+  const [beforeDoses, ...doses] = cutBefore(order, ({ name }) => name === 'RXA')
+  const routes = findRoutes(beforeDoses, doses)
   for (const [at, group] of doses.entries()) {
     const rxa = group[0]!
     const route = routes[at]
@@ -232,24 +247,26 @@ export function addAdministrations(
  * order's.
  */
 function findRoutes(
-  head: readonly Segment[],
+  beforeDoses: readonly Segment[],
   doses: readonly Segment[][],
 ): (Element | undefined)[] {
   const routes: (Element | undefined)[] = []
-  let next = mapRoute(named(head, 'RXR').at(-1))
+  let nextRoute = mapRoute(named(beforeDoses, 'RXR').at(-1))
   for (const group of doses.toReversed()) {
-    next = mapRoute(named(group, 'RXR')[0]) ?? next
-    routes.push(next)
+    nextRoute = mapRoute(named(group, 'RXR')[0]) ?? nextRoute
+    routes.push(nextRoute)
   }
   return routes.reverse()
 }
 
+/** Maps when a dose was given: a time, a period, or the mark that it is unknown. */
 function mapEffective(
   { times }: Chart,
   start: string | undefined,
   end: string | undefined,
 ): Element {
-  if (start && (end ?? start) === start) return { effectiveDateTime: start }
+  const isInstant = end === undefined || end === start
+  if (start && isInstant) return { effectiveDateTime: start }
   return { effectivePeriod: end ? times.period(start, end, 'RXA-4') : UNKNOWN }
 }
 
@@ -259,15 +276,18 @@ function mapEffective(
  */
 function readAdministrationStatus(chart: Chart, rxa: Segment): string {
   if (rxa.get(21).toUpperCase() === 'D') return 'entered-in-error'
-  const written = rxa.get(20).replaceAll(' ', '')
-  const status = completion(written)
+  const sentStatus = rxa.get(20).replaceAll(' ', '')
+  const status = completion(sentStatus)
   if (status !== undefined) return status
   if (rxa.all(18).length > 0) return 'not-done'
-  if (written === '') return /^0+(?:\.0*)?$/.test(rxa.get(6)) ? 'not-done' : 'completed'
+  if (sentStatus === '') return /^0+(?:\.0*)?$/.test(rxa.get(6)) ? 'not-done' : 'completed'
   chart.omit('RXA-20', 'an RXA-20 is not a known completion status')
   return 'unknown'
 }
 
+/**
+ * Maps the dosage of an RXA: a rate or a dose, with its route. An amount of 999 alone is unknown.
+ */
 function givenDose(rxa: Segment, route: Element | undefined): Element | undefined {
   const unit = readUnit(rxa.first(7)).name
   const amount = rxa.get(6) === UNKNOWN_AMOUNT && unit === '' ? '' : rxa.get(6)

@@ -18,20 +18,39 @@ const reportStatus = table({
 })
 const resultStatus = table({ preliminary: 'P', corrected: 'C', final: 'F', cancelled: 'X' })
 
-/** An ORC in a report that cancels the order, or refuses to end it. */
-const isAboutOrder = (orc: Segment | undefined): boolean =>
-  /^(?:CA|OC|CR|UC|UD)$/i.test(orc?.get(1) ?? '')
+/** The order control codes (ORC-1) that ask for a cancellation, or report one. */
+const CANCELLATION = /^(?:CA|OC)$/i
+/** Those, the confirmation of a cancellation, and the refusals to cancel or discontinue. */
+const ORDER_UPDATE = /^(?:CA|OC|CR|UC|UD)$/i
 
-/** Maps an ORU message. */
+/** The placer's and the filler's number of a report's order. */
+interface OrderNumbers {
+  readonly placer: Identifier | undefined
+  readonly filler: Identifier | undefined
+}
+
+/** Whether ORC-1 is one of these codes. */
+function hasControlCode(orc: Segment | undefined, codes: RegExp): boolean {
+  return orc !== undefined && codes.test(orc.get(1))
+}
+
+/**
+ * Maps an ORU message. An OBX that follows no OBR becomes an Observation without a report. An ORC
+ * without an OBR may still update its order.
+ */
 export function mapResults(chart: Chart): void {
   const [beforeOrders, ...orders] = cutOrders(chart.segments, 'OBR')
   addObservations(chart, beforeOrders, {})
   for (const order of orders) {
-    const at = order.findIndex(({ name }) => name === 'OBR')
+    const obrAt = order.findIndex(({ name }) => name === 'OBR')
     const [orc] = named(order, 'ORC')
-    addObservations(chart, at < 0 ? order : order.slice(0, at), {})
-    if (at >= 0) addReport(chart, order.slice(at), orc)
-    else if (isAboutOrder(orc)) addOrder(chart, [orc!], false)
+    if (obrAt < 0) {
+      addObservations(chart, order, {})
+      if (hasControlCode(orc, ORDER_UPDATE)) addOrder(chart, [orc!], 'service')
+      continue
+    }
+    addObservations(chart, order.slice(0, obrAt), {})
+    addReport(chart, order.slice(obrAt), orc)
   }
 }
 
@@ -46,12 +65,12 @@ export function mapLabResults(chart: Chart): void {
   const isOrcFirst = firstOf('ORC', 'OBR') === 'ORC'
   const isBySpecimen = firstOf('SPM', 'OBR') === 'SPM'
   for (const group of cutBefore(segments, ({ name }) => isBySpecimen && name === 'SPM')) {
-    const [head, ...orders] = isOrcFirst
+    const [beforeOrders, ...orders] = isOrcFirst
       ? cutOrders(group, 'OBR')
       : cutBefore(group, ({ name }) => name === 'OBR')
-    const isSharedSpecimen = head[0]?.name === 'SPM' && named(group, 'OBR').length > 0
-    if (!isSharedSpecimen) addObservations(chart, head, {})
-    addLabOrders(chart, orders, isSharedSpecimen ? head : [])
+    const isSharedSpecimen = beforeOrders[0]?.name === 'SPM' && named(group, 'OBR').length > 0
+    if (!isSharedSpecimen) addObservations(chart, beforeOrders, {})
+    addLabOrders(chart, orders, isSharedSpecimen ? beforeOrders : [])
   }
 }
 
@@ -63,7 +82,7 @@ function addLabOrders(
   orders: readonly Segment[][],
   sharedSpecimen: readonly Segment[],
 ): void {
-  let specimen = sharedSpecimen
+  let specimenSegments = sharedSpecimen
   for (const order of orders) {
     const withoutOrc = order.filter(({ name }) => name !== 'ORC')
     const obrAt = withoutOrc.findIndex(({ name }) => name === 'OBR')
@@ -73,9 +92,9 @@ function addLabOrders(
     }
     addObservations(chart, withoutOrc.slice(0, obrAt), {})
     const [orc] = named(order, 'ORC')
-    addReport(chart, [...withSpecimensLast(withoutOrc, obrAt), ...specimen], orc)
+    addReport(chart, [...withSpecimensLast(withoutOrc, obrAt), ...specimenSegments], orc)
     // The observations about a shared specimen go only with its first order.
-    specimen = specimen.slice(0, 1)
+    specimenSegments = specimenSegments.slice(0, 1)
   }
 }
 
@@ -87,42 +106,71 @@ function withSpecimensLast(order: readonly Segment[], obrAt: number): Segment[] 
   return [...order.slice(obrAt, start), ...order.slice(end), ...order.slice(start, end)]
 }
 
-/** Reads a report's order numbers, and builds the key that names it in every message. */
-function identifyReport(
-  chart: Chart,
-  obr: Segment,
-  orc: Segment | undefined,
-): { placer: Identifier | undefined; filler: Identifier | undefined; key: string } {
-  const number = (field: number, type: string): Identifier | undefined => {
+/** Reads the order numbers from fields 2 and 3 of OBR, or else of ORC. */
+function readOrderNumbers(chart: Chart, obr: Segment, orc: Segment | undefined): OrderNumbers {
+  const readNumber = (field: number, type: string): Identifier | undefined => {
     const inObr = entityIdentifier(obr.first(field), chart.facility, type)
     const inOrc = orc && entityIdentifier(orc.first(field), chart.facility, type)
     return inObr ?? inOrc
   }
-  const placer = number(2, 'PLAC')
-  const filler = number(3, 'FILL')
-  // A standing order has one placer number for many results, so that needs the time (OBR-7) beside
-  // it. With no number and no time, only the message is left. OBR-26 tells child orders apart.
-  const order = identifierKey(filler) ?? [
-    identifierKey(placer),
-    obr.get(7) || (placer ? '' : chart.digest),
-  ]
-  const key = JSON.stringify([order, conceptKey(obr.first(4)), obr.get(26, 1), obr.get(26, 2)])
-  return { placer, filler, key }
+  return { placer: readNumber(2, 'PLAC'), filler: readNumber(3, 'FILL') }
+}
+
+/**
+ * Builds the key that names a report in every message: its order, its test (OBR-4), and its parent
+ * result (OBR-26), which tells child orders apart.
+ */
+function reportKey(chart: Chart, obr: Segment, orderNumbers: OrderNumbers): string {
+  const order = identifyOrder(chart, obr, orderNumbers)
+  return JSON.stringify([order, conceptKey(obr.first(4)), obr.get(26, 1), obr.get(26, 2)])
+}
+
+/**
+ * Returns the part of a report's key that names its order. The filler's number is enough. A
+ * standing order has one placer number for many results, so that number goes with the time (OBR-7).
+ */
+function identifyOrder(chart: Chart, obr: Segment, { placer, filler }: OrderNumbers): unknown {
+  if (filler) return identifierKey(filler)
+  const observationTime = obr.get(7)
+  if (placer) return [identifierKey(placer), observationTime]
+  // With no number, the time names the order. With no time either, only the message's hash is left.
+  return [null, observationTime || chart.digest]
+}
+
+/**
+ * Whether a report is cancelled. Its own status (OBR-25) decides. Without one, a cancellation in
+ * ORC-1 counts if the filler's number names the specimen. Otherwise it is only about the order.
+ */
+function isCancelledReport(
+  obr: Segment,
+  orc: Segment | undefined,
+  { filler }: OrderNumbers,
+): boolean {
+  const sentStatus = obr.get(25)
+  if (sentStatus !== '') return reportStatus(sentStatus) === 'cancelled'
+  return hasControlCode(orc, CANCELLATION) && filler !== undefined
+}
+
+/** Maps OBR-25 to a report's status. A code that is not known also adds a warning to the chart. */
+function readReportStatus(chart: Chart, obr: Segment): string {
+  return chart.lookUp(obr, 25, reportStatus) ?? 'unknown'
 }
 
 /**
  * Adds the specimens, the results and then the report of one order. `segments` begin with its OBR.
+ * If the ORC updates the order itself, this also adds the ServiceRequest.
  */
 function addReport(chart: Chart, segments: readonly Segment[], orc: Segment | undefined): void {
-  const countBefore = chart.added.length
+  // The specimens, results and files are the report's members. They are added from this index on.
+  const firstMemberAt = chart.added.length
   const { times, facility } = chart
   const obr = segments[0]!
-  const { placer, filler, key } = identifyReport(chart, obr, orc)
-  const [results, ...specimenGroups] = cutBefore(segments, ({ name }) => name === 'SPM')
+  const orderNumbers = readOrderNumbers(chart, obr, orc)
+  const { placer, filler } = orderNumbers
+  const key = reportKey(chart, obr, orderNumbers)
+  const [resultSegments, ...specimenGroups] = cutBefore(segments, ({ name }) => name === 'SPM')
   const specimens = specimenGroups.map((group) => addSpecimen(chart, group, key))
-  // ORC-1 is about the order, unless the laboratory names its specimen and gives no other status.
-  const isCalledOff = /^(?:CA|OC)$/i.test(orc?.get(1) ?? '') && filler !== undefined
-  const cancels = obr.get(25) ? reportStatus(obr.get(25)) === 'cancelled' : isCalledOff
+  const isCancelled = isCancelledReport(obr, orc, orderNumbers)
   const recorded = times.instant(obr, 22)
   const service = classifyOrder(chart, segments)
   const onlySpecimen = specimens.length === 1 ? specimens[0] : undefined
@@ -135,22 +183,20 @@ function addReport(chart: Chart, segments: readonly Segment[], orc: Segment | un
     specimen: { ...onlySpecimen, display: specimenSource(obr) },
     parent: obr.first(26),
     isChild: obr.raw(29) !== '',
-    parentOrder: parentNumber(obr, facility) ?? filler ?? placer,
+    parentOrder: parentOrderNumber(obr, facility, orderNumbers),
   }
-  const { results: result, files, isPartial } = addObservations(chart, results, context)
-  specimenGroups.forEach((group, at) => {
-    addObservations(chart, group, {
-      ...context,
-      key: `${key} SPM`,
-      specimen: specimens[at],
-      subId: `SPM ${at} `,
-    })
-  })
-  const members = chart.added.slice(countBefore)
+  const { results, files, isPartial } = addObservations(chart, resultSegments, context)
+  // An OBX after an SPM is about that specimen, and is not listed among the report's results.
+  for (const [at, group] of specimenGroups.entries()) {
+    const aboutSpecimen = { key: `${key} SPM`, specimen: specimens[at], subId: `SPM ${at} ` }
+    addObservations(chart, group, { ...context, ...aboutSpecimen })
+  }
+  const members = chart.added.slice(firstMemberAt)
+
   const report = {
     extension: [orderingClinician(obr, orc, facility)],
     identifier: [placer, filler],
-    status: cancels ? 'cancelled' : (chart.lookUp(obr, 25, reportStatus) ?? 'unknown'),
+    status: isCancelled ? 'cancelled' : readReportStatus(chart, obr),
     category: service.reportCategories,
     code: concept(obr.first(4)) ?? UNKNOWN,
     subject: chart.subject,
@@ -158,17 +204,21 @@ function addReport(chart: Chart, segments: readonly Segment[], orc: Segment | un
     effectiveDateTime: context.effective,
     issued: recorded,
     specimen: specimens,
-    result,
+    result: results,
     conclusion: notesAfter(segments, 'OBR') || notesCleared(segments, 'OBR'),
     presentedForm: files,
   }
   const subId = `${obr.get(26, 1)} ${obr.get(26, 2)}`.trim()
-  const hints = { recorded, cancels, subId, isPartial, defaults: obr.get(24) ? [] : ['category'] }
+  // Without OBR-24 the category is only inferred, so it must not replace a stored one.
+  const defaults = obr.get(24) ? [] : ['category']
+  const hints = { recorded, cancels: isCancelled, subId, isPartial, defaults }
   const reference = chart.add('DiagnosticReport', [key], report, [], hints)
   chart.setParent(reference, members)
+
   // To give up one specimen does not end a standing order, so the order is then left as it is.
-  const cancelsOneSpecimen = cancels && filler !== undefined
-  if (isAboutOrder(orc) && !cancelsOneSpecimen) addOrder(chart, [orc!, obr], false)
+  const cancelsOneSpecimen = isCancelled && filler !== undefined
+  if (hasControlCode(orc, ORDER_UPDATE) && !cancelsOneSpecimen)
+    addOrder(chart, [orc!, obr], 'service')
 }
 
 /**
@@ -183,10 +233,9 @@ function orderingClinician(
   const clinicians = [obr.first(16), orc?.first(12)].map(
     (xcn) => xcn && numberedClinician(xcn, facility),
   )
-  const found = clinicians.find(Boolean)
-  return (
-    found && { url: 'urn:stele:ordered-by', valueReference: { type: 'Practitioner', ...found } }
-  )
+  const orderer = clinicians.find(Boolean)
+  if (!orderer) return undefined
+  return { url: 'urn:stele:ordered-by', valueReference: { type: 'Practitioner', ...orderer } }
 }
 
 /**
@@ -206,17 +255,24 @@ function specimenSource(obr: Segment): string {
 }
 
 /**
- * Reads the number of the parent order. OBR-29 has the placer's and the filler's number, each with
- * its parts as subcomponents.
+ * Returns the number of the order that has the parent result: the one in OBR-29, or else the
+ * report's own. In both, the filler's number comes before the placer's.
  */
-function parentNumber(obr: Segment, facility: string): Identifier | undefined {
-  const both = obr.first(29)
-  const at = both(2) ? 2 : 1
-  // This presents the subcomponents as components, which is how `entityIdentifier` reads them.
-  const number = Object.assign((part = 1) => both(at, part), both)
-  return entityIdentifier(number, facility, at === 2 ? 'FILL' : 'PLAC')
+function parentOrderNumber(
+  obr: Segment,
+  facility: string,
+  { placer, filler }: OrderNumbers,
+): Identifier | undefined {
+  // OBR-29.1 is the placer's number and OBR-29.2 the filler's, with their parts as subcomponents.
+  const parentField = obr.first(29)
+  const hasFillerNumber = parentField(2) !== ''
+  const sentNumber = hasFillerNumber
+    ? entityIdentifier((part) => parentField(2, part), facility, 'FILL')
+    : entityIdentifier((part) => parentField(1, part), facility, 'PLAC')
+  return sentNumber ?? filler ?? placer
 }
 
+/** Adds the Specimen of an SPM and its notes. The filler's id (SPM-2.2) precedes the placer's. */
 function addSpecimen(chart: Chart, group: readonly Segment[], orderKey: string): Reference {
   const spm = group[0]!
   const { times } = chart

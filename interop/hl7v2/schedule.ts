@@ -19,7 +19,7 @@ export interface Schedule {
 }
 
 /** What TQ1 and TQ have in common, as it was written. */
-interface WrittenSchedule {
+interface SentSchedule {
   readonly amount: Element | undefined
   /** Repeat patterns, such as `BID`. */
   readonly patterns: readonly string[]
@@ -66,9 +66,13 @@ const TQ_FIELDS = [
  * filled.
  */
 export function readSchedules(chart: Chart, segments: readonly Segment[]): Schedule[] {
-  const older = TQ_FIELDS.map(({ name, field }) => named(segments, name)[0]?.all(field).map(fromTq))
-  const steps = [named(segments, 'TQ1').map(fromTq1), ...older].find((list) => list?.length) ?? []
-  return steps.map((parts) => mapSchedule(chart, parts))
+  const inTqFields = TQ_FIELDS.map(({ name, field }) => {
+    const [segment] = named(segments, name)
+    return segment ? segment.all(field).map(fromTq) : []
+  })
+  const inTq1 = named(segments, 'TQ1').map(fromTq1)
+  const steps = [inTq1, ...inTqFields].find((list) => list.length > 0) ?? []
+  return steps.map((step) => mapSchedule(chart, step))
 }
 
 /** Returns `CLEARED` if any of these fields of TQ1, or a whole TQ field, was sent as `""`. */
@@ -82,10 +86,10 @@ export function scheduleCleared(
 }
 
 /** The time over which an amount is given, such as `H2`, in words. */
-export function perTime(written: string): string {
-  if (written === '') return ''
-  const [, unit = '', length] = /^([SMHDWL])(\d+)$/.exec(written) ?? []
-  return length ? `per ${length} ${timeUnit(unit)}` : `per ${written}`
+export function perTime(sentTime: string): string {
+  if (sentTime === '') return ''
+  const [, unit = '', length] = /^([SMHDWL])(\d+)$/.exec(sentTime) ?? []
+  return length ? `per ${length} ${timeUnit(unit)}` : `per ${sentTime}`
 }
 
 /** Turns an amount into a rate, if its unit or a time such as `H1` says that it is one. */
@@ -93,31 +97,36 @@ export function toRate(amount: Element | undefined, per: string): Element | unde
   if (amount === undefined) return undefined
   if (/\/(?:h|hr|hour|min|minute)$/i.test(String(amount['unit']))) return { rateQuantity: amount }
   // The length stands before or after its unit, as in `2 hr` or `H2`.
-  const [, before, unit = '', after] = /^([1-9]\d{0,5})? ?([a-z]+)([1-9]\d{0,5})?$/i.exec(per) ?? []
+  const [, lengthBefore, unit = '', lengthAfter] =
+    /^([1-9]\d{0,5})? ?([a-z]+)([1-9]\d{0,5})?$/i.exec(per) ?? []
   const code = timeUnit(unit)
-  const denominator = {
-    value: Number(before ?? after ?? 1),
-    unit: code,
-    system: 'http://unitsofmeasure.org',
-    code,
-  }
-  return code ? { rateRatio: { numerator: amount, denominator } } : undefined
+  if (!code) return undefined
+  // A unit without a length, as in `hr`, stands for one of it.
+  const length = Number(lengthBefore ?? lengthAfter ?? 1)
+  return { rateRatio: { numerator: amount, denominator: ucumDuration(length, code) } }
 }
 
-function fromTq1(tq1: Segment): WrittenSchedule {
-  const list = (field: number): string[] =>
+function ucumDuration(value: number, code: string): Element {
+  return { value, unit: code, system: 'http://unitsofmeasure.org', code }
+}
+
+function fromTq1(tq1: Segment): SentSchedule {
+  const codesIn = (field: number): string[] =>
     tq1.all(field).map((value) => [value(1), value(1, 2)].find(Boolean) ?? '')
   const amount = tq1.first(2)
-  const interval = tq1.get(5) && `Q${tq1.get(5)}${tq1.get(5, 2)}`
+  // An interval, such as 6 hours, is rewritten as a pattern, such as Q6H.
+  const interval = tq1.get(5) === '' ? '' : `Q${tq1.get(5)}${tq1.get(5, 2)}`
   return {
     amount: quantity(amount(1), readUnit(amount, [amount(2, 1), amount(2, 2), amount(2, 3)])),
     // The standard lets an interval in TQ1-5 override the pattern and its times.
-    patterns: interval ? [interval, ...list(3).filter((code) => /^PRN$/i.test(code))] : list(3),
-    clock: interval ? [] : list(4),
+    patterns: interval
+      ? [interval, ...codesIn(3).filter((code) => /^PRN$/i.test(code))]
+      : codesIn(3),
+    clock: interval ? [] : codesIn(4),
     duration: { length: tq1.get(6), unit: tq1.get(6, 2) },
     start: tq1.get(7),
     end: tq1.get(8),
-    priorities: list(9),
+    priorities: codesIn(9),
     condition: tq1.first(10).text(),
     text: tq1.first(11).text(),
     conjunction: tq1.get(12),
@@ -125,7 +134,7 @@ function fromTq1(tq1: Segment): WrittenSchedule {
   }
 }
 
-function fromTq(tq: Value): WrittenSchedule {
+function fromTq(tq: Value): SentSchedule {
   // The duration is a unit and a number, such as D7. With X, the number counts repetitions.
   const [, unit = '', number] = /^([A-Z])(\d+)$/.exec(tq(3)) ?? []
   const countsRepetitions = unit === 'X'
@@ -146,24 +155,22 @@ function fromTq(tq: Value): WrittenSchedule {
 }
 
 /** Maps one step to a FHIR Timing. A duration that the Timing cannot hold is added to the text. */
-function mapSchedule({ times }: Chart, parts: WrittenSchedule): Schedule {
-  const place = 'TQ'
+function mapSchedule({ times }: Chart, step: SentSchedule): Schedule {
+  const position = 'TQ'
   const period = times.period(
-    times.convert(parts.start, place),
-    times.convert(parts.end, place),
-    place,
+    times.convert(step.start, position),
+    times.convert(step.end, position),
+    position,
   )
-  const pattern = parts.patterns.join(' ').trim()
+  const pattern = step.patterns.join(' ').trim()
   const repeat = parsePattern(pattern)
-  const timeOfDay = parts.clock.flatMap(parseTimesOfDay)
-  const { length = '', unit = '' } = parts.duration ?? {}
+  const timeOfDay = step.clock.flatMap(parseTimesOfDay)
+  const { length = '', unit = '' } = step.duration ?? {}
   const code = /^\d{1,6}(?:\.\d+)?$/.test(length) ? timeUnit(unit) : undefined
   // FHIR bounds a schedule by dates or by a length, not both. With both, the length is in the text.
-  const boundsDuration =
-    code && !period['start'] && !period['end']
-      ? { value: Number(length), unit: code, system: 'http://unitsofmeasure.org', code }
-      : undefined
-  const count = /^[1-9]\d{0,5}$/.test(parts.count) ? Number(parts.count) : repeat['count']
+  const hasDates = Boolean(period['start'] || period['end'])
+  const boundsDuration = code && !hasDates ? ucumDuration(Number(length), code) : undefined
+  const count = /^[1-9]\d{0,5}$/.test(step.count) ? Number(step.count) : repeat['count']
   const hasPattern = pattern !== '' || timeOfDay.length > 0
   // FHIR allows times of day or `when`, not both, so the times replace it.
   const clock = timeOfDay.length > 0 ? { timeOfDay, when: undefined } : {}
@@ -175,13 +182,13 @@ function mapSchedule({ times }: Chart, parts: WrittenSchedule): Schedule {
     },
     period,
     isRepeated: count === undefined ? hasPattern : count !== 1,
-    amount: parts.amount,
-    priority: parts.priorities.map(priority).find(Boolean),
-    isAsNeeded: /PRN|as needed/i.test([pattern, parts.priorities, parts.condition].join()),
-    condition: parts.condition,
-    text: [parts.text, durationInWords].filter(Boolean).join('; '),
+    amount: step.amount,
+    priority: step.priorities.map(priority).find(Boolean),
+    isAsNeeded: /PRN|as needed/i.test([pattern, step.priorities, step.condition].join()),
+    condition: step.condition,
+    text: [step.text, durationInWords].filter(Boolean).join('; '),
     // With the conjunctions A (asynchronous) and C (actuation), the next step does not wait.
-    isFollowed: !/^[AC]$/.test(parts.conjunction),
+    isFollowed: !/^[AC]$/.test(step.conjunction),
   }
 }
 

@@ -33,9 +33,9 @@ export class ChartDraft {
   /** From a converter's id to the id of the record. */
   readonly #recordIds = new Map<string, string>()
   /** The cancellations that are done, since a message may repeat one many times. */
-  readonly cancelled = new Set<string>()
+  readonly appliedCancellations = new Set<string>()
   /** The ids of the results that others have replaced. */
-  readonly retired = new Set<string>()
+  readonly retiredIds = new Set<string>()
   /** The references that `relinkInPlace` has already changed. */
   readonly #relinked = new WeakSet<object>()
   readonly #patientNumbers: readonly string[]
@@ -104,6 +104,7 @@ export class ChartDraft {
     return id
   }
 
+  /** Gives a record to one incoming resource, so that no other is matched with it. */
   reserve(record: Resource): void {
     this.#reserved.add(idOf(record))
   }
@@ -117,7 +118,7 @@ export class ChartDraft {
   }
 
   /** Whether an incoming resource may still be matched with this record. */
-  isFree(record: Resource): boolean {
+  isMatchable(record: Resource): boolean {
     return !this.isReserved(record) && !stateOf(record)?.isSuperseded
   }
 
@@ -178,20 +179,32 @@ export class ChartDraft {
 
   /** Withdraws a result that another record has replaced. A newer version of it still wins. */
   retire(record: Resource): void {
-    this.retired.add(idOf(record))
+    this.retiredIds.add(idOf(record))
     this.put({ ...this.current(record), status: 'entered-in-error' }, record)
   }
 
-  /** Adds or removes the tag and the note that warn of a possible duplicate. */
-  markPossibleDuplicate(record: Resource, isDoubtful = true): void {
+  /** Adds the tag and the note that warn of a possible duplicate. */
+  markPossibleDuplicate(record: Resource): void {
+    this.#editDuplicateWarnings(record, (others, warning) => [...others, warning])
+  }
+
+  /** Removes that tag and that note. */
+  unmarkPossibleDuplicate(record: Resource): void {
+    this.#editDuplicateWarnings(record, (others) => (others.length > 0 ? others : undefined))
+  }
+
+  /** Drafts new tags and notes. `edit` makes each list from its other entries and its warning. */
+  #editDuplicateWarnings(
+    record: Resource,
+    edit: (others: unknown[], warning: unknown) => unknown[] | undefined,
+  ): void {
     const resource = this.current(record)
-    const list = (path: string, warning: unknown): unknown[] | undefined => {
+    const editList = (path: string, warning: unknown): unknown[] | undefined => {
       const others = valuesAt(resource, path).filter((each) => !isEqual(each, warning))
-      if (isDoubtful) return [...others, warning]
-      return others.length > 0 ? others : undefined
+      return edit(others, warning)
     }
-    const meta = { ...asObject(resource['meta']), tag: list('meta.tag', DOUBT_TAG) }
-    const note = HAS_NO_NOTE.test(typeOf(resource)) ? undefined : list('note', DOUBT_NOTE)
+    const meta = { ...asObject(resource['meta']), tag: editList('meta.tag', DOUBT_TAG) }
+    const note = HAS_NO_NOTE.test(typeOf(resource)) ? undefined : editList('note', DOUBT_NOTE)
     this.put({ ...resource, meta, note }, record)
   }
 
@@ -202,6 +215,7 @@ export class ChartDraft {
     )
   }
 
+  /** Returns the drafted versions that differ from the stored ones, and the records that stay. */
   finish(): Update {
     const resources: Resource[] = []
     const unchanged: Resource[] = []

@@ -3,7 +3,7 @@
  *
  * An item is one incoming resource, and a number is any of its identifiers. A match has `stored`,
  * the record that the item updates, and `doubts`, the records to mark as its possible duplicates.
- * An empty match makes the item a new record.
+ * An empty match makes the item a new record. Nothing here changes the draft.
  */
 import { textAt } from '../../clinical/json.ts'
 import { CANDIDATES_MAX, distinctById, type ChartDraft } from './draft.ts'
@@ -33,7 +33,7 @@ import type { Resource } from './view.ts'
 const REPORTS_MAX = 32
 
 /** Whether two values are equal, or one is not stated. */
-const agree = (a: string, b: string): boolean => a === '' || b === '' || a === b
+const equalOrUnstated = (a: string, b: string): boolean => a === '' || b === '' || a === b
 const sharesNumber = (a: Resource, b: Resource): boolean =>
   numbersOf(a).length > 0 && numbersOf(b).length > 0 && !haveOtherNumbers(a, b)
 
@@ -42,7 +42,7 @@ const sharesNumber = (a: Resource, b: Resource): boolean =>
  * cover several tests, or the orders of several fillers.
  */
 export const isSameOrder = (a: Resource, b: Resource): boolean =>
-  !haveOtherNumbers(a, b, 'FILL') && agree(codeOf(a), codeOf(b)) && !differsByName(a, b)
+  !haveOtherNumbers(a, b, 'FILL') && equalOrUnstated(codeOf(a), codeOf(b)) && !differsByName(a, b)
 
 /** Tells whether the input gives a key to several resources, so that the key identifies none. */
 type IsReused = (key: string) => boolean
@@ -56,11 +56,13 @@ export async function findRecord(
   const { resource, state } = item
   const type = typeOf(resource)
   const keys = identityKeys(resource)
+  // A message's resource also has a name, which is the same in all its sender's messages about it.
+  const lookupKeys = state.name ? [state.name, ...keys] : keys
   const [byKey, byId] = await Promise.all([
-    draft.find(type, state.name ? [state.name, ...keys] : keys, CANDIDATES_MAX),
+    draft.find(type, lookupKeys, CANDIDATES_MAX),
     draft.get(type, draft.possibleIds(item)),
   ])
-  const candidates = distinctById([...byId, ...byKey]).filter((each) => draft.isFree(each))
+  const candidates = distinctById([...byId, ...byKey]).filter((each) => draft.isMatchable(each))
   const isMessage = originOf(resource) === 'message'
   if (isMessage && type === 'DiagnosticReport') return matchReport(draft, item, candidates)
 
@@ -87,9 +89,11 @@ async function matchMessageResource(
   const eligible = isAdmissionWithoutNumber(item)
     ? candidates.filter((each) => byId.some((one) => idOf(one) === idOf(each)))
     : candidates
-  const fitting = eligible.filter((each) => fits(item, each))
-  const stored = chooseBestFit(resource, fitting) ?? (await findAllergyByName(draft, resource))
-  if (!stored && /^(?:Condition|Procedure)$/.test(type)) {
+  const possibleRecords = eligible.filter((each) => canBeVersionOf(item, each))
+  const stored =
+    chooseBestFit(resource, possibleRecords) ?? (await findAllergyByName(draft, resource))
+  const isDiagnosisOrProcedure = type === 'Condition' || type === 'Procedure'
+  if (!stored && isDiagnosisOrProcedure) {
     // One local code under two unlike names may be one entry that was renamed.
     const doubts = candidates.filter(
       (each) => mayDifferByName(resource, each) && !differsByName(resource, each),
@@ -98,7 +102,7 @@ async function matchMessageResource(
   }
   if (!stored || !type.endsWith('Request')) return { stored }
   // An order may be stored twice: with the placer's number alone, and with the filler's alone.
-  const doubts = fitting.filter((each) => codeOf(each) && haveOtherNumbers(each, stored))
+  const doubts = possibleRecords.filter((each) => codeOf(each) && haveOtherNumbers(each, stored))
   return { stored, doubts }
 }
 
@@ -109,16 +113,23 @@ function isAdmissionWithoutNumber({ resource, hints }: Item): boolean {
   return isAdmission && !resource['identifier'] && !timeOf(resource)
 }
 
-/** Prefers a document with content, then the same number and code, then the same number. */
-function chooseBestFit(resource: Resource, fitting: readonly Resource[]): Resource | undefined {
-  const withContent = fitting.find((each) => textAt(each, 'content.attachment.data'))
+/**
+ * Chooses among the records that a resource may update. It prefers a document with content, then
+ * the same number and code, then the same number. Otherwise it takes the first, or the last visit.
+ */
+function chooseBestFit(
+  resource: Resource,
+  possibleRecords: readonly Resource[],
+): Resource | undefined {
+  const withContent = possibleRecords.find((each) => textAt(each, 'content.attachment.data'))
   if (withContent) return withContent
-  const numbered = fitting.filter((each) => sharesNumber(resource, each))
-  const coded = numbered.find(
+  const withSameNumber = possibleRecords.filter((each) => sharesNumber(resource, each))
+  const withSameCode = withSameNumber.find(
     (each) => codeOf(each) === codeOf(resource) && !differsByName(resource, each),
   )
-  const fallback = typeOf(resource) === 'Encounter' ? fitting.at(-1) : fitting[0]
-  return coded ?? numbered[0] ?? fallback
+  if (withSameCode) return withSameCode
+  if (withSameNumber.length > 0) return withSameNumber[0]
+  return typeOf(resource) === 'Encounter' ? possibleRecords.at(-1) : possibleRecords[0]
 }
 
 /**
@@ -159,8 +170,9 @@ async function findRecoded(
   const { resource } = item
   const type = typeOf(resource)
   if (!mayBeRecoded(item) || numberKeys(resource).some(isReused)) return undefined
-  const [only, second] = await draft.find(type, numberKeys(resource), 2)
-  return only && !second && visitKey(only) === visitKey(resource) ? only : undefined
+  const [record, secondRecord] = await draft.find(type, numberKeys(resource), 2)
+  if (!record || secondRecord) return undefined
+  return visitKey(record) === visitKey(resource) ? record : undefined
 }
 
 /**
@@ -175,7 +187,7 @@ async function findAllergyByName(
   return (await draft.view.all('AllergyIntolerance')).find(
     (each) =>
       originOf(each) === 'message' &&
-      draft.isFree(each) &&
+      draft.isMatchable(each) &&
       nameKey(each) === nameKey(allergy) &&
       !haveOtherNumbers(allergy, each),
   )
@@ -207,19 +219,22 @@ function distinguishingDetails(resource: Resource): unknown[] {
   return [valueOf(entry), timeOf(entry), ...names.map((name) => entry[name])]
 }
 
-/** Gives a stored entry that has no state the time of the newest document that lists it. */
+/**
+ * Returns the entry with a state. One that had none is dated by the newest document that lists it.
+ */
 async function withDocumentTime(draft: ChartDraft, entry: Resource): Promise<Resource> {
   if (stateOf(entry)) return entry
-  const [time] = (await draft.find('DocumentReference', [DOCUMENTS_KEY], CANDIDATES_MAX))
+  const documents = await draft.find('DocumentReference', [DOCUMENTS_KEY], CANDIDATES_MAX)
+  const [newestTime] = documents
     .filter((each) => citedIds(each, 'context.related').includes(idOf(entry)))
     .map((each) => textAt(each, 'content.attachment.creation'))
     .sort((a, b) => Date.parse(b) - Date.parse(a))
-  return withState(entry, inferState(entry, time))
+  return withState(entry, inferState(entry, newestTime))
 }
 
 /** Whether a message's resource can be a version of a candidate, by the rule for its type. */
-function fits(item: Item, other: Resource): boolean {
-  const { resource, state } = item
+function canBeVersionOf(item: Item, other: Resource): boolean {
+  const { resource } = item
   switch (typeOf(resource)) {
     case 'AllergyIntolerance':
       return isSameAllergy(item, other)
@@ -229,8 +244,7 @@ function fits(item: Item, other: Resource): boolean {
     case 'Immunization':
       return isSameImmunization(item, other)
     case 'DocumentReference':
-      // An addendum under its parent's number has a sub-id, which keeps the two apart.
-      return (state.subId ?? '') === (stateOf(other)?.subId ?? '')
+      return hasSameSubId(item, other)
     case 'ServiceRequest':
       return isSameOrder(resource, other)
     case 'MedicationAdministration':
@@ -238,17 +252,37 @@ function fits(item: Item, other: Resource): boolean {
     case 'MedicationRequest':
       return isSamePrescription(item, other)
     case 'Encounter':
-      // A visit that was joined into another has no further versions.
-      return !stateOf(other)?.facts?.['joined']
+      return !wasJoinedIntoOtherVisit(other)
     default:
       return !haveOtherNumbers(resource, other, 'FILL')
   }
 }
 
+/**
+ * Whether two documents have the same sub-id, or both have none. An addendum under its parent's
+ * number has one, which keeps the two apart.
+ */
+function hasSameSubId({ state }: Item, document: Resource): boolean {
+  const { subId: sentSubId = '' } = state
+  const { subId: storedSubId = '' } = stateOf(document) ?? {}
+  return sentSubId === storedSubId
+}
+
+/** Whether a visit was joined into another, after which it has no further versions. */
+const wasJoinedIntoOtherVisit = (visit: Resource): boolean =>
+  Boolean(stateOf(visit)?.facts?.['joined'])
+
+/** Whether two resources have the same sender, or the sender of one is not known. */
+function sendersAgree({ state }: Item, other: Resource): boolean {
+  const storedSender = stateOf(other)?.sender
+  if (!state.sender || !storedSender) return true
+  return state.sender === storedSender
+}
+
 const codesAgree = (a: Resource, b: Resource): boolean =>
-  agree(codeOf(a), codeOf(b)) && !differsByName(a, b)
-const agreeAt = (path: string, a: Resource, b: Resource): boolean =>
-  agree(textAt(a, path).toLowerCase(), textAt(b, path).toLowerCase())
+  equalOrUnstated(codeOf(a), codeOf(b)) && !differsByName(a, b)
+const equalOrUnstatedAt = (path: string, a: Resource, b: Resource): boolean =>
+  equalOrUnstated(textAt(a, path).toLowerCase(), textAt(b, path).toLowerCase())
 const dayOf = (resource: Resource): string => timeOf(resource).slice(0, 10)
 
 /** An allergy is known by its number, or else by its allergen. Only an update changes its code. */
@@ -260,16 +294,16 @@ function isSameAllergy({ resource, hints }: Item, other: Resource): boolean {
   const system = textAt(resource, 'code.coding.system').toLowerCase()
   const otherSystem = textAt(other, 'code.coding.system').toLowerCase()
   const isStandardCode = system === otherSystem && /^(?:http|urn:oid)/.test(system)
-  return isStandardCode || agreeAt('code.text', resource, other)
+  return isStandardCode || equalOrUnstatedAt('code.text', resource, other)
 }
 
 /** Within one visit and category, an entry is known by its number, or else by its code and time. */
 function isSameDiagnosisOrProcedure(resource: Resource, other: Resource): boolean {
   if (visitKey(resource) !== visitKey(other) || haveOtherNumbers(resource, other)) return false
-  if (!agreeAt('category.coding.code', resource, other)) return false
+  if (!equalOrUnstatedAt('category.coding.code', resource, other)) return false
   if (sharesNumber(resource, other)) return true
   // A candidate with another code was found through the resource's number, if that has one.
-  if (!agree(codeOf(resource), codeOf(other))) return numbersOf(resource).length > 0
+  if (!equalOrUnstated(codeOf(resource), codeOf(other))) return numbersOf(resource).length > 0
   if (differsByName(resource, other) || mayDifferByName(resource, other)) return false
   return timeOf(resource) === '' || timeOf(other) === '' || isSameTime(resource, other)
 }
@@ -278,15 +312,21 @@ function isSameDiagnosisOrProcedure(resource: Resource, other: Resource): boolea
  * A dose is known by its vaccine and its number, and unless it is a change also by its day. Without
  * a shared number, it needs the same day and sender.
  */
-function isSameImmunization({ resource, hints, state }: Item, other: Resource): boolean {
+function isSameImmunization(item: Item, other: Resource): boolean {
+  const { resource, hints } = item
   if (!codesAgree(resource, other)) return false
   const isChange = hints.isChange === true
-  if (sharesNumber(resource, other)) return isChange || agree(dayOf(resource), dayOf(other))
+  if (sharesNumber(resource, other))
+    return isChange || equalOrUnstated(dayOf(resource), dayOf(other))
   if (haveOtherNumbers(resource, other) || dayOf(resource) !== dayOf(other)) return false
-  if (!agree(state.sender ?? '', stateOf(other)?.sender ?? '')) return false
+  if (!sendersAgree(item, other)) return false
   // A refusal and a given dose are two records, so only a change or a deletion bridges two
   // statuses.
-  return isChange || other['status'] === 'entered-in-error' || agreeAt('status', resource, other)
+  return (
+    isChange ||
+    other['status'] === 'entered-in-error' ||
+    equalOrUnstatedAt('status', resource, other)
+  )
 }
 
 /**
@@ -294,6 +334,7 @@ function isSameImmunization({ resource, hints, state }: Item, other: Resource): 
  * so another name shows a further drug only in a new order from the same sender.
  */
 function isSamePrescription({ resource, hints, state }: Item, other: Resource): boolean {
+  // The converter reports an ORC-1 that begins or accepts an order as the claim `placed`.
   const isNewOrder = hints.claims?.['placed'] !== undefined
   const isFurtherDrug =
     isNewOrder && differsByName(resource, other) && stateOf(other)?.sender === state.sender
@@ -309,11 +350,11 @@ async function matchReport(
   const { resource } = item
   const isSameTest = (other: Resource): boolean =>
     hasSameParentResult(draft, item, other) && isSameOrder(resource, other)
-  const same = candidates.filter((each) => isSameTest(each) && isSameTime(resource, each))
-  const [stored] = same
-  if (stored) return { stored, doubts: same.filter((each) => haveOtherNumbers(each, stored)) }
-  const ofOrder = await draft.find('DiagnosticReport', numberKeys(resource), REPORTS_MAX)
-  return matchReportOfOtherTime(draft, item, ofOrder.filter(isSameTest))
+  const atSameTime = candidates.filter((each) => isSameTest(each) && isSameTime(resource, each))
+  const [stored] = atSameTime
+  if (stored) return { stored, doubts: atSameTime.filter((each) => haveOtherNumbers(each, stored)) }
+  const reportsOfOrder = await draft.find('DiagnosticReport', numberKeys(resource), REPORTS_MAX)
+  return matchReportOfOtherTime(draft, item, reportsOfOrder.filter(isSameTest))
 }
 
 /** Whether two reports follow from the same result (OBR-26, kept as `subId`), or both from none. */
@@ -332,24 +373,30 @@ const isPlanned = (report: Resource): boolean =>
 
 /**
  * Decides whether a report's time has changed, or whether it is the next report of a series.
- * `others` are the stored reports of its order and test. Only the time of a single one can change.
+ * `storedReports` are those of its order and test. Only the time of a single one can change.
  */
-function matchReportOfOtherTime(draft: ChartDraft, item: Item, others: readonly Resource[]): Match {
+function matchReportOfOtherTime(
+  draft: ChartDraft,
+  item: Item,
+  storedReports: readonly Resource[],
+): Match {
   const { resource, stamp, hints } = item
-  const [first] = others
-  if (first === undefined || draft.isReserved(first)) return {}
-  if (others.length > 1) {
+  const [storedReport] = storedReports
+  if (storedReport === undefined || draft.isReserved(storedReport)) return {}
+  if (storedReports.length > 1) {
     const isUndatedCorrection = !timeOf(resource) && stamp.rank === RANK.corrected
-    return isUndatedCorrection ? { doubts: others } : {}
+    return isUndatedCorrection ? { doubts: storedReports } : {}
   }
-  // The placer's number alone calls off the rest of an order, and not a specimen that is finished.
-  const callsOffOrder = hints.cancels && !hasFillerNumber(resource) && hasFillerNumber(first)
-  if (callsOffOrder && isFinal(rankOf(first))) return {}
+  // The placer's number alone cancels the rest of an order, and not a specimen that is finished.
+  const cancelsRestOfOrder =
+    hints.cancels && !hasFillerNumber(resource) && hasFillerNumber(storedReport)
+  if (cancelsRestOfOrder && isFinal(rankOf(storedReport))) return {}
 
   const time = timeOf(resource)
-  const storedTime = timeOf(first)
+  const storedTime = timeOf(storedReport)
   const differsOnlyInPrecision = time.startsWith(storedTime) || storedTime.startsWith(time)
-  if (differsOnlyInPrecision || isPlanned(first) || isPlanned(resource)) return { stored: first }
+  if (differsOnlyInPrecision || isPlanned(storedReport) || isPlanned(resource))
+    return { stored: storedReport }
   const isCorrectionOrCancellation = stamp.rank !== undefined && stamp.rank >= RANK.corrected
-  return isCorrectionOrCancellation ? { doubts: others } : {}
+  return isCorrectionOrCancellation ? { doubts: storedReports } : {}
 }

@@ -70,8 +70,10 @@ async function dropUnlisted(
   const isEntry = (each: Resource): boolean => !isAllergy || !deniedBy(describeAllergy(each))
   if (!items.some((item) => isEntry(item.resource))) return
   // Allergies are listed for the patient, and diagnoses and procedures for one visit.
-  const all = await (isAllergy ? draft.view.all(type) : draft.find(type, [visitKey(resource)]))
-  const listedBefore = all.filter(
+  const storedEntries = await (isAllergy
+    ? draft.view.all(type)
+    : draft.find(type, [visitKey(resource)]))
+  const listedBefore = storedEntries.filter(
     (each) => stateOf(each)?.sender === state.sender && lastListing(each) && isEntry(each),
   )
   const newestList = newest([stamp, ...listedBefore.map(lastListing)])!
@@ -92,15 +94,15 @@ const lastListing = (entry: Resource): Stamp | undefined => lastWriterStamp(entr
 
 /** Makes each "no known allergy" inactive that an active allergy contradicts. */
 export async function endDenials(draft: ChartDraft, items: readonly Item[]): Promise<void> {
-  const all = [
+  const storedAndSent = [
     ...(await draft.view.all('AllergyIntolerance')),
     ...items.map((item) => item.resource),
   ]
-  const active = distinctById(all)
+  const activeEntries = distinctById(storedAndSent)
     .map((each) => draft.current(each))
     .filter(isActive)
-  const allergies = active.map(describeAllergy).filter((each) => !deniedBy(each))
-  for (const each of active) {
+  const allergies = activeEntries.map(describeAllergy).filter((each) => !deniedBy(each))
+  for (const each of activeEntries) {
     const denied = deniedBy(describeAllergy(each))
     if (!denied || !allergies.some((allergy) => contradicts(denied, allergy))) continue
     draft.put({ ...each, ...INACTIVE }, each)
@@ -110,37 +112,43 @@ export async function endDenials(draft: ChartDraft, items: readonly Item[]): Pro
 
 /**
  * Joins the records of a renumbered visit, since both numbers may have one already. The item's
- * record takes over the fields of the other.
+ * record takes over the fields of the other, and its facts (what has happened to the visit).
  */
 async function joinVisits(draft: ChartDraft, { resource, stamp }: Item): Promise<void> {
   if (!valuesAt(resource, 'identifier.use').includes('old')) return
   for (const other of await draft.find('Encounter', numberKeys(resource))) {
-    const { facts, written = [] } = inferState(other)
-    if (!draft.isFree(other) || facts?.['joined']) continue
+    const { facts, written: fieldsByStamp = [] } = inferState(other)
+    if (!draft.isMatchable(other) || facts?.['joined']) continue
     const fields = [...splitFields({ ...other, facts })]
     // Each field keeps its writer's stamp, so that the newer value of the two records wins.
-    for (const [at, names] of written) {
-      const part = joinFields(new Map(fields.filter(([name]) => names.includes(name))))
-      draft.amend(resource, { ...part, id: idOf(other), meta: other['meta'] }, at, {
-        facts: { ...(part['facts'] as Hints['facts']) },
-      })
+    for (const [writerStamp, names] of fieldsByStamp) {
+      const writersFields = joinFields(new Map(fields.filter(([name]) => names.includes(name))))
+      const version = { ...writersFields, id: idOf(other), meta: other['meta'] }
+      const writersFacts = { ...(writersFields['facts'] as Hints['facts']) }
+      draft.amend(resource, version, writerStamp, { facts: writersFacts })
     }
     draft.amend(other, { id: idOf(other) }, stamp, { facts: { joined: true } })
   }
 }
 
-/** Supersedes the documents that this one replaces, or this one if its replacement came first. */
+/**
+ * Supersedes the documents that this one replaces, or this one if its replacement came first. It
+ * also withdraws the addenda of a document that was entered in error.
+ */
 async function supersede(draft: ChartDraft, document: Resource): Promise<void> {
-  const others = async (keys: string[]): Promise<Resource[]> =>
+  const findOtherDocuments = async (keys: string[]): Promise<Resource[]> =>
     (await draft.find('DocumentReference', keys)).filter((each) => idOf(each) !== idOf(document))
   // The addenda under a document's own number are cancelled with it.
-  const family = [draft.current(document), ...(await others(numberKeys(document)))]
+  const withSameNumber = [
+    draft.current(document),
+    ...(await findOtherDocuments(numberKeys(document))),
+  ]
   const isAddendum = (each: Resource): boolean => Boolean(stateOf(each)?.subId)
-  if (family.some((each) => !isAddendum(each) && each['status'] === 'entered-in-error'))
-    for (const addendum of family.filter(isAddendum)) draft.retire(addendum)
+  if (withSameNumber.some((each) => !isAddendum(each) && each['status'] === 'entered-in-error'))
+    for (const addendum of withSameNumber.filter(isAddendum)) draft.retire(addendum)
 
-  const successors = await others(numberKeys(document).map((key) => `replaces ${key}`))
-  const replaced = await others(replacedKeys(document))
+  const successors = await findOtherDocuments(numberKeys(document).map((key) => `replaces ${key}`))
+  const replaced = await findOtherDocuments(replacedKeys(document))
   if (successors.length > 0) replaced.push(document)
   for (const each of replaced.map((one) => draft.current(one)))
     if (each['status'] === 'current') draft.put({ ...each, status: 'superseded' }, each)

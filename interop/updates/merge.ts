@@ -3,7 +3,8 @@
  *
  * A stamp has a version's status, times and sender. The record's state keeps, for each field, the
  * stamp of the version that last wrote it. A standing is a sender's authority over the record. A
- * snapshot is a version from a sender that always sends the whole record.
+ * snapshot is a version from a sender that always sends the whole record. A visit's facts are what
+ * has happened to it, such as a discharge. They are merged like fields, and kept in the state.
  */
 import { textAt } from '../../clinical/json.ts'
 import { groupBy } from '../../primitives/collections/group-by.ts'
@@ -40,11 +41,11 @@ export function inferState(resource: Resource, recorded = textAt(resource, 'issu
   const stamp = { rank: rankOf(resource), recorded: msOf(recorded), sent, isInferred: true }
   const isVisit = typeOf(resource) === 'Encounter' && originOf(resource) === 'message'
   const facts = isVisit ? inferVisitFacts(resource) : undefined
-  const names = [...splitFields({ ...resource, facts })].flatMap(([name, field]) =>
-    isPlaceholder(field) ? [] : name,
-  )
+  const statedFields = [...splitFields({ ...resource, facts })]
+    .filter(([, field]) => !isPlaceholder(field))
+    .map(([name]) => name)
   const cancelled = stamp.rank === RANK.void ? stamp : undefined
-  return { written: [[stamp, names]], facts, cancelled, isInherited: true }
+  return { written: [[stamp, statedFields]], facts, cancelled, isInherited: true }
 }
 
 /** Returns the stamp of the version that last wrote a field. */
@@ -58,7 +59,7 @@ interface Merge extends FieldVersions {
 type Stamps = ReadonlyMap<string, Stamp>
 
 /** Tells whether the incoming version may overwrite a field. */
-type Wins = (field: string, stamps: Stamps) => boolean
+type MayOverwrite = (field: string, stamps: Stamps) => boolean
 
 /**
  * Returns the next version of a record. A field is overwritten if the incoming version outranks its
@@ -66,46 +67,62 @@ type Wins = (field: string, stamps: Stamps) => boolean
  */
 export function mergeVersion(stored: Resource | undefined, version: Version): Resource {
   const { resource, stamp, hints = {} } = version
-  const before = stored ? inferState(stored) : {}
-  const stamps = new Map(before.written?.flatMap(([at, names]) => names.map((name) => [name, at])))
-  const { claims, standing, derive } = decideOwnership(stored, before, version)
-  const { isLatest, wins } = rankAgainstWriters(stamp, stamps, standing)
+  const storedState = stored ? inferState(stored) : {}
+  const stamps = stampsByField(storedState)
+  // `claims` are what each sender has said, and `derive` sets the elements that those decide.
+  const { claims, standing, derive } = decideOwnership(stored, storedState, version)
+  const { isLatest, mayOverwrite } = rankAgainstWriters(stamp, stamps, standing)
   const merge: Merge = {
-    stored: splitFields({ ...stored, facts: before.facts }),
+    stored: splitFields({ ...stored, facts: storedState.facts }),
     incoming: splitFields({ ...resource, facts: hints.facts }),
     stamps,
   }
 
-  const cleared = findClearedFields(merge, version)
-  const completed = completeVersions(merge, version, cleared, wins)
-  const consistent = dropDescriptionsOfLosingValue(completed, wins)
-  const chosen = chooseFields(consistent, version, cleared, wins)
+  const clearedFields = findClearedFields(merge, version)
+  const completed = completeVersions(merge, version, clearedFields, mayOverwrite)
+  const consistent = dropDescriptionsOfLosingValue(completed, mayOverwrite)
+  const chosen = chooseFields(consistent, version, clearedFields, mayOverwrite)
 
   const { facts, ...body } = joinFields(chosen.fields)
   const merged = derive({ ...mergeIdentity(stored, resource), ...body })
-  const cancellations = [
-    before.cancelled,
-    hints.cancels ? { ...stamp, rank: RANK.void } : undefined,
-  ]
   // As with the fields, an outdated version only fills gaps in the state.
-  const state = isLatest ? { ...before, ...version.state } : { ...version.state, ...before }
+  const state = isLatest
+    ? { ...storedState, ...version.state }
+    : { ...version.state, ...storedState }
   return withState(facts ? deriveVisit(merged, facts as Resource) : merged, {
     ...state,
     written: groupByWriter(chosen.stamps),
     facts: facts as State['facts'],
     claims,
-    cancelled: newest(cancellations.filter((each) => each && standing(each) === STANDING.owner)),
+    cancelled: lastCancellationByOwner(storedState, version, standing),
   })
+}
+
+/** Maps each field to the stamp of its last writer. This is the inverse of `groupByWriter`. */
+function stampsByField({ written: fieldsByStamp = [] }: State): Stamps {
+  return new Map(fieldsByStamp.flatMap(([stamp, names]) => names.map((name) => [name, stamp])))
+}
+
+/** Returns the newer of the stored cancellation and the version's. Only the owner's count. */
+function lastCancellationByOwner(
+  storedState: State,
+  { stamp, hints }: Version,
+  standing: Ownership['standing'],
+): Stamp | undefined {
+  const cancellations = storedState.cancelled ? [storedState.cancelled] : []
+  if (hints?.cancels) cancellations.push({ ...stamp, rank: RANK.void })
+  return newest(cancellations.filter((each) => standing(each) === STANDING.owner))
 }
 
 /**
  * Compares a version with a record's writers: by the senders' standing, then by `compareStamps`.
+ * Returns whether it outranks the last writer of the status, and a test for each field.
  */
 function rankAgainstWriters(
   stamp: Stamp,
   writers: Stamps,
   standing: Ownership['standing'],
-): { isLatest: boolean; wins: Wins } {
+): { isLatest: boolean; mayOverwrite: MayOverwrite } {
   const lastStatus = writers.get('status')
   const lastSnapshot = writers.get(ALL_FIELDS)
   const outranks = (other: Stamp): boolean => {
@@ -115,12 +132,13 @@ function rankAgainstWriters(
   const isLatest = lastStatus === undefined || outranks(lastStatus)
   // A version that is issued after a cancellation starts afresh, and so wins every field.
   const followsCancellation = isLatest && lastStatus?.rank === RANK.void
-  const wins: Wins = (name, stamps) => {
+  const mayOverwrite: MayOverwrite = (name, stamps) => {
     // A snapshot has also written, as empty, each field that it omitted.
-    const writer = stamps.get(name) ?? (isVisitFact(name) ? undefined : lastSnapshot)
+    const implicitWriter = isVisitFact(name) ? undefined : lastSnapshot
+    const writer = stamps.get(name) ?? implicitWriter
     return !writer || outranks(writer) || followsCancellation
   }
-  return { isLatest, wins }
+  return { isLatest, mayOverwrite }
 }
 
 /** Whether a field says what has happened to a visit. No snapshot repeats or removes those. */
@@ -129,68 +147,76 @@ const isVisitFact = (field: string): boolean => field.startsWith('facts.')
 /** Lists the fields that the version removes. A snapshot removes all that it omits. */
 function findClearedFields({ stored, incoming, stamps }: Merge, version: Version): Set<string> {
   const sentEmpty = (version.hints?.cleared ?? []).map(fieldOf)
-  const cleared = new Set([...sentEmpty, ...impliedClearings(version)])
-  if (!version.isSnapshot) return cleared
+  const clearedFields = new Set([...sentEmpty, ...impliedClearings(version)])
+  if (!version.isSnapshot) return clearedFields
   // A possible duplicate gets a note later. A resend must leave the same state, so `note` is
   // listed.
   for (const name of [ALL_FIELDS, 'note', ...stored.keys(), ...stamps.keys()])
-    if (!incoming.has(name) && !isVisitFact(name)) cleared.add(name)
-  return cleared
+    if (!incoming.has(name) && !isVisitFact(name)) clearedFields.add(name)
+  return clearedFields
 }
 
 /** Completes both versions from each other, where one FHIR element holds several HL7 v2 fields. */
 function completeVersions(
   merge: Merge,
   { resource, isSnapshot }: Version,
-  cleared: ReadonlySet<string>,
-  wins: Wins,
+  clearedFields: ReadonlySet<string>,
+  mayOverwrite: MayOverwrite,
 ): Merge {
   const { stamps } = merge
-  const withUnits = isSnapshot || cleared.has('unit') ? merge : shareUnit(merge)
+  const withUnits = isSnapshot || clearedFields.has('unit') ? merge : shareUnit(merge)
   const { stored, incoming } = sharePressures(withUnits)
   // A cleared part of a dosage is removed from the older version, so that sharing cannot restore
   // it.
   const versions = {
-    stored: clearDosage(stored, (part) => cleared.has(part) && wins('dosageInstruction', stamps)),
-    incoming: clearDosage(incoming, (part) => stamps.has(part) && !wins(part, stamps)),
+    stored: clearDosage(
+      stored,
+      (part) => clearedFields.has(part) && mayOverwrite('dosageInstruction', stamps),
+    ),
+    incoming: clearDosage(incoming, (part) => stamps.has(part) && !mayOverwrite(part, stamps)),
   }
   if (isSnapshot || originOf(resource) !== 'message') return { ...versions, stamps }
   return { ...shareDosage(versions), stamps }
 }
 
 /** If the two values differ, removes the fields that describe the losing one, such as its flag. */
-function dropDescriptionsOfLosingValue(merge: Merge, wins: Wins): Merge {
+function dropDescriptionsOfLosingValue(merge: Merge, mayOverwrite: MayOverwrite): Merge {
   const names = tiedToValue(merge.stored, merge.incoming)
   if (names.length === 0) return merge
-  if (!wins('value', merge.stamps)) return { ...merge, incoming: without(merge.incoming, names) }
-  const outdated = names.filter((name) => merge.stored.has(name) && wins(name, merge.stamps))
+  if (!mayOverwrite('value', merge.stamps))
+    return { ...merge, incoming: withoutFields(merge.incoming, names) }
+  const outdated = names.filter(
+    (name) => merge.stored.has(name) && mayOverwrite(name, merge.stamps),
+  )
   return {
     ...merge,
-    stored: without(merge.stored, outdated),
-    stamps: without(merge.stamps, outdated),
+    stored: withoutFields(merge.stored, outdated),
+    stamps: withoutFields(merge.stamps, outdated),
   }
 }
 
-const without = <T>(byField: ReadonlyMap<string, T>, names: readonly string[]): Map<string, T> =>
-  new Map([...byField].filter(([name]) => !names.includes(name)))
+const withoutFields = <T>(
+  byField: ReadonlyMap<string, T>,
+  names: readonly string[],
+): Map<string, T> => new Map([...byField].filter(([name]) => !names.includes(name)))
 
 /** Takes each field from the version that wins it, and notes its writer. */
 function chooseFields(
   merge: Merge,
   { stamp, hints = {} }: Version,
-  cleared: ReadonlySet<string>,
-  wins: Wins,
+  clearedFields: ReadonlySet<string>,
+  mayOverwrite: MayOverwrite,
 ): { fields: Fields; stamps: Stamps } {
   const fields = new Map(merge.stored)
   const stamps = new Map(merge.stamps)
-  const defaults = hints.defaults?.map(fieldOf)
-  for (const name of new Set([...merge.incoming.keys(), ...cleared])) {
+  const defaults = (hints.defaults ?? []).map(fieldOf)
+  for (const name of new Set([...merge.incoming.keys(), ...clearedFields])) {
     const field = merge.incoming.get(name)
-    const isDefault = defaults?.includes(name) || (field && isPlaceholder(field))
-    if (field && isDefault && !cleared.has(name)) {
+    const isDefault = field !== undefined && (defaults.includes(name) || isPlaceholder(field))
+    if (isDefault && !clearedFields.has(name)) {
       // A default only fills a gap, and leaves no stamp.
       if (!stamps.has(name) && fillsGap(field, fields.get(name))) fields.set(name, field)
-    } else if (wins(name, stamps)) {
+    } else if (mayOverwrite(name, stamps)) {
       // The winner sets or clears the field, but clearing never removes a certainty.
       if (field) fields.set(name, field)
       else if (!statesCertainty(fields.get(name))) fields.delete(name)
@@ -203,6 +229,7 @@ function chooseFields(
   return { fields, stamps }
 }
 
+/** Whether the stored field is absent, a placeholder, or an event's time that this one replaces. */
 const fillsGap = (field: Resource, stored: Resource | undefined): boolean =>
   !stored || isPlaceholder(stored) || replacesEventTime(field, stored)
 
@@ -232,15 +259,21 @@ function impliedClearings({ resource, stamp, hints }: Version): string[] {
 const statesCertainty = (field: unknown): boolean =>
   /confirmed|provisional/.test(verificationCode(field))
 
-/** The fields that describe one value, and must not be shown beside another. */
-function tiedToValue(stored: Fields, given: Fields): string[] {
-  const a = stored.get('value') ?? {}
-  const b = given.get('value') ?? {}
-  if (!valueOf(a) || !valueOf(b) || valueOf(a) === valueOf(b)) return []
+/** If the versions have different values, lists the fields that describe only one of them. */
+function tiedToValue(stored: Fields, incoming: Fields): string[] {
+  const storedValue = stored.get('value') ?? {}
+  const incomingValue = incoming.get('value') ?? {}
+  if (
+    !valueOf(storedValue) ||
+    !valueOf(incomingValue) ||
+    valueOf(storedValue) === valueOf(incomingValue)
+  )
+    return []
   // A reference range stays valid as long as the value keeps its type and its unit.
-  const scale = (of: Resource): string =>
-    Object.keys(of).find(isValue) + textAt(of, 'valueQuantity.unit')
-  return ['interpretation', 'note', ...(scale(a) === scale(b) ? [] : ['referenceRange'])]
+  const typeAndUnit = (value: Resource): string =>
+    Object.keys(value).find(isValue) + textAt(value, 'valueQuantity.unit')
+  if (typeAndUnit(storedValue) === typeAndUnit(incomingValue)) return ['interpretation', 'note']
+  return ['interpretation', 'note', 'referenceRange']
 }
 
 /**
@@ -266,15 +299,13 @@ function withUnitFrom(fields: Fields, source: Fields): Fields {
 
 /** Merges the identifiers and security labels, which only accumulate, under the record's id. */
 function mergeIdentity(stored: Resource | undefined, incoming: Resource): Resource {
-  const all = (path: string): unknown[] =>
+  const valuesOfBoth = (path: string): unknown[] =>
     [stored, incoming].flatMap((each) => valuesAt(each, path))
   const union = (path: string, keyOf: (item: unknown) => string): unknown[] =>
-    [...groupBy(all(path), keyOf).values()].map(
-      (same) => same.find((each) => textAt(each, 'use') === 'old') ?? same[0],
-    )
+    [...groupBy(valuesOfBoth(path), keyOf).values()].map(preferRetired)
   const security = union('meta.security', (each) => JSON.stringify(each))
   const identifier = union('identifier', numberOf)
-  const [lastUpdated] = all('meta.lastUpdated')
+  const [lastUpdated] = valuesOfBoth('meta.lastUpdated')
     .map(String)
     .sort((a, b) => Date.parse(b) - Date.parse(a))
   const { resourceType, id, meta } = stored ?? incoming
@@ -288,4 +319,10 @@ function mergeIdentity(stored: Resource | undefined, incoming: Resource): Resour
     },
     ...(identifier.length > 0 && { identifier }),
   }
+}
+
+/** Chooses among the copies of one identifier or label. An identifier once retired stays so. */
+function preferRetired(copies: readonly unknown[]): unknown {
+  const retiredCopy = copies.find((each) => textAt(each, 'use') === 'old')
+  return retiredCopy ?? copies[0]
 }

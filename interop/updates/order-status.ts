@@ -21,10 +21,10 @@ import { compareStamps } from './versions.ts'
 import type { Resource } from './view.ts'
 
 const ENDED = /^(?:cancelled|stopped|completed|entered-in-error)$/
-const CALLED_OFF = /^(?:cancelled|stopped)$/
+const CANCELLED_OR_STOPPED = /^(?:cancelled|stopped)$/
 /** The most doses of a taper that are compared. */
 const STEPS_MAX = 16
-const DISPUTE = 'Check with the prescriber: '
+const DISPUTE_NOTE_PREFIX = 'Check with the prescriber: '
 
 /** Whether a claim is no older than another, or there is no other. */
 const isSince = (claim: Claim, other: Claim | undefined): boolean =>
@@ -34,12 +34,18 @@ const isSince = (claim: Claim, other: Claim | undefined): boolean =>
 export const isStandingOrder = (order: Resource): boolean =>
   Boolean(order['occurrenceTiming'] ?? order['occurrencePeriod'] ?? order['asNeededBoolean'])
 
-/** Lists an order's doses as text, such as `5 mg`. `Number` makes 5.0 and 5 the same dose. */
+/** Lists an order's doses as text, such as `5 mg`. */
 export function doseClaims(order: Resource): Stated {
-  const doses = valuesAt(order, 'dosageInstruction.doseAndRate.doseQuantity').map(
-    (each) => `${Number(JSON.stringify((each as Resource)['value']))} ${textAt(each, 'unit')}`,
-  )
+  const quantities = valuesAt(order, 'dosageInstruction.doseAndRate.doseQuantity') as Resource[]
+  const doses = quantities.map(describeDose)
   return doses.length > 0 ? { dose: doses.slice(0, STEPS_MAX) } : {}
+}
+
+/** Writes a dose as its number and its unit, so that 5.0 and 5 are the same dose. */
+function describeDose(quantity: Resource): string {
+  // A decimal such as 5.0 is held as a `JSON.rawJSON` object, whose digits `JSON.stringify` gives.
+  const digits = JSON.stringify(quantity['value'])
+  return `${Number(digits)} ${textAt(quantity, 'unit')}`
 }
 
 /** Infers the claims of an order that was stored without any. */
@@ -53,14 +59,14 @@ export function orderClaims(order: Resource): Stated {
  * placer of an order that nobody else has placed.
  */
 export function placerStanding({ by, role }: Stamp, claims: readonly Claim[]): number {
-  const placed = originalClaim(claimsAbout(claims, 'placed'))
+  const placement = originalClaim(claimsAbout(claims, 'placed'))
   if (!role) return STANDING.owner
-  if (placed && placed.by !== by) {
+  if (placement && placement.by !== by) {
     // Another sender's request counts as the placer's, unless that sender has spoken as the filler.
     const isFiller = claims.some((each) => each.by === by && isSecondHand(each))
     return role === 'action' && !isFiller ? STANDING.owner : STANDING.lowest
   }
-  const isSecondary = role === 'copy' || (role === 'notice' && placed?.role === 'statement')
+  const isSecondary = role === 'copy' || (role === 'notice' && placement?.role === 'statement')
   return isSecondary ? STANDING.secondary : STANDING.owner
 }
 
@@ -69,7 +75,8 @@ export function placerStanding({ by, role }: Stamp, claims: readonly Claim[]): n
  */
 function isRefused(request: Claim, claims: readonly Claim[]): boolean {
   const isAboutRequest = ({ value }: Claim): boolean =>
-    value === request.value || (CALLED_OFF.test(value) && CALLED_OFF.test(request.value))
+    value === request.value ||
+    (CANCELLED_OR_STOPPED.test(value) && CANCELLED_OR_STOPPED.test(request.value))
   return claimsAbout(claims, 'refused').some(
     (each) => isSince(each, request) && isAboutRequest(each),
   )
@@ -135,15 +142,17 @@ function decideStatus(order: Resource, claims: readonly Claim[]): string {
  * a dose that the prescriber once ordered, and one in another unit, which cannot be compared.
  */
 function findDisputedDoses(order: Resource, claims: readonly Claim[]): string[] {
-  const charted = doseClaims(order)['dose'] ?? []
-  const ordered = claimsAbout(claims, 'dose').filter(
+  const chartedDoses = doseClaims(order)['dose'] ?? []
+  const prescribedDoses = claimsAbout(claims, 'dose').filter(
     (each) => placerStanding(each, claims) === STANDING.owner,
   )
-  const undisputed = [...charted, ...ordered.map(({ value }) => value)]
+  const undisputed = [...chartedDoses, ...prescribedDoses.map(({ value }) => value)]
   const unitOf = (dose: string): string => dose.slice(dose.indexOf(' '))
   return currentClaims(claims, 'dose')
-    .filter((each) => isSince(each, latestClaim(ordered)) && !undisputed.includes(each.value))
-    .filter(({ value }) => charted.map(unitOf).includes(unitOf(value)))
+    .filter(
+      (each) => isSince(each, latestClaim(prescribedDoses)) && !undisputed.includes(each.value),
+    )
+    .filter(({ value }) => chartedDoses.map(unitOf).includes(unitOf(value)))
     .map(({ value }) => value.trim())
 }
 
@@ -160,11 +169,17 @@ function describeDisputes(order: Resource, claims: readonly Claim[], status: str
 /** Returns the status that follows from the claims, and for a drug a note on each dispute. */
 export function deriveOrder(merged: Resource, claims: Claim[], versions: Resource[]): Resource {
   const status = decideStatus(merged, claims)
-  if (typeOf(merged) === 'ServiceRequest') return { status: status.replace(CALLED_OFF, 'revoked') }
+  if (typeOf(merged) === 'ServiceRequest')
+    return { status: status.replace(CANCELLED_OR_STOPPED, 'revoked') }
   const note = [
-    ...valuesAt(merged, 'note').filter((each) => !textAt(each, 'text').startsWith(DISPUTE)),
-    ...describeDisputes(merged, claims, status).map((text) => ({ text: DISPUTE + text })),
+    ...valuesAt(merged, 'note').filter(
+      (each) => !textAt(each, 'text').startsWith(DISPUTE_NOTE_PREFIX),
+    ),
+    ...describeDisputes(merged, claims, status).map((text) => ({
+      text: DISPUTE_NOTE_PREFIX + text,
+    })),
   ]
+  // The reason comes from the first version that has the decided status.
   const { statusReason } = [merged, ...versions].find((each) => each['status'] === status) ?? {}
   return { status, statusReason, note: note.length > 0 ? note : undefined }
 }

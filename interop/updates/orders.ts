@@ -95,18 +95,18 @@ export async function propagateFromRequest(draft: ChartDraft, request: Resource)
 }
 
 /** Whether a cancelled report names no specimen, and so only calls off the rest of its order. */
-const onlyCallsOffOrder = (report: Resource): boolean =>
+const onlyCancelsRestOfOrder = (report: Resource): boolean =>
   isVoid(report) && !hasFillerNumber(report) && !timeOf(report)
 
 /** Makes a report cite its order. A final report also counts towards completing the order. */
 function linkReportToOrder(draft: ChartDraft, order: Resource, report: Resource): void {
-  if (onlyCallsOffOrder(report)) return
-  const issued = lastWriterStamp(report, 'status') ?? {}
+  if (onlyCancelsRestOfOrder(report)) return
+  const issueStamp = lastWriterStamp(report, 'status') ?? {}
   if (!report['basedOn'] && stateOf(report))
-    draft.amend(report, { basedOn: [{ reference: `urn:uuid:${idOf(order)}` }] }, issued)
+    draft.amend(report, { basedOn: [{ reference: `urn:uuid:${idOf(order)}` }] }, issueStamp)
   const hasBeenFinal = stateOf(report)?.wasFinal || isFinal(rankOf(report))
   if (hasBeenFinal && !isStandingOrder(order))
-    draft.amend(order, {}, { ...issued, role: 'notice' }, { claims: { reported: [] } })
+    draft.amend(order, {}, { ...issueStamp, role: 'notice' }, { claims: { reported: [] } })
 }
 
 /** Cancels the stored reports of an order, once for each distinct cancellation in the message. */
@@ -117,25 +117,26 @@ async function cancelReports(
   upTo: string,
 ): Promise<void> {
   const key = JSON.stringify([numberKeys(order), codeOf(order), stamp, upTo])
-  if (draft.cancelled.has(key)) return
-  draft.cancelled.add(key)
+  if (draft.appliedCancellations.has(key)) return
+  draft.appliedCancellations.add(key)
   for (const report of await findByOrder(draft, 'DiagnosticReport', order))
     cancelUpTo(draft, [report, ...(await findMembers(draft, report))], stamp, upTo)
 }
 
 /**
- * Cancels a report, which is the first of `records`, and its members. `reach` is the highest status
- * that is cancelled: `registered`, `preliminary` or `final`. After `final` it may have a specimen's
- * time, and of a report on an earlier specimen only what is still registered is then cancelled.
+ * Cancels a report, which is the first of `records`, and its members. `statusLimit` is the highest
+ * status that is cancelled: `registered`, `preliminary` or `final`. After `final` it may have a
+ * specimen's time, and of a report on an earlier specimen only what is still registered is then
+ * cancelled.
  */
 function cancelUpTo(
   draft: ChartDraft,
   records: readonly Resource[],
   at: Stamp,
-  reach: string,
+  statusLimit: string,
 ): void {
   const report = records[0]!
-  const [upTo, specimenTime] = reach.split(' ')
+  const [upTo, specimenTime] = statusLimit.split(' ')
   const isEarlierSpecimen =
     specimenTime !== undefined && Date.parse(timeOf(report)) < Date.parse(specimenTime)
   if (upTo === 'final' && !isEarlierSpecimen) {
@@ -145,17 +146,18 @@ function cancelUpTo(
   }
   const rankMax = upTo === 'preliminary' ? RANK.preliminary : RANK.registered
   for (const record of records.filter((each) => typeOf(each) !== 'DocumentReference')) {
-    const last = lastWriterStamp(draft.current(record), 'status')
-    const isWithinReach = last?.rank !== undefined && last.rank <= rankMax
-    if (!isWithinReach) continue
-    const precedesCancellation = compareStamps({ ...last, rank: undefined }, at) <= 0
+    const statusStamp = lastWriterStamp(draft.current(record), 'status')
+    const isWithinLimit = statusStamp?.rank !== undefined && statusStamp.rank <= rankMax
+    if (!isWithinLimit) continue
+    const precedesCancellation = compareStamps({ ...statusStamp, rank: undefined }, at) <= 0
     // The record keeps its stamp, so that a final version still wins, however late.
-    if (precedesCancellation) draft.amend(record, { status: 'cancelled' }, last)
+    if (precedesCancellation) draft.amend(record, { status: 'cancelled' }, statusStamp)
   }
 }
 
 /**
- * Lists the claims in which the filler has given up an order's results. Each value is a `reach`.
+ * Lists the claims in which the filler has given up an order's results. Each value is a
+ * `statusLimit`.
  */
 const abandonmentsOf = (order: Resource): Claim[] =>
   claimsAbout(stateOf(order)?.claims ?? [], 'abandoned')
@@ -203,8 +205,10 @@ async function reconcileWithOrder(
   // none of the specimens that were measured, so it spares the final ones.
   const upTo = hasFillerNumber(resource) ? 'final' : 'preliminary'
   if (hints.cancels && !timeOf(resource)) await cancelReports(draft, resource, stamp, upTo)
-  const [order, other] = orders.filter((each) => !isBareOrder(each))
-  if (order && !other) linkReportToOrder(draft, draft.current(order), draft.current(resource))
+  // The report is linked only if exactly one order fits.
+  const fullOrders = orders.filter((each) => !isBareOrder(each))
+  if (fullOrders.length === 1)
+    linkReportToOrder(draft, draft.current(fullOrders[0]!), draft.current(resource))
 }
 
 /**
@@ -215,17 +219,17 @@ async function withdrawIfCancelled(
   { resource, stored, hints }: Item,
   incoming: readonly Resource[],
 ): Promise<void> {
-  const cancelled = stateOf(draft.current(resource))?.cancelled
-  if (!cancelled) return
+  const cancellation = stateOf(draft.current(resource))?.cancelled
+  if (!cancellation) return
   const isReport = typeOf(resource) === 'DiagnosticReport'
   // An earlier cancellation has already withdrawn the stored members, so only a new one reads them.
   const isNewCancellation =
-    stored && (hints.cancels || !isEqual(cancelled, inferState(stored).cancelled))
-  const charted = isNewCancellation ? await findMembers(draft, stored) : []
-  const all = distinctById([...charted, ...incoming])
-  draft.withdraw(all, isReport ? 'cancelled' : 'entered-in-error', cancelled)
+    stored && (hints.cancels || !isEqual(cancellation, inferState(stored).cancelled))
+  const storedMembers = isNewCancellation ? await findMembers(draft, stored) : []
+  const members = distinctById([...storedMembers, ...incoming])
+  draft.withdraw(members, isReport ? 'cancelled' : 'entered-in-error', cancellation)
   // Another sender's copy of this cancellation may have arrived first, and been kept beside a
   // result as its rival. That copy is now retired.
-  for (const each of all.filter((one) => stateOf(one)?.rival && isVoid(one)))
-    if (lastWriterStamp(each, 'status')?.by !== cancelled.by) draft.retire(each)
+  for (const each of members.filter((one) => stateOf(one)?.rival && isVoid(one)))
+    if (lastWriterStamp(each, 'status')?.by !== cancellation.by) draft.retire(each)
 }

@@ -26,6 +26,7 @@ function namesOrganism(result: Resource): boolean {
 
 /**
  * Links the child results of one message to their parents, which may be in the message or stored.
+ * It also updates the stored children of a parent whose value the message changes.
  */
 export async function linkParents(draft: ChartDraft, items: readonly Item[]): Promise<void> {
   const children = items.filter(({ hints }) => hints.source)
@@ -52,18 +53,18 @@ async function findParent(
     items.flatMap(({ resource }) => (typeOf(resource) === type ? [draft.current(resource)] : []))
   const source = child.hints.source!
   const keys = numberKeys({ ...child.resource, identifier: source.identifier })
-  const stored = await draft.find('DiagnosticReport', keys, REPORTS_MAX)
-  const sent = incoming('DiagnosticReport').filter((each) =>
+  const storedReports = await draft.find('DiagnosticReport', keys, REPORTS_MAX)
+  const sentReports = incoming('DiagnosticReport').filter((each) =>
     numberKeys(each).some((key) => keys.includes(key)),
   )
   // The parent is in a report of the order that the child names, or in the child's own report.
   const groupsOf = (reports: Resource[]): string[] => reports.map((each) => digestOf(idOf(each)))
-  const groups = new Set([...groupsOf([...stored, ...sent]), child.state.group])
-  const charted = await draft.find('Observation', groupsOf(stored), CANDIDATES_MAX)
-  const fitting = distinctById([...charted, ...incoming('Observation')])
+  const groups = new Set([...groupsOf([...storedReports, ...sentReports]), child.state.group])
+  const storedResults = await draft.find('Observation', groupsOf(storedReports), CANDIDATES_MAX)
+  const possibleParents = distinctById([...storedResults, ...incoming('Observation')])
     .filter(createParentTest(source))
     .filter((each) => groups.has(stateOf(each)?.group))
-  return fitting.length === 1 ? fitting[0] : undefined
+  return possibleParents.length === 1 ? possibleParents[0] : undefined
 }
 
 /**
@@ -76,25 +77,28 @@ function createParentTest({
   setId,
 }: NonNullable<Hints['source']>): (result: Resource) => boolean {
   // Organism 2, or 2.1, has the susceptibilities 2.2 and 2.3. A state has OBX-4 as a digest.
-  const subIds = (code ? [subId] : [subId, `${subId}.1`]).map((each) => each && digestOf(each))
+  const parentSubIds = code ? [subId] : [subId, `${subId}.1`]
+  const subIdDigests = parentSubIds.map((each) => (each ? digestOf(each) : each))
   return (result) => {
     if (result['derivedFrom'] || result['status'] === 'entered-in-error') return false
     const isNamed = code ? codeOf(result) === code : namesOrganism(result)
     if (!isNamed) return false
     const state = stateOf(result)
     if (setId !== undefined && setId !== state?.setId) return false
-    return subId === undefined || subIds.includes(state?.subId ?? '')
+    if (subId === undefined) return true
+    // An empty OBX-4 names a result that has none.
+    return subIdDigests.includes(state?.subId ?? '')
   }
 }
 
 /** Withdraws what follows from a withdrawn result, and the child reports that have nothing else. */
 export async function withdrawChildren(draft: ChartDraft, items: readonly Item[]): Promise<void> {
-  const changed = draft.withNewStatus()
-  const keys = changed.filter(isVoid).map((each) => childrenKey(idOf(each)))
-  const sent = items.flatMap(({ resource, hints }) => (hints.source ? [resource] : []))
+  const withNewStatus = draft.withNewStatus()
+  const keys = withNewStatus.filter(isVoid).map((each) => childrenKey(idOf(each)))
+  const sentChildren = items.flatMap(({ resource, hints }) => (hints.source ? [resource] : []))
   const children = distinctById([
     ...(await draft.find('Observation', keys, CANDIDATES_MAX)),
-    ...sent,
+    ...sentChildren,
   ])
   const families = groupBy(children, (each) => citedIds(draft.current(each), 'derivedFrom').join())
   for (const parent of await draft.getCurrent('Observation', [...families.keys()])) {
@@ -102,7 +106,7 @@ export async function withdrawChildren(draft: ChartDraft, items: readonly Item[]
     if (stamp?.rank !== RANK.void) continue
     const family = families.get(idOf(parent)) ?? []
     draft.withdraw(family, textAt(parent, 'status'), stamp)
-    for (const report of await findChildReports(draft, parent, family, changed)) {
+    for (const report of await findChildReports(draft, parent, family, withNewStatus)) {
       const results = await draft.getCurrent(
         'Observation',
         citedIds(draft.current(report), 'result'),
@@ -114,23 +118,26 @@ export async function withdrawChildren(draft: ChartDraft, items: readonly Item[]
 
 /**
  * Finds the reports that follow from a parent result: those with an OBR-26, and those that have one
- * of its children but not the parent itself. `changed` are the records with a new status.
+ * of its children but not the parent itself. `withNewStatus` are the records with a new status.
  */
 async function findChildReports(
   draft: ChartDraft,
   parent: Resource,
   family: readonly Resource[],
-  changed: readonly Resource[],
+  withNewStatus: readonly Resource[],
 ): Promise<Resource[]> {
-  const ids = family.flatMap((each) => stateOf(draft.current(each))?.report ?? [])
+  const reportIdsOfChildren = family.flatMap((each) => stateOf(draft.current(each))?.report ?? [])
   const reports = [
-    ...(await draft.getCurrent('DiagnosticReport', ids)),
+    ...(await draft.getCurrent('DiagnosticReport', reportIdsOfChildren)),
     // The results of an earlier release do not name their report, so it is found by order number.
-    ...(await draft.find('DiagnosticReport', changed.flatMap(numberKeys), REPORTS_MAX)),
+    ...(await draft.find('DiagnosticReport', withNewStatus.flatMap(numberKeys), REPORTS_MAX)),
   ]
   return distinctById(reports).filter((report) => {
     if (stateOf(report)?.subId) return true
-    return ids.includes(idOf(report)) && !citedIds(report, 'result').includes(idOf(parent))
+    return (
+      reportIdsOfChildren.includes(idOf(report)) &&
+      !citedIds(report, 'result').includes(idOf(parent))
+    )
   })
 }
 

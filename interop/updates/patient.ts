@@ -148,7 +148,9 @@ function prepareMerge(
   source: PatientSource,
 ): Merge {
   const { fhir, readmits, cleared = [] } = source
+  // To cancel the discharge at which she was reported dead also clears her death.
   const revives = readmits !== undefined && diedIn(stored, readmits)
+  // A source that does not say whether it speaks for registration does so only as a FHIR update.
   const speaksForRegistration = source.leads ?? fhir === 'update'
   return {
     stored,
@@ -162,6 +164,7 @@ function prepareMerge(
   }
 }
 
+/** Returns each field's next value and stamp, and whether they call for a new version. */
 function mergeFields(merge: Merge): { fields: Fields; stamps: FieldStamps; isChanged: boolean } {
   const { source, hasAuthority, by, before, sent, cleared } = merge
   const oldStamps = inferStamps(merge)
@@ -197,19 +200,20 @@ function inferStamps({ stored, before, source: { fhir } }: Merge): Map<string, F
 function mergeField(merge: Merge, name: string, stamp: FieldStamp | undefined): MergedField {
   const { source, hasAuthority, by, atMs, before, sent, cleared } = merge
   const old = before.get(name)
-  const kept = { value: old, stamp, isChanged: false }
+  const unchangedField = { value: old, stamp, isChanged: false }
   if (!sent.has(name) && !cleared.includes(name)) {
     // An omitted field stays. A FHIR update drops one that has no stamp, unless it is the death.
     const isDropped = source.fhir === 'update' && !stamp && name !== 'deceased'
-    return isDropped ? { ...kept, value: undefined } : kept
+    return isDropped ? { ...unchangedField, value: undefined } : unchangedField
   }
 
   const value = name === 'name' ? withFormerNames(sent.get(name), old) : sent.get(name)
   const proposal = { name, value, old, isRepeat: isEqual(value, old), stamp }
   if (wasFirstToState(merge, proposal))
     return { value: old, stamp: { hasAuthority, atMs, by }, isChanged: true }
-  if (copiesOtherRegistrar(merge, proposal) || repeatsRetractedDeath(merge, proposal)) return kept
-  return mayOverwrite(merge, proposal) ? overwrite(merge, proposal) : kept
+  if (copiesOtherRegistrar(merge, proposal) || repeatsRetractedDeath(merge, proposal))
+    return unchangedField
+  return mayOverwrite(merge, proposal) ? overwrite(merge, proposal) : unchangedField
 }
 
 /**
@@ -243,24 +247,25 @@ const repeatsRetractedDeath = ({ stored, hasAuthority }: Merge, { value }: Propo
  */
 function lastWriter({ source }: Merge, { old, stamp }: Proposal): FieldStamp | undefined {
   if (stamp) return stamp
-  return old && { hasAuthority: !source.fhir, atMs: UNKNOWN_TIME }
+  if (old === undefined) return undefined
+  return { hasAuthority: !source.fhir, atMs: UNKNOWN_TIME }
 }
 
 /** Whether the value replaces the stored one: by authority, and between equals by time. */
 function mayOverwrite(merge: Merge, proposal: Proposal): boolean {
   const { source, hasAuthority, atMs } = merge
   const { name, value, old, isRepeat } = proposal
-  const last = lastWriter(merge, proposal)
-  if (!last || source.fhir === 'update') return true
+  const previousStamp = lastWriter(merge, proposal)
+  if (!previousStamp || source.fhir === 'update') return true
   if (saysLess(value, old)) return false
   const retractsDeath = isDead(old) && !isDead(value)
   if (retractsDeath && !hasAuthority) return false
 
-  const isNewer = atMs === UNKNOWN_TIME || atMs >= last.atMs
+  const isNewer = atMs === UNKNOWN_TIME || atMs >= previousStamp.atMs
   // Any department may report a death whose date the chart lacks, so only time decides that.
   const reportsDeath = name === 'deceased' && isDead(value) && !isRepeat
   if (reportsDeath && !old?.['deceasedDateTime']) return isNewer
-  if (hasAuthority !== last.hasAuthority) return hasAuthority
+  if (hasAuthority !== previousStamp.hasAuthority) return hasAuthority
   return isNewer
 }
 
@@ -268,17 +273,17 @@ function mayOverwrite(merge: Merge, proposal: Proposal): boolean {
 function overwrite(merge: Merge, proposal: Proposal): MergedField {
   const { source, hasAuthority, by, atMs } = merge
   const { value, old, isRepeat, stamp } = proposal
-  const last = lastWriter(merge, proposal)
-  const lastMs = last?.atMs ?? UNKNOWN_TIME
-  const gainsAuthority = !source.fhir && hasAuthority && !last?.hasAuthority
-  const isAnnounced = hasAuthority && source.announcesChange === true && atMs > lastMs
+  const previousStamp = lastWriter(merge, proposal)
+  const previousMs = previousStamp?.atMs ?? UNKNOWN_TIME
+  const gainsAuthority = !source.fhir && hasAuthority && !previousStamp?.hasAuthority
+  const isAnnounced = hasAuthority && source.announcesChange === true && atMs > previousMs
   // A field that is only repeated gets its new time if another field makes a version.
-  const isChanged = !last || !isRepeat || gainsAuthority || isAnnounced
+  const isChanged = !previousStamp || !isRepeat || gainsAuthority || isAnnounced
   if (source.fhir) return { value, stamp: stamp && { ...stamp, hasAuthority }, isChanged }
 
   const history = trackReplaced(stamp, by, old, value)
   const visit = isDead(value) ? visitOfDeath(source, old, stamp) : undefined
-  const statedMs = atMs === UNKNOWN_TIME ? lastMs : atMs
+  const statedMs = atMs === UNKNOWN_TIME ? previousMs : atMs
   return { value, stamp: { hasAuthority, atMs: statedMs, ...history, visit }, isChanged }
 }
 
@@ -336,11 +341,11 @@ const updatedMs = (patient: JsonObject | undefined): number =>
  * date, or an unknown sex.
  */
 function saysLess(value: JsonObject = {}, old: JsonObject = {}): boolean {
-  return (
-    (value['deceasedBoolean'] === true && 'deceasedDateTime' in old) ||
-    (value['gender'] === 'unknown' && 'gender' in old) ||
-    asText(old['birthDate'])?.startsWith(`${asText(value['birthDate'])}-`) === true
-  )
+  if (value['deceasedBoolean'] === true && 'deceasedDateTime' in old) return true
+  if (value['gender'] === 'unknown' && 'gender' in old) return true
+  const oldBirthDate = asText(old['birthDate'])
+  const sentBirthDate = asText(value['birthDate'])
+  return oldBirthDate !== undefined && oldBirthDate.startsWith(`${sentBirthDate}-`)
 }
 
 /**
@@ -378,15 +383,15 @@ function mergeIdentifiers(
   const isRetired = (each: unknown): boolean => asObject(each)?.['use'] === 'old'
   const sent = new Map(asList(incoming['identifier']).map((each) => [keyOf(each), each]))
   const renumbers = isNewestAuthority && [...sent.values()].some(isRetired)
-  const kept = asList(stored['identifier']).map((old) => {
+  const storedIdentifiers = asList(stored['identifier']).map((old) => {
     const update = asObject(sent.get(keyOf(old)))
     if (update === undefined) return old
     if (isRetired(old)) return renumbers ? update : old
     const mayChange = isNewestAuthority || isRetired(update)
     return mayChange ? { ...asObject(old), ...update } : old
   })
-  for (const each of kept) sent.delete(keyOf(each))
-  const all = [...kept, ...sent.values()]
+  for (const each of storedIdentifiers) sent.delete(keyOf(each))
+  const all = [...storedIdentifiers, ...sent.values()]
   // An unchanged list keeps its order, so that sorting alone makes no new version.
   if (isEqual(all, stored['identifier'])) return all
   return all.sort((a, b) => Number(isRetired(a)) - Number(isRetired(b)))

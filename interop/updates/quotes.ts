@@ -24,6 +24,9 @@ import type { Resource } from './view.ts'
 /** A department quotes one of the last results of a test. */
 const RECENT_MAX = 64
 
+const isStoredQuote = (record: Resource): boolean => Boolean(stateOf(record)?.isQuote)
+const hasValue = (result: Resource): boolean => valueOf(result) !== ''
+
 /** Normalizes a result's value for comparison. A copy may write 80 as 80.0. */
 const normalizeValue = (result: Resource): string =>
   JSON.stringify(JSON.parse(valueOf(result) || '[]'))
@@ -39,23 +42,37 @@ function isSameReading(a: Resource, b: Resource): boolean {
 }
 
 /**
- * Compares a result with the charted quotes and readings of its test. Returns the item to merge, or
- * undefined if it only repeats a record. `sent` are all results of its message.
+ * Compares a result with the charted quotes and readings of its test, and drafts what follows.
+ * `messageResults` are all results of its message.
+ *
+ * - A quote that only repeats a record is not merged, so this returns undefined. References to the
+ *   quote go to that record, and the record may get the quote's time (see `withEarliestEvent`).
+ * - A reported result that was quoted earlier is returned as the next version of the first such
+ *   quote. Any further quotes of it are withdrawn.
+ * - Any other result is returned with the match that it had.
+ *
+ * A returned result has lost its event time if it may only repeat an older value.
  */
 export async function reconcileWithQuotes(
   draft: ChartDraft,
   item: Item,
-  sent: readonly Item[],
+  messageResults: readonly Item[],
 ): Promise<Item | undefined> {
-  const quoted = await findQuoted(draft, item)
-  if (quoted) {
-    draft.assignRecordId(item.resource, idOf(quoted))
-    draft.put(withEarliestEvent(draft.current(quoted), item.resource), quoted)
+  const quotedRecord = await findQuoted(draft, item)
+  if (quotedRecord) {
+    draft.assignRecordId(item.resource, idOf(quotedRecord))
+    const redated = withEarliestEvent(draft.current(quotedRecord), item.resource)
+    draft.put(redated, quotedRecord)
     return undefined
   }
-  const isTimeDoubtful = await mayRepeatOlder(draft, item, sent)
+  const isTimeDoubtful = await mayRepeatOlder(draft, item, messageResults)
   const resource = isTimeDoubtful ? withoutEventTime(item.resource) : item.resource
-  return takeOverQuote(draft, { ...item, resource })
+  const result = { ...item, resource }
+
+  const [firstQuote, ...furtherQuotes] = await findEarlierQuotes(draft, result)
+  if (firstQuote === undefined) return result
+  for (const quote of furtherQuotes) draft.retire(quote)
+  return { ...result, stored: withoutContent(firstQuote) }
 }
 
 /** Finds the record that a new quote only repeats, perhaps as it was before a correction. */
@@ -63,73 +80,92 @@ async function findQuoted(draft: ChartDraft, item: Item): Promise<Resource | und
   const { resource, state, stored } = item
   if (!state.isQuote || stored) return undefined
   const keys = [quoteKey(resource), codingKey(resource)]
-  const recent = await draft.find('Observation', keys, RECENT_MAX)
-  const equals = recent.filter((each) => {
-    if (!isSameReading(resource, each)) return false
-    // A reported result may have been corrected since, but another quote must have the same value.
-    return !stateOf(each)?.isQuote || normalizeValue(each) === normalizeValue(resource)
-  })
-  const others = recent.filter(
-    (each) => !equals.includes(each) && valueOf(each) && !differsByName(resource, each),
+  const recentResults = await draft.find('Observation', keys, RECENT_MAX)
+  const sameReadings = recentResults.filter((each) => mayBeQuotedBy(each, resource))
+  const otherReadings = recentResults.filter(
+    (each) => !sameReadings.includes(each) && hasValue(each) && !differsByName(resource, each),
   )
-  return findRepeated(item, equals, others)
+  return findRepeated(item, sameReadings, otherReadings)
 }
 
-/** Dates an undated quote by the earliest event that carried it, whichever message arrived first. */
-function withEarliestEvent(quoted: Resource, repeat: Resource): Resource {
-  if (!stateOf(quoted)?.isQuote || !replacesEventTime(repeat, quoted)) return quoted
-  return { ...quoted, ...eventTimeElements(String(repeat['effectiveDateTime'])) }
+/**
+ * Whether a quote may repeat a record. A reported result may have been corrected since, so its
+ * value may differ. Another quote must have the same value.
+ */
+function mayBeQuotedBy(record: Resource, quote: Resource): boolean {
+  if (!isSameReading(quote, record)) return false
+  return !isStoredQuote(record) || normalizeValue(record) === normalizeValue(quote)
+}
+
+/**
+ * Returns a stored quote that has only an event time with the time of its repeat, if that is a
+ * stated time or an earlier event's. Returns any other record as it is.
+ */
+function withEarliestEvent(record: Resource, repeat: Resource): Resource {
+  if (!isStoredQuote(record) || !replacesEventTime(repeat, record)) return record
+  return { ...record, ...eventTimeElements(String(repeat['effectiveDateTime'])) }
 }
 
 /**
  * Whether an undated value may only repeat one with an earlier, stated time, in the chart or among
- * those `sent` with it. With its event's time, it would pass for the newest.
+ * `messageResults`. With its event's time, it would pass for the newest.
  */
 async function mayRepeatOlder(
   draft: ChartDraft,
   { resource, stored }: Item,
-  sent: readonly Item[],
+  messageResults: readonly Item[],
 ): Promise<boolean> {
-  if (!hasEventTime(resource) || (stored && hasEventTime(stored))) return false
+  if (!hasEventTime(resource)) return false
+  const recordHasEventTime = stored !== undefined && hasEventTime(stored)
+  if (recordHasEventTime) return false
   const keys = [codingKey(resource), ...testKeys(resource)]
-  const charted = await draft.find('Observation', keys, CANDIDATES_MAX)
-  const beside = sent
+  const chartedResults = await draft.find('Observation', keys, CANDIDATES_MAX)
+  const sentResults = messageResults
     .slice(0, CANDIDATES_MAX)
     .map((each) => each.resource)
     .filter((each) => codeOf(each) === codeOf(resource))
-  const event = Date.parse(textAt(resource, 'effectiveDateTime'))
-  const figures = sortedFigures(resource)
-  const isRepeated = (each: Resource): boolean =>
-    Date.parse(timeOf(each)) < event && sortedFigures(each) === figures
+  const eventMs = Date.parse(textAt(resource, 'effectiveDateTime'))
+  const comparedValue = comparableValue(resource)
+  const isOlderWithSameValue = (each: Resource): boolean =>
+    Date.parse(timeOf(each)) < eventMs && comparableValue(each) === comparedValue
   // A full list may have left the repeated value out, so it counts as having it.
-  return charted.length >= CANDIDATES_MAX || [...charted, ...beside].some(isRepeated)
+  if (chartedResults.length >= CANDIDATES_MAX) return true
+  return [...chartedResults, ...sentResults].some(isOlderWithSameValue)
 }
 
 /**
- * Reduces a result to its sorted numbers. Sources differ in how they spell a unit, and in the order
- * of a panel's parts.
+ * Reduces a result to its sorted numbers, or else gives its whole value. Sources differ in how they
+ * spell a unit, and in the order of a panel's parts.
  */
-function sortedFigures(result: Resource): string {
-  const numbers = ['valueQuantity.value', 'component.valueQuantity.value'].flatMap((path) =>
+function comparableValue(result: Resource): string {
+  const decimals = ['valueQuantity.value', 'component.valueQuantity.value'].flatMap((path) =>
     valuesAt(result, path),
   )
-  if (numbers.length === 0) return normalizeValue(result)
-  return numbers
-    .map((each) => Number(JSON.stringify(each)))
+  if (decimals.length === 0) return normalizeValue(result)
+  return decimals
+    .map(decimalToNumber)
     .sort((a, b) => a - b)
     .join()
 }
 
-/** Matches a new result with a quote of it that arrived first. Only the quote's labels remain. */
-async function takeOverQuote(draft: ChartDraft, item: Item): Promise<Item> {
+/**
+ * Converts a FHIR decimal to a number. One such as 1.50 is held as a `JSON.rawJSON` object, to keep
+ * its digits, and `JSON.stringify` gives the digits of both kinds.
+ */
+function decimalToNumber(decimal: unknown): number {
+  const digits = JSON.stringify(decimal)
+  return Number(digits)
+}
+
+/** Finds the quotes of a newly reported result that arrived before it. */
+async function findEarlierQuotes(draft: ChartDraft, item: Item): Promise<Resource[]> {
   const { resource, state, stored } = item
-  if (state.isQuote || stored || typeOf(resource) !== 'Observation') return item
-  const recent = await draft.find('Observation', [quoteKey(resource)], RECENT_MAX)
-  const [quote, ...others] = recent.filter(
-    (each) => draft.isFree(each) && isSameReading(resource, each),
-  )
-  if (quote === undefined) return item
-  for (const each of others) draft.retire(each)
-  const emptied = { resourceType: 'Observation', id: idOf(quote), meta: quote['meta'] }
-  return { ...item, stored: withState(emptied, {}) }
+  if (state.isQuote || stored || typeOf(resource) !== 'Observation') return []
+  const recentQuotes = await draft.find('Observation', [quoteKey(resource)], RECENT_MAX)
+  return recentQuotes.filter((each) => draft.isMatchable(each) && isSameReading(resource, each))
+}
+
+/** Returns a quote with only its id and `meta`, so that its labels pass to the reported result. */
+function withoutContent(quote: Resource): Resource {
+  return withState({ resourceType: 'Observation', id: idOf(quote), meta: quote['meta'] }, {})
 }

@@ -114,10 +114,10 @@ export function unlistRetired(
   members: readonly Item[],
 ): readonly Item[] {
   const ids = citedIds(report, 'result')
-  const result = valuesAt(report, 'result').filter((_, at) => !draft.retired.has(ids[at]!))
+  const result = valuesAt(report, 'result').filter((_, at) => !draft.retiredIds.has(ids[at]!))
   if (result.length === ids.length) return members
   draft.put({ ...report, result })
-  const stays = (each: Resource): boolean => !draft.retired.has(idOf(each))
+  const stays = (each: Resource): boolean => !draft.retiredIds.has(idOf(each))
   return members.map((item) => {
     const { resource, doubts = [] } = item
     return { ...item, doubts: stays(resource) ? doubts.filter(stays) : [] }

@@ -5,6 +5,8 @@
  * An item is one incoming result. Pairing gives it `stored`, the record that it updates, or
  * `doubts`, the records of which it may be a duplicate. A set id is OBX-1. `keepsSetIds` says that
  * a message left out some results without renumbering the rest, so that its set ids identify them.
+ *
+ * Each function that takes the draft reserves the records that it pairs, so none is paired twice.
  */
 import { groupBy } from '../../primitives/collections/group-by.ts'
 import { ChartDraft } from './draft.ts'
@@ -31,6 +33,7 @@ interface PairingRule {
 
 /** Gives all results one key, so that the first is paired with the first, and so on. */
 const byPosition = (): string => 'any'
+const toResult = (record: Resource): Result => ({ resource: record, state: stateOf(record) ?? {} })
 const isAddendum = (result: Resource): boolean => sectionOf(result) === 'ADT'
 
 /** Reserves a record for the item, and returns the item as a version of that record. */
@@ -56,46 +59,54 @@ function isCorrectedAtSameTime(item: Item, stored: Resource): boolean {
 }
 
 /**
- * Pairs results that agree in code, OBX-4 and time with the records in `pool`. The records that are
+ * Pairs results that agree in code, OBX-4 and time with stored `records`. The records that are
  * left over become their doubts. `setIds` has each OBX-1 of the incoming report.
  */
 export function pairEquals(
   draft: ChartDraft,
   items: readonly Item[],
-  pool: readonly Resource[],
+  records: readonly Resource[],
   setIds: ReadonlySet<unknown>,
 ): Item[] {
-  const first = items[0]!.resource
+  const firstResult = items[0]!.resource
   // A record with an unlike name is paired only as a last resort, and only if no value is lost.
-  const losesNoValue = (each: Resource): boolean => !valueOf(first) || !valueOf(each)
-  const ofLikeName = pool.filter((each) => !mayDifferByName(first, each))
-  const candidates = ofLikeName.length > 0 ? ofLikeName : pool.filter(losesNoValue)
-  const stored = candidates.map((resource) => ({ resource, state: stateOf(resource) ?? {} }))
+  const losesNoValue = (each: Resource): boolean => !valueOf(firstResult) || !valueOf(each)
+  const ofLikeName = records.filter((each) => !mayDifferByName(firstResult, each))
+  const candidates = ofLikeName.length > 0 ? ofLikeName : records.filter(losesNoValue)
+  const stored = candidates.map(toResult)
   let paired = [...items]
   for (const rule of chooseRules(items, stored, setIds)) paired = pairByRule(draft, paired, rule)
 
   // A further addendum is only added, but a corrected one may replace another.
-  const isAdded = (other: Resource): boolean =>
-    isAddendum(first) && [first, other].every(({ status }) => status !== 'corrected')
-  const rest = pool.filter((each) => draft.isFree(each) && !isAdded(each)).slice(0, EQUALS_MAX)
-  if (rest.length === 0) return paired
-  return paired.map((item) => ({ ...item, doubts: item.isSnapshot ? [] : rest }))
+  const staysBesideAddendum = (other: Resource): boolean =>
+    isAddendum(firstResult) && [firstResult, other].every(({ status }) => status !== 'corrected')
+  const unpairedRecords = records
+    .filter((each) => draft.isMatchable(each) && !staysBesideAddendum(each))
+    .slice(0, EQUALS_MAX)
+  if (unpairedRecords.length === 0) return paired
+  // A snapshot, whose sender always sends the whole record, gets no doubts.
+  return paired.map((item) => ({ ...item, doubts: item.isSnapshot ? [] : unpairedRecords }))
 }
 
-/** Gives each item that is still unpaired the first free record with its key. */
+/** Returns the items, with each unpaired one given the first unreserved record with its key. */
 function pairByRule(
   draft: ChartDraft,
   items: readonly Item[],
   { key, stored }: PairingRule,
 ): Item[] {
-  const free = stored.filter(({ resource }) => draft.isFree(resource))
-  // The lists are reversed, so that `pop` takes the first.
-  const waiting = groupBy(free.reverse(), key)
-  return items.map((item) => {
-    if (item.stored || !key(item)) return item
-    const found = waiting.get(key(item))?.pop()
-    return found ? pairWith(draft, item, found.resource) : item
-  })
+  const unreserved = stored.filter(({ resource }) => draft.isMatchable(resource))
+  // The lists are reversed, so that `pop` takes the first record of a key.
+  const recordsByKey = groupBy(unreserved.reverse(), key)
+  const paired: Item[] = []
+  for (const item of items) {
+    if (item.stored || !key(item)) {
+      paired.push(item)
+      continue
+    }
+    const partner = recordsByKey.get(key(item))?.pop()
+    paired.push(partner ? pairWith(draft, item, partner.resource) : item)
+  }
+  return paired
 }
 
 /** Lists the rules that apply, from the strongest evidence to the weakest. */
@@ -104,35 +115,52 @@ function chooseRules(
   stored: readonly Result[],
   setIds: ReadonlySet<unknown>,
 ): PairingRule[] {
-  const first = items[0]!.resource
-  if (typeOf(first) === 'Observation' && (!codeOf(first) || isAddendum(first)))
-    return rulesForUnnamed(items, stored)
+  const firstResult = items[0]!.resource
+  const isAddendumOrUncoded = !codeOf(firstResult) || isAddendum(firstResult)
+  if (typeOf(firstResult) === 'Observation' && isAddendumOrUncoded)
+    return rulesForAddendaAndUncoded(items, stored)
   if (items.length !== 1 || stored.length !== 1) return rulesForSeveral(items, stored)
   return mayBeFurtherResult(items[0]!, stored[0]!, setIds) ? [] : [{ key: byPosition, stored }]
 }
 
-/** Lets an addendum or a result without a code replace another only if no value is lost. */
-function rulesForUnnamed(items: readonly Item[], stored: readonly Result[]): PairingRule[] {
-  const all = [...items, ...stored]
-  const blank = all.filter(({ resource }) => !valueOf(resource))
-  const blankSetIds = new Set(blank.map(({ state }) => state.setId))
+/**
+ * Lists the rules for addenda and for results without a code. Such a result replaces another only
+ * if no value is lost: both have the same value, or they share a set id that has a blank result.
+ */
+function rulesForAddendaAndUncoded(
+  items: readonly Item[],
+  stored: readonly Result[],
+): PairingRule[] {
+  const allResults = [...items, ...stored]
+  const withoutValue = allResults.filter(({ resource }) => !valueOf(resource))
+  const setIdsWithoutValue = new Set(withoutValue.map(({ state }) => state.setId))
+  const bySetIdIfBlank = ({ state }: Result): number | undefined =>
+    setIdsWithoutValue.has(state.setId) ? state.setId : undefined
   const rules: PairingRule[] = [
     { key: ({ resource }) => valueOf(resource), stored },
-    { key: ({ state }) => (blankSetIds.has(state.setId) ? state.setId : undefined), stored },
+    { key: bySetIdIfBlank, stored },
   ]
   // A single text may also replace a single record, if one only adds lines to the other.
-  const [a, b] = all.map(({ resource }) => wordsOf(resource))
-  if (all.length !== 2 || !a || !b) return rules
-  const addsLines = a.startsWith(`${b}\n`) || b.startsWith(`${a}\n`)
-  return addsLines ? [...rules, { key: byPosition, stored }] : rules
+  const texts = allResults.map(({ resource }) => wordsOf(resource))
+  const mayReplace = texts.length === 2 && oneOnlyAddsLines(texts[0]!, texts[1]!)
+  return mayReplace ? [...rules, { key: byPosition, stored }] : rules
 }
 
+function oneOnlyAddsLines(a: string, b: string): boolean {
+  if (a === '' || b === '') return false
+  return a.startsWith(`${b}\n`) || b.startsWith(`${a}\n`)
+}
+
+/** Orders results by set id. Those without one come first. */
+const compareSetIds = (a: Result, b: Result): number => (a.state.setId ?? 0) - (b.state.setId ?? 0)
+
 /**
- * Pairs by set id and value together, and then by set id. Unless the set ids identify the results,
- * an unchanged value and the position in a complete list come before the set id alone.
+ * Lists the rules for several results: set id and value together, and then set id. Unless the set
+ * ids identify the results, an unchanged value and the position in a complete list come before the
+ * set id alone.
  */
 function rulesForSeveral(items: readonly Item[], stored: readonly Result[]): PairingRule[] {
-  const sorted = stored.toSorted((a, b) => (a.state.setId ?? 0) - (b.state.setId ?? 0))
+  const sortedBySetId = stored.toSorted(compareSetIds)
   const bySetIdAndValue: PairingRule = {
     key: ({ resource, state }) => `${state.setId} ${valueOf(resource)}`,
     stored,
@@ -141,8 +169,8 @@ function rulesForSeveral(items: readonly Item[], stored: readonly Result[]): Pai
     key: ({ resource }) => (rankOf(resource) === RANK.corrected ? undefined : valueOf(resource)),
     stored,
   }
-  const bySetId: PairingRule = { key: ({ state }) => state.setId, stored: sorted }
-  const inOrder: PairingRule = { key: byPosition, stored: sorted }
+  const bySetId: PairingRule = { key: ({ state }) => state.setId, stored: sortedBySetId }
+  const inOrder: PairingRule = { key: byPosition, stored: sortedBySetId }
   const keepsSetIds = ({ state }: Result): boolean => Boolean(state.keepsSetIds)
 
   if (items.some(keepsSetIds)) return [bySetIdAndValue, bySetId]
@@ -156,15 +184,18 @@ function rulesForSeveral(items: readonly Item[], stored: readonly Result[]): Pai
   return [bySetIdAndValue, byUncorrectedValue, inOrder, bySetId]
 }
 
-/** Whether the item may add to the stored result, like a second organism under the next set id. */
+/**
+ * Whether the item may add to the stored result, like a second organism under the next set id. It
+ * may if set ids identify the results, the report omits the stored one's, and the values differ.
+ */
 function mayBeFurtherResult(
   item: Item,
   { resource, state }: Result,
   setIds: ReadonlySet<unknown>,
 ): boolean {
   // A number that is changed, or gets another status, is the same result under any set id.
-  const isNextVersion =
-    'valueQuantity' in resource && (isChange(item) || item.stamp.rank !== rankOf(resource))
+  const isChangeOrNewStatus = isChange(item) || item.stamp.rank !== rankOf(resource)
+  const isNextVersion = 'valueQuantity' in resource && isChangeOrNewStatus
   const keepsSetIds = item.state.keepsSetIds || state.keepsSetIds
   if (isNextVersion || !keepsSetIds) return false
   const omitsStoredSetId = state.setId !== undefined && !setIds.has(state.setId)
@@ -178,21 +209,21 @@ function mayBeFurtherResult(
 export function pairSections(
   draft: ChartDraft,
   items: readonly Item[],
-  unnamed: readonly Resource[],
+  unnamedRecords: readonly Resource[],
 ): Item[] {
-  const stored = unnamed.map((resource) => ({ resource, state: {} }))
+  const stored = unnamedRecords.map((resource) => ({ resource, state: {} }))
   const paired = pairByRule(draft, items, {
     key: ({ resource }) => `text ${valueOf(resource)}`,
     stored,
   })
-  const rest = unnamed.filter((each) => draft.isFree(each))
-  if (rest.length === 0) return paired
-  const changed = paired.filter((item) => !item.stored && !isAddendum(item.resource))
+  const unpairedRecords = unnamedRecords.filter((each) => draft.isMatchable(each))
+  if (unpairedRecords.length === 0) return paired
+  const unpairedItems = paired.filter((item) => !item.stored && !isAddendum(item.resource))
   // The order tells which is which only if both sides have equally many left.
-  const decided = changed.map((item, at) =>
-    changed.length === rest.length
-      ? pairWith(draft, item, rest[at]!)
-      : { ...item, doubts: rest.slice(0, EQUALS_MAX) },
+  const matchedItems = unpairedItems.map((item, at) =>
+    unpairedItems.length === unpairedRecords.length
+      ? pairWith(draft, item, unpairedRecords[at]!)
+      : { ...item, doubts: unpairedRecords.slice(0, EQUALS_MAX) },
   )
-  return replaceItems(paired, decided)
+  return replaceItems(paired, matchedItems)
 }

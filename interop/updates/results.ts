@@ -64,7 +64,8 @@ export async function findLegacyResults(
 
 /**
  * Returns the results of one report, each with its match. The strongest evidence is tried first.
- * `parent` is the report or immunization, if they have one.
+ * `parent` is the report or immunization, if they have one. In the draft, this reserves the matched
+ * records, and withdraws the contradicting versions (rivals.ts) that a result replaces.
  */
 export async function matchResults(
   draft: ChartDraft,
@@ -81,7 +82,7 @@ export async function matchResults(
   const matched: Item[] = []
   for (const item of items) {
     const stored = item.stored ?? (await mergeSplitBloodPressure(draft, item, legacy))
-    const doubts = stored ? [] : (item.doubts ?? []).filter((each) => draft.isFree(each))
+    const doubts = stored ? [] : (item.doubts ?? []).filter((each) => draft.isMatchable(each))
     const withRecord = { ...item, stored, doubts }
     const rivals = await findRivals(draft, withRecord)
     withdrawReplacedRivals(draft, withRecord, rivals)
@@ -100,8 +101,9 @@ async function matchByIdentifier(draft: ChartDraft, items: readonly Item[]): Pro
   const matched: Item[] = []
   for (const [key, sent] of byNumber) {
     if (!key || sent.length > 1) continue
-    const [only, second] = await draft.find('Observation', [key], 2)
-    if (only && !second && draft.isFree(only)) matched.push(pairWith(draft, sent[0]!, only))
+    const [record, secondRecord] = await draft.find('Observation', [key], 2)
+    if (!record || secondRecord) continue
+    if (draft.isMatchable(record)) matched.push(pairWith(draft, sent[0]!, record))
   }
   return replaceItems(items, matched)
 }
@@ -117,24 +119,24 @@ async function matchByCodeAndTime(
 ): Promise<Item[]> {
   const legacyByCode = groupBy(legacy, codeOf)
   const setIds = new Set(items.map(({ state }) => state.setId))
-  const rest = items.filter(({ stored }) => !stored)
-  const kindOf = ({ resource, state }: Item): string =>
+  const unmatchedItems = items.filter(({ stored }) => !stored)
+  const codeAndSubIdOf = ({ resource, state }: Item): string =>
     codeKey(`${typeOf(resource)} ${state.subId} ${nameKey(resource)}`, resource)
   const matched: Item[][] = []
-  for (const kind of groupBy(rest, kindOf).values()) {
-    const byTime = groupBy(kind, ({ resource }) => timeOf(resource))
-    const listed = legacyByCode.get(codeOf(kind[0]!.resource)) ?? []
+  for (const itemsOfCode of groupBy(unmatchedItems, codeAndSubIdOf).values()) {
+    const byTime = groupBy(itemsOfCode, ({ resource }) => timeOf(resource))
+    const listedLegacy = legacyByCode.get(codeOf(itemsOfCode[0]!.resource)) ?? []
     // Several times in one message are a series, so none of them is a changed time.
     const isSeries = byTime.size > 1
-    for (const equals of byTime.values()) {
+    for (const itemsOfTime of byTime.values()) {
       const search = {
         draft,
-        item: equals[0]!,
-        itemCount: equals.length,
-        legacy: await findLegacyCandidates(draft, equals, parent, listed),
+        item: itemsOfTime[0]!,
+        itemCount: itemsOfTime.length,
+        legacy: await findLegacyCandidates(draft, itemsOfTime, parent, listedLegacy),
       }
       const { candidates, doubts } = await findCandidates(search, parent?.resource, isSeries)
-      const doubted = equals.map((item) => ({ ...item, doubts }))
+      const doubted = itemsOfTime.map((item) => ({ ...item, doubts }))
       matched.push(pairEquals(draft, doubted, candidates, setIds))
     }
   }
@@ -165,7 +167,7 @@ async function findCandidates(
 
 /** Whether no other result has taken the record, and it agrees in OBX-21, name and OBX-4. */
 function isEligible({ draft, item, legacy }: Search, record: Resource): boolean {
-  if (!draft.isFree(record)) return false
+  if (!draft.isMatchable(record)) return false
   if (haveOtherNumbers(item.resource, record) || differsByName(item.resource, record)) return false
   return legacy.includes(record) || stateOf(record)?.subId === item.state.subId
 }
@@ -187,11 +189,11 @@ async function findAtOtherTimes(search: Search, report: Resource): Promise<Candi
   const { draft, item, legacy } = search
   const { resource, state } = item
   const found = await draft.find(typeOf(resource), [codeKey(state.group!, resource)], EQUALS_MAX)
-  const ofCode = [...legacy, ...found]
-  const eligible = ofCode.filter((each) => isEligible(search, each))
+  const recordsOfCode = [...legacy, ...found]
+  const eligible = recordsOfCode.filter((each) => isEligible(search, each))
   const isStoredSeries = new Set(eligible.map(timeOf)).size > 1
 
-  const doubts = ofCode.filter((record) => {
+  const doubts = recordsOfCode.filter((record) => {
     if (differsByName(resource, record) || sectionOf(resource) !== sectionOf(record)) return false
     if (!eligible.includes(record)) return mayHaveGainedOrLostSubId(item, record)
     if (isStoredSeries) return mayUpdateOneOfSeries(item, record, report)
@@ -202,9 +204,14 @@ async function findAtOtherTimes(search: Search, report: Resource): Promise<Candi
   return { candidates, doubts }
 }
 
-/** Whether the result is sent as a change, or has a higher status than the record. */
+/**
+ * Whether the result is sent as a change, or has a higher status than the record. If its status is
+ * unknown, the result counts as registered, and the record as final.
+ */
 function advances(item: Item, record: Resource): boolean {
-  return isChange(item) || (item.stamp.rank ?? RANK.registered) > (rankOf(record) ?? RANK.final)
+  const sentRank = item.stamp.rank ?? RANK.registered
+  const storedRank = rankOf(record) ?? RANK.final
+  return isChange(item) || sentRank > storedRank
 }
 
 /** Whether the result looks like the record's next version, except that only one has an OBX-4. */
@@ -244,32 +251,35 @@ async function doubtWithReport(
 }
 
 /**
- * Finds the legacy results that `equals` may update. Only the id of such a result tells its OBX-4,
- * and its report may no longer list it.
+ * Finds the legacy results that `itemsOfTime` may update. Only the id of such a result tells its
+ * OBX-4, and its report may no longer list it.
  */
 async function findLegacyCandidates(
   draft: ChartDraft,
-  equals: readonly Item[],
+  itemsOfTime: readonly Item[],
   parent: Item | undefined,
-  listed: readonly Resource[],
+  listedLegacy: readonly Resource[],
 ): Promise<Resource[]> {
-  const { resource, state } = equals[0]!
+  const { resource, state } = itemsOfTime[0]!
   // `matchLegacySections` matches the sections of a report.
   if (parent && sectionOf(resource)) return []
-  const ids = equals.flatMap((item) => draft.possibleIds(item))
+  const ids = itemsOfTime.flatMap((item) => draft.possibleIds(item))
   // If the report was stored under another key, its results' ids cannot be derived and tell
   // nothing.
   const canDeriveIds = !parent?.stored || draft.possibleIds(parent).includes(idOf(parent.stored))
   const mustMatchId = Boolean(state.subId) && canDeriveIds
-  const fitting = listed.filter(
+  const listedCandidates = listedLegacy.filter(
     (each) => typeOf(each) === typeOf(resource) && (!mustMatchId || ids.includes(idOf(each))),
   )
-  const listedIds = new Set(fitting.map(idOf))
+  const listedIds = new Set(listedCandidates.map(idOf))
   const unlisted = await draft.get(
     typeOf(resource),
     ids.filter((id) => !listedIds.has(id)),
   )
-  return [...fitting, ...unlisted.filter((each) => !stateOf(each) && isSameTime(resource, each))]
+  return [
+    ...listedCandidates,
+    ...unlisted.filter((each) => !stateOf(each) && isSameTime(resource, each)),
+  ]
 }
 
 /**

@@ -46,24 +46,26 @@ interface Comparison {
 
 const valueWithoutUnit = (result: Resource): string => valueOf(result).replace(/,"unit":[^}]*/g, '')
 
-/** Reads a version's value. `clears` tells whether the lack of one is deliberate. */
-function readValue(result: Resource, clears: () => boolean): Value {
+/** Reads a version's value. `isClearedOnPurpose` tells whether the lack of one is deliberate. */
+function readValue(result: Resource, isClearedOnPurpose: () => boolean): Value {
   const text = valueWithoutUnit(result)
   if (text !== '') return { kind: 'stated', text }
-  return { kind: clears() ? 'cleared' : 'omitted' }
+  return { kind: isClearedOnPurpose() ? 'cleared' : 'omitted' }
 }
 
 function storedReading(record: Resource): Reading {
+  // The last writer of the status dates the record, or else that of the value.
   const stamp = lastWriterStamp(record, 'status') ?? lastWriterStamp(record, 'value') ?? {}
-  const wasWritten = (): boolean =>
+  // A value that some version wrote, and that is absent now, was cleared.
+  const valueWasWritten = (): boolean =>
     ['value', ALL_FIELDS].some((field) => lastWriterStamp(record, field) !== undefined)
-  return { stamp, value: readValue(record, wasWritten) }
+  return { stamp, value: readValue(record, valueWasWritten) }
 }
 
 function incomingReading({ resource, stamp, hints, isSnapshot = false }: Item): Reading {
-  const clears = (): boolean =>
+  const isClearedOnPurpose = (): boolean =>
     isSnapshot || hints.cleared?.includes('value') === true || stamp.rank === RANK.void
-  return { stamp, value: readValue(resource, clears) }
+  return { stamp, value: readValue(resource, isClearedOnPurpose) }
 }
 
 const stateOtherValues = ({ value: a }: Reading, { value: b }: Reading): boolean =>
@@ -128,18 +130,18 @@ export function separateRival(item: Item, rivals: readonly Resource[]): Item {
 function compareWithRecord(item: Item, record: Resource): Comparison {
   const { resource, stamp } = item
   const incoming = incomingReading(item)
-  const charted = storedReading(record)
+  const storedVersion = storedReading(record)
   const { standing } = decideOwnership(record, inferState(record), item)
-  const order = compareStamps(stamp, lastWriterStamp(record, 'value') ?? charted.stamp)
+  const order = compareStamps(stamp, lastWriterStamp(record, 'value') ?? storedVersion.stamp)
   return {
     item,
     record,
     incoming,
     isFromOwner: standing(stamp) === STANDING.owner,
-    outranksWriter: standing(stamp) > standing(charted.stamp),
+    outranksWriter: standing(stamp) > standing(storedVersion.stamp),
     isNewer: order > 0,
     isUnordered: order === 0,
-    valuesDiffer: stateOtherValues(incoming, charted) && !pressuresAgree(resource, record),
+    valuesDiffer: stateOtherValues(incoming, storedVersion) && !pressuresAgree(resource, record),
   }
 }
 
@@ -194,5 +196,5 @@ export function withdrawReplacedRivals(
       draft.amend(rival, { status: 'entered-in-error' }, { ...stamp, role: undefined })
   }
   if (rivals.every((each) => isVoid(each) || isVoid(draft.current(each))))
-    draft.markPossibleDuplicate(stored, false)
+    draft.unmarkPossibleDuplicate(stored)
 }

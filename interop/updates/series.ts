@@ -28,7 +28,11 @@ const IN_STAGES = /^(?:MB|MCB|MYC|CP|SP|CT|NMR|RAD|RUS|RX)$/
 
 export const reportsInStages = (report: Resource): boolean =>
   IN_STAGES.test(textAt(report, 'category.coding.code'))
-export const isCorrected = (result: Resource): boolean => (rankOf(result) ?? 0) >= RANK.corrected
+/** Whether a result is corrected, or has the higher status of a withdrawal. */
+export function isCorrected(result: Resource): boolean {
+  const rank = rankOf(result)
+  return rank !== undefined && rank >= RANK.corrected
+}
 /** Whether a result has a time in OBX-14, rather than that of its report or message. */
 export const hasOwnTime = ({ hints }: Item): boolean =>
   !hints.defaults?.includes('effectiveDateTime')
@@ -55,6 +59,7 @@ export function seriesKeys(item: Item): string[] | undefined {
   return keys.length > 0 ? keys : undefined
 }
 
+/** Prepares a result for comparison. One whose status is unknown counts as final. */
 function toReading(resource: Resource, stamp: Stamp = {}): Reading {
   const rank = rankOf(resource) ?? RANK.final
   return { resource, stamp, rank, atMs: Date.parse(timeOf(resource)) }
@@ -62,14 +67,15 @@ function toReading(resource: Resource, stamp: Stamp = {}): Reading {
 
 /** Decides whether an incoming and a stored result are versions of one reading, or two readings. */
 export function relate(item: Item, stored: Resource, report: Resource): Relation {
-  const timeStamp = lastWriterStamp(stored, 'effective')
+  const timeWriterStamp = lastWriterStamp(stored, 'effective')
   const incoming = toReading(item.resource, item.stamp)
-  const charted = toReading(stored, timeStamp ?? lastWriterStamp(stored, 'status'))
+  const charted = toReading(stored, timeWriterStamp ?? lastWriterStamp(stored, 'status'))
   const [earlier, later] = incoming.atMs > charted.atMs ? [charted, incoming] : [incoming, charted]
-  const bothHaveOwnTimes = hasOwnTime(item) && timeStamp !== undefined
+  const bothHaveOwnTimes = hasOwnTime(item) && timeWriterStamp !== undefined
   if (!bothHaveOwnTimes)
     return isChange(item) || looksLikeOneReading(earlier, later) ? 'versions' : 'series'
 
+  // A vital sign keeps its time, and so does a result whose correction has repeated that time.
   const mayChangeTime =
     !isVitalSign(stored) && !stateOf(stored)?.keepsTime && later.resource['status'] !== 'cancelled'
   if (mayChangeTime && continues(earlier, later, report)) return 'versions'
@@ -89,6 +95,7 @@ function looksLikeOneReading(earlier: Reading, later: Reading): boolean {
   return earlier.rank !== later.rank || valueOf(earlier.resource) === valueOf(later.resource)
 }
 
+/** When the source recorded a version, or else when it sent it. */
 const reportedMs = ({ stamp }: Reading): number | undefined => stamp.recorded ?? stamp.sent
 
 /**

@@ -29,7 +29,7 @@ export async function mergeSplitBloodPressure(
   const components = halvesOf(resource)
   const found = await draft.find('Observation', splitPressureKeys(item))
   const candidates = [...legacy, ...found].filter(
-    (each) => draft.isFree(each) && isSameTime(each, resource) && rankOf(each) !== RANK.void,
+    (each) => draft.isMatchable(each) && isSameTime(each, resource) && rankOf(each) !== RANK.void,
   )
   const records = components.map((sent) =>
     candidates.find((each) => textsAt(sent, 'code.coding.code').includes(codeOf(each))),

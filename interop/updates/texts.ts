@@ -20,9 +20,15 @@ import { stateOf, type Stamp } from './state.ts'
 import { compareStamps, isFinal, isVoid, newest, RANK, rankOf } from './versions.ts'
 import type { Resource } from './view.ts'
 
-/** Returns the stamp of the message that issued or withdrew a text. */
-const issueStamp = (text: Resource): Stamp =>
-  lastWriterStamp(text, isVoid(text) ? 'status' : 'value') ?? lastWriterStamp(text, 'status') ?? {}
+/**
+ * Returns the stamp of the message that issued or withdrew a text: the last writer of a valid
+ * text's value, or else that of its status.
+ */
+function issueStamp(text: Resource): Stamp {
+  const valueStamp = isVoid(text) ? undefined : lastWriterStamp(text, 'value')
+  if (valueStamp) return valueStamp
+  return lastWriterStamp(text, 'status') ?? {}
+}
 
 /**
  * Finds the signed texts that must stay beside a signed, whole text, because the newer of the two
@@ -30,8 +36,8 @@ const issueStamp = (text: Resource): Stamp =>
  */
 function textsBeside(sent: readonly Item[], stored: readonly Resource[]): Resource[] {
   const { resource, state, stamp, isSnapshot } = sent[0]!
-  const incoming = sent.map((each) => wordsOf(each.resource)).join('\n')
-  const isResent = stored.some((each) => wordsOf(each) === incoming)
+  const incomingText = sent.map((each) => wordsOf(each.resource)).join('\n')
+  const isResent = stored.some((each) => wordsOf(each) === incomingText)
   const countsAsSigned = isFinal(stamp.rank) || isResent
   if (state.text !== 'whole' || isSnapshot || !countsAsSigned) return []
 
@@ -42,8 +48,8 @@ function textsBeside(sent: readonly Item[], stored: readonly Resource[]): Resour
   return [...byMessage.values()].flatMap((lines) => {
     const order = compareStamps(stamp, issueStamp(lines[0]!))
     if (order === 0) return []
-    const charted = lines.map(wordsOf).join('\n')
-    const [newer, older] = order > 0 ? [incoming, charted] : [charted, incoming]
+    const storedText = lines.map(wordsOf).join('\n')
+    const [newer, older] = order > 0 ? [incomingText, storedText] : [storedText, incomingText]
     return restates(newer, older, isSection) ? [] : lines
   })
 }
@@ -64,30 +70,31 @@ async function groupTexts(
   items: readonly Item[],
   legacy: readonly Resource[],
 ): Promise<TextGroup[]> {
-  const kinds = groupBy(
+  const byCodeSectionAndTime = groupBy(
     items.filter(({ state }) => state.text && state.text !== 'addendum' && !state.rival),
     ({ resource }) => [codeOf, nameKey, sectionOf, timeOf].map((read) => read(resource)).join(),
   )
-  const found: TextGroup[] = []
-  for (const sent of kinds.values()) {
+  const groups: TextGroup[] = []
+  for (const sent of byCodeSectionAndTime.values()) {
     const { resource, stored = resource, state } = sent[0]!
     // The text may have changed its time, so the time of its record is searched too.
     const keys = [resource, stored].map((each) => timeKey(state.group!, each))
-    const old = legacy.filter(
+    const legacyLines = legacy.filter(
       (each) => codeOf(each) === codeOf(resource) && isSameTime(each, stored),
     )
-    const all = [...old, ...(await draft.find('Observation', keys))].filter(
+    const storedTexts = [...legacyLines, ...(await draft.find('Observation', keys))].filter(
       (each) =>
         ('valueString' in each || 'dataAbsentReason' in each) &&
         !differsByName(each, resource) &&
         !mayDifferByName(each, resource),
     )
-    const inSection = (name: string): Resource[] => all.filter((each) => sectionOf(each) === name)
+    const inSection = (name: string): Resource[] =>
+      storedTexts.filter((each) => sectionOf(each) === name)
     const beside = textsBeside(sent, inSection(sectionOf(resource)))
     const texts = inSection(sectionOf(resource)).filter((each) => !beside.includes(each))
-    found.push({ sent, texts, beside, addenda: inSection('ADT') })
+    groups.push({ sent, texts, beside, addenda: inSection('ADT') })
   }
-  return found
+  return groups
 }
 
 /** Returns the items of one report, with the matches of its texts revised by their content. */
@@ -104,7 +111,10 @@ export async function matchTexts(
   return replaceItems(items, revised)
 }
 
-/** Undoes a match with a text that must not be replaced. Such texts become the item's doubts. */
+/**
+ * Returns the item with the texts that must stay `beside` it as its doubts. If it was matched with
+ * one of them, that match is undone and the record is released in the draft.
+ */
 function keepBeside(draft: ChartDraft, item: Item, beside: readonly Resource[]): Item {
   if (beside.length === 0) return item
   if (!item.stored || !beside.map(idOf).includes(idOf(item.stored)))
@@ -113,9 +123,14 @@ function keepBeside(draft: ChartDraft, item: Item, beside: readonly Resource[]):
   return { ...item, doubts: beside, stored: undefined }
 }
 
-/** Matches a whole text whatever its OBX-4. A corrected excerpt is only a possible duplicate. */
+/**
+ * Matches a whole text with a stored one, whatever its OBX-4, and reserves that record. A corrected
+ * excerpt is only a possible duplicate.
+ */
 function matchText(draft: ChartDraft, item: Item, texts: readonly Resource[]): Item {
-  const others = texts.filter((each) => draft.isFree(each) && stateOf(each)?.text !== 'excerpt')
+  const others = texts.filter(
+    (each) => draft.isMatchable(each) && stateOf(each)?.text !== 'excerpt',
+  )
   if (item.state.text === 'whole') {
     const [stored] = others
     if (stored) draft.reserve(stored)
@@ -136,32 +151,38 @@ export async function dropOlderTexts(
   for (const group of await groupTexts(draft, items, legacy)) dropOlderInGroup(draft, group)
 }
 
+/**
+ * Withdraws one group's older texts, and the addenda that its newest whole text repeats. A separate
+ * excerpt stays, and is marked as a possible duplicate if the newest text is a correction.
+ */
 function dropOlderInGroup(draft: ChartDraft, { sent, texts, addenda }: TextGroup): void {
-  const all = distinctById([...texts, ...sent.map(({ resource }) => resource)]).map((each) =>
-    draft.current(each),
+  const currentTexts = distinctById([...texts, ...sent.map(({ resource }) => resource)]).map(
+    (each) => draft.current(each),
   )
   // A legacy line that a late text was merged into still holds only that line, so it is no whole.
-  const wholes = all.filter((each) => stateOf(each)?.text === 'whole' && issueStamp(each).by)
-  const last = newest(wholes.map(issueStamp))
-  if (last === undefined) return
+  const wholeTexts = currentTexts.filter(
+    (each) => stateOf(each)?.text === 'whole' && issueStamp(each).by,
+  )
+  const newestStamp = newest(wholeTexts.map(issueStamp))
+  if (newestStamp === undefined) return
   // One message may issue several texts with different statuses, so only the times are compared.
-  const newestTexts = wholes.filter(
-    (each) => compareStamps({ ...issueStamp(each), rank: last.rank }, last) === 0,
+  const newestTexts = wholeTexts.filter(
+    (each) => compareStamps({ ...issueStamp(each), rank: newestStamp.rank }, newestStamp) === 0,
   )
   const isRepeated = (part: Resource): boolean =>
     newestTexts.some((text) => wordsOf(text).includes(wordsOf(part)))
-  for (const each of addenda) if (draft.isFree(each) && isRepeated(each)) draft.retire(each)
+  for (const each of addenda) if (draft.isMatchable(each) && isRepeated(each)) draft.retire(each)
 
-  const isLate = compareStamps(sent[0]!.stamp, last) < 0
-  for (const text of all.filter((each) => !newestTexts.includes(each) && !isVoid(each))) {
-    const isNewerThanWhole = compareStamps(issueStamp(text), last) > 0
+  const isLate = compareStamps(sent[0]!.stamp, newestStamp) < 0
+  for (const text of currentTexts.filter((each) => !newestTexts.includes(each) && !isVoid(each))) {
+    const isNewerThanWhole = compareStamps(issueStamp(text), newestStamp) > 0
     if (isNewerThanWhole) continue
     // A late version does not decide between two others that are possible duplicates.
     if (isLate && isPossibleDuplicate(text)) continue
     // An excerpt that corrected nothing may be about another specimen, so it stays unless repeated.
     const isSeparateExcerpt = stateOf(text)?.text === 'excerpt' && rankOf(text) !== RANK.corrected
     if (!isSeparateExcerpt || isRepeated(text)) draft.retire(text)
-    else if (last.rank === RANK.corrected)
+    else if (newestStamp.rank === RANK.corrected)
       for (const each of [text, ...newestTexts]) draft.markPossibleDuplicate(each)
   }
 }
@@ -182,8 +203,9 @@ export async function withoutPartlyWithdrawn(
       storable.push(item)
       continue
     }
-    if ((item.stamp.rank ?? 0) >= RANK.corrected)
-      for (const each of parts) draft.markPossibleDuplicate(each)
+    const { rank } = item.stamp
+    const isCorrectionOrCancellation = rank !== undefined && rank >= RANK.corrected
+    if (isCorrectionOrCancellation) for (const each of parts) draft.markPossibleDuplicate(each)
     draft.warnings.add('a result was left out, because a part of it was withdrawn or erased')
   }
   return storable

@@ -36,23 +36,23 @@ export function mayAffectOthers(resource: Resource): boolean {
 
 /**
  * Returns the versions that follow from FHIR writes: an allergy ends a "no known allergy", and a
- * cancelled order or report takes its results along. `written` are current versions in the view. A
- * second call changes nothing.
+ * cancelled order or report takes its results along. `fhirWrites` are current versions in the view.
+ * A second call changes nothing.
  */
 export async function settleWritten(
-  written: readonly Resource[],
+  fhirWrites: readonly Resource[],
   view: ChartView,
 ): Promise<Update> {
   const draft = new ChartDraft(view, [])
-  const causes = groupBy(written.filter(mayAffectOthers), typeOf)
+  const causes = groupBy(fhirWrites.filter(mayAffectOthers), typeOf)
   if (causes.get('AllergyIntolerance')) await endDenials(draft, [])
   const { resources, warnings } = draft.finish()
-  const cancelled = await cancelDependents(
+  const withdrawnVersions = await cancelDependents(
     draft,
     causes.get('ServiceRequest'),
     causes.get('DiagnosticReport'),
   )
-  return { resources: [...resources, ...cancelled], unchanged: [], warnings }
+  return { resources: [...resources, ...withdrawnVersions], unchanged: [], warnings }
 }
 
 /**
@@ -66,28 +66,35 @@ async function cancelDependents(
 ): Promise<Resource[]> {
   if (orders.length + reports.length === 0) return []
   const allReports = await draft.view.all('DiagnosticReport')
-  const ofOrders = selectWithdrawable(await findReportsOfOrders(draft, orders, allReports), [])
-  const cancelled = [...reports.map((report) => ({ record: report, cause: report })), ...ofOrders]
-  const { members, listed } = await findContents(draft, cancelled, ofOrders)
-  const withdrawn = [...ofOrders, ...members]
+  const reportsOfOrders = selectWithdrawable(
+    await findReportsOfOrders(draft, orders, allReports),
+    [],
+  )
+  const cancelledReports = [
+    ...reports.map((report) => ({ record: report, cause: report })),
+    ...reportsOfOrders,
+  ]
+  const { members, listedResults } = await findContents(draft, cancelledReports, reportsOfOrders)
+  const withdrawn = [...reportsOfOrders, ...members]
 
   // A report that replaces a wrong one may list the same results, so those are spared.
   const withdrawnNames = new Set(withdrawn.map(({ record }) => nameOf(record)))
   const sparedIds = allReports
     .filter((report) => !isVoid(report) && !withdrawnNames.has(nameOf(report)))
     .flatMap((report) => citedIds(report, 'result'))
-  const results = selectWithdrawable(await expandPanels(draft, listed, sparedIds), withdrawn)
+  const results = selectWithdrawable(await expandPanels(draft, listedResults, sparedIds), withdrawn)
   return [...withdrawn, ...results].map(withdrawnVersion)
 }
 
 /**
- * Picks each record once, unless it is withdrawn, is among `earlier`, or is newer than its cause.
+ * Picks each record once, unless it is withdrawn, is among `alreadyPicked`, or is newer than its
+ * cause.
  */
 function selectWithdrawable(
   dependents: readonly Dependent[],
-  earlier: readonly Dependent[],
+  alreadyPicked: readonly Dependent[],
 ): Dependent[] {
-  const pickedNames = new Set(earlier.map(({ record }) => nameOf(record)))
+  const pickedNames = new Set(alreadyPicked.map(({ record }) => nameOf(record)))
   const picked: Dependent[] = []
   for (const { record, cause } of dependents) {
     if (pickedNames.has(nameOf(record)) || isVoid(record) || isIssuedAfter(record, cause)) continue
@@ -118,24 +125,28 @@ async function findReportsOfOrders(
 
 /**
  * Finds the withdrawable `members` of cancelled reports, which are the records that messages stored
- * under them, and the results that they have `listed`. A member that is a report was split off a
+ * under them, and the results that they list. A member that is a report was split off a
  * long one, so its contents are added too.
  */
 async function findContents(
   draft: ChartDraft,
   reports: readonly Dependent[],
-  earlier: readonly Dependent[],
-): Promise<{ members: Dependent[]; listed: Dependent[] }> {
-  if (reports.length === 0) return { members: [], listed: [] }
+  alreadyPicked: readonly Dependent[],
+): Promise<{ members: Dependent[]; listedResults: Dependent[] }> {
+  if (reports.length === 0) return { members: [], listedResults: [] }
   const allMembers: Dependent[] = []
-  const listed: Dependent[] = []
+  const listedResults: Dependent[] = []
   for (const { record: report, cause } of reports) {
     for (const record of await findMembers(draft, report)) allMembers.push({ record, cause })
-    for (const record of await findListedResults(draft, report)) listed.push({ record, cause })
+    for (const record of await findListedResults(draft, report))
+      listedResults.push({ record, cause })
   }
-  const members = selectWithdrawable(allMembers, earlier)
-  const nested = await findContents(draft, members.filter(isReport), [...earlier, ...members])
-  return { members: [...members, ...nested.members], listed: [...listed, ...nested.listed] }
+  const members = selectWithdrawable(allMembers, alreadyPicked)
+  const nested = await findContents(draft, members.filter(isReport), [...alreadyPicked, ...members])
+  return {
+    members: [...members, ...nested.members],
+    listedResults: [...listedResults, ...nested.listedResults],
+  }
 }
 
 /**
