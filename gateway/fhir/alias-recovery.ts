@@ -39,25 +39,27 @@ const SLOTS = ['even', 'odd'] as const
 const NEVER_NOTED = -1
 const NOTE_PAUSE_MS = 5_000
 const REQUEST_WAIT_MS = 20_000
+const RETRY_PAUSE_MS = 500
 const CHARTS_AT_ONCE = 4
 
 export class AliasRecovery {
   readonly #context: GatewayContext
   readonly #position: Position
   /** The charts that need not be read again when an attempt is repeated. */
-  readonly #done = new Set<string>()
+  readonly #restoredCharts = new Set<string>()
   #unreadSinceMs: number | undefined
   #isComplete = false
 
   /** Resolves once the gateway has every alias of the charts. */
   readonly complete = once(async (): Promise<void> => {
     await this.#position.require()
-    const noted = await this.#heights()
+    const notedHeights = await this.#heights()
     // New data, and data of a release without memos, has no height and nothing to find.
-    if (noted.every((each) => each > NEVER_NOTED) || this.#position.isRebuilding)
-      await this.#readAbove(Math.max(0, Math.min(...noted)))
+    const hasHeights = notedHeights.every((each) => each > NEVER_NOTED)
+    if (hasHeights || this.#position.isRebuilding)
+      await this.#restoreAbove(Math.max(0, Math.min(...notedHeights)))
     for (const _ of SLOTS) await this.#noteHeight()
-    this.#done.clear()
+    this.#restoredCharts.clear()
     this.#isComplete = true
   })
 
@@ -67,7 +69,7 @@ export class AliasRecovery {
   }
 
   start(): void {
-    this.#context.service(Aliases).requireComplete = (unknown) => this.#require(unknown)
+    this.#context.service(Aliases).requireComplete = (unknown) => this.#requireComplete(unknown)
     this.#context.every('comparing ids with the charts', NOTE_PAUSE_MS, () =>
       this.#isComplete ? this.#noteHeight() : this.complete(),
     )
@@ -76,15 +78,16 @@ export class AliasRecovery {
   /**
    * Waits until the aliases are complete, or throws a 503. `unknown` is an id that was not found.
    */
-  async #require(unknown: string | undefined): Promise<void> {
+  async #requireComplete(unknown: string | undefined): Promise<void> {
     // Reading by the server's ids needs no custodian, so after an ordinary start only an unknown
     // alias waits.
-    if ((unknown === undefined || isLedgerId(unknown)) && !this.#position.isRebuilding) return
+    const isUnknownAlias = unknown !== undefined && !isLedgerId(unknown)
+    if (!isUnknownAlias && !this.#position.isRebuilding) return
     if (this.#isComplete) return this.#position.requireIntact()
     const untilMs = performance.now() + REQUEST_WAIT_MS
     const when = (error: unknown): boolean =>
       isRetryable(error) && !awaitsRecovery(error) && performance.now() < untilMs
-    const completing = retry(this.complete, { when, pauseMs: 500 })
+    const completing = retry(this.complete, { when, pauseMs: RETRY_PAUSE_MS })
     if (!(await finishesWithin(REQUEST_WAIT_MS, completing))) throw this.#unfinished()
   }
 
@@ -95,12 +98,12 @@ export class AliasRecovery {
   }
 
   /** Restores the aliases of all charts that have changed above a height. */
-  async #readAbove(height: number): Promise<void> {
+  async #restoreAbove(height: number): Promise<void> {
     const incomplete = new Set<string>()
     for await (const accounts of this.#changedCharts(height)) {
       await forEachBounded(accounts, CHARTS_AT_ONCE, async (account) => {
-        if (this.#done.has(account) || incomplete.has(account)) return
-        if (await this.#readChart(account, height)) this.#done.add(account)
+        if (this.#restoredCharts.has(account) || incomplete.has(account)) return
+        if (await this.#restoreChart(account, height)) this.#restoredCharts.add(account)
         else incomplete.add(account)
       })
     }
@@ -113,6 +116,7 @@ export class AliasRecovery {
     this.#context.logger.error({ charts: incomplete.size }, message)
   }
 
+  /** Yields, in pages, the accounts whose charts have changed above a height. */
   async *#changedCharts(height: number): AsyncGenerator<readonly string[]> {
     const { institution, signal } = this.#context
     const { client } = institution
@@ -135,44 +139,47 @@ export class AliasRecovery {
    * Restores the missing aliases of one chart from its memos. Returns false if some entries did not
    * open.
    */
-  async #readChart(account: string, height: number): Promise<boolean> {
+  async #restoreChart(account: string, height: number): Promise<boolean> {
     const { institution, signal } = this.#context
+    const { door: custodian } = institution
     const aliases = this.#context.service(Aliases)
     const key = await aliases.memoKey()
     const subject = fromHex(account)
-    const tagKey = await institution.door.tagKey(subject).catch((error: unknown) => {
+    const tagKey = await custodian.tagKey(subject).catch((error: unknown) => {
       // An inherited chart must not hold up an ordinary start. Only a rebuild needs every memo.
       if (this.#position.isRebuilding || !awaitsSuccession(error)) throw error
     })
     if (tagKey === undefined) return true
     const tag = createTagDictionary(tagKey).tagOf({ kind: 'source', ...SOURCE })
-    const moves = new Map<string, boolean>()
+    const hasLeftByPrefix = new Map<string, boolean>()
     const hasLeft = async (prefix: string): Promise<boolean> => {
-      if (!moves.has(prefix)) moves.set(prefix, await this.#haveMoved(prefix, subject))
-      return moves.get(prefix)!
+      if (!hasLeftByPrefix.has(prefix))
+        hasLeftByPrefix.set(prefix, await this.#haveMoved(prefix, subject))
+      return hasLeftByPrefix.get(prefix)!
     }
-    let isWhole = true
+    let hasReadAll = true
     for (let from: number | null = 0; from !== null;) {
       signal.throwIfAborted()
-      const page = await institution.door.aliasMemos({ subject, tag, height: BigInt(height), from })
+      const page = await custodian.aliasMemos({ subject, tag, height: BigInt(height), from })
       const memos = page.memos.flatMap(({ record, memo }) => {
         const opened = unseal<AliasMemo>(key, record, memo)
         if (opened === undefined) return []
         const [space, type, alias, isOneWay, otherId] = opened
-        const id = otherId ?? (type === 'Patient' ? account : toHex(record))
+        const idOfOwnRecord = type === 'Patient' ? account : toHex(record)
+        const id = otherId ?? idOfOwnRecord
         // A memo in an entry of its own is stored before its alias, and so proves nothing.
-        return { space, type, alias, id, isOneWay, isProof: otherId === undefined }
+        return { space, type, alias, id, isOneWay, provesRollback: otherId === undefined }
       })
       for (const [space, ofSpace] of Map.groupBy(memos, (each) => each.space)) {
         const missing = await aliases.missing(space, ofSpace, hasLeft)
-        if (missing.some(({ isProof }) => isProof) && !this.#position.isRebuilding)
+        if (missing.some(({ provesRollback }) => provesRollback) && !this.#position.isRebuilding)
           await this.#position.notice('the charts have ids that the gateway lacks')
         await aliases.setInSpace(space, missing)
       }
-      isWhole &&= page.unread === 0
+      hasReadAll &&= page.unread === 0
       from = page.next
     }
-    return isWhole
+    return hasReadAll
   }
 
   /**
@@ -193,10 +200,10 @@ export class AliasRecovery {
   async #noteHeight(): Promise<void> {
     const { institution, signal } = this.#context
     const { height } = (await institution.client.call('chain_info', {}, { signal })).asOf
-    const noted = await this.#heights()
+    const notedHeights = await this.#heights()
     // A noted height lies above the ledger's after the network has recovered from a lost majority,
     // so the distance counts in both directions.
-    const distances = noted.map((each) => Math.abs(height - each))
+    const distances = notedHeights.map((each) => Math.abs(height - each))
     if (distances.every((each) => each === 0)) return
     await this.#position.advance()
     const slot = SLOTS[distances.indexOf(Math.max(...distances))]!

@@ -37,6 +37,10 @@ const CHART_BYTES_MAX = 32 * 1024 * 1024
 const WRITES_AT_ONCE = 16
 const STAFF_SPACE = 'staff'
 
+/** A client's id space has the client's id as its name, unless it was given another. */
+const spaceOfClient = (client: { id: string; idSpace?: string | undefined }): string =>
+  client.idSpace ?? client.id
+
 export class Aliases {
   /** Waits or throws while aliases may be missing. It gets the id that was not found, if any. */
   requireComplete: ((unknown?: string) => Promise<void>) | undefined
@@ -51,13 +55,14 @@ export class Aliases {
     this.#context = context
   }
 
+  /** Returns the caller's id space: its client's, or the one that all staff share. */
   spaceOf({ grant: { profile } }: Asker): string {
     const clients = this.#context.service(Clients)
     // A removed client's last request may still be running, and must not fall into the staff's
     // space.
     if (clients.wasRemoved(profile)) return privateSpaceOf(clientIdOf(profile)!)
     const client = clients.ofProfile(profile)
-    return client === undefined ? STAFF_SPACE : (client.idSpace ?? client.id)
+    return client === undefined ? STAFF_SPACE : spaceOfClient(client)
   }
 
   /**
@@ -88,16 +93,20 @@ export class Aliases {
       const list = await this.#lists.read(prefix)
       for (const each of ofChart) {
         const { type, alias, id, isOneWay } = each
-        const found = isOneWay ? id : await store.get(`${space} ${type}/${alias}`)
+        // A one-way alias has no key of its own, so only the chart's list can lack it.
+        const storedId = isOneWay ? id : await store.get(`${space} ${type}/${alias}`)
         const isListed = list.get(`${space} ${type}/${id}`) !== undefined
-        if (found === undefined || (found === id && !isListed)) missing.push(each)
-        else if (found !== id && (await hasLeft(prefixOf(type, found as string))))
-          missing.push(each)
+        let isMissing: boolean
+        if (storedId === undefined) isMissing = true
+        else if (storedId === id) isMissing = !isListed
+        else isMissing = await hasLeft(prefixOf(type, storedId as string))
+        if (isMissing) missing.push(each)
       }
     }
     return missing
   }
 
+  /** Stores aliases in a space, except those that equal their ids. */
   async setInSpace(space: string, aliases: readonly Alias[]): Promise<void> {
     const store = await this.#store()
     const chosen = aliases.filter(({ alias, id }) => alias !== id)
@@ -107,9 +116,11 @@ export class Aliases {
         const added = list.map(({ type, alias, id }) => [`${space} ${type}/${id}`, alias])
         await this.#lists.add(prefix, Object.fromEntries(added))
         for (let at = 0; at < list.length; at += WRITES_AT_ONCE) {
-          const part = list.slice(at, at + WRITES_AT_ONCE).filter(({ isOneWay }) => !isOneWay)
+          const twoWayBatch = list
+            .slice(at, at + WRITES_AT_ONCE)
+            .filter(({ isOneWay }) => !isOneWay)
           await Promise.all(
-            part.map(({ type, alias, id }) => store.put(`${space} ${type}/${alias}`, id)),
+            twoWayBatch.map(({ type, alias, id }) => store.put(`${space} ${type}/${alias}`, id)),
           )
         }
       })
@@ -127,7 +138,8 @@ export class Aliases {
     const isKnown = (await this.#findInOwnSpace(caller, name)) !== undefined
     await this.requireComplete?.(isKnown ? undefined : idOrAlias)
     const id = (await this.#findInOwnSpace(caller, name)) ?? (await this.#findShared(caller, name))
-    return id ?? (isLedgerId(idOrAlias) ? idOrAlias : undefined)
+    if (id !== undefined) return id
+    return isLedgerId(idOrAlias) ? idOrAlias : undefined
   }
 
   /** Whether `resolve` would find an alias without a space. */
@@ -144,7 +156,7 @@ export class Aliases {
     const space = this.spaceOf(caller)
     if (space === STAFF_SPACE || caller.grant.connection !== undefined) return false
     const clients = this.#context.service(Clients).all()
-    const [owner, other] = clients.filter(({ id, idSpace }) => (idSpace ?? id) === space)
+    const [owner, other] = clients.filter((client) => spaceOfClient(client) === space)
     if (owner === undefined || other !== undefined) return false
     // A space that was given a name may hold the aliases of a client that has been removed, so it
     // counts as shared.
@@ -160,14 +172,15 @@ export class Aliases {
       const prefix = prefixOf(type, id)
       if (!lists.has(prefix)) lists.set(prefix, this.#listOf(prefix))
       const list = await lists.get(prefix)!
-      const own = list.get(`${space} ${type}/${id}`)
-      const shared = list.get(`${type}/${id}`)
-      if (own !== undefined || shared === undefined || !isFhirId(shared)) return own
+      const ownAlias = list.get(`${space} ${type}/${id}`)
+      const sharedAlias = list.get(`${type}/${id}`)
+      if (ownAlias !== undefined) return ownAlias
+      if (sharedAlias === undefined || !isFhirId(sharedAlias)) return undefined
       // A shared alias is served only to the callers of release 0.2.0. Only a Patient's can be
       // hidden by one of the caller's own, so only that is checked.
       if (type === 'Patient')
-        return (await this.isShared(caller, type, shared)) ? shared : undefined
-      return (await this.olderSpaces()).includes(space) ? shared : undefined
+        return (await this.isShared(caller, type, sharedAlias)) ? sharedAlias : undefined
+      return (await this.olderSpaces()).includes(space) ? sharedAlias : undefined
     }
   }
 
@@ -178,10 +191,10 @@ export class Aliases {
   async ofChart(account: string, writer?: string): Promise<ReadonlyMap<string, readonly string[]>> {
     const all = (await this.#listOf(prefixOf('Patient', account))).all()
     const space = all.length === 0 ? undefined : await this.#spaceOfClient(writer)
-    const isOlder = space !== undefined && (await this.olderSpaces()).includes(space)
+    const seesSharedAliases = space !== undefined && (await this.olderSpaces()).includes(space)
     // A name is `SPACE Type/id`, or `Type/id` for a shared alias of release 0.2.0.
     const isInSpace = (name: string): boolean =>
-      name.includes(' ') ? name.startsWith(`${space} `) : isOlder
+      name.includes(' ') ? name.startsWith(`${space} `) : seesSharedAliases
     const list = space === undefined ? all : all.filter(([name]) => isInSpace(name))
     const byName = groupBy(list, ([name]) => name.slice(name.indexOf(' ') + 1))
     return new Map([...byName].map(([name, each]) => [name, each.map(([, alias]) => alias)]))
@@ -191,10 +204,11 @@ export class Aliases {
   olderSpaces(): Promise<readonly string[]> {
     const read = async (): Promise<readonly string[]> => {
       const store = await this.#context.store<readonly string[]>('id-spaces', NO_PATIENTS)
-      const known = await store.get('older')
-      const spaces = this.#context.config.clients.map(({ id, idSpace }) => idSpace ?? id)
-      if (known === undefined) await store.put('older', [STAFF_SPACE, ...spaces])
-      return known ?? [STAFF_SPACE, ...spaces]
+      const storedSpaces = await store.get('older')
+      if (storedSpaces !== undefined) return storedSpaces
+      const spaces = [STAFF_SPACE, ...this.#context.config.clients.map(spaceOfClient)]
+      await store.put('older', spaces)
+      return spaces
     }
     this.#olderSpaces ??= read().catch((error: unknown) => {
       this.#olderSpaces = undefined
@@ -223,13 +237,14 @@ export class Aliases {
     return this.#lists.read(prefix)
   }
 
+  /** Finds the id space of the present client that has this account, and caches the accounts. */
   async #spaceOfClient(account: string | undefined): Promise<string | undefined> {
     if (account === undefined) return undefined
     const callers = await callersOf(this.#context)
     for (const { id, idSpace } of this.#context.service(Clients).all()) {
-      const own = this.#accounts.get(id) ?? (await callers.get(`client ${id}`))?.account
-      if (own) this.#accounts.set(id, own)
-      if (own === account) return idSpace ?? id
+      const clientAccount = this.#accounts.get(id) ?? (await callers.get(`client ${id}`))?.account
+      if (clientAccount) this.#accounts.set(id, clientAccount)
+      if (clientAccount === account) return spaceOfClient({ id, idSpace })
     }
     return undefined
   }

@@ -37,7 +37,10 @@ const grantRow = struct({
 })
 const olderRecord = struct({ subject: fixedBytes(32), latest: u32, current: u32 })
 
-async function proven(context: GatewayContext, key: Uint8Array): Promise<Uint8Array | undefined> {
+async function provenValue(
+  context: GatewayContext,
+  key: Uint8Array,
+): Promise<Uint8Array | undefined> {
   return (await getStateProof(context.institution.client, { key }, { signal: context.signal }))
     .value
 }
@@ -65,9 +68,9 @@ export async function subjectOfPrefix(
   prefix: Uint8Array,
 ): Promise<Uint8Array | undefined> {
   const { subjects } = context.service(FactCache)
-  const known = subjects.get(toHex(prefix))
-  if (known !== undefined) return fromHex(known)
-  const value = await proven(context, concatBytes(PREFIXES, prefix))
+  const cachedSubject = subjects.get(toHex(prefix))
+  if (cachedSubject !== undefined) return fromHex(cachedSubject)
+  const value = await provenValue(context, concatBytes(PREFIXES, prefix))
   const subject = value && decode(fixedBytes(32), value)
   if (subject !== undefined) subjects.set(toHex(prefix), toHex(subject))
   return subject
@@ -83,28 +86,29 @@ export async function subjectOfRecord(
 ): Promise<Uint8Array | undefined> {
   const subject = await subjectOfPrefix(context, secondHalf(record))
   if (subject !== undefined) return subject
-  const older = await proven(context, stateKeyOf({ kind: 'record', id: record }))
-  return older && decode(olderRecord, older).subject
+  const formatOneRow = await provenValue(context, stateKeyOf({ kind: 'record', id: record }))
+  return formatOneRow && decode(olderRecord, formatOneRow).subject
 }
 
+/** Finds the patient of a Consent, which on the ledger is either a grant or a directive. */
 export async function patientOfConsent(
   context: GatewayContext,
   id: Uint8Array,
 ): Promise<Uint8Array | undefined> {
   const [grant, directive] = await Promise.all([
-    proven(context, stateKeyOf({ kind: 'consent', id })),
-    proven(context, concatBytes(DIRECTIVES, id)),
+    provenValue(context, stateKeyOf({ kind: 'consent', id })),
+    provenValue(context, concatBytes(DIRECTIVES, id)),
   ])
-  return grant
-    ? decode(grantRow, grant).patient
-    : directive && decode(directiveRow, directive).patient
+  if (grant) return decode(grantRow, grant).patient
+  if (directive) return decode(directiveRow, directive).patient
+  return undefined
 }
 
 export async function fetchChartHead(
   context: GatewayContext,
   subject: Uint8Array,
 ): Promise<ChartHead | undefined> {
-  const value = await proven(context, concatBytes(HEADS, subject))
+  const value = await provenValue(context, concatBytes(HEADS, subject))
   return value && decode(chartHead, value)
 }
 
@@ -116,10 +120,10 @@ export async function provenLog(
   const length = (await fetchChartHead(context, subject))?.revision ?? 0
   const keys = Array.from({ length }, (_, at) => concatBytes(ROWS, subject, u32Bytes(at)))
   const byKey = new Map<string, ChartRow>()
-  const keep = (key: Uint8Array, value: Uint8Array | undefined): void => {
+  const decodeRow = (key: Uint8Array, value: Uint8Array | undefined): void => {
     if (value !== undefined) byKey.set(toHex(key), decode(chartRow, value))
   }
-  await getStateProofs(context.institution.client, keys, keep, { signal: context.signal })
+  await getStateProofs(context.institution.client, keys, decodeRow, { signal: context.signal })
   // A second node may be behind the first, and lack the last rows, so the log ends at the first
   // gap.
   const end = keys.findIndex((key) => !byKey.has(toHex(key)))

@@ -44,6 +44,8 @@ export const baseUrlOf = ({ config }: GatewayContext): string => `${config.fhir!
  */
 const ADMISSION_AGE_MS_MAX = 250
 
+const RETRY_AFTER_SECONDS = 2
+
 const grants = new WeakMap<FastifyRequest, Grant>()
 const admissions = new WeakMap<FastifyRequest, { caller: Caller; atMs: number }>()
 
@@ -55,7 +57,7 @@ export async function grantOf(context: GatewayContext, request: FastifyRequest):
 }
 
 /**
- * Returns the request's caller, once the ledger has confirmed its standing. Call it in a route's
+ * Returns the request's caller, once the ledger has admitted it. Call it in a route's
  * `onRequest` too, so that no body is read for a stranger.
  */
 export async function authenticate(
@@ -73,13 +75,16 @@ export async function authenticate(
   const atMs = performance.now()
   const minHeight = admitted.admittedAt
   // A search inside a write must also see what was stored while it waited for its lock.
-  const ownUse = request.method === 'GET' ? 'read' : 'write'
+  const requestUse = request.method === 'GET' ? 'read' : 'write'
   const isRecent = (): boolean => performance.now() - atMs < ADMISSION_AGE_MS_MAX
   const caller: Caller = {
     ...admitted,
     logs,
-    freshness: (use) =>
-      use === ownUse && minHeight !== undefined && isRecent() ? { minHeight } : {},
+    // The block of a recent admission is fresh enough for what the request came to do.
+    freshness: (use) => {
+      if (use !== requestUse || minHeight === undefined) return {}
+      return isRecent() ? { minHeight } : {}
+    },
   }
   admissions.set(request, { caller, atMs })
   return caller
@@ -119,26 +124,35 @@ export const informed = (diagnostics: string): object =>
 
 /** Makes the OperationOutcome of a refusal, which may list several issues in `details.issues`. */
 export function outcomeOfRefusal({ status, code, message, details }: Refusal): object {
-  const own = { severity: 'error', code: ISSUE_TYPES[status] ?? 'invalid', diagnostics: message }
-  const issues = (details['issues'] ?? [own]) as readonly OutcomeIssue[]
+  const soleIssue = {
+    severity: 'error',
+    code: ISSUE_TYPES[status] ?? 'invalid',
+    diagnostics: message,
+  }
+  const issues = (details['issues'] ?? [soleIssue]) as readonly OutcomeIssue[]
   const coding = [{ system: 'urn:stele:error', code }]
   return outcomeOf(issues.map((issue) => ({ ...issue, details: { coding } })))
 }
 
 export function sendRefusal(reply: FastifyReply, refusal: Refusal): FastifyReply {
   if (refusal.status === 401) reply.header('www-authenticate', 'Bearer error="invalid_token"')
-  if (refusal.retryable) reply.header('retry-after', refusal.retryAfter(2))
+  if (refusal.retryable) reply.header('retry-after', refusal.retryAfter(RETRY_AFTER_SECONDS))
   return sendFhir(reply, refusal.status, outcomeOfRefusal(refusal))
 }
 
+/** Every path under `/fhir`, except `_export` and `$ingest`. */
+const JSON_ONLY_PATH = /^\/fhir\b(?!\/(?:_export|\$ingest))/
+/** `;q=0` at the end of a media range, by which a client rules that type out. */
+const ZERO_QUALITY = /;\s*q=0(?:\.0*)?\s*$/
+
 /** Refuses a request that takes no JSON, before it has any effect. Files have types of their own. */
 export async function requireJson({ url, headers, query }: FastifyRequest): Promise<void> {
-  if (!/^\/fhir\b(?!\/(?:_export|\$ingest))/.test(url)) return
+  if (!JSON_ONLY_PATH.test(url)) return
   const { _format: wanted = headers.accept ?? '' } = (query ?? {}) as { _format?: string }
   const ranges = String(wanted).toLowerCase().split(',')
   const isFile = url.startsWith('/fhir/Binary') && wanted === headers.accept
-  const other = isFile ? /fhir\+xml|xml\+fhir/ : /xml|turtle|ttl/
-  if (ranges.every((range) => other.test(range) || /;\s*q=0(?:\.0*)?\s*$/.test(range)))
+  const unservedFormat = isFile ? /fhir\+xml|xml\+fhir/ : /xml|turtle|ttl/
+  if (ranges.every((range) => unservedFormat.test(range) || ZERO_QUALITY.test(range)))
     throw new Refusal(
       406,
       'GATEWAY_BAD_REQUEST',

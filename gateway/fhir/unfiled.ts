@@ -68,13 +68,14 @@ const keyOf = ({ type, id }: UnfiledPlace): string => `${type}/${id}`
 const inMemory = (entry: UnfiledEntry): UnfiledEntry =>
   entry.owner === undefined ? entry : { ...entry, text: '' }
 
+const ALSO_IN_CHARTS = ['Device', 'Medication', 'Substance']
+
 /**
  * Whether a caller's search for a type goes to the catalogue. An application of one patient
  * searches the medicines and devices of that chart instead.
  */
 const isListedFor = ({ charts }: Caller, type: string): boolean =>
-  mayBeInCatalogue(type) &&
-  (charts === undefined || !/^(?:Device|Medication|Substance)$/.test(type))
+  mayBeInCatalogue(type) && (charts === undefined || !ALSO_IN_CHARTS.includes(type))
 
 export class Unfiled {
   readonly #context: GatewayContext
@@ -101,7 +102,8 @@ export class Unfiled {
    * catalogue.
    */
   async find(caller: Caller, type: string, name: string): Promise<UnfiledEntry | undefined> {
-    const mayExist = type === 'Binary' ? !caller.grant.connection : mayBeInCatalogue(type)
+    const mayHaveUploads = !caller.grant.connection
+    const mayExist = type === 'Binary' ? mayHaveUploads : mayBeInCatalogue(type)
     if (!mayExist || !isFhirId(name)) return undefined
     const all = await this.#all()
     const entry = all.get(`${type}/${this.idFor(caller, type, name)}`) ?? all.get(`${type}/${name}`)
@@ -147,10 +149,12 @@ export class Unfiled {
   async requireRoom(added: readonly UnfiledEntry[]): Promise<void> {
     const replaced = new Set(added.map(keyOf))
     if (replaced.size < added.length) throw badRequest('two entries write the same resource')
-    const kept = [...(await this.#all()).values()].filter((each) => !replaced.has(keyOf(each)))
+    const otherEntries = [...(await this.#all()).values()].filter(
+      (each) => !replaced.has(keyOf(each)),
+    )
     for (const owner of new Set(added.map((each) => each.owner))) {
-      const own = [...kept, ...added].filter((each) => each.owner === owner)
-      const weight = own.reduce((sum, { size }) => sum + size + ENTRY_WEIGHT, 0)
+      const ownersEntries = [...otherEntries, ...added].filter((each) => each.owner === owner)
+      const weight = ownersEntries.reduce((sum, { size }) => sum + size + ENTRY_WEIGHT, 0)
       const message = owner ? 'too many uploads wait for a document' : 'the catalogue is full'
       if (weight > UNFILED_LIMITS.weight) throw tooLarge(message)
     }

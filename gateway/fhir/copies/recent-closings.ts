@@ -50,7 +50,7 @@ export function newestClosingFinder(
  * second row when it becomes final. Keeping that would repeat its notice, and show that it was no
  * deletion.
  */
-const repeats = (known: Closing, next: Closing): boolean =>
+const isRepeatOf = (known: Closing, next: Closing): boolean =>
   known.transaction === next.transaction &&
   (known.height < next.height || isDeepStrictEqual(known, next))
 
@@ -96,13 +96,13 @@ export class RecentClosings {
       const after = this.#height
       if (after >= height) return
       let page = await this.#fetchClosings(after)
-      const reached = page.height
+      const newestHeight = page.height
       await this.#add(page.items)
       while (page.next !== null) {
         page = await this.#fetchClosings(after, page.next)
         await this.#add(page.items)
       }
-      this.#height = reached
+      this.#height = newestHeight
     })
   }
 
@@ -120,6 +120,7 @@ export class RecentClosings {
     return (await this.#store()).get(subject).then(
       (closings) => closings ?? [],
       (error: unknown) => {
+        // Forgetting the height makes the next `catchUp` load the store, and repair it.
         if (errorCode(error) === 'KEY_STORE_DAMAGED') this.#height = undefined
         throw error
       },
@@ -129,12 +130,12 @@ export class RecentClosings {
   /** Asks the node which of these records are closed now. A closed record can get a new version. */
   async closedAmong(subject: string, records: readonly string[]): Promise<Set<string>> {
     const { institution, signal } = this.#context
-    const waiting = [...new Set(records)]
+    const unasked = [...new Set(records)]
     const closed = new Set<string>()
-    while (waiting.length > 0) {
+    while (unasked.length > 0) {
       const params = {
         subject,
-        records: waiting.splice(0, RECORDS_PER_CALL),
+        records: unasked.splice(0, RECORDS_PER_CALL),
         consistency: 'linearizable',
       } as const
       const answer = await institution.client.callSigned('custody_closed', params, { signal })
@@ -165,6 +166,7 @@ export class RecentClosings {
     })
   }
 
+  /** Logs the damage, and returns the height from which all is read again. */
   #startOver(): number {
     this.#context.logger.warn({}, 'the stored deletions are damaged, and are read again')
     return 0
@@ -178,11 +180,12 @@ export class RecentClosings {
       .catch(refuseOldNode)
   }
 
+  /** Stores the closings that are new, each with its chart. */
   async #add(items: readonly Closing[]): Promise<void> {
     for (const [subject, found] of Map.groupBy(items, (each) => each.subject)) {
       const before = await this.inChart(subject)
       const all = [...before]
-      for (const next of found) if (!all.some((known) => repeats(known, next))) all.push(next)
+      for (const next of found) if (!all.some((known) => isRepeatOf(known, next))) all.push(next)
       if (all.length > before.length)
         await this.#save(
           subject,
@@ -198,10 +201,13 @@ export class RecentClosings {
   async #expire(subject: string, untilMs: number): Promise<void> {
     const closings = await this.inChart(subject)
     const findNewest = newestClosingFinder(closings)
-    const isDue = (record: string): boolean => (findNewest(record)?.timeMs ?? Infinity) <= untilMs
+    const hasExpired = (record: string): boolean => {
+      const closing = findNewest(record)
+      return closing !== undefined && closing.timeMs <= untilMs
+    }
     await this.#context
       .service(ServedCopies)
-      .forget(subject, (records) => this.closedAmong(subject, records.filter(isDue)))
+      .forget(subject, (records) => this.closedAmong(subject, records.filter(hasExpired)))
     await this.#save(
       subject,
       closings.filter(({ timeMs }) => timeMs > untilMs),

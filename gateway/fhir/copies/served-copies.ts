@@ -16,6 +16,8 @@ import type { Store } from '../../core/store.ts'
 const PAGE_LINES = 1_000
 const PAGE_BYTES_MAX = 1024 * 1024
 const CACHED_LINES_MAX = 200_000
+/** What a cached chart weighs without its lines. */
+const CHART_OVERHEAD_LINES = 8
 const UNSAVED_LINES_MAX = 100_000
 const CHARTS_AT_ONCE = 16
 
@@ -46,7 +48,8 @@ export class ServedCopies {
   readonly #charts = new LRUCache<string, CachedChart>({
     maxSize: CACHED_LINES_MAX,
     // A huge chart must stay cached too, or each of its reads would load all its pages.
-    sizeCalculation: ({ digests }) => Math.min(8 + digests.size, CACHED_LINES_MAX / 2),
+    sizeCalculation: ({ digests }) =>
+      Math.min(CHART_OVERHEAD_LINES + digests.size, CACHED_LINES_MAX / 2),
   })
   /** The lines whose write has failed, oldest first. */
   readonly #unsaved: { readonly subject: string; readonly lines: readonly Line[] }[] = []
@@ -64,8 +67,8 @@ export class ServedCopies {
     if (copies.length === 0) return
     const holder = this.#derivePseudonym(caller)
     const byChart = [...Map.groupBy(copies, ({ subject }) => subject)]
-    await forEachBounded(byChart, CHARTS_AT_ONCE, async ([subject, own]) => {
-      const lines = own.map(({ record, type, id }): Line =>
+    await forEachBounded(byChart, CHARTS_AT_ONCE, async ([subject, chartCopies]) => {
+      const lines = chartCopies.map(({ record, type, id }): Line =>
         id === record ? [holder, record, type] : [holder, record, type, id],
       )
       const cached = this.#charts.get(subject)
@@ -113,10 +116,11 @@ export class ServedCopies {
       this.#charts.delete(subject)
       let emptyAtEnd: number[] = []
       for await (const { number, lines } of this.#pages(subject)) {
-        const gone = await select(lines.map(([, record]) => record))
-        const left = lines.filter(([, record]) => !gone.has(record))
-        if (left.length < lines.length) await store.put(`${subject} ${number}`, left)
-        emptyAtEnd = left.length === 0 ? [number, ...emptyAtEnd] : []
+        const forgotten = await select(lines.map(([, record]) => record))
+        const remainingLines = lines.filter(([, record]) => !forgotten.has(record))
+        if (remainingLines.length < lines.length)
+          await store.put(`${subject} ${number}`, remainingLines)
+        emptyAtEnd = remainingLines.length === 0 ? [number, ...emptyAtEnd] : []
       }
       // The first missing page ends the list, so pages go only from the end.
       for (const number of emptyAtEnd) await store.delete(`${subject} ${number}`)
@@ -128,15 +132,15 @@ export class ServedCopies {
     return this.#exclusive(subject, async (store) => {
       const cached = this.#charts.get(subject) ?? (await this.#load(subject))
       const byDigest = new Map(lines.map((line) => [digestLine(line), line]))
-      const fresh = [...byDigest].filter(([digest]) => !cached.digests.has(digest))
-      while (fresh.length > 0) {
-        const before = (await this.#readPage(subject, cached.lastPage)) ?? []
-        const added = fresh.splice(0, PAGE_LINES - before.length)
+      const newLines = [...byDigest].filter(([digest]) => !cached.digests.has(digest))
+      while (newLines.length > 0) {
+        const storedLines = (await this.#readPage(subject, cached.lastPage)) ?? []
+        const added = newLines.splice(0, PAGE_LINES - storedLines.length)
         if (added.length === 0) {
           cached.lastPage++
           continue
         }
-        const page = [...before, ...added.map(([, line]) => line)]
+        const page = [...storedLines, ...added.map(([, line]) => line)]
         await store.put(`${subject} ${cached.lastPage}`, page)
         for (const [digest] of added) cached.digests.add(digest)
       }

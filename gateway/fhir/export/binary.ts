@@ -5,7 +5,8 @@ import type { Served } from '../read/served.ts'
 
 /**
  * Returns a Binary as a DocumentReference, and any other resource unchanged. The document gets the
- * record's id, because the Binary's alias may also be that of a real document.
+ * record's id, because the Binary's alias may also be that of a real document. A `Served` is an
+ * opened record: its FHIR `json`, and its `id` and patient (`subject`) on the ledger.
  */
 export async function binaryAsDocument(reading: RequestReading, served: Served): Promise<Served> {
   if (served.type !== 'Binary') return served
@@ -19,6 +20,7 @@ export async function binaryAsDocument(reading: RequestReading, served: Served):
     content: [{ attachment: { contentType, data, url: `Binary/${id as string}` } }],
   }
   const document = { ...served, type: json.resourceType, json }
+  // Linking rewrites the new JSON in place, to the ids and references that the caller knows.
   await reading.link([document])
   return document
 }

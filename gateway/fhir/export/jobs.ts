@@ -83,6 +83,7 @@ export class ExportJobs {
     })
   }
 
+  /** Loads the stored exports, and arranges that those of a removed client are deleted. */
   async load(): Promise<void> {
     const clients = this.#context.service(Clients)
     clients.onChange(async () => {
@@ -93,6 +94,7 @@ export class ExportJobs {
     this.#context.keepSwept(openPartStore(this.#context))
   }
 
+  /** Checks a kick-off request, and starts its export in the background. */
   async start(caller: Caller, url: string, asked: KickOffParameters): Promise<ExportJob> {
     const request = await this.#parse(caller, asked)
     const { institution, signal, term } = this.#context
@@ -107,9 +109,11 @@ export class ExportJobs {
       transactionTime: new Date(committed.timeMs + 1).toISOString(),
       percent: 0,
       parts: [],
+      // Only a gateway with a lease (`term`) can be taken over, so only it stores the request.
       ...(term && { restart: { ...asked, grant: caller.grant, count: 0 } }),
     }
-    await this.table.start(job, async () => (stop) => this.#run(job, caller, request, stop))
+    const work: Work = (stop) => this.#run(job, caller, request, stop)
+    await this.table.start(job, async () => work)
     return job
   }
 
@@ -130,8 +134,9 @@ export class ExportJobs {
   #resume(job: ExportJob): Work | undefined {
     const context = this.#context
     const { restart } = job
-    const grant = restart && context.service(Tokens).renewGrant(restart.grant)
-    if (!restart || !grant) return undefined
+    if (!restart) return undefined
+    const grant = context.service(Tokens).renewGrant(restart.grant)
+    if (!grant) return undefined
     return async (signal) => {
       await deleteParts(context, job)
       job.parts.length = 0
@@ -141,6 +146,7 @@ export class ExportJobs {
     }
   }
 
+  /** Runs the export within its time limit, and updates the job's patients, parts and progress. */
   async #run(job: ExportJob, caller: Caller, request: ExportRequest, stop: AbortSignal) {
     const overdue = timeoutSignal(RUN_MS_MAX)
     await runExport(this.#context, {

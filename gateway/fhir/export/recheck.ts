@@ -63,9 +63,9 @@ function* splitIntoCalls(
 ): Generator<{ subject: string; records: string[] }[]> {
   for (let at = 0; at < lines.length; at += CALL_MAX.records) {
     const bySubject = Map.groupBy(lines.slice(at, at + CALL_MAX.records), (line) => line.subject)
-    const charts = [...bySubject].map(([subject, own]) => ({
+    const charts = [...bySubject].map(([subject, chartLines]) => ({
       subject,
-      records: own.map(({ version }) => recordInKey(version)),
+      records: chartLines.map(({ version }) => recordInKey(version)),
     }))
     while (charts.length > 0) yield charts.splice(0, CALL_MAX.charts)
   }

@@ -12,6 +12,8 @@ import type { Query } from '../search/query.ts'
 const SUPPORTED = ['_type', '_typeFilter', '_since', '_outputFormat', 'patient']
 /** A client that does not escape the `+` sends a space. */
 const NDJSON = /^(?:application\/(?:fhir[+ ])?)?ndjson$/
+/** A comma before `Type?`. Other commas separate the values of one search parameter. */
+const FILTER_SEPARATOR = /,(?=[A-Z][A-Za-z]+\?)/
 const PATIENTS_MAX = 10_000
 const FILTERS_MAX = 100
 
@@ -66,7 +68,8 @@ export async function parseExportRequest(
 
   const [since, ...moreSince] = params.getAll('_since')
   const sinceMs = since === undefined ? undefined : parseWantedRange(since)?.start
-  if (since !== undefined && (sinceMs === undefined || moreSince.length > 0))
+  const isOneInstant = sinceMs !== undefined && moreSince.length === 0
+  if (since !== undefined && !isOneInstant)
     throw badRequest('_since must be one instant, such as 2024-03-09T08:00:00Z')
 
   const askedTypes = listOf('_type')
@@ -83,12 +86,12 @@ export async function parseExportRequest(
   if (patients !== undefined && (patients.length > PATIENTS_MAX || !patients.every(isFhirId)))
     throw badRequest(`patient must be Patient/ID, at most ${PATIENTS_MAX} times`)
 
-  // Other commas separate the values of one search parameter.
-  const texts = listOf('_typeFilter', /,(?=[A-Z][A-Za-z]+\?)/) ?? []
+  const texts = listOf('_typeFilter', FILTER_SEPARATOR) ?? []
   const filters = await parseTypeFilters(texts, refuseOrIgnore)
   return { types, filters, sinceMs, patients, ignored: [...ignored] }
 }
 
+/** Parses the `_typeFilter` queries. A type with an ignored filter loses all its filters. */
 async function parseTypeFilters(
   texts: readonly string[],
   refuseOrIgnore: (message: string) => void,

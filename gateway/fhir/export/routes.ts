@@ -65,6 +65,7 @@ export async function serveExport(app: FastifyInstance, context: GatewayContext)
   app.get<JobRoute>('/fhir/_export/:id', options, async (request, reply) => {
     const job = jobOf(await authenticate(context, request), request.params.id)
     if (job.failure !== undefined) throw new Refusal(500, job.failure.code, job.failure.message)
+    // A job gets its time of expiry only when it ends.
     if (job.expiresMs === undefined) {
       const headers = { 'x-progress': `${job.percent}% complete`, 'retry-after': '1' }
       return reply.code(202).headers(headers).send()
@@ -77,8 +78,8 @@ export async function serveExport(app: FastifyInstance, context: GatewayContext)
     const caller = await authenticate(context, request)
     const job = jobOf(caller, request.params.id)
     const type = job.parts.find((each) => `${each}.ndjson` === request.params.file)
-    if (type === undefined || job.expiresMs === undefined || job.failure !== undefined)
-      throw notFound('the export has no such file')
+    const hasSucceeded = job.expiresMs !== undefined && job.failure === undefined
+    if (type === undefined || !hasSucceeded) throw notFound('the export has no such file')
     if (type !== OUTCOMES && type !== DELETED) requireScope(caller, type, 'r')
     if (caller.purpose !== job.purpose)
       throw forbidden(`the export is for the purpose ${job.purpose}; state it for downloads too`)

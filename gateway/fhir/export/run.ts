@@ -45,6 +45,7 @@ interface ChartToExport {
   readonly reopened: ReadonlySet<string>
 }
 
+/** Runs a task, and repeats it after each of `RETRY_PAUSES_MS` while it fails with an outage. */
 function retryOutages<T>(
   context: GatewayContext,
   signal: AbortSignal,
@@ -62,6 +63,7 @@ function retryOutages<T>(
   })
 }
 
+/** Writes the warnings, the deletions and every chart to the spool, and reports the progress. */
 export async function runExport(context: GatewayContext, run: Run): Promise<void> {
   const { request, spool, signal } = run
   const addIssue = (issue: OutcomeIssue, subject?: string): Promise<void> =>
@@ -75,20 +77,20 @@ export async function runExport(context: GatewayContext, run: Run): Promise<void
     noticesForExport(context, run.caller, request, subjects),
   )
   for (const notice of notices) if (notice.isGone) await spool.add(DELETED, deletionLine(notice))
-  const undone = Map.groupBy(
+  const undosBySubject = Map.groupBy(
     notices.filter(({ isGone }) => !isGone),
     ({ subject }) => subject,
   )
-  let done = 0
+  let chartsDone = 0
   await forEachBounded(subjects, CHARTS_AT_ONCE, async (subject) => {
-    const reopened = new Set(undone.get(subject)?.map(({ record }) => record))
+    const reopened = new Set(undosBySubject.get(subject)?.map(({ record }) => record))
     const gaps = await exportChart(context, run, { subject, reopened })
     for (const gap of gaps) {
       const diagnostics = `Patient/${subject}: ${gap}`
       await addIssue({ severity: 'error', code: 'incomplete', diagnostics }, subject)
     }
-    done += 1
-    run.onProgress(Math.floor((100 * done) / subjects.length))
+    chartsDone += 1
+    run.onProgress(Math.floor((100 * chartsDone) / subjects.length))
   })
   await spool.finish()
 }
@@ -96,7 +98,7 @@ export async function runExport(context: GatewayContext, run: Run): Promise<void
 /** Writes one chart to the spool, and returns a message for each part that could not be read. */
 function exportChart(context: GatewayContext, run: Run, chart: ChartToExport): Promise<string[]> {
   // A chart is read again from its start after an outage, so remember what is in the spool already.
-  const written = new Set<string>()
+  const spooledVersions = new Set<string>()
   let attempts = 0
   return retryOutages(context, run.signal, async () => {
     attempts += 1
@@ -106,15 +108,16 @@ function exportChart(context: GatewayContext, run: Run, chart: ChartToExport): P
       run.signal.throwIfAborted()
       for (const served of part.resources) {
         const key = versionKey(served.record, served.version)
-        if (written.has(key)) continue
+        if (spooledVersions.has(key)) continue
         await run.spool.add(served.type, toLine(served, key, chart.subject))
-        written.add(key)
+        spooledVersions.add(key)
       }
     }
     return []
   })
 }
 
+/** Makes a resource's line. One from another chart is a provider that this chart cites. */
 function toLine(served: Served, key: string, subject: string): Line {
   const { type, id, json, timeMs } = served
   const origin = toHex(served.subject) === subject ? { version: key } : { shared: id }
@@ -153,8 +156,8 @@ async function* readPatient(
   const readable = await readableCharts(context, caller, { subject })
   if (readable.length === 0) return
   const reading = new RequestReading(context, caller)
-  const wrapsBinaries =
-    caller.scopes.allows('DocumentReference', 'r') && (types?.includes('DocumentReference') ?? true)
+  const wantsDocuments = types === undefined || types.includes('DocumentReference')
+  const wrapsBinaries = caller.scopes.allows('DocumentReference', 'r') && wantsDocuments
   // An undo makes no new version, so `since` alone would leave out the reopened records. After one,
   // the whole chart is read, and filtered here instead.
   const hasUndo = reopened.size > 0
@@ -166,18 +169,18 @@ async function* readPatient(
       since: hasUndo ? undefined : since,
     }
     for await (const opened of streamEverything(reading, fromHex(subject), options)) {
-      const read = opened.filter(isChanged)
+      const changed = opened.filter(isChanged)
       const batch = wrapsBinaries
-        ? await Promise.all(read.map((each) => binaryAsDocument(reading, each)))
-        : read
+        ? await Promise.all(changed.map((each) => binaryAsDocument(reading, each)))
+        : changed
       const matches = await Promise.all(filters.map((query) => matching(reading, query, batch)))
-      const kept = new Set(matches.flat())
+      const filterMatches = new Set(matches.flat())
       /**
        * A type without a `_typeFilter` passes whole. Any other resource must match one of its
        * filters.
        */
       const passesFilters = (each: Served): boolean =>
-        kept.has(each) || !filters.some(({ type }) => type === each.type)
+        filterMatches.has(each) || !filters.some(({ type }) => type === each.type)
       yield { resources: batch.filter(passesFilters) }
     }
     if (mayRetry) reading.requireInReach()

@@ -16,7 +16,8 @@ const PART_CHARACTERS = 1024 * 1024
 /** A part ends with the line that fills it, and one resource may be very large. */
 const PART_BYTES_MAX = 512 * 1024 * 1024
 /** An export beyond this size goes on only while this share of the disk is free. */
-const LARGE = { characters: 4 * 1024 ** 3, freeShare: 0.2 } as const
+const LARGE_EXPORT = { characters: 4 * 1024 ** 3, freeShare: 0.2 } as const
+const DEFAULT_EXPORT_GIB = 16
 /** What `erasedAtMs` returns for a record that is not erased. */
 const NEVER_ERASED = 0
 
@@ -57,6 +58,7 @@ function isErased({ text, subject, version }: Line, ended: Ended): boolean {
   return !isStoredAfterErasure
 }
 
+/** Replaces a line with its masked text if one of the records that it names was erased. */
 function withoutErasedNames({ names, ...line }: Line, ended: Ended): Line {
   if (!names) return line
   const namesErased = names.records.some(
@@ -82,11 +84,12 @@ export const openPartStore = (context: GatewayContext): Promise<Store<Line[]>> =
 
 /** Whether one job may store this much. */
 export async function hasRoom({ config }: GatewayContext, characters: number): Promise<boolean> {
-  if (characters <= LARGE.characters) return true
+  if (characters <= LARGE_EXPORT.characters) return true
   // PostgreSQL does not tell how much room it has, so a configured limit applies.
-  if (config.database) return characters <= (config.database.exportGiB ?? 16) * 1024 ** 3
+  if (config.database)
+    return characters <= (config.database.exportGiB ?? DEFAULT_EXPORT_GIB) * 1024 ** 3
   const { bavail, blocks } = await statfs(config.file(config.dataDir))
-  return bavail >= LARGE.freeShare * blocks
+  return bavail >= LARGE_EXPORT.freeShare * blocks
 }
 
 async function requireRoom(context: GatewayContext, characters: number): Promise<void> {
@@ -101,7 +104,7 @@ export class SpoolWriter {
   readonly #context: GatewayContext
   readonly #job: Spooled
   readonly #save: () => Promise<void>
-  readonly #open = new Map<string, { readonly lines: Line[]; characters: number }>()
+  readonly #partsInProgress = new Map<string, { readonly lines: Line[]; characters: number }>()
   #characters = 0
   /** A failed write has lost lines. So every later one fails too, even if its caller retries. */
   #writing = Promise.resolve()
@@ -113,23 +116,25 @@ export class SpoolWriter {
     this.#save = save
   }
 
+  /** Adds a line to the part of its type, and writes that part once it is full. */
   async add(type: string, line: Line): Promise<void> {
     this.#characters += line.text.length
-    const part = this.#open.get(type) ?? { lines: [], characters: 0 }
-    this.#open.set(type, part)
+    const part = this.#partsInProgress.get(type) ?? { lines: [], characters: 0 }
+    this.#partsInProgress.set(type, part)
     part.lines.push(line)
     part.characters += line.text.length
     if (part.characters >= PART_CHARACTERS) await this.#write([type])
   }
 
   finish(): Promise<void> {
-    return this.#write([...this.#open.keys()])
+    return this.#write([...this.#partsInProgress.keys()])
   }
 
+  /** Closes these types' parts, lists them in the job, and stores them after earlier writes. */
   #write(types: readonly string[]): Promise<void> {
     const fullParts = types.map((type) => {
-      const { lines } = this.#open.get(type)!
-      this.#open.delete(type)
+      const { lines } = this.#partsInProgress.get(type)!
+      this.#partsInProgress.delete(type)
       const number = this.#job.parts.length
       this.#job.parts.push(type)
       return { lines, number }
@@ -156,26 +161,27 @@ async function keepPermitted(
   const mustMask = ({ records, types }: FilledNames): boolean =>
     records.some(({ record }) => !readable.has(record)) ||
     types.some((type) => !caller.scopes.allows(type, 'r'))
-  const kept: Line[] = []
+  const permittedLines: Line[] = []
   for (const [subject, chartLines] of Map.groupBy(lines, (line) => line.subject)) {
     // A remark on the request has no patient, and so needs no permitted record.
     const permitted = subject === undefined ? undefined : permittedBySubject.get(subject)!
     if (permitted?.size === 0) continue
     // An original, a file or a drug also needs the scopes for the records that are linked to it.
-    const linked = chartLines.flatMap(({ mayHaveLinks, version = '' }) =>
+    const versionsWithLinks = chartLines.flatMap(({ mayHaveLinks, version = '' }) =>
       mayHaveLinks && permitted?.has(version) ? version : [],
     )
-    if (linked.length > 0)
-      for (const key of await outsideScopes(context, caller, subject!, linked))
+    if (versionsWithLinks.length > 0)
+      for (const key of await outsideScopes(context, caller, subject!, versionsWithLinks))
         permitted!.delete(key)
     for (const line of chartLines) {
       const { version, names, deletedType } = line
-      if (deletedType !== undefined && !caller.scopes.allows(deletedType, 'r')) continue
-      if (version !== undefined && permitted?.has(version) !== true) continue
-      kept.push(names && mustMask(names) ? { ...line, text: names.masked } : line)
+      const lacksScope = deletedType !== undefined && !caller.scopes.allows(deletedType, 'r')
+      const isWithheld = version !== undefined && !permitted?.has(version)
+      if (lacksScope || isWithheld) continue
+      permittedLines.push(names && mustMask(names) ? { ...line, text: names.masked } : line)
     }
   }
-  return kept
+  return permittedLines
 }
 
 /** Streams the file of one type, without the resources that were withheld, erased or replaced since. */
@@ -187,7 +193,7 @@ export async function* download(
   beforePart: () => Promise<void>,
 ): AsyncGenerator<string> {
   const store = await openPartStore(context)
-  const sent = new Set<string>()
+  const sentProviders = new Set<string>()
   for (const [number, each] of [...job.parts.entries()]) {
     if (each !== type) continue
     await caller.recheck()
@@ -197,8 +203,8 @@ export async function* download(
     let text = ''
     const copies: Copy[] = []
     for (const { text: json, shared, copy } of await keepPermitted(context, caller, lines)) {
-      if (shared !== undefined && sent.has(shared)) continue
-      if (shared !== undefined) sent.add(shared)
+      if (shared !== undefined && sentProviders.has(shared)) continue
+      if (shared !== undefined) sentProviders.add(shared)
       if (copy !== undefined) copies.push(copy)
       text += `${json}\n`
     }

@@ -13,7 +13,7 @@ const LATEST = '9999'
  * The elements that date a resource. The first that a resource has counts. The time of care comes
  * before that of writing it down.
  */
-const TIMES = `effectiveDateTime effectivePeriod effectiveInstant effectiveTiming
+const TIME_PATHS = `effectiveDateTime effectivePeriod effectiveInstant effectiveTiming
   performedDateTime performedPeriod occurrenceDateTime occurrencePeriod occurrenceTiming
   onsetDateTime onsetPeriod.start collection.collectedDateTime collection.collectedPeriod
   timingDateTime timingPeriod timingTiming identifiedDateTime identifiedPeriod
@@ -24,11 +24,13 @@ const TIMES = `effectiveDateTime effectivePeriod effectiveInstant effectiveTimin
   recordedOn created content.attachment.creation timestamp`.split(/\s+/)
 
 /** The types whose date says when something began that goes on until it is ended. */
-const LASTING = `AllergyIntolerance CarePlan Condition Consent DeviceRequest DeviceUseStatement Flag
+const LASTING_TYPES =
+  `AllergyIntolerance CarePlan Condition Consent DeviceRequest DeviceUseStatement Flag
   Goal MedicationRequest MedicationStatement NutritionOrder ServiceRequest`.split(/\s+/)
 
 /** The statuses of care that has ended. */
-const OVER = `completed finished fulfilled final amended corrected stopped revoked cancelled
+const ENDED_STATUSES =
+  `completed finished fulfilled final amended corrected stopped revoked cancelled
   rejected not-done not-taken inactive resolved entered-in-error`.split(/\s+/)
 
 export interface CareRange {
@@ -80,9 +82,10 @@ function datesIn(time: unknown, isOver: boolean): string[] {
   return parts.flatMap((each) => datesIn(each, isOver))
 }
 
+/** The values that date a resource: its own `start` and `end`, or those at the first time path. */
 function findTimes(json: FhirJson): unknown[] {
   if (isDate(json['start'])) return [json['start'], json['end']]
-  for (const path of TIMES) {
+  for (const path of TIME_PATHS) {
     const times = valuesAt(json, path).filter((each) => rangeOf(each) !== undefined)
     if (times.length > 0) return times
   }
@@ -95,8 +98,10 @@ function findEnd(json: FhirJson, time: unknown, asOfMs: number): unknown {
   // without that time, and take the later one.
   const dispenseRequest = { ...asObject(json['dispenseRequest']), validityPeriod: undefined }
   const ends = [json, { ...json, dispenseRequest }].flatMap((each) => endOf(each, asOfMs) ?? [])
-  const ownEnd = ends.sort().at(-1)
-  return ownEnd ?? (lastDayOf(json) || valuesAt(time, 'end')[0])
+  if (ends.length > 0) return ends.sort().at(-1)
+  const lastDay = lastDayOf(json)
+  if (lastDay) return lastDay
+  return valuesAt(time, 'end')[0]
 }
 
 /**
@@ -104,7 +109,7 @@ function findEnd(json: FhirJson, time: unknown, asOfMs: number): unknown {
  * if it is over and does not say since when.
  */
 function findLastDate(json: FhirJson, time: unknown, status: string, nowMs: number): unknown {
-  const isOver = OVER.includes(status)
+  const isOver = ENDED_STATUSES.includes(status)
   // What is over has had its late starts and refills, so an implied end counts at once.
   const asOfMs = isOver ? Date.parse(LATEST) : nowMs
   const end = findEnd(json, time, asOfMs)
@@ -124,17 +129,19 @@ function findLastDate(json: FhirJson, time: unknown, status: string, nowMs: numb
  */
 export function careDatesOf(json: FhirJson, nowMs: number): string[] {
   const status = statusOf(json['clinicalStatus'] ?? json['lifecycleStatus'] ?? json['status'])
-  const isOver = OVER.includes(status)
+  const isOver = ENDED_STATUSES.includes(status)
   const times = findTimes(json)
   const stated = times.flatMap((each) => datesIn(each, isOver))
-  if (!LASTING.includes(json['resourceType'] as string)) return stated
+  if (!LASTING_TYPES.includes(json['resourceType'] as string)) return stated
 
-  const last = findLastDate(json, times[0], status, nowMs)
-  const begun = [...stated, startOf(json)].filter(isDate)
+  const lastDate = findLastDate(json, times[0], status, nowMs)
+  const knownDates = [...stated, startOf(json)].filter(isDate)
   // An onset such as "in childhood" may lie at any time before the other dates.
   const hasVagueOnset = ['onsetString', 'onsetAge', 'onsetRange'].some((name) => name in json)
-  if (!isDate(last)) return hasVagueOnset ? [EARLIEST, begun[0] ?? LATEST] : begun
+  if (!isDate(lastDate)) return hasVagueOnset ? [EARLIEST, knownDates[0] ?? LATEST] : knownDates
   // If it was only written down after its end, its start is unknown too.
-  const isRecordedLater = begun.every((date) => date === json['recordedDate'] && date > last)
-  return hasVagueOnset || isRecordedLater ? [EARLIEST, last] : [...begun, last]
+  const isRecordedLater = knownDates.every(
+    (date) => date === json['recordedDate'] && date > lastDate,
+  )
+  return hasVagueOnset || isRecordedLater ? [EARLIEST, lastDate] : [...knownDates, lastDate]
 }

@@ -14,7 +14,7 @@ import { SERVED_TYPES } from '../search/parameters.ts'
 import { careDatesOf, type CareRange } from './care-dates.ts'
 
 /** The types that record no care, and come with the records that cite them. */
-const SUPPORTING = ['Binary', 'Medication', 'Substance', ...PROVIDER_TYPES]
+const SUPPORTING_TYPES = ['Binary', 'Medication', 'Substance', ...PROVIDER_TYPES]
 /**
  * The references that date a record without a date of its own: its visit, or a Provenance's
  * targets.
@@ -24,7 +24,7 @@ const ANCHORS = ['encounter', 'context', 'context.encounter', 'target']
 const ANCHOR_DEPTH = 2
 
 /** What is needed of a record to place it in time. `anchors` and `cited` hold record ids. */
-interface Facts {
+interface Dating {
   readonly type: string
   /** Undefined if it has no date of its own. */
   readonly isInRange: boolean | undefined
@@ -36,10 +36,14 @@ interface ChartRows {
   readonly chart: Chart
   /** Those that the scopes may cover, by id. */
   readonly rows: ReadonlyMap<string, Row>
-  /** The facts that this or an earlier page has read. */
-  readonly memo: WeakMap<Row, Facts>
+  /** The datings that this or an earlier page has read. */
+  readonly datingCache: WeakMap<Row, Dating>
 }
 
+const isSupporting = (type: string | undefined): boolean =>
+  type !== undefined && SUPPORTING_TYPES.includes(type)
+
+/** The ledger id in `Type/id`. Empty, which names no record, if there is none. */
 const idIn = (name: string): string => /\/([0-9a-f]{64})\b/.exec(name)?.[1] ?? ''
 
 /**
@@ -50,7 +54,7 @@ export class CareRecords {
   readonly #range: CareRange
   readonly #reading: RequestReading
   readonly #sources: ChartRows[] = []
-  readonly #facts = new Map<string, Facts>()
+  readonly #datings = new Map<string, Dating>()
 
   constructor(range: CareRange, reading: RequestReading) {
     this.#range = range
@@ -68,20 +72,20 @@ export class CareRecords {
   ): Promise<ReadonlySet<string>> {
     const visible = SERVED_TYPES.filter((type) => this.#isVisible(type))
     // Any record may cite a supporting one.
-    const needsAll = types.some((type) => SUPPORTING.includes(type))
+    const needsAll = types.some((type) => SUPPORTING_TYPES.includes(type))
     const asked = visible.filter((type) => needsAll || types.includes(type))
     const lists = (await this.#reading.chartsOf(subject)).map(async (chart) => {
       const listing = await chart.listing()
       const rows = new Map(listing.ofTypes(visible).map((row) => [row.id, row]))
-      const memo = await chart.memo<Facts>(`care ${this.#range.name}`, isFirstPage)
-      this.#sources.push({ chart, rows, memo })
-      return listing.ofTypes(asked).filter((row) => !SUPPORTING.includes(certainTypeOf(row) ?? ''))
+      const datingCache = await chart.memo<Dating>(`care ${this.#range.name}`, isFirstPage)
+      this.#sources.push({ chart, rows, datingCache })
+      return listing.ofTypes(asked).filter((row) => !isSupporting(certainTypeOf(row)))
     })
     const ids = (await Promise.all(lists)).flat().map(({ id }) => id)
-    let next = ids
+    let nextIds = ids
     for (let depth = 0; depth <= ANCHOR_DEPTH; depth++) {
-      await this.#loadFacts(next)
-      next = next.flatMap((id) => this.#facts.get(id)?.anchors ?? [])
+      await this.#loadDatings(nextIds)
+      nextIds = nextIds.flatMap((id) => this.#datings.get(id)?.anchors ?? [])
     }
     const found = new Set(ids.filter((id) => this.#isInRange(id, ANCHOR_DEPTH)))
     return needsAll ? this.#withSupporting(found) : found
@@ -96,55 +100,55 @@ export class CareRecords {
    * kept.
    */
   #isInRange(id: string, depth: number): boolean {
-    const facts = this.#facts.get(id)
-    if (facts === undefined || SUPPORTING.includes(facts.type)) return false
-    if (facts.isInRange !== undefined) return facts.isInRange
-    const anchors = depth === 0 ? [] : facts.anchors.filter((each) => this.#facts.has(each))
+    const dating = this.#datings.get(id)
+    if (dating === undefined || SUPPORTING_TYPES.includes(dating.type)) return false
+    if (dating.isInRange !== undefined) return dating.isInRange
+    const anchors = depth === 0 ? [] : dating.anchors.filter((each) => this.#datings.has(each))
     return anchors.length === 0 || anchors.some((each) => this.#isInRange(each, depth - 1))
   }
 
   /** Returns the ids with those of the supporting records that they cite, directly or not. */
   async #withSupporting(ids: ReadonlySet<string>): Promise<Set<string>> {
     const found = new Set(ids)
-    for (let next = [...found]; next.length > 0;) {
+    for (let nextIds = [...found]; nextIds.length > 0;) {
       // A Provenance names all that came in one delivery, whatever its dates, so anchors bring
       // nothing in.
-      const cited = next.flatMap((id) => {
-        const facts = this.#facts.get(id)!
-        const anchors = new Set(facts.anchors)
-        return facts.cited.filter((each) => !anchors.has(each))
+      const cited = nextIds.flatMap((id) => {
+        const dating = this.#datings.get(id)!
+        const anchors = new Set(dating.anchors)
+        return dating.cited.filter((each) => !anchors.has(each))
       })
-      await this.#loadFacts(cited)
-      next = [...new Set(cited)].filter(
-        (id) => !found.has(id) && SUPPORTING.includes(this.#facts.get(id)?.type ?? ''),
+      await this.#loadDatings(cited)
+      nextIds = [...new Set(cited)].filter(
+        (id) => !found.has(id) && isSupporting(this.#datings.get(id)?.type),
       )
-      for (const id of next) found.add(id)
+      for (const id of nextIds) found.add(id)
     }
     return found
   }
 
   /**
-   * Reads the dates and references of records into `#facts`. A record that does not open gets no
-   * facts, and the response warns of it.
+   * Reads the dates and references of records into `#datings`. A record that does not open gets no
+   * dating, and the response warns of it.
    */
-  async #loadFacts(ids: readonly string[]): Promise<void> {
-    const unknown = [...new Set(ids)].filter((id) => !this.#facts.has(id))
-    const learning = this.#sources.map(async ({ chart, rows, memo }) => {
-      const due = unknown.flatMap((id) => rows.get(id) ?? [])
-      for (const row of due)
-        if (!memo.has(row) && this.#isResultOutside(row))
-          memo.set(row, { type: 'Observation', isInRange: false, anchors: [], cited: [] })
-      await judgeBodies(chart, due, memo, async (batch) => {
+  async #loadDatings(ids: readonly string[]): Promise<void> {
+    const undatedIds = [...new Set(ids)].filter((id) => !this.#datings.has(id))
+    const reads = this.#sources.map(async ({ chart, rows, datingCache }) => {
+      const chartRows = undatedIds.flatMap((id) => rows.get(id) ?? [])
+      for (const row of chartRows)
+        if (!datingCache.has(row) && this.#isResultOutside(row))
+          datingCache.set(row, { type: 'Observation', isInRange: false, anchors: [], cited: [] })
+      await judgeBodies(chart, chartRows, datingCache, async (batch) => {
         await this.#reading.link(batch)
         const names = await chart.names()
-        return (served) => this.#extractFacts(served, names)
+        return (served) => this.#datingOf(served, names)
       })
-      for (const row of due) {
-        const facts = memo.get(row)
-        if (facts !== undefined && this.#isVisible(facts.type)) this.#facts.set(row.id, facts)
+      for (const row of chartRows) {
+        const dating = datingCache.get(row)
+        if (dating !== undefined && this.#isVisible(dating.type)) this.#datings.set(row.id, dating)
       }
     })
-    await Promise.all(learning)
+    await Promise.all(reads)
   }
 
   /**
@@ -157,7 +161,8 @@ export class CareRecords {
     return typeof date === 'string' && !this.#range.overlaps([date])
   }
 
-  #extractFacts(served: Served, names: Names): Facts {
+  /** Tests a linked record's own dates, and lists its references unless it is out of range. */
+  #datingOf(served: Served, names: Names): Dating {
     const { type, json, date, target } = served
     const dates = type === 'Provenance' ? [] : careDatesOf(json, Date.now())
     // A file that is not FHIR has its date only in its descriptor.
@@ -169,7 +174,8 @@ export class CareRecords {
     const anchors = (isInRange ? [] : ANCHORS)
       .flatMap((path) => valuesAt(json, path))
       .flatMap((each) => links.get(each as object) ?? [])
-    const files = attachmentsIn(json, true).map(
+    const withBinaries = true
+    const files = attachmentsIn(json, withBinaries).map(
       ({ reference }) => names.find(reference, target.fullUrl)?.id ?? idIn(reference),
     )
     const cited = [...links.values()].map(idIn).concat(files)

@@ -31,6 +31,8 @@ export const JOIN_PARAMETERS = ['hospitals', 'patient']
 const CITED_LAST = '~'
 /** The sort key of the Patient, which comes before every type. */
 const PATIENT_FIRST = ''
+/** A sort key without a time has the type and the id. */
+const UNTIMED_KEY_LENGTH = 2
 
 export const isPatientHit = ({ key }: RowHit): boolean => key[0] === PATIENT_FIRST
 
@@ -42,6 +44,7 @@ export interface EverythingOptions {
   readonly only?: ReadonlySet<string> | undefined
 }
 
+/** Reads `_since` as ms. Without it, the result is 0, which keeps everything. */
 function parseSince(since: EverythingOptions['since']): number {
   const ms = typeof since === 'string' ? parseWantedRange(since)?.start : (since ?? 0)
   if (ms === undefined) throw badRequest('_since must be an instant, such as 2024-03-09T08:00:00Z')
@@ -73,7 +76,9 @@ async function classifyRows(
   const uncertain = rows.filter((row) => certainTypeOf(row) === undefined)
   await judgeBodies(chart, uncertain, opened, async () => typeAndTime)
   const all = rows.flatMap((row) => {
-    const { type = certainTypeOf(row), timeMs = row.timeMs ?? UNKNOWN_TIME } = opened.get(row) ?? {}
+    const fromBody = opened.get(row)
+    const type = fromBody?.type ?? certainTypeOf(row)
+    const timeMs = fromBody?.timeMs ?? row.timeMs ?? UNKNOWN_TIME
     return type === undefined ? [] : { row, type, timeMs }
   })
   const [patient] = all
@@ -113,30 +118,30 @@ async function select(
     isVisible({ type }) && (types?.includes(type) ?? true)
   const isWanted = ({ type, timeMs }: TypeAndTime): boolean =>
     isWantedType(type) && (timeMs === UNKNOWN_TIME || timeMs >= sinceMs)
-  const wanted = SERVED_TYPES.filter(isWantedType)
+  const wantedTypes = SERVED_TYPES.filter(isWantedType)
   // The audit trail should show no more than the caller gets, so only the wanted types are opened.
   // But any record may cite a provider, so a request that names a provider type needs the whole
   // chart.
-  const hasProviders = PROVIDER_TYPES.some((type) => wanted.includes(type))
+  const hasProviders = PROVIDER_TYPES.some((type) => wantedTypes.includes(type))
   const needsWholeChart =
-    wanted.length === SERVED_TYPES.length || (hasProviders && types !== undefined)
+    wantedTypes.length === SERVED_TYPES.length || (hasProviders && types !== undefined)
   const listing = await chart.listing(needsWholeChart ? count : 0)
-  const rows = needsWholeChart ? listing.rows : listing.ofTypes(wanted)
+  const rows = needsWholeChart ? listing.rows : listing.ofTypes(wantedTypes)
   const visible = (await classifyRows(chart, rows)).filter(isVisible)
   const seesAnyRecord =
     visible.length > 0 || listing.rows.some((row) => isVisible(chart.targetOf(row)))
   if (!seesAnyRecord && chart.missing.size === 0) return undefined
 
-  const kept = only ? visible.filter(({ row }) => only.has(row.id)) : visible
-  const citing = hasProviders ? kept.map(({ row }) => row) : []
+  const selected = only ? visible.filter(({ row }) => only.has(row.id)) : visible
+  const citingRows = hasProviders ? selected.map(({ row }) => row) : []
   const citations = await chart.memo<readonly string[]>('citations', isFirstPage)
   return {
-    hits: kept.filter(isWanted).map(({ row, type }) => ({
+    hits: selected.filter(isWanted).map(({ row, type }) => ({
       key: [type === 'Patient' ? PATIENT_FIRST : type, row.id],
       chart,
       row,
     })),
-    isSmall: citing.length <= PAGE_LIMITS.entriesMax,
+    isSmall: citingRows.length <= PAGE_LIMITS.entriesMax,
     async finish(opened) {
       await reading.link(opened)
       for (const each of opened)
@@ -144,11 +149,13 @@ async function select(
       return opened.filter((each) => isWanted(typeAndTime(each)))
     },
     async cited() {
-      await judgeBodies(chart, citing, citations, async (batch) => {
+      await judgeBodies(chart, citingRows, citations, async (batch) => {
         await reading.link(batch)
         return (served) => reading.citedBy(served)
       })
-      const found = await reading.providerRecords(citing.flatMap((row) => citations.get(row) ?? []))
+      const found = await reading.providerRecords(
+        citingRows.flatMap((row) => citations.get(row) ?? []),
+      )
       return found.filter((each) => isWanted(typeAndTime(each)))
     },
   }
@@ -162,23 +169,25 @@ export async function selectMerged(
   paging?: { count: number; isFirstPage: boolean },
 ): Promise<Selection | undefined> {
   const charts = await reading.chartsOf(subject)
-  const found = await Promise.all(
+  const selectionByChart = await Promise.all(
     charts.map((chart) => select(reading, chart.subject, options, paging)),
   )
-  const parts = found.filter((each) => each !== undefined)
-  if (charts.length === 1 || parts.length === 0) return parts[0]
-  const hits = parts.flatMap((each) => each.hits)
+  const selections = selectionByChart.filter((each) => each !== undefined)
+  if (charts.length === 1 || selections.length === 0) return selections[0]
+  const hits = selections.flatMap((each) => each.hits)
   const patient = hits.find(isPatientHit)
   return {
     hits: hits.filter((hit) => !isPatientHit(hit) || hit === patient),
-    isSmall: parts.every(({ isSmall }) => isSmall),
+    isSmall: selections.every(({ isSmall }) => isSmall),
     async finish(opened) {
       const finished = charts.map(
         async (chart, at) =>
-          found[at]?.finish(opened.filter((each) => equalBytes(each.subject, chart.subject))) ?? [],
+          selectionByChart[at]?.finish(
+            opened.filter((each) => equalBytes(each.subject, chart.subject)),
+          ) ?? [],
       )
-      const kept = new Set((await Promise.all(finished)).flat())
-      const page = opened.filter((each) => kept.has(each))
+      const stillWanted = new Set((await Promise.all(finished)).flat())
+      const page = opened.filter((each) => stillWanted.has(each))
       if (page[0]?.type !== 'Patient') return page
       const joined = await reading.patient(charts[0]!.subject)
       if (!joined) return page
@@ -186,7 +195,7 @@ export async function selectMerged(
       return page.with(0, joined)
     },
     async cited() {
-      const all = (await Promise.all(parts.map((each) => each.cited()))).flat()
+      const all = (await Promise.all(selections.map((each) => each.cited()))).flat()
       return [...new Map(all.map((each) => [each.id, each])).values()]
     },
   }
@@ -225,10 +234,11 @@ export function collectEverything(
  * order, and the cursor's length tells the later ones.
  */
 function inPageOrder(hits: readonly RowHit[], after: SortKey | undefined): readonly RowHit[] {
-  const isByTime = after === undefined ? hits.length > PAGE_LIMITS.entriesMax : after.length > 2
+  const isLarge = hits.length > PAGE_LIMITS.entriesMax
+  const isByTime = after === undefined ? isLarge : after.length > UNTIMED_KEY_LENGTH
   if (!isByTime) return hits
   return hits.map(({ key, chart, row }) => ({
-    key: [key[0]!, row.timeMs ?? 0, row.id],
+    key: [key[0]!, row.timeMs ?? UNKNOWN_TIME, row.id],
     chart,
     row,
   }))
@@ -250,19 +260,19 @@ export async function everything(
 ): Promise<FhirJson> {
   requireScope(reading.caller, 'Patient', 'r')
   const request = new PageRequest(reading, `Patient/${id}/$everything`, params)
-  const asked = request.params
-  allowOnly(asked, ['start', 'end', '_type', '_since', '_count', ...JOIN_PARAMETERS])
-  const count = parseCount(asked.get('_count') ?? `${EVERYTHING_COUNT_MAX}`, EVERYTHING_COUNT_MAX)
-  const types = parseTypes(asked)
-  const range = parseCareRange(asked)
-  const since = parseSince(asked.get('_since') ?? undefined)
+  const query = request.params
+  allowOnly(query, ['start', 'end', '_type', '_since', '_count', ...JOIN_PARAMETERS])
+  const count = parseCount(query.get('_count') ?? `${EVERYTHING_COUNT_MAX}`, EVERYTHING_COUNT_MAX)
+  const types = parseTypes(query)
+  const range = parseCareRange(query)
+  const since = parseSince(query.get('_since') ?? undefined)
 
   const { subject } = await locate(reading, 'Patient', id)
   const { after } = request
-  if (JOIN_PARAMETERS.some((name) => asked.has(name))) {
-    const found = await joinHospitals(reading, subject, asked, !after)
+  if (JOIN_PARAMETERS.some((name) => query.has(name))) {
+    const joinedPatients = await joinHospitals(reading, subject, query, !after)
     // The link to the next page names them, so that it has the same charts without another lookup.
-    for (const each of found) asked.append('patient', each)
+    for (const each of joinedPatients) query.append('patient', each)
   }
   if (reading.isInstitutionChart(subject)) throw notFound()
   const isFirstPage = after === undefined
@@ -276,18 +286,22 @@ export async function everything(
     throw notFound()
   }
   const hits = inPageOrder(selection.hits, after)
-  const own = await openPage(hits, [], count, after)
-  let page = await selection.finish(own.page)
-  let next = own.next
+  const chartPage = await openPage(hits, [], count, after)
+  let page = await selection.finish(chartPage.page)
+  let next = chartPage.next
   // The providers are needed on the last page, and otherwise only for the total, if that is cheap.
   const cited = next === undefined || selection.isSmall ? await selection.cited() : undefined
   if (next === undefined && count > 0 && cited?.length) {
-    const rest = cited.map((served) => ({ key: [CITED_LAST, served.type, served.id], served }))
-    const last = await openPage(rest, [], count - page.length, after)
+    const providerHits = cited.map((served) => ({
+      key: [CITED_LAST, served.type, served.id],
+      served,
+    }))
+    const providerPage = await openPage(providerHits, [], count - page.length, after)
     // If the chart's records fill this page, the next one begins with the first provider.
-    next = page.length === count ? [CITED_LAST, '', ''] : last.next
-    page = page.concat(last.page)
+    next = page.length === count ? [CITED_LAST, '', ''] : providerPage.next
+    page = page.concat(providerPage.page)
   }
   const entries = page.map((each) => entryOf(reading, each, MATCH))
-  return request.bundle('searchset', entries, cited && hits.length + cited.length, next)
+  const total = cited === undefined ? undefined : hits.length + cited.length
+  return request.bundle('searchset', entries, total, next)
 }

@@ -22,7 +22,10 @@ import { matchesToken, parseToken, type Token } from '../search/matching.ts'
 
 /** The most identifiers to look up. Each costs one of the caller's daily lookups. */
 const IDENTIFIERS_MAX = 8
+/** The most Patients that the parameter `patient` may name. */
 const NAMED_MAX = 16
+/** For `patientsWith`: the search is not limited to this institution's patients. */
+const IS_LOCAL = false
 
 const hasNameAndBirthDate = ({ names, birthDates }: Person): boolean =>
   birthDates.length > 0 &&
@@ -35,9 +38,9 @@ const hasNameAndBirthDate = ({ names, birthDates }: Person): boolean =>
  */
 export function areOnePerson(a: FhirJson, b: FhirJson): boolean {
   const people = [personOf(a), personOf(b)]
+  const isStated = (value: unknown): boolean => (value ?? 'unknown') !== 'unknown'
   const differs = (name: string): boolean =>
-    [a, b].every((each) => (each[name] ?? 'unknown') !== 'unknown') &&
-    JSON.stringify(a[name]) !== JSON.stringify(b[name])
+    isStated(a[name]) && isStated(b[name]) && JSON.stringify(a[name]) !== JSON.stringify(b[name])
   const [ourSsns = [], theirSsns = []] = people.map(({ identifiers }) =>
     identifiers
       .filter((each) => isSsn(each) && !isPlaceholder(each))
@@ -89,8 +92,10 @@ async function findNotedPatients(reading: RequestReading, { subject }: Served): 
       return { patients: [] }
     }),
   )
-  const noted = (await Promise.all(lists)).flatMap(({ patients }) => patients[0]?.accounts ?? [])
-  const found = await Promise.all(noted.map((each) => readSurvivor(reading, each.subject)))
+  const notedAccounts = (await Promise.all(lists)).flatMap(
+    ({ patients }) => patients[0]?.accounts ?? [],
+  )
+  const found = await Promise.all(notedAccounts.map((each) => readSurvivor(reading, each.subject)))
   return found.filter((each) => each !== undefined)
 }
 
@@ -110,35 +115,35 @@ class IdentifierSearch {
    */
   find({ json }: Served): Promise<Served[]> {
     const reading = this.#reading
-    const due: Token[] = []
+    const newTokens: Token[] = []
     for (const { system, value } of searchableIdentifiers(json)) {
       const term = toIndexTerm({ system, value })
       if (term === undefined || this.#searched.has(term)) continue
       this.#searched.add(term)
-      if (this.#searched.size <= IDENTIFIERS_MAX) due.push({ system, code: value })
+      if (this.#searched.size <= IDENTIFIERS_MAX) newTokens.push({ system, code: value })
       else reading.warn('too-costly', `only ${IDENTIFIERS_MAX} identifiers were looked up`)
     }
     if (!purposeCovers('TREAT', reading.caller.purpose))
       reading.warn('suppressed', 'other hospitals are searched only for a treatment purpose')
     else if (this.#searched.size === 0)
       reading.warn('suppressed', 'the Patient has no identifier by which to search other hospitals')
-    return patientsWith(reading, due, false, showsNumber)
+    return patientsWith(reading, newTokens, IS_LOCAL, showsNumber)
   }
 }
 
 /**
- * Joins to the first Patient those whose details agree, and returns their ids. With `search`, it
- * looks for more than the named ones.
+ * Joins to the first Patient, in `reading`, those whose details agree, and returns their ids. With
+ * `search`, it looks for more than the named ones.
  */
 async function joinAgreeing(
   reading: RequestReading,
-  first: Served,
+  firstPatient: Served,
   named: readonly Served[],
   search: IdentifierSearch | undefined,
 ): Promise<string[]> {
   const joined: Served[] = []
-  const candidates = [first, ...named]
-  if (search) candidates.push(...(await findNotedPatients(reading, first)))
+  const candidates = [firstPatient, ...named]
+  if (search) candidates.push(...(await findNotedPatients(reading, firstPatient)))
   // The loop also visits what it adds: a third hospital may share a number only with the second.
   for (const each of candidates) {
     if (joined.some(({ id }) => id === each.id)) continue
@@ -174,19 +179,20 @@ export async function joinHospitals(
   if (params.has('hospitals')) requireScope(reading.caller, 'Patient', 's')
 
   reading.reportOutages()
-  const first = await readSurvivor(reading, subject)
-  if (first === undefined) {
+  const firstPatient = await readSurvivor(reading, subject)
+  if (firstPatient === undefined) {
     reading.warn('suppressed', 'no other chart was joined, because that needs the Patient')
     return []
   }
-  const search = isFirstPage && params.has('hospitals') ? new IdentifierSearch(reading) : undefined
+  const shouldSearch = isFirstPage && params.has('hospitals')
+  const search = shouldSearch ? new IdentifierSearch(reading) : undefined
   const candidates: Served[] = []
   for (const id of ids) {
     const patient = await readSurvivor(reading, (await locate(reading, 'Patient', id)).subject)
     if (patient !== undefined) candidates.push(patient)
     else reading.warn('not-found', `Patient/${id} could not be read, so its records are left out`)
   }
-  const joined = await joinAgreeing(reading, first, candidates, search)
+  const joined = await joinAgreeing(reading, firstPatient, candidates, search)
   return joined.filter((id) => !ids.includes(id))
 }
 
@@ -199,19 +205,26 @@ export async function joinIdentified(
   const token = texts.length === 1 ? parseToken(texts[0]!) : undefined
   if (token?.code === undefined) throw badRequest('give one identifier, as system|value')
   reading.reportOutages()
-  const found = await patientsWith(reading, [token], false, showsNumber)
-  const [first] = found
-  if (first === undefined) {
+  const found = await patientsWith(reading, [token], IS_LOCAL, showsNumber)
+  const [firstPatient] = found
+  if (firstPatient === undefined) {
     reading.requireComplete()
     throw notFound()
   }
-  if (found.some((a) => found.some((b) => a !== b && !areOnePerson(a.json, b.json)))) {
+  const differsFromAnother = (a: Served): boolean =>
+    found.some((b) => a !== b && !areOnePerson(a.json, b.json))
+  if (found.some(differsFromAnother)) {
     const diagnostics = 'patients who may be different people have this identifier; ask by id'
     const issues = [{ severity: 'error', code: 'multiple-matches', diagnostics }]
     throw new Refusal(412, 'GATEWAY_BAD_REQUEST', diagnostics, { issues })
   }
   const term = toIndexTerm({ system: token.system ?? '', value: token.code })
   if (!reading.confined)
-    await joinAgreeing(reading, first, found, new IdentifierSearch(reading, term ? [term] : []))
-  return fromHex(first.id)
+    await joinAgreeing(
+      reading,
+      firstPatient,
+      found,
+      new IdentifierSearch(reading, term ? [term] : []),
+    )
+  return fromHex(firstPatient.id)
 }

@@ -15,6 +15,7 @@ import { parseWantedRange } from '../search/matching.ts'
 import { parametersOf } from '../search/parameters.ts'
 import { allowOnly, parseCount, parseQuery } from '../search/query.ts'
 import { consentsNamed } from '../read/consents.ts'
+import { NEWEST_VERSION } from '../read/permits.ts'
 import type { RequestReading } from '../read/reading.ts'
 import { lastUpdatedOf, updatedMs, type Served } from '../read/served.ts'
 import { provenancesNamed } from '../us-core/provenance.ts'
@@ -25,6 +26,8 @@ import { assembleDocument } from './document.ts'
 export const HISTORY_COUNT = { default: 20, max: 100 } as const
 
 const VERSIONS_AT_ONCE = 10
+/** The year that stands for `_since` if the request has none. */
+const EARLIEST_YEAR = '0001'
 
 export const etagOf = ({ version }: Served): string => `W/"${version}"`
 
@@ -38,6 +41,7 @@ export async function notFoundOrGone(
   id: string,
 ): Promise<Refusal> {
   const entry = await context.service(Unfiled).find(caller, type, id)
+  // A deleted resource of the catalogue (unfiled.ts) leaves an entry without a text.
   const isGone = entry ? entry.text === undefined : await hasDeleted(context, caller, type, id)
   return isGone ? new Refusal(410, 'GATEWAY_RECORD_CLOSED', 'the resource was deleted') : notFound()
 }
@@ -59,13 +63,15 @@ export async function readAsStored(
   }
   const unfiled = reading.context.service(Unfiled)
   const entry = await unfiled.find(reading.caller, type, name)
+  const wantsNewest = (newest: { version: number }): boolean =>
+    version === NEWEST_VERSION || version === newest.version
   if (entry !== undefined)
-    return [0, entry.version].includes(version) ? unfiled.serve(reading.caller, entry) : undefined
+    return wantsNewest(entry) ? unfiled.serve(reading.caller, entry) : undefined
   const { id, subject } = await locate(reading, type, name)
   if (type === 'Patient') {
     const newest = await reading.patient(subject)
     if (newest === undefined) reading.requireComplete()
-    if (newest === undefined || [0, newest.version].includes(version)) return newest
+    if (newest === undefined || wantsNewest(newest)) return newest
     return readFromChart(reading, newest, version)
   }
   return readFromChart(reading, { type, id, subject, record: fromHex(id) }, version)
@@ -95,7 +101,7 @@ export async function readVersion(
   reading: RequestReading,
   type: string,
   id: string,
-  version = 0,
+  version = NEWEST_VERSION,
 ): Promise<Served | undefined> {
   const served = await readAsStored(reading, type, id, version)
   if (served !== undefined) await reading.link([served])
@@ -106,7 +112,7 @@ export async function readVersion(
 async function readVersions(
   reading: RequestReading,
   newest: Served,
-  numbers: readonly number[],
+  versionNumbers: readonly number[],
 ): Promise<Served[]> {
   const read = async (version: number): Promise<Served | undefined> => {
     if (version === newest.version) return newest
@@ -122,8 +128,8 @@ async function readVersions(
     }
   }
   const versions: (Served | undefined)[] = []
-  for (let at = 0; at < numbers.length; at += VERSIONS_AT_ONCE) {
-    const batch = await Promise.all(numbers.slice(at, at + VERSIONS_AT_ONCE).map(read))
+  for (let at = 0; at < versionNumbers.length; at += VERSIONS_AT_ONCE) {
+    const batch = await Promise.all(versionNumbers.slice(at, at + VERSIONS_AT_ONCE).map(read))
     versions.push(...batch)
   }
   return versions.filter((each) => each !== undefined)
@@ -132,10 +138,16 @@ async function readVersions(
 function historyParameters(asked: URLSearchParams): { count: number; sinceMs: number } {
   allowOnly(asked, ['_count', '_since'])
   const count = parseCount(asked.get('_count') ?? `${HISTORY_COUNT.default}`, HISTORY_COUNT.max)
-  const since = parseWantedRange(asked.get('_since') ?? '0001')
+  const since = parseWantedRange(asked.get('_since') ?? EARLIEST_YEAR)
   if (since === undefined)
     throw badRequest('_since must be an instant, such as 2024-03-09T08:00:00Z')
   return { count, sinceMs: since.start }
+}
+
+/** `_since` keeps a version whose time is unknown, for which `updatedMs` gives 0. */
+function passesSince(version: Served, sinceMs: number): boolean {
+  const timeMs = updatedMs(version)
+  return !timeMs || timeMs >= sinceMs
 }
 
 const historyEntry = (reading: RequestReading, each: Served): object => ({
@@ -169,17 +181,18 @@ export async function typeHistory(
   const request = new PageRequest(reading, `${type}/_history`, params)
   const { count } = historyParameters(request.params)
   const asked = {
-    _lastUpdated: `ge${request.params.get('_since') ?? '0001'}`,
+    _lastUpdated: `ge${request.params.get('_since') ?? EARLIEST_YEAR}`,
     _sort: '-_lastUpdated',
   }
   const query = parseQuery(type, new URLSearchParams(asked), await parametersOf(type))
+  const isHistory = true
   const {
     page,
     deleted = [],
     next,
     total,
     watermark,
-  } = await listPage(reading, request, { ...query, count }, true)
+  } = await listPage(reading, request, { ...query, count }, isHistory)
   await reading.link(page)
   reading.handOut(page)
   const timed = [
@@ -204,24 +217,28 @@ export async function history(
   const request = new PageRequest(reading, `${type}/${id}/_history`, params)
   const { count, sinceMs } = historyParameters(request.params)
 
-  const newest = await readAsStored(reading, type, id, 0)
+  const newest = await readAsStored(reading, type, id, NEWEST_VERSION)
   if (newest === undefined) throw await notFoundOrGone(reading, type, id)
   // The page counts down from the newest version, or from the one below the cursor.
-  const first = Math.min(newest.version, Number(request.after?.[0] ?? Infinity) - 1)
+  const cursorVersion = Number(request.after?.[0] ?? Infinity)
+  const firstOnPage = Math.min(newest.version, cursorVersion - 1)
   // What is in no chart has no `size`, and only its newest version.
-  const oldest = newest.size === undefined ? newest.version : 1
-  const numbers = Array.from({ length: Math.min(count, first - oldest + 1) }, (_, at) => first - at)
-  const opened = await readVersions(reading, newest, numbers)
+  const oldestVersion = newest.size === undefined ? newest.version : 1
+  const versionNumbers = Array.from(
+    { length: Math.min(count, firstOnPage - oldestVersion + 1) },
+    (_, at) => firstOnPage - at,
+  )
+  const opened = await readVersions(reading, newest, versionNumbers)
   const versions = opened.filter((each) => each.type === type)
-  // `_since` keeps a version whose time is unknown, for which `updatedMs` gives 0.
-  const page = versions.filter((each) => (updatedMs(each) || Infinity) >= sinceMs)
+  const page = versions.filter((each) => passesSince(each, sinceMs))
   await reading.link(page)
   reading.handOut(page)
   const entries = page.map((each) => historyEntry(reading, each))
   // There is a next page if older versions exist, and `_since` has cut none off this one. That
   // reveals nothing of withheld versions, since the newest number tells how many there are anyway.
-  const last = numbers.at(-1) ?? 1
-  const hasMore = last > oldest && page.length === versions.length
-  const total = request.after === undefined && !hasMore && count > 0 ? page.length : undefined
-  return request.bundle('history', entries, total, hasMore ? [last] : undefined)
+  const lastOnPage = versionNumbers.at(-1) ?? 1
+  const hasMore = lastOnPage > oldestVersion && page.length === versions.length
+  const isOnlyPage = request.after === undefined && !hasMore && count > 0
+  const total = isOnlyPage ? page.length : undefined
+  return request.bundle('history', entries, total, hasMore ? [lastOnPage] : undefined)
 }

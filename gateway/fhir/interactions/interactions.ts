@@ -20,12 +20,17 @@ import { openReading } from './open-reading.ts'
 import { summary } from './summary.ts'
 import { barePatient, ownPractitioner } from './fhir-user.ts'
 import { notFoundOrGone, history, readVersion, typeHistory } from './instance.ts'
+import { NEWEST_VERSION } from '../read/permits.ts'
 import { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 
 export type { Served }
 
 const IN_SESSION = { usesSession: true }
+/** A positive number of at most nine digits. */
+const VERSION_ID = /^[1-9]\d{0,8}$/
+/** `handling=lenient` in a Prefer header. */
+const LENIENT_HANDLING = /\bhandling\s*=\s*"?lenient\b/i
 
 /**
  * Reads a resource. Returns undefined both if it does not exist and if it is withheld. It checks no
@@ -106,11 +111,12 @@ export interface Interaction {
   readonly answer: (asked: InteractionRequest) => Promise<Answer>
 }
 
+/** Answers a read or vread, and notes the record in `reading` as handed out. */
 async function read(
   { reading, type, id, params }: InteractionRequest,
-  version = 0,
+  version = NEWEST_VERSION,
 ): Promise<Answer> {
-  const user = version === 0 ? ownPractitioner(reading.caller, type, id) : undefined
+  const user = version === NEWEST_VERSION ? ownPractitioner(reading.caller, type, id) : undefined
   if (user !== undefined) return { resource: user }
   requireScope(reading.caller, type, 'r')
   allowOnly(params, ['_elements', '_summary'])
@@ -120,7 +126,7 @@ async function read(
   )
   const served = await readVersion(reading, type, id, version)
   if (served === undefined) {
-    const bare = version === 0 ? barePatient(reading.caller, type, id) : undefined
+    const bare = version === NEWEST_VERSION ? barePatient(reading.caller, type, id) : undefined
     if (bare) return { resource: bare }
     throw await notFoundOrGone(reading, type, id)
   }
@@ -130,7 +136,7 @@ async function read(
 }
 
 async function vread(asked: InteractionRequest): Promise<Answer> {
-  if (!/^[1-9]\d{0,8}$/.test(asked.last)) throw notFound()
+  if (!VERSION_ID.test(asked.last)) throw notFound()
   return read(asked, Number(asked.last))
 }
 
@@ -234,9 +240,24 @@ function splitPath(path: string): string[] {
 
 function matchesPath({ path }: Interaction, parts: readonly string[]): boolean {
   const steps = path.split('/')
-  const fits = (step: string, at: number): boolean =>
-    step === ':id' ? isFhirId(parts[at]!) : step.startsWith(':') || step === parts[at]
+  const fits = (step: string, at: number): boolean => {
+    if (step === ':id') return isFhirId(parts[at]!)
+    return step.startsWith(':') || step === parts[at]
+  }
   return steps.length === parts.length && steps.every(fits)
+}
+
+const takesMethod = ({ post, isPostOnly }: Interaction, method: 'GET' | 'POST'): boolean =>
+  method === 'GET' ? !isPostOnly : post !== undefined
+
+const takesType = ({ except = [] }: Interaction, type: string): boolean =>
+  SERVED_TYPES.includes(type) && !except.includes(type)
+
+/** An interaction about one resource needs the permission to read, and any other that to search. */
+function permissionFor(interaction: Interaction): 'r' | 's' {
+  if (interaction.answer === searchCompartment) return 's'
+  const { path } = interaction
+  return path.includes(':id') || path.includes('$summary') ? 'r' : 's'
 }
 
 /**
@@ -251,22 +272,20 @@ export async function answer(
   prefer = '',
 ): Promise<Answer> {
   const [path = '', ...query] = url.split('?')
-  const parts = splitPath(path)
+  const segments = splitPath(path)
   const params = new URLSearchParams([
     ...new URLSearchParams(query.join('?')),
     ...(posted?.params ?? []),
   ])
-  const found = INTERACTIONS.find((each) => matchesPath(each, parts))
-  const [type = '', id = ''] = parts
-  const isAllowed = posted === undefined ? !found?.isPostOnly : found?.post !== undefined
-  if (!found || !isAllowed || !SERVED_TYPES.includes(type) || found.except?.includes(type))
+  const interaction = INTERACTIONS.find((each) => matchesPath(each, segments))
+  const [type = '', id = ''] = segments
+  const method = posted === undefined ? 'GET' : 'POST'
+  if (!interaction || !takesMethod(interaction, method) || !takesType(interaction, type))
     throw noInteraction()
-  const last = parts[found.path.split('/').indexOf(':last')] ?? ''
-  // An interaction about one resource needs the permission to read, and any other that to search.
-  const isRead = /:id|\$summary/.test(found.path) && found.answer !== searchCompartment
-  const reading = await openReading(context, caller, isRead ? 'r' : 's')
-  const isLenient = /\bhandling\s*=\s*"?lenient\b/i.test(prefer)
-  const answered = await found.answer({
+  const last = segments[interaction.path.split('/').indexOf(':last')] ?? ''
+  const reading = await openReading(context, caller, permissionFor(interaction))
+  const isLenient = LENIENT_HANDLING.test(prefer)
+  const answered = await interaction.answer({
     reading,
     type,
     id,

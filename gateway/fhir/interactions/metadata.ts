@@ -25,7 +25,7 @@ const HL7 = 'http://hl7.org/fhir/OperationDefinition'
 const BULK = 'http://hl7.org/fhir/uv/bulkdata'
 const IPS = 'http://hl7.org/fhir/uv/ips/OperationDefinition'
 const IHE = 'https://profiles.ihe.net/ITI'
-const OWN = 'urn:stele:operation'
+const STELE_OPERATION = 'urn:stele:operation'
 
 interface Operation {
   /** `*` is every type. Without it, the operation is on the whole server. */
@@ -62,9 +62,9 @@ const OPERATIONS: readonly Operation[] = [
   { type: 'Patient', name: 'summary', definition: `${IPS}/summary` },
   { type: 'Patient', name: 'match', definition: `${HL7}/Patient-match` },
   { type: 'Patient', name: 'merge', definition: `${HL7}/Patient-merge` },
-  { type: 'Patient', name: 'conflicts', definition: `${OWN}:conflicts` },
-  { name: 'import', definition: `${OWN}:import` },
-  { name: 'ingest', definition: `${OWN}:ingest` },
+  { type: 'Patient', name: 'conflicts', definition: `${STELE_OPERATION}:conflicts` },
+  { name: 'import', definition: `${STELE_OPERATION}:import` },
+  { name: 'ingest', definition: `${STELE_OPERATION}:ingest` },
   { name: 'export', definition: `${BULK}/OperationDefinition/export` },
   { type: 'Patient', name: 'export', definition: `${BULK}/OperationDefinition/patient-export` },
   {
@@ -122,18 +122,20 @@ const describeSecurity = (context: GatewayContext): object => ({
   description: `Get a token at ${tokenUrlOf(context)}. Consent and policy decide every read. CORS is for the origins of registered clients.`,
 })
 
-const WRITING = {
+const UPDATE_CAPABILITIES = {
   versioning: 'versioned-update',
   updateCreate: true,
   conditionalCreate: true,
   conditionalUpdate: true,
 }
 
+/** Ends a sentence about the searches that name no patient, and so list across patients. */
 const describeListRule = (type: string): string =>
   "lists across this institution's patients. A list takes every parameter, and its pages may be short or empty. " +
   `It sorts only by ${sortParametersOf(type).join(' or ')}. ` +
   `It can be counted and takes _offset if it has no filter but ${countedParametersOf(type).join(', ')}.`
 
+/** Tells the reader of the statement what a search for this type must name, and where it looks. */
 function describeSearchRule({ type, filters }: TypeParameters): string {
   if (type === 'Patient')
     return `A search without _id, identifier, name, family, given or birthdate ${describeListRule(type)}`
@@ -145,20 +147,31 @@ function describeSearchRule({ type, filters }: TypeParameters): string {
     return "A search without patient or _id is in this gateway's catalogue. With no match there, or with _lastUpdated, it is a list."
   if (type === 'AuditEvent')
     return 'A search must name the patient, and needs read-back or the role privacy-officer.'
-  const others = ['code', ...INTO_A_CHART].filter((name) => filters.has(name))
-  const places = `${[...PATIENT_PARAMETERS, ...others].join(', ')} or _id`
-  const rule = `Unless the token is for one patient, a search must have ${places}.`
+  const otherParameters = ['code', ...INTO_A_CHART].filter((name) => filters.has(name))
+  const narrowingParameters = `${[...PATIENT_PARAMETERS, ...otherParameters].join(', ')} or _id`
+  const rule = `Unless the token is for one patient, a search must have ${narrowingParameters}.`
   if (type === 'Bundle')
     return `${rule} Only documents can be created. To find one, search for its Composition, which has the same id.`
   if (!isListedType(type)) return rule
-  const list = `A search without ${places} ${describeListRule(type)}`
-  const few = `For a caller who may read at most ${SEARCH_LIMITS.placesMax} charts`
-  return type in UNINDEXED ? `${list} ${few}, ${UNINDEXED[type]} looks in all of them.` : list
+  const listRule = `A search without ${narrowingParameters} ${describeListRule(type)}`
+  const fewChartsCondition = `For a caller who may read at most ${SEARCH_LIMITS.placesMax} charts`
+  if (!(type in UNINDEXED)) return listRule
+  return `${listRule} ${fewChartsCondition}, ${UNINDEXED[type]} looks in all of them.`
 }
+
+/** The `type` of an operation on the whole server. */
+const WHOLE_SERVER = undefined
 
 const operationsOn = (...types: (string | undefined)[]): object[] =>
   OPERATIONS.flatMap(({ type, ...operation }) => (types.includes(type) ? [operation] : []))
 
+/** The codes of the reading interactions that the type has. Operations have no code. */
+function readInteractions(type: string): string[] {
+  const available = INTERACTIONS.filter(({ except }) => !except?.includes(type))
+  return available.map(({ code }) => code).filter((code) => code !== undefined)
+}
+
+/** The codes of the writing interactions that the type has. */
 function writeInteractions(type: string): string[] {
   if (LEDGER_TYPES.includes(type)) return []
   if (type === 'Bundle') return ['create']
@@ -170,29 +183,28 @@ function writeInteractions(type: string): string[] {
 const withoutEmpty = (lists: Record<string, readonly string[]>): object =>
   Object.fromEntries(Object.entries(lists).filter(([, list]) => list.length > 0))
 
+/** Builds the type's entry in `rest.resource`. */
 async function describeResource(type: string): Promise<object> {
-  const known = await parametersOf(type)
+  const parameters = await parametersOf(type)
   const writes = writeInteractions(type)
-  const reads = INTERACTIONS.flatMap(({ code, except }) =>
-    except?.includes(type) ? [] : (code ?? []),
-  )
+  const reads = readInteractions(type)
   const byPatient = type === 'Patient' ? [] : PATIENT_PARAMETERS
   return {
     type,
-    documentation: describeSearchRule(known),
+    documentation: describeSearchRule(parameters),
     interaction: [...reads, ...writes].map((code) => ({ code })),
     readHistory: reads.includes('vread') && !CATALOGUE_TYPES.has(type),
-    ...(writes.includes('update') && WRITING),
+    ...(writes.includes('update') && UPDATE_CAPABILITIES),
     conditionalRead: 'not-supported',
     conditionalDelete: writes.includes('delete') ? 'single' : 'not-supported',
     ...withoutEmpty({
       supportedProfile: profilesOf(type),
-      searchInclude: [...known.references.keys()].map((name) => `${type}:${name}`),
-      searchRevInclude: reverseIncludesOf(known),
+      searchInclude: [...parameters.references.keys()].map((name) => `${type}:${name}`),
+      searchRevInclude: reverseIncludesOf(parameters),
     }),
     searchParam: [
       ...byPatient.map((name) => ({ name, type: 'reference' })),
-      ...[...known.filters.values()].map(({ name, definition, type: kind }) => ({
+      ...[...parameters.filters.values()].map(({ name, definition, type: kind }) => ({
         name,
         definition,
         type: kind,
@@ -223,14 +235,14 @@ export async function statementOf(context: GatewayContext): Promise<object> {
         security: describeSecurity(context),
         resource: [...(await Promise.all(types.map(describeResource))), ...OTHER_RESOURCES],
         interaction: [{ code: 'transaction' }, { code: 'batch' }],
-        operation: operationsOn(undefined),
+        operation: operationsOn(WHOLE_SERVER),
         compartment: ['http://hl7.org/fhir/CompartmentDefinition/patient'],
       },
     ],
   }
 }
 
-/** Registers the route, which needs no token. */
+/** Registers the route, which needs no token. The first request builds the statement. */
 export function serveMetadata(app: FastifyInstance, context: GatewayContext): void {
   let statement: Promise<string> | undefined
   app.get('/fhir/metadata', async (request, reply) => {

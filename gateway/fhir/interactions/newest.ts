@@ -8,16 +8,18 @@ import type { FhirJson } from '../json.ts'
 import type { Row } from '../read/listing.ts'
 import { CHARTS_AT_ONCE, type RequestReading } from '../read/reading.ts'
 import { entryOf, INCLUDE, MATCH, type PageRequest } from '../search/bundle.ts'
-import { decides } from '../search/described.ts'
+import { decides, type Comparable } from '../search/described.ts'
 import { keepMatches, rowTest } from '../search/filter.ts'
 import { judgeBodies, openPage, type RowHit } from '../search/hits.ts'
 import { includedBy } from '../search/includes.ts'
-import { rangeOf, tokensOf } from '../search/matching.ts'
+import { sortTimeOf, tokensOf } from '../search/matching.ts'
 import { parametersOf, type TypeParameters } from '../search/parameters.ts'
 import { placesOf } from '../search/places.ts'
 import { preload } from '../search/preload.ts'
 import type { Query } from '../search/query.ts'
 import { subsetter } from '../search/subset.ts'
+
+const SYSTEMS_OF_UNKNOWN = /\/(?:v3-NullFlavor|data-absent-reason)$/
 
 interface Group<T> {
   readonly name: string
@@ -36,10 +38,9 @@ export interface Facts {
  */
 export function factsOf(concept: unknown, date: unknown): Facts {
   const codes = tokensOf(concept)
-    .filter(({ system = '' }) => !/\/(?:v3-NullFlavor|data-absent-reason)$/.test(system))
+    .filter(({ system = '' }) => !SYSTEMS_OF_UNKNOWN.test(system))
     .map(({ system, code }) => `${system}|${code}`)
-  const range = rangeOf(date)
-  const timeMs = [range?.start, range?.end].find(Number.isFinite) ?? null
+  const timeMs = sortTimeOf(date)
   return {
     codes: codes.length > 0 ? codes : [JSON.stringify([asObject(concept)?.['text']])],
     timeMs,
@@ -93,37 +94,36 @@ async function collectMatches(
   parameters: TypeParameters,
   { facts, reads }: Selection,
 ): Promise<Match[]> {
-  const { charts = reading.confined ?? [] } = await placesOf(reading, query, parameters, false)
+  const isLocal = false
+  const places = await placesOf(reading, query, parameters, isLocal)
+  // A token for one patient need not name her, and is then searched in her charts.
+  const charts = places.charts ?? reading.confined ?? []
   const test = await rowTest(reading, query, parameters)
+  const statesFacts = (outline: Comparable): boolean =>
+    reads !== undefined &&
+    reads.every((name) => decides(outline, parameters.filters.get(name)!, parameters))
   const matches: Match[] = []
   await forEachBounded(charts, CHARTS_AT_ONCE, async (chart) => {
     const rows = (await chart.listing()).ofTypes([query.type])
     // Each row's facts, or null if it does not match. Descriptors fill it first, and then bodies.
-    const found = new WeakMap<Row, Facts | null>()
+    const factsByRow = new WeakMap<Row, Facts | null>()
     for (const row of rows) {
       const outline = test(row)
-      if (outline === null) found.set(row, null)
-      else if (
-        outline &&
-        reads?.every((name) => decides(outline, parameters.filters.get(name)!, parameters))
-      )
-        found.set(row, facts(outline.json))
+      if (outline === null) factsByRow.set(row, null)
+      else if (outline && statesFacts(outline)) factsByRow.set(row, facts(outline.json))
     }
-    if (query.includes.length > 0 || rows.some((row) => !found.has(row)))
-      await preload(
-        reading,
-        chart,
-        rows.filter((row) => found.get(row) !== null),
-        query,
-        parameters,
-      )
-    await judgeBodies(chart, rows, found, async (batch) => {
-      const kept = new Set(await keepMatches(reading, batch, query, parameters))
-      return (served) => (kept.has(served) ? facts(served.json) : null)
+    const needsBodies = query.includes.length > 0 || rows.some((row) => !factsByRow.has(row))
+    if (needsBodies) {
+      const possibleMatches = rows.filter((row) => factsByRow.get(row) !== null)
+      await preload(reading, chart, possibleMatches, query, parameters)
+    }
+    await judgeBodies(chart, rows, factsByRow, async (batch) => {
+      const matchingBodies = new Set(await keepMatches(reading, batch, query, parameters))
+      return (served) => (matchingBodies.has(served) ? facts(served.json) : null)
     })
     const patient = (await reading.chartsOf(chart.subject))[0]!.hex
     for (const row of rows)
-      if (found.get(row)) matches.push({ ...found.get(row)!, chart, row, patient })
+      if (factsByRow.get(row)) matches.push({ ...factsByRow.get(row)!, chart, row, patient })
   })
   return matches
 }
@@ -140,14 +140,15 @@ export async function groupedSearchset(
     throw badRequest('this operation needs the parameter patient')
   const parameters = await parametersOf(query.type)
   const matches = await collectMatches(reading, query, parameters, selection)
-  const hits = [...Map.groupBy(matches, ({ patient }) => patient)].flatMap(([patient, own]) =>
-    selection.groups(own).flatMap(({ name, items }) =>
-      // The name is hashed, because the key travels in a cursor and a name may be long.
-      items.map((each) => ({
-        ...each,
-        key: [patient, hash('sha256', name), each.timeMs, each.row.id],
-      })),
-    ),
+  const hits = [...Map.groupBy(matches, ({ patient }) => patient)].flatMap(
+    ([patient, patientMatches]) =>
+      selection.groups(patientMatches).flatMap(({ name, items }) =>
+        // The name is hashed, because the key travels in a cursor and a name may be long.
+        items.map((each) => ({
+          ...each,
+          key: [patient, hash('sha256', name), each.timeMs, each.row.id],
+        })),
+      ),
   )
   const isDescending = [false, false, true]
   const opened = await openPage(hits, isDescending, query.count, request.after)

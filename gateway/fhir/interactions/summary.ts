@@ -54,10 +54,13 @@ export async function summary(
   const limited = REQUIRED_TYPES.find((type) => reading.filter?.limits(type))
   if (limited !== undefined)
     throw forbidden(`a summary needs the scope ${limited}.r without a query`)
-  const unread = OPTIONAL_TYPES.filter(
+  const typesOutOfScope = OPTIONAL_TYPES.filter(
     (type) => !reading.caller.scopes.allows(type, 'r') || reading.filter?.limits(type),
   )
-  const types = [...REQUIRED_TYPES, ...OPTIONAL_TYPES.filter((type) => !unread.includes(type))]
+  const types = [
+    ...REQUIRED_TYPES,
+    ...OPTIONAL_TYPES.filter((type) => !typesOutOfScope.includes(type)),
+  ]
   const subject = await findAndJoinCharts(reading, id, params)
   const selection = await selectMerged(reading, subject, { types })
   if (selection === undefined) {
@@ -66,7 +69,8 @@ export async function summary(
   }
 
   const entries: Entry[] = []
-  function keep(batch: readonly Served[]): void {
+  /** Adds the records that a summary uses to `entries`, and notes them as handed out. */
+  function addEntries(batch: readonly Served[]): void {
     for (const served of batch) {
       const { json, id: record, subject: account } = served
       const source = reading.hospitalOf(reading.chart(account)) ?? 'This chart'
@@ -80,14 +84,16 @@ export async function summary(
       throw badRequest(`a summary takes at most ${RECORDS_MAX} records; search by type and date`)
   }
   // `finish` joins the Patients of merged accounts only at the start of a batch.
-  const parts = Map.groupBy(selection.hits, (hit) => (isPatientHit(hit) ? 'Patient' : hit.chart))
-  for (const hits of parts.values())
+  const hitGroups = Map.groupBy(selection.hits, (hit) =>
+    isPatientHit(hit) ? 'Patient' : hit.chart,
+  )
+  for (const hits of hitGroups.values())
     for await (const batch of hits[0]!.chart.open(hits.map(({ row }) => row)))
-      keep(await selection.finish(batch))
+      addEntries(await selection.finish(batch))
   reading.requireEachChart()
   if (entries.length === 0) reading.requireInReach()
   const cautions = reading.issues.map(({ diagnostics }) => `May be incomplete: ${diagnostics}.`)
-  if (unread.length > 0)
-    cautions.push(`May be incomplete: the token's scopes leave out ${unread.join(', ')}.`)
+  if (typesOutOfScope.length > 0)
+    cautions.push(`May be incomplete: the token's scopes leave out ${typesOutOfScope.join(', ')}.`)
   return ipsOf(entries, { nowMs: Date.now(), convert: await loadUnits(), cautions })
 }

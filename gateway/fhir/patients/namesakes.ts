@@ -41,7 +41,7 @@ export async function readableAmong(
 /** Reads the only Patient that a single-patient token can find. Undefined for other callers. */
 export async function ownPatient(reading: RequestReading): Promise<Served[] | undefined> {
   const names = reading.confined?.slice(0, 1).map(({ hex }) => `Patient/${hex}`)
-  return names && reading.named(names)
+  return names === undefined ? undefined : reading.named(names)
 }
 
 function fits({ json }: Served, query: NameQuery): boolean {
@@ -78,24 +78,26 @@ export async function namesakes(
   after = '',
 ): Promise<(count: number) => Promise<Served[]>> {
   const { context, caller } = reading
-  const own = (await ownPatient(reading))?.filter((patient) => fits(patient, query))
-  if (own !== undefined) return async (count) => own.splice(0, count)
+  const ownMatches = (await ownPatient(reading))?.filter((patient) => fits(patient, query))
+  if (ownMatches !== undefined) return async (count) => ownMatches.splice(0, count)
   const terms = [...query.names.flat().flatMap(({ words }) => words), ...query.born.flat()]
   if (terms.length > TERMS_MAX)
     throw badRequest(`a search for Patient takes at most ${TERMS_MAX} words and birth dates`)
   const allowance = context.service(SearchAllowance)
   allowance.admit(caller.grant.profile.id)
-  const all = await context.institution.door.findByName(query)
-  if (all === undefined) reading.warn('incomplete', 'to search by name, upgrade the custodian')
-  const unchecked = (all ?? []).filter((account) => toHex(account) > after)
+  const { door: custodian } = context.institution
+  const proposedAccounts = await custodian.findByName(query)
+  if (proposedAccounts === undefined)
+    reading.warn('incomplete', 'to search by name, upgrade the custodian')
+  const unchecked = (proposedAccounts ?? []).filter((account) => toHex(account) > after)
   const readable: Uint8Array[] = []
   return async (count) => {
     const found: Served[] = []
     while (found.length < count && unchecked.length + readable.length > 0) {
       if (readable.length === 0)
         readable.push(...(await readableAmong(reading, unchecked.splice(0, CHECKED_AT_ONCE))))
-      const some = readable.splice(0, Math.min(count - found.length, CHARTS_AT_ONCE))
-      const opened = await Promise.all(some.map((each) => namesakeAt(reading, each, query)))
+      const batch = readable.splice(0, Math.min(count - found.length, CHARTS_AT_ONCE))
+      const opened = await Promise.all(batch.map((each) => namesakeAt(reading, each, query)))
       found.push(...opened.flat())
     }
     allowance.charge(caller.grant.profile.id, found.length * COST_MS.patient)

@@ -80,17 +80,19 @@ export async function findPatients(
   keep: (candidates: readonly Served[]) => Promise<readonly Served[]>,
   paging?: NamePaging,
 ): Promise<NamePage> {
-  const openNext = await namesakes(reading, toNameQuery(query), paging?.after?.at(-1)?.toString())
+  // The cursor ends with the last account of the previous page.
+  const lastAccount = paging?.after?.at(-1)?.toString()
+  const openNext = await namesakes(reading, toNameQuery(query), lastAccount)
   const count = paging === undefined ? OPENED.max : (paging.count ?? OPENED.usual)
   const opened: Served[] = []
   const matches: Served[] = []
   // One patient beyond either limit shows that there is a next page.
   while (matches.length <= count && opened.length <= OPENED.max) {
-    const some = await openNext(1 + Math.min(count - matches.length, OPENED.max - opened.length))
-    if (some.length === 0)
+    const batch = await openNext(1 + Math.min(count - matches.length, OPENED.max - opened.length))
+    if (batch.length === 0)
       return { page: matches, next: undefined, total: paging?.after ? undefined : matches.length }
-    opened.push(...some)
-    matches.push(...(await keep(some)))
+    opened.push(...batch)
+    matches.push(...(await keep(batch)))
   }
   if (paging === undefined)
     throw tooCostly(`more than ${OPENED.max} patients have this name or birth date; give both`)

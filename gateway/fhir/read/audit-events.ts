@@ -49,7 +49,8 @@ export async function readAuditEvents(
   }
   if (!(await mayOversee(reading, subject, 'AuditEvent'))) return []
   const events: Served[] = []
-  function add(event: AuditEvent): void {
+  /** Adds an event to `events`, with its first entity pointing at the Patient. */
+  function addEvent(event: AuditEvent): void {
     const [patient, ...others] = event['entity'] as { readonly what: object }[]
     const what = { ...patient!.what, reference: `Patient/${toHex(subject)}` }
     const json = { ...event, entity: [{ ...patient, what }, ...others] }
@@ -66,7 +67,7 @@ export async function readAuditEvents(
     onGap: () => reading.warn('incomplete', 'a lookup failed, so some events say less'),
     // Only the privacy officer sees merges: the patient may have withheld the other account from a
     // client that merely has `readBack`.
-    onMerge: role === AUDIT_ROLE ? add : undefined,
+    onMerge: role === AUDIT_ROLE ? addEvent : undefined,
   })
   const collect = async (): Promise<void> => {
     for await (const entry of entries) {
@@ -75,7 +76,7 @@ export async function readAuditEvents(
           'too-costly',
           `only the newest ${AUDIT_EVENTS_MAX} events were searched`,
         )
-      add(auditEventOf(entry))
+      addEvent(auditEventOf(entry))
     }
   }
   await collect().catch(unlessUnknown)

@@ -29,15 +29,15 @@ import { forEachBounded } from '../../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import type { EntryPart } from '../../../primitives/calls/charts/chart-requests.ts'
 import { SteleError } from '../../../primitives/error.ts'
-import { RECORD_LOST } from '../../../primitives/custody/pack-fault.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { readableAccountsOf } from '../readable.ts'
 import type { ChartOptions } from './chart-options.ts'
+import { gapsIn, retryableIds } from './gaps.ts'
 import { decisionsFor, inPackOrder, Listing, wantedOf, type Row, type Wanted } from './listing.ts'
 import { OPENED_BYTES_MAX, OpenedBodies, parseInBatches } from './opened-bodies.ts'
-import { collect, DECISIONS_AT_ONCE, Permits, unavailable } from './permits.ts'
-import type { Opened, Permitted } from './permits.ts'
+import { collect, DECISIONS_AT_ONCE, NEWEST_VERSION, Permits, unavailable } from './permits.ts'
+import { rowsIn, type Opened, type Permitted } from './permits.ts'
 import { askForPlan } from './planned-pages.ts'
 import { proposeAll, type Propose } from './proposals.ts'
 import { Names, type ReferenceTarget } from './references.ts'
@@ -51,9 +51,6 @@ const IDENTIFIERS_WEIGHT = 1000
 
 /** Which of a read session's two listings: the whole chart, or the class that holds the Patient. */
 type Extent = 'listed' | 'summary'
-
-const gapsIn = (pages: readonly Permitted[]): [id: string, code: string][] =>
-  pages.flatMap(({ missing = [] }) => missing).map(({ record, code }) => [toHex(record), code])
 
 export class Chart implements UnlinkedChart {
   readonly subject: Uint8Array
@@ -100,7 +97,7 @@ export class Chart implements UnlinkedChart {
 
   /** Whether a permitted read failed in a way that a retry may cure. */
   get isUnsettled(): boolean {
-    return this.#hasFailed || [...this.missing.values()].some((code) => code !== RECORD_LOST)
+    return this.#hasFailed || retryableIds(this.missing).length > 0
   }
 
   /** The patient's accounts that the caller may open, the survivor first; or else only this one. */
@@ -132,17 +129,18 @@ export class Chart implements UnlinkedChart {
     const { isDivided, session, older, revision } = await this.#checkToList()
     // A proposal is only for a large chart that its read session has not listed, and that is known
     // to have no format 1 records.
-    if (!isDivided || !session || session.listed || older?.length !== 0) return undefined
+    const isAllPacked = older?.length === 0
+    if (!isDivided || !session || session.listed || !isAllPacked) return undefined
     const describe = (ids: readonly string[]) =>
       this.#fetch(session, ids.map(wantedOf), 'descriptor')
     const found = await this.#unlessChartFails(
-      propose({ ...this.#parts, session, revision, describe }),
+      propose({ ...this.#dependencies, session, revision, describe }),
     )
     // Null means that nothing could be proposed. Undefined means that there is nothing to serve.
     if (found === null) return undefined
     if (found === undefined) return { listing: new Listing([]) }
     this.isProposed = true
-    this.#weigh(session)
+    this.#updateCacheWeight(session)
     const { rows } = found.listing
     const withheld = await this.#options.links?.withheldRows(this.hex, rows)
     if (!withheld?.size) return found
@@ -152,15 +150,16 @@ export class Chart implements UnlinkedChart {
   /** Returns the rows of those records that the ledger and the granular scopes permit. */
   async rowsInScope(ids: readonly string[]): Promise<Row[]> {
     const session = await this.#session()
-    if (this.#unlinked ?? session?.listed) {
+    const hasListing = this.#unlinked !== undefined || session?.listed !== undefined
+    if (hasListing) {
       const { inScope } = await this.#listUnlinked(0)
       return ids.flatMap((id) => inScope.byId.get(id) ?? [])
     }
-    const known = ids.flatMap((id) => this.#opened.find(session, id)?.row ?? [])
+    const openedRows = ids.flatMap((id) => this.#opened.find(session, id)?.row ?? [])
     const wanted = ids.filter((id) => !this.#opened.find(session, id)).map(wantedOf)
     const pages = (await this.#unlessChartFails(this.#fetch(undefined, wanted, 'descriptor'))) ?? []
-    const fetched = pages.flatMap(({ items }) => items.map(({ row }) => row))
-    return [...(await this.#inScope(new Listing(known.concat(fetched)))).rows]
+    const inScope = await this.#inScope(new Listing(openedRows.concat(rowsIn(pages))))
+    return [...inScope.rows]
   }
 
   async isVersionInScope(id: string, version: number): Promise<boolean> {
@@ -173,7 +172,7 @@ export class Chart implements UnlinkedChart {
     const wanted = ids.map(wantedOf)
     const pages = await this.#fetch(undefined, wanted, 'descriptor')
     if (pages === undefined) return []
-    const packed = new Listing(pages.flatMap(({ items }) => items.map(({ row }) => row)))
+    const packed = new Listing(rowsIn(pages))
     const isDone = ids.every((id) => packed.byId.has(id) || !this.#mayBeOlder(id))
     const { byId } = isDone ? packed : await this.listing()
     return ids.flatMap((id) => byId.get(id) ?? [])
@@ -198,8 +197,8 @@ export class Chart implements UnlinkedChart {
   /** Indexes the records that references can point at. A `type` adds its bodies' identifiers. */
   async names(type = ''): Promise<Names> {
     const listing = await this.listing()
-    const known = listing.names.get(type)
-    if (known !== undefined) return known
+    const cachedNames = listing.names.get(type)
+    if (cachedNames !== undefined) return cachedNames
     const targets = type
       ? (await this.ofTypes([type])).map(({ target }) => target)
       : listing.rows.map((row) => this.targetOf(row))
@@ -209,7 +208,7 @@ export class Chart implements UnlinkedChart {
     if (listing.names.has(type) || mayLackBodies) return names
     listing.names.set(type, names)
     if (type) listing.weight += IDENTIFIERS_WEIGHT * targets.length
-    this.#weigh(await this.#session())
+    this.#updateCacheWeight(await this.#session())
     return names
   }
 
@@ -255,11 +254,11 @@ export class Chart implements UnlinkedChart {
 
   async #version(record: Uint8Array, version: number): Promise<Opened | undefined> {
     const session = await this.#session()
-    const known = this.#opened.find(session, toHex(record))
-    if (known && [0, known.row.version].includes(version)) return known
+    const cached = this.#opened.find(session, toHex(record))
+    if (cached && [NEWEST_VERSION, cached.row.version].includes(version)) return cached
     const asOf = session?.seen ?? 0
     const found = await this.#permits?.single(session?.id, record, version)
-    if (found && version === 0) this.#cache(session, asOf, [found])
+    if (found && version === NEWEST_VERSION) this.#cache(session, asOf, [found])
     return found?.items[0]
   }
 
@@ -293,40 +292,43 @@ export class Chart implements UnlinkedChart {
   /** Applies the granular scopes. That needs the bodies, so the result for each row is cached. */
   async #inScope(all: Listing): Promise<Listing> {
     const { filter } = this.#options
-    const limited = new Set(filter && all.ofTypes(all.types.filter((type) => filter.limits(type))))
-    if (limited.size === 0) return all
+    const limitedRows = new Set(
+      filter && all.ofTypes(all.types.filter((type) => filter.limits(type))),
+    )
+    if (limitedRows.size === 0) return all
     const isAdmitted = await this.memo<boolean>('scopes')
-    const due = [...limited].filter((row) => !isAdmitted.has(row))
-    for await (const batch of this.#batches(due, (part) => this.#bodies(part)))
+    const untested = [...limitedRows].filter((row) => !isAdmitted.has(row))
+    for await (const batch of this.#batches(untested, (part) => this.#bodies(part)))
       for (const { record } of batch) isAdmitted.set(all.byId.get(toHex(record))!, true)
-    for (const row of due)
+    for (const row of untested)
       if (this.#outOfScope.has(`${row.id}/${row.version}`)) isAdmitted.set(row, false)
-    return new Listing(all.rows.filter((row) => !limited.has(row) || isAdmitted.get(row)))
+    return new Listing(all.rows.filter((row) => !limitedRows.has(row) || isAdmitted.get(row)))
   }
 
   /** Asks the own node about the read session. With `older`, it also lists the format 1 records. */
-  async #check(older: boolean): Promise<Checked> {
+  async #check({ older }: { older: boolean }): Promise<Checked> {
     if (this.#options.isClosed)
       return { session: undefined, isDivided: false, older: [], accounts: [this.hex] }
     const asked = { older, ...this.#sessions?.position(this.#sessionName) }
-    const state = await askOwnNode(this.#parts, { ...asked, ...this.#caller.freshness?.('read') })
+    const freshness = this.#caller.freshness?.('read')
+    const state = await askOwnNode(this.#dependencies, { ...asked, ...freshness })
     return checkedFrom(state, this.#sessions?.resume(this.#sessionName, state), this.hex)
   }
 
-  get #parts(): ChartParts {
+  get #dependencies(): ChartParts {
     return { context: this.#context, caller: this.#caller, subject: this.subject }
   }
 
   /** Returns the read session, once the node has confirmed it for this request. */
   async #session(): Promise<ReadSession | undefined> {
     if (this.#sessions === undefined) return undefined
-    this.#checked ??= this.#check(false)
+    this.#checked ??= this.#check({ older: false })
     return (await this.#checked).session
   }
 
   /** As `#check`, with the list of format 1 records that a listing needs. It asks only once. */
   #checkToList(): Promise<Checked> {
-    this.#checkedWithOlder ??= this.#check(true)
+    this.#checkedWithOlder ??= this.#check({ older: true })
     this.#checked = this.#checkedWithOlder
     return this.#checked
   }
@@ -354,7 +356,7 @@ export class Chart implements UnlinkedChart {
     const isPacked = (id: string): boolean => listing.byId.has(id) || listing.gaps.has(id)
     const older = inFormatOne.filter(({ record }) => !isPacked(toHex(record)))
     if (extent === 'listed' && listing.rows.length + older.length === 0)
-      this.isOutOfReach = [...listing.gaps.values()].some((code) => code !== RECORD_LOST)
+      this.isOutOfReach = retryableIds(listing.gaps).length > 0
     if (older.length === 0) return listing
     const { items, missing } = await this.#permits!.older(older, bodies > 0 ? 'body' : 'descriptor')
     for (const [id, code] of missing) this.missing.set(id, code)
@@ -368,14 +370,14 @@ export class Chart implements UnlinkedChart {
     extent: Extent,
     bodies: number,
   ): Promise<{ readonly listing: Listing; readonly permit?: Uint8Array } | undefined> {
-    const listed = session?.[extent]
+    const cached = session?.[extent]
     const asOf = session?.seen ?? 0
     // A gap that is not a final loss may have closed, so each request asks for those records again.
-    const gaps = [...(listed?.listing.gaps ?? [])]
-    const toRetry = gaps.filter(([, code]) => code !== RECORD_LOST).map(([id]) => id)
-    if (listed?.asOf === asOf && toRetry.length === 0) return listed
+    const gaps = [...(cached?.listing.gaps ?? [])]
+    const toRetry = retryableIds(gaps)
+    if (cached?.asOf === asOf && toRetry.length === 0) return cached
     // A cached listing needs only its changed records. Without one, the whole chart is listed.
-    const changed = listed && new Set([...session!.changedAfter(listed.asOf), ...toRetry])
+    const changed = cached && new Set([...session!.changedAfter(cached.asOf), ...toRetry])
     // Ask for bodies until there are enough of them, and then only for descriptors.
     const partAfter = (entries: number, bytes: number): EntryPart =>
       entries < bodies && bytes < OPENED_BYTES_MAX / 4 ? 'body' : 'descriptor'
@@ -383,20 +385,17 @@ export class Chart implements UnlinkedChart {
       if (this.#permits === undefined) return undefined
       if (extent === 'summary')
         return this.#permits.packed(session?.id, partAfter, { classes: [extent] })
-      const plan = await askForPlan(this.#parts, await this.#checkToList())
+      const plan = await askForPlan(this.#dependencies, await this.#checkToList())
       return this.#permits.packed(session?.id, partAfter, {}, plan)
     }
     const pages = changed
       ? await this.#fetch(session, [...changed].map(wantedOf), partAfter(0, 0))
       : await listAll()
     if (pages === undefined) return undefined
-    const unchanged = listed?.listing.rows.filter(({ id }) => !changed!.has(id)) ?? []
-    const fetched = pages.flatMap(({ items }) => items.map(({ row }) => row))
+    const unchanged = cached?.listing.rows.filter(({ id }) => !changed!.has(id)) ?? []
     const stillLost = gaps.filter(([id]) => !changed!.has(id))
-    const listing = new Listing(
-      [...unchanged, ...fetched],
-      new Map([...stillLost, ...gapsIn(pages)]),
-    )
+    const allGaps = new Map([...stillLost, ...gapsIn(pages)])
+    const listing = new Listing([...unchanged, ...rowsIn(pages)], allGaps)
     // The listing may be cached only if the node watches the records of every page for changes.
     if (session && pages.every(({ keptUntilMs }) => keptUntilMs !== undefined))
       session[extent] = { listing, asOf }
@@ -404,7 +403,7 @@ export class Chart implements UnlinkedChart {
     return { listing, permit: pages.at(-1)!.request }
   }
 
-  /** Asks for these records in parallel decisions. Returns undefined if any is a denial. */
+  /** Asks for records in parallel decisions, and adds gaps to `missing`. Undefined for a denial. */
   async #fetch(
     session: ReadSession | undefined,
     wanted: readonly Wanted[],
@@ -426,24 +425,24 @@ export class Chart implements UnlinkedChart {
     if (this.#options.isClosed) return []
     const session = await this.#session()
     const asOf = session?.seen ?? 0
-    const found = new Map(wanted.map(({ id }) => [id, this.#opened.find(session, id)]))
-    const take = (pages: readonly Permitted[]): void => {
+    const bodiesById = new Map(wanted.map(({ id }) => [id, this.#opened.find(session, id)]))
+    const cacheAndKeep = (pages: readonly Permitted[]): void => {
       this.#cache(session, asOf, pages)
       for (const item of pages.flatMap(({ items }) => items))
-        if (found.has(item.row.id)) found.set(item.row.id, item)
+        if (bodiesById.has(item.row.id)) bodiesById.set(item.row.id, item)
     }
-    const packed = wanted.filter(({ id, format }) => format !== 1 && !found.get(id))
-    if (packed.length > 0) take((await this.#fetch(session, packed, 'body')) ?? [])
+    const packed = wanted.filter(({ id, format }) => format !== 1 && !bodiesById.get(id))
+    if (packed.length > 0) cacheAndKeep((await this.#fetch(session, packed, 'body')) ?? [])
     const older = wanted.filter(
-      ({ id }) => !found.get(id) && !this.missing.has(id) && this.#mayBeOlder(id),
+      ({ id }) => !bodiesById.get(id) && !this.missing.has(id) && this.#mayBeOlder(id),
     )
     await forEachBounded(older, DECISIONS_AT_ONCE, async ({ id, record, format }) => {
-      const read = this.#permits!.single(session?.id, record, 0)
+      const read = this.#permits!.single(session?.id, record, NEWEST_VERSION)
       // Only a listed record is known to be permitted, and may be reported as missing.
       const page = await (format === undefined ? read : this.#unlessRecordFails(id, read))
-      if (page !== undefined) take([page])
+      if (page !== undefined) cacheAndKeep([page])
     })
-    return [...found.values()].filter((each) => each !== undefined)
+    return [...bodiesById.values()].filter((each) => each !== undefined)
   }
 
   /** An id that does not end in the chart's prefix may be that of a format 1 record. */
@@ -457,14 +456,14 @@ export class Chart implements UnlinkedChart {
       this.hasPermit = true
       this.#opened.addPage(session, asOf, page)
     }
-    this.#weigh(session)
+    this.#updateCacheWeight(session)
   }
 
-  #weigh(session: ReadSession | undefined): void {
+  #updateCacheWeight(session: ReadSession | undefined): void {
     if (session !== undefined) this.#sessions!.weigh(this.#sessionName, session)
   }
 
-  /** Parses an opened record. Returns undefined if a granular scope rejects it. */
+  /** Parses a record, or gives undefined if out of scope. Updates `unnamed` and `#outOfScope`. */
   async #serve({ row, content }: Opened): Promise<Served | undefined> {
     const { id, record, version, descriptor, timeMs } = row
     const bytes = typeof content === 'function' ? await content() : content!

@@ -27,7 +27,8 @@ export interface Row {
  */
 export function certainTypeOf({ descriptor }: Row): string | undefined {
   const { resourceType, id, fullUrl, elements } = descriptor
-  return (id ?? fullUrl ?? elements) === undefined ? undefined : resourceType
+  const mayBeFile = (id ?? fullUrl ?? elements) === undefined
+  return mayBeFile ? undefined : resourceType
 }
 
 export class Listing {
@@ -80,9 +81,10 @@ export function decisionsFor(wanted: readonly Wanted[]): Uint8Array[][] {
   const lists: Uint8Array[][] = []
   let packs = new Set<string | undefined>()
   for (const { record, pack } of wanted) {
-    const isFull = (lists.at(-1)?.length ?? Infinity) >= PAGE_LIMITS.entriesMax
+    const lastList = lists.at(-1)
+    const hasRoom = lastList !== undefined && lastList.length < PAGE_LIMITS.entriesMax
     packs.add(pack)
-    if (isFull || packs.size > PAGE_LIMITS.packsMax) {
+    if (!hasRoom || packs.size > PAGE_LIMITS.packsMax) {
       lists.push([])
       packs = new Set([pack])
     }

@@ -37,15 +37,15 @@ function identifierName(identifier: unknown): string {
   return JSON.stringify([system, value])
 }
 
-const DEATH = ['deceasedDateTime', 'deceasedBoolean']
+const DEATH_ELEMENTS = ['deceasedDateTime', 'deceasedBoolean']
 
 /**
  * Copies `deceased[x]` from a merged account if the survivor has none. The marking extension
  * repeats the value, so that `dropJoined` can tell whether a client has changed it.
  */
-function joinedDeath(own: FhirJson, others: readonly Served[]): object {
-  if (DEATH.some((name) => name in own)) return {}
-  for (const name of DEATH) {
+function joinedDeath(survivor: FhirJson, others: readonly Served[]): object {
+  if (DEATH_ELEMENTS.some((name) => name in survivor)) return {}
+  for (const name of DEATH_ELEMENTS) {
     const value = others.map(({ json }) => json[name]).find(Boolean)
     const extension = [{ url: JOINED.url, valueString: String(value) }]
     if (value) return { [name]: value, [`_${name}`]: { extension } }
@@ -90,15 +90,15 @@ export function dropJoined(patient: FhirJson): void {
   const links = asList(patient['link']).filter(isJoined)
   // A `replaced-by` link came with `active: false`, so that goes too.
   if (links.some((each) => asObject(each)?.['type'] === 'replaced-by')) delete patient['active']
-  for (const name of DEATH.filter((each) => isJoined(patient[`_${each}`]))) {
+  for (const name of DEATH_ELEMENTS.filter((each) => isJoined(patient[`_${each}`]))) {
     const servedValues = valuesAt(patient, `_${name}.extension.valueString`)
     if (servedValues.includes(String(patient[name]))) delete patient[name]
     delete patient[`_${name}`]
   }
   for (const name of ['identifier', 'link']) {
     if (!asList(patient[name]).some(isJoined)) continue
-    const own = asList(patient[name]).filter((each) => !isJoined(each))
-    if (own.length > 0) patient[name] = own
+    const storedElements = asList(patient[name]).filter((each) => !isJoined(each))
+    if (storedElements.length > 0) patient[name] = storedElements
     else delete patient[name]
   }
 }

@@ -91,15 +91,17 @@ export function asLedgerRequester(caller: Caller): Caller & { readonly details: 
  */
 async function unlessDenied<T>(
   read: (isRepeat: boolean) => Promise<T>,
-  mayRepeat = true,
+  { isRepeat } = { isRepeat: false },
 ): Promise<T | undefined> {
   try {
-    return await read(!mayRepeat)
+    return await read(isRepeat)
   } catch (error) {
     const code = errorCode(error) ?? ''
     if (code === DENIED) return undefined
-    if (code === RECORD_LOST || !(OUTAGES.has(code) || isPackFault(error))) throw error
-    if (mayRepeat && (code === REFUSED || wasClosed(error))) return unlessDenied(read, false)
+    const isOutage = code !== RECORD_LOST && (OUTAGES.has(code) || isPackFault(error))
+    if (!isOutage) throw error
+    const deservesRepeat = !isRepeat && (code === REFUSED || wasClosed(error))
+    if (deservesRepeat) return unlessDenied(read, { isRepeat: true })
     throw unavailable(code)
   }
 }
@@ -120,20 +122,26 @@ export interface Permitted {
   readonly keptUntilMs: number | undefined
 }
 
+/** The number that asks for a record's newest version. */
+export const NEWEST_VERSION = 0
+
+export const rowsIn = (pages: readonly Permitted[]): Row[] =>
+  pages.flatMap(({ items }) => items.map(({ row }) => row))
+
 export class Permits {
   readonly #context: GatewayContext
   readonly #client: Caller['client']
-  readonly #asked: Pick<ReturnType<typeof asLedgerRequester>, 'purpose' | 'details'> & {
+  readonly #requestBase: Pick<ReturnType<typeof asLedgerRequester>, 'purpose' | 'details'> & {
     subject: Uint8Array
   }
   readonly #options: { readonly signal: AbortSignal }
-  #proven: Promise<VersionTimes> | undefined
+  #cachedTimes: Promise<VersionTimes> | undefined
 
   constructor(context: GatewayContext, caller: Caller, subject: Uint8Array) {
     const { client, purpose, details } = asLedgerRequester(caller)
     this.#context = context
     this.#client = client
-    this.#asked = { subject, purpose, details }
+    this.#requestBase = { subject, purpose, details }
     this.#options = { signal: context.signal }
   }
 
@@ -155,7 +163,7 @@ export class Permits {
           : undefined
       let entries = 0
       let bytes = 0
-      const pages = readPages(this.#client, { ...this.#asked, ...selection }, this.#options, {
+      const pages = readPages(this.#client, { ...this.#requestBase, ...selection }, this.#options, {
         ...(planned && { decide: planned.decide }),
         atOnce: Math.max(DECISIONS_AT_ONCE, planned?.pages.length ?? 0),
         nextPart: () => partAfter(entries, bytes),
@@ -185,7 +193,13 @@ export class Permits {
     version: number,
   ): Promise<Permitted | undefined> {
     const options = { ...this.#options, plaintextBytesMax: RECORD_BYTES_MAX }
-    const asked = { ...this.#asked, record, version, sections: [0, 1], action: 'read' } as const
+    const asked = {
+      ...this.#requestBase,
+      record,
+      version,
+      sections: [0, 1],
+      action: 'read',
+    } as const
     return unlessDenied(async () => {
       const access = await requestAccess(this.#client, asked, options)
       const opened = openedOf(access.receipt)
@@ -208,14 +222,14 @@ export class Permits {
     part: EntryPart,
   ): Promise<{ readonly items: Opened[]; readonly missing: ReadonlyMap<string, string> }> {
     const asked = part === 'body' ? records : descriptorsOf(records)
-    let total = 0
+    let bytesRead = 0
     const read = await readOlderRecords(this.#client, asked, {
-      input: this.#asked,
+      input: this.#requestBase,
       options: this.#options,
       sourceOf: async (member) => ({ member, name: '' }),
       spend(bytes) {
-        total += bytes
-        if (total > RECORD_BYTES_MAX)
+        bytesRead += bytes
+        if (bytesRead > RECORD_BYTES_MAX)
           throw tooCostly("the chart's format 1 records are too large for one request; ask by type")
       },
     })
@@ -223,12 +237,13 @@ export class Permits {
     for (const { record, code } of read.missing)
       if (code !== DENIED) missing.set(toHex(record), code)
     // One record has one id, so only its first section can be served.
-    const first = new Map<string, Opened>()
+    const firstSections = new Map<string, Opened>()
     for (const { record, version, descriptor, bytes } of read.resources) {
-      if (first.has(toHex(record))) missing.set(toHex(record), 'a record with several sections')
-      else first.set(toHex(record), inFormatOne(record, version, descriptor, bytes))
+      if (firstSections.has(toHex(record)))
+        missing.set(toHex(record), 'a record with several sections')
+      else firstSections.set(toHex(record), inFormatOne(record, version, descriptor, bytes))
     }
-    return { items: [...first.values()], missing }
+    return { items: [...firstSections.values()], missing }
   }
 
   /**
@@ -257,22 +272,23 @@ export class Permits {
   ): Promise<Permitted> {
     const { request, decision } = decided
     const params = { request: toHex(request), ...(session && { visit: session }) }
-    const own = decision.decision === 'permit' ? this.#context.service(OwnNode) : undefined
-    const [{ entries, missing = [] }, added] = await Promise.all([
+    const ownNode = decision.decision === 'permit' ? this.#context.service(OwnNode) : undefined
+    const [{ entries, missing = [] }, nodeAnswer] = await Promise.all([
       openChartPage(this.#client, decided, { ...this.#options, partial }),
-      own?.ask((node, options) => node.callSigned('visit_add', params, options)),
+      ownNode?.ask((node, options) => node.callSigned('visit_add', params, options)),
     ])
     const checkedByNode = new Map(
-      added?.items.map((each) => [versionKey(each.record, each.version), each]),
+      nodeAnswer?.items.map((each) => [versionKey(each.record, each.version), each]),
     )
-    const proven = added || entries.length === 0 ? undefined : await this.#provenTimes(entries)
+    const needsLog = !nodeAnswer && entries.length > 0
+    const timeFromLog = needsLog ? await this.#provenTimes(entries) : undefined
     const packName = memoize(toHex)
     const items = entries.map((entry): Opened => {
       const id = toHex(entry.record)
       const { version, descriptor } = entry
       const timeMs =
-        checkedByNode.get(versionKey(id, version))?.timeMs ?? proven?.(entry.record, version)
-      if (added !== undefined && timeMs === undefined)
+        checkedByNode.get(versionKey(id, version))?.timeMs ?? timeFromLog?.(entry.record, version)
+      if (nodeAnswer !== undefined && timeMs === undefined)
         throw new SteleError({ code: REFUSED, message: 'the node did not check this entry' })
       const row = {
         record: new Uint8Array(entry.record),
@@ -286,14 +302,16 @@ export class Permits {
       }
       return { row, ...this.#contentOf(entry) }
     })
+    const isWatched = nodeAnswer?.kept
     return {
       request,
       items,
       missing,
-      keptUntilMs: added?.kept ? Number(decision.until) : undefined,
+      keptUntilMs: isWatched ? Number(decision.until) : undefined,
     }
   }
 
+  /** Gives an entry's size and body. For a large file, the body is a function that downloads it. */
   #contentOf(entry: OpenedEntry): Omit<Opened, 'row'> {
     const content = entry.body?.content
     if (content === undefined) return { size: 0 }
@@ -311,10 +329,10 @@ export class Permits {
 
   /** Reads the versions' times from the chart's proven log, for when the own node is down. */
   async #provenTimes(entries: readonly OpenedEntry[]): Promise<VersionTimes> {
-    const known = await this.#proven
-    if (known && entries.every(({ record, version }) => known(record, version))) return known
-    this.#proven = versionTimes(this.#context, this.#asked.subject)
-    return this.#proven
+    const timeOf = await this.#cachedTimes
+    if (timeOf && entries.every(({ record, version }) => timeOf(record, version))) return timeOf
+    this.#cachedTimes = versionTimes(this.#context, this.#requestBase.subject)
+    return this.#cachedTimes
   }
 }
 

@@ -36,12 +36,13 @@ const cursorKey = (cursor: ChartRequestInput['after']): string =>
 
 /** Asks the own node to predict the pages. Undefined for a short chart, or if it cannot. */
 export async function askForPlan(
-  parts: ChartParts,
+  dependencies: ChartParts,
   { session, revision, isDivided }: Checked,
 ): Promise<PagePlan | undefined> {
   if (session === undefined || revision === undefined) return undefined
-  if (!isDivided && revision <= PAGE_LIMITS.packsMax) return undefined
-  const planned = await askInSession(parts, session, { pages: true, ...WITHOUT_QUORUM })
+  const isShort = !isDivided && revision <= PAGE_LIMITS.packsMax
+  if (isShort) return undefined
+  const planned = await askInSession(dependencies, session, { pages: true, ...WITHOUT_QUORUM })
   if (!planned?.pages?.length) return undefined
   return {
     pages: planned.pages.map(({ volume, after, entries }) => {
@@ -49,7 +50,7 @@ export async function askForPlan(
       return { after: volume === null ? start : { ...start, volume: fromHex(volume) }, entries }
     }),
     holdsAt: async (minHeight) =>
-      (await askInSession(parts, session, { minHeight }))?.count === planned.count,
+      (await askInSession(dependencies, session, { minHeight }))?.count === planned.count,
   }
 }
 
@@ -105,6 +106,7 @@ export class PlannedDecisions {
     await Promise.all(this.#deposits.values())
   }
 
+  /** Asks for all early decisions, starts their deposits, and notes the valid ones in `#usable`. */
   async #decideAll(...[client, input, options]: Parameters<typeof decideChart>): Promise<void> {
     const { pages } = this
     const asking = pages.map(async ({ after, part }) => {
@@ -125,8 +127,8 @@ export class PlannedDecisions {
       // end. After a change, the last page must therefore be decided again, after all the others.
       const { next } = early
       const endsAsPlanned = next !== null && cursorKey(next) === cursorKey(pages[at + 1]?.after)
-      if (at === 0 || isUnchanged || endsAsPlanned)
-        this.#usable.set(cursorKey(pages[at]!.after), early)
+      const isUsable = at === 0 || isUnchanged || endsAsPlanned
+      if (isUsable) this.#usable.set(cursorKey(pages[at]!.after), early)
     }
   }
 }

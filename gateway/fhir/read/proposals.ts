@@ -23,7 +23,7 @@ import type { GatewayContext } from '../../core/context.ts'
 import { Successors } from '../../core/successors.ts'
 import { enrollerOf } from '../chart-facts.ts'
 import { Listing, type Row } from './listing.ts'
-import { ROW_WEIGHT, type Permitted } from './permits.ts'
+import { ROW_WEIGHT, rowsIn, type Permitted } from './permits.ts'
 import type { Proposal, ReadSession } from './read-sessions.ts'
 import { askInSession, WITHOUT_QUORUM, type ChartParts } from './session-check.ts'
 
@@ -45,11 +45,14 @@ interface Draft {
 }
 
 /** A way to get a proposal. It returns null if the whole chart must be listed instead. */
-export type Propose = (parts: ProposalParts) => Promise<Proposal | null>
+export type Propose = (dependencies: ProposalParts) => Promise<Proposal | null>
 
 /** Lists a superset of the permitted records that fit, or returns null if it cannot. */
-export function proposeAll(parts: ProposalParts, question: Question): Promise<Proposal | null> {
-  const { session } = parts
+export function proposeAll(
+  dependencies: ProposalParts,
+  question: Question,
+): Promise<Proposal | null> {
+  const { session } = dependencies
   const name = JSON.stringify(question)
   return session.lock.run(name, async () => {
     const asOf = session.seen
@@ -57,8 +60,9 @@ export function proposeAll(parts: ProposalParts, question: Question): Promise<Pr
     if (cached?.asOf === asOf) return cached
     const draft = cached
       ? draftAfterChanges(cached.listing, session.changedAfter(cached.asOf))
-      : await firstDraft(parts, question)
-    const listing = draft && (await completeDraft(parts, withAudit(session, draft)))
+      : await firstDraft(dependencies, question)
+    if (draft === undefined) return null
+    const listing = await completeDraft(dependencies, withAudit(session, draft))
     if (listing === undefined) return null
     // Each conditional write asks for another identifier, and would only evict the other proposals.
     // So it is not cached.
@@ -73,19 +77,25 @@ export function proposeAll(parts: ProposalParts, question: Question): Promise<Pr
  */
 export function withAudit(session: ReadSession, draft: Draft): Draft {
   if (draft.toDescribe.length > 0 || session.hasPermit) return draft
-  return { ...draft, toDescribe: [draft.rows[0]?.id ?? toHex(randomBytes(32))] }
+  const anyId = draft.rows[0]?.id ?? toHex(randomBytes(32))
+  return { ...draft, toDescribe: [anyId] }
 }
 
-/** Fetches the missing descriptors. Undefined if one is unavailable, or cannot be watched. */
+const isWatchedAndWhole = ({ keptUntilMs, missing = [] }: Permitted): boolean =>
+  keptUntilMs !== undefined && missing.length === 0
+
+/**
+ * Fetches the missing descriptors, and notes them and their permits in the read session. Returns
+ * the listing, or undefined if a descriptor is unavailable, or cannot be watched.
+ */
 export async function completeDraft(
   { session, describe }: ProposalParts,
   { rows, toDescribe }: Draft,
 ): Promise<Listing | undefined> {
   const pages = await describe(toDescribe)
-  if (!pages?.every((page) => page.keptUntilMs !== undefined && !page.missing?.length))
-    return undefined
+  if (pages === undefined || !pages.every(isWatchedAndWhole)) return undefined
   for (const { keptUntilMs } of pages) session.addPermit(keptUntilMs!)
-  const described = pages.flatMap(({ items }) => items.map(({ row }) => row))
+  const described = rowsIn(pages)
   for (const row of described) session.described.set(row.id, row)
   return new Listing(rows.concat(described))
 }
@@ -95,16 +105,21 @@ const draftAfterChanges = ({ rows }: Listing, changed: ReadonlySet<string>): Dra
   toDescribe: [...changed],
 })
 
-async function firstDraft(parts: ProposalParts, question: Question): Promise<Draft | undefined> {
-  const candidates = await askCustodian(parts, (custodian) =>
-    custodian.proposeRecords(parts.subject, question),
+/** Runs steps 1 and 2. Undefined if the custodian or the node cannot answer. */
+async function firstDraft(
+  dependencies: ProposalParts,
+  question: Question,
+): Promise<Draft | undefined> {
+  const candidates = await askCustodian(dependencies, (custodian) =>
+    custodian.proposeRecords(dependencies.subject, question),
   )
   if (!candidates) return undefined
   const versions = await permittedVersions(
-    parts,
+    dependencies,
     candidates.map(({ record }) => record),
   )
-  return versions && draftFrom(parts.session, question, candidates, versions)
+  if (versions === undefined) return undefined
+  return draftFrom(dependencies.session, question, candidates, versions)
 }
 
 /**
@@ -135,7 +150,8 @@ export function draftFrom(
     // The ledger must open the descriptor if there is no outline of the newest version. So it must
     // in a search by code: its total would tell a diagnosis, so the trail must list each record
     // behind it.
-    if (question.codes || outline === null || versions[at] !== version) {
+    const hasNewestOutline = outline !== null && versions[at] === version
+    if (question.codes || !hasNewestOutline) {
       toDescribe.push(id)
       return
     }
@@ -184,15 +200,19 @@ export async function askCustodian<T>(
  * cannot watch the records for this read session, or has the chart at another `revision`.
  */
 export async function permittedVersions(
-  parts: ProposalParts,
+  dependencies: ProposalParts,
   records: readonly Uint8Array[],
   revision?: number,
 ): Promise<number[] | undefined> {
   const versions: number[] = []
   for (let from = 0; from < records.length; from += PAGE_LIMITS.entriesMax) {
-    const some = records.slice(from, from + PAGE_LIMITS.entriesMax).map((record) => toHex(record))
-    const freshness = revision === undefined ? parts.caller.freshness?.('read') : WITHOUT_QUORUM
-    const state = await askInSession(parts, parts.session, { records: some, ...freshness })
+    const batch = records.slice(from, from + PAGE_LIMITS.entriesMax).map((record) => toHex(record))
+    const freshness =
+      revision === undefined ? dependencies.caller.freshness?.('read') : WITHOUT_QUORUM
+    const state = await askInSession(dependencies, dependencies.session, {
+      records: batch,
+      ...freshness,
+    })
     if (state?.versions === undefined) return undefined
     if (revision !== undefined && state.revision !== revision) return undefined
     versions.push(...state.versions)

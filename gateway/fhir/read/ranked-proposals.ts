@@ -41,11 +41,11 @@ export interface RankedQuestion {
 
 /** Lists the first matches by date. Returns null if the whole chart must be listed instead. */
 export async function proposeFirst(
-  parts: ProposalParts,
+  dependencies: ProposalParts,
   asked: RankedQuestion,
 ): Promise<Proposal | null> {
-  const { session, revision } = parts
-  if (revision === undefined) return proposeAll(parts, asked.question)
+  const { session, revision } = dependencies
+  if (revision === undefined) return proposeAll(dependencies, asked.question)
   // The node does not watch the records that were only counted, so any new row outdates the count.
   // The cache key therefore has the chart's revision.
   const name = JSON.stringify([revision, asked])
@@ -53,8 +53,8 @@ export async function proposeFirst(
     const asOf = session.seen
     const cached = session.proposals.get(name)
     if (cached?.asOf === asOf) return cached
-    const found = await rankAndCheck(parts, asked)
-    if (found === 'propose all') return proposeAll(parts, asked.question)
+    const found = await rankAndCheck(dependencies, asked)
+    if (found === 'propose all') return proposeAll(dependencies, asked.question)
     if (found === 'list the chart') return null
     session.proposals.set(name, { ...found, asOf })
     return found
@@ -63,24 +63,29 @@ export async function proposeFirst(
 
 /** Runs the three steps, and returns the proposal or the way to fall back. */
 async function rankAndCheck(
-  parts: ProposalParts,
+  dependencies: ProposalParts,
   asked: RankedQuestion,
 ): Promise<Proposal | 'propose all' | 'list the chart'> {
-  const tags = asked.needsCount ? await tagsOfRights(parts) : null
+  // Null means that no tags are needed, and undefined that they could not be had.
+  const tags = asked.needsCount ? await tagsOfRights(dependencies) : null
   if (tags === undefined) return 'propose all'
   const { type = null, codes = null, identifiers = null, names = null } = asked.question
-  const question = { subject: parts.subject, type, codes, identifiers, names }
+  const question = { subject: dependencies.subject, type, codes, identifiers, names }
   // Some candidates may be withheld, so ask for twice as many, and for more if too few remain.
   let count = 2 * asked.ranking.count
-  for (let spoiled = 0; spoiled < SPOILED_MAX;) {
+  for (let spoiledAttempts = 0; spoiledAttempts < SPOILED_MAX;) {
     const request = { ...question, ranking: { ...asked.ranking, tags, count } }
-    const ranked = await askCustodian(parts, (custodian) => custodian.rankRecords(request))
+    const ranked = await askCustodian(dependencies, (custodian) => custodian.rankRecords(request))
     if (ranked === undefined) return 'propose all'
     if (ranked === null || ranked.candidates === null) return 'list the chart'
-    const permitted = await dropWithheld(parts, ranked)
-    if (permitted === undefined) spoiled++
-    else if (ranked.hasMore && permitted.first.length <= asked.ranking.count) count *= GROWTH
-    else return (await listFirst(parts, asked, permitted)) ?? 'list the chart'
+    const permitted = await dropWithheld(dependencies, ranked)
+    if (permitted === undefined) {
+      spoiledAttempts++
+      continue
+    }
+    const hasTooFew = ranked.hasMore && permitted.first.length <= asked.ranking.count
+    if (hasTooFew) count *= GROWTH
+    else return (await listFirst(dependencies, asked, permitted)) ?? 'list the chart'
   }
   return 'propose all'
 }
@@ -89,8 +94,11 @@ async function rankAndCheck(
  * Asks which tags the caller's rights name (step 1). Undefined if the node does not tell, or if
  * they are too many for the custodian.
  */
-async function tagsOfRights(parts: ProposalParts): Promise<Uint8Array[] | undefined> {
-  const state = await askInSession(parts, parts.session, { tags: true, ...WITHOUT_QUORUM })
+async function tagsOfRights(dependencies: ProposalParts): Promise<Uint8Array[] | undefined> {
+  const state = await askInSession(dependencies, dependencies.session, {
+    tags: true,
+    ...WITHOUT_QUORUM,
+  })
   if (state?.tags === undefined || state.tags.length > CANDIDATE_LIMITS.values) return undefined
   return state.tags.map((tag) => fromHex(tag))
 }
@@ -100,12 +108,12 @@ async function tagsOfRights(parts: ProposalParts): Promise<Uint8Array[] | undefi
  * custodian's revision.
  */
 async function dropWithheld(
-  parts: ProposalParts,
+  dependencies: ProposalParts,
   { revision, candidates: value, first, groups }: RankedRecords,
 ): Promise<PermittedRecords | undefined> {
   const candidates = candidatesAnswer.unwrap({ kind: 'proposedRecords', value })!
   const records = [...candidates.map(({ record }) => record), ...groups.map(({ sample }) => sample)]
-  const versions = await permittedVersions(parts, records, revision)
+  const versions = await permittedVersions(dependencies, records, revision)
   if (versions === undefined) return undefined
   const hasChanged = ({ version }: Candidate, at: number): boolean =>
     versions[at] !== WITHHELD && versions[at] !== version
@@ -121,21 +129,24 @@ async function dropWithheld(
   }
 }
 
-/** Lists no more than was asked for, so that the decisions do not depend on withheld records. */
+/**
+ * Builds the proposal from the permitted records, or returns null if its draft cannot be completed.
+ * It lists no more than was asked for, so that the decisions do not depend on withheld records.
+ */
 async function listFirst(
-  parts: ProposalParts,
+  dependencies: ProposalParts,
   { question, ranking, opensRecord }: RankedQuestion,
   { candidates, first, counted }: PermittedRecords,
 ): Promise<Proposal | null> {
   const surplus = new Set(first.slice(ranking.count).map(({ record }) => toHex(record)))
-  const listed = candidates.filter(({ record }) => !surplus.has(toHex(record)))
-  const versions = listed.map(({ version }) => version)
-  const draft = draftFrom(parts.session, question, listed, versions)
+  const listedCandidates = candidates.filter(({ record }) => !surplus.has(toHex(record)))
+  const versions = listedCandidates.map(({ version }) => version)
+  const draft = draftFrom(dependencies.session, question, listedCandidates, versions)
   // If the caller goes on to open a record, that decision is the search's entry in the audit trail.
   const isAuditedLater = opensRecord && draft.rows.length > 0
   const listing = await completeDraft(
-    parts,
-    isAuditedLater ? draft : withAudit(parts.session, draft),
+    dependencies,
+    isAuditedLater ? draft : withAudit(dependencies.session, draft),
   )
   if (listing === undefined) return null
   const last = surplus.size > 0 ? first[ranking.count - 1] : undefined

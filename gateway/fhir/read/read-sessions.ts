@@ -62,6 +62,7 @@ export class ReadSession {
   /** The number of the node's changes that have been applied. */
   seen: number
   untilMs = Date.now() + AGE_MS_MAX
+  /** The listing of the whole chart, once a request has needed it. */
   listed: { readonly listing: Listing; readonly asOf: number } | undefined
   /** At least the records of the class `summary`, which holds the Patient. */
   summary: ReadSession['listed']
@@ -79,6 +80,7 @@ export class ReadSession {
   })
   /** Whether the patient's trail shows this read session. */
   hasPermit = false
+  /** For each changed record: the value of `seen` after its last change. */
   readonly #changedAt = new Map<string, number>()
   readonly #bodies = new Map<string, Body>()
   #bodyWeight = 0
@@ -89,12 +91,13 @@ export class ReadSession {
   }
 
   get weight(): number {
-    const own = WEIGHTS.session + WEIGHTS.change * this.#changedAt.size
+    const overhead = WEIGHTS.session + WEIGHTS.change * this.#changedAt.size
     const lists = [this.listed, this.summary, ...this.proposals.values()]
     const listings = lists.reduce((sum, each) => sum + (each?.listing.weight ?? 0), 0)
-    return own + this.#bodyWeight + listings + this.described.calculatedSize
+    return overhead + this.#bodyWeight + listings + this.described.calculatedSize
   }
 
+  /** Notes a permit. The read session ends with the earliest one. */
   addPermit(untilMs: number): void {
     this.hasPermit = true
     this.untilMs = Math.min(this.untilMs, untilMs)
@@ -102,9 +105,9 @@ export class ReadSession {
 
   /** Applies the node's changes, whose answers may come in any order. False if some were missed. */
   apply({ count, changed }: Pick<RpcVisitState, 'count' | 'changed'>): boolean {
-    const first = count - changed.length
-    if (first > this.seen) return false
-    for (const id of changed.slice(this.seen - first)) {
+    const countBeforeAnswer = count - changed.length
+    if (countBeforeAnswer > this.seen) return false
+    for (const id of changed.slice(this.seen - countBeforeAnswer)) {
       this.seen += 1
       this.#changedAt.set(id, this.seen)
       this.#drop(id)
@@ -122,7 +125,8 @@ export class ReadSession {
 
   /** Caches a body, unless its record has changed since `asOf`. */
   keep({ row, bytes }: Body, asOf: number): void {
-    if ((this.#changedAt.get(row.id) ?? 0) > asOf) return
+    const changedAt = this.#changedAt.get(row.id)
+    if (changedAt !== undefined && changedAt > asOf) return
     this.#drop(row.id)
     // A copy, because a view would keep the whole buffer that it was cut from.
     const body = { row, bytes: new Uint8Array(bytes) }
@@ -189,12 +193,13 @@ export class ReadSessions {
       this.#sessions.delete(name)
       return undefined
     }
-    const known = this.#sessions.peek(name)?.session
-    if (known?.id === state.visit && Date.now() < known.untilMs) {
-      const isUpToDate = known.apply(state)
+    const existing = this.#sessions.peek(name)?.session
+    const isResumable = existing?.id === state.visit && Date.now() < existing.untilMs
+    if (isResumable) {
+      const isUpToDate = existing.apply(state)
       if (isUpToDate) {
-        this.#put(name, known)
-        return known
+        this.#put(name, existing)
+        return existing
       }
     }
     const session = new ReadSession(state.visit, state.count)

@@ -32,6 +32,7 @@ import { copiesAmong } from './copy.ts'
 import { locate } from '../locate.ts'
 import type { ScopeFilter } from './chart-options.ts'
 import { Chart } from './chart.ts'
+import { retryableIds } from './gaps.ts'
 import { linkFinder } from './ledger-links.ts'
 import { onePatient, patientAt } from './merged.ts'
 import { unavailable } from './permits.ts'
@@ -41,6 +42,9 @@ import type { Served } from './served.ts'
 import { markSource, findSourceHospital } from './sources.ts'
 
 export { CHARTS_AT_ONCE, PROVIDER_TYPES }
+
+/** The first half of the account of a packed record's chart. */
+const chartPrefixOf = (recordId: string): string => recordId.slice(32)
 
 interface ReadingOptions {
   /** Shares permits with the caller's other requests. Background work does not. */
@@ -100,7 +104,7 @@ export class RequestReading {
       mergedWith: this.#mergedWith,
       isJoined: (chart) => this.#joined.has(chart),
       isInstitutionChart: (subject) => this.isInstitutionChart(subject),
-      isProviderRecord: (id) => this.#institutionChartOf(id.slice(32)) !== undefined,
+      isProviderRecord: (id) => this.#isProviderRecord(id),
       allows: (type) => this.#allows(type),
     })
   }
@@ -146,8 +150,8 @@ export class RequestReading {
    * The charts of provider records: this institution's, and a confined caller's other hospitals'.
    */
   get institutionCharts(): Chart[] {
-    const own = toHex(this.context.institution.client.signer().id)
-    const accounts = [...new Set([own, ...this.#signers.keys()])].map(fromHex)
+    const ownAccount = toHex(this.context.institution.client.signer().id)
+    const accounts = [...new Set([ownAccount, ...this.#signers.keys()])].map(fromHex)
     return accounts.filter((each) => this.isInstitutionChart(each)).map((each) => this.chart(each))
   }
 
@@ -206,7 +210,7 @@ export class RequestReading {
    * token for every type gets a count.
    */
   get #gaps(): { readonly text: string; readonly isLost: boolean }[] {
-    const gapIn = (chart: Chart, cause: string) => {
+    const describeGap = (chart: Chart, cause: string) => {
       const from = this.#joined.has(chart) ? ` from ${this.#joined.get(chart)}` : ''
       const isLost = cause === RECORD_LOST
       const fate = isLost ? 'are missing, and lost for good' : 'could not be read'
@@ -215,14 +219,14 @@ export class RequestReading {
     const mayCount = (): boolean =>
       this.filter === undefined &&
       RESOURCE_TYPES.every((type) => this.caller.scopes.allows(type, 'r'))
-    const records = [...this.#charts.values()].flatMap((chart) =>
-      [...chart.missing.values()].map((cause) => gapIn(chart, cause)),
+    const recordGaps = [...this.#charts.values()].flatMap((chart) =>
+      [...chart.missing.values()].map((cause) => describeGap(chart, cause)),
     )
-    const counted = [...groupBy(records, ({ text }) => text)].map(([text, alike]) => ({
-      text: mayCount() ? `${alike.length} permitted ${text}` : text,
-      isLost: alike[0]!.isLost,
+    const counted = [...groupBy(recordGaps, ({ text }) => text)].map(([text, sameGaps]) => ({
+      text: mayCount() ? `${sameGaps.length} permitted ${text}` : text,
+      isLost: sameGaps[0]!.isLost,
     }))
-    const outages = [...(this.#outages ?? [])].map(([chart, cause]) => gapIn(chart, cause))
+    const outages = [...(this.#outages ?? [])].map(([chart, cause]) => describeGap(chart, cause))
     return [...counted, ...outages]
   }
 
@@ -237,10 +241,9 @@ export class RequestReading {
    * it.
    */
   requireSettled(): void {
-    const gap =
-      this.#issues.find(({ code }) => code === 'incomplete')?.diagnostics ??
-      this.#gaps.find(({ isLost }) => !isLost)?.text
-    if (gap !== undefined) throw unavailable(gap)
+    const warning = this.#issues.find(({ code }) => code === 'incomplete')
+    const reason = warning?.diagnostics ?? this.#gaps.find(({ isLost }) => !isLost)?.text
+    if (reason !== undefined) throw unavailable(reason)
   }
 
   /**
@@ -248,9 +251,10 @@ export class RequestReading {
    * empty. Proposed records are counted without being opened, so their `total` proves nothing.
    */
   requireInReach(total = 0): void {
-    const looksEmpty = ({ isOutOfReach, isProposed, missing }: Chart): boolean =>
-      (isOutOfReach && total === 0) ||
-      (isProposed && [...missing.values()].some((code) => code !== RECORD_LOST))
+    const looksEmpty = ({ isOutOfReach, isProposed, missing }: Chart): boolean => {
+      if (isOutOfReach && total === 0) return true
+      return isProposed && retryableIds(missing).length > 0
+    }
     if ([...this.#charts.values()].some(looksEmpty)) this.requireSettled()
   }
 
@@ -268,10 +272,10 @@ export class RequestReading {
     await forEachBounded([...new Set(names)], CHARTS_AT_ONCE, async (name) => {
       const [type, id] = name.split('/') as [string, string]
       // A record of a chart that is open already needs no lookup, since its id shows the chart.
-      const subject =
-        type === 'Patient' || !isLedgerId(id) ? undefined : subjectByPrefix.get(prefixOf(type, id))
-      const place = subject ? { id, subject } : await locate(this, type, id)
-      located.push({ type, ...place })
+      const idShowsChart = type !== 'Patient' && isLedgerId(id)
+      const subject = idShowsChart ? subjectByPrefix.get(prefixOf(type, id)) : undefined
+      const location = subject ? { id, subject } : await locate(this, type, id)
+      located.push({ type, ...location })
     })
     const found = new Map<string, Served>()
     const byChart = [...groupBy(located, ({ subject }) => toHex(subject)).values()]
@@ -319,24 +323,28 @@ export class RequestReading {
   /** The ids of the provider records that a linked resource cites. */
   citedBy(served: Served): string[] {
     const ids = [...this.linksOf(served).values()].map((name) => name.slice(-64))
-    return ids.filter((id) => this.#institutionChartOf(id.slice(32)) !== undefined)
+    return ids.filter((id) => this.#isProviderRecord(id))
   }
 
   /** Reads and links these provider records, and those that they cite in turn. */
   async providerRecords(ids: Iterable<string>): Promise<Served[]> {
     const seen = new Set<string>()
     const cited: Served[][] = []
-    for (let next = new Set(ids); next.size > 0;) {
-      for (const id of next) seen.add(id)
-      const reads = [...groupBy([...next], (id) => id.slice(32))].map(([prefix, own]) =>
-        this.chart(this.#institutionChartOf(prefix)!).records(own.map(fromHex)),
+    for (let unreadIds = new Set(ids); unreadIds.size > 0;) {
+      for (const id of unreadIds) seen.add(id)
+      const reads = [...groupBy([...unreadIds], chartPrefixOf)].map(([prefix, idsInChart]) =>
+        this.chart(this.#institutionChartOf(prefix)!).records(idsInChart.map(fromHex)),
       )
       const found = (await Promise.all(reads)).flat()
       await this.link(found)
       cited.push(found)
-      next = new Set(found.flatMap((each) => this.citedBy(each)).filter((id) => !seen.has(id)))
+      unreadIds = new Set(found.flatMap((each) => this.citedBy(each)).filter((id) => !seen.has(id)))
     }
     return cited.flat()
+  }
+
+  #isProviderRecord(id: string): boolean {
+    return this.#institutionChartOf(chartPrefixOf(id)) !== undefined
   }
 
   #allows(type: string): boolean {

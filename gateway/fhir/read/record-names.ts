@@ -53,25 +53,32 @@ export interface FilledNames {
   readonly masked: string
 }
 
-const filled = new WeakMap<FhirJson, () => FilledNames>()
+const filledNamesByResource = new WeakMap<FhirJson, () => FilledNames>()
 
 /** Returns what `nameRecords` filled into this resource, if anything. */
-export const filledNamesOf = (json: FhirJson): FilledNames | undefined => filled.get(json)?.()
+export const filledNamesOf = (json: FhirJson): FilledNames | undefined =>
+  filledNamesByResource.get(json)?.()
 
+const RECORD_ID = /^[\da-f]{64}$/
 const UNKNOWN_ID = toHex(UNKNOWN_RECORD)
-const isIn = (chart: Chart, id: string): boolean => id.endsWith(chart.hex.slice(0, 32))
+/** A packed record's id ends with the first half of its chart's account. */
+const isInChart = (chart: Chart, id: string): boolean => id.endsWith(chart.hex.slice(0, 32))
 
+/** The chart that an id shows, or else the resources' own. */
 const chartOf = (charts: readonly Chart[], id: string): Chart =>
-  charts.find((chart) => isIn(chart, id)) ?? charts[0]!
+  charts.find((chart) => isInChart(chart, id)) ?? charts[0]!
 
-/** Fills or masks the names in the resources' references and narratives, in place. */
+/**
+ * Fills or masks the names in the resources' references and narratives, in place. It notes what it
+ * filled in for `filledNamesOf`.
+ */
 export async function nameRecords(list: readonly Served[], sources: NameSources): Promise<void> {
-  const due = list
+  const withSlots = list
     .map((served) => ({ served, slots: findSlots(served, sources) }))
     .filter(({ slots }) => slots.length > 0)
-  const ids = new Set(due.flatMap(({ slots }) => slots.map(({ id }) => id)))
+  const ids = new Set(withSlots.flatMap(({ slots }) => slots.map(({ id }) => id)))
   const permitted = await describePermitted(ids, sources)
-  await forEachBounded(due, DECISIONS_AT_ONCE, async ({ served, slots }) => {
+  await forEachBounded(withSlots, DECISIONS_AT_ONCE, async ({ served, slots }) => {
     const isUntitled = ({ holder, id }: Slot): boolean =>
       !('display' in holder) && permitted.has(id) && permitted.get(id)!.title === undefined
     const earlier = slots.some(isUntitled) ? await earlierDisplays(served, sources.charts[0]!) : []
@@ -79,16 +86,24 @@ export async function nameRecords(list: readonly Served[], sources: NameSources)
     fill(served.json, slots, ({ holder, id, at }) => {
       const descriptor = permitted.get(id)
       if (descriptor === undefined) return undefined
-      const written = textAt(holder, 'display')
-      return written || descriptor.title || earlier[at] || nameInDescriptor(descriptor)
+      // The first that exists counts: the writer's name, the title, an earlier or a derived name.
+      const storedDisplay = textAt(holder, 'display')
+      return storedDisplay || descriptor.title || earlier[at] || nameInDescriptor(descriptor)
     })
-    const shown = slots.filter(({ id }) => permitted.has(id))
-    const records = shown.map(({ id }) => ({
+    const permittedSlots = slots.filter(({ id }) => permitted.has(id))
+    const records = permittedSlots.map(({ id }) => ({
       subject: chartOf(sources.charts, id).hex,
       record: id,
     }))
-    const types = [...new Set(shown.flatMap(({ id }) => permitted.get(id)!.resourceType ?? []))]
-    if (shown.length > 0) filled.set(served.json, () => ({ records, types, masked: mask(shown) }))
+    const types = [
+      ...new Set(permittedSlots.flatMap(({ id }) => permitted.get(id)!.resourceType ?? [])),
+    ]
+    if (permittedSlots.length > 0)
+      filledNamesByResource.set(served.json, () => ({
+        records,
+        types,
+        masked: mask(permittedSlots),
+      }))
   })
 }
 
@@ -106,8 +121,8 @@ function findSlots(served: Served, { charts, findLinks }: NameSources): Slot[] {
     if (!isPlaceholder && !isMasked && !displayed.has(holder)) return []
     // Use the reference's target if it is in these charts, and otherwise the id in the placeholder.
     const id = linked.get(holder)?.slice(-64) ?? ''
-    if (charts.some((chart) => isIn(chart, id))) return [{ holder, id, storedId, at }]
-    return /^[\da-f]{64}$/.test(storedId) ? [{ holder, id: storedId, storedId, at }] : []
+    if (charts.some((chart) => isInChart(chart, id))) return [{ holder, id, storedId, at }]
+    return RECORD_ID.test(storedId) ? [{ holder, id: storedId, storedId, at }] : []
   })
 }
 
@@ -120,10 +135,10 @@ async function describePermitted(
   { charts, scopeLinks, allowsType }: NameSources,
 ): Promise<Map<string, Descriptor>> {
   const permitted = new Map<string, Descriptor>()
-  const known = [...ids].filter((id) => id !== UNKNOWN_ID)
-  const byChart = groupBy(known, (id) => chartOf(charts, id))
-  for (const [chart, own] of byChart) {
-    const rows = await chart.rowsInScope(own)
+  const knownIds = [...ids].filter((id) => id !== UNKNOWN_ID)
+  const byChart = groupBy(knownIds, (id) => chartOf(charts, id))
+  for (const [chart, idsInChart] of byChart) {
+    const rows = await chart.rowsInScope(idsInChart)
     const withheld = await scopeLinks?.withheldRows(chart.hex, rows)
     for (const { id, descriptor } of rows) {
       const { resourceType = 'DocumentReference' } = descriptor

@@ -37,6 +37,7 @@ export const CHARTS_AT_ONCE = 16
 
 /** After a merge, a Patient's links and a Consent still name the account that they mean. */
 const ABOUT_ONE_ACCOUNT = ['Patient', 'Consent']
+/** `Type/id` with an id on the ledger, and perhaps `/_history/version`. */
 const LEDGER_REFERENCE = /^([A-Z][A-Za-z]+)\/([0-9a-f]{64})(\/_history\/\d+)?$/
 
 /** A logical reference that is being looked up, and the resource that holds it. */
@@ -81,8 +82,8 @@ export class ReferenceLinker {
 
   /** Links the resources that are not linked yet. */
   async link(list: readonly Served[]): Promise<void> {
-    const fresh = list.filter((each) => !this.#links.has(each))
-    const byChart = [...groupBy(fresh, ({ subject }) => toHex(subject)).values()]
+    const unlinked = list.filter((each) => !this.#links.has(each))
+    const byChart = [...groupBy(unlinked, ({ subject }) => toHex(subject)).values()]
     await forEachBounded(byChart, CHARTS_AT_ONCE, (each) => this.#linkChart(each))
   }
 
@@ -100,7 +101,9 @@ export class ReferenceLinker {
         return this.#lookupsIn(served, targets).filter(({ holder }) => elements.has(holder))
       })
     const byChart = [...groupBy(lookups, ({ served }) => this.#source.chart(served.subject))]
-    await forEachBounded(byChart, CHARTS_AT_ONCE, ([chart, own]) => this.#linkLogical(chart, own))
+    await forEachBounded(byChart, CHARTS_AT_ONCE, ([chart, chartLookups]) =>
+      this.#linkLogical(chart, chartLookups),
+    )
   }
 
   /** `Type/id` on the ledger, for each reference of a linked resource that leads there. */
@@ -108,6 +111,7 @@ export class ReferenceLinker {
     return this.#links.get(served) ?? new Map()
   }
 
+  /** Links resources that are all from one chart. */
   async #linkChart(list: readonly Served[]): Promise<void> {
     const chart = this.#source.chart(list[0]!.subject)
     const charts = await this.#source.chartsOf(chart.subject)
@@ -132,11 +136,11 @@ export class ReferenceLinker {
     })
   }
 
-  /** Rewrites references to the ledger ids of records in `own`, and returns each resource's references. */
+  /** Points references at the records in `sameHospital`, and returns those of each resource. */
   async #pointAtLedgerIds(
     list: readonly Served[],
     chart: Chart,
-    own: readonly Chart[],
+    sameHospital: readonly Chart[],
   ): Promise<Reference[][]> {
     const isInstitutionChart = this.#source.isInstitutionChart(chart.subject)
     const patient = `Patient/${chart.hex}`
@@ -144,35 +148,39 @@ export class ReferenceLinker {
       const [, type, id] = LEDGER_REFERENCE.exec(reference) ?? []
       if (id === undefined) return false
       const prefix = prefixOf(type!, id)
-      const isOwn = own.some(({ hex }) => hex.startsWith(prefix))
+      const isOwn = sameHospital.some(({ hex }) => hex.startsWith(prefix))
       return isOwn || this.#source.isProviderRecord(id)
     }
 
     let unresolved: Unresolved[] = []
     const holders = list.map(({ json, target, writerAccount: writer }) => {
       const subject = isInstitutionChart ? undefined : subjectIn(json)
-      const stored = subject?.['reference']
+      const storedSubject = subject?.['reference']
       if (subject !== undefined) subject['reference'] = patient
-      const found = referencesIn(json, attachmentsIn(json, this.#source.isJoined(chart)))
-      for (const holder of found) {
-        if (holder.reference === stored) holder.reference = patient
+      const references = referencesIn(json, attachmentsIn(json, this.#source.isJoined(chart)))
+      for (const holder of references) {
+        if (holder.reference === storedSubject) holder.reference = patient
         else if (!isOnLedger(holder.reference))
           unresolved.push({ holder, from: target.fullUrl, writer })
       }
-      return found
+      return references
     })
     // Providers are looked for in an institution chart, and all else in a patient's. Release 0.1.0
     // stored practitioners under the patient, so a chart that is listed anyway is searched for any
     // type.
     const mayHold = (type: string): boolean =>
       chart.isListed || chart.isProposed || PROVIDER_TYPES.includes(type) === isInstitutionChart
-    for (const each of own) unresolved = await this.#resolverOf(each).resolve(unresolved, mayHold)
-    const outside = unresolved.filter(({ holder }) => {
+    for (const each of sameHospital)
+      unresolved = await this.#resolverOf(each).resolve(unresolved, mayHold)
+    const possibleProviders = unresolved.filter(({ holder }) => {
       const type = typeOfReference(holder.reference)
       return type === undefined || PROVIDER_TYPES.includes(type)
     })
-    if (!isInstitutionChart && outside.length > 0)
-      await this.#resolverOf(await this.#findDirectory(chart)).resolve(outside, () => true)
+    if (!isInstitutionChart && possibleProviders.length > 0)
+      await this.#resolverOf(await this.#findDirectory(chart)).resolve(
+        possibleProviders,
+        () => true,
+      )
     return holders
   }
 
@@ -183,16 +191,17 @@ export class ReferenceLinker {
     chart: Chart,
     charts: readonly Chart[],
   ): Promise<void> {
-    const replaced = new Set(charts.slice(1).map(({ hex }) => `Patient/${hex}`))
+    const replacedPatients = new Set(charts.slice(1).map(({ hex }) => `Patient/${hex}`))
     for (const [at, served] of list.entries()) {
       const links = new Map<object, string>()
       served.json['id'] = (await this.#aliasOf(served.type, served.id)) ?? served.id
+      const isJoined = (): boolean => this.#source.isJoined(chart) && served.type !== 'Patient'
+      const namesReplacedPatient = (reference: string): boolean => {
+        if (isJoined()) return replacedPatients.has(localName(reference))
+        return replacedPatients.has(reference) && !ABOUT_ONE_ACCOUNT.includes(served.type)
+      }
       for (const holder of holders[at]!) {
-        const isJoined = this.#source.isJoined(chart) && served.type !== 'Patient'
-        const isReplaced = isJoined
-          ? replaced.has(localName(holder.reference))
-          : replaced.has(holder.reference) && !ABOUT_ONE_ACCOUNT.includes(served.type)
-        if (isReplaced) holder.reference = `Patient/${charts[0]!.hex}`
+        if (namesReplacedPatient(holder.reference)) holder.reference = `Patient/${charts[0]!.hex}`
         const [, type, id, version = ''] = LEDGER_REFERENCE.exec(holder.reference) ?? []
         if (id === undefined) continue
         const name = `${type}/${id}`
@@ -232,15 +241,15 @@ export class ReferenceLinker {
     if (lookups.length === 0) return
     const merged = (await this.#source.mergedWith(chart)).filter((each) => each !== chart)
     const notInChart = await this.#linkWithin([chart], lookups)
-    const outside = (await this.#linkWithin(merged, notInChart))
+    const providerLookups = (await this.#linkWithin(merged, notInChart))
       .map((each) => ({ ...each, types: each.types.filter((it) => PROVIDER_TYPES.includes(it)) }))
       // Many senders fill the directory, and their bare numbers may collide, so require a system.
       .filter(({ types, identifier }) => types.length > 0 && identifier.system !== '')
-    if (outside.length > 0 && !this.#source.isInstitutionChart(chart.subject))
-      await this.#linkWithin([await this.#findDirectory(chart)], outside)
+    if (providerLookups.length > 0 && !this.#source.isInstitutionChart(chart.subject))
+      await this.#linkWithin([await this.#findDirectory(chart)], providerLookups)
   }
 
-  /** Resolves lookups within these charts, and returns those that have no candidate there. */
+  /** Points each holder at its target in these charts. Returns the lookups without a candidate. */
   async #linkWithin(charts: readonly Chart[], lookups: readonly Lookup[]): Promise<Lookup[]> {
     const found = await Promise.all(
       charts.map((each) => this.#resolverOf(each).candidatesFor(lookups)),
@@ -248,11 +257,11 @@ export class ReferenceLinker {
     // A record that did not open may be the target. So unless all have opened, neither one that was
     // entered in error nor one in a further chart stands in for it.
     const hasOpenedAll = charts.every(({ isUnsettled }) => !isUnsettled)
-    const left: Lookup[] = []
+    const withoutCandidate: Lookup[] = []
     for (const [at, lookup] of lookups.entries()) {
       const { served, holder } = lookup
       const candidates = found.flatMap((each) => each[at]!).filter(({ id }) => id !== served.id)
-      if (candidates.length === 0 && hasOpenedAll) left.push(lookup)
+      if (candidates.length === 0 && hasOpenedAll) withoutCandidate.push(lookup)
       const target = onlyTarget(candidates)
       if (target === undefined || (target.isVoid && !hasOpenedAll)) continue
       const { type, id } = target
@@ -260,6 +269,6 @@ export class ReferenceLinker {
       Object.assign(holder, resolvedMembers(holder, `${type}/${alias ?? id}`))
       this.#links.get(served)!.set(holder, `${type}/${id}`)
     }
-    return left
+    return withoutCandidate
   }
 }

@@ -91,8 +91,12 @@ export function attachmentsIn(json: FhirJson, withBinaries: boolean): Reference[
 }
 
 /** The type that a reference states. Undefined for a URN. */
-export const typeOfReference = (reference: string): string | undefined =>
-  parseSearch(reference)?.type ?? /^([A-Z][A-Za-z]+)\//.exec(localName(reference))?.[1]
+export function typeOfReference(reference: string): string | undefined {
+  const search = parseSearch(reference)
+  if (search !== undefined) return search.type
+  const [, type] = /^([A-Z][A-Za-z]+)\//.exec(localName(reference)) ?? []
+  return type
+}
 
 /** The Reference that names the patient. Undefined if it names a group, a place or a device. */
 export function subjectIn(json: FhirJson): FhirJson | undefined {
@@ -142,8 +146,9 @@ export class Names {
       if (fullUrl !== undefined) names.push(fullUrl)
       for (const name of names) {
         // A name that a second record has becomes ambiguous, and stays so.
-        const known = this.#get(name)
-        this.#targets.set(name, known === undefined || known?.id === target.id ? target : null)
+        const earlier = this.#get(name)
+        const isUnique = earlier === undefined || earlier?.id === target.id
+        this.#targets.set(name, isUnique ? target : null)
       }
     }
   }
@@ -163,9 +168,11 @@ export class Names {
     }
     const full = fullNameOf(reference, from)
     const target = this.#get(full) ?? this.#get(localName(full))
-    return target && !areTwoServers(full, target.fullUrl ?? '') ? target : undefined
+    if (!target) return undefined
+    return areTwoServers(full, target.fullUrl ?? '') ? undefined : target
   }
 
+  /** Lists the records with an identifier. Its kind counts only where both sides state one. */
   withIdentifier(
     type: string,
     { value, system, kind }: Pick<Identifier, 'value'> & Partial<TypedIdentifier>,
@@ -176,8 +183,9 @@ export class Names {
       .map(({ target }) => target)
   }
 
+  /** Looks a name up here, and else in the base. Null means ambiguous, and undefined unknown. */
   #get(name: string): ReferenceTarget | null | undefined {
-    const own = this.#targets.get(name)
-    return own === undefined && this.#base ? this.#base.#get(name) : own
+    if (this.#targets.has(name) || this.#base === undefined) return this.#targets.get(name)
+    return this.#base.#get(name)
   }
 }

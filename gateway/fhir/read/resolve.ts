@@ -31,7 +31,8 @@ export interface Sought {
 const valuesCiting = (type: string, unresolved: readonly Unresolved[]): string[] =>
   unresolved.flatMap(({ holder }) => {
     const search = parseSearch(holder.reference)
-    return search?.type === type ? (search.identifiers[0]?.value ?? []) : []
+    if (search?.type !== type) return []
+    return search.identifiers.slice(0, 1).map(({ value }) => value)
   })
 
 export class Resolver {
@@ -86,11 +87,13 @@ export class Resolver {
   async candidatesFor(sought: readonly Sought[]): Promise<ReferenceTarget[][]> {
     // An element may allow every type. One listing is then cheaper than a proposal for each.
     const isBroad = sought.some(({ types }) => types.length > 1)
-    const present = isBroad ? (await this.#chart.listing()).types : undefined
-    const asked = [...new Set(sought.flatMap(({ types }) => types))]
+    const typesInChart = isBroad ? (await this.#chart.listing()).types : undefined
+    const soughtTypes = [...new Set(sought.flatMap(({ types }) => types))]
     const indexes = new Map<string, Names>()
-    const due = asked.filter((type) => present?.includes(type) ?? true)
-    await forEachBounded(due, DECISIONS_AT_ONCE, async (type) => {
+    const typesToIndex = typesInChart
+      ? soughtTypes.filter((type) => typesInChart.includes(type))
+      : soughtTypes
+    await forEachBounded(typesToIndex, DECISIONS_AT_ONCE, async (type) => {
       const citing = sought.filter(({ types }) => types.includes(type))
       const values = citing.map(({ identifier }) => identifier.value)
       indexes.set(type, await this.#indexByIdentifier(type, values))
@@ -123,7 +126,8 @@ export class Resolver {
     for (const [, aliases] of await this.#aliases.ofChart(chart.hex, writer))
       for (const alias of aliases) if (names.has(nameChecksumOf(alias))) return undefined
     const listing = await chart.proposed({ names: [...names].sort((a, b) => a - b) })
-    return listing && new Names(listing.rows.map((row) => chart.targetOf(row)))
+    if (listing === undefined) return undefined
+    return new Names(listing.rows.map((row) => chart.targetOf(row)))
   }
 
   /**
@@ -131,8 +135,9 @@ export class Resolver {
    */
   async #indexByIdentifier(type: string, values: readonly string[]): Promise<Names> {
     const chart = this.#chart
-    const last = this.#proposed.get(type)
-    if (last && values.every((value) => last.values.has(value))) return last.names
+    const lastProposal = this.#proposed.get(type)
+    if (lastProposal && values.every((value) => lastProposal.values.has(value)))
+      return lastProposal.names
     const distinct = new Set(values)
     const identifiers = [...distinct].map(checksumOf)
     const listing = type === 'Patient' ? undefined : await chart.proposed({ type, identifiers })
@@ -155,8 +160,9 @@ export class Resolver {
     for (const [name, aliases] of await this.#aliases.ofChart(chart.hex, writer)) {
       const [type, id] = name.split('/') as [string, string]
       const row = type === 'Patient' ? listing.ofTypes([type])[0] : listing.byId.get(id)
-      const target = row && chart.targetOf(row)
-      if (target?.type === type)
+      if (row === undefined) continue
+      const target = chart.targetOf(row)
+      if (target.type === type)
         for (const sourceId of aliases) aliased.push({ ...target, sourceId })
     }
     const names = new Names(aliased, await chart.names())

@@ -49,16 +49,20 @@ export interface ScopeParts {
  * one of the permitted records changes or closes, so the result holds as long as the listing does.
  * Tokens with different queries never share a read session.
  */
-const narrowed = new WeakMap<Listing, { readonly types: string; readonly open: Set<string> }>()
+const narrowingCache = new WeakMap<
+  Listing,
+  { readonly types: string; readonly open: Set<string> }
+>()
 
 const keyOf = ({ record, version }: VersionName): string => versionKey(record, version)
 const typeOf = ({ descriptor }: Row): string => descriptor.resourceType ?? 'DocumentReference'
+/** Groups versions by their chart's account, without duplicates. */
 const bySubject = (versions: readonly VersionName[]): Map<string, VersionName[]> =>
   Map.groupBy(new Map(versions.map((each) => [keyOf(each), each])).values(), (each) => each.subject)
 
 /** Decides, for one request, which records their links put outside the token's scopes. */
 export class ScopeLinks {
-  readonly #parts: ScopeParts
+  readonly #dependencies: ScopeParts
   /** The types whose links may lead out of the scopes. */
   readonly #linkedTypes = [...ORIGINAL_TYPES, ...CITED_TYPES]
   /** Whether each version may be served, by `versionKey`. */
@@ -69,32 +73,36 @@ export class ScopeLinks {
    */
   readonly #linkedAcrossAccounts = new Set<string>()
 
-  private constructor(parts: ScopeParts) {
-    this.#parts = parts
+  private constructor(dependencies: ScopeParts) {
+    this.#dependencies = dependencies
     // A susceptibility repeats the result that names its organism. Only a granular scope can allow
     // one without the other, so only then are the links of Observations checked.
-    if (parts.limits('Observation')) this.#linkedTypes.push('Observation')
+    if (dependencies.limits('Observation')) this.#linkedTypes.push('Observation')
   }
 
   /** Creates the checker, unless the token may read everything and so needs none. */
-  static of(parts: ScopeParts): ScopeLinks | undefined {
-    const mayReadAll = RESOURCE_TYPES.every((type) => parts.allows(type) && !parts.limits(type))
-    return mayReadAll ? undefined : new ScopeLinks(parts)
+  static of(dependencies: ScopeParts): ScopeLinks | undefined {
+    const mayReadAll = RESOURCE_TYPES.every(
+      (type) => dependencies.allows(type) && !dependencies.limits(type),
+    )
+    return mayReadAll ? undefined : new ScopeLinks(dependencies)
   }
 
   /** Returns the `versionKey` of each of these packed versions that its links put out of scope. */
   async withheld(versions: readonly VersionName[]): Promise<Set<string>> {
-    const due = versions.filter((each) => !this.#isOpen.has(keyOf(each)))
-    const open = await this.#openByLinks(due, 0)
-    for (const key of due.map(keyOf)) this.#isOpen.set(key, open.has(key))
+    const unchecked = versions.filter((each) => !this.#isOpen.has(keyOf(each)))
+    const open = await this.#openByLinks(unchecked, 0)
+    for (const key of unchecked.map(keyOf)) this.#isOpen.set(key, open.has(key))
     return new Set(versions.map(keyOf).filter((key) => !this.#isOpen.get(key)))
   }
 
   /** As `withheld`, for any permitted rows of one chart. It returns their ids. */
   async withheldRows(subject: string, rows: readonly Row[]): Promise<Set<string>> {
     const versions = this.#linkable(subject, rows)
-    const closed = await this.withheld(versions)
-    return new Set(versions.filter((each) => closed.has(keyOf(each))).map(({ record }) => record))
+    const withheldKeys = await this.withheld(versions)
+    return new Set(
+      versions.filter((each) => withheldKeys.has(keyOf(each))).map(({ record }) => record),
+    )
   }
 
   /**
@@ -102,23 +110,23 @@ export class ScopeLinks {
    * the granular scopes were applied, and is the key under which the result is cached.
    */
   async narrow(subject: string, permitted: Listing, inScope: Listing): Promise<Listing> {
-    const types = String(RESOURCE_TYPES.filter((type) => this.#parts.allows(type)))
+    const types = String(RESOURCE_TYPES.filter((type) => this.#dependencies.allows(type)))
     const versions = this.#linkable(subject, inScope.ofTypes(this.#linkedTypes))
-    const cached = narrowed.get(permitted)
+    const cached = narrowingCache.get(permitted)
     // This request's earlier results may be older than the listing, so they are not used.
     const open = cached?.types === types ? cached.open : await this.#openByLinks(versions, 0)
     // Cache the result only if the read session will learn of every change to it, and all has
     // opened.
-    if (!this.#linkedAcrossAccounts.has(subject) && !this.#parts.chart(subject).isUnsettled)
-      narrowed.set(permitted, { types, open })
-    const closed = new Set<string>()
+    if (!this.#linkedAcrossAccounts.has(subject) && !this.#dependencies.chart(subject).isUnsettled)
+      narrowingCache.set(permitted, { types, open })
+    const withheldIds = new Set<string>()
     for (const each of versions) {
       const isOpen = open.has(keyOf(each))
       this.#isOpen.set(keyOf(each), isOpen)
-      if (!isOpen) closed.add(each.record)
+      if (!isOpen) withheldIds.add(each.record)
     }
-    if (closed.size === 0) return inScope
-    return new Listing(inScope.rows.filter(({ id }) => !closed.has(id)))
+    if (withheldIds.size === 0) return inScope
+    return new Listing(inScope.rows.filter(({ id }) => !withheldIds.has(id)))
   }
 
   /**
@@ -128,7 +136,7 @@ export class ScopeLinks {
   #linkable(subject: string, rows: readonly Row[]): VersionName[] {
     return rows
       .filter((row) => row.format !== 1 && this.#linkedTypes.includes(typeOf(row)))
-      .filter((row) => this.#parts.allows(typeOf(row)))
+      .filter((row) => this.#dependencies.allows(typeOf(row)))
       .map(({ id, version }) => ({ subject, record: id, version }))
   }
 
@@ -136,15 +144,19 @@ export class ScopeLinks {
   async #openByLinks(versions: readonly VersionName[], depth: number): Promise<Set<string>> {
     const open = new Set<string>()
     if (depth > LINK_DEPTH_MAX) return open
-    for (const [subject, own] of bySubject(versions)) {
-      const found = await this.#parts.findLinks(subject, own)
-      const all = found.flatMap((needs, at) => (needs ? { ...needs, key: keyOf(own[at]!) } : []))
-      const records = all.flatMap(({ made }) => made)
-      const linked = records.concat(all.flatMap(({ citers }) => citers ?? []))
+    for (const [subject, chartVersions] of bySubject(versions)) {
+      const found = await this.#dependencies.findLinks(subject, chartVersions)
+      const linksOfVersions = found.flatMap((needs, at) =>
+        needs ? { ...needs, key: keyOf(chartVersions[at]!) } : [],
+      )
+      const madeRecords = linksOfVersions.flatMap(({ made }) => made)
+      const linked = madeRecords.concat(linksOfVersions.flatMap(({ citers }) => citers ?? []))
       if (linked.some((each) => each.subject !== subject)) this.#linkedAcrossAccounts.add(subject)
 
-      const readable = await this.#readable(records, 'made', depth)
-      const candidates = all.filter(({ made }) => made.every((each) => readable.has(keyOf(each))))
+      const readable = await this.#readable(madeRecords, 'made', depth)
+      const candidates = linksOfVersions.filter(({ made }) =>
+        made.every((each) => readable.has(keyOf(each))),
+      )
       for (const key of await this.#withReadableCiter(candidates, depth)) open.add(key)
     }
     return open
@@ -156,13 +168,15 @@ export class ScopeLinks {
     depth: number,
   ): Promise<Set<string>> {
     const open = new Set<string>()
-    let waiting = candidates
-    for (let from = 0, to = 1; waiting.length > 0; from = to, to *= CITERS_GROWTH) {
-      const tried = waiting.flatMap(({ citers }) => citers?.slice(from, to) ?? [])
-      const citing = await this.#readable(tried, 'citer', depth)
-      for (const { key, citers } of waiting)
-        if (citers?.some((each) => citing.has(keyOf(each))) ?? true) open.add(key)
-      waiting = waiting.filter(({ key, citers }) => !open.has(key) && citers!.length > to)
+    let undecided = candidates
+    for (let from = 0, to = 1; undecided.length > 0; from = to, to *= CITERS_GROWTH) {
+      const citersToTry = undecided.flatMap(({ citers }) => citers?.slice(from, to) ?? [])
+      const readableCiters = await this.#readable(citersToTry, 'citer', depth)
+      for (const { key, citers } of undecided) {
+        const needsNoCiter = !citers
+        if (needsNoCiter || citers.some((each) => readableCiters.has(keyOf(each)))) open.add(key)
+      }
+      undecided = undecided.filter(({ key, citers }) => !open.has(key) && citers!.length > to)
     }
     return open
   }
@@ -173,24 +187,25 @@ export class ScopeLinks {
     role: 'made' | 'citer',
     depth: number,
   ): Promise<Set<string>> {
-    const plain: string[] = []
+    const withoutLinks: string[] = []
     const linked: VersionName[] = []
-    for (const [subject, own] of bySubject(versions)) {
-      const chart = this.#parts.chart(subject)
-      const ids = [...new Set(own.map(({ record }) => record))]
+    for (const [subject, chartVersions] of bySubject(versions)) {
+      const chart = this.#dependencies.chart(subject)
+      const ids = [...new Set(chartVersions.map(({ record }) => record))]
       const rows = new Map((await chart.rowsInScope(ids)).map((row) => [row.id, row]))
-      await forEachBounded(own, DECISIONS_AT_ONCE, async (each) => {
+      await forEachBounded(chartVersions, DECISIONS_AT_ONCE, async (each) => {
         const row = rows.get(each.record)
-        if (row === undefined || !this.#parts.allows(typeOf(row))) return
+        if (row === undefined || !this.#dependencies.allows(typeOf(row))) return
         // The row is of the newest version. An earlier one needs its own check, unless it is behind
         // an original, which the ledger has checked, and no granular scope limits its type.
         const isCoveredByRow =
-          row.version === each.version || (role === 'made' && !this.#parts.limits(typeOf(row)))
+          row.version === each.version ||
+          (role === 'made' && !this.#dependencies.limits(typeOf(row)))
         if (!isCoveredByRow && !(await chart.isVersionInScope(each.record, each.version))) return
         if (this.#linkedTypes.includes(typeOf(row))) linked.push(each)
-        else plain.push(keyOf(each))
+        else withoutLinks.push(keyOf(each))
       })
     }
-    return new Set([...plain, ...(await this.#openByLinks(linked, depth + 1))])
+    return new Set([...withoutLinks, ...(await this.#openByLinks(linked, depth + 1))])
   }
 }

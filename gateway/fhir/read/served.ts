@@ -9,6 +9,7 @@ import { Refusal } from '../../core/refusal.ts'
 import { parseFhirJson, type FhirJson } from '../json.ts'
 import type { ReferenceTarget } from './references.ts'
 
+/** An opened version of a record: its FHIR resource, and where it is on the ledger. */
 export interface Served {
   readonly type: string
   /** The id in hex. `json.id` is the alias, if this gateway has one. */
@@ -82,8 +83,8 @@ export function servedOf(stored: Stored, timeMs: number | undefined): Served {
   const identifier = citableIdentifiers(found)
   const isVoid = found['status'] === 'entered-in-error'
   const target = { type, id, sourceId: asText(sourceId), fullUrl, identifier, isVoid }
-  const written = { size: bytes.length, timeMs, writer, writerAccount }
-  return { type, id, subject, record, version, json, target, date, ...written }
+  const storageDetails = { size: bytes.length, timeMs, writer, writerAccount }
+  return { type, id, subject, record, version, json, target, date, ...storageDetails }
 }
 
 export const lastUpdatedOf = ({ json }: Pick<Served, 'json'>): string | undefined =>

@@ -60,6 +60,9 @@ export const notSupported = (diagnostics: string, isIgnorable = true): Refusal =
     issues: [{ severity: 'error', code: 'not-supported', diagnostics }],
   })
 
+/** For `notSupported`: even a lenient request is refused. */
+const NOT_IGNORABLE = false
+
 /** Whether the filter compares the targets of references, and not their identifiers or texts. */
 export const comparesLinks = ({ parameter, modifier }: Filter): boolean =>
   parameter.type === 'reference' && modifier === undefined
@@ -69,7 +72,10 @@ const isAcrossCharts = (source: string, target: string): boolean =>
   PROVIDER_TYPES.includes(target) && ![...PROVIDER_TYPES, 'Provenance'].includes(source)
 
 const acrossCharts = (source: string): Refusal =>
-  notSupported(`_has and _revinclude stay within one chart; search for ${source} by patient`, false)
+  notSupported(
+    `_has and _revinclude stay within one chart; search for ${source} by patient`,
+    NOT_IGNORABLE,
+  )
 
 function parseFilter(
   parameter: SearchParameter,
@@ -82,7 +88,7 @@ function parseFilter(
   if (modifier !== undefined && !allowed.includes(modifier))
     throw notSupported(
       `the modifier of ${parameter.name} must be one of: ${allowed.join(', ')}`,
-      false,
+      NOT_IGNORABLE,
     )
   const filter = { parameter, modifier, values }
   // Building the test refuses a malformed value now, before anything is read.
@@ -109,13 +115,15 @@ export function parseCondition(
   budget: BranchBudget,
 ): Conditions | undefined {
   const { type } = parameters
-  if (name.split(/\.|_has:/).length - 1 > LINKS_MAX)
+  const linkCount = name.split(/\.|_has:/).length - 1
+  if (linkCount > LINKS_MAX)
     throw tooCostly(`the chain is too deep: a parameter follows at most ${LINKS_MAX} references`)
+  /** Parses the rest of the name for each type at the other end. Undefined if none has it. */
   const join = (
     parameter: SearchParameter,
     types: readonly string[],
     rest: string,
-    isReverse: boolean,
+    { isReverse }: Pick<Join, 'isReverse'>,
   ) => {
     budget.spend(types.length)
     const branches = types.flatMap(
@@ -125,22 +133,24 @@ export function parseCondition(
     return { type, filters: [], joins: [{ parameter, isReverse, branches }] }
   }
   // The name is `_has:Type:reference:condition`.
-  const [, source, back, condition] = /^_has:(\w+):([\w-]+):(.+)$/.exec(name) ?? []
+  const [, source, referenceName, condition] = /^_has:(\w+):([\w-]+):(.+)$/.exec(name) ?? []
   if (source !== undefined) {
-    const parameter = parameters.of(source).references.get(back!)
+    const parameter = parameters.of(source).references.get(referenceName!)
     if (!parameter?.targets.includes(type)) return undefined
     if (isAcrossCharts(source, type)) throw acrossCharts(source)
-    return join(parameter, [source], condition!, true)
+    return join(parameter, [source], condition!, { isReverse: true })
   }
   // The name is `parameter`, then perhaps `:modifier` or `:Type`, and then the rest of a chain.
   const [, key = '', modifier, rest] = /^([\w-]+)(?::([^.]*))?(?:\.(.+))?$/.exec(name) ?? []
   const reference = parameters.references.get(key)
   if (rest !== undefined) {
-    const types = reference?.targets.filter((each) => each === (modifier ?? each))
-    return reference && join(reference, types!, rest, false)
+    if (reference === undefined) return undefined
+    const types = reference.targets.filter((each) => modifier === undefined || each === modifier)
+    return join(reference, types, rest, { isReverse: false })
   }
   const parameter = parameters.filters.get(key) ?? reference
-  return parameter && { type, filters: [parseFilter(parameter, modifier, values)], joins: [] }
+  if (parameter === undefined) return undefined
+  return { type, filters: [parseFilter(parameter, modifier, values)], joins: [] }
 }
 
 /** The values of `_revinclude` for a type. */
@@ -153,23 +163,28 @@ export function parseInclude(parameters: TypeParameters, name: string, value: st
   const iterates = name.endsWith(':iterate')
   const [source = '', key, ...rest] = value.split(':')
   const target = rest.join(':') || undefined
-  const owner = iterates && value !== '*' ? parameters.of(source) : parameters
-  const pointsAtSearchedType = isReverse && (!iterates || value === '*')
+  const isWildcard = value === '*'
+  const sourceParameters = iterates && !isWildcard ? parameters.of(source) : parameters
+  const pointsAtSearchedType = isReverse && (!iterates || isWildcard)
   // List the values that are possible here, as `Type:parameter`, and then pick those that were
   // named.
   const allowed = pointsAtSearchedType
     ? reverseIncludesOf(parameters)
-    : [...owner.references.keys()].map((each) => `${owner.type}:${each}`)
+    : [...sourceParameters.references.keys()].map((each) => `${sourceParameters.type}:${each}`)
+  const isNamed = (type: string, parameterName: string): boolean => {
+    if (isWildcard) return true
+    return type === source && (key === parameterName || key === '*')
+  }
   const named = allowed
     .map((each) => each.split(':') as [string, string])
-    .filter(([type, own]) => value === '*' || (type === source && (key === own || key === '*')))
-  if (named.length === 0 && value !== '*') {
+    .filter(([type, parameterName]) => isNamed(type, parameterName))
+  if (named.length === 0 && !isWildcard) {
     if (pointsAtSearchedType && parameters.referrers.includes(`${source}:${key}`))
       throw acrossCharts(source)
     throw notSupported(`${name} must be one of: ${['*', ...allowed].join(', ')}`)
   }
-  return named.map(([type, own]) => {
-    const parameter = parameters.of(type).references.get(own)!
+  return named.map(([type, parameterName]) => {
+    const parameter = parameters.of(type).references.get(parameterName)!
     if (target && key !== '*' && !parameter.targets.includes(target))
       throw notSupported(`the target of ${name} must be one of: ${parameter.targets.join(', ')}`)
     return { source: type, parameter, target, isReverse, iterates }

@@ -35,16 +35,17 @@ async function isKnownDomain(
   system: string,
   found: Served[],
 ): Promise<boolean> {
-  const shows = (patients: Served[]): boolean =>
+  const hasSystem = (patients: Served[]): boolean =>
     listIdentifiers(patients).some((each) => each.system === system)
-  if (system === baseUrlOf(reading.context) || shows(found)) return true
-  const own = await ownPatient(reading)
-  if (own !== undefined) return shows(own)
+  if (system === baseUrlOf(reading.context) || hasSystem(found)) return true
+  const tokensPatient = await ownPatient(reading)
+  if (tokensPatient !== undefined) return hasSystem(tokensPatient)
   if (system.length > IDENTITY_LIMITS.charactersMax) return false
-  const holders = await reading.context.institution.door.findInSystem(system)
+  const { door: custodian } = reading.context.institution
+  const holders = await custodian.findInSystem(system)
   if (holders === undefined || holders.length === HOLDERS_MAX) return true
   for (const account of await readableAmong(reading, holders))
-    if (shows(await reading.named([`Patient/${toHex(account)}`]))) return true
+    if (hasSystem(await reading.named([`Patient/${toHex(account)}`]))) return true
   return false
 }
 
@@ -63,9 +64,11 @@ export async function crossReference(
 
   const base = baseUrlOf(reading.context)
   const id = code.replace(/^Patient\//, '')
-  const found = await (system === base && isFhirId(id)
+  const isByPatientId = system === base && isFhirId(id)
+  const isLocal = false
+  const found = await (isByPatientId
     ? reading.named([`Patient/${id}`])
-    : patientsWith(reading, [{ system, code }], false))
+    : patientsWith(reading, [{ system, code }], isLocal))
   if (found.length === 0) reading.requireComplete()
   else reading.requireSettled()
   if (!(await isKnownDomain(reading, system, found)))

@@ -24,6 +24,8 @@ import { isCanonical, valuesTest } from './values.ts'
 
 export const nameOf = ({ type, id }: Served): string => `${type}/${id}`
 export const typeIn = (name: string): string => name.split('/', 1)[0]!
+/** Whether a reference starts with `Type/id`, as opposed to a URL. */
+export const isTypeAndId = (name: string): boolean => /^[A-Z]\w+\/[^/]/.test(name)
 
 /** `Type/id`, or a bare id, of a value that may be a URL of this server. */
 export function relative({ context }: RequestReading, value: string): string {
@@ -84,8 +86,10 @@ export async function chartsAround(
   reading: RequestReading,
   list: readonly Served[],
 ): Promise<Set<Chart>> {
-  const own = [...new Set(list.map(({ subject }) => reading.chart(subject)))]
-  return new Set((await Promise.all(own.map(({ subject }) => reading.chartsOf(subject)))).flat())
+  const ownCharts = [...new Set(list.map(({ subject }) => reading.chart(subject)))]
+  return new Set(
+    (await Promise.all(ownCharts.map(({ subject }) => reading.chartsOf(subject)))).flat(),
+  )
 }
 
 /**
@@ -108,6 +112,7 @@ export async function* resourcesIn(
 const comparesIds = ({ parameter, modifier }: Filter): boolean =>
   parameter.name === '_id' && (modifier === undefined || modifier === 'not')
 
+/** Turns a filter into a test of one resource. The values of `_id` may be aliases. */
 async function compileFilter(
   reading: RequestReading,
   type: string,
@@ -122,12 +127,14 @@ async function compileFilter(
         values.map(async (id) => (await aliases.resolve(reading.caller, type, id)) ?? id),
       ),
     )
-    return ({ id }) => ids.has(id) !== (modifier === 'not')
+    if (modifier === 'not') return ({ id }) => !ids.has(id)
+    return ({ id }) => ids.has(id)
   }
   const test = valuesTest(parameter, modifier, values)
   return ({ json }) => test(valuesOf(parameter, json))
 }
 
+/** Returns those resources of `list` that meet one kind of condition. It may link them. */
 type Keep<Condition> = (
   reading: RequestReading,
   list: readonly Served[],
@@ -137,6 +144,9 @@ type Keep<Condition> = (
   onJoined?: (batch: readonly Served[]) => void,
 ) => Promise<readonly Served[]>
 
+/** The text of a Reference, or else the value itself, which may be a canonical URL. */
+const referenceOrUrlIn = (value: unknown): unknown => asObject(value)?.['reference'] ?? value
+
 /** Applies a reference parameter, whose values may be ids, aliases or canonical URLs. */
 const keepReferring: Keep<Filter> = async (reading, list, filter, parameters) => {
   const { parameter, values } = filter
@@ -144,21 +154,20 @@ const keepReferring: Keep<Filter> = async (reading, list, filter, parameters) =>
   await linkAlong(reading, list, parameter, parameters)
   const links = list.map((served) => targetsOf(reading, served, parameter, parameters))
   const types = new Set(links.flat().map(typeIn))
-  const written = wantedBy(reading, filter)
-  const names = new Set<unknown>(written)
-  for (const name of written.filter((each) => types.has(typeIn(each)))) {
+  const wantedNames = wantedBy(reading, filter)
+  const names = new Set<unknown>(wantedNames)
+  for (const name of wantedNames.filter((each) => types.has(typeIn(each)))) {
     const [type, id = ''] = name.split('/')
     const resolved = await aliases.resolve(reading.caller, type!, id)
     if (resolved !== undefined) names.add(`${type}/${resolved}`)
   }
   const urls = values.map(unescaped)
-  const isWritten = (value: unknown): boolean =>
-    names.has(asObject(value)?.['reference'] ?? value) ||
-    urls.some((url) => isCanonical(url, value))
+  const matchesAsStored = (value: unknown): boolean =>
+    names.has(referenceOrUrlIn(value)) || urls.some((url) => isCanonical(url, value))
   return list.filter(
     ({ json }, at) =>
       links[at]!.some((name) => names.has(name)) ||
-      parameters.valuesOf(parameter, json).some(isWritten),
+      parameters.valuesOf(parameter, json).some(matchesAsStored),
   )
 }
 
@@ -167,27 +176,27 @@ const keepChained: Keep<Join> = async (reading, list, join, parameters, onJoined
   const branches = permittedBranches(reading.caller, join)
   const types = new Set(branches.map(({ type }) => type))
   const links = list.map((served) => targetsOf(reading, served, join.parameter, parameters))
-  const ends = await reading.named(links.flat().filter((name) => types.has(typeIn(name))))
-  onJoined?.(ends)
+  const chainTargets = await reading.named(links.flat().filter((name) => types.has(typeIn(name))))
+  onJoined?.(chainTargets)
   const names = new Set<string>()
   for (const branch of branches)
-    for (const each of await keepMatches(reading, ends, branch, parameters, onJoined))
+    for (const each of await keepMatches(reading, chainTargets, branch, parameters, onJoined))
       names.add(nameOf(each))
 
   // A chain may end in a contained resource, such as the Medication of a request.
-  const isMet = (inner: unknown): boolean => {
-    const filter = branches.find(({ type }) => type === asObject(inner)?.['resourceType'])
-      ?.filters[0]
+  const meetsChain = (contained: unknown): boolean => {
+    const containedType = asObject(contained)?.['resourceType']
+    const filter = branches.find(({ type }) => type === containedType)?.filters[0]
     if (filter === undefined || comparesLinks(filter)) return false
     const { parameter, modifier, values } = filter
-    return valuesTest(parameter, modifier, values)(parameters.valuesOf(parameter, inner))
+    return valuesTest(parameter, modifier, values)(parameters.valuesOf(parameter, contained))
   }
   const containsMatch = ({ json }: Served): boolean => {
     const cited = new Set(
       parameters.valuesOf(join.parameter, json).map((each) => asObject(each)?.['reference']),
     )
     return asList(json['contained']).some(
-      (inner) => cited.has(`#${asText(asObject(inner)?.['id'])}`) && isMet(inner),
+      (contained) => cited.has(`#${asText(asObject(contained)?.['id'])}`) && meetsChain(contained),
     )
   }
   return list.filter(
@@ -234,15 +243,17 @@ export async function rowTest(
 ): Promise<(row: Row) => Comparable | null | undefined> {
   // A descriptor has the codes, but not their texts or any references, so those filters need the
   // body.
-  const usable = filters.filter((each) => !comparesLinks(each) && each.modifier !== 'text')
-  const coversAllConditions = usable.length === filters.length && joins.length === 0
+  const descriptorFilters = filters.filter(
+    (each) => !comparesLinks(each) && each.modifier !== 'text',
+  )
+  const coversAllConditions = descriptorFilters.length === filters.length && joins.length === 0
   const tests = await Promise.all(
-    usable.map((each) => compileFilter(reading, type, each, parameters)),
+    descriptorFilters.map((each) => compileFilter(reading, type, each, parameters)),
   )
   return (row) => {
     const outline = outlineOf(row)
     if (outline === undefined) return undefined
-    const results = usable.map((filter, at) =>
+    const results = descriptorFilters.map((filter, at) =>
       comparesIds(filter) || decides(outline, filter.parameter, parameters)
         ? tests[at]!(outline)
         : undefined,
@@ -263,8 +274,9 @@ export const keepMatches: Keep<Conditions> = async (
   const { type, filters, joins } = conditions
   let found: readonly Served[] = candidates.filter((each) => each.type === type)
   // References cost the most, so they are tested last, on what the other filters have left.
-  const needsLinks = ({ parameter }: Filter): number => Number(parameter.type === 'reference')
-  for (const filter of filters.toSorted((a, b) => needsLinks(a) - needsLinks(b))) {
+  const needsLinks = ({ parameter }: Filter): boolean => parameter.type === 'reference'
+  const referencesLast = filters.toSorted((a, b) => Number(needsLinks(a)) - Number(needsLinks(b)))
+  for (const filter of referencesLast) {
     if (found.length === 0) break
     if (needsLinks(filter)) await reading.link(found)
     found = comparesLinks(filter)

@@ -51,9 +51,11 @@ async function* openCandidates(
   const checksum = ({ code }: Token): number => crc32(code!)
   const wanted = new Set(tokens.map(checksum))
   const checksumsByRow = await chart.memo<number[]>('identifiers')
-  const fits = (row: Row): boolean =>
-    checksumsByRow.get(row)?.some((each) => wanted.has(each)) ?? true
-  for await (const batch of chart.open(rows.filter(fits).filter(mayMatch))) {
+  const mayHaveIdentifier = (row: Row): boolean => {
+    const checksums = checksumsByRow.get(row)
+    return checksums === undefined || checksums.some((each) => wanted.has(each))
+  }
+  for await (const batch of chart.open(rows.filter(mayHaveIdentifier).filter(mayMatch))) {
     for (const served of batch) {
       const row = listing.byId.get(toHex(served.record))!
       if (served.type === type && served.version === row.version)

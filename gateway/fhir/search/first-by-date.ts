@@ -72,7 +72,9 @@ export async function firstHitsByDate(
   const question = toCustodianQuestion(query)
   const order = dateOrder(search)
   const cursor = toRankingCursor(after)
-  if (!question || question.identifiers || !order || cursor === undefined) return undefined
+  if (!question || question.identifiers) return undefined
+  const custodianCanRank = order !== undefined && cursor !== undefined
+  if (!custodianCanRank) return undefined
   // The custodian's counts know neither the filters nor the links to records outside the scopes, so
   // a search that depends on those must test all candidates.
   const isFiltered = query.filters.length > 0
@@ -85,15 +87,15 @@ export async function firstHitsByDate(
   for (let count = query.count + 1; ; count *= GROWTH) {
     const ranking = { ...order, after: cursor, count }
     const asked = { question, ranking, needsCount: query.hasTotal, opensRecord }
-    const proposal = await chart.proposal((parts) => proposeFirst(parts, asked))
+    const proposal = await chart.proposal((dependencies) => proposeFirst(dependencies, asked))
     if (proposal === undefined) return findHits(await chart.listing())
     const { listing, last, unlisted = 0, awaitsPermit = false } = proposal
     const { hits, total } = await findHits(listing)
     // A hit after `last` may have to give way to a record that was not listed, so only those up to
     // `last` count toward a full page.
     const isCertain = ({ key }: Hit): boolean => isAfter(key, after) && !isAfter(key, last)
-    const counted = query.hasTotal && total !== undefined ? total + unlisted : undefined
+    const fullTotal = query.hasTotal && total !== undefined ? total + unlisted : undefined
     if (last === undefined || hits.filter(isCertain).length > query.count)
-      return { hits, total: counted, awaitsPermit }
+      return { hits, total: fullTotal, awaitsPermit }
   }
 }

@@ -16,6 +16,12 @@ export function includedTypes({ scopes }: Caller, includes: readonly Include[]):
   return [...new Set(types)].filter((type) => scopes.allows(type, 'r'))
 }
 
+/** The only type that an include follows, if any. The parameter `patient` implies Patient. */
+function targetTypeOf({ parameter, target }: Include): string | undefined {
+  if (target !== undefined) return target
+  return parameter.name === 'patient' ? 'Patient' : undefined
+}
+
 /** Reads and links the page's includes. They are sorted by name, to hide how they are stored. */
 export async function includedBy(
   reading: RequestReading,
@@ -31,11 +37,11 @@ export async function includedBy(
   const citedNames = (served: Served, rules: readonly Include[]): string[] =>
     rules
       .filter(({ source }) => source === served.type)
-      .flatMap(({ parameter, target = parameter.name === 'patient' ? 'Patient' : undefined }) =>
-        targetsOf(reading, served, parameter, parameters).filter(
-          (name) => !target || typeIn(name) === target,
-        ),
-      )
+      .flatMap((rule) => {
+        const type = targetTypeOf(rule)
+        const names = targetsOf(reading, served, rule.parameter, parameters)
+        return type ? names.filter((name) => typeIn(name) === type) : names
+      })
 
   async function linkFor(list: readonly Served[], rules: readonly Include[]): Promise<void> {
     await reading.link(list)

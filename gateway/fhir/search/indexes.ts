@@ -14,6 +14,8 @@ import { matchesToken, type Token } from './matching.ts'
 import { PageReads } from './page-reads.ts'
 import { SEARCH_LIMITS } from './query.ts'
 
+const LOOKUPS_AT_ONCE = 4
+
 type Failures = readonly { readonly name: string; readonly code: string }[]
 
 function noteFailures(reading: RequestReading, failed: Failures): void {
@@ -98,7 +100,7 @@ export async function patientsWith(
   const { confined } = reading
   // A token for one patient searches nothing, since only she can match.
   const names = confined?.slice(0, 1).map(({ hex }) => `Patient/${hex}`) ?? []
-  await forEachBounded(confined ? [] : identifiers, 4, async (token) => {
+  await forEachBounded(confined ? [] : identifiers, LOOKUPS_AT_ONCE, async (token) => {
     const found = await Promise.all([
       ownAccounts(reading, token),
       isLocal ? [] : otherAccounts(reading, token),
@@ -109,7 +111,9 @@ export async function patientsWith(
   // Keep only the Patients whose readable record shows the identifier. Otherwise one in a withheld
   // record could be confirmed by guessing.
   return (await reading.named(names)).filter(({ json }) =>
-    [json['identifier']].flat().some((own) => identifiers.some((each) => shows(each, own))),
+    [json['identifier']]
+      .flat()
+      .some((shownIdentifier) => identifiers.some((each) => shows(each, shownIdentifier))),
   )
 }
 
@@ -119,13 +123,14 @@ export async function patientsWith(
  */
 function createTokenSource({ context }: RequestReading): NonNullable<SearchOptions['ownTokens']> {
   const { institution, logger } = context
+  const { door: custodian } = institution
   return async ({ member, dealing, segments }, asked) => {
     const terms = asked.flatMap(({ field, value }) =>
       field === 'type' || field === 'code' ? [{ field, value }] : [],
     )
     if (member !== institution.member || terms.length < asked.length) return undefined
     try {
-      return await institution.door.searchTokens({ dealing, segments, terms })
+      return await custodian.searchTokens({ dealing, segments, terms })
     } catch (error) {
       if (!(error instanceof SteleError)) throw error
       logger.warn(
@@ -137,6 +142,12 @@ function createTokenSource({ context }: RequestReading): NonNullable<SearchOptio
   }
 }
 
+/** Spells a token as `system|code` or `code`, with `*` escaped, as the search requires. */
+function toCodeTerm({ system, code }: Token): string {
+  const term = system ? `${system}|${code}` : `${code}`
+  return term.replaceAll('*', '\\*')
+}
+
 /**
  * Searches the encrypted index by code, page by page. Only the patients of the pages that are taken
  * are disclosed. The index also matches ICD prefixes, so the caller filters again.
@@ -145,17 +156,17 @@ export async function* hitPages(
   reading: RequestReading,
   type: string,
   codes: readonly Token[],
-  place: { readonly limit: number; readonly after?: string | undefined },
+  position: { readonly limit: number; readonly after?: string | undefined },
   reads?: PageReads,
 ): AsyncGenerator<{ readonly hits: readonly SearchHit[]; readonly next: string | null }> {
   const { client, purpose, details } = asLedgerRequester(reading.caller)
-  const code = codes.map((each) =>
-    `${each.system ? `${each.system}|` : ''}${each.code}`.replaceAll('*', '\\*'),
-  )
+  const code = codes.map(toCodeTerm)
   const { institution, signal } = reading.context
-  if (place.after === undefined && !(await awaitIndex(institution.door)))
+  const { door: custodian } = institution
+  const isFirstPage = position.after === undefined
+  if (isFirstPage && !(await awaitIndex(custodian)))
     reading.warn('incomplete', "this institution's latest writes may not be indexed yet")
-  const asked = { where: [{ type }, { code }], purpose, details, descriptors: false, ...place }
+  const asked = { where: [{ type }, { code }], purpose, details, descriptors: false, ...position }
   const options = {
     signal,
     ownTokens: createTokenSource(reading),

@@ -48,11 +48,11 @@ export class ConditionScans {
     }
     const wanted = new Set(codesIn(identifier))
     const scanned = await this.#scans.get(name)!
-    const fitting = scanned.filter(({ codes }) => codes.some((code) => wanted.has(code)))
+    const withWantedValue = scanned.filter(({ codes }) => codes.some((code) => wanted.has(code)))
     // Every write opens one record, so one match is free. Several are charged, or a value that many
     // share could reopen them all without limit.
-    if (fitting.length > 1) this.#charge(fitting)
-    const { matches } = await openListed({ reading, query, parameters }, fitting)
+    if (withWantedValue.length > 1) this.#charge(withWantedValue)
+    const { matches } = await openListed({ reading, query, parameters }, withWantedValue)
     reading.requireComplete()
     // A caller who has been shut out must get a refusal, not an answer that looks complete.
     await reading.caller.recheck()
@@ -80,10 +80,10 @@ export class ConditionScans {
     candidates.sort((a, b) => Buffer.compare(a.subject, b.subject))
     const scanned: Scanned[] = []
     while (candidates.length > 0) {
-      const due = candidates.splice(0, OPENED_AT_ONCE)
-      const { matches } = await openListed(list, due)
+      const batch = candidates.splice(0, OPENED_AT_ONCE)
+      const { matches } = await openListed(list, batch)
       reading.requireComplete()
-      for (const each of due) {
+      for (const each of batch) {
         const served = matches.get(versionKeyOf(each))
         if (served === undefined) continue
         const tokens = parameters.valuesOf(parameter, served.json).flatMap(tokensOf)
@@ -93,6 +93,7 @@ export class ConditionScans {
     return scanned
   }
 
+  /** Counts versions against the request's bound, and refuses the request once that is reached. */
   #charge(versions: readonly Listed[]): void {
     for (const each of versions) this.#work.add(each)
     if (this.#work.isSpent)

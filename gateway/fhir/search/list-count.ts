@@ -57,14 +57,16 @@ async function passMatches(
   let last: SortKey | undefined
   for await (const batch of fromTimeline({ ...list, query, after: undefined })) {
     while (batch.length > 0) {
-      const due = batch.splice(0, limit - count)
-      const uncertain = due.filter(isUncertain)
+      const nextVersions = batch.splice(0, limit - count)
+      const uncertain = nextVersions.filter(isUncertain)
       for (const each of uncertain) work.add(each)
       if (work.isSpent) return undefined
       const { matches } = await openListed(list, uncertain)
       list.reading.requireSettled()
-      count += due.filter((each) => !isUncertain(each) || matches.has(versionKeyOf(each))).length
-      last = due.at(-1)!.position
+      count += nextVersions.filter(
+        (each) => !isUncertain(each) || matches.has(versionKeyOf(each)),
+      ).length
+      last = nextVersions.at(-1)!.position
       if (count === limit) return { count, last }
     }
   }
@@ -74,15 +76,16 @@ async function passMatches(
 /** Counts the permitted matches of all pages. Undefined if there are too many to count. */
 export async function countMatches(list: List): Promise<number | undefined> {
   const unsorted = { ...list, query: { ...list.query, sort: [] } }
-  const passed = await passMatches(unsorted, COUNTED_MAX + 1)
-  return passed && passed.count <= COUNTED_MAX ? passed.count : undefined
+  const progress = await passMatches(unsorted, COUNTED_MAX + 1)
+  if (progress === undefined || progress.count > COUNTED_MAX) return undefined
+  return progress.count
 }
 
 /** Finds the position after which the page at the query's `_offset` starts. */
 export async function positionAtOffset(list: List): Promise<SortKey | undefined> {
   const { offset } = list.query
-  const passed = offset <= COUNTED_MAX ? await passMatches(list, offset) : undefined
-  if (passed === undefined)
+  const progress = offset <= COUNTED_MAX ? await passMatches(list, offset) : undefined
+  if (progress === undefined)
     throw tooCostly('_offset skips too many records of this list; follow its next links')
-  return passed.last
+  return progress.last
 }

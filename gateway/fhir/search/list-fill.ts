@@ -41,12 +41,12 @@ class VisibleVersions {
   readonly #source: AsyncIterator<Listed[], void>
   readonly #checkDeadline = startDeadline()
   readonly #outOfScope = new ListWork(WORK_LIMITS.outOfScope)
-  readonly #unindexed = new Set<string>()
-  readonly #unsettled = new Set<string>()
+  readonly #unindexedCharts = new Set<string>()
+  readonly #unsettledCharts = new Set<string>()
   /** The versions that are open and visible, and have not been taken. */
   readonly #ready: Visible[] = []
   /** The versions from the source that are not open yet. */
-  #waiting: Listed[] = []
+  #unopened: Listed[] = []
 
   constructor(list: List, source: AsyncIterator<Listed[], void>) {
     this.#list = list
@@ -66,35 +66,37 @@ class VisibleVersions {
           "too many records are outside the token's scopes; name a patient, or narrow the list by _lastUpdated",
         )
       this.#checkDeadline()
-      await this.#open(this.#waiting.splice(0, workWithReady.roomFor(next)))
+      await this.#open(this.#unopened.splice(0, workWithReady.roomFor(next)))
     }
-    const newCharts = this.#list.query.joins.length > 0 ? PAGE_PACE.joinedCharts : Infinity
-    const count = work.roomFor(this.#ready.slice(0, wanted), newCharts)
+    const newChartsMax = this.#list.query.joins.length > 0 ? PAGE_PACE.joinedCharts : Infinity
+    const count = work.roomFor(this.#ready.slice(0, wanted), newChartsMax)
     return this.#ready.splice(0, count)
   }
 
+  /** Refills `#unopened` from the source, and returns its first versions without taking them. */
   async #peek(count: number): Promise<Listed[]> {
-    while (this.#waiting.length < count) {
+    while (this.#unopened.length < count) {
       const { done, value } = await this.#source.next()
       if (done) break
-      this.#waiting = this.#waiting.concat(value)
+      this.#unopened = this.#unopened.concat(value)
     }
-    return this.#waiting.slice(0, count)
+    return this.#unopened.slice(0, count)
   }
 
   /** Opens versions, and adds the visible ones to `#ready`. It throws if too many charts fail. */
-  async #open(due: readonly Listed[]): Promise<void> {
+  async #open(versions: readonly Listed[]): Promise<void> {
     const { reading, query } = this.#list
-    for (const { subject, isUnopened } of due) if (isUnopened) this.#unindexed.add(toHex(subject))
-    if (this.#unindexed.size > UNSETTLED_MAX)
+    for (const { subject, isUnopened } of versions)
+      if (isUnopened) this.#unindexedCharts.add(toHex(subject))
+    if (this.#unindexedCharts.size > UNSETTLED_MAX)
       throw unavailable('the custodian has not indexed them yet')
     const unjoined = { ...this.#list, query: { ...query, joins: [] } }
-    const { opened, matches } = await openListed(unjoined, due)
-    for (const each of due) {
+    const { opened, matches } = await openListed(unjoined, versions)
+    for (const each of versions) {
       const key = versionKeyOf(each)
       const served = opened.get(key)
       const { hex, isUnsettled } = reading.chart(each.subject)
-      if (isUnsettled) this.#unsettled.add(hex)
+      if (isUnsettled) this.#unsettledCharts.add(hex)
       if (served)
         this.#ready.push({
           ...itemOf(served),
@@ -104,7 +106,7 @@ class VisibleVersions {
       else if (!isUnsettled) this.#outOfScope.add(each)
     }
     // A poller reads no warning, and would move past what did not open, so its page fails instead.
-    if (isPoll(query) || this.#unsettled.size > UNSETTLED_MAX) reading.requireSettled()
+    if (isPoll(query) || this.#unsettledCharts.size > UNSETTLED_MAX) reading.requireSettled()
   }
 }
 

@@ -60,26 +60,33 @@ async function fillAfterNotices(
   charts: readonly Chart[] | undefined,
 ): Promise<Filled & Pick<NoticePage, 'deleted'>> {
   const hasNotices = isAtNotices(list)
-  const confinedTo = list.reading.confined && charts
+  const confinedTo = list.reading.confined ? charts : undefined
   const { deleted, reopened, next } = hasNotices
     ? await pageOfNotices(list, confinedTo)
     : NO_NOTICES
   const patientsRead = new Set(reopened.map(({ subject }) => toHex(subject))).size
   if (next !== undefined) return { page: [...reopened], deleted, next, patientsRead }
   const count = list.query.count - deleted.length - reopened.length
-  const rest = hasNotices ? { ...list, query: { ...list.query, count }, after: undefined } : list
-  const versions = await fill(rest, charts ? fromCharts(rest, charts) : fromTimeline(rest))
-  const listed = new Set(versions.page.map(versionKeyOf))
-  const page = [...versions.page, ...reopened.filter((each) => !listed.has(versionKeyOf(each)))]
+  const versionList = hasNotices
+    ? { ...list, query: { ...list.query, count }, after: undefined }
+    : list
+  const versions = await fill(
+    versionList,
+    charts ? fromCharts(versionList, charts) : fromTimeline(versionList),
+  )
+  const keysOnPage = new Set(versions.page.map(versionKeyOf))
+  const page = [...versions.page, ...reopened.filter((each) => !keysOnPage.has(versionKeyOf(each)))]
   return { page, deleted, next: versions.next, patientsRead: patientsRead + versions.patientsRead }
 }
 
 /** Refuses the counts, offsets and sorts that would open every chart. */
 function checkShape(reading: RequestReading, query: Query, isHistory: boolean): void {
   const { type, count, offset, sort } = query
-  const cause = isHistory ? 'it is a history; follow its next links' : whyUncounted(reading, query)
-  if (cause !== undefined && (count === 0 || offset > 0))
-    throw tooCostly(`this list cannot be counted or skipped, because ${cause}`)
+  const whyNoCount = isHistory
+    ? 'it is a history; follow its next links'
+    : whyUncounted(reading, query)
+  if (whyNoCount !== undefined && (count === 0 || offset > 0))
+    throw tooCostly(`this list cannot be counted or skipped, because ${whyNoCount}`)
   if (sort.length > 1) throw badRequest('a list without a patient takes one _sort')
   const sortable = sortParametersOf(type)
   if (sort.some(({ parameter }) => !sortable.includes(parameter.name)))
@@ -96,7 +103,8 @@ async function fillRequested(
 ): Promise<Filled & Pick<NoticePage, 'deleted'>> {
   const { count, offset } = list.query
   if (count === 0) return { page: [], deleted: [], next: undefined, patientsRead: 0 }
-  const after = list.after ?? (offset > 0 ? await positionAtOffset(list) : undefined)
+  const startsAtOffset = list.after === undefined && offset > 0
+  const after = startsAtOffset ? await positionAtOffset(list) : list.after
   return fillAfterNotices({ ...list, after }, charts)
 }
 
@@ -112,11 +120,13 @@ async function requestedTotal(
   const { reading, query, isHistory } = list
   const isAsked = query.count === 0 || params.has('_total')
   if (isHistory || !isAsked || !query.hasTotal) return undefined
-  const cause = whyUncounted(reading, query)
-  if (cause === undefined && list.after && query.count > 0) return firstPageTotal
-  const total = cause === undefined ? await countMatches(list) : undefined
+  const whyNoCount = whyUncounted(reading, query)
+  const isCountable = whyNoCount === undefined
+  const isLaterPage = list.after !== undefined && query.count > 0
+  if (isCountable && isLaterPage) return firstPageTotal
+  const total = isCountable ? await countMatches(list) : undefined
   if (total !== undefined) return total
-  const message = `this list has no total, because ${cause ?? TOO_MANY_TO_COUNT}`
+  const message = `this list has no total, because ${whyNoCount ?? TOO_MANY_TO_COUNT}`
   if (query.count === 0) throw tooCostly(message)
   reading.warn('too-costly', message)
   return undefined
@@ -146,7 +156,7 @@ function decodeCursor(
   const isRecent = isHistory || newest.timeMs - snapshot.timeMs <= TIMELINE_LIMITS.pastMs
   if (!(isRecent && snapshot.height <= newest.height))
     throw badRequest('_cursor is too old; repeat the search')
-  return { snapshot, after: cursor && position, total }
+  return { snapshot, after: cursor === undefined ? undefined : position, total }
 }
 
 function encodeCursor({ snapshot, after, total }: ListCursor): SortKey | undefined {
@@ -155,7 +165,7 @@ function encodeCursor({ snapshot, after, total }: ListCursor): SortKey | undefin
   return total === undefined ? position : [TOTAL, total, ...position]
 }
 
-/** Finds the requested page of a list. Its matches are not linked yet. */
+/** Finds a list's requested page, and charges the allowance. Its matches are not linked yet. */
 export async function listPage(
   reading: RequestReading,
   request: PageRequest,
@@ -165,14 +175,16 @@ export async function listPage(
   checkShape(reading, asked, isHistory)
   const { context, caller } = reading
   const { type } = asked
+  // A list of providers or for one patient's token is in known charts. Others use the timeline.
   const charts = PROVIDER_TYPES.includes(type) ? reading.institutionCharts : reading.confined
   // A list that reads Patients is charged to the caller's allowance. An include or a chain can read
   // each match's Patient, so it is charged too.
   const namesPatients = type === 'Patient' || asked.includes.length + asked.joins.length > 0
-  const allowance = namesPatients && !charts ? context.service(SearchAllowance) : undefined
+  const isCharged = namesPatients && !charts
+  const allowance = isCharged ? context.service(SearchAllowance) : undefined
   const countMax = request.params.has('_count') ? OPENED.max : OPENED.usual
   const query =
-    allowance && type === 'Patient' ? { ...asked, count: Math.min(asked.count, countMax) } : asked
+    isCharged && type === 'Patient' ? { ...asked, count: Math.min(asked.count, countMax) } : asked
 
   const { newest, subjects } = await startOfList(reading)
   const { snapshot, after, total: firstPageTotal } = decodeCursor(request.after, newest, isHistory)

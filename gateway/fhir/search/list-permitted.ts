@@ -67,7 +67,7 @@ export async function startOfList({
   const { timeMs, grantors } = list!
   return {
     newest: { height: asOf.height, timeMs },
-    subjects: grantors && grantors.map((each) => fromHex(each)),
+    subjects: grantors === null ? null : grantors.map((each) => fromHex(each)),
   }
 }
 
@@ -79,7 +79,7 @@ export async function permittedAmong(
   { context, caller }: RequestReading,
   proposed: readonly Proposed[],
 ): Promise<Listed[]> {
-  const asked = proposed.flatMap((each) =>
+  const unchecked = proposed.flatMap((each) =>
     [each, ...each.newer].map(({ record, version }) => ({
       subject: toHex(each.subject),
       record: toHex(record),
@@ -88,8 +88,8 @@ export async function permittedAmong(
   )
   const permitted = new Set<string>()
   const newest = new Map<string, number>()
-  while (asked.length > 0) {
-    const versions = asked.splice(0, VERSIONS_MAX)
+  while (unchecked.length > 0) {
+    const versions = unchecked.splice(0, VERSIONS_MAX)
     const charts = await readableCharts(context, caller, { versions }).catch(refuseOldNode)
     for (const { record, version } of charts.flatMap(({ records }) => records)) {
       permitted.add(versionKey(record, version))

@@ -18,7 +18,7 @@ import { badRequest } from '../../core/refusal.ts'
 import { Aliases } from '../aliases.ts'
 import { PROVIDER_TYPES, type RequestReading } from '../read/reading.ts'
 import { comparesLinks } from './conditions.ts'
-import { nameOf, typeIn, wantedBy } from './filter.ts'
+import { isTypeAndId, nameOf, typeIn, wantedBy } from './filter.ts'
 import { parseWantedRange, type Range } from './matching.ts'
 import { LEDGER_TYPES } from './parameters.ts'
 import { SEARCH_LIMITS, type Filter, type Query } from './query.ts'
@@ -26,7 +26,7 @@ import { tokensIn } from './values.ts'
 import { CATALOGUE_TYPES } from '../unfiled.ts'
 
 export const UPDATED = '_lastUpdated'
-const ALWAYS: Range = { start: -Infinity, end: Infinity }
+const ANY_TIME: Range = { start: -Infinity, end: Infinity }
 
 /** Whether the resources of this type are records in patients' charts. */
 export const isListedType = (type: string): boolean =>
@@ -74,14 +74,15 @@ export function codesIn({ parameter, values }: Filter): string[] | undefined {
 /** Computes when a value that lasts up to `lengthMs` must start to pass a date parameter. */
 export function allowedStartRange(filters: readonly Filter[], name: string, lengthMs = 0): Range {
   const rangeFor = (text: string): Range => {
+    // A value is a date, after an optional prefix of two letters.
     const [, prefix = 'eq', date] = /^([a-z]{2})?(.*)$/s.exec(text)!
     const { start, end } = parseWantedRange(date!)!
     if (prefix === 'eq') return { start, end }
-    if (prefix === 'sa') return { ...ALWAYS, start: end }
-    if (prefix === 'gt') return { ...ALWAYS, start: end - lengthMs }
-    if (prefix === 'ge') return { ...ALWAYS, start: start - lengthMs }
-    if (prefix === 'le') return { ...ALWAYS, end }
-    return prefix === 'lt' || prefix === 'eb' ? { ...ALWAYS, end: start } : ALWAYS
+    if (prefix === 'sa') return { ...ANY_TIME, start: end }
+    if (prefix === 'gt') return { ...ANY_TIME, start: end - lengthMs }
+    if (prefix === 'ge') return { ...ANY_TIME, start: start - lengthMs }
+    if (prefix === 'le') return { ...ANY_TIME, end }
+    return prefix === 'lt' || prefix === 'eb' ? { ...ANY_TIME, end: start } : ANY_TIME
   }
   const lists = filters
     .filter(({ parameter, modifier }) => parameter.name === name && !modifier)
@@ -116,9 +117,9 @@ async function namesFor(reading: RequestReading, filter: Filter): Promise<string
   const aliases = context.service(Aliases)
   const names = wantedBy(reading, filter)
   const targets: string[] = []
-  for (const name of names.filter((each) => /^[A-Z]\w+\/[^/]/.test(each))) {
-    const [type, given] = name.split('/') as [string, string]
-    const id = await aliases.resolve(caller, type, given)
+  for (const name of names.filter(isTypeAndId)) {
+    const [type, idOrAlias] = name.split('/') as [string, string]
+    const id = await aliases.resolve(caller, type, idOrAlias)
     if (id !== undefined) targets.push(`${type}/${id}`)
   }
   const mayRead = (name: string): boolean =>
@@ -156,7 +157,8 @@ export async function toTimelineClauses(
   const clauses = dateClauses(filters)
   for (const filter of filters) {
     const field = WORKLISTS.get(type)?.[filter.parameter.name]
-    const terms = field && (await termsFor(reading, field, filter))
+    if (field === undefined) continue
+    const terms = await termsFor(reading, field, filter)
     if (terms !== undefined) clauses.push([...new Set(terms)])
   }
   return clauses

@@ -13,7 +13,7 @@ import type { FhirJson } from '../json.ts'
 import type { Chart } from '../read/chart.ts'
 import { unavailable } from '../read/permits.ts'
 import { RequestReading } from '../read/reading.ts'
-import { rangeOf } from './matching.ts'
+import { sortTimeOf } from './matching.ts'
 import { selectPage, type SortKey } from './paging.ts'
 import type { TypeParameters } from './parameters.ts'
 import type { Query } from './query.ts'
@@ -30,6 +30,8 @@ import { startDeadline } from './list-work.ts'
 
 /** One pass over a worklist's matches sorts so many of them by date. */
 const SORTED_MAX = 8_192
+/** Each question to the custodian asks for this many times more versions than the last. */
+const LIMIT_GROWTH = 4
 /** The size to charge for a version from a chart's listing, which has no sizes. */
 const ASSUMED_BYTES = 2 ** 22
 
@@ -49,7 +51,9 @@ export const UNLISTED = 'records of release 0.1.0 are not listed until they are 
 
 /** Whether the institution has records that the timeline does not cover. */
 export async function hasUnlistedRecords({ context }: RequestReading): Promise<boolean> {
-  return Boolean((await context.institution.door.index('status'))?.formatOne)
+  const { door: custodian } = context.institution
+  const status = await custodian.index('status')
+  return Boolean(status?.formatOne)
 }
 
 /**
@@ -62,19 +66,20 @@ export const isListPosition = (position: SortKey): boolean =>
 /** The versions whose outlines pass the filters. Their position is by date if the list sorts so. */
 async function* proposals(
   { reading, query, parameters }: List,
-  first: TimelineQuestion,
+  firstQuestion: TimelineQuestion,
   checkDeadline: () => void,
 ): AsyncGenerator<Proposed[]> {
-  const byDate = query.sort.find(({ parameter }) => parameter.name !== UPDATED)?.parameter
+  const dateParameter = query.sort.find(({ parameter }) => parameter.name !== UPDATED)?.parameter
   const tests = query.filters
     .filter((filter) => isDecidedByIndex(query.type, filter))
     .map(({ parameter, modifier, values }) => ({
       parameter,
       test: valuesTest(parameter, modifier, values),
     }))
-  for (let question = first; ;) {
+  const { door: custodian } = reading.context.institution
+  for (let question = firstQuestion; ;) {
     checkDeadline()
-    const page = await reading.context.institution.door.proposeVersions(question)
+    const page = await custodian.proposeVersions(question)
     if (page === undefined) {
       const message = 'the custodian is still indexing for lists and polling, or needs an upgrade'
       throw new Refusal(503, 'GATEWAY_UNAVAILABLE', message)
@@ -87,15 +92,14 @@ async function* proposals(
       const applicable = tests.filter(({ parameter }) => each.outline || parameter.name === UPDATED)
       if (!applicable.every(({ parameter, test }) => test(parameters.valuesOf(parameter, json))))
         return []
-      const range = byDate && rangeOf(parameters.valuesOf(byDate, json)[0])
-      const date = [range?.start, range?.end].find(Number.isFinite) ?? null
+      const date = dateParameter ? sortTimeOf(parameters.valuesOf(dateParameter, json)[0]) : null
       return { ...each, position: [date, toHex(each.key)] }
     })
     if (page.next === null) return
     question = {
       ...question,
       after: page.next,
-      limit: Math.min(4 * question.limit, TIMELINE_LIMITS.versions),
+      limit: Math.min(LIMIT_GROWTH * question.limit, TIMELINE_LIMITS.versions),
     }
   }
 }
@@ -135,13 +139,13 @@ export async function* fromTimeline(list: List): AsyncGenerator<Listed[]> {
   const order = { keyOf: ({ position }: Proposed) => position, descending: [isDescending] }
   let { after } = list
   do {
-    let first: Proposed[] = []
+    let nextByDate: Proposed[] = []
     for await (const batch of proposals(list, question, checkDeadline))
-      first = selectPage(first.concat(batch), order, SORTED_MAX, after).page
+      nextByDate = selectPage(nextByDate.concat(batch), order, SORTED_MAX, after).page
     // A pass that is not full was the last, and leaves `after` undefined.
-    after = first[SORTED_MAX - 1]?.position
-    while (first.length > 0)
-      yield await permittedAmong(reading, first.splice(0, TIMELINE_LIMITS.versions))
+    after = nextByDate[SORTED_MAX - 1]?.position
+    while (nextByDate.length > 0)
+      yield await permittedAmong(reading, nextByDate.splice(0, TIMELINE_LIMITS.versions))
   } while (after !== undefined)
 }
 
@@ -154,20 +158,21 @@ export async function* fromCharts(
   const found: Listed[] = []
   // The request may have checked its read sessions before the snapshot's block.
   const caller = { ...reading.caller, freshness: () => ({ minHeight: snapshot.height }) }
-  const fresh = new RequestReading(reading.context, caller, {
+  const snapshotReading = new RequestReading(reading.context, caller, {
     usesSession: true,
     filter: reading.filter,
   })
-  await fresh.admitApproved()
+  await snapshotReading.admitApproved()
   for (const { subject } of charts) {
-    const rows = (await fresh.chart(subject).listing())
+    const rows = (await snapshotReading.chart(subject).listing())
       .ofTypes([query.type])
       .filter(({ timeMs = 0 }) => timeMs >= start)
     const timeOf = rows.some(({ version }) => version > 1)
       ? await versionTimes(reading.context, subject)
       : undefined
     for (const { id, record, version: newest, timeMs: newestMs } of rows) {
-      if (timeOf && newestMs && !timeOf(record, newest)) throw unavailable('a node is behind')
+      const logLacksNewest = timeOf && newestMs && !timeOf(record, newest)
+      if (logLacksNewest) throw unavailable('a node is behind')
       for (let version = newest; version > 0; version--) {
         const isNewest = version === newest
         const timeMs = isNewest ? newestMs : timeOf!(record, version)
@@ -183,8 +188,8 @@ export async function* fromCharts(
       }
     }
   }
-  fresh.requireSettled()
-  for (const { diagnostics } of fresh.issues) reading.warn('suppressed', diagnostics)
+  snapshotReading.requireSettled()
+  for (const { diagnostics } of snapshotReading.issues) reading.warn('suppressed', diagnostics)
   yield selectPage(
     found,
     { keyOf: ({ position }) => position, descending: [true, true] },

@@ -50,8 +50,8 @@ async function findByDemographics(
   limit: number,
 ): Promise<Served[]> {
   for (const query of queries) {
-    const open = await namesakes(reading, query)
-    const found = await open(limit)
+    const openNext = await namesakes(reading, query)
+    const found = await openNext(limit)
     if (found.length === limit)
       reading.warn('too-costly', `only ${limit} patients were compared; give more details`)
     if (found.length > 0) return found
@@ -68,8 +68,8 @@ export async function matchPatient(
   requireScope(reading.caller, 'Patient', 's')
   allowOnly(params, ['onlyCertainMatches', 'count'])
   const parameters = asList(body?.['parameter']).map(asObject)
-  const patient =
-    asObject(parameters.find((each) => each?.['name'] === 'resource')?.['resource']) ?? body
+  const resourceParameter = parameters.find((each) => each?.['name'] === 'resource')
+  const patient = asObject(resourceParameter?.['resource']) ?? body
   if (patient?.['resourceType'] !== 'Patient')
     throw badRequest('the parameter resource must be a Patient')
   const wanted = personOf(patient)
@@ -83,9 +83,12 @@ export async function matchPatient(
       `the Patient needs a name, a birth date, or 1 to ${IDENTIFIERS_MAX} identifiers`,
     )
   const count = parseCount(params.get('count') ?? '100', SEARCH_LIMITS.countMax)
-  const limit = Math.min(Math.max(params.has('count') ? count : 0, OPENED.usual), OPENED.max)
+  // The usual number of patients is compared, or more if `count` asks for more.
+  const wantedLimit = params.has('count') ? Math.max(count, OPENED.usual) : OPENED.usual
+  const limit = Math.min(wantedLimit, OPENED.max)
 
-  const found = await patientsWith(reading, tokens, false)
+  const isLocal = false
+  const found = await patientsWith(reading, tokens, isLocal)
   // A number that the other details contradict may be mistyped. So if the identifiers find nobody,
   // or only doubtful matches, search by name and birth date too.
   if (found.every(({ json }) => gradeOf(scoreMatch(patient, json)) === 'possible')) {

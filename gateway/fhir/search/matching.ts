@@ -97,3 +97,10 @@ export function dateTest(text: string): ((value: unknown) => boolean) | undefine
     return range !== undefined && compare(range, wanted)
   }
 }
+
+/** The time by which a date sorts: its start, or else its end. Null if it has neither. */
+export function sortTimeOf(date: unknown): number | null {
+  const range = rangeOf(date)
+  if (range === undefined) return null
+  return [range.start, range.end].find(Number.isFinite) ?? null
+}

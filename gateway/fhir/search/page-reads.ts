@@ -44,20 +44,20 @@ export class PageReads {
   async start(handles: readonly SearchHandle[]): Promise<void> {
     const { context } = this.#reading
     const { member } = context.institution
-    const own = handles.filter((each) => each.member === member)
-    if (own.length === 0) return
+    const ownHandles = handles.filter((each) => each.member === member)
+    if (ownHandles.length === 0) return
     const row = await context.service(OwnNode).rows.values([HANDLE_KEYS + toHex(u32Bytes(member))])
     if (!row?.values[0]) return
     const key = decode(hash32, fromHex(row.values[0]))
-    const hits = own.flatMap(({ search, handle }) => openHandle(key, search, handle) ?? [])
+    const hits = ownHandles.flatMap(({ search, handle }) => openHandle(key, search, handle) ?? [])
     const byChart = groupBy(hits, ({ subject }) => this.#reading.chart(subject))
     // Only so many charts are read early. `open` reads the others after the disclosure.
     const charts = [...byChart].slice(0, PATIENTS_AT_ONCE)
     // `chartsOf` checks each chart's read session with the node. Do that now, so that the reads
     // below need not wait for it, and reach the ledger together with the disclosures.
     await Promise.all(charts.map(([{ subject }]) => this.#reading.chartsOf(subject)))
-    for (const [chart, parts] of charts) {
-      const records = parts.flatMap(({ keys }) =>
+    for (const [chart, chartHits] of charts) {
+      const records = chartHits.flatMap(({ keys }) =>
         keys.map((each) => idInChart(chart.subject, each)),
       )
       const read = setImmediate().then(() => chart.records(records))
@@ -77,13 +77,13 @@ export class PageReads {
       const disclosed = new Set(byChart.get(chart)?.map(({ record }) => toHex(record)))
       const started = this.#started.get(chart)
       this.#started.delete(chart)
-      const [early] = (await started?.outcome) ?? []
+      const [earlyOutcome] = (await started?.outcome) ?? []
       if (disclosed.size === 0) return
-      if (early?.status === 'rejected') throw early.reason
+      if (earlyOutcome?.status === 'rejected') throw earlyOutcome.reason
       // A handle has only half the id of a record that began in format 1, so `start` has asked for
       // a wrong id. Read now whatever is disclosed and was not asked for.
       const unread = [...disclosed].filter((id) => !started?.ids.has(id))
-      const all = (await chart.records(unread.map(fromHex))).concat(early?.value ?? [])
+      const all = (await chart.records(unread.map(fromHex))).concat(earlyOutcome?.value ?? [])
       found.push(...all.filter(({ record }) => disclosed.has(toHex(record))))
     })
     return found.filter((each) => each.type === type)

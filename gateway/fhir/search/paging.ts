@@ -62,22 +62,23 @@ export function selectPage<T>(
   count: number,
   after?: SortKey,
 ): { readonly page: T[]; readonly next: SortKey | undefined } {
-  const rest: { item: T; key: SortKey }[] = []
-  const sort = (): unknown => rest.sort((a, b) => compareKeys(a.key, b.key, descending))
+  const candidates: { item: T; key: SortKey }[] = []
+  const sort = (): unknown => candidates.sort((a, b) => compareKeys(a.key, b.key, descending))
   // Only candidates for this page are sorted, because a chart may have hundreds of pages.
-  let bound: SortKey | undefined
+  let lastCandidateKey: SortKey | undefined
   for (const item of items) {
     const key = keyOf(item)
     if (after !== undefined && compareKeys(key, after, descending) <= 0) continue
-    if (bound !== undefined && compareKeys(key, bound, descending) > 0) continue
-    rest.push({ item, key })
-    if (rest.length <= 2 * (count + 1)) continue
+    if (lastCandidateKey !== undefined && compareKeys(key, lastCandidateKey, descending) > 0)
+      continue
+    candidates.push({ item, key })
+    if (candidates.length <= 2 * (count + 1)) continue
     sort()
-    rest.length = count + 1
-    bound = rest[count]!.key
+    candidates.length = count + 1
+    lastCandidateKey = candidates[count]!.key
   }
   sort()
-  const page = rest.slice(0, count)
-  const next = rest.length > count ? page.at(-1)?.key : undefined
+  const page = candidates.slice(0, count)
+  const next = candidates.length > count ? page.at(-1)?.key : undefined
   return { page: page.map(({ item }) => item), next }
 }

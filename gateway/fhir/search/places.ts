@@ -24,7 +24,8 @@ import { allAccountsOf } from '../readable.ts'
 import { Unfiled } from '../unfiled.ts'
 import { provenancesNamed, buildProvenances } from '../us-core/provenance.ts'
 import { comparesLinks } from './conditions.ts'
-import { chartsAround, checkJoins, keepMatches, relative, typeIn, wantedBy } from './filter.ts'
+import { chartsAround, checkJoins, isTypeAndId, keepMatches } from './filter.ts'
+import { relative, typeIn, wantedBy } from './filter.ts'
 import { patientsWith } from './indexes.ts'
 import type { Token } from './matching.ts'
 import { PATIENT_PARAMETERS, type TypeParameters } from './parameters.ts'
@@ -33,7 +34,7 @@ import { plainValues, SEARCH_LIMITS, type Filter, type Query } from './query.ts'
 import { chartsToScan, isUnindexed, ONLY_HERE } from './unindexed.ts'
 import { tokensIn } from './values.ts'
 
-function requireFew<T>(places: readonly T[]): readonly T[] {
+function requireWithinLimit<T>(places: readonly T[]): readonly T[] {
   if (places.length > SEARCH_LIMITS.placesMax)
     throw badRequest(`a search names at most ${SEARCH_LIMITS.placesMax} patients or ids`)
   return places
@@ -45,7 +46,7 @@ async function findNamedAccounts(
   { type, patients, patientIdentifiers }: Query,
   isLocal: boolean,
 ): Promise<string[] | undefined> {
-  requireFew([...patients, ...patientIdentifiers].flat())
+  requireWithinLimit([...patients, ...patientIdentifiers].flat())
   if (patientIdentifiers.length > 0) requireScope(reading.caller, 'Patient', 's')
   const accountOf = async (value: string): Promise<string> => {
     const id = relative(reading, value).replace(/^Patient\//, '')
@@ -106,6 +107,7 @@ async function searchCatalogue(
   return matches.length > 0 ? [...matches] : undefined
 }
 
+/** Plans a search in these accounts: their charts, and what the ledger has of the type. */
 async function placesInAccounts(
   reading: RequestReading,
   type: string,
@@ -140,16 +142,18 @@ async function readByIds(
       isReverse || iterates || PATIENT_PARAMETERS.includes(parameter.name),
   )
   if (joins.length > 0 || needsListing) {
-    const places = await Promise.all(ids.map((id) => locate(reading, type, id)))
+    const locations = await Promise.all(ids.map((id) => locate(reading, type, id)))
     // Only an id that shows its chart may lead to a listing before its record is known to be permitted.
-    const shown = places.filter(({ id, subject }) => id.includes(toHex(subject).slice(0, 32)))
-    const byChart = groupBy(shown, ({ subject }) => reading.chart(subject))
-    await forEachBounded([...byChart], CHARTS_AT_ONCE, async ([chart, own]) => {
+    const inKnownCharts = locations.filter(({ id, subject }) =>
+      id.includes(toHex(subject).slice(0, 32)),
+    )
+    const byChart = groupBy(inKnownCharts, ({ subject }) => reading.chart(subject))
+    await forEachBounded([...byChart], CHARTS_AT_ONCE, async ([chart, chartLocations]) => {
       const listing = await chart.listing()
       const rows =
         type === 'Patient'
           ? listing.ofTypes([type])
-          : own.flatMap(({ id }) => listing.byId.get(id) ?? [])
+          : chartLocations.flatMap(({ id }) => listing.byId.get(id) ?? [])
       await preload(reading, chart, rows, query, parameters)
     })
   }
@@ -171,7 +175,7 @@ async function citedBy(
 ): Promise<Served[] | undefined> {
   const filter = filters.find((each) => comparesLinks(each) && names.includes(each.parameter.name))
   if (filter === undefined) return undefined
-  const wanted = wantedBy(reading, filter).filter((name) => /^[A-Z]\w+\/[^/]/.test(name))
+  const wanted = wantedBy(reading, filter).filter(isTypeAndId)
   if (wanted.length > SEARCH_LIMITS.placesMax)
     throw badRequest(
       `${filter.parameter.name} must be Type/ID, at most ${SEARCH_LIMITS.placesMax} times`,
@@ -179,7 +183,8 @@ async function citedBy(
   const { scopes } = reading.caller
   const allowed = wanted.filter((name) => scopes.allows(typeIn(name), 'r'))
   // If the token may read none of them, refuse the search with the scope that is missing.
-  if (wanted[0] && !allowed[0]) requireScope(reading.caller, typeIn(wanted[0]), 'r')
+  const mayReadNone = wanted.length > 0 && allowed.length === 0
+  if (mayReadNone) requireScope(reading.caller, typeIn(wanted[0]!), 'r')
   return reading.named(allowed)
 }
 
@@ -202,11 +207,13 @@ function patientsCitedBy(reading: RequestReading, { filters }: Query): string[] 
 /** The refusal of a search that must say where to look, and does not. */
 export function nowhereToLook({ type, filters }: TypeParameters): Refusal {
   const others = ['code', ...INTO_A_CHART].filter((name) => filters.has(name))
-  const ways =
+  const narrowingParameters =
     type === 'Patient'
       ? ['identifier', 'name', 'family', 'given', 'birthdate']
       : ['patient', 'subject', 'patient.identifier', ...others]
-  return badRequest(`this search for ${type} must name one of: ${ways.join(', ')}, _id`)
+  return badRequest(
+    `this search for ${type} must name one of: ${narrowingParameters.join(', ')}, _id`,
+  )
 }
 
 /** Plans a search for Patient: by identifier, by name and birth date, or else as a list. */
@@ -217,6 +224,7 @@ async function placesForPatients(
   isLocal: boolean,
   paging: NamePaging | undefined,
 ): Promise<Places> {
+  // A token for one patient finds only her, and the first of its charts has her id.
   const ownId = reading.confined?.slice(0, 1).map(({ hex }) => hex)
   if (ownId) return { served: await readByIds(reading, query, parameters, ownId) }
   const tokens = query.filters
@@ -224,7 +232,7 @@ async function placesForPatients(
     .map(({ values }) => tokensIn('identifier', values))
     .find((list) => list.every(({ code }) => code !== undefined))
   if (tokens !== undefined)
-    return { served: await patientsWith(reading, requireFew(tokens), isLocal) }
+    return { served: await patientsWith(reading, requireWithinLimit(tokens), isLocal) }
   if (!isNameSearch(query)) return { isList: true }
   const keep = (some: readonly Served[]) => keepMatches(reading, some, query, parameters)
   const named = await findPatients(reading, query, keep, paging)
@@ -251,35 +259,36 @@ export async function placesOf(
   const accounts = await findNamedAccounts(reading, query, isLocal)
   const targets = type === 'Provenance' ? await citedBy(reading, query, ['target']) : undefined
   if (targets !== undefined) {
-    const own = targets.filter(({ subject }) => accounts?.includes(toHex(subject)) ?? true)
+    const isOfNamedPatient = ({ subject }: Served): boolean =>
+      accounts === undefined || accounts.includes(toHex(subject))
+    const wantedTargets = targets.filter(isOfNamedPatient)
     return {
-      charts: [...(await chartsAround(reading, own))],
-      served: await buildProvenances(reading, own),
+      charts: [...(await chartsAround(reading, wantedTargets))],
+      served: await buildProvenances(reading, wantedTargets),
     }
   }
   if (accounts !== undefined) return placesInAccounts(reading, type, accounts)
   if (type === 'AuditEvent') throw badRequest('a search for AuditEvent must name the patient')
   const catalogue = await searchCatalogue(reading, query, parameters)
   const served: Served[] = catalogue ?? []
-  if (ids !== undefined)
-    return {
-      served: served.concat(
-        await readByIds(reading, query, parameters, requireFew(ids).filter(isFhirId)),
-      ),
-    }
+  if (ids !== undefined) {
+    const validIds = requireWithinLimit(ids).filter(isFhirId)
+    return { served: served.concat(await readByIds(reading, query, parameters, validIds)) }
+  }
   if (type === 'Patient') return placesForPatients(reading, query, parameters, isLocal, paging)
   if (PROVIDER_TYPES.includes(type)) return { charts: reading.institutionCharts }
   if (confined) return { charts: confined, served }
-  const terms = codes && tokensIn('code', codes)
-  const isIndexed = terms?.every(({ code }) => code !== undefined)
+  const codeTokens = codes && tokensIn('code', codes)
+  // The index can look up a code, but not a system alone.
+  const isIndexed = codeTokens?.every(({ code }) => code !== undefined)
   if (catalogue && type === 'Device') reading.warn('suppressed', ONLY_EQUIPMENT)
   if (catalogue) {
     // Beside the catalogue only the index is searched, and not by a condition that has candidates.
     const hasLocalCandidates = isLocal && catalogue.length > 0
     if (!isIndexed || hasLocalCandidates) return { served }
   }
-  if (terms && isIndexed)
-    return { codes: terms, served: await keepMatches(reading, served, query, parameters) }
+  if (codeTokens && isIndexed)
+    return { codes: codeTokens, served: await keepMatches(reading, served, query, parameters) }
   return placesByReference(reading, query, parameters, isLocal)
 }
 

@@ -52,8 +52,11 @@ export interface Query extends Conditions {
   elements?: readonly string[]
 }
 
+/** `json`, `application/json` or `application/fhir+json`, whose `+` a URL may turn into a space. */
+const JSON_FORMAT = /^(?:application\/(?:fhir[+ ])?)?json\b/
+
 export function checkFormat(params: URLSearchParams): void {
-  if (params.getAll('_format').some((each) => !/^(?:application\/(?:fhir[+ ])?)?json\b/.test(each)))
+  if (params.getAll('_format').some((each) => !JSON_FORMAT.test(each)))
     throw new Refusal(406, 'GATEWAY_BAD_REQUEST', '_format must be json')
 }
 
@@ -139,9 +142,13 @@ export function parseQuery(
         throw badRequest(`a search includes by at most ${INCLUDES_MAX} parameters`)
     } else {
       const found = parseCondition(parameters, name, values, budget)
-      const first = type === 'Patient' ? [] : PATIENT_PARAMETERS
+      const patientParameters = type === 'Patient' ? [] : PATIENT_PARAMETERS
       if (found === undefined)
-        throw unsupported(name, [...first, ...parameters.filters.keys(), ...RESULT_PARAMETERS])
+        throw unsupported(name, [
+          ...patientParameters,
+          ...parameters.filters.keys(),
+          ...RESULT_PARAMETERS,
+        ])
       query.filters.push(...found.filters)
       query.joins.push(...found.joins)
     }
@@ -154,10 +161,12 @@ export function parseQuery(
     try {
       // Lenient handling drops an empty parameter, but never the patient. Without her, a search by
       // code would reach every chart.
-      if (isLenient && text === '' && !BY_PATIENT.test(name)) query.ignored.push([name, text])
+      const isDroppedAsEmpty = isLenient && text === '' && !BY_PATIENT.test(name)
+      if (isDroppedAsEmpty) query.ignored.push([name, text])
       else if (!IGNORED.includes(name)) add(name, text)
     } catch (error) {
-      if (!(isLenient && error instanceof Refusal && error.details['isIgnorable'])) throw error
+      const isIgnorable = error instanceof Refusal && error.details['isIgnorable']
+      if (!isLenient || !isIgnorable) throw error
       query.ignored.push([name, text])
     }
   }

@@ -46,34 +46,40 @@ const INDEX_PAGES_MAX = 10
 /** So many bodies of a chart are opened for the sake of `total`, unless the caller asks for it. */
 const BODIES_FOR_TOTAL_MAX = 2048
 
+/**
+ * The time by which a date sorts, if the value is one. A key travels in a cursor, and JSON has no
+ * infinity, so a period without a start sorts by its end.
+ */
+function timesOf(value: unknown): number[] {
+  const range = rangeOf(value)
+  if (range === undefined) return []
+  return [Number.isFinite(range.start) ? range.start : range.end]
+}
+
+/** The texts or numbers by which one value of a parameter can be sorted. */
+function sortValuesOf({ type }: SortRule['parameter'], value: unknown): (string | number)[] {
+  if (type === 'date') return timesOf(value)
+  if (type === 'string') return [folded(stringsOf(value).join(' '))].filter(Boolean)
+  if (type === 'quantity' || type === 'number') {
+    const bounds = boundsOf(value)
+    return bounds ? [bounds.low, bounds.high].filter(Number.isFinite) : []
+  }
+  return tokensOf(value).map(({ code }) => code!)
+}
+
 /** Turns the `_sort` rules into an order. Without rules, the newest clinical date comes first. */
 export function orderOf(
   rules: readonly SortRule[],
   valuesOf: TypeParameters['valuesOf'],
 ): Order<Comparable> {
-  // A key travels in a cursor, and JSON has no infinity, so a period without a start sorts by its
-  // end.
-  const timesOf = (value: unknown): number[] => {
-    const range = rangeOf(value)
-    return range === undefined ? [] : [Number.isFinite(range.start) ? range.start : range.end]
-  }
   if (rules.length === 0)
     return { keyOf: ({ date, id }) => [timesOf(date)[0] ?? null, id], descending: [true] }
   const keyPartOf = (
     { json }: Comparable,
     { parameter, isDescending }: SortRule,
   ): string | number | null => {
-    const keysIn = (value: unknown): (string | number)[] => {
-      if (parameter.type === 'date') return timesOf(value)
-      if (parameter.type === 'string') return [folded(stringsOf(value).join(' '))].filter(Boolean)
-      if (parameter.type === 'quantity' || parameter.type === 'number') {
-        const bounds = boundsOf(value)
-        return bounds ? [bounds.low, bounds.high].filter(Number.isFinite) : []
-      }
-      return tokensOf(value).map(({ code }) => code!)
-    }
     const keys = valuesOf(parameter, json)
-      .flatMap(keysIn)
+      .flatMap((value) => sortValuesOf(parameter, value))
       .map((key) => (typeof key === 'string' ? key.slice(0, KEY_CHARACTERS_MAX) : key))
       .sort((a, b) => Number(a > b) - Number(a < b))
     // Of several values, the one that comes first in the rule's direction counts.
@@ -95,7 +101,7 @@ interface Search {
   readonly needsTotal: boolean
 }
 
-type Found = Page & { readonly total: number | undefined }
+type CountedPage = Page & { readonly total: number | undefined }
 
 /** The keys of the matches among resources that are open. */
 async function matchAndKey(
@@ -120,7 +126,7 @@ function keyFromOutline(
   return isOrdered ? order.keyOf(outline) : undefined
 }
 
-/** Returns the read session's cached results for this search, with all that descriptors decide. */
+/** Adds all that descriptors decide to the read session's cache for this search, and returns it. */
 async function testDescriptors(
   search: Search,
   chart: Chart,
@@ -133,26 +139,29 @@ async function testDescriptors(
   const isVolatile = rules.some(
     ({ parameter }) => parameter.name === '_id' || parameter.type === 'reference',
   )
+  const startsEmpty = isVolatile && after === undefined
   // The other end of a join may be withheld between two pages, and must then leave the total. So a
   // search with joins caches nothing.
   const keys =
     query.joins.length > 0
       ? new WeakMap<Row, SortKey | null>()
-      : await chart.memo<SortKey | null>(name, isVolatile && after === undefined)
+      : await chart.memo<SortKey | null>(name, startsEmpty)
   const test = await rowTest(reading, query, parameters)
   /** Gives null if the row does not match, and undefined if its body is needed. */
   const keyOf = (row: Row): SortKey | null | undefined => {
     const outline = test(row)
     return outline && keyFromOutline(search, outline)
   }
-  let last: { readonly row: Row; readonly key: ReturnType<typeof keyOf> } | undefined
+  let previous: { readonly row: Row; readonly key: ReturnType<typeof keyOf> } | undefined
   for (const row of rows) {
     if (keys.has(row)) continue
     // Proposed rows that share a descriptor differ only in the id, with which every key ends. So
     // the previous row's key is used again, with this row's id.
-    if (isVolatile || !row.descriptor || last?.row.descriptor !== row.descriptor)
-      last = { row, key: keyOf(row) }
-    if (last.key !== undefined) keys.set(row, last.key && last.key.with(-1, row.id))
+    const repeatsDescriptor = row.descriptor && previous?.row.descriptor === row.descriptor
+    if (isVolatile || !repeatsDescriptor) previous = { row, key: keyOf(row) }
+    const { key } = previous!
+    if (key === null) keys.set(row, null)
+    else if (key !== undefined) keys.set(row, key.with(key.length - 1, row.id))
   }
   return keys
 }
@@ -173,17 +182,17 @@ async function hitsIn(search: Search, chart: Chart, listing: Listing): Promise<C
   const undecided = rows.filter((row) => !keys.has(row))
   if (undecided.length > 0) {
     // Bodies must be opened anyway, so fetch those of the likely page in the same decisions.
-    const decided = rows.filter((row) => keys.get(row))
+    const knownMatches = rows.filter((row) => keys.get(row))
     const byKey = { ...order, keyOf: (row: Row) => keys.get(row)! }
-    const { page } = selectPage(decided, byKey, search.offset + query.count, after)
+    const { page } = selectPage(knownMatches, byKey, search.offset + query.count, after)
     await preload(reading, chart, undecided.concat(page), query, parameters)
   }
   const testsAll = search.needsTotal || undecided.length <= BODIES_FOR_TOTAL_MAX
   if (testsAll) await testBodies(rows)
   else await testUntilPageIsFull(search, rows, keys, testBodies)
   const matches = rows.filter((row) => keys.get(row))
-  const listed = testsAll ? await withoutTwinRows(query, chart, matches) : matches
-  const hits = listed.map((row) => ({ key: keys.get(row)!, chart, row }))
+  const distinctMatches = testsAll ? await withoutTwinRows(query, chart, matches) : matches
+  const hits = distinctMatches.map((row) => ({ key: keys.get(row)!, chart, row }))
   return { hits, total: testsAll ? hits.length : undefined }
 }
 
@@ -212,8 +221,12 @@ async function testUntilPageIsFull(
   }
 }
 
+/** Adds two counts. If either is unknown, so is the sum. */
+const sumIfKnown = (a: number | undefined, b: number | undefined): number | undefined =>
+  a === undefined || b === undefined ? undefined : a + b
+
 /** Gathers the hits of all places, and opens the requested page of them. */
-async function sortedPage(search: Search, places: Places): Promise<Found> {
+async function sortedPage(search: Search, places: Places): Promise<CountedPage> {
   const { reading, query, parameters, order, after } = search
   const indexed = places.codes ? await recordsWith(reading, query.type, places.codes) : []
   const keys = await matchAndKey(search, indexed.concat(places.served ?? []))
@@ -228,20 +241,24 @@ async function sortedPage(search: Search, places: Places): Promise<Found> {
       (await findHits(await candidatesIn(reading, chart, query)))
     if (found.awaitsPermit) awaitingPermit.push(chart)
     hits = found.hits.concat(hits)
-    total = total === undefined || found.total === undefined ? undefined : total + found.total
+    total = sumIfKnown(total, found.total)
   })
   const byKey = { ...order, keyOf: ({ key }: Hit) => key }
+  // With `_offset`, the page starts after the last skipped hit, and otherwise after the cursor.
   const start = search.offset > 0 ? selectPage(hits, byKey, search.offset).page.at(-1)?.key : after
   if (query.includes.length > 0) {
-    const due = selectPage(hits, byKey, query.count, start).page.filter((hit) => 'row' in hit)
-    await forEachBounded([...groupBy(due, ({ chart }) => chart)], CHARTS_AT_ONCE, ([chart, own]) =>
-      preload(
-        reading,
-        chart,
-        own.map(({ row }) => row),
-        query,
-        parameters,
-      ),
+    const pageHits = selectPage(hits, byKey, query.count, start).page.filter((hit) => 'row' in hit)
+    await forEachBounded(
+      [...groupBy(pageHits, ({ chart }) => chart)],
+      CHARTS_AT_ONCE,
+      ([chart, chartHits]) =>
+        preload(
+          reading,
+          chart,
+          chartHits.map(({ row }) => row),
+          query,
+          parameters,
+        ),
     )
   }
   const { page, next } = await openPage(hits, order.descending, query.count, start)
@@ -254,27 +271,30 @@ async function sortedPage(search: Search, places: Places): Promise<Found> {
 }
 
 /**
- * Reads a page in the order of the encrypted index, by its cursor. The page starts with `first`.
+ * Reads a page in the order of the encrypted index, by its cursor. It starts with `openedMatches`.
  */
 async function indexPage(
   search: Search,
   codes: readonly Token[],
-  first: readonly Served[],
-): Promise<Found> {
+  openedMatches: readonly Served[],
+): Promise<CountedPage> {
   const { reading, query, parameters, order, after } = search
-  const place = { limit: query.count - first.length, after: after?.[0] as string | undefined }
+  const indexPosition = {
+    limit: query.count - openedMatches.length,
+    after: after?.[0] as string | undefined,
+  }
   let matches: readonly Served[] = []
   let next: SortKey | undefined
-  let taken = 0
+  let indexPagesRead = 0
   const reads = new PageReads(reading)
-  for await (const found of hitPages(reading, query.type, codes, place, reads)) {
+  for await (const found of hitPages(reading, query.type, codes, indexPosition, reads)) {
     const opened = await reads.open(query.type, found.hits)
     matches = await keepMatches(reading, opened, query, parameters)
     next = found.next === null ? undefined : [found.next]
-    taken += 1
-    if (matches.length > 0 || taken === INDEX_PAGES_MAX) break
+    indexPagesRead += 1
+    if (matches.length > 0 || indexPagesRead === INDEX_PAGES_MAX) break
   }
-  const page = first.concat(selectPage(matches, order, matches.length).page)
+  const page = openedMatches.concat(selectPage(matches, order, matches.length).page)
   const isOnlyPage = after === undefined && next === undefined
   return { page, next, total: isOnlyPage ? page.length : undefined }
 }
@@ -287,31 +307,26 @@ async function findPage(search: Search, request: PageRequest): Promise<ListPage>
     count: request.params.has('_count') ? query.count : undefined,
     after: request.after,
   }
-  const places = await placesOf(
-    reading,
-    query,
-    parameters,
-    false,
-    needsEveryHit ? undefined : paging,
-  )
+  const isLocal = false
+  const namePaging = needsEveryHit ? undefined : paging
+  const places = await placesOf(reading, query, parameters, isLocal, namePaging)
   // If the caller has gained or lost charts since the last page, the search may have switched
   // between a list and single charts. Their orders differ, so the cursor is refused.
-  if (
-    request.after &&
-    isUnindexed(query) &&
-    isListPosition(request.after) !== (places.isList ?? false)
-  )
-    throw badRequest('_cursor is too old; repeat the search')
+  if (request.after && isUnindexed(query)) {
+    const hasSwitched = isListPosition(request.after) !== (places.isList === true)
+    if (hasSwitched) throw badRequest('_cursor is too old; repeat the search')
+  }
   if (places.isList) return listPage(reading, request, query)
   if (places.named) return places.named
-  const first = request.after ? [] : (places.served ?? [])
+  const openedMatches = request.after ? [] : (places.served ?? [])
   // A position of several parts is that of a sorted page, as release 0.2.0 gave for any search.
   const hasSortedCursor = request.after !== undefined && request.after.length !== 1
-  const followsIndex = !needsEveryHit && first.length < query.count && !hasSortedCursor
-  if (places.codes && followsIndex) return indexPage(search, places.codes, first)
+  const followsIndex = !needsEveryHit && openedMatches.length < query.count && !hasSortedCursor
+  if (places.codes && followsIndex) return indexPage(search, places.codes, openedMatches)
   return sortedPage(search, places)
 }
 
+/** Runs a search, and returns the Bundle of one page. `isLenient` ignores unknown parameters. */
 export async function searchset(
   reading: RequestReading,
   type: string,

@@ -11,7 +11,7 @@ import { judgeBodies } from './hits.ts'
 import type { Query } from './query.ts'
 import { folded } from './values.ts'
 
-const TYPES = ['Location', 'Organization', 'Practitioner']
+const TYPES_WITH_TWINS = ['Location', 'Organization', 'Practitioner']
 /** Comparing opens every match, so a longer list keeps its twins. */
 const COMPARED_MAX = 2048
 
@@ -23,7 +23,7 @@ interface Provider {
   readonly name: string
   readonly writer: string | undefined
   /** A FHIR write stored it, so later ones will update it. */
-  readonly isWritten: boolean
+  readonly isFromFhirWrite: boolean
   readonly timeMs: number
 }
 
@@ -40,7 +40,7 @@ function describeProvider({ type, id, json, target, writer, timeMs = 0 }: Served
     valuesBySystem,
     name: folded(paths.flatMap((path) => textsAt(json, path)).join(' ')),
     writer,
-    isWritten: target.sourceId === id,
+    isFromFhirWrite: target.sourceId === id,
     timeMs,
   }
 }
@@ -61,16 +61,18 @@ function ambiguousIdentifiers(providers: readonly Provider[]): Set<string> {
 
 /** Puts the provider to list first: one that a FHIR write stored, and then the newest. */
 const byPrecedence = (a: Provider, b: Provider): number =>
-  Number(b.isWritten) - Number(a.isWritten) || b.timeMs - a.timeMs || a.id.localeCompare(b.id)
+  Number(b.isFromFhirWrite) - Number(a.isFromFhirWrite) ||
+  b.timeMs - a.timeMs ||
+  a.id.localeCompare(b.id)
 
 const isSubset = (some: ReadonlySet<string>, all: ReadonlySet<string>): boolean =>
   [...some].every((each) => all.has(each))
 
 /** Whether in some system each has a value that the other lacks, as with two NPIs under one tax id. */
 function areInConflict(a: Provider, b: Provider): boolean {
-  for (const [system, own] of a.valuesBySystem) {
-    const others = b.valuesBySystem.get(system)
-    if (others && !isSubset(own, others) && !isSubset(others, own)) return true
+  for (const [system, ours] of a.valuesBySystem) {
+    const theirs = b.valuesBySystem.get(system)
+    if (theirs && !isSubset(ours, theirs) && !isSubset(theirs, ours)) return true
   }
   return false
 }
@@ -87,15 +89,15 @@ function findTwins(providers: readonly Provider[], { needsEqualNames = false } =
   const twins = new Set<string>()
   for (const provider of providers.toSorted(byPrecedence)) {
     const { id, identifiers, name, isOrganization } = provider
-    const keys = identifiers.map((each) =>
-      isOrganization && !needsEqualNames && !ambiguous.has(each) ? each : `${each} ${name}`,
-    )
+    const sufficesAlone = (identifier: string): boolean =>
+      isOrganization && !needsEqualNames && !ambiguous.has(identifier)
+    const keys = identifiers.map((each) => (sufficesAlone(each) ? each : `${each} ${name}`))
     const group = keys
       .flatMap((key) => groups.get(key) ?? [])
       .find((members) => !members.some((each) => areInConflict(each, provider)))
     if (group === undefined) {
-      const own = [provider]
-      for (const key of keys) groups.set(key, [...(groups.get(key) ?? []), own])
+      const newGroup = [provider]
+      for (const key of keys) groups.set(key, [...(groups.get(key) ?? []), newGroup])
     } else {
       group.push(provider)
       twins.add(id)
@@ -105,7 +107,7 @@ function findTwins(providers: readonly Provider[], { needsEqualNames = false } =
 }
 
 const mayHaveTwins = ({ type, filters }: Query, matches: number): boolean =>
-  TYPES.includes(type) &&
+  TYPES_WITH_TWINS.includes(type) &&
   matches > 1 &&
   matches <= COMPARED_MAX &&
   !filters.some(({ parameter }) => parameter.name === '_id')

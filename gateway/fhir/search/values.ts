@@ -16,14 +16,14 @@ export function tokensIn(name: string, values: readonly string[]): Token[] {
 }
 
 /** Letters that Unicode does not decompose. */
-const PLAIN: Record<string, string> = { Ø: 'O', Ł: 'L', Đ: 'D', Æ: 'AE', Œ: 'OE', '’': "'" }
+const PLAIN_LETTERS: Record<string, string> = { Ø: 'O', Ł: 'L', Đ: 'D', Æ: 'AE', Œ: 'OE', '’': "'" }
 
 /** Normalizes a text for comparison, by removing case, accents and repeated spaces. */
 export const folded = (text: string): string =>
   text
     .normalize('NFKD')
     .toUpperCase()
-    .replaceAll(/[\u0300-\u036f]|[ØŁĐÆŒ’]/g, (letter) => PLAIN[letter] ?? '')
+    .replaceAll(/[\u0300-\u036f]|[ØŁĐÆŒ’]/g, (letter) => PLAIN_LETTERS[letter] ?? '')
     .replaceAll(/\s+/g, ' ')
     .trim()
 
@@ -88,9 +88,9 @@ export function boundsOf(
   // The comparator is `<`, `<=`, `>` or `>=`. Without the `=`, the number itself is excluded.
   const [side, orEqual] = asText(comparator) ?? ''
   const smallestStep = Math.abs(number) * Number.EPSILON || Number.MIN_VALUE
-  const gap = orEqual ? 0 : smallestStep
-  if (side === '<') return { low: -Infinity, high: number - gap }
-  if (side === '>') return { low: number + gap, high: Infinity }
+  const exclusion = orEqual ? 0 : smallestStep
+  if (side === '<') return { low: -Infinity, high: number - exclusion }
+  if (side === '>') return { low: number + exclusion, high: Infinity }
   return { low: number, high: number }
 }
 
@@ -113,6 +113,7 @@ function numberTest(text: string): Test | undefined {
   const from = shifted(-5n)
   const wanted = shifted(0n)
   const to = shifted(5n)
+  // `ap` allows a tenth of the number, and at least its precision.
   const margin = Math.max(Math.abs(wanted) / 10, to - wanted)
   const comparisons: Record<string, (low: number, high: number) => boolean> = {
     eq: (low, high) => low >= from && high < to,
@@ -133,6 +134,13 @@ function numberTest(text: string): Test | undefined {
   }
 }
 
+/** Finds what states a value's unit. Money has it in `currency`, and a Range in its bounds. */
+function unitHolderOf(value: unknown): unknown {
+  const { low, high, currency } = asObject(value) ?? {}
+  if (currency) return { system: 'urn:iso:std:iso:4217', code: currency }
+  return low ?? high ?? value
+}
+
 /**
  * Compiles `number` or `number|system|code`. Without a system, the code may also be the unit's
  * text.
@@ -141,22 +149,18 @@ function quantityTest(text: string): Test | undefined {
   const [number, ...unit] = splitAt(text, '|').map(unescaped)
   const test = numberTest(number!)
   const [system, code] = unit
-  if (test === undefined || ![0, 2].includes(unit.length)) return undefined
+  const isWellFormed = unit.length === 0 || unit.length === 2
+  if (test === undefined || !isWellFormed) return undefined
   return (value) => {
-    const { low, high, currency } = asObject(value) ?? {}
-    // Money has its unit in `currency`, and a Range has it in its bounds.
-    const withUnit = currency
-      ? { system: 'urn:iso:std:iso:4217', code: currency }
-      : (low ?? high ?? value)
+    const withUnit = unitHolderOf(value)
     if (system && asObject(withUnit)?.['system'] !== system) return false
-    return (
-      test(value) &&
-      (!code || textsAt(withUnit, system ? ['code'] : ['code', 'unit']).includes(code))
-    )
+    if (!test(value)) return false
+    const unitPaths = system ? ['code'] : ['code', 'unit']
+    return !code || textsAt(withUnit, unitPaths).includes(code)
   }
 }
 
-const ORDERED = {
+const ORDERED_TYPES = {
   date: { parse: dateTest, example: 'ge2024-03-09' },
   number: { parse: numberTest, example: 'gt0.8' },
   quantity: { parse: quantityTest, example: 'gt5.4, 5.4||mg or 5.4|system|mg' },
@@ -172,15 +176,15 @@ function valueTest(
 ): Test {
   const plain = unescaped(text)
   if (type === 'string' || modifier === 'text') return stringTest(name, modifier, plain)
-  if (type === 'uri')
-    return (value) =>
-      modifier === 'below' ? asText(value)?.startsWith(plain) === true : isCanonical(plain, value)
+  if (type === 'uri' && modifier === 'below')
+    return (value) => asText(value)?.startsWith(plain) === true
+  if (type === 'uri') return (value) => isCanonical(plain, value)
   if (type === 'token' || type === 'reference') {
     const [token] = tokensIn(name, [text])
     return (value) =>
       matchesToken(token!, type === 'token' ? value : asObject(value)?.['identifier'])
   }
-  const { parse, example } = ORDERED[type]
+  const { parse, example } = ORDERED_TYPES[type]
   const test = parse(text)
   if (test !== undefined) return test
   const prefixes = Object.keys(DATE_PREFIXES).join(', ')
@@ -191,10 +195,11 @@ function valueTest(
 export const isCanonical = (wanted: string, value: unknown): boolean =>
   value === wanted || asText(value)?.split('|', 1)[0] === wanted
 
+const NON_VALUE_KEY = /^(?:id$|extension$|_)/
+
 /** An element with only an extension, such as the reason for its absence, has no value. */
 const isPresent = (value: unknown): boolean =>
-  typeof value !== 'object' ||
-  Object.keys(value ?? {}).some((key) => !/^(?:id$|extension$|_)/.test(key))
+  typeof value !== 'object' || Object.keys(value ?? {}).some((key) => !NON_VALUE_KEY.test(key))
 
 /** Judges all values that a resource has for the parameter. Any of `texts` may match. */
 export function valuesTest(

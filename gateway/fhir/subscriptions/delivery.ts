@@ -72,7 +72,8 @@ export class Delivery {
         cursor = height
       }
     } catch (error) {
-      if (!this.#signal.aborted && this.#subscription.status !== 'error') throw error
+      const isExpectedEnd = this.#signal.aborted || this.#subscription.status === 'error'
+      if (!isExpectedEnd) throw error
     }
   }
 
@@ -107,10 +108,15 @@ export class Delivery {
     return this.#withRetries(async () => {
       // A client that has been shut out meanwhile gets nothing more.
       await this.#caller()
-      const { term, logger } = this.#context
-      term?.require()
-      const isTaken = await sendDeletion(url, this.#subscription, noticeUrl(notice), this.#signal)
-      if (!isTaken)
+      const { logger } = this.#context
+      this.#requireLease()
+      const isAccepted = await sendDeletion(
+        url,
+        this.#subscription,
+        noticeUrl(notice),
+        this.#signal,
+      )
+      if (!isAccepted)
         logger.warn({ subscription: this.#subscription.id }, 'an endpoint has declined a deletion')
       if (this.#subscription.failure) await this.#update({ failure: undefined })
     })
@@ -123,7 +129,7 @@ export class Delivery {
   async #deliver({ query, url }: Authorized, change: Change): Promise<void> {
     let lastCheck = { versions: new Set<string>(), atMs: -Infinity }
     /** The versions that the subscriber may read, from a check that is recent enough. */
-    const permitted = async (): Promise<ReadonlySet<string>> => {
+    const recentlyPermitted = async (): Promise<ReadonlySet<string>> => {
       const atMs = performance.now()
       if (atMs - lastCheck.atMs > PERMISSION_AGE_MS_MAX) {
         const caller = await this.#caller()
@@ -134,7 +140,7 @@ export class Delivery {
       return lastCheck.versions
     }
     const matches = await this.#withRetries(async () =>
-      (await permitted()).size === 0
+      (await recentlyPermitted()).size === 0
         ? []
         : readMatches(this.#context, await this.#caller(), query, change),
     )
@@ -147,12 +153,17 @@ export class Delivery {
     lastCheck.atMs = -Infinity
     for (const served of matches) {
       await this.#withRetries(async () => {
-        if (!(await permitted()).has(versionKey(served.record, served.version))) return
-        this.#context.term?.require()
+        if (!(await recentlyPermitted()).has(versionKey(served.record, served.version))) return
+        this.#requireLease()
         await send(url, this.#subscription, served, this.#signal)
         if (this.#subscription.failure) await this.#update({ failure: undefined })
       })
     }
+  }
+
+  /** Throws if this gateway has lost its lease, so that another may have taken over. */
+  #requireLease(): void {
+    this.#context.term?.require()
   }
 
   /** Authenticates the subscriber again, under its client's current registration. */
@@ -181,7 +192,9 @@ export class Delivery {
     const { status, code, message } = refusalOf(error, this.#context.logger)
     const { id, failure: before } = this.#subscription
     const failure = { message, sinceMs: before?.sinceMs ?? Date.now() }
-    if (status < 500 || Date.now() - failure.sinceMs >= FAILING_MS_MAX) {
+    const isPermanent = status < 500
+    const hasFailedTooLong = Date.now() - failure.sinceMs >= FAILING_MS_MAX
+    if (isPermanent || hasFailedTooLong) {
       this.#context.logger.warn({ subscription: id, code }, 'a subscription has stopped')
       await this.#update({ status: 'error', failure })
       return false

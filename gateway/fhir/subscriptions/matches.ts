@@ -6,6 +6,7 @@ import type { GatewayContext } from '../../core/context.ts'
 import { listNotices, type Notice } from '../copies/notices.ts'
 import { matching } from '../search/criteria.ts'
 import { locate } from '../locate.ts'
+import type { Row } from '../read/listing.ts'
 import { withMergeLinks } from '../read/merged.ts'
 import { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
@@ -24,20 +25,21 @@ export interface Change {
 /** Caches each account's merged accounts for one poll of changes, which all subscriptions share. */
 const accountsByPoll = new WeakMap<RpcChangedCharts, Map<string, Promise<string[]>>>()
 
+/** Lists all accounts of the account's patient. A failed lookup is not cached. */
 function mergedWith(
   context: GatewayContext,
   poll: RpcChangedCharts,
   account: string,
 ): Promise<string[]> {
-  const known = accountsByPoll.get(poll) ?? new Map<string, Promise<string[]>>()
+  const lookups = accountsByPoll.get(poll) ?? new Map<string, Promise<string[]>>()
   const answer =
-    known.get(account) ??
+    lookups.get(account) ??
     allAccountsOf(context, account).catch((error: unknown) => {
-      known.delete(account)
+      lookups.delete(account)
       throw error
     })
-  known.set(account, answer)
-  accountsByPoll.set(poll, known)
+  lookups.set(account, answer)
+  accountsByPoll.set(poll, lookups)
   return answer
 }
 
@@ -60,7 +62,7 @@ export async function watchedCharts(
       const accounts = await mergedWith(context, changed, account)
       if (accounts.some((each) => ids.has(each))) for (const each of accounts) ids.add(each)
     }
-    subjects = subjects?.filter((subject) => ids.has(subject)) ?? [...ids]
+    subjects = subjects === null ? [...ids] : subjects.filter((subject) => ids.has(subject))
   }
   return { subjects, height: changed.height }
 }
@@ -78,7 +80,7 @@ export async function deletionsAfter(
     height,
     isRecent: (closing) => closing.height > changedAfter,
     hasType: (each) => each === type,
-    hasChart: (subject) => subjects?.includes(subject) ?? true,
+    hasChart: (subject) => subjects === null || subjects.includes(subject),
   })
   return notices.filter((each) => each.isGone && each.height <= height)
 }
@@ -100,12 +102,18 @@ export async function permittedChanges(
   for (const selection of selections) {
     for (const chart of await readableCharts(context, caller, { ...selection, changedAfter })) {
       // Leave out later blocks, which the next poll reports.
-      const due = chart.records.filter(({ height }) => height <= changed.height)
-      for (const [height, list] of Map.groupBy(due, (each) => each.height))
+      const polledRecords = chart.records.filter(({ height }) => height <= changed.height)
+      for (const [height, list] of Map.groupBy(polledRecords, (each) => each.height))
         changes.push({ subject: chart.subject, height, records: list.map(({ record }) => record) })
     }
   }
   return changes
+}
+
+/** A file is stored under any type, has no id, and is served as a DocumentReference. */
+function mayBeServedAs({ descriptor }: Row, type: string): boolean {
+  const isFile = (descriptor.id ?? descriptor.fullUrl) === undefined
+  return descriptor.resourceType === type || (isFile && type === 'DocumentReference')
 }
 
 /**
@@ -120,12 +128,8 @@ export async function readMatches(
 ): Promise<readonly Served[]> {
   const reading = new RequestReading(context, caller)
   const chart = reading.chart(fromHex(subject))
-  // A file is stored under any type, has no id, and is served as a DocumentReference.
-  const ofType = (await chart.rowsOf(records)).filter(
-    ({ descriptor: { resourceType, id, fullUrl } }) =>
-      resourceType === query.type ||
-      (query.type === 'DocumentReference' && (id ?? fullUrl) === undefined),
-  )
+  const rows = await chart.rowsOf(records)
+  const ofType = rows.filter((row) => mayBeServedAs(row, query.type))
   const wanted = ofType.map(({ id }) => id)
   if (wanted.length > 0 && query.patientIdentifiers.length > 0) {
     const [survivor] = await reading.chartsOf(chart.subject)

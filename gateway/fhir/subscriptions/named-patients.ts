@@ -80,13 +80,13 @@ export function criteriaWithout(
   isErased: (naming: string) => boolean,
 ): string | undefined {
   const { type, params } = splitCriteria(criteria)
-  const rest = new URLSearchParams()
+  const remainingParams = new URLSearchParams()
   let hasChanged = false
   for (const { name, values } of params) {
-    const left = values.filter((value) => !isErased(`${name}=${value}`))
-    if (left.length === 0) return undefined
-    hasChanged ||= left.length < values.length
-    rest.append(name, left.join(','))
+    const remainingValues = values.filter((value) => !isErased(`${name}=${value}`))
+    if (remainingValues.length === 0) return undefined
+    hasChanged ||= remainingValues.length < values.length
+    remainingParams.append(name, remainingValues.join(','))
   }
-  return hasChanged ? `${type}?${rest}` : criteria
+  return hasChanged ? `${type}?${remainingParams}` : criteria
 }

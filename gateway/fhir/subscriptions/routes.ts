@@ -31,6 +31,18 @@ export const SUBSCRIPTION_CAPABILITY = {
   searchParam: Object.entries(PARAMETERS).map(([name, { type }]) => ({ name, type })),
 }
 
+/** Whether a parameter's comma-separated values include this one. */
+const listsValue = (commaSeparated: string, value: string): boolean =>
+  splitAt(commaSeparated, ',').map(unescaped).includes(value)
+
+/** Whether a subscription meets every parameter of a search, and every repeat of one. */
+function matchesSearch(subscription: Subscription, params: URLSearchParams): boolean {
+  return Object.entries(PARAMETERS).every(([name, { field }]) =>
+    params.getAll(name).every((values) => listsValue(values, subscription[field])),
+  )
+}
+
+/** Loads the stored subscriptions, and registers the routes. */
 export async function serveSubscriptions(
   app: FastifyInstance,
   context: GatewayContext,
@@ -44,34 +56,35 @@ export async function serveSubscriptions(
     await authenticate(context, request)
   }
   const options = { onRequest, bodyLimit: BODY_BYTES_MAX }
-  const callerWith = async (request: FastifyRequest, permission: Permission): Promise<Caller> => {
+  /** Returns the caller, if its token has this SMART permission: c, r, u, d or s. */
+  const requireCallerWith = async (
+    request: FastifyRequest,
+    permission: Permission,
+  ): Promise<Caller> => {
     const caller = await authenticate(context, request)
     requireScope(caller, 'Subscription', permission)
     return caller
   }
-  const answer = (reply: FastifyReply, status: number, each: Subscription): FastifyReply =>
-    sendFhir(reply.header('etag', `W/"${each.version}"`), status, toResource(each))
+  const sendSubscription = (
+    reply: FastifyReply,
+    status: number,
+    each: Subscription,
+  ): FastifyReply => sendFhir(reply.header('etag', `W/"${each.version}"`), status, toResource(each))
 
   app.post(path, options, async (request, reply) => {
-    const caller = await callerWith(request, 'c')
-    const terms = parseTerms(parseFhirJson(request.body as Buffer | undefined))
-    const created = await subscriptions.create(caller, terms)
-    return answer(reply.header('location', `${base}/${created.id}`), 201, created)
+    const caller = await requireCallerWith(request, 'c')
+    const requestedSettings = parseTerms(parseFhirJson(request.body as Buffer | undefined))
+    const created = await subscriptions.create(caller, requestedSettings)
+    return sendSubscription(reply.header('location', `${base}/${created.id}`), 201, created)
   })
 
   app.get(path, options, async (request, reply) => {
-    const caller = await callerWith(request, 's')
+    const caller = await requireCallerWith(request, 's')
     const { searchParams, search } = new URL(request.url, base)
     allowOnly(searchParams, Object.keys(PARAMETERS))
-    const isMatch = (each: Subscription): boolean =>
-      Object.entries(PARAMETERS).every(([name, { field }]) =>
-        searchParams
-          .getAll(name)
-          .every((list) => splitAt(list, ',').map(unescaped).includes(each[field])),
-      )
     const entry = subscriptions
       .of(caller)
-      .filter(isMatch)
+      .filter((each) => matchesSearch(each, searchParams))
       .map((each) => ({
         fullUrl: `${base}/${each.id}`,
         resource: toResource(each),
@@ -86,21 +99,24 @@ export async function serveSubscriptions(
     })
   })
 
-  app.get<ById>(`${path}/:id`, options, async (request, reply) =>
-    answer(reply, 200, subscriptions.get(await callerWith(request, 'r'), request.params.id)),
-  )
+  app.get<ById>(`${path}/:id`, options, async (request, reply) => {
+    const caller = await requireCallerWith(request, 'r')
+    return sendSubscription(reply, 200, subscriptions.get(caller, request.params.id))
+  })
 
   app.put<ById>(`${path}/:id`, options, async (request, reply) => {
-    const caller = await callerWith(request, 'u')
+    const caller = await requireCallerWith(request, 'u')
     const { id } = request.params
     const json = parseFhirJson(request.body as Buffer | undefined)
     if (json['id'] !== id) throw badRequest('the id of the resource must be that in the URL')
     const ifMatch = request.headers['if-match']
-    return answer(reply, 200, await subscriptions.update(caller, id, parseTerms(json), ifMatch))
+    const updated = await subscriptions.update(caller, id, parseTerms(json), ifMatch)
+    return sendSubscription(reply, 200, updated)
   })
 
   app.delete<ById>(`${path}/:id`, options, async (request, reply) => {
-    await subscriptions.delete(await callerWith(request, 'd'), request.params.id)
+    const caller = await requireCallerWith(request, 'd')
+    await subscriptions.delete(caller, request.params.id)
     return reply.code(204).send()
   })
 }

@@ -58,8 +58,8 @@ export function parseTerms(json: FhirJson): Terms {
   if (status !== 'requested' && status !== 'active' && status !== 'off')
     throw invalidSubscription('status must be requested, active or off')
   if (type !== 'rest-hook') throw invalidSubscription('channel.type must be rest-hook')
-  if ((modifierExtension ?? json['modifierExtension']) !== undefined)
-    throw invalidSubscription('modifierExtension is not supported')
+  const hasModifier = (modifierExtension ?? json['modifierExtension']) !== undefined
+  if (hasModifier) throw invalidSubscription('modifierExtension is not supported')
   const format = PAYLOADS.find((each) => each === payload)
   if (payload !== undefined && format === undefined)
     throw invalidSubscription(`channel.payload must be absent, or ${PAYLOADS.join(' or ')}`)
@@ -68,7 +68,8 @@ export function parseTerms(json: FhirJson): Terms {
   // Parsing refuses a malformed or reserved header.
   headersOf(lines)
   const endMs = end === undefined ? Infinity : Date.parse(requireText('end', end))
-  if (!(endMs > Date.now())) throw invalidSubscription('end must be an instant in the future')
+  if (Number.isNaN(endMs) || endMs <= Date.now())
+    throw invalidSubscription('end must be an instant in the future')
   return {
     status: status === 'off' ? 'off' : 'active',
     reason: requireText('reason', reason),
@@ -80,6 +81,7 @@ export function parseTerms(json: FhirJson): Terms {
   }
 }
 
+/** What `authorize` makes of a subscription: its parsed criteria, and its allowed endpoint. */
 export interface Authorized {
   readonly query: Query
   readonly url: URL

@@ -44,7 +44,7 @@ const revocationKey = ({ id, version, updatedMs }: Subscription): string =>
 export class Subscriptions {
   readonly #context: GatewayContext
   readonly #revocations: NetworkMarks
-  readonly #all = new Map<string, Subscription>()
+  readonly #byId = new Map<string, Subscription>()
   readonly #deliveries = new Map<string, { stop: AbortController; ended: Promise<unknown> }>()
 
   constructor(context: GatewayContext) {
@@ -54,10 +54,10 @@ export class Subscriptions {
 
   /** Reads the stored subscriptions, and starts the tasks that deliver and expire them. */
   async load(): Promise<void> {
-    for await (const [id, each] of (await this.#store()).entries()) this.#all.set(id, each)
+    for await (const [id, each] of (await this.#store()).entries()) this.#byId.set(id, each)
     const clients = this.#context.service(Clients)
     clients.onChange(async (client) => {
-      for (const { id, grant } of this.#all.values()) {
+      for (const { id, grant } of this.#byId.values()) {
         if (clientIdOf(grant.profile) !== client) continue
         // The sweep starts a stopped delivery again, under the client's new scopes and endpoints.
         const isRemoved = clients.wasRemoved(grant.profile)
@@ -66,38 +66,40 @@ export class Subscriptions {
     })
     this.#context.keepSwept(this.#patientStore())
     this.#context.every('finding the patients of subscriptions', PATIENT_LOOKUP_MS, async () => {
-      for (const { id, grant } of this.#all.values())
+      for (const { id, grant } of this.#byId.values())
         await this.#exclusive(grant, () => this.#notePatients(id))
     })
     this.#context.every('tending subscriptions', SWEEP_MS, async () => {
-      for (const { id, grant } of this.#all.values())
+      for (const { id, grant } of this.#byId.values())
         await this.#exclusive(grant, () => this.#startOrRemove(id))
     })
   }
 
   /** Removes a subscription that has ended, and makes sure that any other is being delivered. */
   async #startOrRemove(id: string): Promise<void> {
-    const subscription = this.#all.get(id)
+    const subscription = this.#byId.get(id)
     if (subscription === undefined) return
-    const isOver =
-      subscription.endMs <= Date.now() ||
-      this.#context.service(Clients).wasRemoved(subscription.grant.profile) ||
-      (!this.#deliveries.has(id) && (await this.#revocations.has(revocationKey(subscription))))
+    const hasExpired = subscription.endMs <= Date.now()
+    if (hasExpired) return this.#remove(id)
+    const isClientRemoved = this.#context.service(Clients).wasRemoved(subscription.grant.profile)
+    if (isClientRemoved) return this.#remove(id)
+    const isRunning = this.#deliveries.has(id)
+    const isRevoked = !isRunning && (await this.#revocations.has(revocationKey(subscription)))
+    if (isRevoked) return this.#remove(id)
     // This also starts a delivery again that a failing disk has ended.
-    if (!isOver) this.#start(subscription)
-    else await this.#remove(id)
+    this.#start(subscription)
   }
 
   /** Lists the caller's subscriptions, the least recently changed first. */
   of({ grant }: Caller): Subscription[] {
-    return [...this.#all.values()]
+    return [...this.#byId.values()]
       .filter((each) => each.grant.profile.id === grant.profile.id)
       .sort((a, b) => a.updatedMs - b.updatedMs)
   }
 
   /** Returns one of the caller's subscriptions. Another caller's subscription looks like none. */
   get(caller: Caller, id: string): Subscription {
-    const found = this.#all.get(id)
+    const found = this.#byId.get(id)
     if (found?.grant.profile.id !== caller.grant.profile.id) throw notFound()
     return found
   }
@@ -153,12 +155,13 @@ export class Subscriptions {
     }).finally(() => this.#revocations.confirm())
   }
 
+  /** Stores a subscription with these terms, starts its delivery, and notes its patients. */
   async #put(
     { grant }: Caller,
     terms: Terms,
-    place: Pick<Subscription, 'id' | 'version' | 'cursor' | 'erased'>,
+    identityAndProgress: Pick<Subscription, 'id' | 'version' | 'cursor' | 'erased'>,
   ): Promise<Subscription> {
-    const subscription = { ...terms, ...place, grant, updatedMs: Date.now() }
+    const subscription = { ...terms, ...identityAndProgress, grant, updatedMs: Date.now() }
     await this.#save(subscription)
     this.#start(subscription)
     await this.#notePatients(subscription.id)
@@ -170,20 +173,20 @@ export class Subscriptions {
    * can subscribe while the custodian is down, so a failure waits for the next round.
    */
   async #notePatients(id: string): Promise<void> {
-    const subscription = this.#all.get(id)
+    const subscription = this.#byId.get(id)
     if (subscription === undefined || this.#context.signal.aborted) return
     const store = await this.#patientStore()
-    const known = (await store.get(id)) ?? {}
-    const named = await namedPatients(this.#context, subscription, known).catch(
+    const storedPatients = (await store.get(id)) ?? {}
+    const named = await namedPatients(this.#context, subscription, storedPatients).catch(
       (error: unknown) => {
         this.#context.logger.warn(
           { code: errorCode(error) },
           "a subscription's patients are not known yet",
         )
-        return known
+        return storedPatients
       },
     )
-    if (!isDeepStrictEqual(named, known)) await store.put(id, named)
+    if (!isDeepStrictEqual(named, storedPatients)) await store.put(id, named)
   }
 
   /**
@@ -193,36 +196,37 @@ export class Subscriptions {
   async #forgetErased(id: string, named: NamedPatients, ended: Ended): Promise<void> {
     const isErased = (naming: string): boolean => ended.hasPatient(named[naming] ?? '')
     await this.#stop(id)
-    const before = this.#all.get(id)
+    const before = this.#byId.get(id)
     if (before === undefined) return this.#remove(id)
-    const remaining = criteriaWithout(before.criteria, isErased)
+    const remainingCriteria = criteriaWithout(before.criteria, isErased)
     // `isLast`: the criteria can match nobody now, so the subscription ends once its deletions are
     // sent.
-    const isLast = remaining === undefined || before.erased?.isLast === true
+    const isLast = remainingCriteria === undefined || before.erased?.isLast === true
     // A subscription that is off is owed no deletions, so it can end at once.
     const isOff = before.status === 'off'
     if (isLast && isOff) return this.#remove(id)
-    if (remaining !== before.criteria) {
+    if (remainingCriteria !== before.criteria) {
       const accounts = [
         ...(before.erased?.accounts ?? []),
         ...Object.values(named).filter(ended.hasPatient),
       ]
-      const criteria = remaining ?? criteriaForNobody(before.criteria)
+      const criteria = remainingCriteria ?? criteriaForNobody(before.criteria)
       const erased = isOff ? undefined : { accounts, isLast }
       // The reason is free text, which may name her too, so it is replaced.
       await this.#save({ ...before, criteria, reason: ERASED_REASON, erased })
     }
-    const left = Object.entries(named).filter(([naming]) => !isErased(naming))
-    await (await this.#patientStore()).swap(id, named, Object.fromEntries(left))
+    const remainingNamings = Object.entries(named).filter(([naming]) => !isErased(naming))
+    await (await this.#patientStore()).swap(id, named, Object.fromEntries(remainingNamings))
   }
 
   async #remove(id: string): Promise<void> {
     await this.#stop(id)
     await (await this.#store()).delete(id)
-    this.#all.delete(id)
+    this.#byId.delete(id)
     await (await this.#patientStore()).delete(id)
   }
 
+  /** Starts the delivery of an active subscription, unless it is running. */
   #start(subscription: Subscription): void {
     const { id, status } = subscription
     if (status !== 'active' || this.#deliveries.has(id)) return
@@ -243,22 +247,22 @@ export class Subscriptions {
 
   async #save(subscription: Subscription): Promise<void> {
     await (await this.#store()).put(subscription.id, subscription)
-    this.#all.set(subscription.id, subscription)
+    this.#byId.set(subscription.id, subscription)
   }
 
   #exclusive<T>({ profile }: Subscription['grant'], task: () => Promise<T>): Promise<T> {
     return this.#context.locks.run(`subscriptions of ${profile.id}`, task)
   }
 
+  /** The patients that each subscription names. An erasure of one of them calls `remove`. */
   #patientStore(): Promise<Store<NamedPatients>> {
     return this.#context.store('subscription-patients', {
       bytesMax: 1024 * 1024,
       patientsOf: (named) => Object.values(named),
       remove: (id, named, ended) => {
-        const { grant } = this.#all.get(id) ?? {}
-        return grant
-          ? this.#exclusive(grant, () => this.#forgetErased(id, named, ended))
-          : this.#remove(id)
+        const subscription = this.#byId.get(id)
+        if (subscription === undefined) return this.#remove(id)
+        return this.#exclusive(subscription.grant, () => this.#forgetErased(id, named, ended))
       },
     })
   }

@@ -28,6 +28,7 @@ export const provenanceId = ({ record, version }: Pick<Served, 'record' | 'versi
     .toString(36)
     .padStart(50, '0')}`
 
+/** Reverses `provenanceId`. Undefined for any other id. */
 export function parseProvenanceId(id: string): Pick<Served, 'record' | 'version'> | undefined {
   const [, version, digits] = /^v([1-9]\d{0,8})-([0-9a-z]{50})$/.exec(id) ?? []
   if (digits === undefined) return undefined
@@ -51,12 +52,14 @@ function buildResource(
   { source, timeMs }: Origin,
   transmitter: ChartSource,
 ): FhirJson {
-  const { type, id, version, writer, writerAccount: value } = served
+  const { type, id, version, writer, writerAccount } = served
   const cite = ({ member, name }: ChartSource) => ({
     reference: `#member-${member}`,
     display: name,
   })
-  const identifier = value && { identifier: { system: 'urn:stele:account', value } }
+  const identifier = writerAccount
+    ? { identifier: { system: 'urn:stele:account', value: writerAccount } }
+    : {}
   const author = writer
     ? { who: { ...identifier, display: writer }, onBehalfOf: cite(source) }
     : { who: cite(source) }
@@ -91,22 +94,23 @@ export async function buildProvenances(
   list: readonly Served[],
 ): Promise<Served[]> {
   const { context, caller } = reading
-  const may = (type: string) => caller.scopes.allows(type, 'r') || caller.scopes.allows(type, 's')
-  const records = list.filter(({ type, size }) => size !== undefined && may(type))
-  if (records.length === 0 || !may('Provenance')) return []
+  const allowsType = (type: string) =>
+    caller.scopes.allows(type, 'r') || caller.scopes.allows(type, 's')
+  const records = list.filter(({ type, size }) => size !== undefined && allowsType(type))
+  if (records.length === 0 || !allowsType('Provenance')) return []
   const origins = await findOrigins(context, records)
   const transmitter = await findSourceHospital(context, context.institution.client.signer().id)
-  const made = records.map((served, at) => {
+  const provenances = records.map((served, at) => {
     const { subject, record } = served
     const json = buildResource(served, origins[at]!, transmitter)
     if (reading.confined) markSource(json, origins[at]!.source)
     // A Provenance gets a zero record id, so that no write mistakes it for its target.
-    const none = new Uint8Array(record.length)
+    const zeroRecordId = new Uint8Array(record.length)
     const target = { type: 'Provenance', id: toHex(record) }
     return {
       ...target,
       subject,
-      record: none,
+      record: zeroRecordId,
       version: 1,
       json,
       target,
@@ -114,13 +118,15 @@ export async function buildProvenances(
     }
   })
   // Linking needs an id on the ledger, so the final one is set afterwards.
-  await reading.link(made)
-  for (const [at, each] of made.entries()) {
+  await reading.link(provenances)
+  for (const [at, each] of provenances.entries()) {
     each.id = provenanceId(records[at]!)
     each.json['id'] = each.id
   }
-  const admitted = await Promise.all(made.map(async (each) => reading.filter?.admits(each) ?? true))
-  return made.filter((_, at) => admitted[at])
+  const { filter } = reading
+  if (filter === undefined) return provenances
+  const admitted = await Promise.all(provenances.map(async (each) => filter.admits(each)))
+  return provenances.filter((_, at) => admitted[at])
 }
 
 /** Reads Provenances by opening the versions that their ids name. Other ids are left out. */
