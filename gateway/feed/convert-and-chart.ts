@@ -65,13 +65,19 @@ interface Author extends Pick<Caller, 'grant' | 'scopes' | 'admittedAt'> {
 /** Release 0.3.0 stored these as documents, so their senders may have the scopes for no more. */
 const ONCE_DOCUMENTS = /^(?:SIU|PPR|OR[RLGIP]|RRE)$/
 
-/** Converts a message or a C-CDA document into one part for each patient. */
+/** This much of a body shows its format. */
+export const HEAD_BYTES = 16 * 1024
+
+/**
+ * Converts a message or a C-CDA document into one part for each patient. Without `scopes`, it
+ * converts in full, whatever the sender may write.
+ */
 export async function convertToParts(
   { institution: { senders } }: GatewayContext,
   bytes: Uint8Array,
   client: string | undefined,
   scopes: Caller['scopes'] | undefined,
-  isHl7v2 = !looksLikeCcda(bytes.subarray(0, 16 * 1024)),
+  { isHl7v2 = !looksLikeCcda(bytes.subarray(0, HEAD_BYTES)) } = {},
 ): Promise<readonly Conversion[]> {
   if (!isHl7v2 && !looksLikeHl7v2(bytes)) {
     const { convertCcda } = await import('../../interop/ccda/convert.ts')
@@ -109,6 +115,7 @@ const toCharted = (found: Resolved, stored: StoredUpdate): Charted => ({
   warnings: [...found.warnings, ...stored.warnings],
 })
 
+/** Whom staff have chosen for a held message: an account, a new patient, or nobody yet. */
 function chosenPatient(
   decision: HeldDecision | undefined,
 ): { account: Uint8Array } | 'new' | undefined {
@@ -124,14 +131,14 @@ export async function chartPart(
   context: GatewayContext,
   part: Conversion,
   author: Author,
-  numbers = recordNumbersOf(part),
+  recordNumbers = recordNumbersOf(part),
 ): Promise<ChartResult> {
   const { institution, locks } = context
   const { by } = author
   const decision = chosenPatient(author.decision)
   const rights = rightsOf(context, author)
   // Only the staff's choice of a patient gets a message past its sender's limit of guesses.
-  const found = await withLocks(locks, enrolmentLocks(numbers), () =>
+  const found = await withLocks(locks, enrolmentLocks(recordNumbers), () =>
     decision
       ? resolvePatient(institution, part, { ...rights, decision })
       : resolveFor(context, by.writerAccount!, part, rights),
@@ -159,7 +166,7 @@ export async function chartParts(
   context: GatewayContext,
   parts: readonly Conversion[],
   author: Author,
-  numbers: PatientIdentity,
+  recordNumbers: PatientIdentity,
 ): Promise<Charted[]> {
   const { institution, locks } = context
   const { by } = author
@@ -167,14 +174,14 @@ export async function chartParts(
   const resolved: Resolved[] = []
   /** Stores the parts whose patient is found, and that are not charted yet. */
   const flush = async (): Promise<void> => {
-    const waiting = resolved.slice(charted.length)
-    if (waiting.length === 0) return
-    const updates = waiting.map(({ conversion }) => ({ conversion, by }))
-    const { account } = waiting[0]!
+    const unstored = resolved.slice(charted.length)
+    if (unstored.length === 0) return
+    const updates = unstored.map(({ conversion }) => ({ conversion, by }))
+    const { account } = unstored[0]!
     const results = await storeUpdates(institution, account, updates, updateOptionsOf(context))
     for (const [at, result] of results.entries()) {
       if (result.status === 'rejected') throw result.reason
-      charted.push(toCharted(waiting[at]!, result.value))
+      charted.push(toCharted(unstored[at]!, result.value))
     }
   }
   const options = { ...rightsOf(context, author), flush }
@@ -185,20 +192,23 @@ export async function chartParts(
   let acceptedClaim: PatientIdentity | undefined
   try {
     for (const part of parts) {
-      const last = resolved.at(-1)
+      const previous = resolved.at(-1)
       const claim = isRegistration(institution.senders, part) ? undefined : claimOf(part)
       const mayRepeat = claim !== undefined && !claim.deceased && part.type !== 'ADT'
-      if (last && mayRepeat && isDeepStrictEqual(claim, acceptedClaim)) {
+      if (previous && mayRepeat && isDeepStrictEqual(claim, acceptedClaim)) {
         const patient = { ...part.patient, leads: false }
-        resolved.push({ ...last, conversion: { ...part, patient } })
+        resolved.push({ ...previous, conversion: { ...part, patient } })
         continue
       }
-      const found = await withLocks(locks, enrolmentLocks(numbers), () =>
+      const found = await withLocks(locks, enrolmentLocks(recordNumbers), () =>
         resolveFor(context, by.writerAccount!, part, options),
       )
-      if ('doubt' in found || (last && !equalBytes(found.account, last.account))) break
+      if ('doubt' in found) break
+      const isAnotherPatient = previous && !equalBytes(found.account, previous.account)
+      if (isAnotherPatient) break
       resolved.push(found)
-      acceptedClaim = found.conversion.bundle === part.bundle ? claim : undefined
+      const isAcceptedUnchanged = found.conversion.bundle === part.bundle
+      acceptedClaim = isAcceptedUnchanged ? claim : undefined
     }
     await flush()
   } catch (error) {

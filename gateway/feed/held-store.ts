@@ -70,18 +70,18 @@ export class HeldStore {
   /** Reads the descriptors of entries by id. Leaves out what the custodian cannot open. */
   async describe<T>(prefix: QueuePrefix, ids: readonly string[]): Promise<Map<string, T>> {
     const found = new Map<string, T>()
-    const left = ids.map((id) => this.#recordOf(prefix, id))
-    while (left.length > 0) {
-      const asked = { records: left.splice(0, HELD_LIMITS.perRequest), isContent: false }
-      for (const { record, bytes } of await this.#institution.door.readHeld(asked))
+    const unreadRecords = ids.map((id) => this.#recordOf(prefix, id))
+    while (unreadRecords.length > 0) {
+      const request = { records: unreadRecords.splice(0, HELD_LIMITS.perRequest), isContent: false }
+      for (const { record, bytes } of await this.#institution.door.readHeld(request))
         found.set(idIn(record), JSON.parse(new TextDecoder().decode(bytes)) as T)
     }
     return found
   }
 
   async message(id: string): Promise<Uint8Array> {
-    const asked = { records: [this.#recordOf('held', id)], isContent: true }
-    const [found] = await this.#institution.door.readHeld(asked)
+    const request = { records: [this.#recordOf('held', id)], isContent: true }
+    const [found] = await this.#institution.door.readHeld(request)
     if (found === undefined) throw unreadable()
     return found.bytes
   }

@@ -12,12 +12,10 @@ import { parseBody } from '../fhir/write/parse/body.ts'
 import { isDocument, storeDocument } from '../fhir/write/document.ts'
 import { translateWriteError, noPatient } from '../fhir/write/shared/refusals.ts'
 import { warningOf } from '../fhir/write/responses.ts'
+import { HEAD_BYTES } from './convert-and-chart.ts'
 import { accept, convertToParts, type Incoming, type Outcome } from './pipeline.ts'
 import { requireScopes } from './rights.ts'
 import { identifyMessage, SenderStatistics } from './statistics.ts'
-
-/** This much of a body shows its format. */
-const HEAD_BYTES = 16 * 1024
 
 type OutcomeAtLine = Outcome & { readonly line: number }
 
@@ -47,7 +45,7 @@ export async function ingest(
 async function summarize(outcomes: AsyncIterable<OutcomeAtLine>) {
   const versions = new Map<string, number>()
   const warnings = new WarningList()
-  let refused = 0
+  let uncollectedCount = 0
   let status = 200
   for await (const { charted, notice, line } of outcomes) {
     if (notice?.code === 'MESSAGE_HELD') status = 202
@@ -58,14 +56,15 @@ async function summarize(outcomes: AsyncIterable<OutcomeAtLine>) {
     for (const message of charted.warnings)
       warnings.add({ kind: message.startsWith('kept only') ? 'unmapped' : 'converted', message })
     versions.set(charted.account, (versions.get(charted.account) ?? 0) + charted.stored)
-    refused += charted.refused
+    uncollectedCount += charted.refused
   }
   const summaries = [...versions].map(([account, stored]) => {
     const diagnostics = `stored ${stored} new versions for Patient/${account}`
     return { severity: 'information', code: 'informational', diagnostics } as const
   })
   const lines = warnings.groups().flatMap(groupLines)
-  if (refused > 0) lines.push(`the patient has forbidden the collection of ${refused} resources`)
+  if (uncollectedCount > 0)
+    lines.push(`the patient has forbidden the collection of ${uncollectedCount} resources`)
   return { status, operationOutcome: outcomeOf([...summaries, ...lines.map(warningOf)]) }
 }
 

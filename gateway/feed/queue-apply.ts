@@ -69,16 +69,20 @@ async function settleBatch(
 ): Promise<Outcome['notice'][]> {
   const first = batch[0]!
   const { grant, by } = first.envelope
-  const scopes = await unlessItFails(context, remainingScopes(context, grant, by.writerAccount!))
+  const scopes = await resultUnlessFailed(
+    context,
+    remainingScopes(context, grant, by.writerAccount!),
+  )
   if (scopes && batch.length > 1) {
-    const outcomes = (await unlessItFails(context, chartTogether(context, batch, scopes))) ?? []
+    const outcomes =
+      (await resultUnlessFailed(context, chartTogether(context, batch, scopes))) ?? []
     if (outcomes.length > 0) return outcomes.map(({ notice }) => notice)
   }
   return [chooseWarning(await settleAlone(context, first, scopes))]
 }
 
 /** Throws in an outage. For any other failure it logs the code and gives undefined. */
-function unlessItFails<T>(context: GatewayContext, step: Promise<T>): Promise<T | undefined> {
+function resultUnlessFailed<T>(context: GatewayContext, step: Promise<T>): Promise<T | undefined> {
   return step.catch((error: unknown) => {
     const { code } = throwIfOutage(context, error)
     context.logger.warn({ code }, 'a queued message could not be applied')
@@ -92,11 +96,11 @@ function unlessItFails<T>(context: GatewayContext, step: Promise<T>): Promise<T 
  */
 async function convert(
   context: GatewayContext,
-  { envelope, bytes, parts: kept }: QueuedMessage,
+  { envelope, bytes, parts: cachedParts }: QueuedMessage,
   scopes: Caller['scopes'],
 ): Promise<readonly Conversion[]> {
-  if (kept && !barredType(scopes, kept)) return kept
-  const parts = await convertToParts(context, bytes, envelope.client, scopes, true)
+  if (cachedParts && !barredType(scopes, cachedParts)) return cachedParts
+  const parts = await convertToParts(context, bytes, envelope.client, scopes, { isHl7v2: true })
   if (parts.length !== envelope.patients.length) throw patientsChanged()
   requireScopes(scopes, parts)
   return parts
@@ -129,7 +133,9 @@ async function settleAlone(
   message: QueuedMessage,
   scopes: Caller['scopes'] | undefined,
 ): Promise<Outcome[]> {
-  const parts = scopes && (await unlessItFails(context, convert(context, message, scopes)))
+  const parts = scopes
+    ? await resultUnlessFailed(context, convert(context, message, scopes))
+    : undefined
   const outcomes: Outcome[] = []
   for (const [at, sent] of toSentParts(message).entries()) {
     const part = parts?.[at]
@@ -140,7 +146,7 @@ async function settleAlone(
       if (!scopes || !part) return undefined
       return acceptPart(context, sent, part, { scopes, onDoubt: 'hold' })
     }
-    const outcome = await unlessItFails(context, settle())
+    const outcome = await resultUnlessFailed(context, settle())
     outcomes.push(outcome ?? (await holdPart(context, sent)))
   }
   return outcomes

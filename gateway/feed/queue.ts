@@ -105,7 +105,7 @@ export class FeedQueue {
   readonly #unsorted: Entry[] = []
   readonly #lanes = new Lanes<Entry>()
   /** The capacity in use, including that of the messages that are being stored. */
-  readonly #used = { messages: 0, bytes: 0 }
+  readonly #capacityInUse = { messages: 0, bytes: 0 }
   /** Each is called after every change. */
   readonly #waiters = new Set<() => void>()
   /** Why each failed step waits for its next attempt. The key is the step or its first entry. */
@@ -113,7 +113,7 @@ export class FeedQueue {
   #metrics = createQueueMetrics(noMetrics)
   #lastPlace = 0
   /** How many batches are being applied. */
-  #running = 0
+  #runningBatches = 0
   #isSorting = false
   #isRecovered = false
 
@@ -136,7 +136,7 @@ export class FeedQueue {
     const bySender = Map.groupBy(envelopes, ({ heading }) => heading.sender)
     return {
       queued: envelopes.length,
-      bytes: this.#used.bytes,
+      bytes: this.#capacityInUse.bytes,
       oldestAtMs: envelopes[0]?.receivedMs,
       bySender: Object.fromEntries([...bySender].map(([name, { length }]) => [name, length])),
       isFull: this.#isFull(),
@@ -164,11 +164,11 @@ export class FeedQueue {
       const parts = convertedBytes <= KEPT_BYTES_MAX ? message.parts : undefined
       // The bytes that were sent may be a slice of a far larger frame, so keep those of `stored`.
       const bytes = stored.subarray(stored.length - message.bytes.length)
-      this.#enter({ ...message, bytes, parts }, copy.number, stored.length)
+      this.#addEntry({ ...message, bytes, parts }, copy.number, stored.length)
       return true
     } finally {
       this.#countUsage(-1, -stored.length)
-      this.#advance()
+      this.#startPendingWork()
     }
   }
 
@@ -186,7 +186,7 @@ export class FeedQueue {
       const isQueueOpen = copies !== 'no sign of a queue'
       if (isQueueOpen) this.#enterNewCopies(copies, idsBeforeRead)
       this.#isRecovered = true
-      this.#advance()
+      this.#startPendingWork()
       if (!isQueueOpen) {
         // The queue could not be read, but nothing suggests that one exists. So writes may go on,
         // and the read is tried again later.
@@ -213,7 +213,7 @@ export class FeedQueue {
   #enterNewCopies(copies: readonly QueuedCopy[], idsBeforeRead: readonly number[]): void {
     const enteredIds = new Set([...idsBeforeRead, ...this.#copyIds()])
     for (const { content, number: copyId } of copies)
-      if (!enteredIds.has(copyId)) this.#enter(decodeQueued(content), copyId, content.length)
+      if (!enteredIds.has(copyId)) this.#addEntry(decodeQueued(content), copyId, content.length)
   }
 
   /** Waits until the messages that are queued for these patients so far have been applied. */
@@ -223,22 +223,28 @@ export class FeedQueue {
     if (this.#entries.size === 0) return
     const lastPlace = this.#lastPlace
     const keys = await findKeys(this.#context, await name())
-    const areEarlierSorted = (): boolean => (this.#unsorted[0]?.place ?? Infinity) > lastPlace
+    const areEarlierSorted = (): boolean => {
+      const [oldestUnsorted] = this.#unsorted
+      return oldestUnsorted === undefined || oldestUnsorted.place > lastPlace
+    }
     await this.#waitUntil(areEarlierSorted, reason)
     const earlier = this.#lanes.prioritize(keys, lastPlace)
     await this.#waitUntil(() => !earlier.some((entry) => this.#entries.has(entry)), reason)
   }
 
   #isFull(): boolean {
-    return this.#used.messages >= QUEUED_MAX.messages || this.#used.bytes >= QUEUED_MAX.bytes
+    return (
+      this.#capacityInUse.messages >= QUEUED_MAX.messages ||
+      this.#capacityInUse.bytes >= QUEUED_MAX.bytes
+    )
   }
 
   #countUsage(messages: number, bytes: number): void {
-    this.#used.messages += messages
-    this.#used.bytes += bytes
+    this.#capacityInUse.messages += messages
+    this.#capacityInUse.bytes += bytes
   }
 
-  #enter(message: QueuedMessage, copyId: number, size: number): void {
+  #addEntry(message: QueuedMessage, copyId: number, size: number): void {
     this.#lastPlace++
     const entry = { ...message, copyId, size, place: this.#lastPlace }
     this.#countUsage(1, size)
@@ -247,7 +253,7 @@ export class FeedQueue {
   }
 
   /** Starts whatever can start now. */
-  #advance(): void {
+  #startPendingWork(): void {
     const context = this.#context
     this.#notifyChange()
     if (context.signal.aborted) return
@@ -255,7 +261,7 @@ export class FeedQueue {
       this.#lanes.prune()
       if (this.#unsorted.length > 0) context.spawn('sorting queued messages', () => this.#sort())
     }
-    while (this.#running < LANES_AT_ONCE) {
+    while (this.#runningBatches < LANES_AT_ONCE) {
       const batch = this.#lanes.take(batchLength)
       if (batch === undefined) return
       context.spawn('applying queued messages', () => this.#run(batch))
@@ -273,10 +279,10 @@ export class FeedQueue {
     // looked up. Messages with the same identifiers share the lookup of the first.
     const needLookup = sorted.filter(({ keys }) => !keys.every((key) => this.#lanes.has(key)))
     const byIdentifiers = Map.groupBy(needLookup, ({ keys }) => keys.join())
-    const firsts = [...byIdentifiers.values()].map((same) => same[0]!)
+    const lookupLeaders = [...byIdentifiers.values()].map((same) => same[0]!)
     const accounts = new Map<Entry, string[]>()
     const failureToken = {}
-    await forEachBounded(firsts, LOOKUPS_AT_ONCE, async ({ entry, identities }) => {
+    await forEachBounded(lookupLeaders, LOOKUPS_AT_ONCE, async ({ entry, identities }) => {
       const lookUp = (): Promise<string[]> => this.#findAccounts(identities, failureToken)
       accounts.set(entry, await this.#retryUntilDone(lookUp))
     })
@@ -284,7 +290,7 @@ export class FeedQueue {
       this.#lanes.add(entry, [...keys, ...(accounts.get(entry) ?? [])])
     this.#unsorted.splice(0, sorted.length)
     this.#isSorting = false
-    this.#advance()
+    this.#startPendingWork()
   }
 
   /**
@@ -313,16 +319,16 @@ export class FeedQueue {
   async #run(batch: readonly Entry[]): Promise<void> {
     const context = this.#context
     const first = batch[0]!
-    this.#running++
+    this.#runningBatches++
     const [applied] = await Promise.allSettled([context.service(BatchApplier).apply(batch)])
     // Pausing and destroying copies do not count against `LANES_AT_ONCE`, so another lane may
     // start.
-    this.#running--
-    const done = applied.status === 'fulfilled' ? batch.slice(0, applied.value) : []
+    this.#runningBatches--
+    const finishedEntries = applied.status === 'fulfilled' ? batch.slice(0, applied.value) : []
     if (applied.status === 'rejected') await this.#pauseAfter(first, applied.reason)
     else {
-      this.#advance()
-      const copyIds = done.map(({ copyId }) => copyId)
+      this.#startPendingWork()
+      const copyIds = finishedEntries.map(({ copyId }) => copyId)
       // Wait only for the own node, so that the patient's feed goes on while other members are
       // away. Their copies are destroyed later.
       await this.#retryUntilDone(async () => {
@@ -331,13 +337,13 @@ export class FeedQueue {
         throw new Refusal(503, 'GATEWAY_UNAVAILABLE', message)
       })
     }
-    for (const entry of done) {
+    for (const entry of finishedEntries) {
       this.#entries.delete(entry)
       this.#failures.delete(entry)
       this.#countUsage(-1, -entry.size)
     }
-    this.#lanes.finish(batch, done.length)
-    this.#advance()
+    this.#lanes.finish(batch, finishedEntries.length)
+    this.#startPendingWork()
   }
 
   /** Repeats a step until it succeeds. It throws only when the gateway stops. */

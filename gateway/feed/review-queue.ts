@@ -26,6 +26,7 @@ import { remainingScopes, requireScopes } from './rights.ts'
 import type { Doubt } from './convert-and-chart.ts'
 
 const HELD_MAX = 100_000
+const TOO_MANY_REQUESTS = 429
 
 /**
  * Describes a held message. Stored with the message, so later releases must go on reading these
@@ -92,16 +93,16 @@ export const waitsOutErasure = (held: Held): boolean =>
   awaitsErasure(held.failure) && !held.decision?.account && !isInDoubt(held)
 
 /** Whether a failure may end by itself: a rate limit, a server's fault, or a pending erasure. */
-const mayPass = (failure: Refusal | undefined): boolean =>
-  failure !== undefined && (failure.status >= 429 || awaitsErasure(failure))
+const isTemporary = (failure: Refusal | undefined): boolean =>
+  failure !== undefined && (failure.status >= TOO_MANY_REQUESTS || awaitsErasure(failure))
 
 /**
  * Finds the oldest held message, for the alert on its age. Leaves out the messages that wait for an
  * erasure's delay, and those behind them.
  */
 export function findOldestOverdue(all: readonly Held[]): Held | undefined {
-  const waiting = new Set(all.filter(waitsOutErasure).flatMap(({ keys }) => keys))
-  return all.find(({ keys }) => !keys.some((key) => waiting.has(key)))
+  const keysAwaitingErasure = new Set(all.filter(waitsOutErasure).flatMap(({ keys }) => keys))
+  return all.find(({ keys }) => !keys.some((key) => keysAwaitingErasure.has(key)))
 }
 
 export class ReviewQueue {
@@ -114,9 +115,9 @@ export class ReviewQueue {
   #isCurrent = false
   readonly #workers: WorkerPool<Held>
   /** The messages to destroy. Those that finish during one write to the ledger share the next. */
-  readonly #leaving = new Set<Held>()
+  readonly #toDestroy = new Set<Held>()
   /** The identity that each message states, which saves opening it at every sweep. */
-  readonly #claims = new WeakMap<Held, PatientIdentity>()
+  readonly #statedIdentities = new WeakMap<Held, PatientIdentity>()
 
   constructor(context: GatewayContext) {
     this.#context = context
@@ -136,7 +137,7 @@ export class ReviewQueue {
 
   /** Returns the held messages in their order, read again from the network if need be. */
   async order(): Promise<HeldOrder<Held>> {
-    if (!this.#isCurrent) await this.#write(async () => {})
+    if (!this.#isCurrent) await this.#writeInTurn(async () => {})
     return this.#order
   }
 
@@ -146,13 +147,13 @@ export class ReviewQueue {
    */
   async hold(message: Uint8Array, about: HeldDescriptor): Promise<boolean> {
     const id = await this.#store.idOf(message, about.part[0])
-    return this.#write(async () => {
+    return this.#writeInTurn(async () => {
       if (this.#order.all.has(id)) return true
       if (this.#order.all.size >= HELD_MAX) throw queueFull()
       if (!(await this.#store.put('held', id, about, message))) return false
       const held = { ...about, id, atMs: Date.now() }
       this.#order.add(held)
-      this.#start([held])
+      this.#startThoseReady([held])
       return true
     })
   }
@@ -189,33 +190,33 @@ export class ReviewQueue {
       // Another try keeps the patient whom staff chose.
       if (chosen.choice !== 'retry' || !held.decision) await this.#recordDecision(held, chosen)
       held.failure = undefined
-      this.#start([held])
+      this.#startThoseReady([held])
     })
   }
 
   /** Destroys the messages of erased patients, and tries again what failed for a passing reason. */
   async sweep(): Promise<void> {
     await this.#context.locks.run('review queue', () => this.#rebuild())
-    const erased: ErasureTimes = new Map()
+    const erasureTimes: ErasureTimes = new Map()
     const doubtedKeys = new Set<string>()
     for (const held of this.#order.all.values()) {
       this.#context.signal.throwIfAborted()
-      if (mayPass(held.failure)) held.isDue = true
+      if (isTemporary(held.failure)) held.isDue = true
       // A message in doubt may be another person's, and so may those behind it. So an erasure does
       // not destroy them.
       const isDoubted = isInDoubt(held) || held.keys.some((key) => doubtedKeys.has(key))
       if (isDoubted) for (const key of held.keys) doubtedKeys.add(key)
-      const erasure = await this.#noteErasures(held, erased)
+      const erasure = await this.#noteErasures(held, erasureTimes)
       if (isDoubted) continue
       const isPatientErased = erasure === 'all erased' || (await this.#isKnownErasedSinceAck(held))
       if (!isPatientErased) continue
       await this.#context.locks.run(`held ${held.id}`, () => this.#remove(held, 'erased'))
     }
-    this.#start(this.held)
+    this.#startThoseReady(this.held)
   }
 
   /** Runs the queue's writes one at a time, so that the order in memory is that on the ledger. */
-  #write<T>(task: () => Promise<T>): Promise<T> {
+  #writeInTurn<T>(task: () => Promise<T>): Promise<T> {
     return this.#context.locks.run('review queue', async () => {
       if (!this.#isCurrent) await this.#rebuild()
       return task()
@@ -234,22 +235,20 @@ export class ReviewQueue {
       if (['UPGRADE_VOTE_MISSING', 'RPC_METHOD_UNKNOWN'].includes(errorCode(error) ?? '')) return []
       throw error
     })
-    const known = this.#order.all
+    const inMemory = this.#order.all
     // Open the messages that are new here, and try the unreadable ones again, unless staff have
     // discarded them.
     const needsOpening = (held?: Held): boolean => !held || (isUnreadable(held) && !held.decision)
-    const ids = listed.map(({ id }) => id).filter((id) => needsOpening(known.get(id)))
+    const ids = listed.map(({ id }) => id).filter((id) => needsOpening(inMemory.get(id)))
     const descriptors = await this.#store.describe<HeldDescriptor>('held', ids)
     // The store keeps the decisions under the kind `seen`.
     const decisions = await this.#store.describe<HeldDecision>('seen', ids)
     this.#order = new HeldOrder()
     for (const { id, atMs } of listed) {
       const about = descriptors.get(id)
-      this.#order.add(
-        about
-          ? { ...about, id, atMs, decision: decisions.get(id) }
-          : (known.get(id) ?? { ...UNREADABLE, id, atMs }),
-      )
+      if (about) this.#order.add({ ...about, id, atMs, decision: decisions.get(id) })
+      // Without a descriptor, it either needed no opening, or the custodian could not open it.
+      else this.#order.add(inMemory.get(id) ?? { ...UNREADABLE, id, atMs })
     }
     this.#isCurrent = true
     this.onSize(listed.length)
@@ -257,7 +256,7 @@ export class ReviewQueue {
 
   async #recordDecision(held: Held, chosen: Pick<HeldDecision, 'choice' | 'account' | 'by'>) {
     const decision = { ...held.heading, ...chosen, atMs: Date.now() }
-    await this.#write(() => this.#store.put('seen', held.id, decision, new Uint8Array(0)))
+    await this.#writeInTurn(() => this.#store.put('seen', held.id, decision, new Uint8Array(0)))
     held.decision = decision
   }
 
@@ -267,16 +266,16 @@ export class ReviewQueue {
    */
   async #remove(held: Held, choice?: 'erased'): Promise<void> {
     if (choice && this.#order.all.has(held.id)) await this.#recordDecision(held, { choice })
-    this.#leaving.add(held)
-    await this.#write(async () => {
-      if (!this.#leaving.has(held)) return
-      const all = [...this.#leaving]
+    this.#toDestroy.add(held)
+    await this.#writeInTurn(async () => {
+      if (!this.#toDestroy.has(held)) return
+      const all = [...this.#toDestroy]
       await this.#store.destroy(all.map(({ id }) => id))
       for (const each of all) {
-        this.#leaving.delete(each)
+        this.#toDestroy.delete(each)
         this.#order.delete(each)
       }
-    }).finally(() => this.#leaving.delete(held))
+    }).finally(() => this.#toDestroy.delete(held))
   }
 
   /**
@@ -294,7 +293,7 @@ export class ReviewQueue {
     const candidates = accounts.filter((each) => cache.get(each) === undefined)
     if (candidates.length === accounts.length) return 'none erased'
     // What came during an erasure's delay may be new care, so it is judged like a new message.
-    const cameMs = held.receivedMs ?? held.arrivedMs ?? 0
+    const cameMs = arrivalMsOf(held)
     const wasErasedBeforeItCame = (account: string): boolean => {
       const erasedMs = cache.get(account)
       return erasedMs !== undefined && cameMs > erasedMs
@@ -312,8 +311,8 @@ export class ReviewQueue {
     const { receivedMs, decision } = held
     if (receivedMs === undefined || isInDoubt(held)) return false
     const { claimOf } = await import('../../institution/enrolment/claim.ts')
-    const claim = this.#claims.get(held) ?? claimOf((await this.open(held)).part)
-    this.#claims.set(held, claim)
+    const claim = this.#statedIdentities.get(held) ?? claimOf((await this.open(held)).part)
+    this.#statedIdentities.set(held, claim)
     const chosen = decision?.account ? fromHex(decision.account) : undefined
     return wasErasedSince(this.#context.institution, claim, receivedMs, chosen)
   }
@@ -330,12 +329,14 @@ export class ReviewQueue {
     })
   }
 
+  /** Whether a message can be applied now: it waits for no decision, retry or earlier message. */
   #isReady(held: Held): boolean {
-    return !isInDoubt(held) && (!held.failure || !!held.isDue) && this.#order.isFirst(held)
+    const awaitsRetry = held.failure !== undefined && !held.isDue
+    return !isInDoubt(held) && !awaitsRetry && this.#order.isFirst(held)
   }
 
-  #start(some: readonly Held[]): void {
-    this.#workers.add(some.filter((held) => !held.isRunning && this.#isReady(held)))
+  #startThoseReady(messages: readonly Held[]): void {
+    this.#workers.add(messages.filter((held) => !held.isRunning && this.#isReady(held)))
   }
 
   /** Applies a message or notes its failure, and then starts those that waited behind it. */
@@ -354,7 +355,7 @@ export class ReviewQueue {
       held.isRunning = false
       held.isDue = false
     })
-    this.#start(this.#order.heads(held.keys))
+    this.#startThoseReady(this.#order.heads(held.keys))
   }
 
   /**
@@ -399,6 +400,9 @@ export class ReviewQueue {
     Object.assign(held, { doubt, decision: undefined, failure: undefined })
   }
 }
+
+/** When a message came. One that an earlier release held counts as older than any erasure. */
+const arrivalMsOf = ({ receivedMs, arrivedMs }: Held): number => receivedMs ?? arrivedMs ?? 0
 
 /**
  * The accounts that a message may go to. The staff's decision replaces those that its numbers led

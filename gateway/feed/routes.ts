@@ -45,6 +45,7 @@ export function serveFeed(api: PortalApi, context: GatewayContext): void {
   const method = methodsFor(RECORDS_OFFICE, api)
   const queue = (): ReviewQueue => context.service(ReviewQueue)
 
+  /** Reads a held message, and what it states about who its patient is. */
   async function open(held: Held) {
     const { message, part } = await queue()
       .open(held)
@@ -59,8 +60,8 @@ export function serveFeed(api: PortalApi, context: GatewayContext): void {
    */
   async function requireMatch(held: Held, account: string): Promise<void> {
     if (held.accounts.includes(account) || held.doubt?.candidates.includes(account)) return
-    const known = await context.institution.door.identity(fromHex(account))
-    if (isSamePerson(known, (await open(held)).claim)) return
+    const accountIdentity = await context.institution.door.identity(fromHex(account))
+    if (isSamePerson(accountIdentity, (await open(held)).claim)) return
     throw new Refusal(
       403,
       'PATIENT_MISMATCH',
@@ -72,8 +73,8 @@ export function serveFeed(api: PortalApi, context: GatewayContext): void {
 
   method('feed.held', NOTHING, async () => {
     const order = await queue().order()
-    const firsts = [...order.all.values()].filter((held) => order.isFirst(held))
-    const items = firsts.slice(0, SHOWN.held).map((held): HeldMessage => ({
+    const unblocked = [...order.all.values()].filter((held) => order.isFirst(held))
+    const items = unblocked.slice(0, SHOWN.held).map((held): HeldMessage => ({
       ...held.heading,
       id: held.id,
       heldAtMs: held.atMs,
@@ -101,12 +102,15 @@ export function serveFeed(api: PortalApi, context: GatewayContext): void {
 
   method('feed.decide', DECISION, async ({ id, ...chosen }, signer) => {
     const { choice, account } = chosen
-    if ((choice === 'patient') !== (account !== undefined))
+    const needsAccount = choice === 'patient'
+    const hasAccount = account !== undefined
+    if (needsAccount !== hasAccount)
       throw badRequest('the choice `patient` needs an account, and no other takes one')
     if (account) await requirePatient(context, account)
     const held = await queue().first(id)
     const isAdministrator = hasRole(signer, ['administrator'])
-    if (isUnreadable(held) && !(isAdministrator && choice === 'discard'))
+    const isDiscardByAdministrator = isAdministrator && choice === 'discard'
+    if (isUnreadable(held) && !isDiscardByAdministrator)
       throw new Refusal(
         409,
         'CUSTODIAN_KEYS_MISSING',

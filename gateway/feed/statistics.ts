@@ -19,7 +19,10 @@ import { NOTICES } from './notices.ts'
 import { findOldestOverdue, ReviewQueue } from './review-queue.ts'
 
 const MINUTE_MS = 60_000
+const HOUR_MINUTES = 60
 const PAUSE_MS = 30_000
+/** The most characters that are kept of a header's fields. */
+const LENGTH_MAX = { type: 20, controlId: 199 } as const
 /** Further senders without settings count as one. */
 const SENDERS_MAX = 200
 const OTHER = 'other'
@@ -57,8 +60,11 @@ function withCounted(
   atMs: number,
 ): Counts {
   const result = { ...counts }
-  const freeCount = POSITIONS_MAX - Object.keys(result).length
-  const keys = positions.map((each, at) => (each in result || at < freeCount ? each : code))
+  const roomCount = POSITIONS_MAX - Object.keys(result).length
+  const keys = positions.map((position, index) => {
+    const hasOwnCount = position in result || index < roomCount
+    return hasOwnCount ? position : code
+  })
   for (const key of new Set(keys)) result[key] = { count: (result[key]?.count ?? 0) + 1, atMs }
   return result
 }
@@ -68,7 +74,7 @@ function withMessageAt(minutes: Tally['minutes'], atMs: number): Tally['minutes'
   const minute = Math.floor(atMs / MINUTE_MS)
   const [newestMinute, count = 0] = minutes[0] ?? []
   if (newestMinute === minute) return minutes.with(0, [minute, count + 1])
-  return [[minute, 1], ...minutes.slice(0, 59)]
+  return [[minute, 1], ...minutes.slice(0, HOUR_MINUTES - 1)]
 }
 
 /** Reads a message's sender, type and control id. Never throws, however broken the message is. */
@@ -86,8 +92,8 @@ export function identifyMessage(
   }
   const heading: MessageHeading = {
     sender: senderOf(institution.senders, origin).name,
-    type: header ? `${header.type}^${header.event}`.slice(0, 20) : 'document',
-    controlId: header?.controlId.slice(0, 199) ?? '',
+    type: header ? `${header.type}^${header.event}`.slice(0, LENGTH_MAX.type) : 'document',
+    controlId: header?.controlId.slice(0, LENGTH_MAX.controlId) ?? '',
   }
   return { bytes, client, heading }
 }
@@ -96,19 +102,20 @@ export class SenderStatistics {
   readonly #context: GatewayContext
   readonly #tallies = new Map<string, Tally>()
   /** For how many minutes each configured sender may be silent. */
-  readonly #configured = new Map<string, number>()
+  readonly #silenceMinutesMax = new Map<string, number>()
   #metrics = createFeedMetrics(noMetrics)
-  #isChanged = false
+  #hasUnsavedChanges = false
 
   constructor(context: GatewayContext) {
     this.#context = context
     for (const each of context.institution.senders ?? []) {
       // An entry that names nothing stands for all remaining senders.
       const { name } = senderOf([each], { application: OTHER, ...each })
-      this.#configured.set(name, each.silentAfterMinutes ?? Infinity)
+      this.#silenceMinutesMax.set(name, each.silentAfterMinutes ?? Infinity)
     }
   }
 
+  /** Loads the saved tallies, and registers the metrics. */
   async start(register: MetricsRegister, nowMs = Date.now()): Promise<void> {
     this.#metrics = createFeedMetrics(register)
     const store = await this.#store()
@@ -117,14 +124,15 @@ export class SenderStatistics {
       this.#context.logger.warn({}, "the senders' statistics are damaged, and start anew")
     })
     for (const [name, tally] of saved ?? []) this.#tallies.set(name, tally)
-    for (const name of this.#configured.keys()) this.#tallyToUpdate(name, nowMs)
+    for (const name of this.#silenceMinutesMax.keys()) this.#tallyToUpdate(name, nowMs)
     // A series must exist at 0 for Prometheus to see its first increase.
-    for (const sender of [OTHER, ...this.#configured.keys()])
+    for (const sender of [OTHER, ...this.#silenceMinutesMax.keys()])
       for (const code of LATE_CODES) this.#metrics.late.inc({ sender, code }, 0)
     this.#metrics.silent.set(0, { sender: OTHER })
     this.#context.service(ReviewQueue).onSize = (size) => this.#metrics.held.set(size)
   }
 
+  /** Counts a message as it is answered, with its failure or warning. */
   count(
     { sender, type }: MessageHeading,
     { failure, warning }: { failure?: WarningOrFailure; warning?: WarningOrFailure },
@@ -161,16 +169,17 @@ export class SenderStatistics {
 
   list(nowMs = Date.now()): FeedSender[] {
     const held = groupBy(this.#context.service(ReviewQueue).held, ({ heading }) => heading.sender)
-    const fromMinute = nowMs / MINUTE_MS - 60
+    const fromMinute = nowMs / MINUTE_MS - HOUR_MINUTES
     return [...this.#tallies].map(([name, { sinceMs, minutes, ...shown }]) => {
       const recent = minutes.filter(([minute]) => minute > fromMinute)
+      // A sender that has sent nothing is silent since the gateway first knew of it.
       const silentMs = nowMs - (shown.last?.atMs ?? sinceMs)
       return {
         name,
         ...shown,
         lastHour: recent.reduce((sum, [, count]) => sum + count, 0),
         held: held.get(name)?.length ?? 0,
-        isSilent: silentMs > MINUTE_MS * (this.#configured.get(name) ?? Infinity),
+        isSilent: silentMs > MINUTE_MS * (this.#silenceMinutesMax.get(name) ?? Infinity),
       }
     })
   }
@@ -180,30 +189,32 @@ export class SenderStatistics {
     const metrics = this.#metrics
     const { held } = this.#context.service(ReviewQueue)
     for (const { name: sender, last, isSilent } of this.list(nowMs)) {
-      if (!this.#configured.has(sender)) continue
+      if (!this.#silenceMinutesMax.has(sender)) continue
       metrics.last.set((last?.atMs ?? 0) / 1000, { sender })
       metrics.silent.set(Number(isSilent), { sender })
     }
     metrics.held.set(held.length)
-    metrics.oldest.set((nowMs - (findOldestOverdue(held)?.atMs ?? nowMs)) / 1000)
-    if (!this.#isChanged) return
-    this.#isChanged = false
+    const oldestOverdue = findOldestOverdue(held)
+    const overdueMs = oldestOverdue === undefined ? 0 : nowMs - oldestOverdue.atMs
+    metrics.oldest.set(overdueMs / 1000)
+    if (!this.#hasUnsavedChanges) return
+    this.#hasUnsavedChanges = false
     await (await this.#store()).put('all', [...this.#tallies])
   }
 
   /** A sender's label in metrics, and the tallies that count its messages. */
   #namesOf(sender: string): { label: string; names: Set<string> } {
     const hasRoom = this.#tallies.has(sender) || this.#tallies.size < SENDERS_MAX
-    const label = this.#configured.has(sender) ? sender : OTHER
+    const label = this.#silenceMinutesMax.has(sender) ? sender : OTHER
     const names = new Set([hasRoom ? sender : OTHER])
     // If the settings have an entry for all remaining senders, it counts their messages too.
-    if (this.#configured.has(label)) names.add(label)
+    if (this.#silenceMinutesMax.has(label)) names.add(label)
     return { label, names }
   }
 
   /** Gets or creates a sender's tally, and notes that the tallies must be saved. */
   #tallyToUpdate(name: string, sinceMs: number): Tally {
-    this.#isChanged = true
+    this.#hasUnsavedChanges = true
     if (!this.#tallies.has(name)) this.#tallies.set(name, { sinceMs, minutes: [], errors: {} })
     return this.#tallies.get(name)!
   }

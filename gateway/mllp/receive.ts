@@ -19,7 +19,7 @@
 import { readHeader } from '../../interop/hl7v2/ack.ts'
 import { splitMessages } from '../../interop/hl7v2/split.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { callerOf, type Grant } from '../auth/caller.ts'
+import { callerOf, type Caller, type Grant } from '../auth/caller.ts'
 import { Availability } from '../core/availability.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { refusalOf } from '../core/refusal.ts'
@@ -43,7 +43,10 @@ export async function* receive(
   frame: Frame,
 ): AsyncGenerator<Uint8Array> {
   const statistics = context.service(SenderStatistics)
-  const answer = (bytes: Uint8Array, failure?: Failure, warning?: Outcome['notice']) => {
+  const countAndAcknowledge = (
+    bytes: Uint8Array,
+    { failure, warning }: { failure?: Failure; warning?: Outcome['notice'] },
+  ) => {
     statistics.count(identifyMessage(context, grant, bytes).heading, { failure, warning })
     return acknowledgementsOf(readHeader(bytes), failure, warning)
   }
@@ -51,7 +54,7 @@ export async function* receive(
   try {
     messages = messagesOf(frame)
   } catch (error) {
-    return yield* answer(frame.bytes, reportFailure(context, error))
+    return yield* countAndAcknowledge(frame.bytes, { failure: reportFailure(context, error) })
   }
   for (const bytes of messages) {
     // Answering an acknowledgement could start an endless exchange, so it is ignored.
@@ -62,8 +65,8 @@ export async function* receive(
       .service(Availability)
       .during('writes', () => store(context, grant, identifyMessage(context, grant, bytes)))
     yield* await storing.then(
-      (warning) => answer(bytes, undefined, warning),
-      (error: unknown) => answer(bytes, reportFailure(context, error)),
+      (warning) => countAndAcknowledge(bytes, { warning }),
+      (error: unknown) => countAndAcknowledge(bytes, { failure: reportFailure(context, error) }),
     )
   }
 }
@@ -103,13 +106,15 @@ async function store(
 
   // Convert first, so that a malformed message is refused for good, even while its sender cannot be
   // looked up.
-  const whole = await convertToParts(context, message.bytes, message.client, undefined, true)
-  const mayQueue = whole[0]?.sender.acknowledge === 'queued'
+  const convertWithin = (scopes?: Caller['scopes']) =>
+    convertToParts(context, message.bytes, message.client, scopes, { isHl7v2: true })
+  const fullParts = await convertWithin()
+  const mayQueue = fullParts[0]?.sender.acknowledge === 'queued'
   const caller = mayQueue ? await admitToQueue(context, grant) : await callerOf(context, grant)
   // With narrower scopes, some types of message can still be kept as documents.
-  const parts = barredType(caller.scopes, whole)
-    ? await convertToParts(context, message.bytes, message.client, caller.scopes, true)
-    : whole
+  const parts = barredType(caller.scopes, fullParts)
+    ? await convertWithin(caller.scopes)
+    : fullParts
   const incoming = { ...message, parts }
   requireScopes(caller.scopes, parts)
 
@@ -127,15 +132,16 @@ async function store(
   return chooseWarning(outcomes)
 }
 
+/** Logs why a message was not stored, and describes that for its acknowledgement. */
 function reportFailure({ logger }: GatewayContext, error: unknown): Failure {
   const { code, message, status, details } = translateWriteError(error) ?? refusalOf(error, logger)
   // A sender may have asked for no acknowledgement, so the operator must be able to see it too.
   logger.warn({ code }, 'an HL7 v2 message was not stored')
-  const isPassing = status === 429 || status >= 500
+  const isTemporary = status === 429 || status >= 500
   return {
     code,
     message,
-    isPassing,
+    isPassing: isTemporary,
     isSenderBarred: 'barred' in details || 'needsApproval' in details,
   }
 }

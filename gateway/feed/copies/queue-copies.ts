@@ -25,7 +25,7 @@ export class QueueCopies {
   readonly #node: QueueNode
   readonly #secret: Uint8Array
   /** Finished numbers that two other members have not confirmed. They outlast a writer. */
-  readonly #finished = new Set<number>()
+  readonly #unconfirmedFinished = new Set<number>()
   #isKnownToExist = false
   #isOpen = false
   #writer: QueueWriter | undefined
@@ -62,8 +62,9 @@ export class QueueCopies {
     this.#writer = writer
     if (opened.kind !== 'open') return opened
     this.#isOpen = true
-    if (this.#finished.size > 0) writer?.finish([...this.#finished].map(BigInt))
-    const messages = opened.messages.filter(({ number }) => !this.#finished.has(number))
+    if (this.#unconfirmedFinished.size > 0)
+      writer?.finish([...this.#unconfirmedFinished].map(BigInt))
+    const messages = opened.messages.filter(({ number }) => !this.#unconfirmedFinished.has(number))
     return { kind: 'open', messages }
   }
 
@@ -77,7 +78,7 @@ export class QueueCopies {
     if (!this.isOpen) return refused('closed')
     this.#mustRetryCreation = this.#writer === undefined
     const result = (await this.#writer?.put(content)) ?? refused('unavailable')
-    this.#logChange(result)
+    this.#warnOncePerOutage(result)
     return result
   }
 
@@ -86,7 +87,7 @@ export class QueueCopies {
    * trying until two other members have confirmed.
    */
   async destroy(numbers: readonly number[]): Promise<boolean> {
-    for (const number of numbers) this.#finished.add(number)
+    for (const number of numbers) this.#unconfirmedFinished.add(number)
     if (!this.isOpen) return false
     // No member knows of a queue any more, so nothing can come back, and there is nothing to
     // record.
@@ -97,10 +98,10 @@ export class QueueCopies {
 
   /** Sends the progress to the members, and returns whether at least the own node has it. */
   async #publish(writer: QueueWriter): Promise<boolean> {
-    const numbers = [...this.#finished]
+    const numbers = [...this.#unconfirmedFinished]
     const outcome = await writer.publish()
     if (!this.isOpen || writer !== this.#writer) return false
-    if (outcome === 'safe') for (const number of numbers) this.#finished.delete(number)
+    if (outcome === 'safe') for (const number of numbers) this.#unconfirmedFinished.delete(number)
     return outcome === 'safe' || outcome === 'local'
   }
 
@@ -121,7 +122,7 @@ export class QueueCopies {
     else if (this.#mustRetryCreation) await this.#create()
   }
 
-  #logChange(result: PutResult): void {
+  #warnOncePerOutage(result: PutResult): void {
     if (result.kind === 'stored') this.#isUnavailable = false
     else if (result.reason === 'unavailable' && !this.#isUnavailable) {
       this.#isUnavailable = true

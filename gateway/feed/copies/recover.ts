@@ -55,8 +55,9 @@ export async function openQueue(
     hasRecord = holders.some(({ progress }) => progress !== undefined)
     const survey = await surveyQueue(node, cipher, holders)
     const found = judgeSurvey(survey, accepted)
-    if (found.kind !== 'open' || (survey.use === 'never' && !create)) return { ...found, hasRecord }
-    const epoch = nextEpoch(node.nowMs(), survey.highest)
+    const needsNoEpoch = survey.queueExistence === 'never existed' && !create
+    if (found.kind !== 'open' || needsNoEpoch) return { ...found, hasRecord }
+    const epoch = nextEpoch(node.nowMs(), survey.highestNumber)
     return { ...(await beginEpoch(node, cipher, epoch, accepted)), hasRecord }
   } catch (error) {
     if (!(error instanceof SteleError)) throw error
@@ -68,9 +69,9 @@ export async function openQueue(
  * Chooses the first message number of a new epoch. The random part keeps two gateways apart that
  * open the queue in the same millisecond.
  */
-function nextEpoch(nowMs: number, highest: bigint): bigint {
+function nextEpoch(nowMs: number, highestNumber: bigint): bigint {
   const byClock = epochAt(nowMs)
-  const byNumbers = highest + EPOCH_STEP
+  const byNumbers = highestNumber + EPOCH_STEP
   return (byClock > byNumbers ? byClock : byNumbers) + BigInt(randomInt(1000))
 }
 
@@ -87,8 +88,8 @@ async function beginEpoch(
 
   // The next record will say that the own node has every copy, so first send it those that it
   // lacks.
-  const absent = [...survey.bodies].filter(([number]) => !survey.atOwnNode.has(number))
-  await forEachBounded(absent, COPIES_AT_ONCE, async ([number, body]) => {
+  const missingAtOwnNode = [...survey.bodies].filter(([number]) => !survey.atOwnNode.has(number))
+  await forEachBounded(missingAtOwnNode, COPIES_AT_ONCE, async ([number, body]) => {
     const params = { epoch: String(epoch), copy: cipher.seal(number, body) }
     const { outcome } = await node.callSigned('queue_put', params)
     if (outcome === 'local') return
@@ -102,8 +103,8 @@ async function beginEpoch(
 }
 
 /** Decides whether the queue can be opened: it must have no gap beyond the `accepted` one. */
-function judgeSurvey({ use, bodies, gap }: Survey, accepted?: QueueGap): OpenedQueue {
-  if (use === 'unknown') return { kind: 'unreachable' }
+function judgeSurvey({ queueExistence, bodies, gap }: Survey, accepted?: QueueGap): OpenedQueue {
+  if (queueExistence === 'unknown') return { kind: 'unreachable' }
   if (!isCovered(gap, accepted)) return { kind: 'gap', gap, found: bodies.size }
   const messages = [...bodies].map(([number, { content }]) => ({ number: Number(number), content }))
   return { kind: 'open', messages: messages.sort((a, b) => a.number - b.number) }
@@ -115,5 +116,6 @@ function isCovered(gap: QueueGap, accepted: QueueGap | undefined): boolean {
   if (!gap.lost.every((number) => givenUp.has(number))) return false
   if (!gap.isTailUnknown) return true
   if (accepted?.isTailUnknown !== true) return false
+  // Newer messages may be hidden, so the operator must have given up on each unreliable member.
   return gap.silent.every((member) => accepted.silent.includes(member))
 }

@@ -23,16 +23,16 @@ export interface QueueGap {
   readonly lost: readonly number[]
   /** Too few members answered to know the newest messages. */
   readonly isTailUnknown: boolean
-  /** The members that did not answer, or have no sound record of the queue. */
+  /** The unreliable members: those that did not answer, or may be hiding a message. */
   readonly silent: readonly number[]
 }
 
 export interface Survey {
   /** Whether the member has ever had a queue. */
-  readonly use: 'used' | 'never' | 'unknown'
+  readonly queueExistence: 'exists' | 'never existed' | 'unknown'
   readonly ownNode: number
   /** A new epoch must be above this. */
-  readonly highest: bigint
+  readonly highestNumber: bigint
   /** The unfinished messages. */
   readonly bodies: ReadonlyMap<bigint, CopyBody>
   /** Those of them that the own node has. */
@@ -67,22 +67,24 @@ export async function surveyQueue(
   cipher: QueueCipher,
   holders: readonly Holder[],
 ): Promise<Survey> {
-  const [own, ...others] = holders as [Holder, ...Holder[]]
+  const [ownHolder, ...others] = holders as [Holder, ...Holder[]]
   const records = holders.flatMap(({ progress }) => progress ?? [])
-  const newest = records.sort(compareProgress).at(-1)
-  const isFinished = finishedBy(newest)
+  const newestRecord = records.sort(compareProgress).at(-1)
+  const isFinished = finishedBy(newestRecord)
 
   const bodies = new Map<bigint, CopyBody>()
   const isWanted = (number: bigint): boolean => !isFinished(number) && !bodies.has(number)
-  const listedUse = newest === undefined ? judgeUse(own, others) : 'used'
-  async function collect(holder: Holder): Promise<void> {
-    if (listedUse === 'never') return
+  const existenceByListing =
+    newestRecord === undefined ? judgeExistence(ownHolder, others) : 'exists'
+  /** Adds to `bodies` the unfinished messages that a holder delivers. */
+  async function collectFrom(holder: Holder): Promise<void> {
+    if (existenceByListing === 'never existed') return
     for await (const [number, body] of fetchCopies(node, cipher, holder, isWanted))
       bodies.set(number, body)
   }
-  await collect(own)
+  await collectFrom(ownHolder)
   const atOwnNode = new Set(bodies.keys())
-  await Promise.all(others.map(collect))
+  await Promise.all(others.map(collectFrom))
 
   const areOlderNodesEmpty = !provesRollback(others, records, bodies)
   /** Whether the holder can be hiding no unfinished message. */
@@ -95,26 +97,36 @@ export async function surveyQueue(
   }
 
   // A message is at the own node and at two others, so it stays hidden only if all three fail.
-  const silent = others.filter((holder) => !isReliable(holder)).map(({ member }) => member)
-  const isOwnComplete =
-    isReliable(own) && newest?.ownNode === own.node && compareProgress(own.progress!, newest) === 0
-  const use = bodies.size > 0 ? 'used' : listedUse
-  const isTailUnknown = use !== 'never' && !isOwnComplete && silent.length >= OTHER_HOLDERS
-  const lost = knownNumbers(newest, bodies).filter(isWanted)
+  const unreliableMembers = others.filter((each) => !isReliable(each)).map(({ member }) => member)
+  const isOwnComplete = isReliable(ownHolder) && hasNewestRecordAsOwnNode(ownHolder, newestRecord)
+  const queueExistence = bodies.size > 0 ? 'exists' : existenceByListing
+  const mayAllCopiesBeHidden = !isOwnComplete && unreliableMembers.length >= OTHER_HOLDERS
+  const isTailUnknown = queueExistence !== 'never existed' && mayAllCopiesBeHidden
+  const lostNumbers = numbersProvenStored(newestRecord, bodies).filter(isWanted)
+  const endOfNewestRecord = newestRecord === undefined ? 0n : newestRecord.below
   const numbersInUse = [
-    BigInt(own.epoch),
+    BigInt(ownHolder.epoch),
     sharedEpoch(others),
-    newest?.below ?? 0n,
+    endOfNewestRecord,
     ...bodies.keys(),
   ]
   return {
-    use,
-    ownNode: own.node,
-    highest: numbersInUse.sort(ascending).at(-1)!,
+    queueExistence,
+    ownNode: ownHolder.node,
+    highestNumber: numbersInUse.sort(ascending).at(-1)!,
     bodies,
     atOwnNode,
-    gap: { lost: lost.map(Number), isTailUnknown, silent },
+    gap: { lost: lostNumbers.map(Number), isTailUnknown, silent: unreliableMembers },
   }
+}
+
+/** Whether a holder has the newest progress record, and that record names it as the own node. */
+function hasNewestRecordAsOwnNode(
+  holder: Holder,
+  newestRecord: QueueProgress | undefined,
+): boolean {
+  if (newestRecord === undefined || newestRecord.ownNode !== holder.node) return false
+  return compareProgress(holder.progress!, newestRecord) === 0
 }
 
 /** Yields the authentic copies that are still wanted, until the holder delivers no more of them. */
@@ -124,24 +136,27 @@ async function* fetchCopies(
   holder: Holder,
   isWanted: (number: bigint) => boolean,
 ): AsyncGenerator<[bigint, CopyBody]> {
-  const left = new Set(holder.numbers)
+  const undelivered = new Set(holder.numbers)
   let unsoundPages = 0
   while (unsoundPages < UNSOUND_PAGES_MAX) {
-    const page = [...left]
+    const page = [...undelivered]
       .filter((number) => isWanted(BigInt(number)))
       .slice(0, HOLDER_LIMITS.perFetch)
     if (page.length === 0) return
     const { copies } = await node.callSigned('queue_fetch', { node: holder.node, numbers: page })
     if (copies === null || copies.length === 0) return
-    let sound = 0
+    let soundCount = 0
     for (const copy of copies) {
-      if (!page.includes(copy.number) || !left.delete(copy.number)) return
+      // A holder that sends a copy unasked, or twice, is asked no further.
+      const isExpected = page.includes(copy.number) && undelivered.has(copy.number)
+      if (!isExpected) return
+      undelivered.delete(copy.number)
       const body = cipher.open(copy)
       if (body === undefined) continue
-      sound += 1
+      soundCount += 1
       yield [BigInt(copy.number), body]
     }
-    if (sound === 0) unsoundPages += 1
+    if (soundCount === 0) unsoundPages += 1
   }
 }
 
@@ -155,35 +170,47 @@ function provesRollback(
   records: readonly QueueProgress[],
   bodies: Survey['bodies'],
 ): boolean {
-  const hadMessages = bodies.size > 0 || records.some(({ epoch, below }) => below > epoch)
-  const newer = others.filter(({ status }) => status !== 'older')
-  return hadMessages && newer.length < firstHolders(others.length)
+  const hadMessages = bodies.size > 0 || records.some(coversAnyNumber)
+  const upgradedHolders = others.filter(({ status }) => status !== 'older')
+  return hadMessages && upgradedHolders.length < firstHolders(others.length)
 }
 
+/** A progress record covers the numbers under `below`, and its epoch is named by its first one. */
+const coversAnyNumber = ({ epoch, below }: QueueProgress): boolean => below > epoch
+
 /** Decides whether there has been a queue, when no holder shows anything authentic. */
-function judgeUse(own: Holder, others: readonly Holder[]): Survey['use'] {
+function judgeExistence(ownHolder: Holder, others: readonly Holder[]): Survey['queueExistence'] {
   // A record that is not authentic was made under another gateway key, or by a thief of the
   // operator key. So it proves a queue only at the own node, or at two other members.
-  const foreign = others.filter(({ record }) => record !== null).length
-  const silent = others.filter(({ status }) => status === 'silent').length
-  if (own.record !== null || foreign >= OTHER_HOLDERS) return 'used'
-  return foreign + silent < firstHolders(others.length) ? 'never' : 'unknown'
+  const unsoundRecordCount = others.filter(({ record }) => record !== null).length
+  const unansweredCount = others.filter(({ status }) => status === 'silent').length
+  if (ownHolder.record !== null || unsoundRecordCount >= OTHER_HOLDERS) return 'exists'
+  const possibleHolderCount = unsoundRecordCount + unansweredCount
+  return possibleHolderCount < firstHolders(others.length) ? 'never existed' : 'unknown'
 }
 
 /** The numbers that the record or a later message proves to have been stored, ascending. */
-function knownNumbers(progress: QueueProgress | undefined, bodies: Survey['bodies']): bigint[] {
-  const known = new Set(numbersIn(progress?.waiting ?? []))
+function numbersProvenStored(
+  progress: QueueProgress | undefined,
+  bodies: Survey['bodies'],
+): bigint[] {
+  const storedNumbers = new Set(numbersIn(progress?.waiting ?? []))
+  // Each message states a range of earlier numbers that were safely stored when it was sent, from
+  // `safeFrom` up to but excluding `safeBelow`. The ranges overlap, so `next` skips what is added.
   let next = 0n
   for (const number of [...bodies.keys()].sort(ascending)) {
     const { safeFrom, safeBelow } = bodies.get(number)!
     if (next < safeFrom) next = safeFrom
-    for (; next < safeBelow; next += 1n) known.add(next)
+    for (; next < safeBelow; next += 1n) storedNumbers.add(next)
   }
-  return [...known].sort(ascending)
+  return [...storedNumbers].sort(ascending)
 }
 
-/** The latest epoch that two members report, since one alone could make it up. */
+/** Returns the latest epoch that two members have reached, since one alone could make it up. */
 function sharedEpoch(others: readonly Holder[]): bigint {
   const epochs = others.map(({ epoch }) => BigInt(epoch))
-  return epochs.sort(ascending).at(-OTHER_HOLDERS) ?? 0n
+  const hasTooFewMembers = epochs.length < OTHER_HOLDERS
+  if (hasTooFewMembers) return 0n
+  const newestFirst = epochs.sort(ascending).reverse()
+  return newestFirst[OTHER_HOLDERS - 1]!
 }

@@ -32,9 +32,9 @@ export class QueueWriter {
   readonly #ownNode: number
   readonly #parts: WriterParts
   /** The size of each unfinished message, including those on their way. */
-  readonly #sizes = new Map<bigint, number>()
-  #bytes = 0
-  #next: bigint
+  readonly #unfinishedSizes = new Map<bigint, number>()
+  #unfinishedBytes = 0
+  #nextNumber: bigint
   /** Every put of a lower number has resolved. */
   #resolvedBelow: bigint
   #lastPut: Promise<unknown> = Promise.resolve()
@@ -54,9 +54,9 @@ export class QueueWriter {
     this.#epoch = epoch
     this.#ownNode = survey.ownNode
     this.#parts = parts
-    this.#next = epoch
+    this.#nextNumber = epoch
     this.#resolvedBelow = epoch
-    for (const [number, { content }] of survey.bodies) this.#add(number, content)
+    for (const [number, { content }] of survey.bodies) this.#addUnfinished(number, content)
   }
 
   get isSuperseded(): boolean {
@@ -68,17 +68,18 @@ export class QueueWriter {
     return this.#safeRecord.version < this.#version
   }
 
+  /** Sends a message to the members under the next number. Resolves after all earlier puts. */
   async put(content: Uint8Array): Promise<PutResult> {
     const reason = this.#findRefusal(content)
     if (reason !== undefined) return refused(reason)
     const { node, cipher } = this.#parts
-    const number = this.#next
+    const number = this.#nextNumber
     const body = { safeFrom: this.#safeRecord.below, safeBelow: this.#resolvedBelow, content }
     const params = { epoch: String(this.#epoch), copy: cipher.seal(number, body) }
-    this.#next += 1n
-    this.#add(number, content)
+    this.#nextNumber += 1n
+    this.#addUnfinished(number, content)
     const sending = this.#awaitOutcome(node.callSigned('queue_put', params))
-    const resolving = this.#lastPut.then(async () => this.#resolve(number, await sending))
+    const resolving = this.#lastPut.then(async () => this.#finishPut(number, await sending))
     this.#lastPut = resolving
     return resolving
   }
@@ -86,8 +87,8 @@ export class QueueWriter {
   /** Marks messages as finished. The next record destroys their copies. */
   finish(numbers: readonly bigint[]): void {
     for (const number of numbers) {
-      this.#bytes -= this.#sizes.get(number) ?? 0
-      this.#sizes.delete(number)
+      this.#unfinishedBytes -= this.#unfinishedSizes.get(number) ?? 0
+      this.#unfinishedSizes.delete(number)
     }
     this.#version += 1n
   }
@@ -107,16 +108,18 @@ export class QueueWriter {
     if (length > QUEUE_LIMITS.contentBytes) return 'too-large'
     if (this.#safeRecord.version < this.#requiredVersion) return 'unavailable'
     const { messages, bytes } = QUEUE_LIMITS
-    return this.#sizes.size >= messages || this.#bytes + length > bytes ? 'full' : undefined
+    return this.#unfinishedSizes.size >= messages || this.#unfinishedBytes + length > bytes
+      ? 'full'
+      : undefined
   }
 
-  #add(number: bigint, { length }: Uint8Array): void {
-    this.#sizes.set(number, length)
-    this.#bytes += length
+  #addUnfinished(number: bigint, { length }: Uint8Array): void {
+    this.#unfinishedSizes.set(number, length)
+    this.#unfinishedBytes += length
   }
 
   /** Ends a put. If its message is not safe, it gives up the number and refuses the message. */
-  #resolve(number: bigint, outcome: Outcome): PutResult {
+  #finishPut(number: bigint, outcome: Outcome): PutResult {
     this.#resolvedBelow = number + 1n
     if (outcome === 'safe') return { kind: 'stored', number: Number(number) }
     this.finish([number])
@@ -126,6 +129,7 @@ export class QueueWriter {
     return refused(this.#isSuperseded ? 'closed' : 'unavailable')
   }
 
+  /** Sends a new progress record if the members are behind, and notes it once it is safe. */
   async #sendRecord(): Promise<Outcome> {
     if (this.#isSuperseded) return 'superseded'
     if (!this.isBehind) return 'safe'
@@ -134,7 +138,9 @@ export class QueueWriter {
     // attempt takes a new version.
     this.#version += 1n
     const position = { version: this.#version, below: this.#resolvedBelow }
-    const waiting = toRanges([...this.#sizes.keys()].filter((number) => number < position.below))
+    const waiting = toRanges(
+      [...this.#unfinishedSizes.keys()].filter((number) => number < position.below),
+    )
     const progress = { epoch: this.#epoch, ownNode: this.#ownNode, ...position, waiting }
     const params = { record: cipher.record(progress), isFirst: this.#safeRecord.version === 0n }
     const outcome = await this.#awaitOutcome(node.callSigned('queue_settle', params))

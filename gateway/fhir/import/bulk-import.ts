@@ -33,13 +33,13 @@ export async function bulkImport(
   const jobs = context.service(ImportJobs)
   const owner = caller.grant.profile.id
   const receive = (body: AsyncIterable<Uint8Array>): Promise<BulkImport> =>
-    read(context, caller, body).catch((error: unknown) => {
+    readIntoImport(context, caller, body).catch((error: unknown) => {
       reply.header('connection', 'close')
       throw error
     })
   if (!/\brespond-async\b/i.test(String(request.headers['prefer']))) {
     const report = await jobs.table.during(owner, async () =>
-      store(context, caller, await receive(longBody(request.raw)), receivedMs, {}),
+      sortAndStore(context, caller, await receive(longBody(request.raw)), receivedMs, {}),
     )
     return sendFhir(reply, 200, report)
   }
@@ -48,7 +48,7 @@ export async function bulkImport(
   await jobs.table.start(job, async () => {
     const run = await receive(jobs.keepBody(job, caller.grant, longBody(request.raw)))
     return async (signal) =>
-      setReport(job, await store(context, caller, run, receivedMs, { job, signal }))
+      setReport(job, await sortAndStore(context, caller, run, receivedMs, { job, signal }))
   })
   return reply
     .code(202)
@@ -73,12 +73,17 @@ export async function resumeImport(
   // cancelled, so it does not resume.
   const position = context.service(Position)
   await throughOutage(() => position.require(), signal)
-  if ((position.wentBackMs ?? 0) > job.receivedMs) throw interrupted()
-  const run = await read(context, caller, context.service(ImportJobs).readBody(job, signal))
-  setReport(job, await store(context, caller, run, job.receivedMs, { job, signal }))
+  const isRestoredSinceArrival = (position.wentBackMs ?? 0) > job.receivedMs
+  if (isRestoredSinceArrival) throw interrupted()
+  const run = await readIntoImport(
+    context,
+    caller,
+    context.service(ImportJobs).readBody(job, signal),
+  )
+  setReport(job, await sortAndStore(context, caller, run, job.receivedMs, { job, signal }))
 }
 
-async function read(
+async function readIntoImport(
   context: GatewayContext,
   caller: Caller,
   body: AsyncIterable<Uint8Array>,
@@ -97,7 +102,7 @@ async function read(
  * Sorts and stores the lines, closes `run`, and returns the report. Without a job, the caller is
  * waiting.
  */
-async function store(
+async function sortAndStore(
   context: GatewayContext,
   caller: Caller,
   run: BulkImport,
@@ -109,11 +114,11 @@ async function store(
     const checkpoints = await context.service(ImportJobs).checkpoints()
     const key = JSON.stringify([caller.grant.profile.id, caller.grant.scope, size])
     const isResumable = job !== undefined || size.lines >= RESUMED_LINES_MIN
-    const found = { key, saved: isResumable ? await checkpoints.get(key) : undefined }
+    const newestCheckpoint = { key, saved: isResumable ? await checkpoints.get(key) : undefined }
     // A job keeps the checkpoint that it found at its first start. After a restart it ignores its
     // own later ones, which lack the issues that its journal has.
-    if (job) job.earlier ??= found
-    const earlier = job?.earlier ?? found
+    if (job) job.earlier ??= newestCheckpoint
+    const earlier = job?.earlier ?? newestCheckpoint
     const report = await run.store(size, {
       signal,
       isAsync: job !== undefined,

@@ -36,7 +36,7 @@ const withFinalRole = (line: JudgedLine): JudgedLine =>
 /** Groups a part's lines by chart, each with the shared lines that it cites. */
 export function chartsOf(stage: IndexedPart['stage'], judged: readonly JudgedLine[]): PartCharts {
   const lines = judged.map(withFinalRole)
-  const own = lines.filter(({ role }) => role === 'own')
+  const ownLines = lines.filter(({ role }) => role === 'own')
   // An open practitioner is stored once, in the institution chart. Each chart copies other shared
   // lines.
   const shared = lines.filter(({ role, kind, floor }) => {
@@ -45,25 +45,25 @@ export function chartsOf(stage: IndexedPart['stage'], judged: readonly JudgedLin
     return stage === 'directory' ? isOpenProvider : !isOpenProvider
   })
   const offering = indexLines(shared, 'offers')
-  const withShared = (some: readonly JudgedLine[]): JudgedLine[] => {
-    const all = new Set(some)
+  const withShared = (startLines: readonly JudgedLine[]): JudgedLine[] => {
+    const all = new Set(startLines)
     // The iteration also visits what it adds, so it follows chains of citations.
     for (const { needs } of all) for (const cited of offering(needs)) all.add(cited)
     return [...all]
   }
-  if (stage === 'directory') return { charts: [withShared(own)], unclear: [] }
+  if (stage === 'directory') return { charts: [withShared(ownLines)], unclear: [] }
   // These lines cite patients' records, so they must not go to the catalogue, which no consent guards.
-  if (stage === 'rest' && hasSeveralPatients(lines)) return { charts: [], unclear: own }
-  if (stage === 'rest') return { charts: [own], unclear: [] }
+  if (stage === 'rest' && hasSeveralPatients(lines)) return { charts: [], unclear: ownLines }
+  if (stage === 'rest') return { charts: [ownLines], unclear: [] }
 
-  const chartOf = assignCharts(own, hasSeveralPatients(lines))
+  const chartOf = assignCharts(ownLines, hasSeveralPatients(lines))
   // Patients go first: a reference that fits several must find them all stored, so that it is
   // refused.
   const rank = ({ kind }: JudgedLine): number => (kind === 'patient' ? 0 : 1)
-  const placed = [...chartOf.keys()].sort((a, b) => rank(a) - rank(b) || a.number - b.number)
+  const orderedLines = [...chartOf.keys()].sort((a, b) => rank(a) - rank(b) || a.number - b.number)
   return {
-    charts: [...groupBy(placed, (line) => chartOf.get(line)).values()].map(withShared),
-    unclear: withShared(own.filter((line) => !chartOf.has(line))),
+    charts: [...groupBy(orderedLines, (line) => chartOf.get(line)).values()].map(withShared),
+    unclear: withShared(ownLines.filter((line) => !chartOf.has(line))),
   }
 }
 
@@ -71,24 +71,28 @@ export function chartsOf(stage: IndexedPart['stage'], judged: readonly JudgedLin
  * Names the chart of each line that has one: by its Patient's name in the import, or else by what
  * the line calls her. `hasSeveral` says that the part has more than one patient.
  */
-function assignCharts(own: readonly JudgedLine[], hasSeveral: boolean): Map<JudgedLine, string> {
-  const patients = own.filter(({ kind }) => kind === 'patient')
+function assignCharts(
+  ownLines: readonly JudgedLine[],
+  hasSeveral: boolean,
+): Map<JudgedLine, string> {
+  const patients = ownLines.filter(({ kind }) => kind === 'patient')
   const sentPatients = new Set(patients.map(({ patient }) => patient))
   const byOwner = new Map(patients.map(({ owner, patient }) => [owner, patient]))
   const chartOf = new Map<JudgedLine, string>()
-  for (const line of own) {
+  for (const line of ownLines) {
     const { patient, owner } = line
     if (patient === undefined) continue
-    chartOf.set(line, sentPatients.has(patient) ? patient : (byOwner.get(owner) ?? patient))
+    const patientByOwner = sentPatients.has(patient) ? undefined : byOwner.get(owner)
+    chartOf.set(line, patientByOwner ?? patient)
   }
-  if (chartOf.size === own.length) return chartOf
+  if (chartOf.size === ownLines.length) return chartOf
 
   // A line that names no patient takes the chart of a line that it cites or that cites it. So a
   // Binary goes with its document, and a Provenance with its targets.
-  const citing = indexLines(own, 'needs')
-  const offering = indexLines(own, 'offers')
-  const waiting = [...own]
-  for (const line of waiting) {
+  const citing = indexLines(ownLines, 'needs')
+  const offering = indexLines(ownLines, 'offers')
+  const linesToVisit = [...ownLines]
+  for (const line of linesToVisit) {
     const { owner, offers, needs } = line
     const hasOwner = owner >= 0
     const isAmbiguous = owner === OWNER.several || (hasSeveral && !hasOwner)
@@ -100,7 +104,7 @@ function assignCharts(own: readonly JudgedLine[], hasSeveral: boolean): Map<Judg
     if (neighbour === undefined) continue
     chartOf.set(line, chartOf.get(neighbour)!)
     // An earlier line may reach its patient only through this one, so the loop visits them again.
-    for (const each of neighbours) waiting.push(each)
+    for (const each of neighbours) linesToVisit.push(each)
   }
   return chartOf
 }

@@ -66,7 +66,7 @@ export class ImportJobs {
   readonly table: JobTable<ImportJob>
   readonly #context: GatewayContext
   /** The resumed jobs that have yet to read their body. An erasure leaves its deletion to them. */
-  readonly #unread = new WeakSet<ImportJob>()
+  readonly #yetToReadBody = new WeakSet<ImportJob>()
   #resume: Resume | undefined
 
   constructor(context: GatewayContext) {
@@ -85,9 +85,11 @@ export class ImportJobs {
           ...expiry,
         }),
       resume: (job) => {
-        const grant = job.grant && context.service(Tokens).renewGrant(job.grant)
-        this.#unread.add(job)
-        return grant && ((signal) => this.#resume!(job, grant, signal))
+        // A job resumes only if its whole body is stored, and its grant can be renewed.
+        const grant = job.grant ? context.service(Tokens).renewGrant(job.grant) : undefined
+        this.#yetToReadBody.add(job)
+        if (grant === undefined) return undefined
+        return (signal) => this.#resume!(job, grant, signal)
       },
       discard: async (job, isAll) => {
         await this.#deleteBody(job)
@@ -115,19 +117,20 @@ export class ImportJobs {
     body: AsyncIterable<Uint8Array>,
   ): AsyncGenerator<Uint8Array> {
     const store = await this.#bodies()
-    let isKept = this.#context.service(Tokens).renewGrant(grant) !== undefined
+    let isStoringBody = this.#context.service(Tokens).renewGrant(grant) !== undefined
     for await (const page of splitIntoPages(body)) {
       yield page
-      if (!isKept) continue
+      if (!isStoringBody) continue
       const text = page.toString('base64')
-      isKept = await hasRoom(this.#context, this.#storedCharacters() + text.length)
-      if (isKept) await store.put(await this.nextKey(job, 'pages'), text)
+      isStoringBody = await hasRoom(this.#context, this.#storedCharacters() + text.length)
+      if (isStoringBody) await store.put(await this.nextKey(job, 'pages'), text)
       else await this.#deleteBody(job)
     }
-    if (isKept) job.grant = grant
+    if (isStoringBody) job.grant = grant
     await this.table.save(job)
   }
 
+  /** Yields the stored body. Then deletes it, if an erasure has come meanwhile. */
   async *readBody(job: ImportJob, signal: AbortSignal): AsyncGenerator<Uint8Array> {
     const store = await this.#bodies()
     for (let number = 0; number < job.pages; number++) {
@@ -136,7 +139,7 @@ export class ImportJobs {
       if (text === undefined) throw interrupted()
       yield Buffer.from(text, 'base64')
     }
-    this.#unread.delete(job)
+    this.#yetToReadBody.delete(job)
     if (job.hasErasure) await this.#deleteBody(job)
   }
 
@@ -150,6 +153,7 @@ export class ImportJobs {
     return `${job.id} ${number}`
   }
 
+  /** Opens the journal. An erasure strips its entry of texts, and deletes that job's body. */
   journal(): Promise<Store<JournalEntry>> {
     return this.#context.store<JournalEntry>('bulk-import-journal', {
       bytesMax: VALUE_BYTES_MAX,
@@ -191,7 +195,7 @@ export class ImportJobs {
       if (job.report) setReport(job, job.report)
     })
     const job = this.table.all.get(id)
-    if (job && !this.#unread.has(job)) await this.#deleteBody(job)
+    if (job && !this.#yetToReadBody.has(job)) await this.#deleteBody(job)
   }
 
   async #deleteBody({ id, pages }: ImportJob): Promise<void> {
@@ -214,8 +218,10 @@ export function setReport(job: ImportJob, report: object): void {
 /** Leaves out of a report or a batch's results all that may quote the input. Line numbers stay. */
 function withoutTexts<T extends object>(value: T): T {
   return JSON.parse(JSON.stringify(value), (name, each: unknown) => {
-    if (name === 'diagnostics')
-      return (/^line \d+: /.exec(each as string)?.[0] ?? '') + TEXT_DELETED
+    if (name === 'diagnostics') {
+      const linePrefix = /^line \d+: /.exec(each as string)?.[0] ?? ''
+      return linePrefix + TEXT_DELETED
+    }
     if (name === 'warnings') return []
     return name === 'expression' || name === 'fault' ? undefined : each
   }) as T

@@ -35,15 +35,16 @@ export async function openJournal(
   const entries = await jobs.journal()
 
   /** The key of each batch that an earlier run has begun. */
-  const keys = new Map<string, string>()
+  const begunBatchKeys = new Map<string, string>()
   let newestBlock: Checkpoint['block'] | undefined
   for (let number = 0; number < job.batches; number++) {
     signal.throwIfAborted()
     const key = `${job.id} ${number}`
     const entry = await entries.get(key)
-    if (entry) keys.set(entry.batch, key)
-    if (entry?.end && entry.end.block.height > (newestBlock?.height ?? -1))
-      newestBlock = entry.end.block
+    if (entry) begunBatchKeys.set(entry.batch, key)
+    const endBlock = entry?.end?.block
+    if (endBlock === undefined) continue
+    if (newestBlock === undefined || endBlock.height > newestBlock.height) newestBlock = endBlock
   }
   // A recovery of the chain may have discarded what the journal calls stored. The import then
   // cannot resume.
@@ -60,27 +61,29 @@ export async function openJournal(
 
   return async (batch, store) => {
     signal.throwIfAborted()
-    const key = keys.get(batch) ?? (await jobs.nextKey(job, 'batches'))
+    const key = begunBatchKeys.get(batch) ?? (await jobs.nextKey(job, 'batches'))
     const earlier = await entries.get(key)
     if (earlier?.end) return earlier.end.stored
 
+    // A repeated batch keeps the start of its first run.
     const begun = earlier?.begun ?? { timeMs: client.nowMs(), height: (await head()).height }
     const entry = { batch, begun, receivedMs: job.receivedMs, patients: [] }
     await entries.put(key, entry)
     const patients = new Set<string>()
-    let enrolled: number | undefined
+    /** For a repeated batch, the patients enrolled since its first run began. */
+    let enrolledByAllRuns: number | undefined
     const result = await store(async (writes, storeWrites) => {
       const screened = await screenPatients(context, caller, writes, job.receivedMs)
       const outcomes = (await storeWrites(screened.writes)).slice(0, writes.length)
       const charts = outcomes.flatMap(({ chartAccounts }) => [...chartAccounts])
       for (const account of [...screened.accounts, ...charts]) patients.add(account)
       if (earlier === undefined) return outcomes
-      enrolled = await countEnrolled(context, outcomes, begun.height)
+      enrolledByAllRuns = await countEnrolled(context, outcomes, begun.height)
       return outcomes.map((outcome) => creditEarlierRun(outcome, begun.timeMs))
     })
     patients.delete(toHex(client.signer().id))
     const end = {
-      stored: { ...result, enrolled: enrolled ?? result.enrolled },
+      stored: { ...result, enrolled: enrolledByAllRuns ?? result.enrolled },
       block: await head(),
     }
     await entries.put(key, { ...entry, patients: [...patients], end })
@@ -122,25 +125,30 @@ async function screenPatients(
   const patients = sent.map(({ write }) => write).filter(({ type }) => type === 'Patient')
   const { refusals } = await checkEach(patients, async (write) => {
     const identity = await extractIdentity(lookups, write)
-    const former = await custodian.tombstones({ kind: 'person', value: splitNotes(identity) })
+    const tombstonesByIdentity = await custodian.tombstones({
+      kind: 'person',
+      value: splitNotes(identity),
+    })
     // Her account's id may be all that names her, so look that up too. The custodian answers for
     // every account but the first, so the institution's own is put there.
-    const byId = isLedgerId(write.id ?? '')
+    const tombstonesById = isLedgerId(write.id ?? '')
       ? await custodian.tombstones({
           kind: 'accounts',
           value: [client.signer().id, fromHex(write.id!)],
         })
       : []
-    const erased = [...former, ...byId].filter(({ erasedMs }) => erasedMs >= receivedMs)
-    const live = await custodian.findAccounts(identity)
-    accounts.push(...erased.map(({ account }) => account), ...live)
+    const erased = [...tombstonesByIdentity, ...tombstonesById].filter(
+      ({ erasedMs }) => erasedMs >= receivedMs,
+    )
+    const liveAccounts = await custodian.findAccounts(identity)
+    accounts.push(...erased.map(({ account }) => account), ...liveAccounts)
     if (erased.length === 0) return
     // The erasure of a duplicate does not close a chart that she had before it. So she is refused
     // only if she has no chart that is older than the erasure, or if the erased account is the one
     // named.
-    const logs = await Promise.all(live.map((account) => followChartLog(client, account)))
+    const logs = await Promise.all(liveAccounts.map((account) => followChartLog(client, account)))
     const oldestChartMs = Math.min(...logs.map(({ rows }) => Number(rows[0]?.timeMs ?? Infinity)))
-    if (erased.some((each) => oldestChartMs > each.erasedMs || byId.includes(each)))
+    if (erased.some((each) => oldestChartMs > each.erasedMs || tombstonesById.includes(each)))
       throw new Refusal(410, 'GATEWAY_RECORD_CLOSED', 'this patient was erased during the import')
   })
   const writes = sent.map(({ write, refusal }) => ({

@@ -13,6 +13,7 @@ import { Refusal, tooLarge } from '../../core/refusal.ts'
 import { limitValues, parseFhirJson } from '../json.ts'
 
 const NEWLINE = 0x0a
+const SPACE = 0x20
 const USELESS_LINES_MAX = 1_000_000
 
 /** What is remembered of a line while its content is on disk. */
@@ -49,8 +50,10 @@ export async function readLines(
     number++
     // Lines without a resource may outnumber the others only by so many. Otherwise a small gzip
     // file could keep the gateway busy for days, and never fill its disk.
-    if (number - 2 * added > USELESS_LINES_MAX) throw tooLarge('too many lines hold no resource')
-    if (bytes.every((byte) => byte <= 0x20)) continue
+    const uselessCount = number - added
+    if (uselessCount - added > USELESS_LINES_MAX) throw tooLarge('too many lines hold no resource')
+    const isBlank = bytes.every((byte) => byte <= SPACE)
+    if (isBlank) continue
     try {
       limitValues(bytes)
       const raw = rawResourceOf(parseFhirJson(bytes), bytes, number)
@@ -109,9 +112,10 @@ export function rawResourceOf(json: JsonObject, bytes: Uint8Array, number: numbe
 function describeLine({ json, entry: number }: RawResource, ties: Ties): LineNote {
   const { kind, people, offers, needs } = ties
   const id = asText(json['id'])
+  const type = asText(json['resourceType']) ?? ''
   return {
     number,
-    name: id && `${asText(json['resourceType']) ?? ''}/${id}`,
+    name: id && `${type}/${id}`,
     kind,
     // A Patient without an id would go by a number that a relative may have too, so she goes by her
     // line.

@@ -34,7 +34,7 @@ import { refusedLine, storeLines, type LineResult, type StoreWrapper } from './s
 
 const PART_LIMITS = { linesMax: ENTRIES_MAX, bytesMax: BODY_BYTES_MAX }
 const PATIENTS_AT_ONCE = 16
-const UNCLEAR =
+const UNCLEAR_PATIENT =
   'it names no patient, and its links with other lines do not tell clearly whose it is'
 
 /** What became of lines that were stored together. It is JSON, because a job keeps it. */
@@ -68,7 +68,7 @@ export class BulkImport {
   readonly #caller: Caller
   readonly #sorted = new SortedExport<LineNote>()
   readonly #report = new ImportReport()
-  #unreadable = 0
+  #unreadableLineCount = 0
 
   constructor(context: GatewayContext, caller: Caller) {
     this.#context = context
@@ -78,7 +78,7 @@ export class BulkImport {
   async read(body: AsyncIterable<Uint8Array>): Promise<void> {
     const options = { lineBytesMax: BODY_BYTES_MAX, labeller: labellerOf(this.#context) }
     const count = await readLines(body, this.#sorted, options, (line, refusal) => {
-      this.#unreadable++
+      this.#unreadableLineCount++
       this.#report.refuse([{ number: line }], refusal)
     })
     if (count === 0) throw badRequest('the body has no line with a JSON resource')
@@ -110,7 +110,7 @@ export class BulkImport {
       warnings.push(
         'this continued an earlier import, whose issues are not listed; send the body again to list all',
       )
-    const refused = (counts['refused'] ?? 0) + this.#unreadable
+    const refused = (counts['refused'] ?? 0) + this.#unreadableLineCount
     const unchanged = (counts['unchanged'] ?? 0) + (await sorted.countDropped())
     return this.#report.toParameters({ ...counts, refused, unchanged }, warnings)
   }
@@ -131,11 +131,12 @@ export class BulkImport {
     }
     const judging = { labeller: labellerOf(this.#context), signal: control.signal }
     const { charts, unclear } = chartsOf(part.stage, await judgeLines(this.#sorted, lines, judging))
-    let counts = this.#report.refuse(unclear, noPatient(UNCLEAR))
+    let counts = this.#report.refuse(unclear, noPatient(UNCLEAR_PATIENT))
     for (const chart of charts) counts = addCounts(counts, await this.#storeChart(chart, control))
     return counts
   }
 
+  /** Stores one chart's lines in batches, adds their results to the report, and returns counts. */
   async #storeChart(lines: readonly JudgedLine[], control: ImportControl): Promise<Counts> {
     const repeats = refusedRepeats(lines, (line) => parseFhirJson(this.#sorted.read(line).bytes))
     let counts = this.#report.record(
@@ -152,8 +153,8 @@ export class BulkImport {
       counts = addCounts(counts, this.#report.refuse(divided.tooLarge, refusal))
     }
     for (const batch of divided.parts) {
-      const numbers = batch.map(({ number }) => number).join()
-      const name = `${lines[0]!.number} ${sha256Hex(Buffer.from(numbers))}`
+      const lineNumbers = batch.map(({ number }) => number).join()
+      const name = `${lines[0]!.number} ${sha256Hex(Buffer.from(lineNumbers))}`
       const { results, enrolled } = await control.storeOnce(name, (wrapper) =>
         this.#storeBatch(batch, control, wrapper),
       )
@@ -163,6 +164,7 @@ export class BulkImport {
     return counts
   }
 
+  /** Stores lines in one write. An import in the background tries again through an outage. */
   async #storeBatch(
     lines: readonly JudgedLine[],
     control: ImportControl,

@@ -40,8 +40,8 @@ export interface Committed extends CommitResult {
   readonly checked: CheckedRequest
 }
 
-type Waiting = QueuedRequest & PromiseWithResolvers<Committed | RefusedStep>
-type Ready = Waiting & { readonly checked: CheckedRequest }
+type WaitingRequest = QueuedRequest & PromiseWithResolvers<Committed | RefusedStep>
+type ReadyRequest = WaitingRequest & { readonly checked: CheckedRequest }
 type Release = (key: string) => void
 
 const KEEP_LOCKS: Release = () => {}
@@ -67,7 +67,7 @@ export function planLocks(
 export class ChartWriteQueue {
   readonly #context: GatewayContext
   /** By account, the groups of single writes that wait for its lock, oldest first. */
-  readonly #waitingGroups = new Map<string, Waiting[][]>()
+  readonly #waitingGroups = new Map<string, WaitingRequest[][]>()
 
   constructor(context: GatewayContext) {
     this.#context = context
@@ -81,15 +81,17 @@ export class ChartWriteQueue {
     return waiting.promise
   }
 
-  #joinGroup(account: string, request: Waiting): void {
+  /** Adds a single write to its chart's newest group, or starts a group. Throws if too many wait. */
+  #joinGroup(account: string, request: WaitingRequest): void {
     const groups = this.#waitingGroups.get(account) ?? []
     if (groups.flat().length >= QUEUE_LIMITS.waiting) {
       const message = 'too many writes are waiting for this chart; try again'
       throw new Refusal(429, 'GATEWAY_RATE_LIMITED', message)
     }
-    const last = groups.at(-1)
-    if (last && last.length < QUEUE_LIMITS.sharing && request.groupPosition === 'anywhere') {
-      last.push(request)
+    const newestGroup = groups.at(-1)
+    const hasRoom = newestGroup !== undefined && newestGroup.length < QUEUE_LIMITS.sharing
+    if (hasRoom && request.groupPosition === 'anywhere') {
+      newestGroup.push(request)
       return
     }
     groups.push([request])
@@ -103,26 +105,31 @@ export class ChartWriteQueue {
   /**
    * Waits for the locks, then checks and commits a group. Requests may join it until `onLocked`.
    */
-  #start(group: readonly Waiting[], onLocked?: () => void): void {
+  #start(group: readonly WaitingRequest[], onLocked?: () => void): void {
     const { locks, institution } = this.#context
     const { accounts, logs } = group[0]!
     void withLocks(locks, accounts.map(chartLock), async (release) => {
       onLocked?.()
       const isAlone = group.length === 1
-      for (let left = group; left.length > 0;) {
+      for (let remaining = group; remaining.length > 0;) {
         // One request's early read of the log may be older than the start of another, so a group
         // reads anew.
         const charts = new OpenCharts(institution, isAlone ? logs : undefined)
-        const { ready, later } = await checkAll(left, charts)
+        const { ready, deferred } = await checkAll(remaining, charts)
         const mayRelease = isAlone && ready[0]?.checked.afterCommit === undefined
         if (ready.length > 0)
           await this.#commit(ready, new Committer(this.#context), mayRelease ? release : KEEP_LOCKS)
-        left = later
+        remaining = deferred
       }
     })
   }
 
-  async #commit(all: readonly Ready[], committer: Committer, release: Release): Promise<void> {
+  /** Commits checked requests together, and resolves or rejects each of them. */
+  async #commit(
+    all: readonly ReadyRequest[],
+    committer: Committer,
+    release: Release,
+  ): Promise<void> {
     const { by, groupPosition } = all[0]!
     try {
       const changes = all.flatMap(({ checked }) => checked.changes)
@@ -149,22 +156,22 @@ const translateCommitError = (error: unknown): Refusal | undefined =>
 
 /**
  * Checks a group, and answers the requests that fail. A second write to one record is left for
- * `later`.
+ * a later pass, as `deferred`.
  */
 async function checkAll(
-  group: readonly Waiting[],
+  group: readonly WaitingRequest[],
   charts: OpenCharts,
-): Promise<{ ready: Ready[]; later: Waiting[] }> {
+): Promise<{ ready: ReadyRequest[]; deferred: WaitingRequest[] }> {
   const records = new Set<string>()
-  const ready: Ready[] = []
-  const later = new Set<Waiting>()
-  const check = async (request: Waiting): Promise<void> => {
+  const ready: ReadyRequest[] = []
+  const deferred = new Set<WaitingRequest>()
+  const check = async (request: WaitingRequest): Promise<void> => {
     const checked = await request.check(charts)
     if (checked instanceof RefusedStep) return request.resolve(checked)
     if (group.length > 1) {
-      const record = toHex(allTargets(checked.targets)[0]!.place.record)
+      const record = toHex(allTargets(checked.targets)[0]!.chartRecord.record)
       if (records.has(record)) {
-        later.add(request)
+        deferred.add(request)
         return
       }
       records.add(record)
@@ -173,5 +180,5 @@ async function checkAll(
     ready.push({ ...request, checked })
   }
   await Promise.all(group.map((request) => check(request).catch(request.reject)))
-  return { ready, later: group.filter((request) => later.has(request)) }
+  return { ready, deferred: group.filter((request) => deferred.has(request)) }
 }

@@ -54,10 +54,10 @@ export async function fileDocument(
   })
   // A missing scope stops the whole document, as does an unreadable entry that the others depend
   // on. Any other refusal leaves out only its entry.
-  const fatal = parsed.find(
+  const fatalEntry = parsed.find(
     ({ refusal }) => refusal?.status === 403 || refusal?.code === 'FHIR_BAD_ENTRY',
   )
-  if (fatal !== undefined) throw fatal.refusal!
+  if (fatalEntry !== undefined) throw fatalEntry.refusal!
   if (parsed.filter(isPatient).length !== 1)
     throw noPatient('a document must have exactly one Patient')
   const entries = withBusinessNames(caller, parsed, bundle)
@@ -90,11 +90,11 @@ export async function fileDocument(
   const stored = outcomes.filter((each) => each.kind === 'stored' && each.written.isChanged).length
   const diagnostics = `stored ${stored} new versions for Patient/${patient.id}`
   const summary = { severity: 'information', code: 'informational', diagnostics } as const
-  const first = byEntry.get(entries[0]!)!
-  const isWhole = errors.length === 0 && first.write.type === 'Composition'
+  const firstOutcome = byEntry.get(entries[0]!)!
+  const isWhole = errors.length === 0 && firstOutcome.write.type === 'Composition'
   return {
     outcome: outcomeOf([summary, ...errors, ...groupedWarnings(warnings)]),
-    composition: isWhole ? requireWritten(first) : undefined,
+    composition: isWhole ? requireWritten(firstOutcome) : undefined,
   }
 }
 
@@ -152,13 +152,13 @@ async function parseEntries(
   const resources = unpack(value, warn, BUNDLE_LIMITS, { keepsInvalid: true })
   if (resources.length > ENTRIES_MAX) throw tooLarge(`a bundle has at most ${ENTRIES_MAX} entries`)
   const entries: Entry[] = []
-  const taken = new Set<string>()
+  const seenUrls = new Set<string>()
   for (const { resourceType, bytes, entry, bundle, fullUrl = '' } of resources) {
     // An entry is recognized again by its `fullUrl`, if that is a UUID or a web address and is not
     // repeated. Any other is named by the document's digest and its position.
     const hasLastingUrl =
-      !taken.has(fullUrl) && (UUID_URN.test(fullUrl) || /^https?:/.test(fullUrl))
-    taken.add(fullUrl)
+      !seenUrls.has(fullUrl) && (UUID_URN.test(fullUrl) || /^https?:/.test(fullUrl))
+    seenUrls.add(fullUrl)
     const name = hasLastingUrl ? fullUrl : `${digest} ${entries.length}`
     // Two senders may both call their server localhost, so a URL counts only for its caller.
     const scoped = hasLastingUrl ? JSON.stringify([caller.grant.profile.id, name]) : name

@@ -42,8 +42,8 @@ export async function describeResults(
     const target = targets[0]!
     const { type, isUpdate } = write
     const draft = final.drafts.get(target)?.resource
-    const stored = versions.get(toHex(target.place.record))
-    const version = stored ?? latestVersion(target.place)
+    const stored = versions.get(toHex(target.chartRecord.record))
+    const version = stored ?? latestVersion(target.chartRecord)
     const isChanged = stored !== undefined && draft !== undefined
     const meta = asObject(draft?.['meta'])
     const lastUpdated = isChanged ? asText(meta?.['lastUpdated']) : await readLastUpdated(target)
@@ -70,8 +70,8 @@ export async function describeResults(
   return new Map([...results, ...checked.standaloneResults])
 }
 
-async function readLastUpdated({ chart, place }: WriteTarget): Promise<string | undefined> {
-  const changedMs = await chart.readChangedMs(place)
+async function readLastUpdated({ chart, chartRecord }: WriteTarget): Promise<string | undefined> {
+  const changedMs = await chart.readChangedMs(chartRecord)
   return changedMs === undefined ? undefined : new Date(changedMs).toISOString()
 }
 

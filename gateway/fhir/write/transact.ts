@@ -95,11 +95,13 @@ export async function transact(
   // An application writes only its own records, which no message changes.
   if (!caller.grant.author) await awaitQueuedMessages(context, caller, writes)
   // Two requests must not give one alias to two resources.
-  const named = writes.filter(({ id, type, isCopy }) => id && (!isCopy || type === 'Binary'))
-  const ids = named.map(({ type, id }) => `alias ${type}/${id}`)
+  const withChosenIds = writes.filter(
+    ({ id, type, isCopy }) => id && (!isCopy || type === 'Binary'),
+  )
+  const aliasLocks = withChosenIds.map(({ type, id }) => `alias ${type}/${id}`)
   const transaction = new Transaction(admission)
   const attempt = (): Promise<WriteOutcome[]> => transaction.attempt()
-  return withLocks(context.locks, ids, () =>
+  return withLocks(context.locks, aliasLocks, () =>
     options.isAttempt ? attempt() : untilStored(context.institution.client, attempt),
   )
 }
@@ -131,7 +133,7 @@ class Transaction {
   async attempt(): Promise<WriteOutcome[]> {
     for (;;) {
       const pending = this.#request.writes.filter((write) => !this.#refusals.has(write))
-      if (pending.length === 0 || this.#isStopped()) return this.#outcomes(undefined)
+      if (pending.length === 0 || this.#isStopped()) return this.#outcomes()
       const result = await this.#runSteps(pending)
       if (result instanceof RefusedStep) this.#refuse(result.refusals)
       else if (result !== 'start again') return this.#outcomes(result)
@@ -189,6 +191,7 @@ class Transaction {
     const newcomers = pending.filter((write) => patients.get(write)?.isProvisional)
     if (newcomers.length === 0) return placement
 
+    // Each step runs only if those before it have refused nothing.
     const refused =
       (await refuseErasedPatients(this.#request, placement, newcomers)) ??
       (await checkBeforeEnrolment(this.#request, placement, this.#unfiledPlaces)) ??
@@ -203,6 +206,7 @@ class Transaction {
     return RefusedStep.ifAny(found.refusals) ?? enrolled
   }
 
+  /** Enrols each new patient, and notes her in `#enrolments`. Returns the refusals, if any. */
   async #enrol(newcomers: readonly Write[], patients: Patients): Promise<RefusedStep | undefined> {
     const { isAtomic, onEnrolled } = this.#request.options
     const refusals = new Map<Write, Refusal>()
@@ -219,6 +223,7 @@ class Transaction {
     return RefusedStep.ifAny(refusals)
   }
 
+  /** Step 5. It also notes the places and refusals of the writes that go to no chart. */
   async #check(placement: Placement, charts: OpenCharts): Promise<CheckedRequest | RefusedStep> {
     const request = this.#request
     const standalone = await placeStandalone(request, placement.standalone, this.#unfiledPlaces)
@@ -244,14 +249,15 @@ class Transaction {
   }
 
   /** Lists what became of each write. `results` is undefined if nothing was committed. */
-  #outcomes(results: Results | undefined): WriteOutcome[] {
+  #outcomes(results?: Results): WriteOutcome[] {
     return this.#request.writes.map((write) => {
       const chartAccounts = this.#chartAccounts.get(write) ?? []
       const refusal = this.#refusals.get(write)
       if (refusal) return { kind: 'refused', refusal, write, chartAccounts }
       const written = results?.get(write)
       if (written) return { kind: 'stored', written, write, chartAccounts }
-      return { kind: results && write.deletes ? 'deleted' : 'skipped', write, chartAccounts }
+      const isDeleted = results !== undefined && write.deletes !== undefined
+      return { kind: isDeleted ? 'deleted' : 'skipped', write, chartAccounts }
     })
   }
 }

@@ -6,7 +6,7 @@ import { allChartAccounts, type Placement } from '../placement/placement.ts'
 import type { AdmittedRequest } from '../rules/admit.ts'
 import { OpenCharts } from '../shared/chart.ts'
 import { RefusedStep } from '../shared/outcome.ts'
-import { entryMovedBy, type UnfiledPlaces } from '../shared/targets.ts'
+import { unfiledEntryToDrop, type UnfiledPlaces } from '../shared/targets.ts'
 import type { Write } from '../shared/write.ts'
 import type { Written } from '../shared/written.ts'
 import type { Versions } from '../store/commit.ts'
@@ -62,7 +62,7 @@ export async function checkWrites(
 
   const { entries, results } = unfiledDrafts
   const checked = { ...prepared, standaloneResults: results }
-  const moved = writesInCharts.flatMap((each) => entryMovedBy(each) ?? [])
+  const moved = writesInCharts.flatMap((each) => unfiledEntryToDrop(each) ?? [])
   const deleted = deletedBy(pending)
   if (entries.length + moved.length + deleted.length === 0) return checked
   return {

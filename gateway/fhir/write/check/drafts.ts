@@ -11,7 +11,7 @@ import { groupBy } from '../../../../primitives/collections/group-by.ts'
 import type { Patients } from '../patients/find-patient.ts'
 import type { AdmittedRequest } from '../rules/admit.ts'
 import type { OpenChart, OpenCharts } from '../shared/chart.ts'
-import { lastingNames } from '../shared/lasting-names.ts'
+import { deduplicationNames } from '../shared/lasting-names.ts'
 import {
   checkEach,
   mergeRefusals,
@@ -98,20 +98,23 @@ export async function draftWrites(
   return keepStored(drafted, outdated, 'it does not replace the stored version, which stays')
 }
 
-/** Returns the writes without the drafts of `kept`, whose stored versions stay, and with a warning. */
+/** Returns the writes without the drafts of `targetsToKeep`, and with a warning for each of those. */
 export function keepStored(
   drafted: DraftedWrites,
-  kept: readonly WriteTarget[],
+  targetsToKeep: readonly WriteTarget[],
   message: string,
 ): DraftedWrites {
-  if (kept.length === 0) return drafted
+  if (targetsToKeep.length === 0) return drafted
   const targets = new Map(drafted.targets)
   const drafts = new Map(drafted.drafts)
   const warnings = [...drafted.warnings]
-  for (const target of kept) {
+  for (const target of targetsToKeep) {
     const { write } = target.placed
-    const own = targets.get(write)!
-    targets.set(write, own.with(own.indexOf(target), { ...target, keepsStored: true }))
+    const targetsOfWrite = targets.get(write)!
+    targets.set(
+      write,
+      targetsOfWrite.with(targetsOfWrite.indexOf(target), { ...target, keepsStored: true }),
+    )
     drafts.delete(target)
     warnings.push({ write, message })
   }
@@ -145,7 +148,8 @@ async function rewriteAll(
   const warnings: Warning[] = []
   const draft = async (write: Write): Promise<void> => {
     for (const target of targets.get(write)!.filter(({ keepsStored }) => !keepsStored)) {
-      const { chart, place } = target
+      const { chart, chartRecord } = target
+      // A patch of an imported record keeps the id that the record had in its source.
       const id = write.patches?.source?.sourceId ?? target.id
       const replacements = await resolveReferences(target, parts)
       for (const message of replacements.warnings) warnings.push({ write, message })
@@ -155,9 +159,9 @@ async function rewriteAll(
         write,
         judgedFiles: replacements.judgedFiles,
         account: chart.account,
-        record: toHex(place.record),
+        record: toHex(chartRecord.record),
         otherNames: chart.isInstitutionChart
-          ? lastingNames(write, chart)
+          ? deduplicationNames(write, chart)
           : (write.businessNames ?? []),
       })
     }
@@ -193,7 +197,7 @@ async function refuseErased(
 async function findOutdated({ drafts }: DraftedWrites): Promise<WriteTarget[]> {
   const all = [...drafts]
     .filter(([, { write }]) => write.ifMatch === undefined)
-    .map(([target, { resource }]) => ({ target, place: target.place, resource }))
+    .map(([target, { resource }]) => ({ target, place: target.chartRecord, resource }))
   const byChart = [...groupBy(all, ({ target }) => target.chart)]
   const outdated: WriteTarget[] = []
   await forEachBounded(byChart, CHECKS_AT_ONCE, async ([{ institution, scope }, list]) => {

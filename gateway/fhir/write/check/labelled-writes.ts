@@ -37,7 +37,8 @@ export function labelWrites(
   const by = authorshipOf(request.caller)
   return targets.map((target, at) => {
     const { write } = target.placed
-    const updatesPatient = write.type === 'Patient' && target.place.packed.at(-1)?.state === 'live'
+    const updatesPatient =
+      write.type === 'Patient' && target.chartRecord.packed.at(-1)?.state === 'live'
     const joins = write.isUpdate ? 'update' : 'create'
     const isComposition = isDocument === true && write.type === 'Composition'
     const resource: CheckedResource = {
@@ -51,7 +52,7 @@ export function labelWrites(
         ? []
         : AFFECTED_TYPES.filter((type) => request.lookups.mayUpdate(type)),
       // If another program writes this record after the check, nothing is stored in its chart.
-      onlyAfter: latestVersion(target.place),
+      onlyAfter: latestVersion(target.chartRecord),
     }
     return { target, resource }
   })

@@ -31,9 +31,9 @@ export async function keepLevels(
   )
   if (refused.length === 0) return
   // A refused write must not close a record that its caller could not have changed.
-  const mayWrite = ({ target: { chart, place }, resource }: LabelledWrite): boolean => {
-    if (author !== undefined && !isOwn(author, chart, place)) return false
-    return latestVersion(place) === 0 || lookups.mayUpdate(resource.resourceType)
+  const mayWrite = ({ target: { chart, chartRecord }, resource }: LabelledWrite): boolean => {
+    if (author !== undefined && !isOwn(author, chart, chartRecord)) return false
+    return latestVersion(chartRecord) === 0 || lookups.mayUpdate(resource.resourceType)
   }
   const provisional = provisionalAccounts(patients)
   const stopped = (options.isAtomic ? writes : refused).filter(mayWrite)

@@ -74,7 +74,9 @@ export async function prepareChanges(
   const remaining = keepStored(drafted, await findResentCreates(withMemos), warning)
   const writes = withMemos.filter(({ target }) => remaining.drafts.has(target))
 
-  const toCheck = writes.filter(({ target }) => onlyAccounts?.has(target.chart.account) ?? true)
+  const toCheck = writes.filter(
+    ({ target }) => onlyAccounts === undefined || onlyAccounts.has(target.chart.account),
+  )
   const charts = await checkCharts(toCheck, request.lookups)
   if (charts instanceof RefusedStep) {
     await keepLevels(writes, charts.refusals, parts)
@@ -134,7 +136,7 @@ async function checkChart(
   for (const each of preview.refused) refuse(each, notCollected())
   for (const { resource, state } of preview.closed) refuse(resource, recordClosed(state))
   for (const { target, resource } of changed) {
-    const isReplacing = latestVersion(target.place) > 0 && !target.placed.write.isCopy
+    const isReplacing = latestVersion(target.chartRecord) > 0 && !target.placed.write.isCopy
     if (isReplacing && !lookups.mayUpdate(resource.resourceType))
       refuse(resource, forbidden(`the token lacks the scope ${resource.resourceType}.u`))
   }
@@ -148,7 +150,8 @@ async function checkChart(
     mayFollow({ entry, joins }) {
       if (!changedEntries.has(entry)) return false
       const { ifMatch, ifNoneMatch, isUpdate } = byEntry.get(entry)!
-      return ifMatch === undefined && ifNoneMatch === undefined && (isUpdate || joins !== undefined)
+      const hasPrecondition = ifMatch !== undefined || ifNoneMatch !== undefined
+      return !hasPrecondition && (isUpdate || joins !== undefined)
     },
   }
   return { change, changed }
@@ -158,17 +161,23 @@ async function checkChart(
 async function findResentCreates(writes: readonly LabelledWrite[]): Promise<WriteTarget[]> {
   const resent: WriteTarget[] = []
   for (const { target, resource } of writes) {
-    const { chart, place, placed } = target
-    if (placed.write.isUpdate || latestVersion(place) < 2) continue
-    const { live } = chart.stored.compare(chart.scope, place, recognise([resource])[0]!)
-    if (await isSuperseded(live)) resent.push(target)
+    const { chart, chartRecord, placed } = target
+    const wasUpdated = latestVersion(chartRecord) > 1
+    if (placed.write.isUpdate || !wasUpdated) continue
+    const { live: liveVersions } = chart.stored.compare(
+      chart.scope,
+      chartRecord,
+      recognise([resource])[0]!,
+    )
+    if (await isSuperseded(liveVersions)) resent.push(target)
   }
   return resent
 }
 
 /** Whether an earlier version has the same content, and the newest has not. */
 async function isSuperseded(versions: readonly StoredVersion[]): Promise<boolean> {
-  if ((await versions.at(-1)?.isSame()) !== false) return false
+  const newest = versions.at(-1)
+  if (newest === undefined || (await newest.isSame()) !== false) return false
   for (const each of versions) if (await each.isSame()) return true
   return false
 }

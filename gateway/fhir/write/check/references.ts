@@ -1,8 +1,8 @@
 /**
  * Works out what each reference of a resource becomes once its target has a server id.
  *
- * A file is called judged if its content has been given its labels already. A `place` is the
- * write's record in its chart, and has no `packed` versions if it is new.
+ * A file is called judged if its content has been given its labels already. A `chartRecord` has
+ * no `packed` versions if it is new.
  */
 import { asText, type JsonObject } from '../../../../interop/fhir/json.ts'
 import { parseSearch } from '../../../../interop/fhir/search.ts'
@@ -16,6 +16,9 @@ import { findNamed } from '../shared/lasting-names.ts'
 import type { Lookups } from '../shared/lookups.ts'
 import type { Replacements } from '../shared/rewrite.ts'
 import type { UnfiledPlaces, WriteTarget, WriteTargets } from '../shared/targets.ts'
+
+/** `Type?search`. */
+const CONDITIONAL_REFERENCE = /^[A-Z][A-Za-z]+\?/
 
 export interface ReferenceParts {
   readonly bundle: BundleReferences
@@ -31,7 +34,10 @@ interface ResolvedReferences extends Replacements {
   readonly warnings: readonly string[]
 }
 
-/** Resolves a reference to another entry of the request. Of several copies, the one in `chart` wins. */
+/**
+ * Resolves a reference to another entry of the request. It prefers the entry's copy in `chart`,
+ * then its catalogue entry or upload, and then any other copy.
+ */
 export function resolveInRequest(
   reference: string,
   { bundle, targets, unfiledPlaces }: Omit<ReferenceParts, 'institutionChart'>,
@@ -40,8 +46,9 @@ export function resolveInRequest(
   const sibling = bundle.find(reference)
   if (sibling === undefined) return undefined
   const copies = targets.get(sibling) ?? []
-  const to = copies.find((each) => each.chart === chart) ?? unfiledPlaces.get(sibling) ?? copies[0]
-  return to && `${sibling.type}/${to.id}`
+  const copyInChart = copies.find((each) => each.chart === chart)
+  const cited = copyInChart ?? unfiledPlaces.get(sibling) ?? copies[0]
+  return cited === undefined ? undefined : `${sibling.type}/${cited.id}`
 }
 
 /** Resolves a write's references and attachment URLs, first in the request and then in the charts. */
@@ -70,7 +77,7 @@ export async function resolveReferences(
         await refuseAnothersFile(reference, from, parts)
         warnings.push(`the file ${reference} was not found`)
       } else binaries.set(given, stored)
-    } else if (/^[A-Z][A-Za-z]+\?/.test(reference)) {
+    } else if (CONDITIONAL_REFERENCE.test(reference)) {
       const resolved = await resolveConditional(reference, from, parts)
       references.set(target, resolved)
       if (resolved['reference'] === undefined)
@@ -110,11 +117,11 @@ async function findJudgedFiles(
  */
 async function refuseAnothersFile(
   reference: string,
-  { placed, chart, place }: WriteTarget,
+  { placed, chart, chartRecord }: WriteTarget,
   { lookups }: ReferenceParts,
 ): Promise<void> {
   const id = LITERAL.exec(reference)?.[2]
-  if (id === undefined || placed.write.inExport || place.packed.length > 0) return
+  if (id === undefined || placed.write.inExport || chartRecord.packed.length > 0) return
   if (!(await lookups.isOfAnotherPatient('Binary', id, chart.account))) return
   if (!(await lookups.mayKnowOf('Binary', id))) return
   const message = "its file is in another patient's chart; upload it again for this patient"
@@ -123,12 +130,12 @@ async function refuseAnothersFile(
 
 /** Throws if a new record names its drug only by an erased Medication, and so would say nothing. */
 function requireDrug(
-  { chart, place }: WriteTarget,
+  { chart, chartRecord }: WriteTarget,
   cited: JsonObject,
   stored: string | undefined,
 ): void {
   const id = /^Medication\/([\da-f]{64})/.exec(stored ?? '')?.[1]
-  if (id === undefined || 'display' in cited || place.packed.length > 0) return
+  if (id === undefined || 'display' in cited || chartRecord.packed.length > 0) return
   if (chart.stored.byId(fromHex(id)).packed.at(-1)?.state !== 'erased') return
   const message = 'its Medication was erased; for new care, send both in one transaction or import'
   throw new Refusal(410, 'GATEWAY_RECORD_CLOSED', message)
@@ -155,8 +162,8 @@ async function resolveLiteral(
   // A bulk import may have stored a record under an id that looks like the server's, so the name is
   // tried first.
   const name = await lookups.qualify(type, id, `${type}/${id}`)
-  const own = findNamed(from.chart, name)
-  if (own !== undefined) return `${type}/${toHex(own.record)}`
+  const inSameChart = findNamed(from.chart, name)
+  if (inSameChart !== undefined) return `${type}/${toHex(inSameChart.record)}`
   const alias = await lookups.alias(type, id)
   if (isLedgerId(id) && alias === undefined) return `${type}/${id}${version}`
   // An alias may lead into a merged account's chart, so look there before this one.
@@ -165,8 +172,9 @@ async function resolveLiteral(
   for (const account of accounts.filter((each) => each !== from.chart.account))
     if (await (await lookups.chart(account)).ofType(type, alias!)) return `${type}/${alias}`
   const chart = PROVIDER_TYPES.has(type) ? await institutionChart() : from.chart
-  const found = (alias && (await chart.ofType(type, alias))) || findNamed(chart, name)
-  return found && `${type}/${toHex(found.record)}`
+  const byAlias = alias ? await chart.ofType(type, alias) : undefined
+  const found = byAlias ?? findNamed(chart, name)
+  return found === undefined ? undefined : `${type}/${toHex(found.record)}`
 }
 
 /** Resolves `Type?search`. A provider without a match becomes a reference by identifier. */
@@ -181,7 +189,8 @@ async function resolveConditional(
   const chart = isInInstitutionChart ? await institutionChart() : from.chart
   let id: string | undefined
   // Patients were resolved when the write was placed. Providers are searched only with the scope.
-  if (type !== 'Patient' && (!isInInstitutionChart || lookups.maySearch(type))) {
+  const maySearch = type !== 'Patient' && (!isInInstitutionChart || lookups.maySearch(type))
+  if (maySearch) {
     const name = isInInstitutionChart ? identifierNameOf(reference) : undefined
     const tagged = name === undefined ? undefined : chart.tagged(name)
     id = tagged

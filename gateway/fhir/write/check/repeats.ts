@@ -3,7 +3,7 @@ import { latestVersion } from '../../../../institution/charts/stored-chart.ts'
 import { toHex } from '../../../../primitives/bytes.ts'
 import type { Refusal } from '../../../core/refusal.ts'
 import { identifierNames, normalizeCondition } from '../shared/bundle-references.ts'
-import { lastingNames } from '../shared/lasting-names.ts'
+import { deduplicationNames } from '../shared/lasting-names.ts'
 import type { RefusalsByWrite } from '../shared/outcome.ts'
 import { writtenTwice } from '../shared/refusals.ts'
 import {
@@ -34,15 +34,15 @@ export function resolveRepeats(found: WriteTargets): ResolvedRepeats {
   const refusals = new Map<Write, Refusal>()
   const first = new Map<string, WriteTarget>()
   for (const target of allTargets(found)) {
-    const { chart, place, placed, attributed } = target
+    const { chart, chartRecord, placed, attributed } = target
     const { write } = placed
     const condition = normalizeCondition(write)
     const inChart = (name: string): string => `${chart.account} ${name}`
-    const names = [toHex(place.record)]
-    if (chart.isInstitutionChart) names.push(...lastingNames(write, chart))
+    const names = [toHex(chartRecord.record)]
+    if (chart.isInstitutionChart) names.push(...deduplicationNames(write, chart))
     if (condition !== undefined) names.push(inChart(condition))
     const earlier = names.flatMap((name) => first.get(name) ?? [])[0]
-    const isNew = latestVersion(place) === 0
+    const isNew = latestVersion(chartRecord) === 0
     if (earlier === undefined || (!isNew && earlier.id !== target.id)) {
       // A later condition may ask for another identifier of this resource.
       const offered = condition === undefined ? [] : identifierNames(write).map(inChart)

@@ -53,10 +53,10 @@ export async function placeStandalone(
   const repeats = findRepeats(writes)
   const distinct = writes.filter((write) => !repeats.has(write))
   const checked = await checkEach(distinct, async (write) => {
-    const place = await findPlace(request, write)
-    unfiledPlaces.set(write, place)
-    if (write.ifMatch !== undefined && write.ifMatch !== place.version) throw staleVersion()
-    if (place.text !== undefined) requireNoneMatch(write.ifNoneMatch, place.version)
+    const currentEntry = await findPlace(request, write)
+    unfiledPlaces.set(write, currentEntry)
+    if (write.ifMatch !== undefined && write.ifMatch !== currentEntry.version) throw staleVersion()
+    if (currentEntry.text !== undefined) requireNoneMatch(write.ifNoneMatch, currentEntry.version)
   })
   const refusals = new Map(checked.refusals)
   for (const [write, first] of repeats) {
@@ -96,13 +96,17 @@ async function findPlace(
 ): Promise<UnfiledPlace> {
   const unfiled = context.service(Unfiled)
   const { type, id: alias, condition } = write
-  const among = condition === undefined ? undefined : await unfiled.list(caller, type)
-  const match = among?.length ? await lookups.match(type, condition!, { among }) : undefined
+  const candidates = condition === undefined ? undefined : await unfiled.list(caller, type)
+  const match = candidates?.length
+    ? await lookups.match(type, condition!, { among: candidates })
+    : undefined
+  // The entry is named by the condition's match, or else by the caller's id or the bundle's UUID.
   const name = match ?? alias ?? uuidOf(write) ?? randomUUID()
   const id = unfiled.idFor(caller, type, name)
   return (await unfiled.find(caller, type, name)) ?? { type, id, alias, version: 0 }
 }
 
+/** Maps each write that repeats a condition to the first write with that condition. */
 function findRepeats(writes: readonly Write[]): Map<Write, Write> {
   const repeats = new Map<Write, Write>()
   for (const [condition, [first, ...later]] of Map.groupBy(writes, normalizeCondition)) {
@@ -120,7 +124,7 @@ async function draftEntry(
   parts: Omit<ReferenceParts, 'institutionChart'>,
 ): Promise<{ readonly entry: UnfiledEntry | undefined; readonly written: Written }> {
   const unfiled = context.service(Unfiled)
-  const before = parts.unfiledPlaces.get(write)!
+  const storedEntry = parts.unfiledPlaces.get(write)!
   const { type } = write
   // References within the request are rewritten now. One by a chosen id stays, and `references`
   // notes the server's id for it, for readers in another id space.
@@ -128,36 +132,39 @@ async function draftEntry(
   const references: Record<string, string> = {}
   for (const { target } of linksIn(write)) {
     const given = parts.bundle.relative(asText(target['reference']) ?? '')
-    const [, to = '', name] = LITERAL.exec(given) ?? []
+    const [, citedType = '', name] = LITERAL.exec(given) ?? []
     const sibling = resolveInRequest(given, parts)
     if (sibling !== undefined) replaced.set(target, { reference: sibling })
     if (sibling !== undefined || name === undefined || isLedgerId(name)) continue
-    const id = mayBeInCatalogue(to)
-      ? (await unfiled.find(caller, to, name))?.id
-      : await parts.lookups.alias(to, name)
-    references[String(target['reference'])] = `${to}/${id ?? unfiled.idFor(caller, to, name)}`
+    const id = mayBeInCatalogue(citedType)
+      ? (await unfiled.find(caller, citedType, name))?.id
+      : await parts.lookups.alias(citedType, name)
+    references[String(target['reference'])] =
+      `${citedType}/${id ?? unfiled.idFor(caller, citedType, name)}`
   }
-  const id = unfiled.shownId(caller, before)
+  const id = unfiled.shownId(caller, storedEntry)
   const timeMs = Date.now()
-  const serverFields = { id: before.id, lastUpdated: new Date(timeMs).toISOString() }
+  const serverFields = { id: storedEntry.id, lastUpdated: new Date(timeMs).toISOString() }
   const replacements = { references: replaced, url: () => undefined }
   const { resource: draft, digest } = rewrite(write.resource, serverFields, replacements)
-  const isNew = before.text === undefined
-  const isChanged = isNew || (write.isUpdate && digest !== before.digest)
-  const version = isChanged ? before.version + 1 : before.version
+  const isNew = storedEntry.text === undefined
+  const isChanged = isNew || (write.isUpdate && digest !== storedEntry.digest)
+  const version = isChanged ? storedEntry.version + 1 : storedEntry.version
   const resource = { ...draft, id, meta: { ...asObject(draft['meta']), versionId: `${version}` } }
   const text = JSON.stringify(resource)
   const content = { version, timeMs, references, digest, text, size: Buffer.byteLength(text) }
   const owner = type === 'Binary' ? caller.grant.profile.id : undefined
   return {
-    entry: isChanged ? { ...before, ...content, owner, space: unfiled.spaceOf(caller) } : undefined,
+    entry: isChanged
+      ? { ...storedEntry, ...content, owner, space: unfiled.spaceOf(caller) }
+      : undefined,
     written: {
       status: isNew ? 201 : 200,
       isChanged,
       type,
       id,
       version,
-      lastUpdated: new Date(isChanged ? timeMs : before.timeMs!).toISOString(),
+      lastUpdated: new Date(isChanged ? timeMs : storedEntry.timeMs!).toISOString(),
       resource: isChanged ? resource : undefined,
       warnings: owner ? ['it is dropped after a day, unless a record of a patient cites it'] : [],
     },

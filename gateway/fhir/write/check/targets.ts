@@ -1,8 +1,8 @@
 /**
  * Decides which record each write becomes a version of, and so its id.
  *
- * A `place` is a record in the chart, which has version 0 if it is new. A write that `keepsStored`
- * leaves its record as it is.
+ * A record that is new has version 0. A version is lost if it can no longer be opened, and that
+ * loss was accepted. An alias is an id that a client chose, and leads to the server's id.
  */
 import { everTagged } from '../../../../institution/charts/log-index.ts'
 import { taggerOf } from '../../../../institution/charts/resource-entry.ts'
@@ -19,11 +19,16 @@ import type { Patients } from '../patients/find-patient.ts'
 import { isShared } from '../placement/linked-charts.ts'
 import { isOwnIdentifier } from '../shared/bundle-references.ts'
 import type { OpenChart } from '../shared/chart.ts'
-import { lastingNames, findNamed } from '../shared/lasting-names.ts'
+import { deduplicationNames, findNamed } from '../shared/lasting-names.ts'
 import type { Lookups } from '../shared/lookups.ts'
 import { requireNoneMatch } from '../shared/preconditions.ts'
 import { noPatient, staleVersion } from '../shared/refusals.ts'
-import { entryMovedBy, type PlacedWrite, type WriteTarget } from '../shared/targets.ts'
+import {
+  stateOfRecord,
+  unfiledEntryToDrop,
+  type PlacedWrite,
+  type WriteTarget,
+} from '../shared/targets.ts'
 import type { Write } from '../shared/write.ts'
 
 export interface TargetParts {
@@ -47,27 +52,52 @@ export async function findTarget(
 ): Promise<WriteTarget> {
   const { write } = placed
   const { type, isUpdate, ifMatch } = write
-  const isPatient = type === 'Patient'
-  const place = isPatient
-    ? chart.stored.byName(chart.scope, `Patient/${chart.account}`)
-    : ((await findRequested(write, chart, parts)) ?? (await findEarlierOrNew(write, chart, parts)))
-  const version = latestVersion(place)
-  const id = isPatient ? chart.account : toHex(place.record)
-  const state = place.packed.at(-1)?.state ?? place.original?.state ?? 'live'
+  const chartRecord = await findRecord(write, chart, parts)
+  const id = type === 'Patient' ? chart.account : toHex(chartRecord.record)
+  const target = { placed, chart, chartRecord, id }
+  if (isClosedByErasure(write, chartRecord, chart))
+    return { ...target, keepsStored: false, isErased: true }
+
+  const idInBody = asText(write.resource['id']) ?? ''
+  const namesAnotherRecord = isLedgerId(idInBody) && idInBody !== id
+  if (isUpdate && namesAnotherRecord && !parts.takesAnyId)
+    throw badRequest('the id of the resource is not that of the record to update')
+
+  // If the write moves an upload or a catalogue entry into the chart, the preconditions are about
+  // that entry.
+  const movedEntry = unfiledEntryToDrop(placed)
+  const currentVersion = movedEntry?.version ?? latestVersion(chartRecord)
+  if (ifMatch !== undefined && ifMatch !== currentVersion) throw staleVersion()
+  const isStored = hasLiveContent(chartRecord, chart)
+  const movedEntryExists = movedEntry?.text !== undefined
+  if (isStored || movedEntryExists) requireNoneMatch(write.ifNoneMatch, currentVersion)
+  return { ...target, keepsStored: isStored && yieldsToStored(write, chart, parts) }
+}
+
+/** Finds the chart's one Patient, the record that the request names, or an earlier or new one. */
+async function findRecord(
+  write: Write,
+  chart: OpenChart,
+  parts: TargetParts,
+): Promise<ChartRecord> {
+  if (write.type === 'Patient') return chart.stored.byName(chart.scope, `Patient/${chart.account}`)
+  return (await findRequested(write, chart, parts)) ?? (await findEarlierOrNew(write, chart, parts))
+}
+
+/** Whether an erasure, finished or announced, forbids this write to the record. */
+function isClosedByErasure(write: Write, chartRecord: ChartRecord, chart: OpenChart): boolean {
+  const announcedErasures = chart.stored.log.chart.waiting
+  if (announcedErasures.has(bytesToText(chartRecord.record))) return true
+  if (stateOfRecord(chartRecord) !== 'erased') return false
   // An erased record stays erased. But a drug is erased with its last prescription, so the next one
   // brings it back, unless it is written by the server's id.
-  const isGone = state === 'erased' && (type !== 'Medication' || isLedgerId(write.id ?? ''))
-  if (isGone || chart.stored.log.chart.waiting.has(bytesToText(place.record)))
-    return { placed, chart, place, id, keepsStored: false, isErased: true }
-  const idInBody = asText(write.resource['id']) ?? ''
-  if (isUpdate && isLedgerId(idInBody) && idInBody !== id && !parts.takesAnyId)
-    throw badRequest('the id of the resource is not that of the record to update')
-  const moved = entryMovedBy(placed)
-  const current = moved?.version ?? version
-  if (ifMatch !== undefined && ifMatch !== current) throw staleVersion()
-  const isStored = version > 0 && state === 'live' && !chart.stored.isLost(place.packed.at(-1))
-  if (isStored || moved?.text !== undefined) requireNoneMatch(write.ifNoneMatch, current)
-  return { placed, chart, place, id, keepsStored: isStored && yieldsToStored(write, chart, parts) }
+  return write.type !== 'Medication' || isLedgerId(write.id ?? '')
+}
+
+/** Whether the record exists, and its newest version is live and not lost. */
+function hasLiveContent(chartRecord: ChartRecord, chart: OpenChart): boolean {
+  if (latestVersion(chartRecord) === 0 || stateOfRecord(chartRecord) !== 'live') return false
+  return !chart.stored.isLost(chartRecord.packed.at(-1))
 }
 
 /** Whether the write leaves its record as it is, if that record exists. */
@@ -78,9 +108,8 @@ function yieldsToStored(
 ): boolean {
   if (write.type === 'Patient') return patients.get(write)!.keepsStored
   if (write.isUpdate) return false
-  return (
-    write.condition !== undefined || (chart.isInstitutionChart && !lookups.mayUpdate(write.type))
-  )
+  const isConditionalCreate = write.condition !== undefined
+  return isConditionalCreate || (chart.isInstitutionChart && !lookups.mayUpdate(write.type))
 }
 
 /** The record that the request names by a condition or an id. */
@@ -95,7 +124,7 @@ async function findRequested(
   const match = isSearched ? await lookups.match(type, condition, { chart }) : undefined
   if (match !== undefined) return chart.stored.byId(fromHex(match))
   if (id === undefined) return undefined
-  const record = (await lookups.alias(type, id)) ?? (isLedgerId(id) ? id : undefined)
+  const record = await serverIdOf(type, id, lookups)
   if (record === undefined) return undefined
   const found = await chart.ofType(type, record)
   if (found !== undefined) return found
@@ -106,6 +135,13 @@ async function findRequested(
     : takesAnyId && (await lookups.chartOf(type, id)) === undefined
   if (!mayBeNew) throw notThisPatients(type)
   return undefined
+}
+
+/** The server's id that an alias leads to, or else the id itself if it has the server's format. */
+async function serverIdOf(type: string, id: string, lookups: Lookups): Promise<string | undefined> {
+  const aliasTarget = await lookups.alias(type, id)
+  if (aliasTarget !== undefined) return aliasTarget
+  return isLedgerId(id) ? id : undefined
 }
 
 /** Whether a write may create a record, although its alias leads to one that this chart lacks. */
@@ -122,15 +158,16 @@ async function mayCreateUnderAlias(
   return lookups.isOrphaned(type, alias)
 }
 
-/** The record of an earlier write with one of these names, or else the place for a new one. */
+/** Finds the record that this write made when it was sent before, or else derives a new one. */
 async function findEarlierOrNew(
   write: Write,
   chart: OpenChart,
   { lookups }: TargetParts,
 ): Promise<ChartRecord> {
   const { type, id } = write
+  // Two callers may choose the same id, so that name is qualified with the caller's namespace.
   const names = await Promise.all(
-    lastingNames(write, chart).map((name) =>
+    deduplicationNames(write, chart).map((name) =>
       id !== undefined && name === `${type}/${id}` ? lookups.qualify(type, id, name) : name,
     ),
   )
@@ -138,20 +175,34 @@ async function findEarlierOrNew(
     const found = findNamed(chart, name)
     if (found !== undefined) return found
   }
-  return lostUnderCondition(write, chart) ?? chart.placeOf(names[0] ?? write.randomName)
+  const lostRecord = findLostByCondition(write, chart)
+  if (lostRecord !== undefined) return lostRecord
+  const [preferredName = write.randomName] = names
+  return chart.deriveRecord(preferredName)
 }
 
-/** A conditional write is tagged with its condition, because no search can match it once it is lost. */
-export const conditionTagsOf = ({ type, condition }: Write): TagMeaning[] =>
-  condition === undefined
-    ? []
-    : [{ kind: 'source', system: 'urn:stele:condition', value: `${type}?${condition}` }]
+const conditionTag = (type: string, condition: string): TagMeaning => ({
+  kind: 'source',
+  system: 'urn:stele:condition',
+  value: `${type}?${condition}`,
+})
 
-/** The record whose newest version was written under the same condition, and is lost. */
-function lostUnderCondition(write: Write, { stored, scope }: OpenChart): ChartRecord | undefined {
-  if (stored.log.lost === undefined) return undefined
-  const [tag] = conditionTagsOf(write).map(taggerOf(scope.tags))
-  const entry = tag && everTagged(stored.log, tag).at(-1)
-  const isLost = entry?.state === 'live' && newestOf(entry) === entry && stored.isLost(entry)
-  return isLost ? stored.byKey(entry.key) : undefined
+/**
+ * Returns the tags that record a write's condition, if it has one. They find the record once its
+ * content is lost, when no search can match it.
+ */
+export const conditionTagsOf = ({ type, condition }: Write): TagMeaning[] =>
+  condition === undefined ? [] : [conditionTag(type, condition)]
+
+/** Finds the record whose newest version was written under the same condition, and is lost. */
+function findLostByCondition(
+  { type, condition }: Write,
+  { stored, scope }: OpenChart,
+): ChartRecord | undefined {
+  const hasLostVersions = stored.log.lost !== undefined
+  if (!hasLostVersions || condition === undefined) return undefined
+  const tag = taggerOf(scope.tags)(conditionTag(type, condition))
+  const lastTagged = everTagged(stored.log, tag).at(-1)
+  if (lastTagged?.state !== 'live' || newestOf(lastTagged) !== lastTagged) return undefined
+  return stored.isLost(lastTagged) ? stored.byKey(lastTagged.key) : undefined
 }

@@ -58,8 +58,8 @@ export async function writeBundle(
   const sent = parseBody(request.body as Uint8Array | undefined)
   const { json: bundle, plain } = sent
   const methods = valuesAt(plain, 'entry.request.method')
-  if (isDocument(plain) || methods.some((each) => each !== 'GET' && each !== 'HEAD'))
-    await context.service(Availability).require('writes')
+  const hasWrites = isDocument(plain) || methods.some((each) => each !== 'GET' && each !== 'HEAD')
+  if (hasWrites) await context.service(Availability).require('writes')
   if (isDocument(plain))
     return sendFhir(
       reply,
@@ -111,8 +111,10 @@ async function parseEntries(
   // In a batch, an invalid resource fails only its own entry, so the bundle is validated without
   // its resources.
   const envelopes = plainEntries.map((entry) => entry && { ...entry, resource: undefined })
-  const hasList = isBatch && Array.isArray(plain['entry'])
-  const refusal = validationRefusal(validate(hasList ? { ...plain, entry: envelopes } : plain))
+  const validatesEnvelopes = isBatch && Array.isArray(plain['entry'])
+  const refusal = validationRefusal(
+    validate(validatesEnvelopes ? { ...plain, entry: envelopes } : plain),
+  )
   if (refusal !== undefined) throw refusal
 
   const methods = valuesAt(plain, 'entry.request.method')
@@ -128,9 +130,9 @@ async function parseEntries(
     >
     const relative = url?.startsWith(base) ? url.slice(base.length) : (url ?? '')
     if (method === 'GET' || method === 'HEAD') return relative
-    const given = plainEntries[at]!['resource']
-    const issues: Issue[] = isBatch && given !== undefined ? validate(given) : []
-    const asked = {
+    const plainResource = plainEntries[at]!['resource']
+    const issues: Issue[] = isBatch && plainResource !== undefined ? validate(plainResource) : []
+    const writeRequest = {
       method: method!,
       url: relative,
       ifMatch,
@@ -139,10 +141,10 @@ async function parseEntries(
       fullUrl: asText(fullUrl),
     }
     if (method === 'POST' || method === 'PUT')
-      return parseWrite(caller, asked, asObject(resource), issues)
+      return parseWrite(caller, writeRequest, asObject(resource), issues)
     // A JSON Patch comes as the content of a Binary.
     const patch = Buffer.from(asText(asObject(resource)?.['data']) ?? '', 'base64')
-    return parsePatchOrDelete(context, caller, asked, patch, scans)
+    return parsePatchOrDelete(context, caller, writeRequest, patch, scans)
   }
   const parsedEntries: ParsedEntry[] = []
   const patchedMax = caller.grant.author ? APPLICATION_LIMITS.patchedBytes : PATCH_LIMITS.readBytes

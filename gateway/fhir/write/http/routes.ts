@@ -50,16 +50,18 @@ const CONVERTED: AcceptedBody = {
 }
 
 /** Refuses a body of the wrong type, encoding or size before it is read. */
-function checkHeaders({ headers, params, url }: FastifyRequest, usual: AcceptedBody): void {
+function checkHeaders({ headers, params, url }: FastifyRequest, routeDefault: AcceptedBody): void {
   const unsupported = (message: string): Refusal => new Refusal(415, 'GATEWAY_BAD_REQUEST', message)
   const type = (headers['content-type'] ?? '').split(';', 1)[0]!.trim().toLowerCase()
   const isBinary = (params as { type?: string }).type === 'Binary' && !url.includes('$validate')
-  const accepted = usual === RESOURCE && isBinary && !usual.types.test(type) ? FILE : usual
+  const isRawFile = routeDefault === RESOURCE && isBinary && !routeDefault.types.test(type)
+  const accepted = isRawFile ? FILE : routeDefault
   const hasBody = Number(headers['content-length']) > 0 || 'transfer-encoding' in headers
   if (!accepted.types.test(type) && (hasBody || accepted === NDJSON))
     throw unsupported(`send ${accepted.wanted}`)
   const encoding = headers['content-encoding'] ?? 'identity'
-  if (encoding !== 'identity' && !(encoding === 'gzip' && accepted.takesGzip === true))
+  const isAcceptedGzip = encoding === 'gzip' && accepted.takesGzip === true
+  if (encoding !== 'identity' && !isAcceptedGzip)
     throw unsupported('this Content-Encoding is not supported here')
   if (Number(headers['content-length']) > accepted.bytesMax)
     throw tooLarge(`the body may have at most ${accepted.bytesMax / 2 ** 20} MiB`)
@@ -90,10 +92,12 @@ export async function serveWrites(
       if (url.includes('$')) refuseApplications(caller)
       const { connection, author } = caller.grant
       // The base URL is exempt, because a batch may hold nothing but reads.
-      if (url !== '' && connection !== undefined && author === undefined)
+      const isBaseUrl = url === ''
+      const isReadOnlyApplication = connection !== undefined && author === undefined
+      if (!isBaseUrl && isReadOnlyApplication)
         throw forbidden('this application has no scope to write')
       checkHeaders(request, accepted)
-      if (url !== '' && !url.endsWith('$validate'))
+      if (!isBaseUrl && !url.endsWith('$validate'))
         await context.service(Availability).require('writes')
       load.requireRoom(0)
     })

@@ -23,7 +23,7 @@ const objectsAt = (value: unknown, path: string): FhirJson[] =>
   valuesAt(value, path).filter((each): each is FhirJson => asObject(each) !== undefined)
 
 /** Makes a refusal with one of IHE's error codes for document sharing. */
-const refused = (code: string, message: string): Refusal =>
+const xdsRefusal = (code: string, message: string): Refusal =>
   new Refusal(422, 'GATEWAY_INVALID_RESOURCE', `${code}: ${message}`)
 
 const isSubmissionSet = (resource: FhirJson): boolean =>
@@ -53,15 +53,16 @@ function checkAttachments(documents: readonly FhirJson[], entries: readonly Fhir
     if (!('data' in attachment) && url === '') continue
     const content = 'data' in attachment ? measure(attachment) : contents.get(url)
     if (content === undefined && url.startsWith('urn:uuid:'))
-      throw refused('XDSMissingDocument', 'an attachment names a document that the bundle lacks')
+      throw xdsRefusal('XDSMissingDocument', 'an attachment names a document that the bundle lacks')
     if (!content) continue
+    // An attachment need not state its size.
     if ((attachment['size'] ?? content.size) !== content.size)
-      throw refused('XDSRepositoryMetadataError', `attachment.size must be ${content.size}`)
+      throw xdsRefusal('XDSRepositoryMetadataError', `attachment.size must be ${content.size}`)
     // XDS writes the hash in hexadecimal, and some sources encode that text, so both forms pass.
     const stated = Buffer.from(hash, 'base64')
     const spellings = [stated.toString('hex'), stated.toString().toLowerCase()]
     if (hash !== '' && !spellings.includes(content.digest.toString('hex')))
-      throw refused('XDSRepositoryMetadataError', "attachment.hash is not the document's SHA-1")
+      throw xdsRefusal('XDSRepositoryMetadataError', "attachment.hash is not the document's SHA-1")
   }
 }
 
@@ -76,8 +77,9 @@ async function checkSourcePatient(
 ): Promise<void> {
   const info = textAt(document, 'context.sourcePatientInfo.reference')
   const patient = objectsAt(document, 'contained').find(({ id }) => id === info.slice(1))
-  const account = patient && (await lookups.patient(subject.replace('Patient/', '')))
-  if (!patient || !account) return
+  if (patient === undefined) return
+  const account = await lookups.patient(subject.replace('Patient/', ''))
+  if (!account) return
   const { names, birthDates } = personOf(patient)
   const identity = toIdentity({ names: names.map(({ text }) => text), birthDates })
   await lookups.checkIdentity(fromHex(account), identity).catch((error: unknown) => {
@@ -94,16 +96,19 @@ async function makeSupersedingEntry(
 ): Promise<FhirJson> {
   const type = 'DocumentReference'
   requireScope(caller, type, 'r')
-  const old = await readResource(context, caller, type, id)
-  if (old === undefined)
-    throw refused('UnresolvedReferenceException', 'the document to replace was not found')
-  if (old.json['status'] !== 'current') {
-    const patient = textAt(old.json, 'subject.reference')
+  const replacedDocument = await readResource(context, caller, type, id)
+  if (replacedDocument === undefined)
+    throw xdsRefusal('UnresolvedReferenceException', 'the document to replace was not found')
+  if (replacedDocument.json['status'] !== 'current') {
+    const patient = textAt(replacedDocument.json, 'subject.reference')
     const query = new URLSearchParams({ patient, relatesto: `${type}/${id}`, relation: 'replaces' })
     const uniqueIdOf = (each: FhirJson): string => textAt(each, 'masterIdentifier.value')
-    const earlier = await findResources(context, caller, type, query)
-    if (!earlier.some(({ json }) => uniqueIdOf(json) === uniqueIdOf(successor)))
-      throw refused('XDSRegistryDeprecatedDocumentError', 'the document to replace is not current')
+    const successors = await findResources(context, caller, type, query)
+    if (!successors.some(({ json }) => uniqueIdOf(json) === uniqueIdOf(successor)))
+      throw xdsRefusal(
+        'XDSRegistryDeprecatedDocumentError',
+        'the document to replace is not current',
+      )
   }
   // A record cannot move, so the new subject makes the write fail if it is another patient.
   const patch = Object.entries({ status: 'superseded', subject: successor['subject'] })
@@ -113,7 +118,7 @@ async function makeSupersedingEntry(
   // It is a patch, since an update would drop a confidentiality that the content does not show.
   return {
     resource: { resourceType: 'Binary', contentType: 'application/json-patch+json', data },
-    request: { method: 'PATCH', url: `${type}/${id}`, ifMatch: `W/"${old.version}"` },
+    request: { method: 'PATCH', url: `${type}/${id}`, ifMatch: `W/"${replacedDocument.version}"` },
   }
 }
 
@@ -149,25 +154,27 @@ export async function prepareSubmission(
   const { json: bundle, plain } = body
   const entries = objectsAt(bundle, 'entry')
   const resources = objectsAt(bundle, 'entry.resource')
-  const sets = resources.filter(isSubmissionSet)
+  const submissionSets = resources.filter(isSubmissionSet)
   // The validator refuses a malformed list of entries, so that is passed on unchanged too.
-  if (sets.length !== 1 || !Array.isArray(bundle['entry'])) return body
+  if (submissionSets.length !== 1 || !Array.isArray(bundle['entry'])) return body
   refuseApplications(caller)
   const relative = (url: string): string =>
     url.replace(`${baseUrlOf(context)}/`, '').replace(/^\/|\/_history\/\d+$/g, '')
   const documents = resources.filter(({ resourceType }) => resourceType === 'DocumentReference')
-  const current = documents.filter(({ status }) => status === 'current')
-  const patients = [...sets, ...current].map((each) => relative(textAt(each, 'subject.reference')))
+  const currentDocuments = documents.filter(({ status }) => status === 'current')
+  const patients = [...submissionSets, ...currentDocuments].map((each) =>
+    relative(textAt(each, 'subject.reference')),
+  )
   if (new Set(patients.filter(Boolean)).size > 1)
-    throw refused('XDSPatientIdDoesNotMatch', 'the set and its documents must have one subject')
+    throw xdsRefusal('XDSPatientIdDoesNotMatch', 'the set and its documents must have one subject')
   checkAttachments(documents, entries)
   const lookups = new Lookups(context, caller)
-  for (const each of current) {
+  for (const each of currentDocuments) {
     if (!lookups.mayUpdate('DocumentReference')) requireScope(caller, 'DocumentReference', 'c')
     await checkSourcePatient(lookups, patients.find(Boolean) ?? '', each)
   }
 
-  const replacements = current.flatMap((successor) =>
+  const replacements = currentDocuments.flatMap((successor) =>
     objectsAt(successor, 'relatesTo')
       .filter(({ code }) => code === 'replaces')
       .map((each) => ({ successor, name: relative(textAt(each, 'target.reference')) })),
@@ -181,8 +188,9 @@ export async function prepareSubmission(
     const sourcesEntry = toStore.find((each) => relative(textAt(each, 'request.url')) === name)
     // The source's own update of the old document stays. MHD's FHIRPath Patch is replaced with the
     // gateway's patch, which is also added if the source has sent neither.
-    if (id === undefined || (sourcesEntry !== undefined && !isSupersedingPatch(sourcesEntry)))
-      continue
+    if (id === undefined) continue
+    const isSourcesOwnUpdate = sourcesEntry !== undefined && !isSupersedingPatch(sourcesEntry)
+    if (isSourcesOwnUpdate) continue
     const at = sourcesEntry === undefined ? toStore.length : toStore.indexOf(sourcesEntry)
     toStore[at] = await makeSupersedingEntry(context, caller, id, successor)
     toValidate[at] = JSON.parse(JSON.stringify(toStore[at]))

@@ -17,7 +17,7 @@ import { Refusal } from '../../../core/refusal.ts'
 import { catchRefusal } from '../shared/outcome.ts'
 import { noPatient } from '../shared/refusals.ts'
 import type { ParsedWrite } from '../shared/write.ts'
-import { parseBody } from './body.ts'
+import { parseBody, type ParsedBody } from './body.ts'
 
 export interface Imported extends ParsedWrite {
   /** What is wrong with the resource, and so in which form it is kept. */
@@ -44,40 +44,41 @@ export async function importedWrite(
 ): Promise<Imported> {
   const { json, plain } = parseBody(bytes)
   const type = asText(json['resourceType']) ?? ''
-  const contentFault = faultOf(
-    plain,
-    validator,
-    RESOURCE_TYPES.includes(type)
-      ? undefined
-      : 'resourceType must name a resource type of FHIR R4.',
-  )
+  const typeFault = RESOURCE_TYPES.includes(type)
+    ? undefined
+    : 'resourceType must name a resource type of FHIR R4.'
+  const contentFault = faultOf(plain, validator, typeFault)
   const fault = unusable === undefined ? contentFault : faultOf(plain, validator, unusable)
   if (fault === undefined) return { ...toWrite(type, json), fault }
 
   escapeNarratives(json)
-  // Routing takes only a Reference for a subject.
-  for (const field of SUBJECT_FIELDS) {
-    const subjects = valuesAt(json, field).map((each) =>
-      asText(each) ? { reference: each } : each,
-    )
-    if (valuesAt(json, field).some(asText))
-      json[field] = subjects.length > 1 ? subjects : subjects[0]
-  }
-  const kept = fault.kind === 'original' ? originalOf({ json, bytes }) : json
-  const resource =
-    contentFault === undefined || contentFault.kind === 'invalid' ? kept : restricted(kept)
+  wrapTextSubjects(json)
+  const storedForm = fault.kind === 'original' ? originalOf({ json, bytes }) : json
+  // Content with a worse fault than being invalid is stored as restricted.
+  const isAtWorstInvalid = contentFault === undefined || contentFault.kind === 'invalid'
+  const resource = isAtWorstInvalid ? storedForm : restricted(storedForm)
   const { write, refusal } = toWrite(asText(resource['resourceType']) ?? '', resource)
   if (fault.kind !== 'left-out' && fault.kind !== 'original') return { write, refusal, fault }
 
   const checked = await catchRefusal(() => requireDispensable(json, fault, {}))
-  const indispensable = checked instanceof Refusal ? checked : undefined
+  const refusalIfIndispensable = checked instanceof Refusal ? checked : undefined
   if (fault.kind === 'left-out') {
     // Any other refusal would let a document go in without this entry's labels.
     const message = `it does not tell clearly which patient it is about: ${fault.rule}`
-    return { write, refusal: indispensable ?? noPatient(message), fault }
+    return { write, refusal: refusalIfIndispensable ?? noPatient(message), fault }
   }
   const standsFor = `${typeOf(json) ?? type}/${asText(json['id']) ?? ''}`
-  return { write: { ...write, standsFor }, refusal: refusal ?? indispensable, fault }
+  return { write: { ...write, standsFor }, refusal: refusal ?? refusalIfIndispensable, fault }
+}
+
+/** Turns each subject that is a text into a Reference, in place, since placement takes only that. */
+function wrapTextSubjects(json: ParsedBody['json']): void {
+  for (const field of SUBJECT_FIELDS) {
+    const values = valuesAt(json, field)
+    if (!values.some(asText)) continue
+    const subjects = values.map((each) => (asText(each) ? { reference: each } : each))
+    json[field] = subjects.length > 1 ? subjects : subjects[0]
+  }
 }
 
 /**

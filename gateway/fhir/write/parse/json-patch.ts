@@ -11,8 +11,13 @@ export const PATCH_LIMITS = { operations: 1000, readBytes: 64 * 2 ** 20 } as con
 const WITH_VALUE: readonly unknown[] = ['add', 'replace', 'test']
 const WITHOUT_VALUE: readonly unknown[] = ['remove', 'move', 'copy']
 
+const POINTER_LENGTH_MAX = 4096
+/** Empty, or starts with a slash. A tilde occurs only in the escapes `~0` and `~1`. */
+const JSON_POINTER = /^(?:\/(?:[^~]|~[01])*)?$/
+
+/** Parses a pointer into the resource, which `patched` keeps under `root`, so it can be replaced. */
 function parsePointer(text: unknown): Pointer {
-  if (typeof text !== 'string' || text.length > 4096 || !/^(?:\/(?:[^~]|~[01])*)?$/.test(text))
+  if (typeof text !== 'string' || text.length > POINTER_LENGTH_MAX || !JSON_POINTER.test(text))
     throw badRequest('path and from must be JSON Pointers, such as /name/0/family')
   const pointer = Pointer.fromJSON(`/root${text}`)
   const isInherited = (name: string): boolean => name in {} || name === 'prototype'
@@ -31,6 +36,9 @@ const valueAt = (document: unknown, { tokens }: Pointer): unknown =>
     return isMember ? (value as FhirJson)[name] : undefined
   }, document)
 
+/** Parses any JSON value. The parser takes only an object or a list, so it is put in a list. */
+const parseValue = (text: string): unknown => parseFhirJson(Buffer.from(`[${text}]`), '[')[0]
+
 /**
  * Applies a patch to a copy of the resource, and returns the result as JSON. FHIR has no empty
  * lists, so `add` begins a missing one, and one that ends empty is dropped.
@@ -43,11 +51,11 @@ export function patched(
   const operations = parseFhirJson(patch, '[') as unknown as unknown[]
   if (operations.length > PATCH_LIMITS.operations)
     throw tooLarge(`a patch has at most ${PATCH_LIMITS.operations} operations`)
-  const parse = (text: string): unknown => parseFhirJson(Buffer.from(`[${text}]`), '[')[0]
-  const document = { root: parse(JSON.stringify(resource)) }
+  const document = { root: parseValue(JSON.stringify(resource)) }
   let readBytes = 0
   for (const [at, operation] of operations.entries()) {
     const { op, path, from, value } = asObject(operation) ?? {}
+    // An unknown op is in neither list.
     const isComplete = WITH_VALUE.includes(op) ? value !== undefined : WITHOUT_VALUE.includes(op)
     if (!isComplete)
       throw badRequest(`operation ${at} needs an op of JSON Patch, and the value that it takes`)
@@ -56,13 +64,17 @@ export function patched(
     const hasSource = op === 'move' || op === 'copy'
     const target = parsePointer(path)
     const source = parsePointer(hasSource ? from : path)
-    const found = valueAt(document, source)
-    if (found === undefined && op !== 'add') throw failed('the element does not exist')
+    const sourceValue = valueAt(document, source)
+    if (sourceValue === undefined && op !== 'add') throw failed('the element does not exist')
     if (op === 'move' && String(target).startsWith(`${source}/`)) throw failed('it contains itself')
-    const text = hasSource || op === 'test' ? JSON.stringify(found) : ''
-    readBytes += text.length
+    const readsSource = hasSource || op === 'test'
+    const sourceText = readsSource ? JSON.stringify(sourceValue) : ''
+    readBytes += sourceText.length
     if (readBytes > readBytesMax) throw tooLarge('the patch copies, moves or tests too much')
-    if (op === 'test' && !isDeepStrictEqual(JSON.parse(text), JSON.parse(JSON.stringify(value))))
+    if (
+      op === 'test' &&
+      !isDeepStrictEqual(JSON.parse(sourceText), JSON.parse(JSON.stringify(value)))
+    )
       throw failed('the element has another value')
     if (op === 'remove' || op === 'move')
       applyPatch(document, [{ op: 'remove', path: `${source}` }])
@@ -70,7 +82,7 @@ export function patched(
     const slot = op === 'replace' ? target : insertSlot(document, target)
     if (slot === undefined) throw failed('the path leads nowhere')
     // The library's own copy of a value would turn a decimal into an object.
-    slot.set(document, hasSource ? parse(text) : value)
+    slot.set(document, hasSource ? parseValue(sourceText) : value)
   }
   const withoutEmpty = (_name: string, value: unknown): unknown =>
     Array.isArray(value) && value.length === 0 ? undefined : value
@@ -82,10 +94,10 @@ function insertSlot(document: object, target: Pointer): Pointer | undefined {
   const isEnd = target.tokens.at(-1) === '-'
   if (isEnd && valueAt(document, target.parent()) === undefined)
     insertSlot(document, target.parent())?.set(document, [])
-  const holder = valueAt(document, target.parent())
-  if (isLeaf(holder)) return undefined
-  const isAppend = isEnd && Array.isArray(holder)
-  const slot = isAppend ? new Pointer([...target.parent().tokens, String(holder.length)]) : target
+  const parent = valueAt(document, target.parent())
+  if (isLeaf(parent)) return undefined
+  const isAppend = isEnd && Array.isArray(parent)
+  const slot = isAppend ? new Pointer([...target.parent().tokens, String(parent.length)]) : target
   const [error] = applyPatch(document, [{ op: 'add', path: `${slot}`, value: 0 }])
   return error ? undefined : slot
 }

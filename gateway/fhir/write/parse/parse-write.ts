@@ -29,7 +29,15 @@ export interface WriteRequest {
   readonly fullUrl?: string | undefined
 }
 
-/** Parses a create or an update. `issues` are what the validator found in the resource. */
+/** `Type`, then perhaps `/id`, then perhaps `?query`. */
+const WRITE_URL = /^\/?([^/?]*)(?:\/([^?]+))?\/?(?:\?(.*))?$/s
+/** A parameter that only formats the response, or an empty one. */
+const IGNORED_PARAMETER = /^(?:_format=|_pretty=|_filename=|$)/
+
+/**
+ * Parses a create or an update, and removes from `resource`, in place, what a read has added.
+ * `issues` are what the validator found in the resource.
+ */
 export function parseWrite(
   caller: Caller,
   request: WriteRequest,
@@ -39,7 +47,7 @@ export function parseWrite(
   // A caller may send back what it has read, so remove what a read adds to the stored form.
   if (resource?.['resourceType'] === 'Patient') dropJoined(resource)
   dropResolved(resource ?? {}, ({ type }) => Boolean(caller.grant.author) && !isParty(String(type)))
-  const known = {
+  const baseWrite = {
     resource: resource ?? {},
     type: asText(resource?.['resourceType']) ?? '',
     isUpdate: request.method === 'PUT',
@@ -48,10 +56,10 @@ export function parseWrite(
   }
   try {
     const target = readTarget(caller, request, resource)
-    return { write: { ...known, ...target }, refusal: validationRefusal(issues) }
+    return { write: { ...baseWrite, ...target }, refusal: validationRefusal(issues) }
   } catch (error) {
     if (!(error instanceof Refusal)) throw error
-    return { write: known, refusal: error }
+    return { write: baseWrite, refusal: error }
   }
 }
 
@@ -63,7 +71,7 @@ interface WriteUrl {
 
 /** Splits `Type/id?query`. Throws if the type is unknown or cannot be written. */
 export function readUrl(url: string): WriteUrl {
-  const [, type = '', idInUrl, query] = /^\/?([^/?]*)(?:\/([^?]+))?\/?(?:\?(.*))?$/s.exec(url) ?? []
+  const [, type = '', idInUrl, query] = WRITE_URL.exec(url) ?? []
   if (!RESOURCE_TYPES.includes(type))
     throw notFound('the URL must start with a resource type of R4')
   if (!isWritable(type)) throw notWritable(WHY_NOT_WRITABLE[type]!)
@@ -83,8 +91,9 @@ function readTarget(
   if (method === 'POST') {
     if (idInUrl !== undefined)
       throw badRequest(`create with POST ${type}, or choose the id with PUT`)
-    // Some clients put the condition of a create into the URL.
-    return { condition: parseCondition(ifNoneExist?.replace(/^[^=]*\?/, '') ?? query) }
+    // If-None-Exist may start with `Type?`. Some clients put the condition into the URL instead.
+    const queryInHeader = ifNoneExist?.replace(/^[^=]*\?/, '')
+    return { condition: parseCondition(queryInHeader ?? query) }
   }
   const id = idInUrl ?? asText(resource['id'])
   const condition = idInUrl === undefined ? parseCondition(query) : undefined
@@ -109,9 +118,7 @@ function readTarget(
 
 /** Returns the search parameters of a query, without those that only format the response. */
 export function parseCondition(query = ''): string | undefined {
-  const parameters = query
-    .split('&')
-    .filter((each) => !/^(?:_format=|_pretty=|_filename=|$)/.test(each))
+  const parameters = query.split('&').filter((each) => !IGNORED_PARAMETER.test(each))
   return parameters.length === 0 ? undefined : parameters.join('&')
 }
 

@@ -43,16 +43,16 @@ export async function parsePatchOrDelete(
   patch?: Uint8Array,
   scans?: ConditionScans,
 ): Promise<ParsedWrite> {
-  const empty = { resource: {}, type: '', isUpdate: false, randomName: randomUUID() }
+  const emptyWrite = { resource: {}, type: '', isUpdate: false, randomName: randomUUID() }
   const parsed = await catchRefusal(async (): Promise<ParsedWrite> => {
     const reading = await new Lookups(context, caller).reading('r')
     const served = await findExisting(caller, reading, request, scans)
-    if (request.method === 'DELETE') return { write: { ...empty, deletes: { served } } }
+    if (request.method === 'DELETE') return { write: { ...emptyWrite, deletes: { served } } }
     if (served === undefined || !('target' in served)) throw notFound()
     return patchToUpdate(caller, reading, request, served, patch)
   })
   if (parsed instanceof Refusal)
-    return { write: { ...empty, fullUrl: request.fullUrl }, refusal: parsed }
+    return { write: { ...emptyWrite, fullUrl: request.fullUrl }, refusal: parsed }
   return parsed
 }
 
@@ -75,8 +75,8 @@ async function findExisting(
     throw notWritable('a Patient cannot be withdrawn; merge a duplicate, or erase the chart')
   const lookups = new Lookups(context, caller, scans)
   const condition = parseCondition(query)
-  if (idInUrl === undefined ? condition === undefined : !isFhirId(idInUrl))
-    throw badRequest('the URL needs an id or search parameters')
+  const namesRecord = idInUrl === undefined ? condition !== undefined : isFhirId(idInUrl)
+  if (!namesRecord) throw badRequest('the URL needs an id or search parameters')
   const id = idInUrl ?? (await lookups.match(type, condition!, { createsNothing: true }))
   if (id === undefined) return undefined
   if (type === 'Provenance' && parseProvenanceId(id))
@@ -100,6 +100,17 @@ async function findExisting(
   return served
 }
 
+/** Throws unless a Patient is that of the account that has survived any merge, in its own chart. */
+async function requireSurvivorsPatient(
+  reading: RequestReading,
+  { id, subject }: Served,
+): Promise<void> {
+  const [survivor] = await reading.chartsOf(fromHex(id))
+  if (survivor === undefined) return
+  if (survivor.hex !== id || toHex(subject) !== id)
+    throw new Refusal(409, 'GATEWAY_PATCH_FAILED', "patch the surviving account's own Patient")
+}
+
 /**
  * Applies a patch, and returns it as an update. The patch sees what a read shows. What it leaves
  * alone goes back to its stored form.
@@ -112,34 +123,35 @@ async function patchToUpdate(
   patch: Uint8Array | undefined,
 ): Promise<ParsedWrite> {
   const { type, id, version, target, json: shown } = served
-  const limits = caller.grant.author && APPLICATION_LIMITS
-  if (limits && (served.size ?? 0) + (patch?.length ?? 0) > limits.patchedBytes)
+  const limits = caller.grant.author ? APPLICATION_LIMITS : undefined
+  const totalBytes = (served.size ?? 0) + (patch?.length ?? 0)
+  if (limits && totalBytes > limits.patchedBytes)
     throw tooLarge(`an application patches at most ${limits.patchedBytes} bytes; use PUT`)
-  const [survivor] = type === 'Patient' ? await reading.chartsOf(fromHex(id)) : []
-  if (survivor !== undefined && (survivor.hex !== id || toHex(served.subject) !== id))
-    throw new Refusal(409, 'GATEWAY_PATCH_FAILED', "patch the surviving account's own Patient")
-  const stored = new Map(referencesIn(shown).map((each) => [each, each.reference]))
+  if (type === 'Patient') await requireSurvivorsPatient(reading, served)
+  // Linking rewrites the references in `shown`, in place, to what a read shows.
+  const referencesBeforeLinking = new Map(referencesIn(shown).map((each) => [each, each.reference]))
   await reading.link([served])
   const { json, plain } = parseBody(patched(shown, patch, limits?.copiedBytes))
   if (json['id'] !== shown['id']) throw badRequest('a patch cannot change the id')
   const issues = (await loadValidator()).validate(plain, { takesLongIds: true })
-  const asked = { method: 'PUT', url: `${type}/${id}`, ifMatch: `${version}`, fullUrl }
-  const { write, refusal } = parseWrite(caller, asked, { ...json, id }, issues)
+  const updateRequest = { method: 'PUT', url: `${type}/${id}`, ifMatch: `${version}`, fullUrl }
+  const { write, refusal } = parseWrite(caller, updateRequest, { ...json, id }, issues)
   if (served.size === undefined) return { write, refusal }
 
   // Other records, and the patient's rules, know an imported record and its visit by their old names.
   const isImported = target.sourceId !== id && type !== 'Patient'
+  // For each reference as the patch saw it, the form in which it is stored.
   const storedForms = new Map<unknown, string>()
-  for (const [holder, text] of stored) {
-    const linked = reading.linksOf(served).get(holder)
-    if (linked?.startsWith('Patient/')) continue
-    const keepsText = !linked || isImported || text.startsWith(linked)
-    storedForms.set(holder.reference, keepsText ? text : linked)
+  for (const [holder, text] of referencesBeforeLinking) {
+    const linkedForm = reading.linksOf(served).get(holder)
+    if (linkedForm?.startsWith('Patient/')) continue
+    const keepsText = !linkedForm || isImported || text.startsWith(linkedForm)
+    storedForms.set(holder.reference, keepsText ? text : linkedForm)
   }
   for (const each of referencesIn(json))
     each.reference = storedForms.get(each.reference) ?? each.reference
   const urls = linksOf(shown).flatMap((link) => (link.isUrl ? link.target['reference'] : []))
-  const kept = new Set([...storedForms.values(), ...urls])
-  const patches = { kept, source: isImported ? target : undefined }
+  const keptReferences = new Set([...storedForms.values(), ...urls])
+  const patches = { kept: keptReferences, source: isImported ? target : undefined }
   return { write: { ...write, patches }, refusal }
 }

@@ -82,7 +82,8 @@ export async function findPatient(
   const identity = await extractIdentity(lookups, write, hidesSharedAlias)
   const isSearched = condition !== undefined && !isOwnIdentifier(write)
   const byCondition = isSearched ? await lookups.match('Patient', condition) : undefined
-  const byId = id === undefined || hidesSharedAlias ? undefined : await lookups.patient(id)
+  const hasUsableId = id !== undefined && !hidesSharedAlias
+  const byId = hasUsableId ? await lookups.patient(id) : undefined
   if (byId === undefined && isLedgerId(id ?? '') && !options.isImport) throw unknownPatient()
   if (byCondition !== undefined && byId !== undefined && byCondition !== byId)
     throw badRequest('the id of the resource is not that of the match')
@@ -91,6 +92,7 @@ export async function findPatient(
   if (byCondition !== undefined && !isUpdate)
     return { ...defaults, account: byCondition, keepsStored: true }
 
+  // The custodian looks her up by her identity only if nothing else has named an account.
   const givenAccount = enrolled?.account ?? byCondition ?? byId
   const found = givenAccount
     ? { account: fromHex(givenAccount) }
@@ -116,6 +118,7 @@ export async function findPatient(
   }
   // An account that this write has enrolled was given these very details, so it needs no check.
   if (enrolled?.isNew !== true) await lookups.checkIdentity(account, identity)
+  // A create leaves a stored Patient alone if it is conditional, or the caller may not update.
   const keepsStored = !isUpdate && (condition !== undefined || !lookups.mayUpdate('Patient'))
   return { ...defaults, account: toHex(account), keepsStored }
 }

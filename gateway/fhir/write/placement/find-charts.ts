@@ -59,6 +59,7 @@ export async function findCharts(
     chartAccounts: new Set(),
     unfiled: parts.unfiledPlaces.get(write),
   }))
+  /** Replaces each element of `placed` with the step's result, or adds its refusal to `refusals`. */
   const applyToEach = async (step: (each: PlacedWrite) => Promise<PlacedWrite>): Promise<void> => {
     for (const [at, each] of placed.entries()) {
       const result = await catchRefusal(() => step(each))
@@ -77,7 +78,7 @@ async function placeByPatient(
   parts: ChartFinderParts,
 ): Promise<PlacedWrite> {
   const { write } = unplaced
-  const { patients, about, relatives } = await resolvePatients(unplaced, parts)
+  const { patients, subjectAccounts, relatives } = await resolvePatients(unplaced, parts)
   const inChart = (account: string): PlacedWrite => ({
     ...unplaced,
     patients,
@@ -85,7 +86,7 @@ async function placeByPatient(
   })
   if (write.type === 'Patient') return inChart(parts.accounts.get(write)!)
   // The patient whom it is about decides. A possible relative counts only if it is about nobody.
-  const [account, other] = about.size > 0 ? about : relatives
+  const [account, other] = subjectAccounts.size > 0 ? subjectAccounts : relatives
   if (other !== undefined) throw noPatient('the resource is about more than one patient')
   if (account !== undefined) return inChart(account)
   const isOpenProvider =
@@ -95,7 +96,7 @@ async function placeByPatient(
 
 interface CitedPatients extends Pick<PlacedWrite, 'patients'> {
   /** The accounts that the resource is about. */
-  readonly about: ReadonlySet<string>
+  readonly subjectAccounts: ReadonlySet<string>
   /** The accounts that it names in a role that a relative can have, such as performer. */
   readonly relatives: ReadonlySet<string>
 }
@@ -112,7 +113,7 @@ async function resolvePatients(
   const { bundle } = parts
   const subjects = subjectsOf(write.resource)
   const patients = new Map<JsonObject, string>()
-  const about = new Set<string>()
+  const subjectAccounts = new Set<string>()
   const relatives = new Set<string>()
   for (const { target, root, isUrl } of links) {
     const reference = asText(target['reference'])
@@ -124,18 +125,21 @@ async function resolvePatients(
     const isRelative = write.type === 'Patient' || (!isSubject && RELATIVE_ROLES.has(root))
     const isExported = isSubject && mayNameExported(bundle.relative(reference ?? ''))
     // Prefer a Patient of this request or import to a stored one.
-    const sent = sibling ?? (isExported ? bundle.exportedPatientOf(write) : undefined)
-    const account = sent ? parts.accounts.get(sent) : await lookUpPatient(target, parts)
+    const patientInRequest = sibling ?? (isExported ? bundle.exportedPatientOf(write) : undefined)
+    const account = patientInRequest
+      ? parts.accounts.get(patientInRequest)
+      : await lookUpPatient(target, parts)
     if (account === undefined) {
-      if (isRelative || (!isSubject && reference === undefined)) continue
+      const isMentionByIdentifier = !isSubject && reference === undefined
+      if (isRelative || isMentionByIdentifier) continue
       throw unknownPatient()
     }
     if (sibling === undefined) await parts.lookups.checkIdentifier(account, target['identifier'])
     patients.set(target, account)
     if (isRelative) relatives.add(account)
-    else about.add(account)
+    else subjectAccounts.add(account)
   }
-  return { patients, about, relatives }
+  return { patients, subjectAccounts, relatives }
 }
 
 /** Throws if a cited entry of the request was refused. */
@@ -191,6 +195,7 @@ async function lookUpPatient(
 ): Promise<string | undefined> {
   const [identifier] = identifiersOf(target['identifier'])
   const escaped = (text: string): string => encodeURIComponent(text.replace(/[\\|,$]/g, '\\$&'))
+  // A Reference with only an identifier is turned into a search for `system|value`.
   const token = [identifier?.system, identifier?.value].flatMap((each) =>
     each ? escaped(each) : [],
   )

@@ -38,17 +38,17 @@ export async function placeByLinks(
     ({ write, chartAccounts }) => chartAccounts.size === 0 && !parts.refusals.has(write),
   )
   if (unplaced.length === 0) return { placed: all, refusals: parts.refusals }
-  return new CitationGraph(all, unplaced, parts).place()
+  return new CitationGraph(all, unplaced, parts).placeAll()
 }
 
 /** The citations among a request's writes. A cited write goes to the charts of those that cite it. */
 class CitationGraph {
-  readonly #all: readonly PlacedWrite[]
+  readonly #allWrites: readonly PlacedWrite[]
   readonly #parts: ChartFinderParts
   /** For each write, the writes that it cites. */
   readonly #citations = new Map<PlacedWrite, PlacedWrite[]>()
   /** The charts found so far for each write that began without any. */
-  readonly #found: ReadonlyMap<PlacedWrite, Set<string>>
+  readonly #chartsFound: ReadonlyMap<PlacedWrite, Set<string>>
   /** The account of the request's patient, if it is about exactly one. */
   readonly #onlyPatient: string | undefined
 
@@ -57,9 +57,9 @@ class CitationGraph {
     unplaced: readonly PlacedWrite[],
     parts: ChartFinderParts,
   ) {
-    this.#all = all
+    this.#allWrites = all
     this.#parts = parts
-    this.#found = new Map(unplaced.map((each) => [each, new Set()]))
+    this.#chartsFound = new Map(unplaced.map((each) => [each, new Set()]))
     const byWrite = new Map<Write | undefined, PlacedWrite>(all.map((each) => [each.write, each]))
     for (const each of all) {
       const cited = referencesOf(each).flatMap((name) => byWrite.get(parts.bundle.find(name)) ?? [])
@@ -71,11 +71,11 @@ class CitationGraph {
   }
 
   /** Places the writes in three passes: by what cites them, by their own links, and by default. */
-  async place(): Promise<FoundCharts> {
-    for (const each of this.#all) this.#spreadFrom(each)
-    for (const each of this.#found.keys()) await this.#placeByOwnLinks(each)
-    for (const each of this.#found.keys()) this.#placeByDefault(each)
-    const placed = this.#all.map((each) => ({ ...each, chartAccounts: this.#chartsOf(each) }))
+  async placeAll(): Promise<FoundCharts> {
+    for (const each of this.#allWrites) this.#spreadFrom(each)
+    for (const each of this.#chartsFound.keys()) await this.#placeByOwnLinks(each)
+    for (const each of this.#chartsFound.keys()) this.#placeByDefault(each)
+    const placed = this.#allWrites.map((each) => ({ ...each, chartAccounts: this.#chartsOf(each) }))
     return { placed, refusals: this.#findRefusals() }
   }
 
@@ -85,11 +85,11 @@ class CitationGraph {
     // The loop also visits what it adds, so the charts pass along chains of citations.
     for (const citing of queue) {
       for (const cited of this.#citations.get(citing)!) {
-        const charts = this.#found.get(cited)
+        const charts = this.#chartsFound.get(cited)
         if (charts === undefined) continue
-        const before = charts.size
+        const countBefore = charts.size
         this.#addPatientCharts(cited, this.#chartsOf(citing))
-        if (charts.size > before) queue.push(cited)
+        if (charts.size > countBefore) queue.push(cited)
       }
     }
   }
@@ -102,7 +102,8 @@ class CitationGraph {
     // An import brings a shared line only to a chart that cites it, if only by an identifier or a
     // URL. So it goes to the request's patient.
     if (inExport && mayHaveCopies(each.write)) this.#addPatientCharts(each, [this.#onlyPatient])
-    if (each.unfiled !== undefined && type !== 'Binary') return
+    const isInCatalogue = each.unfiled !== undefined && type !== 'Binary'
+    if (isInCatalogue) return
     if (charts.size === 0 && id !== undefined)
       this.#addPatientCharts(each, [await lookups.chartOf(type, id)])
     // Otherwise it goes with what it cites, as a Provenance belongs with its targets.
@@ -121,7 +122,7 @@ class CitationGraph {
   /** Places a write that no link has placed with the request's only patient, or the institution. */
   #placeByDefault(each: PlacedWrite): void {
     const { write, unfiled } = each
-    const charts = this.#found.get(each)!
+    const charts = this.#chartsFound.get(each)!
     // A subject that is given in another way may be another person, so only a write without any
     // gets the default.
     if (charts.size === 0 && subjectsOf(write.resource).length === 0 && unfiled === undefined)
@@ -138,8 +139,8 @@ class CitationGraph {
   #findRefusals(): RefusalsByWrite {
     const refusals = new Map(this.#parts.refusals)
     const cited = new Set([...this.#citations.values()].flat())
-    const patients = this.#all.filter(({ write }) => write.type === 'Patient')
-    for (const [each, charts] of this.#found) {
+    const patients = this.#allWrites.filter(({ write }) => write.type === 'Patient')
+    for (const [each, charts] of this.#chartsFound) {
       const { write } = each
       const contradicts = ({ chartAccounts: [account], write: patient }: PlacedWrite): boolean =>
         charts.has(account!) && namesAnother(write, patient)
@@ -159,12 +160,13 @@ class CitationGraph {
   }
 
   #chartsOf(each: PlacedWrite): ReadonlySet<string> {
-    return this.#found.get(each) ?? each.chartAccounts
+    return this.#chartsFound.get(each) ?? each.chartAccounts
   }
 
   #addPatientCharts(each: PlacedWrite, accounts: Iterable<string | undefined>): void {
     for (const account of accounts) {
-      if (account && account !== this.#parts.institutionChart) this.#found.get(each)!.add(account)
+      if (account && account !== this.#parts.institutionChart)
+        this.#chartsFound.get(each)!.add(account)
     }
   }
 }

@@ -3,7 +3,7 @@
  * already. A new record goes to the account that the patient has claimed, or else to the survivor.
  */
 import type { JsonObject } from '../../../../interop/fhir/json.ts'
-import { findNamed, lastingNames } from '../shared/lasting-names.ts'
+import { findNamed, deduplicationNames } from '../shared/lasting-names.ts'
 import type { Lookups } from '../shared/lookups.ts'
 import type { PlacedWrite } from '../shared/targets.ts'
 import type { Write } from '../shared/write.ts'
@@ -22,7 +22,7 @@ async function findHolder(
   // A bundle that is sent again after the merge is known by its UUIDs.
   for (const account of accounts) {
     const chart = await lookups.chart(account)
-    if (lastingNames(write, chart).some((name) => findNamed(chart, name))) return account
+    if (deduplicationNames(write, chart).some((name) => findNamed(chart, name))) return account
   }
   return undefined
 }

@@ -56,9 +56,9 @@ export async function placeWrites(
   const mayStandAlone = (write: Write): boolean => parts.mayStandAlone(write, found.refusals)
 
   let { placed } = found
-  const only = pending.length === 1 ? placed[0] : undefined
-  if (only && (await mustDeferUpload(request.context, only, mayStandAlone)))
-    placed = [{ ...only, chartAccounts: new Set() }]
+  const onlyWrite = pending.length === 1 ? placed[0] : undefined
+  if (onlyWrite && (await mustDeferUpload(request.context, onlyWrite, mayStandAlone)))
+    placed = [{ ...onlyWrite, chartAccounts: new Set() }]
 
   const writesInCharts = placed.filter(({ chartAccounts }) => chartAccounts.size > 0)
   const ofOtherPatients = await refuseOtherPatients(request, patients, writesInCharts)
@@ -91,6 +91,9 @@ export function withEnrolledAccounts(placement: Placement, enrolled: Patients): 
   }
 }
 
+/** Whether an import's planner has given the write a least level of confidentiality. */
+const hasImportedLabel = ({ inExport }: Write): boolean => Boolean(inExport?.floor)
+
 function chartFinderParts(
   request: AdmittedRequest,
   { patients, refusals, unfiledPlaces }: EarlierFindings,
@@ -108,10 +111,10 @@ function chartFinderParts(
     unfiledPlaces,
     accounts: new Map([...patients].map(([write, { account }]) => [write, account])),
     mayStandAlone: standaloneRule(request, unfiledPlaces, isBundleUnlabelled),
-    isUnlabelled: ({ type, resource, inExport }) =>
+    isUnlabelled: (write) =>
       isBundleUnlabelled &&
-      !inExport?.floor &&
-      labeller.judge(type, resource).confidentiality === 'U',
+      !hasImportedLabel(write) &&
+      labeller.judge(write.type, write.resource).confidentiality === 'U',
     async moveAfterMerge(placed) {
       // What a patient adds must stay hers if a merge is undone, so it is not moved to the
       // survivor.
@@ -142,11 +145,14 @@ function standaloneRule(
     )
     if (isCopy) return true
     if (!isBundleUnlabelled || citedByRefused.has(write) || isLedgerId(id ?? '')) return false
-    if (write.isPersonal || (type === 'Device' && write.inExport?.floor)) return false
+    const isLabelledDevice = type === 'Device' && hasImportedLabel(write)
+    if (write.isPersonal || isLabelledDevice) return false
     // A record may cite a chosen id already, and would never fetch the upload. So a file with such
     // an id is taken only if it is among the uploads already.
-    if (type === 'Binary')
-      return !options.isImport && (!id || unfiledPlaces.get(write) !== undefined)
+    if (type === 'Binary') {
+      const isUploadedAlready = unfiledPlaces.get(write) !== undefined
+      return !options.isImport && (!id || isUploadedAlready)
+    }
     const { confidentiality } = labellerOf(context).judgeLabels(resource)
     const isRestricted = confidentiality === 'R' || confidentiality === 'V'
     const hasPatient = valuesAt(resource, 'contained.resourceType').includes('Patient')

@@ -16,7 +16,7 @@ import { noPatient } from '../shared/refusals.ts'
 import { isParty, type Write } from '../shared/write.ts'
 
 /** The elements that make their target a part of the resource, or replace it. */
-const CLAIMING = /^(?:result|hasMember|replaces|priorPrescription)$/
+const OWNING_ELEMENTS = /^(?:result|hasMember|replaces|priorPrescription)$/
 /** Stele acts on its own URNs. Those of a sender's local codes are only names. */
 const RESERVED = /"\s*urn:stele:(?!hl7v2:facility:)/i
 
@@ -32,9 +32,9 @@ export interface Cited {
  * id.
  */
 export function requirePatient(resource: JsonObject, bundle: BundleReferences): string {
-  const given = textAt(resource, 'subject.reference', 'patient.reference', 'for.reference')
-  const account = /^Patient\/([\da-f]{64})$/.exec(bundle.relative(given))?.[1]
-  if (account === undefined || bundle.find(given) !== undefined)
+  const reference = textAt(resource, 'subject.reference', 'patient.reference', 'for.reference')
+  const account = /^Patient\/([\da-f]{64})$/.exec(bundle.relative(reference))?.[1]
+  if (account === undefined || bundle.find(reference) !== undefined)
     throw noPatient("an application must name the patient as Patient/ID, with the server's id")
   return account
 }
@@ -56,17 +56,18 @@ export function checkContent(resource: JsonObject, isPatient: boolean): void {
   for (const each of valuesAt(resource, 'contained')) {
     const type = textAt(each, 'resourceType')
     if (isParty(type) || type === 'Provenance') continue
-    if (type === 'Patient' || type === 'Binary' || (isPatient && type !== 'Questionnaire'))
+    const isBarredForPatients = isPatient && type !== 'Questionnaire'
+    if (type === 'Patient' || type === 'Binary' || isBarredForPatients)
       throw forbidden(`this application cannot send a contained ${type}`)
     if (valuesAt(each, 'identifier').length > 0)
       throw forbidden(`an application's contained ${type} cannot have an identifier`)
   }
 }
 
-function isClaim({ member, target }: Link, resource: JsonObject): boolean {
+function ownsOrReplacesTarget({ member, target }: Link, resource: JsonObject): boolean {
   const replaces = (each: unknown): boolean =>
     textAt(each, 'code') === 'replaces' && valuesAt(each, 'target').includes(target)
-  return CLAIMING.test(member) || valuesAt(resource, 'relatesTo').some(replaces)
+  return OWNING_ELEMENTS.test(member) || valuesAt(resource, 'relatesTo').some(replaces)
 }
 
 /**
@@ -101,30 +102,33 @@ export function sanitizeReferences(
   const ofProvenance = provenanceReferences(resource)
   return linksOf(resource).flatMap((link): Cited[] => {
     const { target, isUrl, root } = link
+    /** Throws, except in a contained Provenance, where it reduces the reference to text. */
     const refuse = (rule: string): Cited[] => {
       if (!ofProvenance.has(target))
         throw forbidden(`in ${root || 'its resource'}, an application ${rule}`)
       reduceToDisplay(target)
       return []
     }
-    const given = String(target['reference'] ?? '')
+    const reference = String(target['reference'] ?? '')
     if (isUrl) {
-      const namesRecord = referenceNames(given).some((name) => !/^https?:/.test(name))
+      const namesRecord = referenceNames(reference).some((name) => !/^https?:/.test(name))
       return namesRecord ? refuse('cannot name a record by a URL; send a file as data') : []
     }
-    const mustBeOwn = isClaim(link, resource)
-    if (given === '') {
+    const mustBeOwn = ownsOrReplacesTarget(link, resource)
+    if (reference === '') {
       if (!mustBeOwn && isParty(textAt(target, 'type'))) return []
       return refuse('needs a reference, or with an identifier the type of a provider or a device')
     }
     delete (target as FhirJson)['identifier']
-    if (/^#[\w.-]*$/.test(given)) return []
-    const sibling = patches?.kept.has(given) ? undefined : bundle.find(given)
+    const isToContained = /^#[\w.-]*$/.test(reference)
+    if (isToContained) return []
+    // A reference that a patch has kept names a stored record, never an entry of this request.
+    const sibling = patches?.kept.has(reference) ? undefined : bundle.find(reference)
     if (sibling !== undefined) {
       const isHers = !refused.has(sibling) && requirePatient(sibling.resource, bundle) === patient
       return isHers ? [] : refuse("cannot cite a refused entry, or another patient's")
     }
-    const [, type = '', id = '', version = ''] = LITERAL.exec(bundle.relative(given)) ?? []
+    const [, type = '', id = '', version = ''] = LITERAL.exec(bundle.relative(reference)) ?? []
     // Other code reads a reference from its end, and would find another record's name there.
     if (!/^(?:\/_history\/\d{1,9})?$/.test(version))
       return refuse('must give a version as a number')
@@ -132,6 +136,7 @@ export function sanitizeReferences(
       return refuse(`cannot cite a stored ${type}; put it into the resource`)
     if (!isLedgerId(id)) return refuse("must cite a record as Type/ID, with the server's id")
     if (type === 'Patient') return id === patient ? [] : refuse('cannot name another patient')
-    return PROVIDER_TYPES.has(type) && !mustBeOwn ? [] : [{ type, id, mustBeOwn }]
+    const needsNoCheck = PROVIDER_TYPES.has(type) && !mustBeOwn
+    return needsNoCheck ? [] : [{ type, id, mustBeOwn }]
   })
 }

@@ -1,4 +1,9 @@
-/** Bounds what applications send at once, and what a patient's applications store. */
+/**
+ * Bounds what applications send at once, and what a patient's applications store.
+ *
+ * Each request reserves memory for its body. The reservations count against the person who uses the
+ * application, and against a pool: that of all patients, or that of all clinicians.
+ */
 import { Transform, type Readable } from 'node:stream'
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import { valuesAt, type JsonObject } from '../../../../interop/fhir/json.ts'
@@ -35,6 +40,8 @@ const LIMITS = APPLICATION_LIMITS
 
 /** What `heapBytesOf` estimates for a byte of a file. */
 const HEAP_PER_BYTE = 8
+const QUOTA_DAYS = 365
+const DATA_URL = /\bdata:[^\s,]{0,200},/i
 
 /** The memory that is set aside for one request's body. */
 interface Reservation {
@@ -49,21 +56,27 @@ type Usage = Record<string, number>
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0)
 
+/** Whether a value is a text with a `data:` URL, or an element with `data`, like an Attachment. */
+function isInlineFile(value: unknown): boolean {
+  if (typeof value === 'string') return DATA_URL.test(value)
+  return typeof (value as JsonObject | null)?.['data'] === 'string'
+}
+
 /**
  * Throws if a resource that a patient adds is too large, or holds a file outside a document's
  * content. Only the files there are read in a thread of their own.
  */
 export function checkPatientsResource(resource: JsonObject): void {
   const files = new Set(valuesAt(resource, 'content.attachment'))
-  const text = JSON.stringify(resource, (name, value: unknown) => {
+  // Serializing visits every value, so it also finds the files that are out of place.
+  const textWithoutFiles = JSON.stringify(resource, (name, value: unknown) => {
     if (files.has(value)) return { ...(value as JsonObject), data: undefined }
-    const hasData = typeof (value as JsonObject | null)?.['data'] === 'string'
-    const isFile = typeof value === 'string' ? /\bdata:[^\s,]{0,200},/i.test(value) : hasData
-    if (isFile && name !== 'valueSampledData')
+    // The `data` of a SampledData holds measurements.
+    if (isInlineFile(value) && name !== 'valueSampledData')
       throw forbidden("a patient's application sends a file only in DocumentReference.content")
     return value
   })
-  if (Buffer.byteLength(text) > LIMITS.resourceBytes)
+  if (Buffer.byteLength(textWithoutFiles) > LIMITS.resourceBytes)
     throw tooLarge(`apart from its files, the resource may have ${LIMITS.resourceBytes} bytes`)
   const paths = ['code.coding', 'type.coding', 'category.coding', 'context.encounter', 'identifier']
   if (paths.flatMap((path) => valuesAt(resource, path)).length > LIMITS.codes)
@@ -90,8 +103,8 @@ export function limitChunkedBody({ headers }: FastifyRequest, body: Readable): R
 
 export class ApplicationLimits {
   readonly #context: GatewayContext
-  readonly #running = new Map<FastifyRequest, Reservation>()
-  readonly #working = new WeakSet<FastifyRequest>()
+  readonly #reservations = new Map<FastifyRequest, Reservation>()
+  readonly #requestsAtWork = new WeakSet<FastifyRequest>()
 
   constructor(context: GatewayContext) {
     this.#context = context
@@ -107,13 +120,16 @@ export class ApplicationLimits {
     { raw }: FastifyReply,
   ): void {
     const bytes = Math.max(Number(request.headers['content-length'] ?? 0), LIMITS.leastBytes)
-    const most = author === undefined ? LIMITS.leastBytes : LIMITS.personBytes
-    if (bytes > most) throw tooLarge(`this application's body may have at most ${most} bytes`)
+    const mayWrite = author !== undefined
+    const bytesMax = mayWrite ? LIMITS.personBytes : LIMITS.leastBytes
+    if (bytes > bytesMax)
+      throw tooLarge(`this application's body may have at most ${bytesMax} bytes`)
     if (raw.destroyed) return
     // The id of a connection starts with a pseudonym of its owner.
-    this.#hold(request, { person: connection!.split('.', 1)[0]!, pool: profile.kind, bytes })
+    const person = connection!.split('.', 1)[0]!
+    this.#setReservation(request, { person, pool: profile.kind, bytes })
     raw.once('close', () => {
-      if (!this.#working.has(request)) this.#running.delete(request)
+      if (!this.#requestsAtWork.has(request)) this.#reservations.delete(request)
     })
   }
 
@@ -122,33 +138,33 @@ export class ApplicationLimits {
    * The reservation grows if the JSON is dense.
    */
   async during<T>(request: FastifyRequest, work: () => Promise<T>): Promise<T> {
-    const reservation = this.#running.get(request)
+    const reservation = this.#reservations.get(request)
     if (reservation === undefined) return work()
-    this.#working.add(request)
+    this.#requestsAtWork.add(request)
     try {
       const heapBytes = request.body instanceof Uint8Array ? heapBytesOf(request.body) : 0
       const bytes = Math.max(reservation.bytes, heapBytes / HEAP_PER_BYTE)
       if (bytes > LIMITS.personBytes)
         throw tooLarge('the JSON has too many values; send it in smaller parts')
-      this.#hold(request, { ...reservation, bytes })
+      this.#setReservation(request, { ...reservation, bytes })
       return await work()
     } finally {
-      this.#running.delete(request)
+      this.#reservations.delete(request)
     }
   }
 
   /** Sets a request's reservation. Throws a 429 if its person or its pool would have too much. */
-  #hold(request: FastifyRequest, reservation: Reservation): void {
-    this.#running.delete(request)
-    const all = [...this.#running.values(), reservation].filter(
+  #setReservation(request: FastifyRequest, reservation: Reservation): void {
+    this.#reservations.delete(request)
+    const ofPool = [...this.#reservations.values(), reservation].filter(
       ({ pool }) => pool === reservation.pool,
     )
-    const hers = all.filter(({ person }) => person === reservation.person)
+    const ofPerson = ofPool.filter(({ person }) => person === reservation.person)
     const bytesOf = (reservations: Reservation[]): number =>
       sum(reservations.map(({ bytes }) => bytes))
-    if (bytesOf(hers) > LIMITS.personBytes || bytesOf(all) > LIMITS.poolBytes)
+    if (bytesOf(ofPerson) > LIMITS.personBytes || bytesOf(ofPool) > LIMITS.poolBytes)
       throw new Refusal(429, 'GATEWAY_RATE_LIMITED', 'other requests are running; try again')
-    this.#running.set(request, reservation)
+    this.#reservations.set(request, reservation)
   }
 
   /**
@@ -160,14 +176,12 @@ export class ApplicationLimits {
     await store.exclusive(patient, async () => {
       const today = Math.floor(this.#context.institution.client.nowMs() / DAY_MS)
       const days = Object.entries((await store.get(patient)) ?? {})
-      const usage = Object.fromEntries(days.filter(([day]) => Number(day) > today - 365))
-      usage[today] = sum([
-        usage[today] ?? 0,
-        ...sizes.map((size) => Math.ceil(size / LIMITS.unitBytes)),
-      ])
+      const usage = Object.fromEntries(days.filter(([day]) => Number(day) > today - QUOTA_DAYS))
+      const newUnits = sum(sizes.map((size) => Math.ceil(size / LIMITS.unitBytes)))
+      usage[today] = (usage[today] ?? 0) + newUnits
       if (sum(Object.values(usage)) > LIMITS.unitsPerYear) {
         const message =
-          `a patient's applications may store ${LIMITS.unitsPerYear} records in 365 days, ` +
+          `a patient's applications may store ${LIMITS.unitsPerYear} records in ${QUOTA_DAYS} days, ` +
           `and a record counts once for each ${LIMITS.unitBytes} bytes`
         throw new Refusal(409, 'DOCUMENT_LIMIT_REACHED', message)
       }

@@ -9,8 +9,7 @@
  * 3. `chargeQuota` charges a patient for the versions that are about to be stored.
  *
  * The marks are what the gateway adds to a resource to show which application wrote it
- * (shared/app-marks.ts). A target's `place` is its record in the chart, which has version 0 if it
- * is new.
+ * (shared/app-marks.ts). A target's `chartRecord` has version 0 if it is new.
  */
 import { requestChart } from '../../../../client/actions/request-chart.ts'
 import { latestVersion } from '../../../../institution/charts/stored-chart.ts'
@@ -68,7 +67,7 @@ export class ApplicationRules implements WriteRules {
   readonly #scopes: WriteScopes
   readonly #writer: Writer
   /** The writes that the quota has counted, so that a repeated check charges nothing. */
-  readonly #counted = new Set<Write>()
+  readonly #chargedWrites = new Set<Write>()
   readonly #reads = new Map<string, Served | undefined>()
   readonly #accountsOf = memoize((patient: string) => this.#openPatient(patient))
 
@@ -109,32 +108,38 @@ export class ApplicationRules implements WriteRules {
   async chargeQuota(changed: readonly NewVersion[]): Promise<RefusedStep | undefined> {
     if (!this.#author.isPatient) return undefined
     const limits = this.#parts.context.service(ApplicationLimits)
-    const uncounted = changed.filter(({ target }) => !this.#counted.has(target.placed.write))
+    const uncharged = changed.filter(({ target }) => !this.#chargedWrites.has(target.placed.write))
     const refusals: RefusalsByWrite[] = []
-    for (const [account, list] of groupBy(uncounted, ({ target }) => target.chart.account)) {
+    for (const [account, list] of groupBy(uncharged, ({ target }) => target.chart.account)) {
       const writes = list.map(({ target }) => target.placed.write)
       const sizes = list.map(({ resource }) => resource.bytes.length)
       const charged = await catchRefusal(() => limits.count(account, sizes))
       if (charged instanceof Refusal) refusals.push(refuseAll(writes, charged))
-      for (const write of writes) this.#counted.add(write)
+      for (const write of writes) this.#chargedWrites.add(write)
     }
     return RefusedStep.ifAny(mergeRefusals(refusals))
   }
 
-  async #checkTarget(write: Write, { chart, place, id, keepsStored }: WriteTarget): Promise<void> {
+  /** Throws unless the record is new or the application's own, and its scopes cover the write. */
+  async #checkTarget(
+    write: Write,
+    { chart, chartRecord, id, keepsStored }: WriteTarget,
+  ): Promise<void> {
     if (!write.allowedAccounts?.includes(chart.account)) throw notItsPatient()
-    if (latestVersion(place) === 0) return this.#requireScope(write.resource, 'c')
-    if (!isOwn(this.#author, chart, place)) throw notOwn()
+    if (latestVersion(chartRecord) === 0) return this.#requireScope(write.resource, 'c')
+    if (!isOwn(this.#author, chart, chartRecord)) throw notOwn()
     // The hospital may have withdrawn it, and a new version would bring it back, so that is
     // refused.
-    if (place.packed.at(-1)!.state !== 'live') throw recordClosed('withdrawn')
+    if (chartRecord.packed.at(-1)!.state !== 'live') throw recordClosed('withdrawn')
     // Under a scope with a query, both the new and the stored version must match that query.
-    if (keepsStored || !this.#scopes.asReading('u').limitsOn(write.type, 'r')) return
+    if (keepsStored) return
+    const hasScopeWithQuery = this.#scopes.asReading('u').limitsOn(write.type, 'r')
+    if (!hasScopeWithQuery) return
     await this.#requireScope(write.resource, 'u')
-    const before = await this.#read(write.type, id)
-    if (before === undefined)
+    const storedVersion = await this.#read(write.type, id)
+    if (storedVersion === undefined)
       throw forbidden('under a scope with a query, an update must be able to read its record')
-    await this.#requireScope(before.json, 'u')
+    await this.#requireScope(storedVersion.json, 'u')
   }
 
   /** Checks one write, and returns it with its marks. It may cite none of the `refused` entries. */
@@ -162,8 +167,9 @@ export class ApplicationRules implements WriteRules {
       : await attributeToWriter(marked, this.#writer, context.config.orders)
     // A bundle that is sent again is known by its UUIDs. They must name nobody else's records, so
     // each is replaced with one derived from this application and person.
-    const given = uuidOf(write)
-    const uuid = given && toHex(context.secret(`entry ${author.client} ${author.account} ${given}`))
+    const sentUuid = uuidOf(write)
+    const uuid =
+      sentUuid && toHex(context.secret(`entry ${author.client} ${author.account} ${sentUuid}`))
     const admitted = { ...write, resource, uuid, allowedAccounts: accounts }
     if (!author.isPatient || type !== 'DocumentReference') return admitted
 
@@ -194,8 +200,11 @@ export class ApplicationRules implements WriteRules {
     const { context, caller, lookups } = this.#parts
     if ((await lookups.patient(patient)) !== patient) throw notItsPatient()
     const accounts = this.#author.isPatient ? [patient] : await lookups.accounts(patient)
-    if (caller.charts?.some((each) => accounts.includes(toHex(each.subject))) === false)
-      throw notItsPatient()
+    // A token that lists charts must list one of hers.
+    const isOutsideToken =
+      caller.charts !== undefined &&
+      !caller.charts.some((each) => accounts.includes(toHex(each.subject)))
+    if (isOutsideToken) throw notItsPatient()
     const subject = fromHex(patient)
     const { decision } = await requestChart(
       caller.client,
@@ -216,11 +225,11 @@ export class ApplicationRules implements WriteRules {
    * Throws unless a cited record is the application's own or, where that suffices, readable to it.
    */
   async #checkCited({ type, id, mustBeOwn }: Cited, accounts: readonly string[]): Promise<void> {
-    const holder = accounts.find(
+    const chartAccount = accounts.find(
       (each) => isLedgerId(id) && isIdInChart(fromHex(each), fromHex(id)),
     )
-    if (holder) {
-      const chart = await this.#parts.lookups.chart(holder)
+    if (chartAccount) {
+      const chart = await this.#parts.lookups.chart(chartAccount)
       const record = await chart.ofType(type, id)
       if (record !== undefined && isOwn(this.#author, chart, record)) return
     }
@@ -230,6 +239,7 @@ export class ApplicationRules implements WriteRules {
       throw forbidden(`an application can cite only a ${type} of the same chart that it can read`)
   }
 
+  /** Reads a record as the application, once for each request. Throws if it has read too many. */
   async #read(type: string, id: string): Promise<Served | undefined> {
     const name = `${type}/${id}`
     if (this.#reads.has(name)) return this.#reads.get(name)
@@ -241,6 +251,10 @@ export class ApplicationRules implements WriteRules {
     return this.#reads.get(name)
   }
 
+  /**
+   * Throws unless a write scope covers the resource. The scopes are recast as read scopes, so that
+   * the filter for reads can match their queries.
+   */
   async #requireScope(json: JsonObject, permission: Permission): Promise<void> {
     const type = String(json['resourceType'])
     const scopes = this.#scopes.asReading(permission)

@@ -47,6 +47,7 @@ interface CheckedOrder {
 }
 
 const SERVICE_TYPE = /^(?:ServiceRequest|DeviceRequest|NutritionOrder|VisionPrescription)$/
+const STATUS_NOT_IN_FORCE = /^(?:draft|cancelled|revoked|stopped|entered-in-error)$/
 const LEADING_TITLES = /^(?:(?:dr|dra|doctor|prof|med|mr|mrs|ms) )+/
 const TRAILING_TITLES = /(?: (?:md|phd|dds|rn|np))+$/
 const ACTIONS: Readonly<Record<OrderKind, string>> = {
@@ -90,7 +91,7 @@ async function namesWriter(
   party: unknown,
   root: Json,
   writer: Writer,
-  followsRole = true,
+  { followsRole = true } = {},
 ): Promise<boolean> {
   const isHerName = (name: string): boolean => comparableName(name) === comparableName(writer.name)
   const display = textAt(party, 'display')
@@ -102,7 +103,9 @@ async function namesWriter(
   if (contained !== undefined && 'identifier' in contained) return false
   const provider = contained ?? (await writer.findProvider(reference))
   if (provider?.['resourceType'] === 'PractitionerRole')
-    return followsRole && namesWriter(provider['practitioner'], root, writer, false)
+    return (
+      followsRole && namesWriter(provider['practitioner'], root, writer, { followsRole: false })
+    )
   if (provider?.['resourceType'] !== 'Practitioner') return false
   const names = valuesAt(provider, 'name').map(nameWords)
   // The hospital's entry may list her former names, so one name must fit. A contained one is only
@@ -113,15 +116,16 @@ async function namesWriter(
 /** Puts the writer into an element, and keeps what she sent there in extensions. */
 function replaceOrderer(json: Json, element: string, { name }: Writer): Json {
   const url = CLAIMED_PREFIX + element
-  const claims = listOf(json[element]).map((valueReference) => ({ url, valueReference }))
+  const claimedOrderers = listOf(json[element]).map((valueReference) => ({ url, valueReference }))
   const herself = { display: name }
   return {
     ...json,
-    extension: [...listOf(json['extension']), ...claims],
+    extension: [...listOf(json['extension']), ...claimedOrderers],
     [element]: Array.isArray(json[element]) ? [herself] : herself,
   }
 }
 
+/** Says why the writer's role may not give this kind of order, or returns undefined if it may. */
 function findRoleFault(
   kind: OrderKind,
   { role }: Writer,
@@ -160,12 +164,14 @@ export function kindsReplaced(type: string, { json, isInSummary }: Replaced): Or
   const kinds = (json ? [json, ...containedIn(json)] : [])
     .map(classifyOrder)
     .filter((kind) => kind !== undefined && kind !== 'other')
-  if (kinds.length > 0 || (json && unconfirmedWriter(json) === undefined)) return kinds
+  const isReadableAndConfirmed = json !== undefined && unconfirmedWriter(json) === undefined
+  if (kinds.length > 0 || isReadableAndConfirmed) return kinds
   // The version is unreadable, or may be an order that an unconfirmed update has turned into
   // something else. So assume the kind of order that its type can be.
   if (type === 'MedicationRequest') return ['medicines']
   if (SERVICE_TYPE.test(type)) return [isInSummary ? 'codeStatus' : 'services']
-  return type !== 'Task' && (json || isInSummary) ? ['codeStatus'] : []
+  const mayBeCodeStatus = type !== 'Task' && (json !== undefined || isInSummary)
+  return mayBeCodeStatus ? ['codeStatus'] : []
 }
 
 /**
@@ -175,8 +181,7 @@ export function kindsReplaced(type: string, { json, isInSummary }: Replaced): Or
 function onlyCompletes(next: Json, { json: before, servedAs }: Replaced): boolean {
   if (before === undefined || unconfirmedWriter(before) !== undefined) return false
   if (next['status'] !== 'completed' || classifyOrder(before) === 'codeStatus') return false
-  if (/^(?:draft|cancelled|revoked|stopped|entered-in-error)$/.test(textAt(before, 'status')))
-    return false
+  if (STATUS_NOT_IN_FORCE.test(textAt(before, 'status'))) return false
   const contentOf = ({ id: _id, meta: _meta, status: _status, ...rest }: Json): unknown =>
     JSON.parse(JSON.stringify(rest), (name, value: unknown) =>
       name === 'reference' ? (servedAs?.get(value) ?? value) : value,
@@ -196,22 +201,23 @@ export async function attributeToWriter(
 ): Promise<Json> {
   const tag = { system: WRITER_SYSTEM, code: 'clinician', display: writer.name }
   if (replaced && onlyCompletes(json, replaced)) return withTag(json, tag)
-  const own = await checkOrder(json, json, writer, config)
-  const parts: CheckedOrder[] = []
-  for (const each of containedIn(json)) parts.push(await checkOrder(each, json, writer, config))
-  const earlier = replaced ? kindsReplaced(textAt(json, 'resourceType'), replaced) : []
-  const forbiddenKind = earlier.find((kind) => findRoleFault(kind, writer, config))
+  const mainCheck = await checkOrder(json, json, writer, config)
+  const containedChecks: CheckedOrder[] = []
+  for (const each of containedIn(json))
+    containedChecks.push(await checkOrder(each, json, writer, config))
+  const replacedKinds = replaced ? kindsReplaced(textAt(json, 'resourceType'), replaced) : []
+  const forbiddenKind = replacedKinds.find((kind) => findRoleFault(kind, writer, config))
   const fault = forbiddenKind
     ? `only a role that may ${ACTIONS[forbiddenKind]} can change this record (the gateway's setting orders.${forbiddenKind}); ` +
       'create a new request with the intent proposal'
-    : [own, ...parts].find((each) => each.fault)?.fault
+    : [mainCheck, ...containedChecks].find((each) => each.fault)?.fault
   if (fault === undefined) return withTag(json, tag)
   if (config.refuseUnconfirmed) throw forbidden(fault)
-  const contained = parts.map((each) =>
+  const contained = containedChecks.map((each) =>
     each.fault ? markUnconfirmed(each.resource, writer.name) : each.resource,
   )
-  const whole = { ...own.resource, ...(contained.length > 0 && { contained }) }
-  return markUnconfirmed(withTag(whole, tag), writer.name)
+  const checkedResource = { ...mainCheck.resource, ...(contained.length > 0 && { contained }) }
+  return markUnconfirmed(withTag(checkedResource, tag), writer.name)
 }
 
 function withoutOwnMarks(json: Json): Json {

@@ -26,17 +26,17 @@ function ignoreUnreadable(error: unknown): undefined {
 export async function readReplaced(
   caller: Caller,
   lookups: Lookups,
-  { placed: { write }, chart, place, id, keepsStored, isErased }: WriteTarget,
+  { placed: { write }, chart, chartRecord, id, keepsStored, isErased }: WriteTarget,
 ): Promise<Replaced | undefined> {
-  if (keepsStored || isErased || latestVersion(place) === 0) return undefined
-  const entry = place.packed.at(-1)
+  if (keepsStored || isErased || latestVersion(chartRecord) === 0) return undefined
+  const entry = chartRecord.packed.at(-1)
   const isInSummary = entry === undefined || decodeFlags(flagsOf(entry)).summary
   const reading = await lookups.reading('r')
   const mayRead = reading.caller.scopes.allows(write.type, 'r') && !chart.stored.isLost(entry)
   const served = mayRead
     ? await readAsStored(reading, write.type, id, 0).catch(ignoreUnreadable)
     : undefined
-  if (served?.version !== latestVersion(place)) {
+  if (served?.version !== latestVersion(chartRecord)) {
     const account = authorshipOf(caller).writerAccount
     const isHers = entry && account && hasTag(entry, chart.scope.tags.tagOf(writtenBy(account)))
     return isHers ? undefined : { json: undefined, isInSummary }

@@ -108,8 +108,8 @@ class HospitalRules implements WriteRules {
   ): Promise<JsonObject | undefined> {
     if (unattributed === undefined) return undefined
     const { context, caller, lookups } = this.#parts
-    const target = targets.find(({ place }) => latestVersion(place) > 0)
-    const replaced = target && (await readReplaced(caller, lookups, target))
+    const target = targets.find(({ chartRecord }) => latestVersion(chartRecord) > 0)
+    const replaced = target ? await readReplaced(caller, lookups, target) : undefined
     const replacesOrder = replaced !== undefined && kindsReplaced(type, replaced).length > 0
     if (!holdsOrder(unattributed) && !replacesOrder) return undefined
     return attributeToWriter(unattributed, this.#writer, context.config.orders, replaced)
@@ -117,12 +117,12 @@ class HospitalRules implements WriteRules {
 
   async checkTargets(targets: WriteTargets): Promise<RefusedStep | undefined> {
     const { refusals } = await checkEach([...targets.keys()], (write) => {
-      for (const { chart, place, attributed, keepsStored } of targets.get(write)!) {
+      for (const { chart, chartRecord, attributed, keepsStored } of targets.get(write)!) {
         if (keepsStored) continue
-        if (isAddedByPatient(chart, place))
+        if (isAddedByPatient(chart, chartRecord))
           throw forbidden("a record from a patient's application can only be withdrawn")
         const isChecked = write.hasCheckedOrders || attributed !== undefined
-        if (!isChecked && dropsOrderMark(chart, place, write.resource))
+        if (!isChecked && dropsOrderMark(chart, chartRecord, write.resource))
           throw forbidden(
             'an update must keep the tag of an unconfirmed order; to confirm it, write a new order and delete this one',
           )
@@ -131,6 +131,7 @@ class HospitalRules implements WriteRules {
     return RefusedStep.ifAny(refusals)
   }
 
+  /** Returns a clinician's write with its orders checked and marked, unless that must wait. */
   async #admitFromClinician(write: Write): Promise<Write> {
     const { context, isRelay } = this.#parts
     if (!write.isCopy) refusePlaceholders(write.resource)
@@ -139,7 +140,8 @@ class HospitalRules implements WriteRules {
     const mayReplaceOrder = ORDERER_ELEMENTS.has(write.type)
     const admitted = mayReplaceOrder ? { ...write, unattributed } : write
     // An update may only complete another's order, which `checkReplaced` can tell.
-    if (!holdsOrder(unattributed) || (write.isUpdate && mayReplaceOrder)) return admitted
+    const isCheckedLater = write.isUpdate && mayReplaceOrder
+    if (!holdsOrder(unattributed) || isCheckedLater) return admitted
     const resource = await attributeToWriter(unattributed, this.#writer, context.config.orders)
     return { ...admitted, resource, hasCheckedOrders: true }
   }

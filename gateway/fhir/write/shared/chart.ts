@@ -1,8 +1,8 @@
 /**
  * A chart that a request writes to, as it was when the request read it.
  *
- * A chart's tag key is the secret from which its records' ids and tags are derived. A place is a
- * record that may have no version yet.
+ * A chart's tag key is the secret from which its records' ids and tags are derived. A `ChartRecord`
+ * may have no version yet.
  */
 import { randomBytes } from 'node:crypto'
 import { provenCustodian } from '../../../../client/charts/sources.ts'
@@ -76,9 +76,10 @@ export class OpenChart {
       const message = "the custodian has lost the directory's tag key; restore or recover it"
       throw new Refusal(503, 'GATEWAY_UNAVAILABLE', message)
     }
-    const read = early?.current(account)
-    const log = await read?.log
-    if ((await read?.tombstones)?.length === 0) noteNoErasedCharts(institution, subject)
+    const earlyRead = early?.current(account)
+    const log = await earlyRead?.log
+    const tombstones = await earlyRead?.tombstones
+    if (tombstones?.length === 0) noteNoErasedCharts(institution, subject)
     const [stored] = await Promise.all([
       readStoredChart(institution, subject, log),
       // Fetch the patient's limits on collection meanwhile, since the check will need them.
@@ -87,8 +88,10 @@ export class OpenChart {
       if (errorCode(error) !== 'RPC_NOT_FOUND') throw error
       // Custody may have passed a moment ago. The sender must then keep its data, so it is told
       // that, and not that the patient is unknown.
-      const keeper = await provenCustodian(client, institution.member, {})
-      throw keeper === institution.member ? unknownPatient() : custodyPassed(keeper)
+      const custodianMember = await provenCustodian(client, institution.member, {})
+      throw custodianMember === institution.member
+        ? unknownPatient()
+        : custodyPassed(custodianMember)
     })
     if (stored.log.head.erased || stored.log.chart.isClosed) throw patientBeingErased()
     return new OpenChart(institution, stored, tagKey)
@@ -106,14 +109,14 @@ export class OpenChart {
    * Derives the record for a name such as `Condition/7`. Its id is keyed, and differs for each
    * patient.
    */
-  placeOf(name: string): ChartRecord {
+  deriveRecord(name: string): ChartRecord {
     return this.stored.byId(idInChart(this.scope.subject, entryKeyOf(this.scope, name)))
   }
 
   /** The record that was stored under a name, if there is one. */
   named(name: string): ChartRecord | undefined {
-    const place = this.placeOf(name)
-    return latestVersion(place) > 0 ? place : undefined
+    const chartRecord = this.deriveRecord(name)
+    return latestVersion(chartRecord) > 0 ? chartRecord : undefined
   }
 
   /** The live record that an `instance` tag names, however it was stored. */
@@ -126,6 +129,7 @@ export class OpenChart {
   async ofType(type: string, id: string): Promise<ChartRecord | undefined> {
     const found = this.stored.byId(fromHex(id))
     if (latestVersion(found) === 0) return undefined
+    // A record in format 2 has packed versions. One in format 1 has its tags in its sections.
     const newest = found.packed.at(-1)
     const tags = newest
       ? tagsOf(newest).map(toHex)
@@ -139,9 +143,11 @@ export class OpenChart {
   /** `meta.lastUpdated` of the newest version, if it has one. */
   async readChangedMs({ packed }: ChartRecord): Promise<number | undefined> {
     const entry = packed.at(-1)
-    const note = entry && (await this.stored.noteOf(entry))
-    const changedMs = (note && decodeNote(note)?.changedMs) ?? undefined
-    return changedMs === undefined ? undefined : Number(changedMs)
+    if (entry === undefined) return undefined
+    const note = await this.stored.noteOf(entry)
+    if (note === undefined) return undefined
+    const changedMs = decodeNote(note)?.changedMs
+    return changedMs === undefined || changedMs === null ? undefined : Number(changedMs)
   }
 }
 

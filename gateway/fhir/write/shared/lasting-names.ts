@@ -6,14 +6,14 @@ import type { OpenChart } from './chart.ts'
 import { uuidOf, type Write } from './write.ts'
 
 /** The names under which a write is recognized when it is sent again. */
-export function lastingNames(write: Write, { isInstitutionChart }: OpenChart): string[] {
+export function deduplicationNames(write: Write, { isInstitutionChart }: OpenChart): string[] {
   const ids = [write.id, uuidOf(write)].flatMap((id) => (id ? `${write.type}/${id}` : []))
   return isInstitutionChart
     ? [...identifierNames(write), ...ids]
     : [...ids, ...(write.businessNames ?? [])]
 }
 
-/** Finds a record by one of its lasting names. */
+/** Finds a record by one of its `deduplicationNames`. */
 export function findNamed(chart: OpenChart, name: string): ChartRecord | undefined {
   const found = chart.named(name)
   if (found !== undefined) return found

@@ -61,7 +61,7 @@ export class Lookups {
   readonly #caller: Caller
   readonly #answers = new Map<string, Promise<unknown>>()
   readonly #scans: ConditionScans
-  #matches = 0
+  #matchCount = 0
 
   constructor(context: GatewayContext, caller: Caller, scans = new ConditionScans()) {
     this.#scans = scans
@@ -119,8 +119,9 @@ export class Lookups {
    * nor replace another alias.
    */
   async isFree({ type, alias, id }: Alias): Promise<boolean> {
-    const taken = await this.alias(type, alias)
-    if (taken !== undefined) return taken !== id && this.isOrphaned(type, alias)
+    const takenBy = await this.alias(type, alias)
+    // An alias that exists can be taken again only for another record, once its own is orphaned.
+    if (takenBy !== undefined) return takenBy !== id && this.isOrphaned(type, alias)
     if (!isLedgerId(alias)) return true
     const subject = await (type === 'Patient'
       ? subjectOfPrefix(this.#context, fromHex(prefixOf(type, alias)))
@@ -137,11 +138,11 @@ export class Lookups {
     const { client } = this.#context.institution
     const subject = await subjectOf(this.#context, this.#caller, type, alias)
     if (subject === undefined || equalBytes(subject, client.signer().id)) return false
-    const { head, lost } = await followChartLog(client, subject)
-    return head.erased || lost !== undefined
+    const { head, lost: lostVersions } = await followChartLog(client, subject)
+    return head.erased || lostVersions !== undefined
   }
 
-  /** The account, if the id or alias names a patient of this institution. */
+  /** The account, if the id or alias names a patient of this institution. Fills `tagKeys`. */
   patient(name: string): Promise<string | undefined> {
     return this.#once(`patient ${name}`, async () => {
       const { client, door: custodian } = this.#context.institution
@@ -155,8 +156,9 @@ export class Lookups {
         ),
         this.accounts(id),
       ])
-      if (tagKey !== undefined) this.tagKeys.set(id, tagKey)
-      return tagKey && id
+      if (tagKey === undefined) return undefined
+      this.tagKeys.set(id, tagKey)
+      return id
     })
   }
 
@@ -184,8 +186,8 @@ export class Lookups {
 
   /** Whether an id or alias leads into a chart that is neither `account` nor merged with it. */
   async isOfAnotherPatient(type: string, name: string, account: string): Promise<boolean> {
-    const holder = await this.chartOf(type, name)
-    return holder !== undefined && !(await this.accounts(holder)).includes(account)
+    const chartAccount = await this.chartOf(type, name)
+    return chartAccount !== undefined && !(await this.accounts(chartAccount)).includes(account)
   }
 
   /** Whether a refusal may show that a record exists: the caller stored it, or may read it. */
@@ -244,10 +246,12 @@ export class Lookups {
   ): Promise<string | undefined> {
     const searchParams = new URLSearchParams(query)
     if (chart !== undefined && isEmpty(chart)) return undefined
-    if (chart?.isInstitutionChart === false) searchParams.append('patient', chart.account)
+    const isInPatientChart = chart !== undefined && !chart.isInstitutionChart
+    if (isInPatientChart) searchParams.append('patient', chart.account)
     // A scan would miss an application's own records that it cannot read, so applications get none.
-    const scans = createsNothing && !this.#caller.grant.author ? this.#scans : undefined
-    const options = { isLocal: true, scans, listsCharts: this.#matches >= PROPOSED_MATCHES_MAX }
+    const isHospitalsChange = createsNothing && !this.#caller.grant.author
+    const scans = isHospitalsChange ? this.#scans : undefined
+    const options = { isLocal: true, scans, listsCharts: this.#matchCount >= PROPOSED_MATCHES_MAX }
     const parameters = await parametersOf(type)
     const parsed = parseQuery(type, searchParams, parameters)
     const found = among
@@ -255,27 +259,25 @@ export class Lookups {
       : await findMatches(reading, parsed, parameters, options)
     // A record that did not open must not count as absent.
     reading.requireSettled()
-    if (chart?.isInstitutionChart === false) this.#matches += found.length
+    if (isInPatientChart) this.#matchCount += found.length
     // A reference may lead into a merged account, so those count for it. A write has been placed in
     // the chart of its match already, so only that chart counts.
-    let accounts = chart && [chart.account]
-    if (isRepeated && chart?.isInstitutionChart === false)
-      accounts = await this.accounts(chart.account)
-    const inChart = found.filter(({ subject }) => accounts?.includes(toHex(subject)) ?? true)
+    let accounts = chart === undefined ? undefined : [chart.account]
+    if (isRepeated && isInPatientChart) accounts = await this.accounts(chart.account)
+    const inChart = found.filter(
+      ({ subject }) => accounts === undefined || accounts.includes(toHex(subject)),
+    )
     // Duplicates of one provider count as one match, except for a patch or a deletion, which would
     // reach only one of them.
     const distinct = createsNothing ? inChart : withoutTwins(parsed, inChart)
     const eligible = distinct.filter((each) => this.#mayMatch(each))
     // If `#mayMatch` leaves nothing, it is waived for a condition by id, and for the hospital's
     // patch or deletion.
-    const mayFallBackOnAll =
-      searchParams.has('_id') || (createsNothing && !this.#caller.grant.author)
-    const readable = (eligible.length === 0 && mayFallBackOnAll ? inChart : eligible).map(
-      ({ id }) => id,
-    )
+    const isWaived = eligible.length === 0 && (searchParams.has('_id') || isHospitalsChange)
+    const readable = (isWaived ? inChart : eligible).map(({ id }) => id)
     // An application also finds its own records that it cannot read, by their tags.
-    const tagged = new Set(await findOwnMatches(this.#caller, this, parsed, chart))
-    const [match, other] = [...readable.filter((id) => !tagged.has(id)), ...tagged]
+    const ownMatches = new Set(await findOwnMatches(this.#caller, this, parsed, chart))
+    const [match, other] = [...readable.filter((id) => !ownMatches.has(id)), ...ownMatches]
     if (other !== undefined) throw severalMatches()
     return match
   }
@@ -287,7 +289,8 @@ export class Lookups {
    */
   #mayMatch({ json, writerAccount }: Served): boolean {
     const { author } = this.#caller.grant
-    return applicationOf(json) === author?.client && (!author || author.account === writerAccount)
+    if (author === undefined) return applicationOf(json) === undefined
+    return applicationOf(json) === author.client && author.account === writerAccount
   }
 
   #once<T>(question: string, ask: () => Promise<T>): Promise<T> {

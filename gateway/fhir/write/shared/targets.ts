@@ -29,7 +29,7 @@ export interface WriteTarget {
   readonly placed: PlacedWrite
   readonly chart: OpenChart
   /** The record with its stored versions. A new record has none. */
-  readonly place: ChartRecord
+  readonly chartRecord: ChartRecord
   /** The resource's id: the account for a Patient, and otherwise the record id. */
   readonly id: string
   /** The stored resource stays as it is, as after a conditional create with a match. */
@@ -45,9 +45,15 @@ export type WriteTargets = ReadonlyMap<Write, readonly WriteTarget[]>
 
 export const allTargets = (targets: WriteTargets): WriteTarget[] => [...targets.values()].flat()
 
+/** The state of a record's newest version, in either format. Nothing has closed a new record. */
+export function stateOfRecord({ packed, original }: ChartRecord) {
+  const newest = packed.at(-1) ?? original
+  return newest === undefined ? 'live' : newest.state
+}
+
 export const resourceToStore = ({ attributed, placed }: WriteTarget): JsonObject =>
   attributed ?? placed.write.resource
 
 /** The upload or catalogue entry that is dropped once a chart has this write. */
-export const entryMovedBy = ({ write, unfiled }: PlacedWrite): UnfiledPlace | undefined =>
+export const unfiledEntryToDrop = ({ write, unfiled }: PlacedWrite): UnfiledPlace | undefined =>
   write.type === 'Binary' || write.isPersonal ? unfiled : undefined

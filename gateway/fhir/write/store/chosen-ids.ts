@@ -17,7 +17,7 @@ import { Aliases, type Alias, type AliasMemo } from '../../aliases.ts'
 import type { Patients } from '../patients/find-patient.ts'
 import type { AdmittedRequest } from '../rules/admit.ts'
 import type { Lookups } from '../shared/lookups.ts'
-import { entryMovedBy, type WriteTarget } from '../shared/targets.ts'
+import { unfiledEntryToDrop, type WriteTarget } from '../shared/targets.ts'
 
 interface Chosen extends Required<Alias> {
   readonly target: WriteTarget
@@ -45,7 +45,7 @@ export class ChosenIds {
    */
   async sealMemo(target: WriteTarget, all: readonly WriteTarget[]): Promise<string | undefined> {
     const chosen = await this.#chosenFor(target, all)
-    return chosen && this.#seal(chosen, target.place.record)
+    return chosen && this.#seal(chosen, target.chartRecord.record)
   }
 
   /**
@@ -73,14 +73,14 @@ export class ChosenIds {
   async #chosenFor(target: WriteTarget, all: readonly WriteTarget[]): Promise<Chosen | undefined> {
     const { write, unfiled } = target.placed
     const { type, id: alias } = write
-    const { id, place } = target
+    const { id, chartRecord } = target
     // Each chart's copy from the catalogue is served under the id by which it was cited.
-    const isOneWay = unfiled !== undefined && entryMovedBy(target.placed) === undefined
+    const isOneWay = unfiled !== undefined && unfiledEntryToDrop(target.placed) === undefined
     // An ordinary alias can lead to only one record, so only the write's first target gets it.
     if (alias === undefined || alias === id || (!isOneWay && target !== all[0])) return undefined
     const lookups = this.#lookups
     const chosen = { type, alias, id, isOneWay, target, isNew: true }
-    if (isOneWay) return latestVersion(place) === 0 ? chosen : undefined
+    if (isOneWay) return latestVersion(chartRecord) === 0 ? chosen : undefined
     if (this.#patients.get(write)?.hidesSharedAlias || (await lookups.isFree(chosen))) return chosen
     // The id is taken. That is fine if it is the caller's alias of this very record.
     const isOwn =

@@ -76,29 +76,36 @@ export class Committer {
     by: Authorship,
     release: (lock: string) => void,
   ): Promise<CommitResult> {
-    const byChart = [...Map.groupBy(changes, ({ chart }) => chart)].map(([chart, parts]) => ({
-      chart,
-      parts,
-      resources: parts.flatMap((each) => each.resources),
-      changed: parts.flatMap((each) => each.changed),
-    }))
+    const byChart = [...Map.groupBy(changes, ({ chart }) => chart)].map(
+      ([chart, chartChanges]) => ({
+        chart,
+        chartChanges,
+        resources: chartChanges.flatMap((each) => each.resources),
+        changed: chartChanges.flatMap((each) => each.changed),
+      }),
+    )
     const changing = byChart
       .filter(({ changed }) => changed.length > 0)
       .map(({ chart, changed }) => ({ account: chart.account, resources: changed, by }))
     const hasSeveralSteps = changing.length > 1 || changes.some(({ mayBeSplit }) => mayBeSplit)
     const storeAll = (): Promise<void> =>
-      forEachBounded(byChart, CHARTS_AT_ONCE, async ({ chart, parts, resources, changed }) => {
-        // A patient's chart is imported even if nothing changes, so that a repeated request
-        // finishes what follows the packs, such as relabelling.
-        if (changed.length > 0 || (resources.length > 0 && !chart.isInstitutionChart))
-          await this.#store(chart, { resources }).catch(async (error: unknown) => {
-            const mayStartAgain = changed.length > 0 && !hasSeveralSteps
-            if (!(error instanceof Overtaken) || mayStartAgain) throw error
-            for (const part of parts) await this.#completeOvertaken(part)
-          })
-        for (const part of parts) await this.#addUnreported(chart, part.changed)
-        release(chartLock(chart.account))
-      })
+      forEachBounded(
+        byChart,
+        CHARTS_AT_ONCE,
+        async ({ chart, chartChanges, resources, changed }) => {
+          // A patient's chart is imported even if nothing changes, so that a repeated request
+          // finishes what follows the packs, such as relabelling.
+          const hasPatientsResources = resources.length > 0 && !chart.isInstitutionChart
+          if (changed.length > 0 || hasPatientsResources)
+            await this.#store(chart, { resources }).catch(async (error: unknown) => {
+              const mayStartAgain = changed.length > 0 && !hasSeveralSteps
+              if (!(error instanceof Overtaken) || mayStartAgain) throw error
+              for (const change of chartChanges) await this.#completeOvertaken(change)
+            })
+          for (const change of chartChanges) await this.#addUnreported(chart, change.changed)
+          release(chartLock(chart.account))
+        },
+      )
     if (hasSeveralSteps) await this.#context.service(Journal).cover(changing, storeAll)
     else await storeAll()
     return { versions: this.#versions, replaced: this.#replaced }
@@ -123,6 +130,7 @@ export class Committer {
     })
   }
 
+  /** Completes an overtaken change, and notes its versions and the resources that were replaced. */
   async #completeOvertaken({ chart, resources, changed, mayFollow }: Change): Promise<void> {
     const stored = await this.complete({ account: chart.account, resources }, mayFollow)
     const storedNames = new Set(stored.map(({ name }) => name))
@@ -141,9 +149,9 @@ export class Committer {
     if (missing.length === 0) return
     const stored = await readStoredChart(withAnswers(chart.institution), chart.scope.subject)
     for (const each of missing) {
-      const place = stored.find(chart.scope, each)
-      if (latestVersion(place) > each.onlyAfter!)
-        versions.set(toHex(place.record), each.onlyAfter! + 1)
+      const chartRecord = stored.find(chart.scope, each)
+      if (latestVersion(chartRecord) > each.onlyAfter!)
+        versions.set(toHex(chartRecord.record), each.onlyAfter! + 1)
     }
   }
 

@@ -7,6 +7,7 @@ import { isStored, type WrittenResource } from '../../../../institution/writes/p
 import type { PlannedResource } from '../../../../interop/fhir/import/plan.ts'
 import { recognise } from '../../../../interop/fhir/record.ts'
 import type { OpenChart } from '../shared/chart.ts'
+import { stateOfRecord } from '../shared/targets.ts'
 
 export type CheckedResource = PlannedResource & WrittenResource
 
@@ -30,7 +31,7 @@ export async function rebase(
   for (const each of resources.filter((_, at) => !barred.has(known[at]!))) {
     const place = stored.find(scope, each)
     const { onlyAfter = latestVersion(place), ...unguarded } = each
-    const state = place.packed.at(-1)?.state ?? place.original?.state ?? 'live'
+    const state = stateOfRecord(place)
     // The importer decides whether a closed record takes another version.
     if (state !== 'live') kept.push(unguarded)
     else if (onlyAfter === latestVersion(place)) kept.push(each)
