@@ -22,7 +22,7 @@ import { retry } from '../../primitives/async/retry.ts'
 import type { Transaction } from '../../primitives/transaction.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import { divideFile, identityDigest, OLD_COPIES_MAX, withoutErased } from './backup-copy.ts'
-import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
+import { rethrowUnlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
 import type { AccountLabels, BackupMark } from '../labels/account-labels.ts'
 import { labelsOf } from '../../custodian-api/labels/items.ts'
 import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
@@ -134,7 +134,9 @@ export class Backups {
     const { pollMs } = this.#times
     const schedule = { firstMs: pollMs, intervalMs: pollMs, retryMs: 5 * pollMs }
     const failure = 'patient files could not be backed up'
-    this.background = [{ schedule, failure, pass: () => this.pass().catch(unlessBeforeUpgrade) }]
+    this.background = [
+      { schedule, failure, pass: () => this.pass().catch(rethrowUnlessBeforeUpgrade) },
+    ]
   }
 
   /** Postpones background backups, because an importer is at work and will ask for its own. */
@@ -153,7 +155,7 @@ export class Backups {
    * Throws what `storeEntries` throws; the background task then tries again.
    */
   async backUp(subject: Uint8Array): Promise<void> {
-    await this.#update(subject, { mayInterrupt: true }).catch(unlessBeforeUpgrade)
+    await this.#update(subject, { mayInterrupt: true }).catch(rethrowUnlessBeforeUpgrade)
   }
 
   /**

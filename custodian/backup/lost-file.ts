@@ -18,7 +18,7 @@ import {
   identityDigest,
 } from './backup-copy.ts'
 import type { BackupCopy } from './backup-copy.ts'
-import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
+import { rethrowUnlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
 import { settledEnrollers } from './custody.ts'
 import { readRecoveryMark } from './recovery-mark.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
@@ -26,7 +26,7 @@ import { decodePatientFile } from '../../custodian-api/patients/patient-file.ts'
 import { mergeIdentities, NO_IDENTITY } from '../../custodian-api/patients/patient-identity.ts'
 import {
   findEntries,
-  unlessDamaged,
+  rethrowUnlessDamaged,
   type ReadParts,
 } from '../../institution/charts/read-entries.ts'
 
@@ -80,7 +80,7 @@ export async function restoreLostFile(
 ): Promise<boolean> {
   const { client, keys, signal, logger } = services
   const log = await followChartLog(client, subject, { signal }).catch((error: unknown) => {
-    if (errorCode(error) !== 'RPC_NOT_FOUND') unlessBeforeUpgrade(error)
+    if (errorCode(error) !== 'RPC_NOT_FOUND') rethrowUnlessBeforeUpgrade(error)
   })
   if (log === undefined) return true
   // The followed chart grows in place, so its copies are listed only once.
@@ -131,7 +131,7 @@ async function openCopies(
       decodePatientFile(copy.file)
       opened.set(recordHex(entry), copy)
     } catch (error) {
-      if (!UNDECODABLE_COPY.test(errorCode(error) ?? '')) unlessDamaged(error)
+      if (!UNDECODABLE_COPY.test(errorCode(error) ?? '')) rethrowUnlessDamaged(error)
     }
   }
   return opened

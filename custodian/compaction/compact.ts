@@ -36,7 +36,7 @@ import type { BlobRef } from '../../privacy/blob.ts'
 import { entriesInPack, joinEntries, loadPack, openEntry } from '../../privacy/packs/pack-format.ts'
 import type { ServedEntry } from '../../privacy/packs/pack-format.ts'
 import { keysToDeal } from '../keys/proven-keys.ts'
-import { download, unlessDamaged } from '../../institution/charts/read-entries.ts'
+import { download, rethrowUnlessDamaged } from '../../institution/charts/read-entries.ts'
 import type { ReadParts } from '../../institution/charts/read-entries.ts'
 
 const DOWNLOADS_AT_ONCE = 4
@@ -95,7 +95,7 @@ async function loadIntactSources(
     else lackingKeys.push({ ...each, entries })
   }
   await forEachBounded(loggedPacks.flat(), DOWNLOADS_AT_ONCE, (each) =>
-    sortIntoLists(each).catch(unlessDamaged),
+    sortIntoLists(each).catch(rethrowUnlessDamaged),
   )
   // A key may be absent only because its entry is erased. Otherwise `keysToDeal` gives a string,
   // which says why it has no keys, and the pack is left out.

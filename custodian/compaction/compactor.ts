@@ -17,7 +17,7 @@ import type { Task } from '../../host/tasks.ts'
 import { equalBytes, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { HOUR_MS } from '../../primitives/time.ts'
 import { isMissing } from '../../storage/disk.ts'
-import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
+import { rethrowUnlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
 import type { RepairParts } from '../repair/pack-repair.ts'
 import { compact, compactionMac } from './compact.ts'
 import type { CompactParts } from './compact.ts'
@@ -59,7 +59,7 @@ export class Compactor {
 
   constructor(options: Options, services: CompactorServices) {
     this.#services = { ...options, ...services }
-    const pass = (): Promise<void> => this.pass().catch(unlessBeforeUpgrade)
+    const pass = (): Promise<void> => this.pass().catch(rethrowUnlessBeforeUpgrade)
     this.background = [{ schedule: SCHEDULE, failure: 'small packs could not be compacted', pass }]
   }
 

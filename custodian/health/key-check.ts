@@ -12,7 +12,7 @@ import type { Task } from '../../host/tasks.ts'
 import type { PackChange } from '../../primitives/calls/charts/chart-log.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
-import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
+import { rethrowUnlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
 import type { PackKeyStore } from '../keys/pack-key-store.ts'
 import type { HealthCheck } from '../../institution/core/health-checks.ts'
 import { readRecoveryMark } from '../backup/recovery-mark.ts'
@@ -73,7 +73,7 @@ export class KeyCheck {
     const { client, directory, member, logger } = this.#services
     const ownCharts = await client
       .callSigned('custody_subjects', { consistency: 'linearizable' }, this.#callOptions)
-      .catch(unlessBeforeUpgrade)
+      .catch(rethrowUnlessBeforeUpgrade)
     const state = remoteState(client, 'rising', this.#callOptions)
     const hasCharts = ownCharts !== undefined && ownCharts.total > 0
     const enrollers = hasCharts

@@ -13,7 +13,7 @@ import type { PackChange } from '../../primitives/calls/charts/chart-log.ts'
 import { isInternal } from '../../primitives/calls/charts/pack-labels.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
-import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
+import { rethrowUnlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
 import { PATIENTS_LOST } from '../../custodian-api/errors.ts'
 import type { PackKeyStore } from '../keys/pack-key-store.ts'
 import { packsAtEnds, samplePacks } from './key-check.ts'
@@ -40,7 +40,7 @@ export async function lacksPatients(folder: Folder, call: RequestOptions = {}): 
   if (acceptedHeight === 'unfinished') return true
   const listed = await client
     .callSigned('custody_subjects', { consistency: 'linearizable' }, call)
-    .catch(unlessBeforeUpgrade)
+    .catch(rethrowUnlessBeforeUpgrade)
   if (listed === undefined || listed.total === 0) return false
   const state = remoteState(client, 'linearizable', call)
   const enrollers = await state.read((reader) => settledEnrollers(reader, member))

@@ -18,7 +18,7 @@ import { equalBytes } from '../../primitives/bytes.ts'
 import { historyOf, type ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
 import { retry } from '../../primitives/async/retry.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
-import { findEntries, unlessDamaged } from '../../institution/charts/read-entries.ts'
+import { findEntries, rethrowUnlessDamaged } from '../../institution/charts/read-entries.ts'
 import type { LeftoverParts } from './leftovers.ts'
 import { isBeingImported, type NameParts } from './link-plan.ts'
 import type { AccountToLink, LinkCall, LinkPlan, OpenedRecord } from './link-plan.ts'
@@ -121,10 +121,12 @@ async function* openRecords(
   }
   const locatedEntries = findEntries({ client, packs: { getIntact }, signal }, entries)
   for await (const { entry, open } of locatedEntries) {
-    const opened = await Promise.resolve().then(open).catch(unlessDamaged)
+    const opened = await Promise.resolve().then(open).catch(rethrowUnlessDamaged)
     if (opened === undefined) continue
     const content = (): Promise<Uint8Array | undefined> =>
-      entryContent(client, opened, BUNDLE_LIMITS.bundleBytesMax, { signal }).catch(unlessDamaged)
+      entryContent(client, opened, BUNDLE_LIMITS.bundleBytesMax, { signal }).catch(
+        rethrowUnlessDamaged,
+      )
     const raw = {
       descriptor: opened.descriptor,
       note: opened.body!.note,

@@ -9,7 +9,7 @@ import { toHex } from '../../primitives/bytes.ts'
 import { decode, encode } from '../../primitives/codec.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { sealTagKey, tagKeyDelivery, tagKeyRequest } from '../../privacy/tag-key-delivery.ts'
-import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
+import { rethrowUnlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
 
 const SCHEDULE = { firstMs: 2_000, intervalMs: 2_000, retryMs: 2_000 } as const
@@ -58,6 +58,6 @@ export function tagKeysTask({ member }: { readonly member: number }, parts: Give
   }
 
   const failure = 'requests for tag keys were not answered'
-  const pass = (): Promise<void> => answerRequests().catch(unlessBeforeUpgrade)
+  const pass = (): Promise<void> => answerRequests().catch(rethrowUnlessBeforeUpgrade)
   return { schedule: SCHEDULE, failure, pass, changes, hasWorkLeft: () => hadRequests }
 }

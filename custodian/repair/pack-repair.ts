@@ -32,7 +32,7 @@ import { isRepairable } from '../../primitives/custody/pack-health.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import type { RpcPackRepairs } from '../../primitives/rpc-types.ts'
 import { HOUR_MS } from '../../primitives/time.ts'
-import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
+import { rethrowUnlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
 import type { PackKeyStore } from '../keys/pack-key-store.ts'
 import { keysToDeal, type KeysToDeal } from '../keys/proven-keys.ts'
 import { RepairJournal } from './journal.ts'
@@ -156,7 +156,7 @@ export class PackRepair {
     this.#services = services
     this.#time = time
     const failure = 'key shares could not be repaired'
-    const pass = (): Promise<void> => this.pass().catch(unlessBeforeUpgrade)
+    const pass = (): Promise<void> => this.pass().catch(rethrowUnlessBeforeUpgrade)
     const hasWorkLeft = (): boolean => this.#hadPacks || this.#stuckPass !== undefined
     this.background = [
       { schedule: SCHEDULE, failure, pass, changes: services.changes, hasWorkLeft },

@@ -28,7 +28,7 @@ import type { IndexedItem } from '../../privacy/search/segment.ts'
 import { mayHaveLostFile, restoreLostFile, type LostFileParts } from '../backup/lost-file.ts'
 import type { TokensRequest } from '../../custodian-api/messages/search-tokens.ts'
 import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
-import { unlessDamaged, type ReadEntry } from '../../institution/charts/read-entries.ts'
+import { rethrowUnlessDamaged, type ReadEntry } from '../../institution/charts/read-entries.ts'
 import { countFormatOne } from './format-one.ts'
 import { FreshEntries } from './fresh-entries.ts'
 import { IndexFiles } from './index-files.ts'
@@ -351,7 +351,7 @@ export class IndexWriter {
     const identity = await this.#readIdentity(name, indexedDigest !== undefined).catch(
       (error: unknown) => {
         if (errorCode(error) === 'CHART_ERASED') return
-        if (errorCode(error) !== 'KEY_STORE_DAMAGED') unlessDamaged(error)
+        if (errorCode(error) !== 'KEY_STORE_DAMAGED') rethrowUnlessDamaged(error)
         this.#services.logger.error({ error }, 'a damaged or lost patient file is not indexed')
         if (indexedDigest === undefined) this.progress.setGap(name, 'identity', 1)
       },

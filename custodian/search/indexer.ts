@@ -20,7 +20,7 @@ import type { IndexGap } from '../../primitives/calls/search.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { HOUR_MS } from '../../primitives/time.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
-import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
+import { rethrowUnlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
 import type { ReadEntry } from '../../institution/charts/read-entries.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
 import { ChangeFinder } from './change-finder.ts'
@@ -131,7 +131,7 @@ export class Indexer {
       failure,
       pass: () =>
         pass().catch((error: unknown) => {
-          unlessBeforeUpgrade(error)
+          rethrowUnlessBeforeUpgrade(error)
           this.#restUntilMs = performance.now() + retryMs
         }),
     })

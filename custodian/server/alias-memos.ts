@@ -7,7 +7,7 @@ import { equalBytes } from '../../primitives/bytes.ts'
 import { isInternalOf, tagsOf } from '../../primitives/calls/charts/chart-log.ts'
 import {
   findEntries,
-  unlessDamaged,
+  rethrowUnlessDamaged,
   type ReadParts,
 } from '../../institution/charts/read-entries.ts'
 import {
@@ -50,7 +50,7 @@ export async function readAliasMemos(
       unopened.delete(entry)
     } catch (error) {
       // A damaged entry stays in `unopened`. Any other error is thrown again.
-      unlessDamaged(error)
+      rethrowUnlessDamaged(error)
     }
   }
   let unread = 0

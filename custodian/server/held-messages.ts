@@ -16,7 +16,7 @@ import {
 } from '../../primitives/calls/charts/chart-log.ts'
 import {
   findEntries,
-  unlessDamaged,
+  rethrowUnlessDamaged,
   type ReadParts,
 } from '../../institution/charts/read-entries.ts'
 import {
@@ -55,7 +55,7 @@ export async function readHeld(
       found.push({ record: opened.record, bytes })
     } catch (error) {
       // A damaged entry is left out. Any other error is thrown again.
-      unlessDamaged(error)
+      rethrowUnlessDamaged(error)
     }
   }
   return found

@@ -1,7 +1,7 @@
 /** Tells a writer which records have a name of their own, and nothing else of their descriptors. */
 import { followChartLog } from '../../client/charts/log-cache.ts'
 import { parseDescriptor } from '../../client/packs/descriptor.ts'
-import { findEntries, unlessDamaged } from '../../institution/charts/read-entries.ts'
+import { findEntries, rethrowUnlessDamaged } from '../../institution/charts/read-entries.ts'
 import type { ReadParts } from '../../institution/charts/read-entries.ts'
 import { historyOf, recordIdOf } from '../../primitives/calls/charts/chart-log.ts'
 
@@ -19,7 +19,7 @@ export async function findTitledRecords(
   const entries = records.flatMap((record) => historyOf(chart, record).at(-1) ?? [])
   const titled: Uint8Array[] = []
   for await (const { entry, openDescriptor } of findEntries({ ...parts, signal }, entries)) {
-    const descriptor = await Promise.resolve().then(openDescriptor).catch(unlessDamaged)
+    const descriptor = await Promise.resolve().then(openDescriptor).catch(rethrowUnlessDamaged)
     if (descriptor && parseDescriptor(descriptor).title) titled.push(recordIdOf(chart, entry))
   }
   return titled

@@ -16,7 +16,7 @@ import { ROWS, type DoorRequest } from '../../custodian-api/wire.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import type { Changes } from '../../host/changes.ts'
 import type { Task } from '../../host/tasks.ts'
-import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
+import { rethrowUnlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import { genesisAccountId } from '../../primitives/genesis.ts'
@@ -172,7 +172,7 @@ export class CustodyWatch {
     } catch (error) {
       // A network without a block, or without charts, has nothing to prove.
       if (errorCode(error) === 'RPC_UNAVAILABLE' && (await this.#hasNoBlock(call))) return NO_CHANGE
-      if (errorCode(error) !== 'RPC_NOT_FOUND') unlessBeforeUpgrade(error)
+      if (errorCode(error) !== 'RPC_NOT_FOUND') rethrowUnlessBeforeUpgrade(error)
       return this.current
     }
   }

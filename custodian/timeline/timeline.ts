@@ -16,7 +16,7 @@ import { TIMELINE_LIMITS } from '../../custodian-api/messages/timeline.ts'
 import type { TimelinePage, TimelineQuestion } from '../../custodian-api/messages/timeline.ts'
 import { Changes } from '../../host/changes.ts'
 import type { Task } from '../../host/tasks.ts'
-import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
+import { rethrowUnlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import {
@@ -103,7 +103,7 @@ export class Timeline {
   constructor(services: TimelineParts) {
     this.#services = services
     const failure = 'the index for lists and polling could not be updated'
-    const pass = (): Promise<void> => this.maintain(Date.now()).catch(unlessBeforeUpgrade)
+    const pass = (): Promise<void> => this.maintain(Date.now()).catch(rethrowUnlessBeforeUpgrade)
     this.background = [{ schedule: SCHEDULE, failure, pass, changes: this.#changes }]
   }
 

@@ -32,7 +32,7 @@ export async function readMeanings(
 ): Promise<Meanings> {
   const { client, keys, signal } = parts
   const note = await fetchMeanings(client, account, fingerprintKey, { signal })
-  const file = await unlessDamaged(parts, keys.meanings.get(account))
+  const file = await undefinedIfDamaged(parts, keys.meanings.get(account))
   const filed = file === undefined ? [] : await openMeanings(fingerprintKey, file)
   return new Map([...(note?.meanings ?? []), ...filed])
 }
@@ -60,12 +60,12 @@ export async function remainingTags(
   parts: MeaningParts,
   account: Uint8Array,
 ): Promise<TagDictionary | undefined> {
-  const tagKey = await unlessDamaged(parts, parts.keys.tagKey(account))
+  const tagKey = await undefinedIfDamaged(parts, parts.keys.tagKey(account))
   return tagKey && createTagDictionary(tagKey)
 }
 
 /** Treats a damaged file as missing. Some meanings are then unknown, and their refusals close more. */
-async function unlessDamaged<T>(
+async function undefinedIfDamaged<T>(
   { logger }: MeaningParts,
   reading: Promise<T>,
 ): Promise<T | undefined> {

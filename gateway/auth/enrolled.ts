@@ -6,7 +6,7 @@
  */
 import { keysFromSeeds } from '../../client/account.ts'
 import { getDirectories, type StaffEntry } from '../../client/actions/staff/get-directories.ts'
-import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
+import { rethrowUnlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
 import type { Card } from '../../institution/enrolment/card-file.ts'
 import { cardId, enrol } from '../../institution/enrolment/enrolment.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
@@ -110,7 +110,9 @@ async function findReadBackAccount(
   { signKey }: Card,
 ): Promise<string | undefined> {
   const fresh = { consistency: 'linearizable' } as const
-  const listed = await client.callSigned('identity_readBack', fresh).catch(unlessBeforeUpgrade)
+  const listed = await client
+    .callSigned('identity_readBack', fresh)
+    .catch(rethrowUnlessBeforeUpgrade)
   for (const { account } of listed?.items ?? []) {
     const { signKeys } = await client.callSigned('identity_account', { account, ...fresh })
     if (signKeys[0]?.key === toHex(signKey)) return account

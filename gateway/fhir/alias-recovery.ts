@@ -12,7 +12,7 @@
 import { awaitsSuccession } from '../../custodian-api/succession.ts'
 import { followChartLog } from '../../client/charts/log-cache.ts'
 import { isRetryable } from '../../client/errors.ts'
-import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
+import { rethrowUnlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
 import { subjectPages } from '../../institution/charts/subject-pages.ts'
 import { awaitsRecovery } from '../../institution/core/retry.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
@@ -123,7 +123,7 @@ export class AliasRecovery {
     for (let after = height; ;) {
       const page = await client
         .callSigned('index_changes', { after, consistency: 'linearizable' }, { signal })
-        .catch(unlessBeforeUpgrade)
+        .catch(rethrowUnlessBeforeUpgrade)
       if (page === undefined || page.newest === height) return
       // The node lists only patients, and not the institution chart.
       yield [...(page.subjects ?? []), toHex(client.signer().id)]

@@ -4,7 +4,7 @@ import { HEALTH_LINK_LIMITS as LIMITS } from '../../client/health-links/types.ts
 import { catchUp } from '../../client/proven-rows.ts'
 import { accounts } from '../../contracts/identity/accounts.ts'
 import { resumptionsOf } from '../../contracts/identity/resumptions.ts'
-import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
+import { rethrowUnlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
 import { mergedLogs } from '../../institution/charts/merged-charts.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
@@ -54,7 +54,8 @@ async function readLinkStanding(context: GatewayContext, account: string): Promi
   if (found === undefined || found.suspended || closed.size > 0)
     return { keys: [], resumptions, logs: [] }
   const readOptions = { client: institution.client, signal }
-  const logs = (await mergedLogs(readOptions, fromHex(account)).catch(unlessBeforeUpgrade)) ?? []
+  const logs =
+    (await mergedLogs(readOptions, fromHex(account)).catch(rethrowUnlessBeforeUpgrade)) ?? []
   return { keys: found.signKeys.map(({ key }) => toHex(key)), resumptions, logs }
 }
 

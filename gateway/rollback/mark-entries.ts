@@ -6,7 +6,7 @@ import { storeEntries } from '../../client/actions/store-entries.ts'
 import { followChartLog } from '../../client/charts/log-cache.ts'
 import { withRoom } from '../../client/packs/chart-index.ts'
 import type { EntryInput } from '../../client/packs/plan-packs.ts'
-import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
+import { rethrowUnlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
 import { firstInstitutionTagKey } from '../../institution/charts/institution-tag-key.ts'
 import { hasChartLimit } from '../../institution/charts/chart-room.ts'
 import type { Institution } from '../../institution/core/institution.ts'
@@ -43,7 +43,7 @@ export const markEntry = (record: Uint8Array, descriptor: object, content = ''):
 /** Lists the marks' record ids in hex. An erased mark counts too, so erasing it revives nothing. */
 export async function listMarks({ client }: Institution, signal: AbortSignal): Promise<string[]> {
   const log = await followChartLog(client, client.signer().id, { signal }).catch(
-    unlessBeforeUpgrade,
+    rethrowUnlessBeforeUpgrade,
   )
   if (log === undefined) return []
   const marks = log.chart.entries.filter((entry) => isInternalOf('mark', entry))
@@ -68,7 +68,7 @@ export async function storeMarks(
   signal: AbortSignal,
 ): Promise<boolean> {
   const subject = client.signer().id
-  const log = await followChartLog(client, subject, { signal }).catch(unlessBeforeUpgrade)
+  const log = await followChartLog(client, subject, { signal }).catch(rethrowUnlessBeforeUpgrade)
   if (log === undefined) return false
   const { revision, bytes } = log.head
   // Under protocol 2 a chart can fill up, so marks stop at a quarter of its size. Held messages and

@@ -43,7 +43,7 @@ export interface ReadEntry {
 }
 
 /** Rethrows, unless the error says that one pack or blob is damaged or missing. */
-export function unlessDamaged(error: unknown): undefined {
+export function rethrowUnlessDamaged(error: unknown): undefined {
   if (DAMAGE_CODE.test(errorCode(error) ?? '')) return
   throw error
 }
@@ -58,7 +58,7 @@ export async function* readEntries(
 ): AsyncGenerator<ReadEntry> {
   const pause = gently(parts.signal, FULL_SPEED)
   for await (const { entry, open } of findEntries(parts, entries)) {
-    const read = await readContent(parts, open).catch(unlessDamaged)
+    const read = await readContent(parts, open).catch(rethrowUnlessDamaged)
     if (read !== undefined) yield { entry, ...read }
     await pause()
   }
@@ -107,7 +107,7 @@ export async function* findEntries(
     const packKeys = await packs.getIntact(list[0]!.pack.pack)
     if (!packKeys || !row) return []
     const { blob } = currentBlobOf(row)
-    if (!blobs.has(blob)) blobs.set(blob, downloadPack(parts, row).catch(unlessDamaged))
+    if (!blobs.has(blob)) blobs.set(blob, downloadPack(parts, row).catch(rethrowUnlessDamaged))
     const findInPack = await blobs.get(blob)
     const { pack } = packKeys
     const keys = new Map(packKeys.entries.map(({ slot, key }) => [slot, key]))

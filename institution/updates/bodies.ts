@@ -1,7 +1,7 @@
 /** Opens stored resources with the custodian's keys, and keeps those last read or written in memory. */
 import { LRUCache } from 'lru-cache'
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
-import { unlessBeforeUpgrade } from '../core/before-upgrade.ts'
+import { rethrowUnlessBeforeUpgrade } from '../core/before-upgrade.ts'
 import { readEntries, type ReadParts } from '../charts/read-entries.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import {
@@ -114,6 +114,6 @@ async function requireNoneOutOfReach(
 async function awaitsNodes(client: BodyParts['client'], pack: Uint8Array): Promise<boolean> {
   const found = await client
     .callSigned('custody_damage', { pack: toHex(pack) })
-    .catch(unlessBeforeUpgrade)
+    .catch(rethrowUnlessBeforeUpgrade)
   return found?.items.some(({ awaited }) => awaited.length > 0) === true
 }

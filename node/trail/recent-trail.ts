@@ -20,7 +20,7 @@ import { heightOf, keyAfter } from '../../state/db/trail-catalog.ts'
 import { DETAILS_BYTES_MAX, type Erasure } from '../../vault/mailbox/mailbox.ts'
 import { locationOf, proofAt, savedProofKey } from '../chain/saved-proofs.ts'
 import { allOf } from './trail-rows.ts'
-import { addressOf, unlessDamaged, type Trail, type TrailPorts } from './trail.ts'
+import { addressOf, rethrowUnlessDamaged, type Trail, type TrailPorts } from './trail.ts'
 
 const PAGE_ROWS = 256
 /** An answer ends with the value that brings it to this size, and the caller asks for the rest. */
@@ -129,7 +129,7 @@ export class RecentTrail {
   async #read(kind: Kind, row: Row): Promise<Value> {
     if (kind === 'proof') return (await proofAt(this.#ports, locationOf(row.key))) ?? null
     const { mailbox } = this.#ports
-    const entry = await mailbox.get(addressOf(row)).catch(unlessDamaged)
+    const entry = await mailbox.get(addressOf(row)).catch(rethrowUnlessDamaged)
     if (kind === 'details') return entry?.sealed ?? null
     if (entry !== undefined) return sha256(entry.sealed)
     return (await mailbox.isDeleted(addressOf(row))) ? ERASED : null

@@ -79,7 +79,8 @@ export class Trail {
         accepts: (row, value) => this.proves(row, value),
       }),
       details: annexesOf('details', {
-        local: async (row) => (await mailbox.get(addressOf(row)).catch(unlessDamaged))?.sealed,
+        local: async (row) =>
+          (await mailbox.get(addressOf(row)).catch(rethrowUnlessDamaged))?.sealed,
         isErased: (row) => mailbox.isDeleted(addressOf(row)),
         accepts: (_, value) => value.length <= DETAILS_BYTES_MAX,
       }),
@@ -160,6 +161,6 @@ export class Trail {
 }
 
 /** Another member's copy then takes its place. */
-export function unlessDamaged(error: unknown): undefined {
+export function rethrowUnlessDamaged(error: unknown): undefined {
   if (errorCode(error) !== 'MAILBOX_DAMAGED') throw error
 }
