@@ -15,7 +15,10 @@ import { COARSE_CLASSES, CONFIDENTIALITIES } from '../../primitives/calls/labels
 import type { Profile } from '../auth/accounts.ts'
 import type { Actor } from '../core/acting.ts'
 
-/** A patient's account. If she approved, with the key that proved it hers, and its consent. */
+/**
+ * A patient's account. If she herself approved, it comes with the key that proved it hers, and with
+ * the id of her consent to the application.
+ */
 export type ApprovedChart = { readonly account: string } | (Actor & { readonly consent: string })
 
 export interface Approval {
@@ -34,7 +37,7 @@ export interface Approval {
   readonly resumptions?: Readonly<Record<string, number>>
 }
 
-interface Sources extends PolicySources {
+interface LedgerSources extends PolicySources {
   readonly protocol: number
   readonly members: readonly number[]
 }
@@ -43,13 +46,16 @@ interface Sources extends PolicySources {
  * Returns the charts for which the approval is still valid. Returns undefined if the approval
  * itself has ended, which it also does with its first chart.
  */
-export function upheldCharts(sources: Sources, approval: Approval): ApprovedChart[] | undefined {
+export function upheldCharts(
+  sources: LedgerSources,
+  approval: Approval,
+): ApprovedChart[] | undefined {
   const { owner, reader, charts, untilMs } = approval
   // No check is skipped, so that one round of proofs fetches the rows of all.
   const validCharts = charts.filter((chart) =>
     [
-      isUnerased(sources, chart),
-      !('key' in chart) || stillSigns(sources, chart, approval),
+      isNeitherErasedNorClosed(sources, chart),
+      !('key' in chart) || isApprovingKeyValid(sources, chart, approval),
       !('consent' in chart) || hasConsent(sources, chart, reader.account),
     ].every(Boolean),
   )
@@ -57,22 +63,25 @@ export function upheldCharts(sources: Sources, approval: Approval): ApprovedChar
     sources.timeMs < untilMs,
     // The first chart must be among the valid ones.
     validCharts[0] === charts[0],
-    stillSigns(sources, owner, approval),
+    isApprovingKeyValid(sources, owner, approval),
     reader.profile.kind === 'clinician'
       ? isValidStandIn(sources, approval)
-      : isUnerased(sources, owner),
+      : isNeitherErasedNorClosed(sources, owner),
   ]
   return conditions.every(Boolean) ? validCharts : undefined
 }
 
-function isUnerased({ reader, protocol }: Sources, { account }: ApprovedChart): boolean {
+function isNeitherErasedNorClosed(
+  { reader, protocol }: LedgerSources,
+  { account }: ApprovedChart,
+): boolean {
   const id = fromHex(account)
   return !isChartClosed(reader, protocol, id) && reader.get(heads, id)?.erased !== true
 }
 
 /** Whether the account has kept the key that approved, and has not been suspended since. */
-function stillSigns(
-  { reader }: Sources,
+function isApprovingKeyValid(
+  { reader }: LedgerSources,
   { account, key }: Actor,
   { resumptions }: Approval,
 ): boolean {
@@ -81,8 +90,9 @@ function stillSigns(
   return found?.suspended === false && found.signKeys.some((each) => toHex(each.key) === key)
 }
 
+/** Whether the account's consent is in force, names only this application, and is not narrowed. */
 function hasConsent(
-  { reader, timeMs }: Sources,
+  { reader, timeMs }: LedgerSources,
   { account, consent }: Readonly<Record<'account' | 'consent', string>>,
   application: string,
 ): boolean {
@@ -97,8 +107,11 @@ function hasConsent(
   return isForIt && isWhole && isApplicationConsent(found.terms) && isInForce(found.terms, timeMs)
 }
 
-/** Whether the linked account has the clinician's consents, refusals and role, and no more rights. */
-function isValidStandIn(sources: Sources, approval: Approval): boolean {
+/**
+ * Whether the stand-in, the linked account under which a clinician's applications read, has her
+ * consents, refusals and role, and no more rights.
+ */
+function isValidStandIn(sources: LedgerSources, approval: Approval): boolean {
   const { reader, timeMs } = sources
   const clinicianAccount = fromHex(approval.owner.account)
   const standInAccount = fromHex(approval.reader.account)
@@ -132,7 +145,7 @@ function isValidStandIn(sources: Sources, approval: Approval): boolean {
  * judges each account by its own licence, specialty and other attributes.
  */
 function isWithinPolicyOf(
-  sources: Sources,
+  sources: LedgerSources,
   clinicianAccount: Uint8Array,
   standInAccount: Uint8Array,
 ): boolean {

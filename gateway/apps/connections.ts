@@ -21,7 +21,7 @@ import { unlessEmpty, type Ended } from '../core/lifetime.ts'
 import { forbidden } from '../core/refusal.ts'
 import type { Store } from '../core/store.ts'
 import type { Approval, ApprovedChart } from './approval.ts'
-import { withinLimit, widestWriteScopes } from './write-scopes.ts'
+import { withoutWritesBeyond, widestWriteScopes } from './write-scopes.ts'
 
 interface Connection extends Approval {
   /** The name of its list, a dot, and a random part. */
@@ -89,6 +89,7 @@ export class Connections {
   async open(given: Approval): Promise<string> {
     const approval = { ...given, resumptions: await this.#readResumptions(given) }
     const validCharts = await this.#findValidCharts(approval)
+    // Refuse if the approval as a whole is invalid (undefined), or if any of its charts is.
     if (validCharts?.length !== approval.charts.length) {
       throw forbidden(
         isOfPatient(approval)
@@ -119,8 +120,9 @@ export class Connections {
     const approved = new ApplicationScopes(client.scopes).narrow(
       new ApplicationScopes(connection.scope).narrow(asked),
     )
+    // An empty limit allows no writes.
     const writeLimit = client.mayWrite ? widestWriteScopes(this.#context.config, isPatient) : ''
-    const scope = withinLimit(writeLimit, approved)
+    const scope = withoutWritesBeyond(writeLimit, approved)
     const isStillApproved = async (): Promise<boolean> =>
       (await this.grantOf(id, asked))?.author?.scope === scope
     const author = hasWriteScope(scope)

@@ -20,7 +20,7 @@ import { Authorizations } from '../oauth/authorizations.ts'
 import type { ApprovedChart } from './approval.ts'
 import { Connections } from './connections.ts'
 import { linkStandIn, readerFor } from './readers.ts'
-import { withinLimit, widestWriteScopes } from './write-scopes.ts'
+import { withoutWritesBeyond, widestWriteScopes } from './write-scopes.ts'
 
 const PROTOCOL_PAUSE_MS = 60_000
 const SWEEP_PAUSE_MS = 3_600_000
@@ -52,12 +52,14 @@ const newLaunch = Type.Object(
   CLOSED,
 )
 
+/** Throws unless the signer is of this institution, and may ask for access to charts. */
 function requireClinician(signer: Signer): void {
   if (!signer.isOwn || !mayAskForAccess(signer))
     throw forbidden("this account cannot use the institution's applications")
 }
 
-function requirePerson(signer: Signer): void {
+/** Throws unless the signer is one of this institution's patients or clinicians. */
+function requirePatientOrClinician(signer: Signer): void {
   if (!signer.isOwn || signer.kind !== 'patient') requireClinician(signer)
 }
 
@@ -74,20 +76,27 @@ const describeScopes = (scope: string): AppRead[] =>
     return KNOWN_TYPES.has(type) ? [{ scope: word, type, only }] : []
   })
 
+/** Adds the `app_*` methods to the portal's API, and starts the upkeep of the connections. */
 export function serveApps(api: PortalApi, context: GatewayContext): void {
   const connections = context.service(Connections)
   const clients = context.service(Clients)
   const authorizations = context.service(Authorizations)
+  /** The EHR launches that clinicians have begun, by the value of SMART's `launch` parameter. */
   const launches = new LRUCache<string, Static<typeof newLaunch> & { owner: string }>(LAUNCH_CACHE)
   context.every('checking the protocol', PROTOCOL_PAUSE_MS, () => connections.checkProtocol())
   context.every('dropping connections that have ended', SWEEP_PAUSE_MS, () => connections.sweep())
 
   /**
-   * Checks that the signer may answer this authorization request, and returns what it asks for.
-   * With `spendsLaunch`, it also deletes the request's launch, which serves only once.
+   * Throws unless the signer may answer this authorization request, and returns what it asks for.
+   * `launched` is its EHR launch, or undefined for a standalone launch. A launch serves only once,
+   * so the methods that answer the request pass `spendsLaunch`, which deletes it.
    */
-  function checkRequest(request: string, signer: Signer, { spendsLaunch = false } = {}) {
-    requirePerson(signer)
+  function checkRequestAndMaybeDeleteLaunch(
+    request: string,
+    signer: Signer,
+    { spendsLaunch = false } = {},
+  ) {
+    requirePatientOrClinician(signer)
     const { client, scope, launch, redirectUri } = authorizations.describe(request)
     const launched = launch === undefined ? undefined : launches.get(launch)
     if (launch !== undefined) {
@@ -122,26 +131,32 @@ export function serveApps(api: PortalApi, context: GatewayContext): void {
   }
 
   api.signed('app_describe', byRequest, async ({ request }, signer): Promise<AppRequest> => {
-    const { client, scope, writeLimit, launched, redirectUri } = checkRequest(request, signer)
+    const { client, scope, writeLimit, launched, redirectUri } = checkRequestAndMaybeDeleteLaunch(
+      request,
+      signer,
+    )
     const words = scope.split(' ').filter(Boolean)
     const { host, protocol } = new URL(redirectUri)
-    const withoutLaunch = needsPatient(scope) ? 'wanted' : 'none'
+    // Outside an EHR launch, the page learns whether the scopes call for a patient.
+    const standalonePatientNeed = needsPatient(scope) ? 'wanted' : 'none'
     return {
       request,
       name: client.name,
       returnsTo: protocol.startsWith('http') ? host : protocol.slice(0, -1),
       context: words.filter((word) => parseScope(word) === undefined),
-      reads: describeScopes(withinLimit(NO_WRITES, scope)),
+      // The page lists the requested scopes in two parts: their read permissions, and those of
+      // their write permissions that this person can approve.
+      reads: describeScopes(withoutWritesBeyond(NO_WRITES, scope)),
       writes: describeScopes(new ApplicationScopes(writeLimit).narrow(scope)).map((each) => ({
         ...each,
         permissions: parseScope(each.scope)!.permissions.join(''),
       })),
-      patient: launched ? 'launched' : withoutLaunch,
+      patient: launched ? 'launched' : standalonePatientNeed,
     }
   })
 
   api.signed('app_prepare', byRequest, async ({ request }, signer) => {
-    const { client } = checkRequest(request, signer)
+    const { client } = checkRequestAndMaybeDeleteLaunch(request, signer)
     const { account } = await readerFor(context, signer, client)
     if (signer.kind === 'patient') return { account, mustConfirm: false }
     // A clinician's applications read under a stand-in account, which she must confirm as hers.
@@ -155,13 +170,18 @@ export function serveApps(api: PortalApi, context: GatewayContext): void {
   api.signed('app_approve', approvalParams, async (params, signer) => {
     const {
       client,
-      scope: asked,
+      scope: requestedScope,
       writeLimit,
       launched,
-    } = checkRequest(params.request, signer, { spendsLaunch: true })
-    const scope = new ApplicationScopes(withinLimit(writeLimit, asked)).narrow(params.scope)
+    } = checkRequestAndMaybeDeleteLaunch(params.request, signer, { spendsLaunch: true })
+    // The granted scope is what the person has chosen (`params.scope`), cut down to what the
+    // application asked for, without the writes that she cannot approve.
+    const scope = new ApplicationScopes(withoutWritesBeyond(writeLimit, requestedScope)).narrow(
+      params.scope,
+    )
     const isPatient = signer.kind === 'patient'
-    // A patient proves each account as hers. A clinician's come from the launch, or her choice.
+    // For a clinician, an EHR launch fixes the patient's accounts. Without one, they are those that
+    // she chose on the page. A patient instead sends a proof for each account of hers.
     const { accounts: chosenAccounts = [] } = launched ?? params
     const charts = isPatient
       ? await verifyCharts(params, signer)
@@ -187,7 +207,7 @@ export function serveApps(api: PortalApi, context: GatewayContext): void {
   })
 
   api.signed('app_deny', byRequest, async ({ request }, signer) => {
-    checkRequest(request, signer, { spendsLaunch: true })
+    checkRequestAndMaybeDeleteLaunch(request, signer, { spendsLaunch: true })
     return { url: await authorizations.finish(request, undefined) }
   })
 

@@ -35,6 +35,6 @@ export function widestWriteScopes(
   return new ApplicationScopes(atBothLevels(ofStaff)).narrow(most)
 }
 
-/** `scope` without the writes that lie beyond `limit`. */
-export const withinLimit = (limit: string, scope: string): string =>
+/** Returns `scope` with its reads and launch context, and only the writes that `limit` allows. */
+export const withoutWritesBeyond = (limit: string, scope: string): string =>
   new ApplicationScopes(`${READ_ONLY_SCOPE} ${limit}`).narrow(scope)

@@ -4,7 +4,7 @@
  *
  * A profile is what the configuration or a token states about a caller. The gateway certifies it on
  * the ledger: role, licence and read-back, which is the right to read the institution's own charts.
- * `held` is what the account has there now, and a plan lists the changes that are due.
+ * A plan lists the changes to these credentials that are due.
  */
 import { publishDirectory } from '../../client/actions/staff/publish-directory.ts'
 import type { Client } from '../../client/create-client.ts'
@@ -15,12 +15,17 @@ import { Clients, type ClientConfig } from '../clients/clients.ts'
 import { GatewayMark } from '../clients/mark.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { barred, forbidden, unauthenticated } from '../core/refusal.ts'
-import { planCertifications, wantedFor, type Held, type Plan } from './certifications.ts'
+import {
+  planCertifications,
+  wantedFor,
+  type CertifiedCredentials,
+  type Plan,
+} from './certifications.ts'
 import { callerKeys, callersOf, entryOf, findOrEnrol, historyOf } from './enrolled.ts'
 import type { Enrolled, Profile } from './enrolled.ts'
 import { ReadBackApprovals } from './read-back.ts'
 import { markSignIn } from './sign-ins.ts'
-import { readStanding, writeFact } from './standing.ts'
+import { readStanding, writeCredential } from './standing.ts'
 
 export type { Profile }
 
@@ -101,18 +106,18 @@ export class CallerAccounts {
     await readBackApproval
 
     const isUnchanged = needsNoChange(caller, onLedger.plan)
-    const held = isUnchanged ? onLedger.held : await this.#certify(caller)
+    const credentials = isUnchanged ? onLedger.held : await this.#certify(caller)
     if (effective.kind === 'clinician') await this.#refreshName(caller)
 
     const nowMs = Date.now()
-    const hasReadBack = held.readBack !== undefined && nowMs < held.readBack.untilMs
+    const hasReadBack = credentials.readBack !== undefined && nowMs < credentials.readBack.untilMs
     // An administrator alone can replace this client's keys, so its account must not read back.
     const wasAddedWithoutReadBack = configured?.isRegistered && !configured.readBack
     if (wasAddedWithoutReadBack && hasReadBack) throw forbidden(UNSIGNED_READ_BACK)
     const profile = {
       ...effective,
       name: caller.enrolled.name,
-      role: roleInForce(held, nowMs),
+      role: roleInForce(credentials, nowMs),
       readBack: effective.readBack && hasReadBack,
     }
     return { client: caller.client, profile, height: isUnchanged ? onLedger.height : undefined }
@@ -122,8 +127,8 @@ export class CallerAccounts {
   #loadCaller(profile: Profile): Promise<CachedCaller> {
     const context = this.#context
     return this.#exclusive(profile.id, async () => {
-      const opened = this.#callers.get(profile.id)
-      if (opened !== undefined) return opened
+      const loadedMeanwhile = this.#callers.get(profile.id)
+      if (loadedMeanwhile !== undefined) return loadedMeanwhile
       const enrolled = await findOrEnrol(context, profile)
       const { keys } = callerKeys((label) => context.secret(label), profile.id)
       const client = context.clientOf({ id: fromHex(enrolled.account), ...keys })
@@ -134,10 +139,11 @@ export class CallerAccounts {
   }
 
   /** Reads what the account holds, and plans the changes. Throws if the caller is shut out. */
-  async #readAndPlan({
-    enrolled,
-    newest,
-  }: CachedCaller): Promise<{ held: Held; plan: Plan; height: number | undefined }> {
+  async #readAndPlan({ enrolled, newest }: CachedCaller): Promise<{
+    held: CertifiedCredentials
+    plan: Plan
+    height: number | undefined
+  }> {
     const { account } = enrolled
     const { suspended, held, height } = await readStanding(this.#context, fromHex(account))
     if (suspended) throw barred('suspended', `the account ${account} is suspended`)
@@ -158,21 +164,24 @@ export class CallerAccounts {
   }
 
   /** Writes the planned certifications, and returns what the account holds afterwards. */
-  #certify(caller: CachedCaller): Promise<Held> {
+  #certify(caller: CachedCaller): Promise<CertifiedCredentials> {
     const context = this.#context
     const account = fromHex(caller.enrolled.account)
     return this.#exclusive(caller.enrolled.id, async () => {
       // Read again just before writing, because the ledger cannot make a write conditional.
       const { held, plan } = await this.#readAndPlan(caller)
       const writes = await Promise.allSettled(
-        plan.changes.map(([fact, change]) => writeFact(context, account, fact, change)),
+        plan.changes.map(([credential, change]) =>
+          writeCredential(context, account, credential, change),
+        ),
       )
       const failed = plan.changes.filter((_, at) => writes[at]!.status === 'rejected')
       const before = historyOf(caller.enrolled).granted
-      // A fact that is granted but missing counts as withdrawn, so one whose first write failed
-      // must not be remembered as granted.
+      // A credential that is granted but missing counts as withdrawn, so one whose first write
+      // failed must not be remembered as granted.
       const granted = plan.granted.filter(
-        (fact) => before.includes(fact) || !failed.some(([each]) => each === fact),
+        (credential) =>
+          before.includes(credential) || !failed.some(([each]) => each === credential),
       )
       await this.#save(caller, { granted })
       for (const write of writes) if (write.status === 'rejected') throw write.reason
@@ -252,7 +261,7 @@ const hasNewName = ({ enrolled, newest }: CachedCaller): boolean =>
 const isAtLeastAsNew = (profile: Profile, other: Profile): boolean =>
   (profile.issuedAtS ?? Infinity) >= (other.issuedAtS ?? 0)
 
-function roleInForce({ role }: Held, nowMs: number): Role | undefined {
+function roleInForce({ role }: CertifiedCredentials, nowMs: number): Role | undefined {
   const value = role && nowMs < role.untilMs ? role.value : undefined
   return (Object.keys(ROLES) as Role[]).find((name) => ROLES[name] === value)
 }

@@ -55,13 +55,13 @@ export class Assertions {
       throw unauthenticated("the assertion's jku is not the registered URL of the client's keys")
     if (claims.exp! > Date.now() / 1000 + ASSERTION_LIFETIME_S + CLOCK_TOLERANCE_S)
       throw unauthenticated('the assertion must expire within five minutes')
-    await this.#refuseReplay(client, claims)
+    await this.#recordUseOrRefuseReplay(client, claims)
     await this.#newKeys.report(client, KeyObject.from(signingKey as webcrypto.CryptoKey))
     return { client, claims }
   }
 
   /** Records the assertion as used, and throws if it was used before. */
-  async #refuseReplay(client: ClientConfig, claims: JWTPayload): Promise<void> {
+  async #recordUseOrRefuseReplay(client: ClientConfig, claims: JWTPayload): Promise<void> {
     const used = await this.used()
     const key = JSON.stringify([client.id, claims.jti])
     await used.exclusive(key, async () => {

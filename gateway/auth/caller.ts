@@ -98,6 +98,7 @@ export async function callerOf(
 /** Returns the scopes for `Caller.scopes`. An application gets only those that write. */
 function parseGrantScopes({ connection, author, scope }: Grant): Caller['scopes'] {
   if (connection === undefined) return new Scopes(scope)
+  // Without an `author` the application may not write, so it gets no scope at all.
   return new WriteScopes(author ? scope : '')
 }
 
@@ -107,6 +108,7 @@ export function isLimited({ grant, charts }: Caller, type: string): boolean {
   return (scopes.limitsOn(type, 'r') ?? scopes.limitsOn(type, 's')) !== undefined
 }
 
+/** Throws a 403 unless the caller's scopes allow the permission on this type. */
 export function requireScope({ scopes }: Caller, type: string, permission: Permission): void {
   if (!scopes.allows(type, permission))
     throw forbidden(`the token lacks the scope ${type}.${permission}`)

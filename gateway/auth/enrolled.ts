@@ -17,7 +17,7 @@ import { NO_PATIENTS } from '../core/lifetime.ts'
 import { Refusal } from '../core/refusal.ts'
 import type { Store } from '../core/store.ts'
 import { NetworkMarks } from '../rollback/network-marks.ts'
-import { FACTS, wantedFor, type Fact, type History } from './certifications.ts'
+import { CREDENTIAL_KINDS, wantedFor, type CredentialKind, type History } from './certifications.ts'
 import { readStanding } from './standing.ts'
 
 /** What the configuration or the identity provider says about a caller. */
@@ -41,7 +41,7 @@ export interface Enrolled extends Profile {
   /** In hex. Empty until the first enrolment has finished. */
   readonly account: string
   readonly untilMs: number
-  readonly granted?: readonly Fact[]
+  readonly granted?: readonly CredentialKind[]
   /** The staff directory has yet to get the name. */
   readonly isUnlisted?: boolean
 }
@@ -65,7 +65,7 @@ export function callerKeys(
 export function historyOf({ role, readBack, untilMs, granted }: Enrolled): History {
   const values = wantedFor(role, readBack)
   return {
-    granted: granted ?? FACTS.filter((fact) => values[fact] !== undefined),
+    granted: granted ?? CREDENTIAL_KINDS.filter((credential) => values[credential] !== undefined),
     unmarked: { values, untilMs },
   }
 }
@@ -126,7 +126,7 @@ export async function findOrEnrol(context: GatewayContext, profile: Profile): Pr
   const store = await callersOf(context)
   const stored = await store.get(id)
   if (stored !== undefined && stored.account !== '') return stored
-  // Without `granted`, the caller's facts count as granted before (see `historyOf`).
+  // Without `granted`, the caller's credentials count as granted before (see `historyOf`).
   const rebuiltRow = { id, kind, name, role, readBack, account: '', untilMs: 0 }
   const newRow = { ...rebuiltRow, granted: [], isUnlisted: true }
   // A first enrolment stores its row before it begins, so that an interrupted one is not taken for
@@ -138,7 +138,7 @@ export async function findOrEnrol(context: GatewayContext, profile: Profile): Pr
   // An account that exists without a row means that the row was lost, and whatever the account
   // lacks then counts as withdrawn. The exception is one that only the approval of read-back made.
   const hadAccount = !isFirstEnrolment && !isNew
-  const isOnlyApproved = hadAccount && readBack && (await isBlank(context, account))
+  const isOnlyApproved = hadAccount && readBack && (await hasNoRoleLicenceOrName(context, account))
   const wasRowLost = hadAccount && !isOnlyApproved
   const enrolled = { ...(wasRowLost ? rebuiltRow : newRow), account: toHex(account) }
   if (wasRowLost && kind === 'clinician')
@@ -151,7 +151,10 @@ export async function findOrEnrol(context: GatewayContext, profile: Profile): Pr
  * Whether the account has no role, licence or name yet. The command that approves read-back enrols
  * a client before the gateway has seen it.
  */
-async function isBlank(context: GatewayContext, account: Uint8Array): Promise<boolean> {
+async function hasNoRoleLicenceOrName(
+  context: GatewayContext,
+  account: Uint8Array,
+): Promise<boolean> {
   const { held } = await readStanding(context, account)
   if (held.role !== undefined || held.licence !== undefined) return false
   return (await entryOf(context, account)) === undefined

@@ -1,8 +1,6 @@
 /**
- * Reads and writes a caller's standing on the ledger: suspension, role, licence and read-back.
- *
- * Read-back is a client's right to read its own institution's charts. A fact is one of the three
- * things that can be certified: role, licence or read-back.
+ * Reads and writes a caller's standing on the ledger: whether it is suspended, and its credentials.
+ * Those are its role, its licence and read-back, the right to read its own institution's charts.
  */
 import { LRUCache } from 'lru-cache'
 import { certifyAttribute, decertifyAttribute } from '../../client/actions/identity.ts'
@@ -20,12 +18,17 @@ import { SteleError } from '../../primitives/error.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { confirmedAt, type ProvenRows } from '../core/confirmed-rows.ts'
 import { barred } from '../core/refusal.ts'
-import { MEMBER, type Certification, type Fact, type Held } from './certifications.ts'
+import {
+  READ_BACK_VALUE,
+  type Certification,
+  type CredentialKind,
+  type CertifiedCredentials,
+} from './certifications.ts'
 
 export interface Standing {
   readonly suspended: boolean
-  /** Only what this institution has certified, whether or not it has expired. */
-  readonly held: Held
+  /** The credentials that this institution has certified for the account, expired or not. */
+  readonly held: CertifiedCredentials
   /** The own node's height, if it confirmed the standing. */
   readonly height?: number | undefined
 }
@@ -39,16 +42,19 @@ interface ProvenStanding {
 }
 
 interface CachedStanding {
-  /** Lets concurrent callers share one proven read. */
+  /**
+   * Batches concurrent callers, so that they share one proven read. A caller has no input to add to
+   * its batch, so the item is `null`.
+   */
   readonly proofs: Rounds<null, ProvenStanding>
   last?: ProvenStanding
 }
 
-class Standings {
+class StandingCache {
   readonly byAccount = new LRUCache<string, CachedStanding>({ max: 10_000 })
 }
 
-const keysOf = (account: Uint8Array, member: number): Uint8Array[] => [
+const ledgerKeysOf = (account: Uint8Array, member: number): Uint8Array[] => [
   accounts.keyOf(account),
   attributes.keyOf(account, 'role', member),
   attributes.keyOf(account, 'licence', member),
@@ -64,7 +70,7 @@ export async function readStanding(
   context: GatewayContext,
   account: Uint8Array,
 ): Promise<Standing> {
-  const { byAccount } = context.service(Standings)
+  const { byAccount } = context.service(StandingCache)
   const cached: CachedStanding = byAccount.get(toHex(account)) ?? {
     proofs: new Rounds(UNBOUNDED_ROUNDS, async (callers) => {
       const proven = await proveStanding(context, account)
@@ -75,8 +81,11 @@ export async function readStanding(
   const { last } = cached
   if (last !== undefined) {
     const height = await confirmedAt(context, last.rows)
+    // The node gives a height only if it confirms that the cached rows are unchanged.
     if (height !== undefined) return { ...last.standing, height }
   }
+  // Nothing is cached, or the node did not confirm it. So join the next batch, with an empty item
+  // (`null`) of 0 bytes, and cache what that batch reads.
   cached.last = await cached.proofs.join(null, 0)
   return cached.last.standing
 }
@@ -88,13 +97,14 @@ export async function requireLicence(context: GatewayContext, account: Uint8Arra
     throw barred('licence', 'the clinician has no active licence')
 }
 
+/** Reads the standing from the ledger, with proofs. Throws if the account is unknown. */
 async function proveStanding(
   { institution: { client, member }, signal }: GatewayContext,
   account: Uint8Array,
 ): Promise<ProvenStanding> {
   const state = remoteState(client, 'linearizable', { signal })
   const rows = await state.read((reader) => ({
-    values: keysOf(account, member).map(
+    values: ledgerKeysOf(account, member).map(
       (key) => [toHex(key), state.view.get(key)?.slice()] as const,
     ),
     account: reader.get(accounts, account),
@@ -116,25 +126,26 @@ async function proveStanding(
     held: {
       role: role && { value: role.value, untilMs: Number(role.until) },
       licence: licence && { value: licence.value, untilMs: Number(licence.until) },
-      readBack: readBack && { value: MEMBER, untilMs: Number(readBack.until) },
+      readBack: readBack && { value: READ_BACK_VALUE, untilMs: Number(readBack.until) },
     },
   }
   return { standing, rows: new Map(rows.values) }
 }
 
 /** Certifies a role, licence or read-back, or withdraws it if `certification` is undefined. */
-export async function writeFact(
+export async function writeCredential(
   { institution: { client } }: GatewayContext,
   account: Uint8Array,
-  fact: Fact,
+  credential: CredentialKind,
   certification: Certification | undefined,
 ): Promise<void> {
-  if (fact === 'readBack') {
+  if (credential === 'readBack') {
+    // Read-back is the membership of a group, which an end time of 0 withdraws.
     const untilMs = certification?.untilMs ?? 0
     await addToGroup(client, { account, group: READ_BACK_GROUP, untilMs })
   } else if (certification === undefined) {
-    await decertifyAttribute(client, { account, attribute: fact })
+    await decertifyAttribute(client, { account, attribute: credential })
   } else {
-    await certifyAttribute(client, { account, attribute: fact, ...certification })
+    await certifyAttribute(client, { account, attribute: credential, ...certification })
   }
 }

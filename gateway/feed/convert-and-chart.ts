@@ -31,8 +31,8 @@ import type { GatewayContext } from '../core/context.ts'
 import { labellerOf } from '../core/labeller.ts'
 import { chartLock, enrolmentLocks, withLocks } from '../core/locks.ts'
 import { recordMerge } from '../core/merges.ts'
-import { resolveFor } from '../fhir/write/shared/mismatches.ts'
-import { barredType } from './rights.ts'
+import { resolveCountingMismatches } from '../fhir/write/shared/mismatches.ts'
+import { findTypeWithoutCreateScope } from './rights.ts'
 
 export interface Incoming {
   readonly bytes: Uint8Array
@@ -63,7 +63,7 @@ interface Author extends Pick<Caller, 'grant' | 'scopes' | 'admittedAt'> {
 }
 
 /** Release 0.3.0 stored these as documents, so their senders may have the scopes for no more. */
-const ONCE_DOCUMENTS = /^(?:SIU|PPR|OR[RLGIP]|RRE)$/
+const TYPES_FORMERLY_DOCUMENTS = /^(?:SIU|PPR|OR[RLGIP]|RRE)$/
 
 /** This much of a body shows its format. */
 export const HEAD_BYTES = 16 * 1024
@@ -84,15 +84,15 @@ export async function convertToParts(
     return [convertCcda(bytes, senders, { client })]
   }
   const { header, conversions } = convertMessage(bytes, senders, { client })
-  if (!scopes || !ONCE_DOCUMENTS.test(header.type)) return conversions
+  if (!scopes || !TYPES_FORMERLY_DOCUMENTS.test(header.type)) return conversions
   // If the scopes bar one of the converted types, store the message as a document, as release 0.3.0
   // did.
-  const barred = barredType(scopes, conversions)
-  if (!barred) return conversions
+  const typeWithoutScope = findTypeWithoutCreateScope(scopes, conversions)
+  if (!typeWithoutScope) return conversions
   const documents = convertMessage(bytes, senders, { client, asDocument: true }).conversions
   return documents.map((each, at) => ({
     ...each,
-    warnings: [...each.warnings, `charting it needs the scope ${barred}.c`],
+    warnings: [...each.warnings, `charting it needs the scope ${typeWithoutScope}.c`],
     fullBundle: conversions[at]!.bundle,
   }))
 }
@@ -141,7 +141,7 @@ export async function chartPart(
   const found = await withLocks(locks, enrolmentLocks(recordNumbers), () =>
     decision
       ? resolvePatient(institution, part, { ...rights, decision })
-      : resolveFor(context, by.writerAccount!, part, rights),
+      : resolveCountingMismatches(context, by.writerAccount!, part, rights),
   )
   if ('doubt' in found) {
     // Holding the message would store what she has erased, so it is not reported as a doubt.
@@ -201,7 +201,7 @@ export async function chartParts(
         continue
       }
       const found = await withLocks(locks, enrolmentLocks(recordNumbers), () =>
-        resolveFor(context, by.writerAccount!, part, options),
+        resolveCountingMismatches(context, by.writerAccount!, part, options),
       )
       if ('doubt' in found) break
       const isAnotherPatient = previous && !equalBytes(found.account, previous.account)

@@ -79,6 +79,7 @@ export class HeldStore {
     return found
   }
 
+  /** Reads the bytes of a held message. Throws a 503 if the custodian cannot open it. */
   async message(id: string): Promise<Uint8Array> {
     const request = { records: [this.#recordOf('held', id)], isContent: true }
     const [found] = await this.#institution.door.readHeld(request)
@@ -94,6 +95,7 @@ export class HeldStore {
     const record = this.#recordOf(prefix, id)
     return changeChart(this.#institution, this.#subject, async (chart) => {
       const found = chart.byId(record)
+      // A message that was stored before is not stored again. It is live unless it was destroyed.
       if (prefix === 'held' && found.packed.length > 0) return found.packed[0]!.state === 'live'
       // Under protocol 2 a chart can fill up. Messages may take only half of it, since decisions
       // and the institution's own records need the rest.

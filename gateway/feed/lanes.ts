@@ -19,10 +19,10 @@ export class Lanes<T extends { readonly place: number }> {
   readonly #byKey = new Map<string, Lane<T>>()
   readonly #byItem = new Map<T, Lane<T>>()
   /** The lanes that have items and no batch handed out, in the order of their turns. */
-  readonly #ready = new Set<Lane<T>>()
-  readonly #empty = new Set<Lane<T>>()
+  readonly #readyLanes = new Set<Lane<T>>()
+  readonly #emptyLanes = new Set<Lane<T>>()
   /** The items that `prioritize` was asked for. Their lanes go first until they are finished. */
-  readonly #awaited = new Set<T>()
+  readonly #prioritizedItems = new Set<T>()
 
   has(key: string): boolean {
     return this.#byKey.has(key)
@@ -38,16 +38,17 @@ export class Lanes<T extends { readonly place: number }> {
     for (const key of keys) this.#addKey(lane, key)
     lane.items.push(item)
     this.#byItem.set(item, lane)
-    this.#classify(lane)
+    this.#updateReadyAndEmpty(lane)
   }
 
   /** Hands out the first `count(items)` items of the next lane. That lane waits until `finish`. */
   take(count: (items: readonly T[]) => number): T[] | undefined {
-    const awaited = [...this.#awaited].map((item) => this.#byItem.get(item)!)
-    const lane = awaited.find((each) => this.#ready.has(each)) ?? this.#ready.values().next().value
+    const awaited = [...this.#prioritizedItems].map((item) => this.#byItem.get(item)!)
+    const lane =
+      awaited.find((each) => this.#readyLanes.has(each)) ?? this.#readyLanes.values().next().value
     if (lane === undefined) return undefined
     lane.taken++
-    this.#classify(lane)
+    this.#updateReadyAndEmpty(lane)
     return lane.items.slice(0, count(lane.items))
   }
 
@@ -56,26 +57,26 @@ export class Lanes<T extends { readonly place: number }> {
     const lane = this.#byItem.get(batch[0]!)!
     for (const item of batch.slice(0, doneCount)) {
       this.#byItem.delete(item)
-      this.#awaited.delete(item)
+      this.#prioritizedItems.delete(item)
     }
     lane.items = lane.items.filter((item) => this.#byItem.has(item))
     lane.taken--
-    this.#classify(lane)
+    this.#updateReadyAndEmpty(lane)
   }
 
   /** Returns the items under these keys, up to `lastPlace`. Their lanes go before all others. */
   prioritize(keys: readonly string[], lastPlace: number): T[] {
     return this.#lanesOf(keys).flatMap(({ items }) => {
       const earlier = items.filter(({ place }) => place <= lastPlace)
-      if (earlier.length > 0) this.#awaited.add(earlier.at(-1)!)
+      if (earlier.length > 0) this.#prioritizedItems.add(earlier.at(-1)!)
       return earlier
     })
   }
 
   /** Forgets the empty lanes. Keys that were looked up before this call must not be added after it. */
   prune(): void {
-    for (const { keys } of this.#empty) for (const key of keys) this.#byKey.delete(key)
-    this.#empty.clear()
+    for (const { keys } of this.#emptyLanes) for (const key of keys) this.#byKey.delete(key)
+    this.#emptyLanes.clear()
   }
 
   #lanesOf(keys: readonly string[]): Lane<T>[] {
@@ -92,15 +93,15 @@ export class Lanes<T extends { readonly place: number }> {
     for (const item of other.items) this.#byItem.set(item, lane)
     lane.items = [...lane.items, ...other.items].sort((a, b) => a.place - b.place)
     lane.taken += other.taken
-    this.#ready.delete(other)
-    this.#empty.delete(other)
+    this.#readyLanes.delete(other)
+    this.#emptyLanes.delete(other)
   }
 
   /** Puts the lane into the set that fits its state. A lane that was ready keeps its turn. */
-  #classify(lane: Lane<T>): void {
-    if (lane.items.length > 0 && lane.taken === 0) this.#ready.add(lane)
-    else this.#ready.delete(lane)
-    if (lane.items.length === 0) this.#empty.add(lane)
-    else this.#empty.delete(lane)
+  #updateReadyAndEmpty(lane: Lane<T>): void {
+    if (lane.items.length > 0 && lane.taken === 0) this.#readyLanes.add(lane)
+    else this.#readyLanes.delete(lane)
+    if (lane.items.length === 0) this.#emptyLanes.add(lane)
+    else this.#emptyLanes.delete(lane)
   }
 }

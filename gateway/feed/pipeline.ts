@@ -69,7 +69,7 @@ export function acceptPart(
 ): Promise<Outcome> {
   const { identity, about } = sent
   return withLocks(context.locks, numberKeys(identity), async (): Promise<Outcome> => {
-    if (await isBehindHeld(context, identity)) return holdPart(context, sent)
+    if (await hasEarlierHeldMessage(context, identity)) return holdPart(context, sent)
 
     let result: ChartResult
     try {
@@ -89,7 +89,7 @@ export function acceptPart(
 }
 
 /** Whether an earlier message of this patient is held, which a new one must not overtake. */
-export async function isBehindHeld(
+export async function hasEarlierHeldMessage(
   context: GatewayContext,
   identity: PatientIdentity,
 ): Promise<boolean> {
@@ -119,5 +119,6 @@ export async function holdPart(
   )
   const keys = [...numberKeys(identity), ...merged]
   const isHeld = await context.service(ReviewQueue).hold(bytes, { ...about, keys, doubt, accounts })
+  // `hold` returns false for a resent message that has left the review queue already.
   return noticeOutcome(isHeld ? 'MESSAGE_HELD' : 'MESSAGE_SETTLED')
 }

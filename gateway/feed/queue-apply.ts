@@ -1,8 +1,7 @@
 /**
  * Charts queued messages under the rights and erasures that hold now, or holds them for staff.
  *
- * To settle a message is to chart it, hold it, or leave it out on purpose, so that it can leave the
- * queue. A held message waits in the review queue. A part is what a message says of one patient.
+ * A held message waits in the review queue. A part is what a message says of one patient.
  */
 import { toIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import { claimOf } from '../../institution/enrolment/claim.ts'
@@ -16,20 +15,21 @@ import { refusalOf } from '../core/refusal.ts'
 import { Faults } from './faults.ts'
 import { chartedOutcome, noticeOutcome } from './outcomes.ts'
 import { numberKeys } from './patient-keys.ts'
-import { acceptPart, holdPart, isBehindHeld, chooseWarning } from './pipeline.ts'
+import { acceptPart, holdPart, hasEarlierHeldMessage, chooseWarning } from './pipeline.ts'
 import type { Outcome, SentPart } from './pipeline.ts'
 import { throwIfOutage, type QueuedMessage } from './queued-message.ts'
 import { patientsChanged, ReviewQueue } from './review-queue.ts'
-import { barredType, remainingScopes, requireScopes } from './rights.ts'
+import { findTypeWithoutCreateScope, remainingScopes, requireScopes } from './rights.ts'
 import { chartParts, convertToParts } from './convert-and-chart.ts'
 
 /** How long a message is tried again before it is held, unless there is an outage. */
 const FAILING_MS_MAX = 60_000
 
 /**
- * Settles at least the first message of a batch, and returns the warning of each settled message. A
- * message that keeps failing outside an outage is held. It throws only if the queue must try again.
- * Safe to repeat.
+ * Charts or holds at least the first message of a batch, or drops it if its patient was erased.
+ * Returns one warning, or undefined, for each message that may now leave the queue. A message that
+ * keeps failing outside an outage is held. It throws only if the queue must try again. Safe to
+ * repeat.
  */
 export async function applyBatch(
   context: GatewayContext,
@@ -37,7 +37,7 @@ export async function applyBatch(
 ): Promise<Outcome['notice'][]> {
   try {
     await context.service(Availability).require('writes')
-    return await settleBatch(context, batch)
+    return await chartOrHoldBatch(context, batch)
   } catch (error) {
     const parts = toSentParts(batch[0]!)
     const queue = context.service(ReviewQueue)
@@ -62,27 +62,26 @@ function toSentParts({ envelope, bytes }: QueuedMessage): SentPart[] {
   }))
 }
 
-/** Charts several messages in one write if it can, and otherwise settles only the first. */
-async function settleBatch(
+/** Charts several messages in one write if it can, and otherwise charts or holds the first. */
+async function chartOrHoldBatch(
   context: GatewayContext,
   batch: readonly QueuedMessage[],
 ): Promise<Outcome['notice'][]> {
   const first = batch[0]!
   const { grant, by } = first.envelope
-  const scopes = await resultUnlessFailed(
+  const scopes = await rethrowOnlyOutage(
     context,
     remainingScopes(context, grant, by.writerAccount!),
   )
   if (scopes && batch.length > 1) {
-    const outcomes =
-      (await resultUnlessFailed(context, chartTogether(context, batch, scopes))) ?? []
+    const outcomes = (await rethrowOnlyOutage(context, chartTogether(context, batch, scopes))) ?? []
     if (outcomes.length > 0) return outcomes.map(({ notice }) => notice)
   }
-  return [chooseWarning(await settleAlone(context, first, scopes))]
+  return [chooseWarning(await chartOrHoldOne(context, first, scopes))]
 }
 
 /** Throws in an outage. For any other failure it logs the code and gives undefined. */
-function resultUnlessFailed<T>(context: GatewayContext, step: Promise<T>): Promise<T | undefined> {
+function rethrowOnlyOutage<T>(context: GatewayContext, step: Promise<T>): Promise<T | undefined> {
   return step.catch((error: unknown) => {
     const { code } = throwIfOutage(context, error)
     context.logger.warn({ code }, 'a queued message could not be applied')
@@ -99,14 +98,17 @@ async function convert(
   { envelope, bytes, parts: cachedParts }: QueuedMessage,
   scopes: Caller['scopes'],
 ): Promise<readonly Conversion[]> {
-  if (cachedParts && !barredType(scopes, cachedParts)) return cachedParts
+  if (cachedParts && !findTypeWithoutCreateScope(scopes, cachedParts)) return cachedParts
   const parts = await convertToParts(context, bytes, envelope.client, scopes, { isHl7v2: true })
   if (parts.length !== envelope.patients.length) throw patientsChanged()
   requireScopes(scopes, parts)
   return parts
 }
 
-/** Charts the first messages of a batch, up to one that needs more than a write. */
+/**
+ * Charts the first messages of a batch, up to one that needs more than a write. Returns `[]` if it
+ * has charted none, and the caller then takes the first alone.
+ */
 async function chartTogether(
   context: GatewayContext,
   batch: readonly QueuedMessage[],
@@ -116,7 +118,7 @@ async function chartTogether(
   const identity = toIdentity(patients[0]!.record)
   const parts: Conversion[] = []
   return withLocks(context.locks, numberKeys(identity), async () => {
-    if (await isBehindHeld(context, identity)) return []
+    if (await hasEarlierHeldMessage(context, identity)) return []
     for (const message of batch) parts.push(...(await convert(context, message, scopes)))
     if (await wasErasedSince(context.institution, claimOf(parts[0]!), receivedMs)) return []
     const charted = await chartParts(context, parts, { by, grant, scopes, receivedMs }, identity)
@@ -128,25 +130,26 @@ async function chartTogether(
  * Charts each part of one message, and holds those that fail. Without `scopes`, the sender has been
  * shut out. The review queue shows why a part has failed.
  */
-async function settleAlone(
+async function chartOrHoldOne(
   context: GatewayContext,
   message: QueuedMessage,
   scopes: Caller['scopes'] | undefined,
 ): Promise<Outcome[]> {
   const parts = scopes
-    ? await resultUnlessFailed(context, convert(context, message, scopes))
+    ? await rethrowOnlyOutage(context, convert(context, message, scopes))
     : undefined
   const outcomes: Outcome[] = []
   for (const [at, sent] of toSentParts(message).entries()) {
     const part = parts?.[at]
     const person = part ? claimOf(part) : sent.identity
-    const settle = async (): Promise<Outcome | undefined> => {
+    /** Returns undefined if the part cannot be charted, and it is then held. */
+    const tryToChart = async (): Promise<Outcome | undefined> => {
       if (await wasErasedSince(context.institution, person, message.envelope.receivedMs))
         return noticeOutcome('MESSAGE_ERASED')
       if (!scopes || !part) return undefined
       return acceptPart(context, sent, part, { scopes, onDoubt: 'hold' })
     }
-    const outcome = await resultUnlessFailed(context, settle())
+    const outcome = await rethrowOnlyOutage(context, tryToChart())
     outcomes.push(outcome ?? (await holdPart(context, sent)))
   }
   return outcomes

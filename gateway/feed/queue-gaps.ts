@@ -8,7 +8,7 @@ import { withLocks } from '../core/locks.ts'
 import { Refusal } from '../core/refusal.ts'
 import { QueueCopies, type OpenedQueue, type QueueGap } from './copies/queue-copies.ts'
 
-/** Each opening shuts out the one before, so two must never overlap. */
+/** Opening the queue shuts out whoever opened it before, so this lock keeps two openings apart. */
 const LOCKS = ['opening the queue']
 
 export interface KnownGap extends QueueGap {
@@ -17,13 +17,14 @@ export interface KnownGap extends QueueGap {
   readonly found: number
 }
 
+/** Derives the short id by which an operator accepts exactly this gap, and no later one. */
 const gapId = ({ lost, isTailUnknown, silent }: QueueGap, found: number): string =>
   sha256Hex(Buffer.from(JSON.stringify([lost, isTailUnknown, silent, found]))).slice(0, 8)
 
-const otherGap = (): Refusal =>
+const gapChanged = (): Refusal =>
   new Refusal(409, 'GATEWAY_GAP_CHANGED', 'the queue has a different gap than the one named')
 
-const notConfirmed = (): Refusal =>
+const tooFewAnswers = (): Refusal =>
   new Refusal(503, 'GATEWAY_UNAVAILABLE', 'too few nodes have answered about the queue')
 
 export class QueueGaps {
@@ -36,6 +37,7 @@ export class QueueGaps {
     this.#context = context
   }
 
+  /** The gap that the last attempt to open the queue found, if any. */
   get current(): KnownGap | undefined {
     return this.#current
   }
@@ -43,7 +45,7 @@ export class QueueGaps {
   /** Opens the queue for the recovery, which calls again for as long as there is a gap. */
   open(): Promise<OpenedQueue> {
     return withLocks(this.#context.locks, LOCKS, async () => {
-      const opened = this.#openedPastGap ?? (await this.#open())
+      const opened = this.#openedPastGap ?? (await this.#openAndRecordGap())
       this.#openedPastGap = undefined
       return opened
     })
@@ -56,19 +58,20 @@ export class QueueGaps {
       const gap = this.#current
       if (gap === undefined) {
         if (context.service(QueueCopies).isOpen) return undefined
-        throw notConfirmed()
+        throw tooFewAnswers()
       }
-      if (gap.id !== id) throw otherGap()
-      const opened = await this.#open(gap)
-      if (opened.kind === 'gap') throw otherGap()
-      if (opened.kind === 'unreachable') throw notConfirmed()
+      if (gap.id !== id) throw gapChanged()
+      const opened = await this.#openAndRecordGap(gap)
+      if (opened.kind === 'gap') throw gapChanged()
+      if (opened.kind === 'unreachable') throw tooFewAnswers()
       this.#openedPastGap = opened
       this.#log(gap, 'an operator has accepted the loss of queued messages')
       return gap
     })
   }
 
-  async #open(accepted?: QueueGap): Promise<OpenedQueue> {
+  /** Opens the queue, past the `accepted` gap if given. Updates `current`, and logs a new gap. */
+  async #openAndRecordGap(accepted?: QueueGap): Promise<OpenedQueue> {
     const opened = await this.#context.service(QueueCopies).open(accepted)
     const before = this.#current
     this.#current = undefined

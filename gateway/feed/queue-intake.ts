@@ -30,7 +30,7 @@ class Admissions {
 /**
  * Admits a sender to the queue. After a recent admission, it only asks the own node whether the
  * sender is suspended, which takes no round trip between members. That is not enough for a write:
- * a quorum confirms the sender's standing when the message is applied.
+ * a quorum confirms the sender's rights when the message is applied.
  */
 export async function admitToQueue(context: GatewayContext, grant: Grant): Promise<Caller> {
   const { recent } = context.service(Admissions)
@@ -48,7 +48,7 @@ export async function admitToQueue(context: GatewayContext, grant: Grant): Promi
 const namesOtherPatients = ({ patient, moves = [] }: Conversion): boolean =>
   moves.length > 0 || (patient?.others ?? []).length > 0
 
-/** All numbers by which a part's patient may be found. They decide its lane. */
+/** Lists all identifiers by which a part's patient may be found. The queue orders by them. */
 export function allNumbersOf(
   part: Conversion,
   { identifiers, sourceIds }: Numbers = recordNumbersOf(part),
@@ -71,10 +71,11 @@ export function describeForQueue(
     all: allNumbersOf(parts[at]!, { identifiers, sourceIds }, claims[at]),
   }))
   // After a kill a whole batch is applied again, so nothing in it may change who the patient is.
-  // Messages therefore share a batch only if each has one patient, and they agree in `shared`.
-  const isAlone = parts.length !== 1 || parts.some(namesOtherPatients)
-  const shared = JSON.stringify([grant, by, patients, claims[0]?.notes?.decided])
-  const batchKey = isAlone ? undefined : sha256Hex(Buffer.from(shared))
+  // Messages therefore share a batch only if each has one patient, and agree in `batchFields`.
+  const mustBeAppliedAlone = parts.length !== 1 || parts.some(namesOtherPatients)
+  const batchFields = JSON.stringify([grant, by, patients, claims[0]?.notes?.decided])
+  // A message without a batch key is applied alone.
+  const batchKey = mustBeAppliedAlone ? undefined : sha256Hex(Buffer.from(batchFields))
   const receivedMs = institution.client.nowMs()
   return { envelope: { heading, client, by, grant, receivedMs, patients, batchKey }, bytes, parts }
 }

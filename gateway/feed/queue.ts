@@ -32,7 +32,7 @@ const BATCH = { messages: 50, bytes: MIB } as const
 const LANES_AT_ONCE = 16
 const SORTED_AT_ONCE = 256
 /** A larger conversion is not kept in memory, but made again. */
-const KEPT_BYTES_MAX = 32 * 1024
+const CACHED_CONVERSION_BYTES_MAX = 32 * 1024
 const RETRY_MS = 1_000
 /** How long a failing lookup may delay everybody, unless there is an outage. */
 const LOOKUP_MS_MAX = 5_000
@@ -66,6 +66,7 @@ export interface QueueStatus {
 /** Counts how many of a lane's first entries can share a write. */
 function batchLength(entries: readonly Entry[]): number {
   const { batchKey } = entries[0]!.envelope
+  // A message without a batch key is applied alone.
   if (batchKey === undefined) return 1
   let bytes = 0
   for (const [at, { envelope, size }] of entries.entries()) {
@@ -161,7 +162,7 @@ export class FeedQueue {
       // throw instead of acknowledging it.
       this.#context.term?.require()
       const convertedBytes = message.parts?.reduce((sum, { bundle }) => sum + bundle.length, 0) ?? 0
-      const parts = convertedBytes <= KEPT_BYTES_MAX ? message.parts : undefined
+      const parts = convertedBytes <= CACHED_CONVERSION_BYTES_MAX ? message.parts : undefined
       // The bytes that were sent may be a slice of a far larger frame, so keep those of `stored`.
       const bytes = stored.subarray(stored.length - message.bytes.length)
       this.#addEntry({ ...message, bytes, parts }, copy.number, stored.length)

@@ -182,7 +182,7 @@ export class ReviewQueue {
   async decide(id: string, chosen: Pick<HeldDecision, 'choice' | 'account' | 'by'>): Promise<void> {
     // If its patients are erased, the messages behind it must be in doubt too before the decision
     // lets them go. A sweep sees to that.
-    const erasure = await this.#noteErasures(await this.first(id))
+    const erasure = await this.#putInDoubtIfErased(await this.first(id))
     if (erasure === 'all erased') await this.sweep()
     await this.#context.locks.run(`held ${id}`, async () => {
       const held = await this.first(id)
@@ -206,7 +206,7 @@ export class ReviewQueue {
       // not destroy them.
       const isDoubted = isInDoubt(held) || held.keys.some((key) => doubtedKeys.has(key))
       if (isDoubted) for (const key of held.keys) doubtedKeys.add(key)
-      const erasure = await this.#noteErasures(held, erasureTimes)
+      const erasure = await this.#putInDoubtIfErased(held, erasureTimes)
       if (isDoubted) continue
       const isPatientErased = erasure === 'all erased' || (await this.#isKnownErasedSinceAck(held))
       if (!isPatientErased) continue
@@ -283,7 +283,7 @@ export class ReviewQueue {
    * the message in doubt, so that the others do not get it unasked. `cache` saves lookups within a
    * sweep.
    */
-  async #noteErasures(
+  async #putInDoubtIfErased(
     held: Held,
     cache: ErasureTimes = new Map(),
   ): Promise<'none erased' | 'some erased' | 'all erased'> {
@@ -377,7 +377,7 @@ export class ReviewQueue {
   async #apply(held: Held): Promise<void> {
     const { by, grant, decision, receivedMs } = held
     if (decision?.choice === 'discard' || decision?.choice === 'erased') return this.#remove(held)
-    if ((await this.#noteErasures(held)) === 'all erased') return this.#remove(held, 'erased')
+    if ((await this.#putInDoubtIfErased(held)) === 'all erased') return this.#remove(held, 'erased')
     if (isInDoubt(held)) return
     if (await this.#isErasedSinceAck(held)) return this.#remove(held, 'erased')
     if (decision?.account && (await isErased(this.#context, decision.account)))

@@ -13,7 +13,7 @@ import { forbidden } from '../core/refusal.ts'
 type Bundle = { readonly entry?: readonly { readonly resource: { resourceType: string } }[] }
 
 /** The first type of resource that the scopes do not allow to create. */
-export function barredType(
+export function findTypeWithoutCreateScope(
   scopes: Caller['scopes'],
   parts: readonly Conversion[],
 ): string | undefined {
@@ -26,8 +26,9 @@ export function barredType(
   return undefined
 }
 
+/** Throws a 403 unless the scopes allow creating every resource of the parts. */
 export function requireScopes(scopes: Caller['scopes'], parts: readonly Conversion[]): void {
-  const type = barredType(scopes, parts)
+  const type = findTypeWithoutCreateScope(scopes, parts)
   if (type) throw forbidden(`the token lacks the scope ${type}.c`)
 }
 
@@ -44,8 +45,8 @@ export async function remainingScopes(
   }
   // Admitting a person by an old token could certify a former role again. So only read whether she
   // is suspended, and which credentials she still holds.
-  const { suspended, held } = await readStanding(context, fromHex(account))
-  const hasLostRole = grant.profile.role && !(held.role && held.licence)
+  const { suspended, held: credentials } = await readStanding(context, fromHex(account))
+  const hasLostRole = grant.profile.role && !(credentials.role && credentials.licence)
   if (suspended || hasLostRole)
     throw forbidden('its sender is suspended, or no longer has a role and a licence')
   return new Scopes(grant.scope)
@@ -55,7 +56,9 @@ export async function remainingScopes(
  * Whether name and birth date agree, whatever the record numbers are. A stand-in name or a bare
  * year of birth fits too many people.
  */
-export const isSamePerson = (known: PatientIdentity, claim: PatientIdentity): boolean =>
-  !isUnnamed(claim) &&
-  hasSameName(known, claim) &&
-  claim.birthDates.some((date) => /^\d{4}-\d\d-\d\d/.test(date) && known.birthDates.includes(date))
+export const isSamePerson = (stored: PatientIdentity, stated: PatientIdentity): boolean =>
+  !isUnnamed(stated) &&
+  hasSameName(stored, stated) &&
+  stated.birthDates.some(
+    (date) => /^\d{4}-\d\d-\d\d/.test(date) && stored.birthDates.includes(date),
+  )

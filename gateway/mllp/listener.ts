@@ -22,6 +22,7 @@ const CONNECTIONS_MAX = 32
  */
 const IDLE_MS_MAX = 600_000
 
+/** Returns the grant of the client that an MLLP sender acts as. Throws if it is not configured. */
 export function senderGrant({ clients }: GatewayConfig, mllp: Pick<MllpConfig, 'client'>): Grant {
   const client = clients.find(({ id }) => id === mllp.client)
   if (client === undefined)
@@ -36,10 +37,11 @@ export type AnswerFrame = (
   frame: Frame,
 ) => AsyncIterable<Uint8Array>
 
+/** Receives a frame as an HL7 v2 message, with the client's grant. */
 export const receiveAs: AnswerFrame = (context, client, frame) =>
   receive(context, senderGrant(context.config, { client }), frame)
 
-/** Resolves once it listens, with the function that closes it. */
+/** Starts the MLLP listener. Resolves once it listens, with the function that closes it. */
 export async function serveMllp(
   context: GatewayContext,
   mllp: MllpConfig,
@@ -135,8 +137,8 @@ async function serveConnection(
       }
     }
   } catch (error) {
-    // This code is no failure: the gateway closed the connection itself, as it was idle or is
-    // stopping.
+    // A premature close is ignored: the gateway closed the connection itself, because that was idle
+    // or the gateway is stopping.
     if (errorCode(error) !== 'ERR_STREAM_PREMATURE_CLOSE') throw error
   } finally {
     clearTimeout(idle)

@@ -25,7 +25,7 @@ import type { GatewayContext } from '../core/context.ts'
 import { refusalOf } from '../core/refusal.ts'
 import type { Incoming, Outcome } from '../feed/pipeline.ts'
 import { FeedQueue } from '../feed/queue.ts'
-import { barredType, requireScopes } from '../feed/rights.ts'
+import { findTypeWithoutCreateScope, requireScopes } from '../feed/rights.ts'
 import { identifyMessage, SenderStatistics } from '../feed/statistics.ts'
 import { translateWriteError } from '../fhir/write/shared/refusals.ts'
 import { acknowledgementsOf, type Failure } from './acknowledge.ts'
@@ -112,7 +112,7 @@ async function store(
   const mayQueue = fullParts[0]?.sender.acknowledge === 'queued'
   const caller = mayQueue ? await admitToQueue(context, grant) : await callerOf(context, grant)
   // With narrower scopes, some types of message can still be kept as documents.
-  const parts = barredType(caller.scopes, fullParts)
+  const parts = findTypeWithoutCreateScope(caller.scopes, fullParts)
     ? await convertWithin(caller.scopes)
     : fullParts
   const incoming = { ...message, parts }

@@ -27,8 +27,9 @@ export const QUEUE_SECRET = 'queue copies'
 
 const copyBody = struct({
   /**
-   * The earlier numbers that were safe when this message was sent, since the last safe progress
-   * record. Any other that is missing was still on its way, or is named by a record.
+   * The numbers from `safeFrom` up to but excluding `safeBelow` were safe when this message was
+   * sent, so a recovery can tell if one is lost. Progress records cover the lower numbers, and
+   * higher ones were still on their way.
    */
   safeFrom: u64,
   safeBelow: u64,
@@ -45,6 +46,7 @@ export class QueueCipher {
     this.#files = fileCipher(secret, HOLDER_LIMITS.sealedBytes)
   }
 
+  /** Encrypts a message, bound to its number. */
   seal(number: bigint, body: CopyBody): RpcQueueCopy {
     const sealed = this.#files.encrypt(encode(u64, number), encode(copyBody, body))
     return { number: String(number), sealed: toHex(sealed) }

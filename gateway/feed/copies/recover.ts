@@ -54,7 +54,7 @@ export async function openQueue(
     const holders = await listHolders(node, cipher)
     hasRecord = holders.some(({ progress }) => progress !== undefined)
     const survey = await surveyQueue(node, cipher, holders)
-    const found = judgeSurvey(survey, accepted)
+    const found = decideOpening(survey, accepted)
     const needsNoEpoch = survey.queueExistence === 'never existed' && !create
     if (found.kind !== 'open' || needsNoEpoch) return { ...found, hasRecord }
     const epoch = nextEpoch(node.nowMs(), survey.highestNumber)
@@ -83,7 +83,7 @@ async function beginEpoch(
   accepted: QueueGap | undefined,
 ): Promise<WritableQueue> {
   const survey = await surveyQueue(node, cipher, await listHolders(node, cipher, epoch))
-  const found = judgeSurvey(survey, accepted)
+  const found = decideOpening(survey, accepted)
   if (found.kind !== 'open') return found
 
   // The next record will say that the own node has every copy, so first send it those that it
@@ -103,7 +103,7 @@ async function beginEpoch(
 }
 
 /** Decides whether the queue can be opened: it must have no gap beyond the `accepted` one. */
-function judgeSurvey({ queueExistence, bodies, gap }: Survey, accepted?: QueueGap): OpenedQueue {
+function decideOpening({ queueExistence, bodies, gap }: Survey, accepted?: QueueGap): OpenedQueue {
   if (queueExistence === 'unknown') return { kind: 'unreachable' }
   if (!isCovered(gap, accepted)) return { kind: 'gap', gap, found: bodies.size }
   const messages = [...bodies].map(([number, { content }]) => ({ number: Number(number), content }))

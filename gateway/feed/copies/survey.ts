@@ -75,7 +75,7 @@ export async function surveyQueue(
   const bodies = new Map<bigint, CopyBody>()
   const isWanted = (number: bigint): boolean => !isFinished(number) && !bodies.has(number)
   const existenceByListing =
-    newestRecord === undefined ? judgeExistence(ownHolder, others) : 'exists'
+    newestRecord === undefined ? inferQueueExistence(ownHolder, others) : 'exists'
   /** Adds to `bodies` the unfinished messages that a holder delivers. */
   async function collectFrom(holder: Holder): Promise<void> {
     if (existenceByListing === 'never existed') return
@@ -179,7 +179,10 @@ function provesRollback(
 const coversAnyNumber = ({ epoch, below }: QueueProgress): boolean => below > epoch
 
 /** Decides whether there has been a queue, when no holder shows anything authentic. */
-function judgeExistence(ownHolder: Holder, others: readonly Holder[]): Survey['queueExistence'] {
+function inferQueueExistence(
+  ownHolder: Holder,
+  others: readonly Holder[],
+): Survey['queueExistence'] {
   // A record that is not authentic was made under another gateway key, or by a thief of the
   // operator key. So it proves a queue only at the own node, or at two other members.
   const unsoundRecordCount = others.filter(({ record }) => record !== null).length

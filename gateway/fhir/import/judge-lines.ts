@@ -5,7 +5,7 @@
  * A write sees the lines of one patient. The part also holds all that they cite in other charts, so
  * the planner gives each line the level that it has in the whole export. No write stores it lower.
  *
- * A line's role is `own` if it belongs to this part's patient, and `foreign` if it is another
+ * A line's role is `ownLines` if it belongs to this part's patient, and `foreign` if it is another
  * patient's and is here only to pass on its level. `floor` is the least level with which a line may
  * be stored.
  */
@@ -20,10 +20,10 @@ import { isClosed } from '../../../interop/fhir/import/spread.ts'
 import type { Labeller } from '../../../interop/labels/labeller.ts'
 import { loadValidator, type Validator } from '../../../interop/validation/validate.ts'
 import { errorCode } from '../../../primitives/error.ts'
-import type { ExportVerdict } from '../write/shared/write.ts'
+import type { ExportLineFindings } from '../write/shared/write.ts'
 import { indexLines, rawResourceOf, type Line, type LineNote } from './lines.ts'
 
-export interface JudgedLine extends Line, ExportVerdict {
+export interface JudgedLine extends Line, ExportLineFindings {
   /** The planner's number for its patient, or one of `OWNER`. */
   readonly owner: number
 }
@@ -31,6 +31,7 @@ export interface JudgedLine extends Line, ExportVerdict {
 /** Drops the planner's warnings. The write reports the faults of each line that it stores. */
 const warn = (): void => {}
 
+/** Whether the lines include another patient's, or Patient resources of more than one person. */
 export const hasSeveralPatients = (lines: readonly Line[]): boolean =>
   lines.some(({ role }) => role === 'foreign') ||
   new Set(lines.filter(({ kind }) => kind === 'patient').map(({ patient }) => patient)).size > 1
@@ -40,13 +41,15 @@ export const hasSeveralPatients = (lines: readonly Line[]): boolean =>
  * patient's lines, and return through another patient's.
  */
 function staysInOneWrite(lines: readonly Line[]): boolean {
-  const own = lines.filter(({ role }) => role === 'own')
-  const offering = indexLines(
-    own.filter(({ patient }) => patient !== undefined),
+  const ownLines = lines.filter(({ role }) => role === 'own')
+  const findCitedLines = indexLines(
+    ownLines.filter(({ patient }) => patient !== undefined),
     'offers',
   )
-  const isCited = lines.some(({ role, needs }) => role === 'foreign' && offering(needs).length > 0)
-  return !isCited && !hasSeveralPatients(own)
+  const isCited = lines.some(
+    ({ role, needs }) => role === 'foreign' && findCitedLines(needs).length > 0,
+  )
+  return !isCited && !hasSeveralPatients(ownLines)
 }
 
 /**
@@ -77,7 +80,7 @@ export async function judgeLines(
   for (const line of lines) {
     const { bytes } = sorted.read(line)
     const json = JSON.parse(decoder.decode(bytes)) as JsonObject
-    planner.add(screened(rawResourceOf(json, bytes, line.number), validator))
+    planner.add(screenForPlanner(rawResourceOf(json, bytes, line.number), validator))
     // A resource that is kept as an original has two rows, and the second is the one to store.
     rows.push(planner.count - 1)
     while (roles.length < planner.count) roles.push(line.role)
@@ -88,7 +91,9 @@ export async function judgeLines(
   return rows.map((row, at) => ({
     ...lines[at]!,
     owner: owners[row]!,
+    // `isClosed` means above normal confidentiality, or sensitive. Other lines get 0, for no floor.
     floor: isClosed(graph.levelOf(row)) ? graph.levelOf(row) : 0,
+    // The planner's `lacksBinary` has one flag for each row, with 0 for false.
     hasItsFiles: lacksBinary[row] === 0,
     hasStayCopy: stayCopyOf(row, store.head(row)) !== undefined,
   }))
@@ -98,7 +103,7 @@ export async function judgeLines(
  * Prepares a possibly invalid resource for the planner. An unreadable Patient stops a file. Here it
  * passes on its labels, and its write refuses it.
  */
-function screened(raw: RawResource, validator: Validator): RawResource[] {
+function screenForPlanner(raw: RawResource, validator: Validator): RawResource[] {
   try {
     return screen([raw], validator, warn)
   } catch (error) {

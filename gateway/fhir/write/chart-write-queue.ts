@@ -20,7 +20,7 @@ import { RefusedStep } from './shared/outcome.ts'
 import { translateWriteError, notCollected } from './shared/refusals.ts'
 import { allTargets } from './shared/targets.ts'
 import { Committer, type CommitResult } from './store/commit.ts'
-import { deletedBy } from './store/withdrawals.ts'
+import { recordsToDelete } from './store/withdrawals.ts'
 
 /** How many single writes to one chart may share a pack, and how many may wait. */
 export const QUEUE_LIMITS = { sharing: 64, waiting: 256 } as const
@@ -52,7 +52,7 @@ export function planLocks(
   { pending, patients, writesInCharts, standalone }: Placement,
 ): Pick<QueuedRequest, 'accounts' | 'groupPosition'> {
   const accounts = allChartAccounts(writesInCharts)
-  for (const { subject } of deletedBy(pending)) accounts.add(toHex(subject))
+  for (const { subject } of recordsToDelete(pending)) accounts.add(toHex(subject))
   // The institution chart's lock also guards what is in no chart.
   if (standalone.length > 0) accounts.add(institutionChart)
   const isSingle =

@@ -40,9 +40,9 @@ export const groupedWarnings = (warnings: WarningList): OutcomeIssue[] =>
  * Makes a warning for an import's report. Warnings that differ only in a quoted reference are
  * counted together.
  */
-export const writeWarning = (place: string, message: string): ImportWarning => ({
+export const writeWarning = (location: string, message: string): ImportWarning => ({
   kind: 'write',
-  message: `${place}: ${message}`,
+  message: `${location}: ${message}`,
   rule: message.replace(/[/?:]\S+/g, ''),
 })
 

@@ -179,8 +179,12 @@ class Transaction {
     pending: readonly Write[],
     patients: Patients,
   ): Promise<Placement | RefusedStep> {
-    const known = { patients, refusals: this.#refusals, unfiledPlaces: this.#unfiledPlaces }
-    const { placed, outcome } = await placeWrites(this.#request, pending, known)
+    const earlierFindings = {
+      patients,
+      refusals: this.#refusals,
+      unfiledPlaces: this.#unfiledPlaces,
+    }
+    const { placed, outcome } = await placeWrites(this.#request, pending, earlierFindings)
     this.#rememberCharts(placed)
     return outcome
   }
@@ -188,29 +192,32 @@ class Transaction {
   /** Enrols the patients who have no account, and returns the placement with their real accounts. */
   async #enrolNewPatients(placement: Placement): Promise<Placement | RefusedStep | 'start again'> {
     const { pending, patients } = placement
-    const newcomers = pending.filter((write) => patients.get(write)?.isProvisional)
-    if (newcomers.length === 0) return placement
+    const newPatients = pending.filter((write) => patients.get(write)?.isProvisional)
+    if (newPatients.length === 0) return placement
 
     // Each step runs only if those before it have refused nothing.
     const refused =
-      (await refuseErasedPatients(this.#request, placement, newcomers)) ??
+      (await refuseErasedPatients(this.#request, placement, newPatients)) ??
       (await checkBeforeEnrolment(this.#request, placement, this.#unfiledPlaces)) ??
-      (await this.#enrol(newcomers, patients))
+      (await this.#enrol(newPatients, patients))
     if (refused) return refused
     // An account that was there after all may be merged, or be that of another entry.
-    if (!newcomers.every((write) => this.#enrolments.get(write)!.isNew)) return 'start again'
+    if (!newPatients.every((write) => this.#enrolments.get(write)!.isNew)) return 'start again'
 
-    const found = await this.#findPatients(newcomers)
+    const found = await this.#findPatients(newPatients)
     const enrolled = withEnrolledAccounts(placement, found.passed)
     this.#rememberCharts(enrolled.writesInCharts)
     return RefusedStep.ifAny(found.refusals) ?? enrolled
   }
 
   /** Enrols each new patient, and notes her in `#enrolments`. Returns the refusals, if any. */
-  async #enrol(newcomers: readonly Write[], patients: Patients): Promise<RefusedStep | undefined> {
+  async #enrol(
+    newPatients: readonly Write[],
+    patients: Patients,
+  ): Promise<RefusedStep | undefined> {
     const { isAtomic, onEnrolled } = this.#request.options
     const refusals = new Map<Write, Refusal>()
-    for (const write of newcomers) {
+    for (const write of newPatients) {
       const enrolment = await catchRefusal(() => enrol(this.#request, write, patients.get(write)!))
       if (enrolment instanceof Refusal) {
         refusals.set(write, enrolment)

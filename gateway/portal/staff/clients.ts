@@ -19,7 +19,7 @@ import { errorCode } from '../../../primitives/error.ts'
 import { verify } from '../../../primitives/signature.ts'
 import { callersOf, findOrEnrol, wasEnrolled } from '../../auth/enrolled.ts'
 import { NewKeys } from '../../auth/new-keys.ts'
-import { readStanding, writeFact } from '../../auth/standing.ts'
+import { readStanding, writeCredential } from '../../auth/standing.ts'
 import { profileOf } from '../../auth/tokens.ts'
 import { Clients, profileIdOf } from '../../clients/clients.ts'
 import { GatewayMark } from '../../clients/mark.ts'
@@ -198,7 +198,7 @@ async function endReadBack(context: GatewayContext, account: Uint8Array): Promis
     if (errorCode(error) !== 'UPGRADE_VOTE_MISSING') throw error
   })
   const { held } = await readStanding(context, account)
-  if (held.readBack) await writeFact(context, account, 'readBack', undefined)
+  if (held.readBack) await writeCredential(context, account, 'readBack', undefined)
 }
 
 /**

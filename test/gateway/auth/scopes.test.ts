@@ -1,7 +1,7 @@
 // Patient scopes and granular scopes, and which Patients may be joined.
 import fc from 'fast-check'
 import t from 'tap'
-import { withinLimit, widestWriteScopes } from '../../../gateway/apps/write-scopes.ts'
+import { withoutWritesBeyond, widestWriteScopes } from '../../../gateway/apps/write-scopes.ts'
 import { READ_ONLY_SCOPE, ReadScopes, Scopes } from '../../../gateway/auth/scopes.ts'
 import { areOnePerson } from '../../../gateway/fhir/interactions/hospitals.ts'
 import { filterOf } from '../../../gateway/fhir/interactions/open-reading.ts'
@@ -40,7 +40,7 @@ t.test('limited scopes allow nothing where their limits are not enforced', async
 
 t.test("a clinician's application writes no more than staff who sign in", async (t) => {
   const granted = (scopes) =>
-    withinLimit(widestWriteScopes({ openId: { scopes } }, false), 'patient/*.*')
+    withoutWritesBeyond(widestWriteScopes({ openId: { scopes } }, false), 'patient/*.*')
   t.equal(granted('user/*.rs'), 'patient/*.rs')
   t.equal(
     granted('user/Flag.crs user/Patient.* user/Goal.c?code=a'),

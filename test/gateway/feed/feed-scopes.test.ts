@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import fc from 'fast-check'
 import t from 'tap'
 import { Scopes } from '../../../gateway/auth/scopes.ts'
-import { barredType } from '../../../gateway/feed/rights.ts'
+import { findTypeWithoutCreateScope } from '../../../gateway/feed/rights.ts'
 import { splitMessages } from '../../../interop/hl7v2/split.ts'
 import { applyUpdate } from '../../../interop/updates/apply.ts'
 import { MemoryChart } from '../../helpers/worlds/memory-chart.ts'
@@ -14,7 +14,7 @@ async function outcomeOf(name, scope) {
   const file = readFileSync(new URL(`../../cases/crossing/${name}.hl7`, import.meta.url))
   const scopes = new Scopes(scope)
   const parts = await partsWith(scope, splitMessages(file).at(-1).bytes)
-  if (barredType(scopes, parts)) return 'refused'
+  if (findTypeWithoutCreateScope(scopes, parts)) return 'refused'
   return parts[0].isCharted ? 'charted' : 'document'
 }
 

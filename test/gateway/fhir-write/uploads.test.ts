@@ -6,7 +6,11 @@ import t from 'tap'
 import { refusalOf } from '../../../gateway/core/refusal.ts'
 import { sendRefusal } from '../../../gateway/fhir/http.ts'
 import { HEAP_BYTES, heapBytesOf, VALUES_MAX } from '../../../gateway/fhir/json.ts'
-import { keepOpen, LOAD_LIMITS, WriteLoad } from '../../../gateway/fhir/write/http/load.ts'
+import {
+  keepConnectionAfter429,
+  LOAD_LIMITS,
+  WriteLoad,
+} from '../../../gateway/fhir/write/http/load.ts'
 import { eventually } from '../../helpers/dev.ts'
 
 const MIB = 2 ** 20
@@ -20,7 +24,7 @@ const hooks = {
     seen.emit('admitted')
     return body
   },
-  onError: keepOpen,
+  onError: keepConnectionAfter429,
 }
 app.setErrorHandler((error, _request, reply) => sendRefusal(reply, refusalOf(error, console)))
 app.post('/', hooks, ({ body }) => load.run(body.length, () => 'done'))

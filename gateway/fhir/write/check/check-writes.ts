@@ -10,7 +10,7 @@ import { unfiledEntryToDrop, type UnfiledPlaces } from '../shared/targets.ts'
 import type { Write } from '../shared/write.ts'
 import type { Written } from '../shared/written.ts'
 import type { Versions } from '../store/commit.ts'
-import { checkDeletions, deletedBy, withdraw } from '../store/withdrawals.ts'
+import { checkDeletions, recordsToDelete, withdraw } from '../store/withdrawals.ts'
 import { draftWrites, findTargets } from './drafts.ts'
 import { prepareChanges, requireStored, type PreparedWrites } from './prepare.ts'
 import { draftStandalone, type PlacedStandalone } from './standalone.ts'
@@ -63,7 +63,7 @@ export async function checkWrites(
   const { entries, results } = unfiledDrafts
   const checked = { ...prepared, standaloneResults: results }
   const moved = writesInCharts.flatMap((each) => unfiledEntryToDrop(each) ?? [])
-  const deleted = deletedBy(pending)
+  const deleted = recordsToDelete(pending)
   if (entries.length + moved.length + deleted.length === 0) return checked
   return {
     ...checked,

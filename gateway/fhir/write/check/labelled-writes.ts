@@ -42,12 +42,13 @@ export function labelWrites(
     const joins = write.isUpdate ? 'update' : 'create'
     const isComposition = isDocument === true && write.type === 'Composition'
     const resource: CheckedResource = {
-      ...raiseToFloor(request.caller, planned[at]!, target),
+      ...raiseConfidentiality(request.caller, planned[at]!, target),
       ...(updatesPatient && { joins }),
       ...(isComposition && { madeInto: listShownEntries(drafted, target) }),
       by,
       sentUpdated: textAt(write.resource, 'meta.lastUpdated'),
       moreTags: [...writerTags(request.caller, write), ...orderTagsOf(resourceToStore(target))],
+      // The types of other records that this write may update as well. For an application, none.
       mayChange: request.caller.grant.author
         ? []
         : AFFECTED_TYPES.filter((type) => request.lookups.mayUpdate(type)),
@@ -58,8 +59,11 @@ export function labelWrites(
   })
 }
 
-/** Raises a resource to the level of its stored version or of its export, where either must hold. */
-function raiseToFloor(
+/**
+ * Raises a resource's confidentiality. A patch, a copy or an application's write keeps at least
+ * that of the stored version. A line of a bulk import gets at least what its export requires.
+ */
+function raiseConfidentiality(
   { grant }: Caller,
   resource: PlannedResource,
   { placed, chart }: WriteTarget,

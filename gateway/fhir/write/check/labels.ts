@@ -21,7 +21,7 @@ export interface WriteDraft extends Rewritten {
   readonly record: string
   /** Further names by which the record can be found. */
   readonly otherNames: readonly string[]
-  /** The URLs of its attachments that were judged when they were stored. */
+  /** The URLs of its attachments that were labelled when they were stored. */
   readonly judgedFiles: ReadonlySet<unknown>
 }
 
@@ -34,11 +34,20 @@ export function labelDrafts(
   security: readonly unknown[],
   labeller: Labeller,
 ): PlannedResource[] | RefusedStep {
-  const judged = new Map<unknown, WriteDraft>()
+  // The planner passes only the JSON to the labeller, so this map leads back to its draft.
+  const draftByJson = new Map<unknown, WriteDraft>()
+  /**
+   * Labels a resource with the write's own labeller, if it has one. The callback answers true for
+   * an attachment that was labelled when it was stored, and otherwise asks the planner's `follow`.
+   */
   const judge: Labeller['judge'] = (type, json, follow) => {
-    const { write, judgedFiles } = judged.get(json) ?? {}
-    const own = write?.labeller ?? labeller
-    return own.judge(type, json, (url, path) => !!(judgedFiles?.has(url) || follow?.(url, path)))
+    const { write, judgedFiles } = draftByJson.get(json) ?? {}
+    const labellerOfWrite = write?.labeller ?? labeller
+    return labellerOfWrite.judge(
+      type,
+      json,
+      (url, path) => !!(judgedFiles?.has(url) || follow?.(url, path)),
+    )
   }
   const planner = new Planner({
     labeller: { ...labeller, judge },
@@ -54,7 +63,7 @@ export function labelDrafts(
         const { write, resource } = draft
         const text = JSON.stringify(resource)
         const json = JSON.parse(text) as JsonObject
-        judged.set(json, draft)
+        draftByJson.set(json, draft)
         const bytes = Buffer.from(text)
         const fullUrl = write.patches?.source?.fullUrl
         return { resourceType: write.type, json, bytes, entry, bundle, ...(fullUrl && { fullUrl }) }
@@ -87,7 +96,8 @@ function withNames(
   const senderNames = [...referenceNames(write.fullUrl), ...referenceNames(write.standsFor)]
   if (isSendersId) senderNames.unshift(`${write.type}/${id}`)
   const { citedAs } = planned
-  // An application could choose the name of another record, and close all that cites it.
+  // An application's own names are not added. It could choose the name of another record, and so
+  // restrict all that cites that one.
   const takesNames = citedAs.length > 0 && applicationOf(write.resource) === undefined
   return {
     ...planned,

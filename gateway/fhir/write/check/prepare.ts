@@ -24,7 +24,7 @@ import {
   RefusedStep,
   type RefusalsByWrite,
 } from '../shared/outcome.ts'
-import { noPatient, notCollected, recordClosed } from '../shared/refusals.ts'
+import { noPatient, notCollected, recordWithdrawnOrErased } from '../shared/refusals.ts'
 import { allTargets, type WriteTarget } from '../shared/targets.ts'
 import type { Write } from '../shared/write.ts'
 import { ChosenIds } from '../store/chosen-ids.ts'
@@ -134,7 +134,7 @@ async function checkChart(
       refuse(each, noPatient(SENSITIVE_PROVIDER))
   }
   for (const each of preview.refused) refuse(each, notCollected())
-  for (const { resource, state } of preview.closed) refuse(resource, recordClosed(state))
+  for (const { resource, state } of preview.closed) refuse(resource, recordWithdrawnOrErased(state))
   for (const { target, resource } of changed) {
     const isReplacing = latestVersion(target.chartRecord) > 0 && !target.placed.write.isCopy
     if (isReplacing && !lookups.mayUpdate(resource.resourceType))

@@ -10,7 +10,11 @@ import { PROVIDER_TYPES } from '../../../../interop/labels/elements.ts'
 import { fromHex, toHex } from '../../../../primitives/bytes.ts'
 import { Refusal } from '../../../core/refusal.ts'
 import { isLedgerId } from '../../ids.ts'
-import { identifierNameOf, LITERAL, type BundleReferences } from '../shared/bundle-references.ts'
+import {
+  identifierNameOf,
+  LITERAL_REFERENCE,
+  type BundleReferences,
+} from '../shared/bundle-references.ts'
 import type { OpenChart } from '../shared/chart.ts'
 import { findNamed } from '../shared/lasting-names.ts'
 import type { Lookups } from '../shared/lookups.ts'
@@ -82,7 +86,7 @@ export async function resolveReferences(
       references.set(target, resolved)
       if (resolved['reference'] === undefined)
         warnings.push(`${reference} has no match, and became a reference by identifier`)
-    } else if (reference.startsWith('urn:') || LITERAL.test(reference)) {
+    } else if (reference.startsWith('urn:') || LITERAL_REFERENCE.test(reference)) {
       const stored = await resolveLiteral(reference, from, parts)
       if (target === write.resource['medicationReference']) requireDrug(from, target, stored)
       if (stored !== undefined) references.set(target, { reference: stored })
@@ -120,7 +124,7 @@ async function refuseAnothersFile(
   { placed, chart, chartRecord }: WriteTarget,
   { lookups }: ReferenceParts,
 ): Promise<void> {
-  const id = LITERAL.exec(reference)?.[2]
+  const id = LITERAL_REFERENCE.exec(reference)?.[2]
   if (id === undefined || placed.write.inExport || chartRecord.packed.length > 0) return
   if (!(await lookups.isOfAnotherPatient('Binary', id, chart.account))) return
   if (!(await lookups.mayKnowOf('Binary', id))) return
@@ -157,7 +161,7 @@ async function resolveLiteral(
       if (found !== undefined) return `${type}/${toHex(found.record)}`
     }
   }
-  const [, type, id, version = ''] = LITERAL.exec(reference) ?? []
+  const [, type, id, version = ''] = LITERAL_REFERENCE.exec(reference) ?? []
   if (type === undefined || id === undefined) return undefined
   // A bulk import may have stored a record under an id that looks like the server's, so the name is
   // tried first.

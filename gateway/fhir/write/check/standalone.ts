@@ -12,7 +12,7 @@ import { Refusal } from '../../../core/refusal.ts'
 import { isLedgerId } from '../../ids.ts'
 import { mayBeInCatalogue, Unfiled, type UnfiledEntry, type UnfiledPlace } from '../../unfiled.ts'
 import type { AdmittedRequest } from '../rules/admit.ts'
-import { LITERAL, normalizeCondition } from '../shared/bundle-references.ts'
+import { LITERAL_REFERENCE, normalizeCondition } from '../shared/bundle-references.ts'
 import {
   catchRefusal,
   checkEach,
@@ -53,7 +53,7 @@ export async function placeStandalone(
   const repeats = findRepeats(writes)
   const distinct = writes.filter((write) => !repeats.has(write))
   const checked = await checkEach(distinct, async (write) => {
-    const currentEntry = await findPlace(request, write)
+    const currentEntry = await findOrNameEntry(request, write)
     unfiledPlaces.set(write, currentEntry)
     if (write.ifMatch !== undefined && write.ifMatch !== currentEntry.version) throw staleVersion()
     if (currentEntry.text !== undefined) requireNoneMatch(write.ifNoneMatch, currentEntry.version)
@@ -90,7 +90,7 @@ export async function draftStandalone(
 }
 
 /** Finds a write's entry by its condition or its id. A new entry has version 0. */
-async function findPlace(
+async function findOrNameEntry(
   { context, caller, lookups }: AdmittedRequest,
   write: Write,
 ): Promise<UnfiledPlace> {
@@ -132,7 +132,7 @@ async function draftEntry(
   const references: Record<string, string> = {}
   for (const { target } of linksIn(write)) {
     const given = parts.bundle.relative(asText(target['reference']) ?? '')
-    const [, citedType = '', name] = LITERAL.exec(given) ?? []
+    const [, citedType = '', name] = LITERAL_REFERENCE.exec(given) ?? []
     const sibling = resolveInRequest(given, parts)
     if (sibling !== undefined) replaced.set(target, { reference: sibling })
     if (sibling !== undefined || name === undefined || isLedgerId(name)) continue

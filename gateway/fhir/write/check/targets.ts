@@ -17,7 +17,7 @@ import { badRequest, type Refusal } from '../../../core/refusal.ts'
 import { isLedgerId } from '../../ids.ts'
 import type { Patients } from '../patients/find-patient.ts'
 import { isShared } from '../placement/linked-charts.ts'
-import { isOwnIdentifier } from '../shared/bundle-references.ts'
+import { conditionIsOwnIdentifier } from '../shared/bundle-references.ts'
 import type { OpenChart } from '../shared/chart.ts'
 import { deduplicationNames, findNamed } from '../shared/lasting-names.ts'
 import type { Lookups } from '../shared/lookups.ts'
@@ -55,7 +55,7 @@ export async function findTarget(
   const chartRecord = await findRecord(write, chart, parts)
   const id = type === 'Patient' ? chart.account : toHex(chartRecord.record)
   const target = { placed, chart, chartRecord, id }
-  if (isClosedByErasure(write, chartRecord, chart))
+  if (isForbiddenByErasure(write, chartRecord, chart))
     return { ...target, keepsStored: false, isErased: true }
 
   const idInBody = asText(write.resource['id']) ?? ''
@@ -85,7 +85,7 @@ async function findRecord(
 }
 
 /** Whether an erasure, finished or announced, forbids this write to the record. */
-function isClosedByErasure(write: Write, chartRecord: ChartRecord, chart: OpenChart): boolean {
+function isForbiddenByErasure(write: Write, chartRecord: ChartRecord, chart: OpenChart): boolean {
   const announcedErasures = chart.stored.log.chart.waiting
   if (announcedErasures.has(bytesToText(chartRecord.record))) return true
   if (stateOfRecord(chartRecord) !== 'erased') return false
@@ -120,7 +120,7 @@ async function findRequested(
 ): Promise<ChartRecord | undefined> {
   const { type, id, condition } = write
   const isSearched =
-    condition !== undefined && !(chart.isInstitutionChart && isOwnIdentifier(write))
+    condition !== undefined && !(chart.isInstitutionChart && conditionIsOwnIdentifier(write))
   const match = isSearched ? await lookups.match(type, condition, { chart }) : undefined
   if (match !== undefined) return chart.stored.byId(fromHex(match))
   if (id === undefined) return undefined

@@ -1,7 +1,7 @@
 /**
- * Authenticates the caller of a write. An unknown caller is checked before the body is read. A
- * known caller's small write is checked just after, so that one call to the node both confirms the
- * caller and reads the chart.
+ * Authenticates the caller of a write, normally before the body is read. If the caller's last write
+ * was admitted and this one is small, it is checked just after, so that one call to the node both
+ * confirms the caller and reads the chart.
  */
 import type { FastifyRequest } from 'fastify'
 import { LRUCache } from 'lru-cache'
@@ -15,15 +15,15 @@ const SMALL_BYTES = 64 * 1024
 /**
  * Guesses from the URL and the body which chart will be needed. A wrong guess costs a second call.
  */
-const PATIENT = /Patient\/([\da-f]{64})\b/
+const PATIENT_REFERENCE = /Patient\/([\da-f]{64})\b/
 
 type Hook = (request: FastifyRequest) => Promise<void>
 
 export class WriteAdmission {
   readonly #context: GatewayContext
   /** The profiles whose last write was admitted. */
-  readonly #known = new LRUCache<string, true>({ max: 10_000 })
-  readonly #deferred = new WeakSet<FastifyRequest>()
+  readonly #admittedProfiles = new LRUCache<string, true>({ max: 10_000 })
+  readonly #deferredRequests = new WeakSet<FastifyRequest>()
 
   constructor(context: GatewayContext) {
     this.#context = context
@@ -38,22 +38,22 @@ export class WriteAdmission {
   ): Record<'onRequest' | 'preHandler', Hook> {
     return {
       onRequest: async (request) => {
-        if (await this.#mayDefer(request)) this.#deferred.add(request)
-        else await check(request, await this.#admit(request))
+        if (await this.#mayDefer(request)) this.#deferredRequests.add(request)
+        else await check(request, await this.#authenticateAndRemember(request))
       },
       preHandler: async (request) => {
-        if (!this.#deferred.has(request)) return
+        if (!this.#deferredRequests.has(request)) return
         const logs = new EarlyLogs(this.#context)
-        const account = PATIENT.exec(`${request.url} ${String(request.body)}`)?.[1]
+        const account = PATIENT_REFERENCE.exec(`${request.url} ${String(request.body)}`)?.[1]
         if (account !== undefined) logs.expect(account)
-        await check(request, await this.#admit(request, logs))
+        await check(request, await this.#authenticateAndRemember(request, logs))
       },
     }
   }
 
   /**
-   * Whether this is a small create or update from a known caller, whose check can wait for the
-   * body.
+   * Whether the check can wait for the body: for a small JSON create or update within the token's
+   * scopes, from a caller that was admitted last time and is no SMART application (`connection`).
    */
   async #mayDefer(request: FastifyRequest): Promise<boolean> {
     const { profile, scope, connection } = await grantOf(this.#context, request)
@@ -66,19 +66,19 @@ export class WriteAdmission {
       /^application\/(?:fhir\+)?json(?:; ?charset=utf-8)?$/i.test(headers['content-type'] ?? '') &&
       Number(headers['content-length']) <= SMALL_BYTES &&
       connection === undefined &&
-      this.#known.has(profile.id) &&
+      this.#admittedProfiles.has(profile.id) &&
       new Scopes(scope).allows(type, method === 'POST' ? 'c' : 'u')
     )
   }
 
-  async #admit(request: FastifyRequest, logs?: EarlyLogs): Promise<Caller> {
+  async #authenticateAndRemember(request: FastifyRequest, logs?: EarlyLogs): Promise<Caller> {
     const { id } = (await grantOf(this.#context, request)).profile
     try {
       const caller = await authenticate(this.#context, request, logs)
-      this.#known.set(id, true)
+      this.#admittedProfiles.set(id, true)
       return caller
     } catch (error) {
-      this.#known.delete(id)
+      this.#admittedProfiles.delete(id)
       throw error
     }
   }

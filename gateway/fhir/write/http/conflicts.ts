@@ -13,7 +13,7 @@ import { readEverything, type Served } from '../../interactions/interactions.ts'
 import { locate } from '../../locate.ts'
 import { unavailable } from '../../read/permits.ts'
 import { RequestReading } from '../../read/reading.ts'
-import { patientsWith } from '../../search/indexes.ts'
+import { findPatientsByIdentifier } from '../../search/indexes.ts'
 import { sourceOf } from '../results.ts'
 
 const ACCOUNTS_MAX = 16
@@ -32,17 +32,20 @@ export async function reportConflicts(
   const parameters = new URL(request.url, 'http://gateway').searchParams
   if ([...parameters.keys()].some((name) => !['patient', '_format', '_pretty'].includes(name)))
     throw badRequest('$conflicts takes only the parameter patient')
-  const named = parameters.getAll('patient').map((each) => each.replace(/^Patient\//, ''))
-  if (named.length >= ACCOUNTS_MAX) throw badRequest(`name at most ${ACCOUNTS_MAX} accounts`)
+  const otherPatientIds = parameters.getAll('patient').map((each) => each.replace(/^Patient\//, ''))
+  if (otherPatientIds.length >= ACCOUNTS_MAX)
+    throw badRequest(`name at most ${ACCOUNTS_MAX} accounts`)
 
   const issues: OutcomeIssue[] = []
   const charts = new Map<string, readonly Served[]>()
-  const read = async (account: string): Promise<readonly Served[]> => {
+  /** Reads an account's chart once, and adds it to `charts` and its problems to `issues`. */
+  const loadChart = async (account: string): Promise<readonly Served[]> => {
     if (!charts.has(account)) {
+      // The empty entry keeps a concurrent call from reading the chart again.
       charts.set(account, [])
       const found = await readEverything(context, caller, fromHex(account))
       issues.push(...found.issues)
-      // Without the providers, which are about nobody.
+      // Keep only her own resources. The providers that come with them are about nobody.
       charts.set(
         account,
         found.resources.filter(({ subject }) => toHex(subject) === account),
@@ -50,22 +53,23 @@ export async function reportConflicts(
     }
     return charts.get(account)!
   }
-  const readNamed = async (name: string): Promise<readonly Served[]> =>
-    read((await locate({ context, caller }, 'Patient', name)).id)
+  const loadChartByName = async (name: string): Promise<readonly Served[]> =>
+    loadChart((await locate({ context, caller }, 'Patient', name)).id)
 
-  const own = await readNamed((request.params as { id: string }).id)
-  const gap = issues.find(({ code }) => code === 'incomplete')
+  const patientResources = await loadChartByName((request.params as { id: string }).id)
+  const incompleteIssue = issues.find(({ code }) => code === 'incomplete')
   // A chart that does not open must not pass for an unknown patient.
-  if (own.length === 0) throw gap === undefined ? notFound() : unavailable(gap.diagnostics)
-  for (const name of named) {
-    if ((await readNamed(name)).length > 0) continue
+  if (patientResources.length === 0)
+    throw incompleteIssue === undefined ? notFound() : unavailable(incompleteIssue.diagnostics)
+  for (const name of otherPatientIds) {
+    if ((await loadChartByName(name)).length > 0) continue
     const diagnostics = `nothing of Patient/${name} could be read, so it was not compared`
     issues.push({ severity: 'warning', code: 'not-found', diagnostics })
   }
-  const related = await findRelatedAccounts(context, caller, own)
+  const related = await findRelatedAccounts(context, caller, patientResources)
   issues.push(...related.issues)
   await forEachBounded(related.accounts.slice(0, ACCOUNTS_MAX), 4, async (account) => {
-    await read(account)
+    await loadChart(account)
   })
 
   const options = { nowMs: Date.now(), convert: await loadUnits() }
@@ -86,19 +90,20 @@ export async function reportConflicts(
 async function findRelatedAccounts(
   context: GatewayContext,
   caller: Caller,
-  own: readonly Served[],
+  patientResources: readonly Served[],
 ): Promise<{ readonly accounts: string[]; readonly issues: OutcomeIssue[] }> {
-  const patient = own.find(({ type }) => type === 'Patient')
+  const patient = patientResources.find(({ type }) => type === 'Patient')
   const tokens = identifiersOf(patient?.json['identifier'])
     .filter(({ system }) => system !== '')
     .slice(0, IDENTIFIERS_MAX)
     .map(({ system, value }) => ({ system, code: value }))
   const reading = new RequestReading(context, caller)
+  // The argument `false` is `isLocal`, so the search is not limited to this institution.
   const found = caller.scopes.allows('Patient', 's')
-    ? await patientsWith(reading, tokens, false)
+    ? await findPatientsByIdentifier(reading, tokens, false)
     : []
   const charts = await Promise.all(
-    [own[0]!, ...found].map(({ subject }) => reading.chartsOf(subject)),
+    [patientResources[0]!, ...found].map(({ subject }) => reading.chartsOf(subject)),
   )
   const accounts = new Set(charts.flat().map(({ hex }) => hex))
   return { accounts: [...accounts], issues: [...reading.issues] }

@@ -13,15 +13,17 @@ import { Refusal } from '../../../core/refusal.ts'
 import { allAccountsOf } from '../../readable.ts'
 import { extractIdentity } from '../patients/find-patient.ts'
 import { awaitQueuedMessages } from '../patients/named-patients.ts'
-import { isOwnIdentifier } from '../shared/bundle-references.ts'
+import { conditionIsOwnIdentifier } from '../shared/bundle-references.ts'
 import { Lookups } from '../shared/lookups.ts'
 import type { ParsedWrite, Write } from '../shared/write.ts'
 import type { Written } from '../shared/written.ts'
 import { requireWritten, transact } from '../transact.ts'
 
+/** Whether a write is a conditional update of a Patient by one of her own identifiers. */
 export const isIdentityFeed = ({ write, refusal }: ParsedWrite): boolean =>
-  write.type === 'Patient' && write.isUpdate && !refusal && isOwnIdentifier(write)
+  write.type === 'Patient' && write.isUpdate && !refusal && conditionIsOwnIdentifier(write)
 
+/** Finds the account with these identifiers. Undefined if there is none, or more than one. */
 async function findOnlyAccount(
   { institution }: GatewayContext,
   identifiers: readonly Identifier[],
@@ -54,15 +56,15 @@ async function asRevision(context: GatewayContext, caller: Caller, write: Write)
  * Returns the reason not to merge two accounts, if there is one. A number may be mistyped, and a
  * feed repeats itself after staff have undone its mistake.
  */
-async function doubtAbout(
+async function findReasonNotToMerge(
   { institution: { client, door: custodian } }: GatewayContext,
   from: string,
   into: string,
 ): Promise<string | undefined> {
-  const last = (await listMergeHistory(client, fromHex(from))).findLast(
+  const lastMergeChange = (await listMergeHistory(client, fromHex(from))).findLast(
     ({ change }) => change !== 'released',
   )?.change
-  if (last === 'unmerged' || last === 'declined')
+  if (lastMergeChange === 'unmerged' || lastMergeChange === 'declined')
     return 'a merge of this patient was undone or declined; use $merge'
   const detailsOf = async (account: string) => (await custodian.patient(fromHex(account))).identity
   const a = await detailsOf(from)
@@ -80,7 +82,7 @@ type MergeOutcome =
 const notMerged = (reason: string): MergeOutcome => ({ kind: 'not merged', reason })
 
 /** Merges a Patient that is not active into the one that its `replaced-by` link names. */
-async function resolveDuplicate(
+async function mergeIfReplaced(
   context: GatewayContext,
   caller: Caller,
   write: Write,
@@ -93,10 +95,11 @@ async function resolveDuplicate(
   const from = await findByCondition(context, write)
   const into = await findOnlyAccount(context, survivors)
   if (!from || !into) return notMerged('each identifier must name exactly one patient here')
-  const merged = await allAccountsOf(context, from)
-  if (merged.includes(into)) return { kind: 'merged' }
-  if (merged[0] !== from) return notMerged('this patient is merged in another way')
-  const doubt = await doubtAbout(context, from, into)
+  // The list has all accounts that are merged with `from`, the survivor first.
+  const mergedAccounts = await allAccountsOf(context, from)
+  if (mergedAccounts.includes(into)) return { kind: 'merged' }
+  if (mergedAccounts[0] !== from) return notMerged('this patient is merged in another way')
+  const doubt = await findReasonNotToMerge(context, from, into)
   if (doubt !== undefined) return notMerged(doubt)
   const by = { account: toHex(caller.client.signer().id), name: caller.details.who }
   try {
@@ -119,7 +122,7 @@ export async function feedIdentity(
   const revision = await asRevision(context, caller, write)
   const [outcome] = await transact(context, caller, [{ write: revision }], { isAtomic: true })
   const written = requireWritten(outcome!)
-  const merge = await resolveDuplicate(context, caller, write)
+  const merge = await mergeIfReplaced(context, caller, write)
   const mergeWarnings = merge.kind === 'not merged' ? [`nothing was merged: ${merge.reason}`] : []
   return { ...written, warnings: written.warnings.concat(mergeWarnings) }
 }

@@ -38,17 +38,19 @@ export class WriteLoad {
     const declared = Number(headers['content-length'] ?? 0)
     const isChunked = 'transfer-encoding' in headers
     if (!isChunked && declared <= SMALL_BYTES) return raw
-    let held = 0
+    let reservedBytes = 0
     let isReleased = false
+    /** Raises this body's reservation to `bytes`. Returns false if there is no room for that. */
     const reserve = (bytes: number): boolean => {
       if (isReleased || bytes <= SMALL_BYTES) return true
-      if (this.#bytes - held + 1.5 * bytes + SPARE_BYTES > LOAD_LIMITS.bodyBytes) return false
-      this.#bytes += bytes - held
-      held = bytes
+      if (this.#bytes - reservedBytes + 1.5 * bytes + SPARE_BYTES > LOAD_LIMITS.bodyBytes)
+        return false
+      this.#bytes += bytes - reservedBytes
+      reservedBytes = bytes
       return true
     }
     const release = (): void => {
-      if (!isReleased) this.#bytes -= held
+      if (!isReleased) this.#bytes -= reservedBytes
       isReleased = true
     }
     if (!reserve(declared)) throw tooManyUploads()
@@ -56,15 +58,15 @@ export class WriteLoad {
     // These also report a sender who hung up before this call.
     finished(raw, release)
     finished(reply.raw, release)
-    return isChunked ? metered(raw, reply, reserve) : raw
+    return isChunked ? meterChunks(raw, reply, reserve) : raw
   }
 
   /** Runs the write of a whole body, if that fits into the heap beside the others. */
   async runWith<T>(body: unknown, task: () => T): Promise<Awaited<T>> {
     const bytes = body instanceof Uint8Array ? body : new Uint8Array(0)
     const heapBytes = Math.min(heapBytesOf(bytes), HEAP_SHARES.one * HEAP_BYTES)
-    const room = (bytes.length > SMALL_BYTES ? HEAP_SHARES.large : 1) * HEAP_BYTES
-    if (this.#heapBytes + heapBytes > room) throw tooManyUploads()
+    const heapBytesMax = (bytes.length > SMALL_BYTES ? HEAP_SHARES.large : 1) * HEAP_BYTES
+    if (this.#heapBytes + heapBytes > heapBytesMax) throw tooManyUploads()
     this.#heapBytes += heapBytes
     try {
       return await this.run(bytes.length, task)
@@ -91,7 +93,7 @@ export class WriteLoad {
  * Passes a chunked body on, and fails once `reserve` refuses the bytes so far. The connection stays
  * open for the refusal.
  */
-function metered(
+function meterChunks(
   raw: Readable,
   reply: FastifyReply,
   reserve: (bytes: number) => boolean,
@@ -113,7 +115,7 @@ function metered(
  * An error hook that keeps the connection open after a 429. Fastify hangs up after a body that
  * failed, and a sender who is still writing would lose the 429.
  */
-export async function keepOpen(
+export async function keepConnectionAfter429(
   _request: unknown,
   reply: FastifyReply,
   error: Error,

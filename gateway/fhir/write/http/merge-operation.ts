@@ -16,11 +16,11 @@ import { readResource } from '../../interactions/interactions.ts'
 import { parseFhirJson } from '../../json.ts'
 import { copiesAmong } from '../../read/copy.ts'
 import { allAccountsOf } from '../../readable.ts'
-import { allowOnly } from '../../search/query.ts'
+import { refuseOtherParameters } from '../../search/query.ts'
 import { Lookups } from '../shared/lookups.ts'
 
 const PARAMETERS_MAX = 32
-const NAMES = /^(?:(?:source|target)-patient(?:-identifier)?|preview)$/
+const PARAMETER_NAMES = /^(?:(?:source|target)-patient(?:-identifier)?|preview)$/
 const OUTCOMES = {
   preview: 'preview only: both patients were found, and nothing was changed',
   merged: 'the patients are merged',
@@ -75,7 +75,7 @@ function readParameters(input: JsonObject): { parameters: JsonObject[]; isPrevie
   const parameters = asList(input['parameter']).map((each) => asObject(each) ?? {})
   if (input['resourceType'] !== 'Parameters' || parameters.length > PARAMETERS_MAX)
     throw badRequest(`the body must be a Parameters with at most ${PARAMETERS_MAX} entries`)
-  if (!parameters.every(({ name }) => typeof name === 'string' && NAMES.test(name)))
+  if (!parameters.every(({ name }) => typeof name === 'string' && PARAMETER_NAMES.test(name)))
     throw badRequest(
       '$merge takes source-patient, target-patient, their -identifier forms and preview',
     )
@@ -87,6 +87,10 @@ function readParameters(input: JsonObject): { parameters: JsonObject[]; isPrevie
   return { parameters, isPreview: previews.includes(true) }
 }
 
+/**
+ * Handles `$merge`. It merges the source into the target, or with `preview` only checks both. The
+ * status is 202 if the merge still waits for the patients' agreement.
+ */
 export async function mergeOperation(
   context: GatewayContext,
   request: FastifyRequest,
@@ -97,7 +101,7 @@ export async function mergeOperation(
   for (const permission of ['u', 'd'] as const) requireScope(caller, 'Patient', permission)
   if (!mayMerge(context, caller))
     throw forbidden('to merge, a client needs `readBack`, or `registration: true` in `senders`')
-  allowOnly(new URL(request.url, 'http://gateway').searchParams, [])
+  refuseOtherParameters(new URL(request.url, 'http://gateway').searchParams, [])
   const input = parseFhirJson(request.body as Uint8Array | undefined)
   const { parameters, isPreview } = readParameters(input)
 
@@ -105,12 +109,13 @@ export async function mergeOperation(
   const into = await resolveAccount(context, caller, parameters, 'target-patient')
   if (from === into) throw unprocessable('the source and the target are the same patient')
   await context.service(FeedOrder).awaitQueued(() => ({ accounts: [from, into] }))
-  const [[sourceSurvivor], [survivor]] = await Promise.all([
+  // Each list of merged accounts begins with its survivor.
+  const [[sourceSurvivor], [targetSurvivor]] = await Promise.all([
     allAccountsOf(context, from),
     allAccountsOf(context, into),
   ])
-  const isMergedInReverse = sourceSurvivor === survivor && sourceSurvivor === from
-  const isMergedElsewhere = sourceSurvivor !== survivor && sourceSurvivor !== from
+  const isMergedInReverse = sourceSurvivor === targetSurvivor && sourceSurvivor === from
+  const isMergedElsewhere = sourceSurvivor !== targetSurvivor && sourceSurvivor !== from
   if (isMergedInReverse || isMergedElsewhere)
     throw unprocessable('one of the patients is merged in another way; undo that merge first')
 
@@ -121,7 +126,9 @@ export async function mergeOperation(
     outcome = state === 'merged' ? state : 'waiting'
   }
   const mayRead = caller.scopes.allows('Patient', 'r')
-  const result = mayRead ? await readResource(context, caller, 'Patient', survivor!) : undefined
+  const result = mayRead
+    ? await readResource(context, caller, 'Patient', targetSurvivor!)
+    : undefined
   if (result) await context.service(ServedCopies).note(caller, copiesAmong([result]))
   const issue = {
     severity: 'information',

@@ -4,13 +4,13 @@ import { Availability } from '../../../core/availability.ts'
 import type { GatewayContext } from '../../../core/context.ts'
 import { forbidden, Refusal, tooLarge } from '../../../core/refusal.ts'
 import { authenticate, grantOf, refuseApplications } from '../../http.ts'
-import { limitValues } from '../../json.ts'
+import { requireJsonWithinLimits } from '../../json.ts'
 import { Unfiled } from '../../unfiled.ts'
 import { ApplicationLimits, limitChunkedBody } from '../rules/app-limits.ts'
 import { mismatchStore } from '../shared/mismatches.ts'
 import { Journal } from '../store/journal.ts'
 import { WriteAdmission } from './admission.ts'
-import { keepOpen, WriteLoad } from './load.ts'
+import { keepConnectionAfter429, WriteLoad } from './load.ts'
 
 export const BODY_BYTES_MAX = 64 * 2 ** 20
 const JOURNAL_PAUSE_MS = 2000
@@ -76,7 +76,9 @@ export async function serveWrites(
   context.every('transactions', JOURNAL_PAUSE_MS, () =>
     context
       .service(Journal)
-      .finish(async (change) => (await import('../store/commit.ts')).replay(context, change)),
+      .replayInterrupted(async (change) =>
+        (await import('../store/commit.ts')).replay(context, change),
+      ),
   )
   const limits = context.service(ApplicationLimits)
   context.keepSwept(mismatchStore(context), context.service(Unfiled).store(), limits.store())
@@ -116,7 +118,7 @@ export async function serveWrites(
         limits.reserve(grant, request, reply)
         return limitChunkedBody(request, load.receive(request, reply))
       },
-      onError: keepOpen,
+      onError: keepConnectionAfter429,
       handler,
     })
   }
@@ -140,7 +142,7 @@ export async function serveWrites(
   }
   route(app, 'POST', '/$ingest', CONVERTED, ingest)
   route(app, 'POST', '/Patient/$merge', RESOURCE, async (request, reply) => {
-    limitValues(request.body as Uint8Array | undefined)
+    requireJsonWithinLimits(request.body as Uint8Array | undefined)
     return (await import('./merge-operation.ts')).mergeOperation(context, request, reply)
   })
   app.get('/fhir/Patient/:id/$conflicts', async (request, reply) => {

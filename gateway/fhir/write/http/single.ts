@@ -43,14 +43,20 @@ export async function writeOne(
   if (request.method === 'POST' && type === 'Bundle' && isDocument(plain)) {
     const { outcome, composition } = await fileDocument(context, caller, body, plain)
     if (composition === undefined) return sendFhir(reply, 200, outcome)
-    return send(context, caller, reply, { ...composition, type, resource: undefined }, outcome)
+    return sendWritten(
+      context,
+      caller,
+      reply,
+      { ...composition, type, resource: undefined },
+      outcome,
+    )
   }
   const issues = (await loadValidator()).validate(plain, { takesLongIds: true })
   const parsed = parseWrite(caller, toWriteRequest(request), json, issues)
   if (isIdentityFeed(parsed))
-    return send(context, caller, reply, await feedIdentity(context, caller, parsed.write))
+    return sendWritten(context, caller, reply, await feedIdentity(context, caller, parsed.write))
   const [outcome] = await transact(context, caller, [parsed], { isAtomic: true })
-  return send(context, caller, reply, requireWritten(outcome!))
+  return sendWritten(context, caller, reply, requireWritten(outcome!))
 }
 
 /**
@@ -63,12 +69,12 @@ export async function changeOne(
   reply: FastifyReply,
 ): Promise<FastifyReply> {
   const caller = await authenticate(context, request)
-  const asked = toWriteRequest(request)
+  const writeRequest = toWriteRequest(request)
   const attempt = async (): Promise<WriteOutcome> => {
     const parsed = await parsePatchOrDelete(
       context,
       caller,
-      asked,
+      writeRequest,
       request.body as Uint8Array | undefined,
     )
     if (parsed.refusal !== undefined) throw parsed.refusal
@@ -77,15 +83,16 @@ export async function changeOne(
       throw new Overtaken('', { cause: outcome.refusal })
     return outcome!
   }
-  const outcome = await context.locks.run(`change ${asked.url}`, () =>
+  // `untilStored` repeats the attempt if it throws `Overtaken`.
+  const outcome = await context.locks.run(`change ${writeRequest.url}`, () =>
     untilStored(context.institution.client, attempt),
   )
   if (outcome.kind === 'deleted') return sendFhir(reply, 200, outcomeOfDeletion(outcome.write))
-  return send(context, caller, reply, requireWritten(outcome))
+  return sendWritten(context, caller, reply, requireWritten(outcome))
 }
 
 /** Sends the response to a stored write, with the body that the `Prefer` header asks for. */
-async function send(
+async function sendWritten(
   context: GatewayContext,
   caller: Caller,
   reply: FastifyReply,

@@ -42,6 +42,10 @@ function readInput(request: FastifyRequest, type: string): ValidateInput {
   return { method, resource: isWrapped ? asObject(valueOf('resource')) : body }
 }
 
+/**
+ * Handles `$validate`, and sends an OperationOutcome. With a `mode`, it also reports why the
+ * request for that interaction would be refused.
+ */
 export async function validate(
   context: GatewayContext,
   request: FastifyRequest,

@@ -12,7 +12,7 @@ import { dropJoined } from '../../read/merged.ts'
 import { parseNoneMatch } from '../shared/preconditions.ts'
 import { notWritable } from '../shared/refusals.ts'
 import {
-  isParty,
+  isProviderOrDevice,
   isWritable,
   WHY_NOT_WRITABLE,
   type ParsedWrite,
@@ -46,7 +46,10 @@ export function parseWrite(
 ): ParsedWrite {
   // A caller may send back what it has read, so remove what a read adds to the stored form.
   if (resource?.['resourceType'] === 'Patient') dropJoined(resource)
-  dropResolved(resource ?? {}, ({ type }) => Boolean(caller.grant.author) && !isParty(String(type)))
+  dropResolved(
+    resource ?? {},
+    ({ type }) => Boolean(caller.grant.author) && !isProviderOrDevice(String(type)),
+  )
   const baseWrite = {
     resource: resource ?? {},
     type: asText(resource?.['resourceType']) ?? '',

@@ -17,9 +17,9 @@ import { SteleError } from '../../../../primitives/error.ts'
 import { badRequest } from '../../../core/refusal.ts'
 import { isLedgerId } from '../../ids.ts'
 import type { AdmittedRequest } from '../rules/admit.ts'
-import { identifierNames, isOwnIdentifier } from '../shared/bundle-references.ts'
+import { identifierNames, conditionIsOwnIdentifier } from '../shared/bundle-references.ts'
 import type { Lookups } from '../shared/lookups.ts'
-import { countMismatch } from '../shared/mismatches.ts'
+import { compareAndCountMismatch } from '../shared/mismatches.ts'
 import { preconditionFailed, unknownPatient } from '../shared/refusals.ts'
 import { uuidOf, type Write } from '../shared/write.ts'
 
@@ -80,7 +80,7 @@ export async function findPatient(
   const { id, condition, isUpdate } = write
   const defaults = { isProvisional: false, keepsStored: false, hidesSharedAlias }
   const identity = await extractIdentity(lookups, write, hidesSharedAlias)
-  const isSearched = condition !== undefined && !isOwnIdentifier(write)
+  const isSearched = condition !== undefined && !conditionIsOwnIdentifier(write)
   const byCondition = isSearched ? await lookups.match('Patient', condition) : undefined
   const hasUsableId = id !== undefined && !hidesSharedAlias
   const byId = hasUsableId ? await lookups.patient(id) : undefined
@@ -110,7 +110,7 @@ export async function findPatient(
       correctedFields(context.institution, account, identity, id === byId),
     )
     if (fields !== undefined) {
-      await countMismatch(context, caller, account, identity, async () =>
+      await compareAndCountMismatch(context, caller, account, identity, async () =>
         fields.includes('birthDate'),
       )
       return { ...defaults, account: toHex(account), corrects: true }

@@ -1,4 +1,4 @@
-/** Finds the patients whom FHIR writes may concern, so that their queued messages can go first. */
+/** Finds the patients whom FHIR writes concern, so that their queued HL7 v2 messages go first. */
 import { toIdentity } from '../../../../custodian-api/patients/patient-identity.ts'
 import { asText, valuesAt } from '../../../../interop/fhir/json.ts'
 import { identifiersOf, type Identifier } from '../../../../interop/fhir/search.ts'
@@ -19,10 +19,11 @@ const PATIENT_PATHS = [
   'link.other',
 ]
 
+/** Reads the `identifier` parameters of a search. A token without `|` gets an empty system. */
 function identifiersInQuery(query: string): Identifier[] {
   return new URLSearchParams(query).getAll('identifier').map((token) => {
-    const bar = token.indexOf('|')
-    return { system: token.slice(0, Math.max(bar, 0)), value: token.slice(bar + 1) }
+    const separatorAt = token.indexOf('|')
+    return { system: token.slice(0, Math.max(separatorAt, 0)), value: token.slice(separatorAt + 1) }
   })
 }
 
@@ -35,6 +36,7 @@ export function awaitQueuedMessages(
   return context.service(FeedOrder).awaitQueued(() => findNamedPatients(context, caller, writes))
 }
 
+/** Collects the ids and identifiers of the patients whom the writes store, cite or delete from. */
 async function findNamedPatients(
   context: GatewayContext,
   caller: Caller,

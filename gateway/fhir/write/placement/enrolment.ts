@@ -26,11 +26,12 @@ const isRegistration = ({ isUpdate, condition, resource }: Write): boolean =>
 export async function refuseErasedPatients(
   { context, lookups, options, writes }: AdmittedRequest,
   { patients, writesInCharts }: Placement,
-  newcomers: readonly Write[],
+  newPatients: readonly Write[],
 ): Promise<RefusedStep | undefined> {
-  if (!options.isImport && writes.length === 1 && isRegistration(newcomers[0]!)) return undefined
+  // A single registration by staff may enrol an erased person again.
+  if (!options.isImport && writes.length === 1 && isRegistration(newPatients[0]!)) return undefined
   const refusals = new Map<Write, Refusal>()
-  for (const patient of newcomers) {
+  for (const patient of newPatients) {
     const { account, hidesSharedAlias } = patients.get(patient)!
     const herWrites = (): Write[] =>
       writesInCharts
@@ -55,7 +56,7 @@ export async function enrol(
   write: Write,
   { hidesSharedAlias }: PatientTarget,
 ): Promise<Enrolment> {
-  // A bulk import runs long after its admission.
+  // A bulk import runs long after its admission, so the admission's height is too old to use.
   const minHeight = options.isImport ? undefined : caller.admittedAt
   const identity = await extractIdentity(lookups, write, hidesSharedAlias)
   const custodian = waitingCustodian(context.institution.door)

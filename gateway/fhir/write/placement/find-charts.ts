@@ -2,7 +2,7 @@
  * Decides which chart each write goes to: a patient's, or the institution chart.
  *
  * To place a write is to give it the accounts of its charts. A sibling is another entry of the same
- * request. A provider is labelled if its confidentiality is above U, and open otherwise.
+ * request. A provider is labelled if its confidentiality is above U.
  */
 import { UUID_URN } from '../../../../interop/fhir/import/names.ts'
 import { asText, type JsonObject } from '../../../../interop/fhir/json.ts'
@@ -89,9 +89,9 @@ async function placeByPatient(
   const [account, other] = subjectAccounts.size > 0 ? subjectAccounts : relatives
   if (other !== undefined) throw noPatient('the resource is about more than one patient')
   if (account !== undefined) return inChart(account)
-  const isOpenProvider =
+  const isUnlabelledProvider =
     PROVIDER_TYPES.has(write.type) && parts.isUnlabelled(write) && !citesLabelled(unplaced, parts)
-  return isOpenProvider ? inChart(parts.institutionChart) : unplaced
+  return isUnlabelledProvider ? inChart(parts.institutionChart) : unplaced
 }
 
 interface CitedPatients extends Pick<PlacedWrite, 'patients'> {

@@ -26,7 +26,10 @@ export interface TransactOptions {
    * without that Patient, or in another patient's chart.
    */
   readonly isDocument?: boolean
-  /** The caller makes the writes from stored records, and so handles `Overtaken` itself. */
+  /**
+   * The caller builds the writes from stored records, so it starts again itself if another writer
+   * gets there first (`Overtaken`).
+   */
   readonly isAttempt?: boolean
   /** Called for each new account. The account remains even if the request then fails. */
   readonly onEnrolled?: () => void
@@ -52,15 +55,21 @@ export interface Admission {
   readonly unfiledPlaces: UnfiledPlaces
 }
 
+/**
+ * Adds a copy of each upload and catalogue entry that the writes need, and applies the caller's
+ * rules to all. Returns the request for the later steps, and the refusals so far.
+ */
 export async function admitRequest(
   context: GatewayContext,
   caller: Caller,
   sent: readonly ParsedWrite[],
   options: TransactOptions,
 ): Promise<Admission> {
-  // The ids in a document are its author's, but only this gateway can have named an upload.
+  // A document's ids are its author's, so only its references to Binaries count: an upload's id
+  // can only be this gateway's. Undefined means all types.
   const onlyType = options.isDocument ? 'Binary' : undefined
-  // A chart's copy from the catalogue is not an application's to change.
+  // An application (`grant.author`) gets no copies, because it may not change a chart's copy of a
+  // catalogue entry.
   const { copies, places } = caller.grant.author
     ? { copies: [], places: new Map<Write, UnfiledPlace>() }
     : await findUnfiled(context, caller, sent, onlyType)

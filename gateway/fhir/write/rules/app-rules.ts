@@ -38,10 +38,15 @@ import {
   RefusedStep,
   type RefusalsByWrite,
 } from '../shared/outcome.ts'
-import { noPatient, recordClosed } from '../shared/refusals.ts'
+import { noPatient, recordWithdrawnOrErased } from '../shared/refusals.ts'
 import type { WriteTarget, WriteTargets } from '../shared/targets.ts'
 import { uuidOf, type Deleted, type ParsedWrite, type Write } from '../shared/write.ts'
-import { checkContent, requirePatient, sanitizeReferences, type Cited } from './app-content.ts'
+import {
+  checkContent,
+  requirePatient,
+  checkAndCleanReferencesInPlace,
+  type CitedRecord,
+} from './app-content.ts'
 import { APPLICATION_LIMITS, ApplicationLimits, checkPatientsResource } from './app-limits.ts'
 import { attributeToWriter, withoutAttribution, type Writer } from './orders.ts'
 import type { NewVersion, RuleParts, WriteRules } from './write-rules.ts'
@@ -69,7 +74,7 @@ export class ApplicationRules implements WriteRules {
   /** The writes that the quota has counted, so that a repeated check charges nothing. */
   readonly #chargedWrites = new Set<Write>()
   readonly #reads = new Map<string, Served | undefined>()
-  readonly #accountsOf = memoize((patient: string) => this.#openPatient(patient))
+  readonly #accountsOf = memoize((patient: string) => this.#requireWritableAccounts(patient))
 
   constructor(author: Author, writer: Writer, parts: RuleParts) {
     this.#author = author
@@ -130,11 +135,11 @@ export class ApplicationRules implements WriteRules {
     if (!isOwn(this.#author, chart, chartRecord)) throw notOwn()
     // The hospital may have withdrawn it, and a new version would bring it back, so that is
     // refused.
-    if (chartRecord.packed.at(-1)!.state !== 'live') throw recordClosed('withdrawn')
+    if (chartRecord.packed.at(-1)!.state !== 'live') throw recordWithdrawnOrErased('withdrawn')
     // Under a scope with a query, both the new and the stored version must match that query.
     if (keepsStored) return
-    const hasScopeWithQuery = this.#scopes.asReading('u').limitsOn(write.type, 'r')
-    if (!hasScopeWithQuery) return
+    const queryLimits = this.#scopes.asReading('u').limitsOn(write.type, 'r')
+    if (!queryLimits) return
     await this.#requireScope(write.resource, 'u')
     const storedVersion = await this.#read(write.type, id)
     if (storedVersion === undefined)
@@ -155,7 +160,7 @@ export class ApplicationRules implements WriteRules {
     if (author.isPatient) checkPatientsResource(unmarked)
     checkContent(unmarked, author.isPatient)
     const patient = requirePatient(unmarked, bundle)
-    const cited = sanitizeReferences({ ...write, resource: unmarked }, bundle, refused)
+    const cited = checkAndCleanReferencesInPlace({ ...write, resource: unmarked }, bundle, refused)
     const marked = withMarks(unmarked, author, patient)
     await this.#requireScope(marked, isUpdate ? 'u' : 'c')
 
@@ -185,6 +190,7 @@ export class ApplicationRules implements WriteRules {
    * is still the newest.
    */
   async #admitDeletion(served: Deleted | undefined): Promise<void> {
+    // Without a record, the DELETE changes nothing, so there is nothing to check.
     if (served === undefined) return
     // A record that it cannot read matches no scope with a query.
     await this.#requireScope(served.json ?? { resourceType: served.type }, 'd')
@@ -193,10 +199,10 @@ export class ApplicationRules implements WriteRules {
   }
 
   /**
-   * Returns the accounts of a patient for whom the application may write. The ledger decides that,
-   * on a listing that selects no record, and so her trail names the writer.
+   * Returns a patient's accounts, or throws if the application may not write for her. It asks the
+   * ledger for a listing that selects no record, which also puts the writer into her audit trail.
    */
-  async #openPatient(patient: string): Promise<readonly string[]> {
+  async #requireWritableAccounts(patient: string): Promise<readonly string[]> {
     const { context, caller, lookups } = this.#parts
     if ((await lookups.patient(patient)) !== patient) throw notItsPatient()
     const accounts = this.#author.isPatient ? [patient] : await lookups.accounts(patient)
@@ -224,7 +230,10 @@ export class ApplicationRules implements WriteRules {
   /**
    * Throws unless a cited record is the application's own or, where that suffices, readable to it.
    */
-  async #checkCited({ type, id, mustBeOwn }: Cited, accounts: readonly string[]): Promise<void> {
+  async #checkCited(
+    { type, id, mustBeOwn }: CitedRecord,
+    accounts: readonly string[],
+  ): Promise<void> {
     const chartAccount = accounts.find(
       (each) => isLedgerId(id) && isIdInChart(fromHex(each), fromHex(id)),
     )

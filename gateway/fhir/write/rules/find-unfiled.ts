@@ -5,7 +5,7 @@ import type { Caller } from '../../../auth/caller.ts'
 import type { GatewayContext } from '../../../core/context.ts'
 import { baseUrlOf } from '../../http.ts'
 import { Unfiled, type UnfiledPlace } from '../../unfiled.ts'
-import { LITERAL, BundleReferences } from '../shared/bundle-references.ts'
+import { LITERAL_REFERENCE, BundleReferences } from '../shared/bundle-references.ts'
 import type { UnfiledPlaces } from '../shared/targets.ts'
 import { linksIn, type ParsedWrite, type Write } from '../shared/write.ts'
 
@@ -33,7 +33,7 @@ export async function findUnfiled(
     if (write.id !== undefined) places.set(write, await unfiled.find(caller, write.type, write.id))
     for (const { target } of linksIn(write)) {
       const [, type = '', id] =
-        LITERAL.exec(bundle.relative(asText(target['reference']) ?? '')) ?? []
+        LITERAL_REFERENCE.exec(bundle.relative(asText(target['reference']) ?? '')) ?? []
       const name = `${type}/${id}`
       if (id === undefined || seen.has(name) || bundle.find(name)) continue
       if (onlyType !== undefined && type !== onlyType) continue

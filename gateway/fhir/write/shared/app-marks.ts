@@ -1,4 +1,8 @@
-/** Marks what an application writes: in the resource for its readers, and on the ledger for the rules. */
+/**
+ * Marks what a SMART application writes as its own. The resource gets `meta.source` and `meta.tag`
+ * for its readers. The record gets keyed tags on the ledger, which the write rules can check
+ * without opening it.
+ */
 import { hash } from 'node:crypto'
 import { textAt } from '../../../../clinical/json.ts'
 import { unconfirmedWriter, WRITER_SYSTEM } from '../../../../clinical/order-marks.ts'
@@ -38,6 +42,7 @@ export const ownerTagsOf = ({ account, client, isPatient }: Author): TagMeaning[
   ...(isPatient ? [OF_PATIENT] : []),
 ]
 
+/** The tag by which an application finds its own record from one identifier. */
 export const identifierTag = (type: string, { system, code }: Token): TagMeaning =>
   sourceTag(`identifier ${JSON.stringify([type, system, code])}`)
 
@@ -59,6 +64,7 @@ function newestHasTags({ scope }: OpenChart, { packed }: ChartRecord, tags: TagM
 export const isOwn = (author: Author, chart: OpenChart, record: ChartRecord): boolean =>
   newestHasTags(chart, record, ownerTagsOf(author))
 
+/** Whether a patient's application wrote the newest version. */
 export const isAddedByPatient = (chart: OpenChart, record: ChartRecord): boolean =>
   newestHasTags(chart, record, [OF_PATIENT])
 

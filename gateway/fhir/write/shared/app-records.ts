@@ -1,6 +1,6 @@
 /**
- * Finds what an application wrote for this person, even if a label has closed it to the application.
- * Only the keyed tags are consulted, so no content is read.
+ * Finds the records that an application wrote for this person, even if a security label now hides
+ * them from it. Only the keyed tags on the ledger are consulted, so no content is read.
  */
 import { everTagged } from '../../../../institution/charts/log-index.ts'
 import { latestVersion, type ChartRecord } from '../../../../institution/charts/stored-chart.ts'
@@ -22,6 +22,7 @@ interface ChartLookups {
   chartOf(type: string, name: string): Promise<string | undefined>
 }
 
+/** Whether the newest version is live, not lost, and by this application for this person. */
 function isLiveAndOwn(author: Author, chart: OpenChart, record: ChartRecord): boolean {
   const newest = record.packed.at(-1)
   return newest?.state === 'live' && !chart.stored.isLost(newest) && isOwn(author, chart, record)
@@ -37,6 +38,7 @@ async function openPatientCharts(
 ): Promise<OpenChart[]> {
   if ((await lookups.patient(id)) !== id) return []
   const accounts = await lookups.accounts(id)
+  // A token without `charts` is confined to nobody. One with `charts` must list one of hers.
   if (caller.charts?.some(({ subject }) => accounts.includes(toHex(subject))) === false) return []
   const open = (account: string) =>
     lookups.chart(account).catch((error: unknown) => {
@@ -63,6 +65,7 @@ export async function findOwnRecord(
     const found = await chart.ofType(type, id)
     if (found === undefined || !isLiveAndOwn(author, chart, found)) continue
     const { subject } = chart.scope
+    // The content is not read, so the size is given as 0.
     return { type, id, subject, record: found.record, version: latestVersion(found), size: 0 }
   }
   return undefined
@@ -76,7 +79,7 @@ export async function findOwnMatches(
   caller: Caller,
   lookups: ChartLookups,
   { type, filters, joins, patients, patientIdentifiers }: Query,
-  within: OpenChart | undefined,
+  onlyChart: OpenChart | undefined,
 ): Promise<string[]> {
   const { author } = caller.grant
   const [filter, ...others] = filters
@@ -84,10 +87,15 @@ export async function findOwnMatches(
   if (others.length + joins.length + patientIdentifiers.length > 0) return []
   const tags = tokensIn('identifier', filter.values).map((each) => identifierTag(type, each))
   const patientLists = patients.map((list) => list.map((each) => each.replace(/^Patient\//, '')))
-  const named = patientLists[0] ?? caller.charts?.map(({ subject }) => toHex(subject)) ?? []
-  const charts = within
-    ? [within]
-    : (await Promise.all(named.map((each) => openPatientCharts(caller, lookups, each)))).flat()
+  // Each `patient` parameter is a list of ids, and a chart must fit every list. So the first list
+  // gives the candidates. Without one, the token's patient does.
+  const candidateAccounts =
+    patientLists[0] ?? caller.charts?.map(({ subject }) => toHex(subject)) ?? []
+  const charts = onlyChart
+    ? [onlyChart]
+    : (
+        await Promise.all(candidateAccounts.map((each) => openPatientCharts(caller, lookups, each)))
+      ).flat()
   const ids: string[] = []
   for (const chart of charts) {
     const accounts = await lookups.accounts(chart.account)

@@ -19,7 +19,7 @@ export function identifierNameOf(search: string): string | undefined {
 }
 
 /** Whether the condition of a write only repeats one of the resource's own identifiers. */
-export const isOwnIdentifier = (write: Write): boolean =>
+export const conditionIsOwnIdentifier = (write: Write): boolean =>
   identifierNames(write).includes(identifierNameOf(`${write.type}?${write.condition}`) ?? '')
 
 /** Normalizes a write's condition, for comparison within one chart. The patient is left out. */
@@ -31,6 +31,7 @@ export function normalizeCondition({ type, condition }: Write): string | undefin
   return `${type}?${parameters.sort().join('&')}`
 }
 
+/** An index of one request's writes, by the names under which a reference can cite them. */
 export class BundleReferences {
   readonly #writes: readonly Write[]
   readonly #base: string
@@ -88,6 +89,7 @@ export class BundleReferences {
     return reference.startsWith(this.#base) ? reference.slice(this.#base.length) : reference
   }
 
+  /** Returns the write that a reference names, or undefined if it names none of this request. */
   find(reference: string): Write | undefined {
     const name = this.relative(reference).replace(/\/_history\/[^/]+$/, '')
     const at = this.#positions.get(name) ?? this.#positions.get(identifierNameOf(name) ?? name)
@@ -95,4 +97,5 @@ export class BundleReferences {
   }
 }
 
-export const LITERAL = /^([A-Z][A-Za-z]+)\/([A-Za-z0-9.-]{1,255})(\/_history\/[^/]+)?$/
+/** Matches a relative reference. Its groups are the type, the id and any `/_history/VERSION`. */
+export const LITERAL_REFERENCE = /^([A-Z][A-Za-z]+)\/([A-Za-z0-9.-]{1,255})(\/_history\/[^/]+)?$/

@@ -2,7 +2,7 @@
  * A chart that a request writes to, as it was when the request read it.
  *
  * A chart's tag key is the secret from which its records' ids and tags are derived. A `ChartRecord`
- * may have no version yet.
+ * with latest version 0 is one that has not been stored yet.
  */
 import { randomBytes } from 'node:crypto'
 import { provenCustodian } from '../../../../client/charts/sources.ts'
@@ -76,9 +76,9 @@ export class OpenChart {
       const message = "the custodian has lost the directory's tag key; restore or recover it"
       throw new Refusal(503, 'GATEWAY_UNAVAILABLE', message)
     }
-    const earlyRead = early?.current(account)
-    const log = await earlyRead?.log
-    const tombstones = await earlyRead?.tombstones
+    const prefetched = early?.current(account)
+    const log = await prefetched?.log
+    const tombstones = await prefetched?.tombstones
     if (tombstones?.length === 0) noteNoErasedCharts(institution, subject)
     const [stored] = await Promise.all([
       readStoredChart(institution, subject, log),
@@ -168,6 +168,7 @@ export class OpenCharts {
     return this.#charts.get(account)!
   }
 
+  /** Adds an empty chart for a patient who is not enrolled yet. */
   addEmpty(account: string): void {
     this.#charts.set(account, Promise.resolve(OpenChart.empty(this.#institution, account)))
   }

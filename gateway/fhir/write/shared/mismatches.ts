@@ -30,7 +30,7 @@ import { translateWriteError } from './refusals.ts'
 
 export const MISMATCHES_MAX = 5
 /** As long as an invitation can last. */
-const KEPT_MS = 30 * DAY_MS
+const RETENTION_MS = 30 * DAY_MS
 
 /** A keyed digest of each refused identity → when it was first sent. */
 type Mismatches = Readonly<Record<string, number>>
@@ -39,7 +39,7 @@ type Mismatches = Readonly<Record<string, number>>
 export const mismatchStore = (context: GatewayContext): Promise<Store<Mismatches>> =>
   context.store('mismatches', {
     patientsOf: (_known, key) => key.split(' ').slice(1),
-    expiresAt: (earlier) => Math.max(...Object.values(earlier)) + KEPT_MS,
+    expiresAt: (earlierMismatches) => Math.max(...Object.values(earlierMismatches)) + RETENTION_MS,
   })
 
 /**
@@ -49,8 +49,8 @@ class MismatchCache {
   readonly byKey = new LRUCache<string, Mismatches>({ max: 20_000 })
 }
 
-const recent = (all: Mismatches = {}): Mismatches =>
-  Object.fromEntries(Object.entries(all).filter(([, atMs]) => Date.now() - atMs < KEPT_MS))
+const withoutExpired = (all: Mismatches = {}): Mismatches =>
+  Object.fromEntries(Object.entries(all).filter(([, atMs]) => Date.now() - atMs < RETENTION_MS))
 
 /**
  * Throws `PATIENT_MISMATCH` if the identity contradicts the account. A feed that repeats a refused
@@ -63,8 +63,9 @@ export async function checkIdentity(
   identity: PatientIdentity,
 ): Promise<void> {
   const { client, door: custodian } = context.institution
-  await countMismatch(context, caller, account, identity, async () => {
+  await compareAndCountMismatch(context, caller, account, identity, async () => {
     await retry(client, () => claimIdentity(custodian, account, identity, 'check'))
+    // The custodian throws for a contradiction, so the details agree if it has returned.
     return false
   })
 }
@@ -73,7 +74,7 @@ export async function checkIdentity(
  * Finds a message's patient, and counts each mismatch against the sender. Over the limit it returns
  * a doubt instead of throwing, so that a feed holds the message and loses nothing.
  */
-export async function resolveFor(
+export async function resolveCountingMismatches(
   context: GatewayContext,
   callerAccount: string,
   conversion: Conversion,
@@ -85,7 +86,7 @@ export async function resolveFor(
       ...options,
       onCompared(account, claim, differs) {
         compared.push({ account })
-        return countMismatch(context, callerAccount, account, claim, async () => differs)
+        return compareAndCountMismatch(context, callerAccount, account, claim, async () => differs)
       },
     })
     return 'doubt' in result
@@ -102,7 +103,7 @@ export async function resolveFor(
  * `PATIENT_MISMATCH`. Over the limit it throws without comparing, unless this identity was counted
  * before.
  */
-export async function countMismatch(
+export async function compareAndCountMismatch(
   context: GatewayContext,
   caller: Caller | string,
   account: Uint8Array,
@@ -118,29 +119,32 @@ export async function countMismatch(
     .digest('hex')
   await store.exclusive(key, async () => {
     const { byKey } = context.service(MismatchCache)
-    const earlier = recent(byKey.get(key) ?? (await store.get(key)))
-    byKey.set(key, earlier)
-    const count = Object.keys(earlier).length
-    const isNew = !(digest in earlier)
-    if (isNew && count >= MISMATCHES_MAX) throw limitReached(earlier)
-    const record = async (): Promise<void> => {
+    const earlierMismatches = withoutExpired(byKey.get(key) ?? (await store.get(key)))
+    byKey.set(key, earlierMismatches)
+    const count = Object.keys(earlierMismatches).length
+    const isNew = !(digest in earlierMismatches)
+    if (isNew && count >= MISMATCHES_MAX) throw limitReached(earlierMismatches)
+    const recordMismatch = async (): Promise<void> => {
       if (!isNew) return
       byKey.delete(key)
-      await store.put(key, { ...earlier, [digest]: Date.now() })
+      await store.put(key, { ...earlierMismatches, [digest]: Date.now() })
       const fields = { ...who, code: 'PATIENT_MISMATCH', count: count + 1 }
       context.logger.warn(fields, "a caller's patient details contradict the account")
     }
     try {
-      if (await differs()) await record()
+      if (await differs()) await recordMismatch()
     } catch (error) {
-      if (errorCode(error) === 'PATIENT_MISMATCH') await record()
+      if (errorCode(error) === 'PATIENT_MISMATCH') await recordMismatch()
       throw error
     }
   })
 }
 
-function limitReached(earlier: Mismatches): Refusal {
-  const day = new Date(Math.min(...Object.values(earlier)) + KEPT_MS + DAY_MS).toISOString()
+/** Makes the refusal, which names the first day after the oldest mismatch has expired. */
+function limitReached(earlierMismatches: Mismatches): Refusal {
+  const day = new Date(
+    Math.min(...Object.values(earlierMismatches)) + RETENTION_MS + DAY_MS,
+  ).toISOString()
   return new Refusal(
     403,
     'GATEWAY_MISMATCH_LIMIT',

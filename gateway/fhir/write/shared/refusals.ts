@@ -14,10 +14,11 @@ const BEING_ERASED =
 
 export const patientBeingErased = (): Refusal => noPatient(BEING_ERASED)
 
+/** Whether a refusal is the one that `patientBeingErased` makes. */
 export const awaitsErasure = (refusal: Refusal | undefined): boolean =>
   refusal?.message === BEING_ERASED
 
-export const recordClosed = (state: 'withdrawn' | 'erased'): Refusal =>
+export const recordWithdrawnOrErased = (state: 'withdrawn' | 'erased'): Refusal =>
   new Refusal(410, 'GATEWAY_RECORD_CLOSED', `the record was ${state}; new care needs a later date`)
 
 export const recordErased = (): Refusal =>
@@ -36,6 +37,7 @@ export const notCollected = (): Refusal =>
 
 const STALE = 'If-Match does not name the current version, or the record has just changed'
 export const staleVersion = (): Refusal => preconditionFailed(STALE)
+/** Whether a refusal is the one that `staleVersion` makes. */
 export const isStale = (refusal: Refusal | undefined): boolean => refusal?.message === STALE
 
 export const notWritable = (message: string): Refusal =>

@@ -46,7 +46,7 @@ export function rewrite(
   }
   const { resourceType, id: _id, meta: givenMeta, ...rest } = copy(given) as JsonObject
   const { versionId: _version, lastUpdated: _time, ...meta } = asObject(givenMeta) ?? {}
-  const content = JSON.stringify(sorted({ resourceType, id, meta, ...rest }))
+  const content = JSON.stringify(withSortedMembers({ resourceType, id, meta, ...rest }))
   return {
     resource: { resourceType, id, meta: { ...meta, lastUpdated }, ...rest },
     digest: createHash('sha256').update(content).digest('hex'),
@@ -56,11 +56,11 @@ export function rewrite(
 const rewriteLinks = (html: string, url: Replacements['url']): string =>
   html.replace(/(?<=\s(?:href|src)=["'])[^"'<>\s]+(?=["'])/g, (link) => url(link) ?? link)
 
-function sorted(value: unknown): unknown {
+function withSortedMembers(value: unknown): unknown {
   if (isLeaf(value)) return value
-  if (Array.isArray(value)) return value.map(sorted)
+  if (Array.isArray(value)) return value.map(withSortedMembers)
   const result: Record<string, unknown> = {}
   for (const name of Object.keys(value as JsonObject).sort())
-    result[name] = sorted((value as JsonObject)[name])
+    result[name] = withSortedMembers((value as JsonObject)[name])
   return result
 }

@@ -13,8 +13,8 @@ import type { NoneMatch } from './preconditions.ts'
 export const ENTRIES_MAX = 20_000
 
 /** What the whole export of a bulk import says about one of its lines. */
-export interface ExportVerdict {
-  /** The lowest level at which it may be stored, packed. It is 0 unless that level is closed. */
+export interface ExportLineFindings {
+  /** The lowest confidentiality at which it may be stored, encoded as a number. 0 sets no limit. */
   readonly floor: number
   /** The export holds each Binary that it attaches, so `floor` covers their content. */
   readonly hasItsFiles: boolean
@@ -45,7 +45,7 @@ export interface Write {
   /** For a wrapper that keeps an unusable resource as sent: the `Type/id` by which others cite that. */
   readonly standsFor?: string
   /** For a line of a bulk import. `patientIndex` is the position of its Patient in the request. */
-  readonly inExport?: ExportVerdict & { readonly patientIndex: number | undefined }
+  readonly inExport?: ExportLineFindings & { readonly patientIndex: number | undefined }
   /** For a PATCH: the references that stay as stored, and the names that an import gave the record. */
   readonly patches?: {
     readonly kept: ReadonlySet<unknown>
@@ -91,8 +91,10 @@ export const WHY_NOT_WRITABLE: Readonly<Record<string, string>> = {
 export const isWritable = (type: string): boolean => !Object.hasOwn(WHY_NOT_WRITABLE, type)
 
 /** Whether a type is a provider or a device. An application may cite only these by identifier. */
-export const isParty = (type: string): boolean => PROVIDER_TYPES.has(type) || type === 'Device'
+export const isProviderOrDevice = (type: string): boolean =>
+  PROVIDER_TYPES.has(type) || type === 'Device'
 
+/** Whether the caller's scopes let it create or update at least one writable type. */
 export const mayWriteSomething = ({ scopes }: Caller): boolean =>
   RESOURCE_TYPES.some(
     (type) => isWritable(type) && (scopes.allows(type, 'c') || scopes.allows(type, 'u')),
@@ -102,7 +104,7 @@ export const mayWriteSomething = ({ scopes }: Caller): boolean =>
 export const uuidOf = ({ uuid, fullUrl = '' }: Write): string | undefined =>
   uuid ?? (UUID_URN.test(fullUrl) ? fullUrl.slice('urn:uuid:'.length).toLowerCase() : undefined)
 
-/** The references and URLs that are the caller's to resolve. */
+/** Lists a write's references and URLs, except those that a PATCH leaves as they are stored. */
 export const linksIn = ({ resource, patches }: Write): Link[] =>
   linksOf(resource).filter(({ target }) => !patches?.kept.has(target['reference']))
 

@@ -106,7 +106,7 @@ export class Committer {
           release(chartLock(chart.account))
         },
       )
-    if (hasSeveralSteps) await this.#context.service(Journal).cover(changing, storeAll)
+    if (hasSeveralSteps) await this.#context.service(Journal).runJournalled(changing, storeAll)
     else await storeAll()
     return { versions: this.#versions, replaced: this.#replaced }
   }
@@ -193,6 +193,7 @@ export class Committer {
 
 /** Finishes a change from the journal. It skips what is stored already or has been replaced since. */
 export async function replay(context: GatewayContext, change: ChartChange): Promise<void> {
+  // `mayFollow` is always false, so a replay never goes on top of a later version.
   await context.locks
     .run(chartLock(change.account), () => new Committer(context).complete(change, () => false))
     .catch((error: unknown) => {

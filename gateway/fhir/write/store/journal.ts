@@ -26,12 +26,13 @@ interface Entry {
 
 const ENTRY_BYTES_MAX = 400 * 1024 * 1024
 /** An entry holds patient data, so it is not kept for ever. */
-const KEPT_MS = 7 * DAY_MS
+const RETENTION_MS = 7 * DAY_MS
 
 export class Journal {
   readonly #context: GatewayContext
   /** Entries whose request is still at work. */
   readonly #running = new Set<string>()
+  /** Whether the store may hold an interrupted transaction. It is true at the start. */
   #mayHaveWork = true
 
   constructor(context: GatewayContext) {
@@ -40,9 +41,9 @@ export class Journal {
 
   /**
    * Keeps the changes on disk while `task` stores them. If `task` fails or the process ends,
-   * `finish` stores the changes later.
+   * `replayInterrupted` stores the changes later.
    */
-  async cover<T>(changes: readonly ChartChange[], task: () => Promise<T>): Promise<T> {
+  async runJournalled<T>(changes: readonly ChartChange[], task: () => Promise<T>): Promise<T> {
     const store = await this.#open()
     const key = randomUUID()
     const charts = changes.map(({ resources, ...chart }) => ({
@@ -66,33 +67,37 @@ export class Journal {
   }
 
   /** Stores what is left of interrupted transactions. Throws if one must be tried again. */
-  async finish(replay: Replay): Promise<void> {
+  async replayInterrupted(replay: Replay): Promise<void> {
     if (!this.#mayHaveWork) return
     this.#mayHaveWork = false
     const failures: unknown[] = []
-    const note = (error: unknown): void => {
+    const recordFailure = (error: unknown): void => {
       failures.push(error)
     }
     try {
       const store = await this.#open()
       for await (const [key, entry] of store.entries()) {
-        if (!this.#running.has(key)) await this.#replay(store, key, entry, replay).catch(note)
+        if (!this.#running.has(key))
+          await this.#replay(store, key, entry, replay).catch(recordFailure)
       }
     } catch (error) {
-      note(error)
+      recordFailure(error)
     }
     if (failures.length === 0) return
     this.#mayHaveWork = true
     throw failures[0]
   }
 
+  /**
+   * Replays one entry and deletes it. If a chart fails, its change stays, and the error is thrown.
+   */
   async #replay(
     store: Store<Entry>,
     key: string,
     { atMs, charts }: Entry,
     replay: Replay,
   ): Promise<void> {
-    if (Date.now() - atMs > KEPT_MS) {
+    if (Date.now() - atMs > RETENTION_MS) {
       this.#context.logger.error({}, 'an interrupted FHIR transaction was given up after a week')
       return store.delete(key)
     }
@@ -106,9 +111,9 @@ export class Journal {
     for (const [at, change] of changes.entries())
       await replay(change).catch((error: unknown) => failures.set(at, error))
     if (failures.size > 0) {
-      // What is in a chart by now can be erased there, so no copy of it may stay here.
-      const left = charts.filter((_, at) => failures.has(at))
-      if (left.length < charts.length) await store.put(key, { atMs, charts: left })
+      // What is in a chart by now can be erased there, so keep only the failed changes here.
+      const failedCharts = charts.filter((_, at) => failures.has(at))
+      if (failedCharts.length < charts.length) await store.put(key, { atMs, charts: failedCharts })
       throw [...failures.values()][0]
     }
     await store.delete(key)

@@ -13,7 +13,8 @@ import { staleVersion } from '../shared/refusals.ts'
 import { allTargets, type WriteTargets } from '../shared/targets.ts'
 import type { Write, Deleted } from '../shared/write.ts'
 
-export const deletedBy = (writes: readonly Write[]): Deleted[] =>
+/** Lists the records that the DELETEs among the writes have found. */
+export const recordsToDelete = (writes: readonly Write[]): Deleted[] =>
   writes.flatMap(({ deletes }) => deletes?.served ?? [])
 
 /** Refuses the deletion of a record that the request also writes, or that has changed since it was read. */
@@ -25,9 +26,9 @@ export async function checkDeletions(
   const deletions = writes.filter(({ deletes }) => deletes?.served)
   if (deletions.length === 0) return undefined
   const charts = new OpenCharts(institution)
-  const written = new Set([...writes, ...allTargets(targets)].map(({ id }) => id))
+  const writtenIds = new Set([...writes, ...allTargets(targets)].map(({ id }) => id))
   const { refusals } = await checkEach(deletions, ({ deletes }) =>
-    checkWithdrawal(charts, deletes!.served!, written),
+    checkWithdrawal(charts, deletes!.served!, writtenIds),
   )
   return RefusedStep.ifAny(refusals)
 }
@@ -35,12 +36,13 @@ export async function checkDeletions(
 async function checkWithdrawal(
   charts: OpenCharts,
   { id, subject, record, version, size }: Deleted,
-  written: ReadonlySet<string | undefined>,
+  writtenIds: ReadonlySet<string | undefined>,
 ): Promise<void> {
-  if (written.has(id)) throw badRequest('another entry of the request writes the same resource')
+  if (writtenIds.has(id)) throw badRequest('another entry of the request writes the same resource')
+  // A record without a size is in no chart, so it has no version there to compare.
   if (size === undefined) return
   const { stored } = await charts.open(toHex(subject))
-  // A newer version may be one that the caller cannot read.
+  // Refuse if there is a newer version, since it may be one that the caller cannot read.
   if (latestVersion(stored.byId(record)) !== version) throw staleVersion()
 }
 
@@ -48,18 +50,23 @@ async function checkWithdrawal(
 export async function withdraw(
   context: GatewayContext,
   caller: Caller,
-  list: readonly Deleted[],
+  deletions: readonly Deleted[],
 ): Promise<void> {
   const { institution, signal, logger } = context
   const unfiled = context.service(Unfiled)
-  for (const { type, id } of list) {
+  for (const { type, id } of deletions) {
     const entry = await unfiled.find(caller, type, id)
     await (entry ? unfiled.delete(entry) : noteDeletion(context, caller, type, id))
   }
-  const inCharts = list.filter(({ size }) => size !== undefined)
-  for (const own of Map.groupBy(inCharts, ({ subject }) => toHex(subject)).values()) {
-    const records = own.map(({ record }) => record)
-    const withdrawal = { subject: own[0]!.subject, records, reason: 'deleted-at-source' } as const
+  // Only a record of a chart has a size.
+  const inCharts = deletions.filter(({ size }) => size !== undefined)
+  for (const ofOneChart of Map.groupBy(inCharts, ({ subject }) => toHex(subject)).values()) {
+    const records = ofOneChart.map(({ record }) => record)
+    const withdrawal = {
+      subject: ofOneChart[0]!.subject,
+      records,
+      reason: 'deleted-at-source',
+    } as const
     await withdrawRecords(institution.client, withdrawal, { signal })
     const account = toHex(caller.client.signer().id)
     logger.info({ account, records: records.length }, 'withdrew records for a FHIR caller')
