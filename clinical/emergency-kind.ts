@@ -23,17 +23,22 @@ export type EmergencyKind =
 /** HL7's codes for the scope and the categories of a Consent that is an advance directive. */
 const DIRECTIVE_CODE = /^(?:adr|acd|dnr|polst|hcd)$/i
 
-const isAny = (terms: Terms, ...topics: Topic[]): boolean =>
+const isAboutAny = (terms: Terms, ...topics: Topic[]): boolean =>
   topics.some((topic) => isAbout(topic, terms))
-const isCodeStatus = (terms: Terms): boolean => isAny(terms, DIRECTIVE, LIMITED_CODE, FULL_CODE)
+const isCodeStatus = (terms: Terms): boolean =>
+  isAboutAny(terms, DIRECTIVE, LIMITED_CODE, FULL_CODE)
 
+/** Whether the codes and words of a record (`terms`) name a device that is implanted. */
 export const isImplant = (terms: Terms): boolean =>
-  isAny(terms, IMPLANT, ...SINGLE_IMPLANTS) && !isAbout(NOT_IMPLANTED, terms)
+  isAboutAny(terms, IMPLANT, ...SINGLE_IMPLANTS) && !isAbout(NOT_IMPLANTED, terms)
+/** Whether they name a device that is known not to be an implant. */
 export const isEquipment = (terms: Terms): boolean =>
-  !isImplant(terms) && isAny(terms, EQUIPMENT, NOT_IMPLANTED)
+  !isImplant(terms) && isAboutAny(terms, EQUIPMENT, NOT_IMPLANTED)
+/** Collects the codes and words that name the device of a Device or a DeviceUseStatement. */
 export const deviceTerms = (json: Json): Terms =>
   extractTerms(json['type'], textsAt(json, 'deviceName.name'), textAt(json, 'device.display'))
 
+/** Whether a Procedure is surgery, or another record states a history of surgery. */
 export function isOperation(json: Json): boolean {
   const terms = extractTerms(json['code'], json['category'])
   if (json['resourceType'] === 'Procedure') return isAbout(OPERATION, terms)
@@ -42,12 +47,12 @@ export function isOperation(json: Json): boolean {
 
 function conditionKind(json: Json): EmergencyKind | undefined {
   const terms = extractTerms(json['code'])
-  if (isAny(terms, LIMITED_CODE, FULL_CODE)) return 'code-status'
+  if (isAboutAny(terms, LIMITED_CODE, FULL_CODE)) return 'code-status'
   if (isAbout(MENTION, terms)) return undefined
   if (isAbout(ALLERGY, terms)) return 'allergy'
   if (isAbout(ALERT, terms)) return 'alert'
   if (isImplant(terms)) return 'implant'
-  if (isAny(terms, PREGNANT, IN_PREGNANCY, PREGNANCY_END)) return 'pregnancy'
+  if (isAboutAny(terms, PREGNANT, IN_PREGNANCY, PREGNANCY_END)) return 'pregnancy'
   if (isOperation(json)) return 'operation'
   return isAbout(GRAVE_ILLNESS, terms) ? 'past-illness' : undefined
 }
@@ -68,7 +73,7 @@ function observationKind(json: Json): EmergencyKind | undefined {
   const answer = extractTerms(json['valueCodeableConcept']).filter(({ field }) => field !== 'names')
   const terms = [...extractTerms(json['code']), ...answer]
   if (isCodeStatus(terms)) return 'code-status'
-  return isAny(terms, PREGNANCY_STATUS, DUE_DATE, PREGNANT) ? 'pregnancy' : undefined
+  return isAboutAny(terms, PREGNANCY_STATUS, DUE_DATE, PREGNANT) ? 'pregnancy' : undefined
 }
 
 /** Whether a Consent is an advance directive, or refuses resuscitation or a transfusion. */
@@ -77,7 +82,7 @@ function isDirective(consent: Json): boolean {
   const terms = extractTerms(concepts, consent['policyRule'])
   const codes = textsAt(concepts, 'coding.code')
   const isRefusal =
-    textAt(consent, 'provision.type') === 'deny' && isAny(terms, RESUSCITATION, TRANSFUSION)
+    textAt(consent, 'provision.type') === 'deny' && isAboutAny(terms, RESUSCITATION, TRANSFUSION)
   // A consent to share records may name the directives among them, so only the code `dnr` counts.
   if (codes.includes('patient-privacy') || codes.includes('research')) return codes.includes('dnr')
   return codes.some((code) => DIRECTIVE_CODE.test(code)) || isCodeStatus(terms) || isRefusal
@@ -102,7 +107,7 @@ export function plannedDirectives(plan: Json): Json[] {
 function decidesResuscitation({ code, doNotPerform }: Json): boolean {
   const terms = extractTerms(code)
   const isRefusal = doNotPerform === true && isAbout(RESUSCITATION, terms)
-  const isDecision = isRefusal || isAny(terms, LIMITED_CODE, FULL_CODE)
+  const isDecision = isRefusal || isAboutAny(terms, LIMITED_CODE, FULL_CODE)
   return isDecision && !isAbout(MENTION, terms)
 }
 

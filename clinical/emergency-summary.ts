@@ -13,7 +13,7 @@ import { Links, type Entry } from './links.ts'
 import { ANTIMICROBIAL, isCulture, isSusceptibility } from './microbiology.ts'
 import { isFromPatientsApplication } from './origin.ts'
 
-const ALWAYS =
+const ALWAYS_INCLUDED_TYPES =
   /^(?:Patient|AllergyIntolerance|Medication(?:Request|Statement|Dispense|Administration)?)$/
 const PAST_CONDITION: ReadonlySet<unknown> = new Set(['inactive', 'remission', 'resolved'])
 const UNTRUE: ReadonlySet<unknown> = new Set(['entered-in-error', 'refuted'])
@@ -28,14 +28,16 @@ type Resource = Entry & { readonly json: Json }
 
 const valuesAtPaths = (json: Json, paths: readonly string[]): unknown[] =>
   paths.flatMap((path) => valuesAt(json, path))
-const isVoid = (json: Json): boolean =>
+const isCancelledOrInError = (json: Json): boolean =>
   ['cancelled', 'entered-in-error'].includes(statusOf(json['status']))
 
 const nameOf = (json: Json): string => textAt(json, 'code.text', 'code.coding.display')
+/** Whether a result is a number that is neither a drug's susceptibility nor a colony count. */
 const isOrdinaryQuantity = (json: Json): boolean =>
   'valueQuantity' in json &&
   !ANTIMICROBIAL.test(nameOf(json)) &&
   !/colon(?:y|ies)/i.test(nameOf(json))
+/** Whether a result or a report is, or contains, a culture or a susceptibility. */
 const isOfCulture = (json: Json): boolean =>
   /^(?:Observation|DiagnosticReport)$/.test(textAt(json, 'resourceType')) &&
   [json, ...valuesAt(json, 'contained').map(objectOf)].some(
@@ -65,7 +67,7 @@ function isPastCondition(json: Json): boolean {
 export function isInSummary(json: Json): boolean {
   if (isFromPatientsApplication(json) || isAdministrativeAlert(json)) return false
   if (isUntrue(json)) return false
-  if (ALWAYS.test(textAt(json, 'resourceType'))) return true
+  if (ALWAYS_INCLUDED_TYPES.test(textAt(json, 'resourceType'))) return true
   if (json['resourceType'] === 'Condition' && !isPastCondition(json)) return true
   if (json['resourceType'] === 'RelatedPerson')
     return 'telecom' in json && json['active'] !== false && isPersonalContact(json)
@@ -75,7 +77,12 @@ export function isInSummary(json: Json): boolean {
 /** The references by which a record may bring others into the summary, or be brought in itself. */
 export function summaryReferences(json: Json, isIncluded: boolean): unknown[] {
   if (isIncluded) return valuesAtPaths(json, [...MEMBER_PATHS, ...CULTURE_PATHS, ...IMPLANT_PATHS])
-  return valuesAtPaths(json, isVoid(json) ? MEMBER_PATHS : ['hasMember', 'derivedFrom'])
+  // A record that is not included itself may still withdraw an included result, or belong to a
+  // culture.
+  return valuesAtPaths(
+    json,
+    isCancelledOrInError(json) ? MEMBER_PATHS : ['hasMember', 'derivedFrom'],
+  )
 }
 
 /**
@@ -86,11 +93,11 @@ export function summaryRecords<T extends Resource>(records: readonly T[]): Set<T
   const links = new Links(records)
   const cited = (from: T, paths: readonly string[]): T[] =>
     valuesAtPaths(from.json, paths).flatMap((reference) => links.find(from, reference) ?? [])
-  const parentsOf = citersBy(MEMBER_PATHS)
-  const derivedFrom = citersBy(['derivedFrom'])
+  const parentsOf = indexReferrers(MEMBER_PATHS)
+  const derivedFrom = indexReferrers(['derivedFrom'])
 
   /** Builds a reverse lookup, from a record to those that refer to it at these paths. */
-  function citersBy(paths: readonly string[]): (target: T) => T[] {
+  function indexReferrers(paths: readonly string[]): (target: T) => T[] {
     const pairs = records.flatMap((from) => cited(from, paths).map((to) => ({ from, to })))
     const byTarget = groupBy(pairs, ({ to }) => to)
     return (target) => byTarget.get(target)?.map(({ from }) => from) ?? []
@@ -105,7 +112,7 @@ export function summaryRecords<T extends Resource>(records: readonly T[]): Set<T
       ({ json }) => json['resourceType'] === 'Observation' || isSusceptibility(record.json),
     )
     return [
-      ...below.filter(({ json }) => !isOrdinaryQuantity(json) && !isVoid(json)),
+      ...below.filter(({ json }) => !isOrdinaryQuantity(json) && !isCancelledOrInError(json)),
       ...above,
       ...[record, ...above].flatMap((each) => cited(each, CULTURE_PATHS)),
     ]
@@ -121,7 +128,7 @@ export function summaryRecords<T extends Resource>(records: readonly T[]): Set<T
       level = unseen.flatMap(parentsOf)
     }
     // A valid report that lists the result too keeps it in force, so all of them must be seen.
-    return [...above].some(({ json }) => isVoid(json)) ? [...above] : []
+    return [...above].some(({ json }) => isCancelledOrInError(json)) ? [...above] : []
   }
 
   const included = records

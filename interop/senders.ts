@@ -51,6 +51,7 @@ export function senderOf(senders: Senders = [], origin: Origin = {}): Sender {
   }
 }
 
+/** Whether input from this origin fits an entry. What the entry leaves out matches anything. */
 export function matches(entry: SenderSettings, origin: Origin): boolean {
   const fits = (key: 'application' | 'facility'): boolean => {
     const wanted = entry[key]
@@ -78,6 +79,7 @@ export function mappedCode(
       groupBy(codes, (row) => row.code),
     )
   const rows = codeIndexes.get(codes)!.get(code) ?? []
+  // A row for this system comes first. A row without a system applies only to non-standard ones.
   const exact = rows.find((row) => row.system?.toUpperCase() === system.toUpperCase())
   return (exact ?? rows.find((row) => row.system === undefined && !isStandard))?.to
 }

@@ -3,7 +3,11 @@ import { groupBy } from '../../primitives/collections/group-by.ts'
 import { hasFlag, type RecordFacts } from '../facts.ts'
 import { compare, distinct, joined, objectOf, textAt, textsAt, valuesAt } from '../json.ts'
 import type { Json } from '../json.ts'
-import { isCulture, verdictIn, readVerdict } from '../microbiology.ts'
+import {
+  isCulture,
+  parseSusceptibilityCategory,
+  susceptibilityCategoryOf,
+} from '../microbiology.ts'
 import {
   conceptWords,
   folded,
@@ -28,35 +32,35 @@ export const isVoid = (each: RecordFacts): boolean =>
 const recordsOf = ({ organism, susceptibilities, details }: Isolate): RecordFacts[] =>
   [organism ?? [], susceptibilities, details].flat()
 
-/** Reads a susceptibility's verdict, such as R or S, from the result or else from its components. */
-function findVerdict(json: Json): ReturnType<typeof readVerdict> {
+/** Reads a susceptibility's category, such as R or S, from the result or else from its components. */
+function findCategory(json: Json): ReturnType<typeof susceptibilityCategoryOf> {
   const components = valuesAt(json, 'component').map(objectOf)
-  return [json, ...components].map(readVerdict).find(Boolean)
+  return [json, ...components].map(susceptibilityCategoryOf).find(Boolean)
 }
 
-/** Puts one drug's result into words: its verdict, its value, its MIC and its status. */
+/** Puts one drug's result into words: its category, its value, its MIC and its status. */
 function readSusceptibility({ title, value, flags, json = {} }: RecordFacts): Susceptibility {
-  const verdict = findVerdict(json)
+  const category = findCategory(json)
   const dilution = valuesAt(json, 'extension').find((each) =>
     textAt(each, 'url').endsWith('/dilution-details'),
   )
   const mic = quantityWords(objectOf(dilution)['valueQuantity'])
   const isOneWord = /^(?:[a-z-]+|\d+)$/i.test(value)
-  const repeatsVerdict = isOneWord && verdictIn(value) === verdict
+  const repeatsCategory = isOneWord && parseSusceptibilityCategory(value) === category
   const isValueMissing = value.startsWith(text.noResult(''))
-  const addsNothing = verdict !== undefined && (repeatsVerdict || isValueMissing)
+  const addsNothing = category !== undefined && (repeatsCategory || isValueMissing)
   const shownFlags = flags.filter(({ isStatus, negates, code }) => {
     const isKnownStatus = isStatus && code !== 'unknown'
     return isKnownStatus || negates
   })
   const parts = [
-    verdict ? words.verdicts[verdict] : '',
+    category ? words.verdicts[category] : '',
     addsNothing ? '' : value,
     mic && words.mic(mic),
     flagWords(shownFlags),
   ]
   const drug = title.replace(/ \[Susceptibility\](?: by .*)?$/, '')
-  return { drug, value: joined(parts, ', '), isResistant: verdict === 'R' || verdict === 'NS' }
+  return { drug, value: joined(parts, ', '), isResistant: category === 'R' || category === 'NS' }
 }
 
 /** The specimen, and the name of the culture where that says more. */

@@ -6,7 +6,7 @@
 import type { RecordFacts } from '../facts.ts'
 import { listOf, objectOf, textAt, textsAt, valuesAt } from '../json.ts'
 import { ANTIMICROBIAL, hasOrganismCode, isCulture, isSusceptibility } from '../microbiology.ts'
-import { MICROBE, TESTED, readVerdict } from '../microbiology.ts'
+import { MICROBE, SUSCEPTIBILITY_TEST, susceptibilityCategoryOf } from '../microbiology.ts'
 import { codeWords, conceptWords, resultWords } from '../values.ts'
 import { text } from '../words/words.ts'
 import type { ResultTree } from './family.ts'
@@ -69,7 +69,7 @@ function organismIn(record: RecordFacts, hasDrugTests: boolean): string {
   if (namesMicrobe(value)) return value
   if (hasDrugTests && MICROBE.test(title)) return title
   if (!mayBeName(value)) return ''
-  const isDrugTest = TESTED.test(title) || readVerdict(json) !== undefined
+  const isDrugTest = SUSCEPTIBILITY_TEST.test(title) || susceptibilityCategoryOf(json) !== undefined
   return isDrugTest ? '' : value
 }
 
@@ -124,9 +124,12 @@ function namedIsolates(
   return isolates
 }
 
-/** Whether a result has a verdict such as R, or names an antimicrobial but not its blood level. */
+/**
+ * Whether a result has a susceptibility category such as R, or names an antimicrobial but not its
+ * blood level.
+ */
 const mayBeSusceptibility = ({ json, title }: RecordFacts): boolean =>
-  readVerdict(json!) !== undefined ||
+  susceptibilityCategoryOf(json!) !== undefined ||
   (ANTIMICROBIAL.test(title) && !/level|trough|peak|serum/i.test(title))
 
 /** Lists, for each of the `sharedContexts`, the isolates whose organism has it. */
@@ -220,7 +223,7 @@ export function findIsolates(results: readonly RecordFacts[], family: ResultTree
     const ancestors = family.lineage(record).slice(1)
     const isInCulture =
       owningIsolates.length > 0 ||
-      ancestors.some((each) => byContext.has(each) || TESTED.test(each.title))
+      ancestors.some((each) => byContext.has(each) || SUSCEPTIBILITY_TEST.test(each.title))
     // In a culture, a letter or a concentration is enough to make a susceptibility.
     if (isInCulture && mayBeSusceptibility(record)) return 'susceptibilities'
     // A report that names an organism may hold other tests too, and these keep their own lines.

@@ -14,9 +14,9 @@ import type { Conflict } from './types.ts'
 /** The age at which a medicine is flagged as old: two years, so one missed yearly renewal is not. */
 const OLD_MS = 731 * DAY_MS
 
-const withFlag = (one: RecordFacts, flag: Flag): RecordFacts => ({
-  ...one,
-  flags: [...one.flags, flag],
+const withFlag = (record: RecordFacts, flag: Flag): RecordFacts => ({
+  ...record,
+  flags: [...record.flags, flag],
 })
 
 /** Whether it records that the drug was handed out or given. */
@@ -25,11 +25,15 @@ const isSupply = ({ json, flags }: RecordFacts): boolean =>
   !flags.some(({ negates }) => negates)
 
 /**
- * Returns the record that gives a medicine its line. It is flagged as old if no current record or
- * supply of the medicine has a date in the last two years.
+ * Returns the record that the summary shows for a medicine. It is flagged as old if the latest date
+ * among the medicine's current records and supplies is more than two years ago.
  */
-export function markIfOld({ lead, current, all }: CurrentItem, nowMs: number): RecordFacts {
-  if (hasFlag(lead, 'due-to-end', 'expired', 'earlier-list')) return lead
+export function withFlagIfOld(
+  { lead: shownRecord, current, all }: CurrentItem,
+  nowMs: number,
+): RecordFacts {
+  // These flags already cast doubt on the medicine, so it gets no second one.
+  if (hasFlag(shownRecord, 'due-to-end', 'expired', 'earlier-list')) return shownRecord
   const dates = [...current, ...all.filter(isSupply)].flatMap(({ json = {}, date }) => [
     date,
     startOf(json),
@@ -39,41 +43,51 @@ export function markIfOld({ lead, current, all }: CurrentItem, nowMs: number): R
     ...textsAt(json, 'dosageInstruction.timing.event'),
   ])
   const [latest = ''] = dates.sort((a, b) => compare(instantOf(b), instantOf(a)))
-  if (!hasPassed(latest, nowMs - OLD_MS)) return lead
-  return withFlag(lead, { code: 'old', words: text.dosage.old(dateWords(latest)), tone: 'warning' })
+  if (!hasPassed(latest, nowMs - OLD_MS)) return shownRecord
+  return withFlag(shownRecord, {
+    code: 'old',
+    words: text.dosage.old(dateWords(latest)),
+    tone: 'warning',
+  })
 }
 
-/** The drug that a record's code names, if its text names only other known drugs. */
+/**
+ * Returns the drug that a record's code names, if its text names only other known drugs. Undefined
+ * means that code and text agree, or cannot be compared.
+ */
 function otherCodedName({ concept, title }: RecordFacts): string | undefined {
-  const coded = [
+  const codedNames = [
     ...textsAt(concept, 'coding.display'),
     ...rxNormCodings(concept).flatMap((each) => drugIndex().byCode.get(textAt(each, 'code')) ?? []),
   ]
-  if (coded.length === 0 || coded.includes(title) || !textAt(concept, 'text')) return undefined
-  const written = ingredientsIn(title)
+  if (codedNames.length === 0 || codedNames.includes(title) || !textAt(concept, 'text'))
+    return undefined
+  const ingredientsInText = ingredientsIn(title)
   // "Insulin" agrees with "insulin glargine".
-  const agrees = (a: string): boolean => written.some((b) => a.includes(b) || b.includes(a))
-  if (written.length === 0 || coded.flatMap(ingredientsIn).some(agrees)) return undefined
-  return coded.find((each) => drugNamed(each))
+  const agrees = (a: string): boolean =>
+    ingredientsInText.some((b) => a.includes(b) || b.includes(a))
+  if (ingredientsInText.length === 0 || codedNames.flatMap(ingredientsIn).some(agrees))
+    return undefined
+  return codedNames.find((each) => drugNamed(each))
 }
 
 /** Gives an allergy both drugs' names, and a warning, if its code and its text disagree. */
-export function withBothNames(one: RecordFacts): RecordFacts {
-  const name = otherCodedName(one)
-  if (name === undefined) return one
+export function withBothNames(record: RecordFacts): RecordFacts {
+  const name = otherCodedName(record)
+  if (name === undefined) return record
   return withFlag(
-    { ...one, title: `${name} / ${one.title}` },
+    { ...record, title: `${name} / ${record.title}` },
     { code: 'other-name', words: text.dosage.twoDrugs, tone: 'danger' },
   )
 }
 
 /** A medicine whose code and text disagree is named by its code, and its text becomes a warning. */
-export function withCodedName(one: RecordFacts): RecordFacts {
-  const { concept, title } = one
-  const name = otherCodedName(one)
-  if (name === undefined) return one
+export function withCodedName(record: RecordFacts): RecordFacts {
+  const { concept, title } = record
+  const name = otherCodedName(record)
+  if (name === undefined) return record
   const renamed = {
-    ...one,
+    ...record,
     title: name,
     concept: { coding: valuesAt(concept, 'coding'), text: name },
   }
@@ -102,12 +116,16 @@ const hasOnlyLocalCode = ({ title, concept }: RecordFacts): boolean =>
  * Whether to leave out a record that has only a local code. A dose or an ended order of an unnamed
  * drug tells the reader nothing. An open order is a reason to ask.
  */
-export function isUnreadable(one: RecordFacts, nowMs: number): boolean {
-  if (!hasOnlyLocalCode(one)) return false
-  const standing = standingOf(one, nowMs)
-  return standing === 'past' || (standing === 'note' && isSupply(one))
+export function isUninformative(record: RecordFacts, nowMs: number): boolean {
+  if (!hasOnlyLocalCode(record)) return false
+  const standing = standingOf(record, nowMs)
+  // `note` means neither current nor past. Of those, a recent dose or dispense is left out, while a
+  // draft order or an order not to give the drug stays.
+  return standing === 'past' || (standing === 'note' && isSupply(record))
 }
 
 /** Shortens the title of a medicine that has only a local code, by leaving out the system's URL. */
-export const withoutSystemUrl = (one: RecordFacts): RecordFacts =>
-  hasOnlyLocalCode(one) ? { ...one, title: text.dosage.localCode(codesOf(one.concept)[0]!) } : one
+export const withoutSystemUrl = (record: RecordFacts): RecordFacts =>
+  hasOnlyLocalCode(record)
+    ? { ...record, title: text.dosage.localCode(codesOf(record.concept)[0]!) }
+    : record

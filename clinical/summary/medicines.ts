@@ -20,8 +20,8 @@ import { codeWords, conceptOrCode, dateWords, DAY_MS } from '../values.ts'
 import { inEnglish, text } from '../words/words.ts'
 import { disputes, buildItemLine, reconcile, statedMs, type CurrentItem } from './reconcile.ts'
 import {
-  isUnreadable,
-  markIfOld,
+  isUninformative,
+  withFlagIfOld,
   nameConflicts,
   withCodedName,
   withoutSystemUrl,
@@ -170,7 +170,7 @@ function summarizeMedicine(item: CurrentItem, nowMs: number): SummaryPart {
   const lastDay = lastDayOf(lead.json!)
   const unconfirmed = current.filter((each) => hasFlag(each, 'unconfirmed-order'))
   const otherRecords = [...new Set([...doses, ...unconfirmed])].filter((each) => each !== lead)
-  const leadWithAgeFlag = markIfOld(item, nowMs)
+  const leadWithAgeFlag = withFlagIfOld(item, nowMs)
   const isNamed = current.some(({ title, concept }) => title !== codeWords(concept))
   const displayedItem = {
     ...item,
@@ -221,7 +221,7 @@ export function summarizeMedicines(readings: readonly RecordFacts[], nowMs: numb
     group: () =>
       products
         .map(({ records }) => records)
-        .filter((all) => !all.every((one) => isUnreadable(one, nowMs))),
+        .filter((all) => !all.every((one) => isUninformative(one, nowMs))),
     related: ([first]) => productOf.get(first)!.alike,
     disputes: disputesMedicine,
   })

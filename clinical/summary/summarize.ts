@@ -19,7 +19,8 @@ import { summarizeResults } from './results.ts'
 import { isVisitDiagnosis } from './stated.ts'
 import type { Conflict, Line, PatientLine, Summary } from './types.ts'
 
-const TYPES = /^(?:AllergyIntolerance|Condition|Medication\w+|Observation|DiagnosticReport)$/
+const SUMMARIZED_TYPES =
+  /^(?:AllergyIntolerance|Condition|Medication\w+|Observation|DiagnosticReport)$/
 
 const typeOf = ({ json }: Entry): string => textAt(json, 'resourceType')
 
@@ -27,7 +28,9 @@ const typeOf = ({ json }: Entry): string => textAt(json, 'resourceType')
 export function isSummarized(entry: Entry): boolean {
   if (isCited(entry)) return true
   const isClinical =
-    TYPES.test(typeOf(entry)) && !isDeviceData(entry) && !isFromPatientsApplication(entry.json)
+    SUMMARIZED_TYPES.test(typeOf(entry)) &&
+    !isDeviceData(entry) &&
+    !isFromPatientsApplication(entry.json)
   return isClinical || summaryKindOf(entry.json ?? {}) !== undefined
 }
 
@@ -87,8 +90,8 @@ function summarizePatient(
   nowMs: number,
 ): { patient: PatientLine; conflicts: Conflict[] } {
   const patients = all.filter((each) => typeOf(each) === 'Patient')
-  const survivors = patients.filter(({ isReplaced }) => !isReplaced)
-  const people = valuesAt(survivors.length > 0 ? survivors : patients, 'json')
+  const unmergedPatients = patients.filter(({ isReplaced }) => !isReplaced)
+  const people = valuesAt(unmergedPatients.length > 0 ? unmergedPatients : patients, 'json')
   const heading = patientOf(people, nowMs, valuesAt(patients, 'json'))
   const contacts = contactLines(all, nowMs)
   const bloodGroup = bloodGroupLine(all)

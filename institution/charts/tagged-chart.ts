@@ -1,7 +1,7 @@
 /**
  * Finds the current records of one account by the tags in its log. It opens no record.
  *
- * A record is closed if it was withdrawn or erased, and keeps its tags then. A match key is a
+ * A withdrawn or erased record keeps its tags. A match key is a
  * value, such as an order number, by which the update rules recognize a record. A packed level is a
  * confidentiality and its topics as a set of bits, so `|` joins two, and 0 adds nothing.
  */
@@ -10,11 +10,15 @@ import { parseWithDecimals } from '../../interop/fhir/decimals.ts'
 import type { PlannedResource } from '../../interop/fhir/import/plan.ts'
 import { REFERENCE_SYSTEM } from '../../interop/fhir/record.ts'
 import { LEVEL_BY_SENSITIVITY, type Sensitivity } from '../../interop/fhir/sensitivity-table.ts'
-import { isClosed, packLevel, unpackLevel } from '../../interop/fhir/import/spread.ts'
+import {
+  isClosed as isRestricted,
+  packLevel,
+  unpackLevel,
+} from '../../interop/fhir/import/spread.ts'
 import { carriedCopy } from '../../interop/labels/stay-copy.ts'
 import { topicsOf } from '../../interop/labels/verdict.ts'
 import { isDocumentOnly } from '../../interop/fhir/originals.ts'
-import { codingIn, keysOf } from '../../interop/updates/keys.ts'
+import { codingOfKey, keysOf } from '../../interop/updates/keys.ts'
 import type { Resource } from '../../interop/updates/view.ts'
 import { equalBytes, fromHex } from '../../primitives/bytes.ts'
 import { newestOf, tagsOf } from '../../primitives/calls/charts/chart-log.ts'
@@ -43,6 +47,7 @@ export const keyed = (value: string): TagMeaning => ({
 /** Tags every entry that has tags for its match keys. */
 export const HAS_KEYS = keyed('all')
 const DOCUMENT_ONLY = keyed('document only')
+/** The tag meaning of a resource type. */
 export const typed = (type: string): TagMeaning => typeAndCodes(type, [])[0]!
 
 /** Lists the tags that let a later message find the resource without opening any other. */
@@ -50,7 +55,7 @@ export const keyTagsOf = (resource: Resource): TagMeaning[] => [
   HAS_KEYS,
   ...(isDocumentOnly(resource) ? [DOCUMENT_ONLY] : []),
   ...keysOf(resource)
-    .filter((key) => !codingIn(key))
+    .filter((key) => !codingOfKey(key))
     .map((key) => keyed(`${resource['resourceType']} ${key}`)),
 ]
 
@@ -82,8 +87,8 @@ export class TaggedChart {
   }
 
   /**
-   * Whether this id belongs to a closed record of the update rules that had none of these keys. A
-   * closed record's tags still tell that.
+   * Whether this id belongs to a withdrawn or erased record that the update rules made, and that
+   * had none of these match keys.
    */
   isRetired(reference: string, keys: readonly string[]): boolean {
     const versions = this.tagged(instanceOf(reference))
@@ -99,7 +104,7 @@ export class TaggedChart {
   }
 
   /** The packed level of the withdrawn and erased records that had all of these tags. */
-  closedLevel([first, ...others]: readonly TagMeaning[]): number {
+  levelOfRemovedRecords([first, ...others]: readonly TagMeaning[]): number {
     return this.tagged(first!)
       .filter((entry) => newestOf(entry).state !== 'live')
       .filter((entry) => others.every((each) => this.has(entry, each)))
@@ -120,8 +125,8 @@ export class TaggedChart {
   }
 
   /**
-   * Whether `Type/id` was stored, even if it was closed since. False if its key is lost, so that it
-   * is stored again.
+   * Whether `Type/id` was stored, even if withdrawn or erased since. False if its key is lost, so
+   * that it is stored again.
    */
   async wasStored(reference: string): Promise<boolean> {
     const entry = this.tagged(instanceOf(reference)).at(-1)
@@ -135,7 +140,10 @@ export class TaggedChart {
     return packedLevelOf(entry, this.tagOf)
   }
 
-  /** The level of the live record that a name leads to, also if that cannot be opened. */
+  /**
+   * The level of the live record that a name leads to, also if that cannot be opened. 0 if there is
+   * none.
+   */
   levelUnder(name: string): number {
     const { packed, original } = this.stored.byName(this.scope, name)
     const entry = packed.at(-1)
@@ -174,6 +182,7 @@ export function newest(lists: readonly (readonly ChartEntry[])[], limit: number)
   return [...found].reverse()
 }
 
+/** Parses a resource's bytes, and keeps its decimals as written. */
 export const jsonOf = ({ bytes }: { readonly bytes: Uint8Array }): Resource =>
   parseWithDecimals(Buffer.from(bytes).toString()) as Resource
 
@@ -182,13 +191,15 @@ export const jsonOf = ({ bytes }: { readonly bytes: Uint8Array }): Resource =>
  * under each name by which it is cited, so that the custodian raises all that cites it.
  */
 export function atLeast<T extends PlannedResource>(given: T, floor: number): T {
-  // If the floor closes a stay, its copy for studies keeps only the principal reason.
-  const stayCopy = given.stayCopy && isClosed(floor) ? carriedCopy(given.stayCopy) : undefined
+  // If the floor restricts a stay, its copy for studies keeps only the principal reason.
+  const stayCopy = given.stayCopy && isRestricted(floor) ? carriedCopy(given.stayCopy) : undefined
   const resource = stayCopy ? { ...given, stayCopy } : given
   const raisedLevel = packLevel(resource) | floor
   if (raisedLevel === packLevel(resource)) return resource
   const level = unpackLevel(raisedLevel)
-  const leaves = isClosed(raisedLevel) ? resource.citedAs.map((name) => ({ name, ...level })) : []
+  const leaves = isRestricted(raisedLevel)
+    ? resource.citedAs.map((name) => ({ name, ...level }))
+    : []
   const topics = topicsOf(level.sensitivities)
   return { ...resource, ...level, topics, leaves: [...resource.leaves, ...leaves] }
 }

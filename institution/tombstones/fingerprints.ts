@@ -20,7 +20,7 @@ import { identifiersOf } from '../../interop/fhir/search.ts'
 import { PROVIDER_TYPES, SHARED_TYPES } from '../../interop/labels/elements.ts'
 import { codeOf, isValue, msOf, typeOf } from '../../interop/updates/elements.ts'
 import { withoutEventTime } from '../../interop/updates/event-time.ts'
-import { isFixed, originOf } from '../../interop/updates/keys.ts'
+import { isNeverMerged, originOf } from '../../interop/updates/keys.ts'
 import { TAG_BYTES } from '../../primitives/calls/labels.ts'
 import { hmacSha256 } from '../../primitives/hmac.ts'
 import type { ByteStream } from '../../privacy/encrypt-section.ts'
@@ -67,7 +67,7 @@ export const isReusable = (type: string): boolean =>
 
 /** A stored message or C-CDA document. */
 export const isOriginal = (json: JsonObject): boolean =>
-  typeOf(json) === 'DocumentReference' && originOf(json) !== undefined && isFixed(json)
+  typeOf(json) === 'DocumentReference' && originOf(json) !== undefined && isNeverMerged(json)
 
 /** Makes the tags of a resource's entry: the marker, its fingerprints, and any stage but final. */
 export function fingerprintTags(key: Uint8Array, resource: FhirResource): Uint8Array[] {

@@ -22,9 +22,9 @@ import type { PatientFacts } from '../../interop/conversion.ts'
 import { fullUrlOf, resolverOf } from '../../interop/fhir/facets.ts'
 import type { Labeller } from '../../interop/labels/labeller.ts'
 import {
-  diedIn,
+  isDeathTiedToVisit,
   isFromNonRegistrar,
-  registeredMs,
+  lastRegistrationMs,
   wasRevived,
 } from '../../interop/updates/patient-stamps.ts'
 import { groupBy } from '../../primitives/collections/group-by.ts'
@@ -80,7 +80,11 @@ export async function isOutdated(
   const [patient] = await chart.read(chart.ofType('Patient'))
   const isOfDeath = field === 'deceased'
   // A cancelled discharge (`readmits` names its visit) takes back only a death in that visit.
-  if (isOfDeath && source.readmits !== undefined && !diedIn(patient?.resource, source.readmits))
+  if (
+    isOfDeath &&
+    source.readmits !== undefined &&
+    !isDeathTiedToVisit(patient?.resource, source.readmits)
+  )
     return true
   // `leads` says that the sender counts as the registration system.
   const isRegistration = source.leads && !isFromNonRegistrar(patient?.resource, source)
@@ -89,7 +93,7 @@ export async function isOutdated(
     const mayReportDeath = isOfDeath && !source.isAlive && !wasRevived(patient?.resource)
     if (!mayReportDeath) return true
   }
-  return atMs < registeredMs(patient?.resource, field)
+  return atMs < lastRegistrationMs(patient?.resource, field)
 }
 
 /**

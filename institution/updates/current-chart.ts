@@ -11,7 +11,7 @@ import { parseWithDecimals } from '../../interop/fhir/decimals.ts'
 import { dateFacets } from '../../interop/fhir/facets.ts'
 import { recordDate } from '../../interop/fhir/fields.ts'
 import { isDocumentOnly } from '../../interop/fhir/originals.ts'
-import { codingIn, DOCUMENTS_KEY, isFixed, originOf } from '../../interop/updates/keys.ts'
+import { codingOfKey, DOCUMENTS_KEY, isNeverMerged, originOf } from '../../interop/updates/keys.ts'
 import { citeAsBefore, restoreUpdateState } from '../../interop/updates/after-fhir-write.ts'
 import type { Resource } from '../../interop/updates/view.ts'
 import { bytesToText, equalBytes, toHex } from '../../primitives/bytes.ts'
@@ -64,7 +64,7 @@ export class CurrentChart extends TaggedChart {
 
   /** Finds the newest entries with one of the update rules' lookup keys. */
   async withKey(type: string, key: string, limit: number): Promise<ChartEntry[]> {
-    const coding = codingIn(key)
+    const coding = codingOfKey(key)
     if (coding) {
       const coded = this.tagged(typeAndCodes(type, [coding])[1]!)
       return newest([coded.filter((entry) => this.has(entry, typed(type)))], limit)
@@ -144,7 +144,7 @@ export class CurrentChart extends TaggedChart {
     return found.map((each, at) => {
       const { resource, fullUrl } = byEntry.get(earlierEntries[at]!) ?? {}
       if (resource === undefined) return each
-      const hasUpdateState = originOf(resource) && !isFixed(resource)
+      const hasUpdateState = originOf(resource) && !isNeverMerged(resource)
       if (!hasUpdateState) return each
       const recordOf = (name: string): string =>
         this.named(name)
@@ -163,7 +163,7 @@ export class CurrentChart extends TaggedChart {
    * file keeps the converter's id and has no key tags. The gateway gives an id of its own.
    */
   #beforeFhirWrite({ record, entry, resource }: CurrentRecord): ChartEntry | undefined {
-    if (entry.version === 1 || isFixed(resource)) return undefined
+    if (entry.version === 1 || isNeverMerged(resource)) return undefined
     const hasOwnId = resource['id'] === toHex(record)
     if (!hasOwnId && this.isMerged(entry)) return undefined
     const name = instanceOf(`${resource['resourceType']}/${toHex(record)}`)

@@ -4,7 +4,7 @@
  * sender store what the patient has erased, withdrawn or forbidden.
  */
 import { resourcesOf } from '../enrolment/claim.ts'
-import { findBarred } from '../tombstones/consult.ts'
+import { findBlockedByTombstones } from '../tombstones/consult.ts'
 import type { SentConversion } from './messages.ts'
 import { collectable } from '../writes/collection.ts'
 import type { ImportRun } from '../writes/import-run.ts'
@@ -12,7 +12,7 @@ import { resolverOf } from '../../interop/fhir/facets.ts'
 import { recognise } from '../../interop/fhir/record.ts'
 import { packLevel } from '../../interop/fhir/import/spread.ts'
 import type { Labeller } from '../../interop/labels/labeller.ts'
-import { isFixed } from '../../interop/updates/keys.ts'
+import { isNeverMerged } from '../../interop/updates/keys.ts'
 import { draftUpdate, isPatient, urnOf, type DraftedMessage } from './drafts.ts'
 import { planResources } from './plan-resources.ts'
 import { nameOf, type WorkingView } from './working-view.ts'
@@ -34,7 +34,9 @@ export async function draftDocumentOnly(
   // The records that it would have made. Fixed resources, such as the original and its authors, are
   // not among them.
   const records = resources.flatMap((each, at) =>
-    isFixed(each) ? [] : { ...planned[at]!, ...moved, name: `${nameOf(patient)} ${nameOf(each)}` },
+    isNeverMerged(each)
+      ? []
+      : { ...planned[at]!, ...moved, name: `${nameOf(patient)} ${nameOf(each)}` },
   )
 
   // A code without its system shows its level only in its record, so the document gets at least the
@@ -45,7 +47,7 @@ export async function draftDocumentOnly(
   if (drafted === undefined) return undefined
 
   const { stored, scope } = view.receivingChart
-  const [closure] = (await findBarred(stored, scope, recognise(records))).values()
+  const [closure] = (await findBlockedByTombstones(stored, scope, recognise(records))).values()
   const options = { format: 2, resolve: resolverOf(planned) } as const
   const allowed = await collectable(run.parts, scope, records, options)
   if (closure === undefined && allowed.length >= records.length) return drafted

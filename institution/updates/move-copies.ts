@@ -11,7 +11,7 @@ import { parseWithDecimals } from '../../interop/fhir/decimals.ts'
 import { valuesAt } from '../../interop/fhir/json.ts'
 import type { Labeller } from '../../interop/labels/labeller.ts'
 import { codeOf, idOf, isSameTime, typeOf } from '../../interop/updates/elements.ts'
-import { identityKeys, isFixed, originOf, timeKey } from '../../interop/updates/keys.ts'
+import { identityKeys, isNeverMerged, originOf, timeKey } from '../../interop/updates/keys.ts'
 import { inferState, mergeVersion, lastWriterStamp } from '../../interop/updates/merge.ts'
 import { digestOf, stateOf, withState } from '../../interop/updates/state.ts'
 import type { Resource } from '../../interop/updates/view.ts'
@@ -194,7 +194,7 @@ async function findCounterpart(
   const sameName = await view.get(nameOf(copy))
   if (sameName) return sameName
   // Only what the rules merge from messages can have a counterpart under another id.
-  if (isFixed(copy) || originOf(copy) !== 'message') return undefined
+  if (isNeverMerged(copy) || originOf(copy) !== 'message') return undefined
   const type = typeOf(copy)
   const { group, subId } = stateOf(copy) ?? {}
   const isSame = (other: Resource): boolean =>
@@ -227,7 +227,7 @@ function stampOfCopy(copy: Resource): NonNullable<ReturnType<typeof lastWriterSt
  * Merges a copy into its counterpart like one more message, with the time at which it was written.
  */
 function mergeCopy(counterpart: Resource | undefined, copy: Resource): Resource {
-  if (counterpart === undefined || isFixed(copy)) return copy
+  if (counterpart === undefined || isNeverMerged(copy)) return copy
   const { facts, claims = [] } = inferState(copy)
   const stamp = stampOfCopy(copy)
   const hints = facts ? { facts: facts as Record<string, boolean> } : {}

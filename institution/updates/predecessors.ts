@@ -11,13 +11,13 @@ import { FORMER, IDENTITY } from '../../custodian-api/labels/remnants.ts'
 import { dateFacets } from '../../interop/fhir/facets.ts'
 import { mainCodings, recordDate } from '../../interop/fhir/fields.ts'
 import type { PlannedResource } from '../../interop/fhir/import/plan.ts'
-import { isClosed } from '../../interop/fhir/import/spread.ts'
+import { isClosed as isRestricted } from '../../interop/fhir/import/spread.ts'
 import { codeOf, hasFillerNumber, idOf, timeOf, typeOf } from '../../interop/updates/elements.ts'
 import { identityForm } from '../../interop/updates/identity-form.ts'
-import { identityKeys, isFixed, numberKeys, originOf } from '../../interop/updates/keys.ts'
+import { identityKeys, isNeverMerged, numberKeys, originOf } from '../../interop/updates/keys.ts'
 import { stateOf } from '../../interop/updates/state.ts'
 import type { Resource } from '../../interop/updates/view.ts'
-import { hasClosedRecords } from '../charts/log-index.ts'
+import { mayHaveRemovedRecords } from '../charts/log-index.ts'
 import { instanceOf, typeAndCodes } from '../charts/resource-entry.ts'
 import { keyed, type TaggedChart } from '../charts/tagged-chart.ts'
 
@@ -78,7 +78,7 @@ function hashIdentities(
   resource: Resource,
   planned: PlannedResource,
 ): Record<'own' | 'sought', string[]> {
-  if (isFixed(resource)) return { own: [], sought: [] }
+  if (isNeverMerged(resource)) return { own: [], sought: [] }
   const type = typeOf(resource)
   const code = codeInName(resource, planned)
   const part = dayOrPartInName(resource)
@@ -119,13 +119,13 @@ export function withPredecessors(
 }
 
 /** The packed level of those predecessors that the logs show. A withdrawn record has no remnant. */
-export function levelOfClosed(
+export function levelOfRemovedPredecessors(
   planned: PlannedResource,
   resource: Resource,
   charts: readonly TaggedChart[],
 ): number {
-  const withClosed = charts.filter(({ stored }) => hasClosedRecords(stored.log))
-  if (withClosed.length === 0 || isFixed(resource)) return 0
+  const chartsWithRemovals = charts.filter(({ stored }) => mayHaveRemovedRecords(stored.log))
+  if (chartsWithRemovals.length === 0 || isNeverMerged(resource)) return 0
   const type = typeOf(resource)
   const codes = identityCodes(resource, planned)
   const date = recordDate(type, identityForm(resource))
@@ -139,8 +139,8 @@ export function levelOfClosed(
     ...keys.map((key) => [keyed(`${type} ${key}`), ...code, ...day]),
     ...orderKeys(resource).map((key) => [keyed(`ServiceRequest ${key}`), ...code]),
   ]
-  return withClosed
-    .flatMap((chart) => searches.map((tags) => chart.closedLevel(tags)))
-    .filter(isClosed)
+  return chartsWithRemovals
+    .flatMap((chart) => searches.map((tags) => chart.levelOfRemovedRecords(tags)))
+    .filter(isRestricted)
     .reduce((all, level) => all | level, 0)
 }

@@ -1,5 +1,5 @@
 /** One patient's accounts as the update rules see them, with the changes that are not stored yet. */
-import { keysOf, stillHasKey } from '../../interop/updates/keys.ts'
+import { keysOf, isFoundByKey } from '../../interop/updates/keys.ts'
 import type { ChartView, Resource } from '../../interop/updates/view.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import type { ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
@@ -60,7 +60,7 @@ export class WorkingView implements ChartView {
   async find(type: string, key: string, limit = Infinity): Promise<Resource[]> {
     const stored = await this.#read(this.charts, (chart) => chart.withKey(type, key, limit))
     const found = this.#withChanged(stored, `${type} ${key}`)
-    return found.filter((each) => stillHasKey(each, key)).slice(-limit)
+    return found.filter((each) => isFoundByKey(each, key)).slice(-limit)
   }
 
   async all(type: string): Promise<Resource[]> {

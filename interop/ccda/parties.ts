@@ -112,6 +112,7 @@ export function mapPatient(scope: Scope, role: Element): Fields {
   }
 }
 
+/** Adds an Organization, and returns its reference. One without a name or an id is left out. */
 export function addOrganization(scope: Scope, element: Element | undefined): Reference | undefined {
   const fields = { identifier: identifiers(element), name: textOf(first(element, 'name')) }
   if (isEmpty(fields)) return undefined
@@ -123,6 +124,7 @@ export function addOrganization(scope: Scope, element: Element | undefined): Ref
   return scope.output.addOnce(resource(scope, 'Organization', { ...fields, telecom, address }))
 }
 
+/** Adds a Practitioner, and returns its reference. One without a name is left out. */
 export function addPractitioner(scope: Scope, role: Element | undefined): Reference | undefined {
   const name = names(scope, first(role, 'assignedPerson'))
   if (isEmpty(name)) return undefined

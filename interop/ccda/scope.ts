@@ -126,6 +126,7 @@ export function hasTemplate(element: Element | undefined, ...templates: string[]
   return templatesOf(element).some((template) => templates.includes(template))
 }
 
+/** Whether the act or organizer around the statement has one of these templates. */
 export function isWithin({ parent }: Scope, ...templates: string[]): boolean {
   return templates.some((template) => parent?.templates.has(template))
 }
@@ -153,6 +154,7 @@ export function isNegated({ attributes: { negationInd = '' } }: Element): boolea
   return /^(?:true|1)$/i.test(negationInd)
 }
 
+/** Whether a statement records what has happened, as opposed to a plan or an order. */
 export function isEvent({ attributes: { moodCode = 'EVN' } }: Element): boolean {
   return moodCode === 'EVN'
 }

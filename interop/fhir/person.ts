@@ -16,11 +16,14 @@ export interface Person {
   readonly names: readonly HumanName[]
   readonly birthDates: readonly string[]
   readonly deceased?: boolean
-  /** Absent if all identifiers are record numbers. */
+  /**
+   * The identifiers that are not medical record numbers: `shared` ones such as an insurance number,
+   * and `secondary` ones such as a national number. Absent if there are none.
+   */
   readonly roles?: NumberRoles
 }
 
-export const NOBODY: Person = { identifiers: [], names: [], birthDates: [] }
+export const EMPTY_PERSON: Person = { identifiers: [], names: [], birthDates: [] }
 
 /** Values of each kind that are kept for one person. */
 const VALUES_MAX = 256
@@ -30,12 +33,12 @@ const SHOWN_IDENTIFIER_LENGTH_MIN = 4
 /** Reads a Patient's identifiers, names, birth date and death. */
 export function personOf(patient: JsonObject): Person {
   const names = asList(patient['name']).flatMap((name) => readName(name) ?? [])
-  // A time behind the birth date is dropped.
+  // A time of day after the birth date is dropped.
   const birthDate = asText(patient['birthDate'])
     ?.trim()
     .replace(/(?<=^\d{4}-\d\d-\d\d)[T ].*/s, '')
   const birthDates = birthDate === undefined ? [] : [birthDate]
-  return joinPersons(NOBODY, {
+  return joinPersons(EMPTY_PERSON, {
     identifiers: identifiersOf(patient['identifier']),
     roles: fhirRoles(patient['identifier']),
     names,
@@ -59,6 +62,7 @@ function readName(value: unknown): HumanName | undefined {
   return text === undefined ? undefined : { text, given, family }
 }
 
+/** Writes an identifier as `system|value`, for comparison. */
 export function identifierKey({ system, value }: Identifier): string {
   return `${systemKey(system)}|${value}`
 }
@@ -67,12 +71,12 @@ export function identifierKey({ system, value }: Identifier): string {
 export function joinPersons(a: Person, b: Person): Person {
   const distinct = <T>(values: T[], key: (value: T) => string): T[] =>
     [...new Map(values.map((value) => [key(value), value])).values()].slice(0, VALUES_MAX)
-  const numbersInRole = (role: keyof NumberRoles): Identifier[] =>
+  const identifiersInRole = (role: keyof NumberRoles): Identifier[] =>
     distinct(
       [a, b].flatMap(({ roles }) => roles?.[role] ?? []),
       identifierKey,
     )
-  const roles = { shared: numbersInRole('shared'), secondary: numbersInRole('secondary') }
+  const roles = { shared: identifiersInRole('shared'), secondary: identifiersInRole('secondary') }
   return {
     ...(roles.shared.length + roles.secondary.length > 0 && { roles }),
     identifiers: distinct([...a.identifiers, ...b.identifiers], identifierKey),
@@ -93,14 +97,14 @@ export interface Likeness {
  * Compares two descriptions field by field. A partial birth date agrees with any that it begins.
  */
 export function comparePersons(a: Person, b: Person): Likeness {
-  const birthDate = anyPair(
+  const birthDate = anyPairAgrees(
     a.birthDates,
     b.birthDates,
     (x, y) => x.startsWith(y) || y.startsWith(x),
   )
   const identifier = compareIdentifiers(a.identifiers, b.identifiers)
   const isCorroborated = birthDate === true || identifier === true
-  const name = anyPair(a.names, b.names, (x, y) => areOneName(x, y, isCorroborated))
+  const name = anyPairAgrees(a.names, b.names, (x, y) => canBeSamePersonsName(x, y, isCorroborated))
   return { identifier, birthDate, name }
 }
 
@@ -108,17 +112,19 @@ export function comparePersons(a: Person, b: Person): Likeness {
  * Whether two names can be one person's. Twins differ in their given names alone, so those must
  * agree. A family name changes with marriage, so it may differ if a birth date or identifier agrees.
  */
-function areOneName(a: HumanName, b: HumanName, isCorroborated: boolean): boolean {
-  const givenAgrees = shareWord(a.given, b.given)
-  const familyAgrees = shareWord(a.family, b.family)
+function canBeSamePersonsName(a: HumanName, b: HumanName, isCorroborated: boolean): boolean {
+  // Each is undefined if one of the names lacks that part.
+  const givenAgrees = haveCommonWord(a.given, b.given)
+  const familyAgrees = haveCommonWord(a.family, b.family)
   if (givenAgrees === false) return false
+  // With agreeing given names, only different family names need the other evidence.
   if (givenAgrees === true) return familyAgrees !== false || isCorroborated
   // One side has no given name. The family names decide, and without those the whole texts.
   if (familyAgrees !== undefined) return familyAgrees
   return fitsName(a.text, b) || fitsName(b.text, a)
 }
 
-/** The fields that differ. */
+/** Lists the fields that differ. A field that one side lacks contradicts nothing. */
 export function contradictions(likeness: Likeness): (keyof Likeness)[] {
   return (['identifier', 'birthDate', 'name'] as const).filter((field) => likeness[field] === false)
 }
@@ -134,16 +140,19 @@ export function fitsDisplay(display: string, { names, identifiers }: Person): bo
   )
 }
 
-const TITLES: ReadonlySet<string> = new Set(
+const TITLES_AND_FILLERS: ReadonlySet<string> = new Set(
   'mr mrs ms miss mx dr prof herr frau mme sr sra jr the this patient self unknown'.split(' '),
 )
 
 /** The words that can identify somebody: lower case, without accents, titles or initials. */
 export function nameWords(text: string): string[] {
-  return wordsOf(text).filter((word) => !/^[a-z]?$/.test(word) && !TITLES.has(word))
+  return wordsOf(text).filter((word) => !/^[a-z]?$/.test(word) && !TITLES_AND_FILLERS.has(word))
 }
 
-/** Whether a display has only words of a name, or all its main words, or its letters. */
+/**
+ * Whether a display can mean this name: all its words are in the name, or it has the first given
+ * name and the family name, or it spells the family name and then the given names.
+ */
 function fitsName(display: string, { text, given, family }: HumanName): boolean {
   const displayWords = nameWords(display)
   const recordedWords = nameWords(text)
@@ -158,8 +167,8 @@ function fitsName(display: string, { text, given, family }: HumanName): boolean 
 }
 
 /** Whether two texts have a word in common. Undefined if one has no word. */
-function shareWord(a: string, b: string): boolean | undefined {
-  return anyPair(nameWords(a), nameWords(b), (x, y) => x === y)
+function haveCommonWord(a: string, b: string): boolean | undefined {
+  return anyPairAgrees(nameWords(a), nameWords(b), (x, y) => x === y)
 }
 
 /** Whether two lists agree in every system that both use. Undefined if they share no system. */
@@ -178,7 +187,7 @@ function compareIdentifiers(
 }
 
 /** Whether any value of `a` agrees with any of `b`. Undefined if either list is empty. */
-function anyPair<T>(
+function anyPairAgrees<T>(
   a: readonly T[],
   b: readonly T[],
   agree: (x: T, y: T) => boolean,

@@ -6,7 +6,7 @@ import { asList, asObject, asText, valuesAt, type JsonObject } from './json.ts'
 import type { Link } from './links.ts'
 import { UUID_URN } from './import/names.ts'
 import type { Mention } from './import/patients.ts'
-import { nameWords, NOBODY, personOf } from './person.ts'
+import { nameWords, EMPTY_PERSON, personOf } from './person.ts'
 import { fullName, localName, patientName, saysPatient, targetNames } from './references.ts'
 import { decoded, identifiersOf, parseSearch, searchName } from './search.ts'
 import { DIRECTORY_TYPES } from './sensitivity.ts'
@@ -205,7 +205,7 @@ function registerOutsideReference(
   if (!isPatientByType && !isPatientByAddress) return undefined
 
   const identifiers = [...(search?.identifiers ?? []), ...identifiersOf(target['identifier'])]
-  const person = { ...NOBODY, identifiers }
+  const person = { ...EMPTY_PERSON, identifiers }
   const address = search?.id === undefined ? literalAddress : `Patient/${search.id}`
   if (address !== undefined) {
     const name = patientName(fullName(address, item.reference))
@@ -225,7 +225,7 @@ function registerOutsideReference(
     kind: 'reference',
     label: reference ?? 'a patient given by name',
     addresses: [],
-    person: { ...NOBODY, names },
+    person: { ...EMPTY_PERSON, names },
     display,
     ...withOnlyPatient(scope),
   })

@@ -21,6 +21,7 @@ const severity = table({
 const kind = table({ allergy: 'AL', intolerance: 'IN' })
 const verification = table({ confirmed: 'C I', unconfirmed: 'U P S D', 'entered-in-error': 'E' })
 
+/** Adds every AL1 and IAM. `role` says whether the message states them, or only repeats them. */
 export function addAllergies(chart: Chart, role: Role): void {
   for (const segment of chart.segments) {
     if (segment.name === 'AL1' || segment.name === 'IAM') addAllergy(chart, segment, role)
@@ -88,7 +89,7 @@ function readHints(segment: Segment, allergy: Element, role: Role): Hints {
     return !iam && segment.first(3).sender.snapshots && segment.all(field).length === 0
   }
   // It adds, deletes, inactivates or updates the allergy, or calls it erroneous or inactive.
-  const acts = iam && (/^[ADIU]$/i.test(iam.get(6)) || /^[EI]$/i.test(iam.get(17)))
+  const isExplicitAction = iam && (/^[ADIU]$/i.test(iam.get(6)) || /^[EI]$/i.test(iam.get(17)))
   // The action code X means "no change".
   const keepsStatus = iam && /^X$/i.test(iam.get(6)) && !iam.get(17)
   // These override what the resource shows. An empty list takes a fact back, and none says nothing.
@@ -101,7 +102,7 @@ function readHints(segment: Segment, allergy: Element, role: Role): Hints {
     isChange: /^U$/i.test(iam?.get(6) ?? ''),
     isPartial: iam !== undefined || role === 'copy',
     defaults: keepsStatus ? ['clinicalStatus'] : [],
-    role: acts && role !== 'copy' ? 'action' : role,
+    role: isExplicitAction && role !== 'copy' ? 'action' : role,
     claims,
   }
 }

@@ -1,6 +1,7 @@
 /**
  * Gives reports and results a category where OBR-24 states none. It never infers `imaging` or
- * `RAD`: those put a record into another class, and so out of a consent that had closed it.
+ * `RAD`: those put a record into another data class, where a consent that withheld it would no
+ * longer apply.
  */
 import { testOfLoinc, testOfTerm, type Test } from '../../clinical/terminology/tests.ts'
 import { ucumCode } from '../../clinical/units/spellings.ts'
@@ -10,24 +11,29 @@ import { readUnit } from './datatypes.ts'
 import { table, type Element } from './json.ts'
 import { named, type Segment, type Value } from './message.ts'
 
-/** What kind of order an OBR reports on. */
+/** The kind of service that an OBR reports on, such as a laboratory test or an imaging study. */
 export interface Service {
   /** The category of its results, unless they have their own. */
   readonly category: string | undefined
   /** The sender stated the category, in OBR-24 or by an SPM. */
   readonly isStated: boolean
+  /** The DiagnosticReport's `category`. */
   readonly reportCategories: readonly (Element | undefined)[]
   /** It is imaging, pathology or another study that is reported in prose. */
   readonly isStudy: boolean
   readonly isCulture: boolean
 }
 
-const statedCategory = table({
+/** Gives the category for a diagnostic service section (OBR-24, HL7 table 0074). */
+const categoryOfSection = table({
   laboratory: 'BG BLB CH CP HM IMM LAB MB MCB MYC OSL SP SR TX VR',
   imaging: 'CT CUS NMR NMS OUS RAD RUS RX VUS XRC',
 })
-/** The names of IEEE 11073, which monitors send, and others that can mean nothing else. */
-const vitalSign = table({
+/**
+ * Gives a vital sign's LOINC code for a name of IEEE 11073, which monitors send, or for another
+ * name that can mean nothing else.
+ */
+const vitalSignLoinc = table({
   '8480-6': 'MDC_PRESS_BLD_NONINV_SYS SYSTOLIC_BLOOD_PRESSURE SYSTOLIC_BP BP_SYSTOLIC',
   '8462-4': 'MDC_PRESS_BLD_NONINV_DIA DIASTOLIC_BLOOD_PRESSURE DIASTOLIC_BP BP_DIASTOLIC',
   '8867-4': 'MDC_PULS_RATE_NON_INV MDC_PULS_OXIM_PULS_RATE MDC_ECG_HEART_RATE PULSE PULSE_RATE',
@@ -44,7 +50,8 @@ const ALWAYS_VITAL: ReadonlySet<string> = new Set(
   ),
 )
 /**
- * These match the words of an order. CPT's codes begin with 7 for radiology, and 8 for laboratory.
+ * This and the next four match an order's code and name, its section and its sender. CPT's codes
+ * begin with 7 for radiology, and with 8 for laboratory.
  */
 const RADIOLOGY =
   /\b(?:CT(?![/-])|MRI?|C?XR|x-?ray|RIS|PACS|RAD)\b|ultraso|mammog|radiol|^7\d{4}\^/i
@@ -52,7 +59,7 @@ const CARDIOLOGY = /\b(?:E[CK]G|EC|echo|holter)\b|cardiog|cardiol/i
 const PATHOLOGY = /\b(?:SP|CP)\b|pathology|histol|cytol|biops/i
 const CULTURE = /\b(?:MB|MCB|MYC)\b|\bcult|suscept|sensitivities/i
 const LABORATORY = /lab(?:s?\b|orat)|\bLIM?S\b|serum|plasma|urinal|blood count|^8\d{4}\^/i
-/** In the name of an assay, CT is chlamydia. */
+/** Marks a laboratory assay. In its name CT is chlamydia, so it is not taken for radiology. */
 const ASSAY = /\b(?:PCR|NAAT?|[DR]NA)\b/i
 const VITAL_SIGNS = /\bvital(?:s\b| sign)|blood pressure/i
 /** An amount in a volume, in UCUM. */
@@ -66,13 +73,16 @@ const STUDIES = [
 
 /** Finds a LOINC code in the sender's settings, in the code or in its translation, or gives ''. */
 function findLoincCode(name: Value): string {
+  // A CWE has a code in components 1 and 4, each with its system two components later.
   const at = [1, 4].find((each) => clinicalSystem(name(each + 2)) === LOINC)
   return mappedCodings(name).find(({ system }) => system === LOINC)?.code ?? (at ? name(at) : '')
 }
 
+/** Looks a test up in Stele's table of common tests, by its LOINC code or else by its name. */
 const testOf = (name: Value): Test | undefined =>
   testOfLoinc(findLoincCode(name)) ?? testOfTerm(name(2))
 
+/** Whether a result is a known laboratory test, or an unknown test with a concentration. */
 function isLaboratory(obx: Segment): boolean {
   const test = testOf(obx.first(3))
   if (test) return test.category === 'laboratory'
@@ -89,35 +99,38 @@ export function classifyOrder({ segments }: Chart, order: readonly Segment[]): S
   const obr = order[0]!
   const section = obr.get(24)
   const hasSpecimen = named(order, 'SPM').length > 0
-  const stated = statedCategory(section) ?? (hasSpecimen ? 'laboratory' : undefined)
-  const words = [obr.raw(4), section, segments[0]!.get(3)].join(' ')
+  const stated = categoryOfSection(section) ?? (hasSpecimen ? 'laboratory' : undefined)
+  const orderText = [obr.raw(4), section, segments[0]!.get(3)].join(' ')
   const isVital = VITAL_SIGNS.test(obr.raw(4))
-  const isCulture = CULTURE.test(words)
-  const isPathology = PATHOLOGY.test(words) && !isCulture
-  const hasTests = !isVital && named(order, 'OBX').some(isLaboratory)
-  const study = STUDIES.find(({ pattern }) => pattern.test(words))?.code
-  const inferred = (): string | undefined => {
+  const isCulture = CULTURE.test(orderText)
+  const isPathology = PATHOLOGY.test(orderText) && !isCulture
+  const hasLaboratoryResults = !isVital && named(order, 'OBX').some(isLaboratory)
+  const studyCode = STUDIES.find(({ pattern }) => pattern.test(orderText))?.code
+  const inferCategory = (): string | undefined => {
     if (isVital) return 'exam'
-    if (study && !isCulture && !ASSAY.test(words)) return 'procedure'
+    if (studyCode && !isCulture && !ASSAY.test(orderText)) return 'procedure'
     const hasLaboratoryName =
-      LABORATORY.test(words) || ASSAY.test(words) || testOf(obr.first(4))?.category === 'laboratory'
-    if (hasTests || isCulture || isPathology || hasLaboratoryName) return 'laboratory'
+      LABORATORY.test(orderText) ||
+      ASSAY.test(orderText) ||
+      testOf(obr.first(4))?.category === 'laboratory'
+    if (hasLaboratoryResults || isCulture || isPathology || hasLaboratoryName) return 'laboratory'
     const namesSpecimenSource = obr.get(15) !== ''
     return namesSpecimenSource ? 'laboratory' : undefined
   }
-  const category = stated ?? inferred()
-  const sent = concept(obr.first(24), 'HL70074')
+  const category = stated ?? inferCategory()
+  const sentConcept = concept(obr.first(24), 'HL70074')
   // US Core's category is added to the sender's, unless the sender's is already `LAB`.
-  const added = section === 'LAB' ? undefined : usCoreCategory(category, study)
+  const usCoreConcept = section === 'LAB' ? undefined : usCoreCategory(category, studyCode)
   return {
     category,
     isStated: stated !== undefined,
-    reportCategories: added ? [sent, added] : [sent ?? UNKNOWN],
+    reportCategories: usCoreConcept ? [sentConcept, usCoreConcept] : [sentConcept ?? UNKNOWN],
     isStudy: isPathology || category === 'imaging' || category === 'procedure',
     isCulture,
   }
 }
 
+/** Gives US Core's category for a report, or undefined if none fits. */
 function usCoreCategory(
   category: string | undefined,
   studyCode: string | undefined,
@@ -142,7 +155,7 @@ export function classifyResult(obx: Segment, service: Service | undefined): Resu
   const name = obx.first(3)
   const loinc = findLoincCode(name)
   const testByCode =
-    testOfLoinc(loinc) ?? testOfLoinc(vitalSign(name(2).replaceAll(' ', '_')) ?? '')
+    testOfLoinc(loinc) ?? testOfLoinc(vitalSignLoinc(name(2).replaceAll(' ', '_')) ?? '')
   const test = testByCode ?? testOfTerm(name(2))
   if (ALWAYS_VITAL.has(loinc)) {
     // In an imaging order, a mere translation into LOINC does not take a result out of its class.

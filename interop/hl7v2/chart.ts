@@ -6,7 +6,7 @@ import { uuidOf } from '../uuid.ts'
 import { securityLabels } from './confidentiality.ts'
 import { identifier, identifierKey, spellingsOf, type Identifier } from './datatypes.ts'
 import { clearedPaths, toJson, type Element } from './json.ts'
-import { checkLimit, named, type Message, type Segment } from './message.ts'
+import { requireWithinLimit, named, type Message, type Segment } from './message.ts'
 import { Times } from './times.ts'
 
 export type Reference = { readonly reference: string }
@@ -29,11 +29,14 @@ export class Chart {
   readonly omitted = new Set<string>()
   /** Counts output against the message's size limit. */
   readonly spend: Spend
+  /** When the event was recorded (EVN-2), or else when it occurred (EVN-6). */
   readonly recorded: string | undefined
+  /** What the update rules need to know about each resource, by its id. */
   readonly hints = new Map<string, Hints>()
   /** The reference to the visit that the mapped resources cite. */
   encounter: Element | undefined
   readonly #sender: readonly (string | undefined)[]
+  /** The sender and the patient. Every id is a hash of this and a name. */
   readonly #scope: string
   readonly #labels: ReturnType<typeof securityLabels>
   readonly #entries: string[] = []
@@ -136,16 +139,17 @@ export class Chart {
   }
 }
 
-/** Lists each identifier under all of its systems. See `shortOidUri`. */
+/** Lists each identifier under every spelling of its system. See `shortOidUri`. */
 function withSpellings(body: Element): Element {
   const [masterIdentifier, local] = spellingsOf(body['masterIdentifier'] as Identifier | undefined)
   const given = [body['identifier'], local].flat() as (Identifier | undefined)[]
   return { ...body, masterIdentifier, identifier: given.flatMap(spellingsOf) }
 }
 
+/** The sender's name for itself: from MSH-4, or else MSH-3. Throws if it is too long. */
 export function facilityOf({ header }: Message): string {
   const name = [...header.sendingFacility, ...header.sendingApplication].find(Boolean) ?? 'unknown'
-  checkLimit('facilityLengthMax', name.length)
+  requireWithinLimit('facilityLengthMax', name.length)
   return name
 }
 

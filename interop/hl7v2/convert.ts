@@ -9,7 +9,13 @@ import { mapAppointment } from './appointments.ts'
 import { Chart, facilityOf, patientKey } from './chart.ts'
 import { addOriginal, mapDocument } from './documents.ts'
 import { mapImmunizations } from './immunizations.ts'
-import { checkLimit, cutBefore, parseMessage, type Message, type Segment } from './message.ts'
+import {
+  requireWithinLimit,
+  cutBefore,
+  parseMessage,
+  type Message,
+  type Segment,
+} from './message.ts'
 import { readVisitMoves, withoutMrg } from './moves.ts'
 import { mapAdministrations, mapOrders } from './orders.ts'
 import { addPatient } from './patient.ts'
@@ -38,11 +44,12 @@ const MAPPINGS: ReadonlyMap<string, (chart: Chart) => void> = new Map([
     .map((type) => [type, mapOrders] as const),
 ])
 /** These describe the message, not its patient. */
-const ENVELOPE: ReadonlySet<string> = new Set(['MSH', 'SFT', 'UAC', 'EVN', 'ARV'])
+const ENVELOPE_SEGMENTS: ReadonlySet<string> = new Set(['MSH', 'SFT', 'UAC', 'EVN', 'ARV'])
 /** The limit on those segments, since each of several patients gets a copy. */
 const ENVELOPE_LENGTH_MAX = 16 * 1024
-/** So many fit into the text of an acknowledgement. */
-const POSITIONS_MAX = 20
+/** So many positions of uncharted values, such as `OBX-5`, fit into an acknowledgement's text. */
+const REPORTED_POSITIONS_MAX = 20
+/** What an ACK in a file converts to: no resources, and a warning. */
 const SKIPPED_ACK: Conversion = {
   bundle: Buffer.from('{"resourceType":"Bundle","type":"collection"}'),
   unmapped: [],
@@ -59,11 +66,11 @@ export function convertMessage(
   senders?: Senders,
   { client, isCheck = false, asDocument = false }: ConvertOptions = {},
 ): ConvertedMessage {
-  checkLimit('messageBytesMax', input.length)
+  requireWithinLimit('messageBytesMax', input.length)
   const [source, second] = splitMessages(input)
   if (source === undefined) throw malformed('a message must start with an MSH segment')
   if (second !== undefined) throw malformed('one message was expected, but there are several')
-  const message = checkProcessingId(parseMessage(source.bytes, senders, client), isCheck)
+  const message = requireAcceptedProcessingId(parseMessage(source.bytes, senders, client), isCheck)
   const { header, segments, charset } = message
   const sender = { facility: facilityOf(message), spend: message.spend }
   const [head, ...groups] = cutBefore(segments, ({ name }) => name === 'PID')
@@ -75,7 +82,7 @@ export function convertMessage(
       conversions: [convertPatient(message, segments, source.bytes, charset, asDocument)],
     }
   }
-  checkLimit('patientCountMax', byPatient.size)
+  requireWithinLimit('patientCountMax', byPatient.size)
   return { header, conversions: convertSeveral(message, head, [...byPatient.values()], asDocument) }
 }
 
@@ -89,15 +96,15 @@ function convertSeveral(
   patients: readonly Segment[][][],
   asDocument: boolean,
 ): Conversion[] {
-  const envelope = head.filter(({ name }) => ENVELOPE.has(name))
+  const envelope = head.filter(({ name }) => ENVELOPE_SEGMENTS.has(name))
   if (envelope.reduce((sum, { source }) => sum + source.length, 0) > ENVELOPE_LENGTH_MAX) {
     throw malformed('the segments before the first of several patients are too long')
   }
-  const dropped =
+  const droppedRemark =
     head.length > envelope.length ? ', and the segments before the first PID are dropped' : ''
   const warnings = [
     ...message.warnings,
-    `the message is about several patients; each keeps only their own part${dropped}`,
+    `the message is about several patients; each keeps only their own part${droppedRemark}`,
   ]
   return patients.map((groups) => {
     const part = [...envelope, ...groups.flat()]
@@ -129,16 +136,18 @@ export function* convertFile(
 }
 
 /**
- * Refuses a test or training message, unless its sender's settings allow it. Live systems do leave
- * MSH-11 empty, and refusing them would lose real data, so that counts as P.
+ * Returns the message if its sender's settings accept its MSH-11, and otherwise throws, as for a
+ * test or training message. With `isCheck`, nothing will be stored, so it adds a warning instead.
+ * Live systems do leave MSH-11 empty, so that counts as P, with a warning.
  */
-function checkProcessingId(message: Message, isCheck: boolean): Message {
+function requireAcceptedProcessingId(message: Message, isCheck: boolean): Message {
   const { processingIds } = message.sender
-  const written = message.segments[0]!.get(11).toUpperCase()
+  const processingId = message.segments[0]!.get(11).toUpperCase()
   const warn = (text: string): Message => ({ ...message, warnings: [...message.warnings, text] })
-  if (processingIds.includes(written)) return message
-  if (written === '' && processingIds.includes('P')) return warn('an empty MSH-11 was read as P')
-  const found = /^[A-Z]$/.test(written) ? written : 'not a processing id'
+  if (processingIds.includes(processingId)) return message
+  if (processingId === '' && processingIds.includes('P'))
+    return warn('an empty MSH-11 was read as P')
+  const found = /^[A-Z]$/.test(processingId) ? processingId : 'not a processing id'
   const reason = `MSH-11 is ${found}, and only ${processingIds.join(' or ')} is accepted from this sender`
   if (isCheck) return warn(`${reason}; an import needs the sender's setting processingIds`)
   throw new SteleError({ code: 'HL7_PROCESSING_ID', message: reason })
@@ -155,26 +164,32 @@ function convertPatient(
   const { header, sender } = message
   const chart = new Chart(message, segments)
   const movesData = isMove(chart)
-  // A message that moves data from another patient is not mapped, so that nothing is charted twice.
-  const map = movesData || asDocument ? undefined : MAPPINGS.get(header.type)
+  // Without a mapping, the message is only stored as a document. One that moves data from another
+  // patient gets none, so that nothing is charted twice.
+  const mapContent = movesData || asDocument ? undefined : MAPPINGS.get(header.type)
   const patient = addPatient(chart, message)
   // Only ADT describes a visit in full. Other messages cite it, so that they do not replace it.
-  if (map !== undefined && map !== mapAdmission)
+  if (mapContent !== undefined && mapContent !== mapAdmission)
     chart.encounter = { identifier: visitNumber(chart) }
   const countBefore = chart.added.length
-  map?.(chart)
+  mapContent?.(chart)
   const visitMoves = readVisitMoves(chart)
+  // A message is charted if it gives more than the Patient and the original. A mapped ADT always
+  // is.
   const isCharted =
-    map === mapAdmission || visitMoves.length > 0 || chart.added.length > countBefore
+    mapContent === mapAdmission || visitMoves.length > 0 || chart.added.length > countBefore
   if (movesData && !isCharted)
     chart.warnings.add(`an ${chart.event} is stored as a document, and nothing was moved`)
   else if (!isCharted)
     chart.warnings.add(`a message of type ${header.type} is stored as a document`)
-  const kept = visitMoves.length > 0 ? withoutMrg(original) : original
-  addOriginal(chart, header, kept, charset, asDocument)
+  // The MRG segment of a moved visit names another patient, so the original is stored without it.
+  const storedOriginal = visitMoves.length > 0 ? withoutMrg(original) : original
+  addOriginal(chart, header, storedOriginal, charset, asDocument)
   const unmapped = countUnmapped(segments)
-  const lost = isCharted ? [...chart.omitted, ...unchartedIn(segments, header.type)] : []
-  const uncharted = [...new Set(lost)].slice(0, POSITIONS_MAX)
+  const unchartedPositions = isCharted
+    ? [...chart.omitted, ...unchartedIn(segments, header.type)]
+    : []
+  const uncharted = [...new Set(unchartedPositions)].slice(0, REPORTED_POSITIONS_MAX)
   if (uncharted.length > 0)
     chart.warnings.add(`not charted in full: only the original has ${uncharted.join(', ')}`)
   return {
@@ -197,7 +212,9 @@ function convertPatient(
 
 /** Lists the segments and fields that no mapping has read, each with its count. */
 function countUnmapped(segments: readonly Segment[]): string[] {
-  const unread = segments.flatMap((segment) => (ENVELOPE.has(segment.name) ? [] : segment.unread()))
+  const unread = segments.flatMap((segment) =>
+    ENVELOPE_SEGMENTS.has(segment.name) ? [] : segment.unread(),
+  )
   // Whole segments come first, because a long warning is cut short.
   return [...groupBy(unread, (name) => name)]
     .sort(([a], [b]) => Number(a.includes('-')) - Number(b.includes('-')))

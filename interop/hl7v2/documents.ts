@@ -14,9 +14,9 @@ import { TEXT_TYPES, textOf, valueType } from './observation-value.ts'
 import { addObservations } from './observations.ts'
 import { isAddendum } from './texts.ts'
 
-const completion = table({ final: 'AU LA', preliminary: 'DI DO IP IN PA' })
-const relation = table({ appends: 'T05 T06', replaces: 'T09 T10' })
-const DOCUMENT_TYPES: ReadonlySet<string> = new Set([...TEXT_TYPES, 'ED', 'RP'])
+const docStatusOf = table({ final: 'AU LA', preliminary: 'DI DO IP IN PA' })
+const relationOfEvent = table({ appends: 'T05 T06', replaces: 'T09 T10' })
+const CONTENT_VALUE_TYPES: ReadonlySet<string> = new Set([...TEXT_TYPES, 'ED', 'RP'])
 
 /**
  * Maps an MDM message: TXA describes the document, and the OBX segments have its text and files.
@@ -41,11 +41,11 @@ export function mapDocument(chart: Chart): void {
   const key = [identifierKey(number) ?? chart.digest, isNotice ? 'notice' : 'content']
   const hasContent = attachments.length > 0
   const shown = hasContent ? attachments : [{ title: title || 'No content' }]
-  const relationCode = relation(event)
+  const relationCode = relationOfEvent(event)
   const document = {
     masterIdentifier: number,
     status: isCancelled ? 'entered-in-error' : status,
-    docStatus: completion(txa.get(17)),
+    docStatus: docStatusOf(txa.get(17)),
     type: withStandardType(concept(txa.first(2), 'HL70270')),
     category: [CLINICAL_NOTE],
     subject: chart.subject,
@@ -61,8 +61,10 @@ export function mapDocument(chart: Chart): void {
   // An addendum under its parent's number must not replace the parent's text, so its content
   // becomes its `subId`, which makes it a record of its own.
   const appends =
-    relation(event) === 'appends' || (texts.length > 0 && isAddendum(texts.map((obx) => [obx])))
+    relationOfEvent(event) === 'appends' ||
+    (texts.length > 0 && isAddendum(texts.map((obx) => [obx])))
   const sharesParentsNumber = appends && identifierKey(parent ?? number) === identifierKey(number)
+  // These elements hold only a default, so they must not replace what is stored.
   const defaults: string[] = []
   if (document.status === 'current') defaults.push('status')
   if (!hasContent) defaults.push('content')
@@ -89,7 +91,7 @@ function mapContent(
 
 /** Maps the OBX segments that are not the document's content. */
 function addOtherObservations(chart: Chart): void {
-  const isContent = (obx: Segment): boolean => DOCUMENT_TYPES.has(valueType(obx))
+  const isContent = (obx: Segment): boolean => CONTENT_VALUE_TYPES.has(valueType(obx))
   for (const obx of named(chart.segments, 'OBX')) if (isContent(obx)) obx.markRead(3)
   const [, ...lines] = cutBefore(chart.segments, ({ name }) => name === 'OBX')
   addObservations(chart, lines.filter(([obx]) => !isContent(obx!)).flat(), {})
@@ -120,8 +122,8 @@ function textWithHeadings(lines: readonly Segment[]): string {
 
 /**
  * Adds the message itself as a DocumentReference, which must come last. It cites every mapped
- * resource and lists the message's clinical codes, so that it is at least as closed as anything in
- * it, also where a code comes without words.
+ * resource and lists the message's clinical codes, so that it is at least as restricted as anything
+ * in it, also where a code comes without words.
  */
 export function addOriginal(
   chart: Chart,

@@ -30,17 +30,20 @@ const SIGNATURE =
   /^(?:\xef\xbb\xbf)?(?:%PDF|\{\\rtf|\x89PNG|\xff\xd8\xff|GIF8|II\*|MM.\*|<html|<!doctype|<\?xml)/i
 const SIGNATURE_LENGTH = 28
 /** A sender cuts a file into lines of MIME or PEM, or at a round number of characters. */
-const CUT_LENGTHS = [64, 76, 100]
+const PIECE_LENGTH_MULTIPLES = [64, 76, 100]
 
-/** The attachments that begin in each of these segments. One that only continues a file has no entry. */
+/**
+ * Returns the attachments that begin in each of these segments, and reports unreadable data to the
+ * chart. A segment that only continues a file has no entry.
+ */
 export function mapAttachments(
   chart: Chart,
   segments: readonly Segment[],
 ): Map<Segment, Element[]> {
-  const found = new Map<Segment, Element[]>()
-  const add = (obx: Segment, attachment: Element | undefined): void => {
-    if (!found.has(obx)) found.set(obx, [])
-    if (attachment) found.get(obx)!.push({ ...attachment, title: obx.first(3).whole(2) })
+  const attachmentsByObx = new Map<Segment, Element[]>()
+  const addOrReportUnreadable = (obx: Segment, attachment: Element | undefined): void => {
+    if (!attachmentsByObx.has(obx)) attachmentsByObx.set(obx, [])
+    if (attachment) attachmentsByObx.get(obx)!.push({ ...attachment, title: obx.first(3).whole(2) })
     else
       chart.omit(
         'OBX-5',
@@ -50,7 +53,7 @@ export function mapAttachments(
   for (const obx of segments.filter((each) => valueType(each) === 'RP')) {
     obx.markRead(5)
     for (const url of repetitionsOf(obx).map((value) => value.whole(1)))
-      add(obx, /^https?:\/\/[!-~]+$/.test(url) ? { url } : undefined)
+      addOrReportUnreadable(obx, /^https?:\/\/[!-~]+$/.test(url) ? { url } : undefined)
   }
   const pieces = segments.filter((each) => valueType(each) === 'ED').flatMap(readPieces)
   for (const file of groupIntoFiles(pieces)) {
@@ -61,11 +64,18 @@ export function mapAttachments(
     const isFile =
       obx.first(5).parts.length > 1 ||
       SIGNATURE.test(bytes?.toString('latin1', 0, SIGNATURE_LENGTH) ?? '')
-    add(obx, isFile && bytes?.length ? { contentType, data: bytes.toString('base64') } : undefined)
+    addOrReportUnreadable(
+      obx,
+      isFile && bytes?.length ? { contentType, data: bytes.toString('base64') } : undefined,
+    )
   }
-  return found
+  return attachmentsByObx
 }
 
+/**
+ * Reads each repetition of an ED: `source^type^subtype^encoding^data`. The encoding `A` is plain
+ * text, whose white space stays.
+ */
 function readPieces(obx: Segment): Piece[] {
   return repetitionsOf(obx).map((value) => {
     const text = value.text()
@@ -99,7 +109,7 @@ function groupIntoFiles(pieces: readonly Piece[]): Piece[][] {
     const file = files.at(-1)
     const pieceSignature = signatureAt(pieces, at)
     const starts = startsFile(piece, pieceSignature, signature)
-    if (file && !starts && continues(file, piece, signature !== undefined)) file.push(piece)
+    if (file && !starts && continuesFile(file, piece, signature !== undefined)) file.push(piece)
     else {
       files.push([piece])
       signature = pieceSignature
@@ -125,21 +135,26 @@ function startsFile(
 }
 
 /** Whether a piece is the next one of a file, by its name, type, encoding and length. */
-function continues(file: readonly Piece[], piece: Piece, hasSignature: boolean): boolean {
+function continuesFile(file: readonly Piece[], piece: Piece, hasSignature: boolean): boolean {
   const { obx, contentType, encoding, data } = file[0]!
   const hasOtherCode =
     piece.obx !== obx && piece.obx.raw(3) !== '' && piece.obx.get(3) !== obx.get(3)
   if (hasOtherCode) return false
   if ((piece.contentType ?? contentType) !== contentType) return false
+  // A later piece may omit the encoding, but may not name another.
   if (piece.encoding !== encoding) return piece.encoding === ''
+  // A file of a known format goes on until the next signature.
   if (hasSignature) return true
-  // Of another format, only the lengths tell: every piece but the last is full.
+  // In an unknown format, only the lengths tell: every piece but the last is full.
   const last = file.at(-1)!.data
   // After padding, only the rest of the padding can follow.
   if (last.endsWith('=')) return piece.data === '='
   const isIncompleteBase64 = encoding === 'BASE64' && data.length % 4 !== 0
   const isFull = last.length === data.length && piece.data.length <= data.length
-  return isIncompleteBase64 || (isFull && CUT_LENGTHS.some((length) => data.length % length === 0))
+  return (
+    isIncompleteBase64 ||
+    (isFull && PIECE_LENGTH_MULTIPLES.some((length) => data.length % length === 0))
+  )
 }
 
 /**

@@ -62,7 +62,7 @@ interface Syntax {
 // oxlint-disable-next-line no-control-regex -- FHIR strings must not hold these
 const CONTROL_CHARACTERS = /[\u0000-\u0008\u000b\u000c\u000e-\u001f]/g
 
-/** Later components share the last bit of a mask. */
+/** A mask has one bit for each component that was read. Components past this share the last. */
 const COMPONENTS_MAX = 30
 const bitOf = (component: number): number => 1 << Math.min(component - 1, COMPONENTS_MAX)
 const bitsBetween = (from: number, to: number): number => 2 * bitOf(to) - bitOf(from)
@@ -77,7 +77,7 @@ export class Segment {
   readonly #parsed: Hl7Segment
   readonly #syntax: Syntax
   /** For each field that was read, and each repetition, a mask of the components read in full. */
-  readonly #read = new Map<number, number[]>()
+  readonly #readMasks = new Map<number, number[]>()
 
   constructor(source: string, parsed: Hl7Segment, syntax: Syntax) {
     this.name = source.slice(0, 3)
@@ -86,13 +86,16 @@ export class Segment {
     this.#syntax = syntax
   }
 
-  /** The repetitions of a field, empty ones included. Each is made on demand, to save memory. */
+  /**
+   * The repetitions of a field, empty ones included. It marks the field as read, and throws
+   * `HL7_TOO_LARGE` if the field is too long. Each repetition is made on demand, to save memory.
+   */
   lines(field: number): Iterable<Value> {
-    if (!this.#read.has(field) && !['OBX-5', 'NTE-3'].includes(`${this.name}-${field}`)) {
-      checkLimit('fieldLengthMax', this.#parsed.getField(field)?.toString().length ?? 0)
+    if (!this.#readMasks.has(field) && !['OBX-5', 'NTE-3'].includes(`${this.name}-${field}`)) {
+      requireWithinLimit('fieldLengthMax', this.#parsed.getField(field)?.toString().length ?? 0)
     }
-    if (!this.#read.has(field)) this.#read.set(field, [])
-    return this.#peek(field, this.#read.get(field))
+    if (!this.#readMasks.has(field)) this.#readMasks.set(field, [])
+    return this.#repetitions(field, this.#readMasks.get(field))
   }
 
   /** A field as it was sent, to compare. This does not count as reading it. */
@@ -105,36 +108,39 @@ export class Segment {
     for (const value of this.lines(field)) value.text()
   }
 
+  /** The repetitions of a field that are not empty. */
   all(field: number): Value[] {
     return [...this.lines(field)].filter(isFilled)
   }
 
+  /** The first repetition that is not empty, or else an empty value. */
   first(field: number): Value {
-    return firstFilled(this.lines(field)) ?? this.#value([])
+    return firstFilled(this.lines(field)) ?? this.#wrapRepetition([])
   }
 
+  /** One component of the first repetition that is not empty, or ''. */
   get(field: number, component = 1): string {
     return this.first(field)(component)
   }
 
-  /** `CLEARED` if the field holds `""` and nothing else. */
+  /** Returns `CLEARED` if the field holds only `""`, by which HL7 deletes a stored value. */
   cleared(field: number): typeof CLEARED | undefined {
     const hasNull = this.#parsed.getField(field)?.components[0]?.[0]?.trim() === '""'
     const isEmpty = (value: Value): boolean => !/[^\s^&"]/.test(value.text())
-    return hasNull && [...this.#peek(field)].every(isEmpty) ? CLEARED : undefined
+    return hasNull && [...this.#repetitions(field)].every(isEmpty) ? CLEARED : undefined
   }
 
   /** Every value of the segment. This does not count as reading them. */
   *values(): Generator<Value> {
-    for (let field = 1; field < this.#parsed.fields.length; field++) yield* this.#peek(field)
+    for (let field = 1; field < this.#parsed.fields.length; field++) yield* this.#repetitions(field)
   }
 
   /** The filled fields that no mapping read, or the segment's name if it read none. */
   unread(): string[] {
-    if (this.#read.size === 0) return [this.name]
+    if (this.#readMasks.size === 0) return [this.name]
     // Field 1 is a sequence number.
     return this.#parsed.fields.flatMap((_, field) =>
-      field > 1 && !this.#read.has(field) && firstFilled(this.#peek(field))
+      field > 1 && !this.#readMasks.has(field) && firstFilled(this.#repetitions(field))
         ? `${this.name}-${field}`
         : [],
     )
@@ -145,48 +151,51 @@ export class Segment {
     const found = new Set<string>()
     for (const field of fields) {
       this.#parsed.getField(field)?.components.forEach((parts, repetition) => {
-        const mask = this.#read.get(field)?.[repetition] ?? 0
+        const mask = this.#readMasks.get(field)?.[repetition] ?? 0
         const at = parts.findIndex((part, i) => !(mask & bitOf(i + 1)) && hasContent(part))
+        // If no component was read, the whole field is named, and otherwise the first unread one.
         if (at >= 0) found.add(`${this.name}-${field}${mask === 0 ? '' : `.${at + 1}`}`)
       })
     }
     return [...found]
   }
 
-  *#peek(field: number, masks?: number[]): Generator<Value> {
+  /** Yields the repetitions of a field. Without `masks`, reading them is not recorded. */
+  *#repetitions(field: number, masks?: number[]): Generator<Value> {
     let repetition = 0
     for (const parts of this.#parsed.getField(field)?.components ?? [])
-      yield this.#value(parts, masks, repetition++)
+      yield this.#wrapRepetition(parts, masks, repetition++)
   }
 
   /** Wraps one repetition. Reading a component sets its bit in `masks`, if that is given. */
-  #value(parts: readonly string[], masks?: number[], repetition = 0): Value {
+  #wrapRepetition(parts: readonly string[], masks?: number[], repetition = 0): Value {
     const { component, subcomponent, unescape, sender } = this.#syntax
     const clean = (text = ''): string =>
       text.trim() === '""' ? '' : unescape(text).replace(CONTROL_CHARACTERS, ' ')
     // Returns the text of some components, and notes them as read.
-    const take = (from: number, to: number): string => {
+    const readAndMark = (from: number, to: number): string => {
       if (masks) masks[repetition] = (masks[repetition] ?? 0) | bitsBetween(from, to)
       return clean(from === to ? parts[from - 1] : parts.slice(from - 1, to).join(component))
     }
     const whole = (from: number, to = from): string => {
       if (!parts[from - 1] && to <= from) return ''
-      const text = take(from, to).trim()
+      const text = readAndMark(from, to).trim()
       return text.replace(/&{1,9}$/, '')
     }
     const read = (at = 1, sub?: number): string => {
       const part = parts[at - 1] ?? ''
       const cut = subcomponent === '' ? -1 : part.indexOf(subcomponent)
       const position = sub ?? 1
-      if (cut < 0) return part && position === 1 ? take(at, at).trim() : ''
+      // A component without a delimiter is its own first subcomponent, and has no other.
+      if (cut < 0) return part && position === 1 ? readAndMark(at, at).trim() : ''
       const isBetweenSpaces = part[cut - 1] === ' ' && part[cut + 1] === ' '
       if (sub === undefined && isBetweenSpaces) return whole(at)
       // Only a mapping that asks for a later subcomponent knows that there are several, so only
       // then does the component count as read in full.
-      if (position > 1) take(at, at)
+      if (position > 1) readAndMark(at, at)
       return clean(part.split(subcomponent, position)[position - 1]).trim()
     }
-    const rest = (from: number): string => take(from, Infinity)
+    const rest = (from: number): string => readAndMark(from, Infinity)
     return Object.assign(read, { sender, parts, whole, rest, text: () => rest(1).trimEnd() })
   }
 }
@@ -196,6 +205,7 @@ function firstFilled(values: Iterable<Value>): Value | undefined {
   return undefined
 }
 
+/** Whether a repetition has more than delimiters, white space and `""`. */
 export function isFilled(value: Value): boolean {
   return value.parts.some(hasContent)
 }
@@ -212,11 +222,11 @@ export function parseMessage(bytes: Uint8Array, senders?: Senders, client?: stri
   const delimiters = delimitersOf(text)
   if (delimiters === undefined) throw malformed('a message must start with an MSH segment')
   const { field, component, repetition, escape, subcomponent } = delimiters
-  checkDelimiterCount(text, delimiters)
+  requireFewEnoughDelimiters(text, delimiters)
   const { lines, hasContinuedLine } = splitSegments(text, field)
   if (hasContinuedLine)
     warnings.add('a line that is not a segment was read as part of the OBX or NTE before it')
-  checkLimit('segmentCountMax', lines.length)
+  requireWithinLimit('segmentCountMax', lines.length)
   const context = new Hl7Context('\r', field, component, repetition, escape, subcomponent)
   const { sendingApplication: application, sendingFacility: facility } = header
   const sender = senderOf(senders, { application, facility, client })
@@ -227,11 +237,14 @@ export function parseMessage(bytes: Uint8Array, senders?: Senders, client?: stri
   return { header, sender, segments, charset, warnings: [...warnings], spend }
 }
 
-function checkDelimiterCount(text: string, { field, component, repetition }: Delimiters): void {
+function requireFewEnoughDelimiters(
+  text: string,
+  { field, component, repetition }: Delimiters,
+): void {
   let count = 0
   for (const _ of text.matchAll(new RegExp(`[\\${field}\\${component}\\${repetition}\r\n]`, 'g'))) {
     count++
-    checkLimit('delimiterCountMax', count)
+    requireWithinLimit('delimiterCountMax', count)
   }
 }
 
@@ -257,7 +270,8 @@ function splitSegments(
   return { lines, hasContinuedLine }
 }
 
-export function checkLimit(name: keyof typeof MESSAGE_LIMITS, count: number): void {
+/** Throws `HL7_TOO_LARGE` if `count` exceeds the named limit. */
+export function requireWithinLimit(name: keyof typeof MESSAGE_LIMITS, count: number): void {
   if (count <= MESSAGE_LIMITS[name]) return
   const message = 'the HL7 v2 message is larger than the limit'
   throw new SteleError({
@@ -283,7 +297,10 @@ export function cutBefore<T>(
   return groups
 }
 
-/** The orders of a message: each starts at an ORC, or at a `main` segment without its own ORC. */
+/**
+ * Splits a message into its orders. Each starts at an ORC, or at a `main` segment such as OBR that
+ * has no ORC of its own. The first group has the segments before any order.
+ */
 export function cutOrders(segments: readonly Segment[], main: string): [Segment[], ...Segment[][]] {
   let isAwaitingMain = false
   return cutBefore(segments, ({ name }) => {
@@ -293,6 +310,7 @@ export function cutOrders(segments: readonly Segment[], main: string): [Segment[
   })
 }
 
+/** Lists the segments of one type, such as OBX. */
 export function named(segments: readonly Segment[], name: string): Segment[] {
   return segments.filter((segment) => segment.name === name)
 }

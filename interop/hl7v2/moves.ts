@@ -2,7 +2,7 @@
 import type { VisitMove } from '../conversion.ts'
 import { patientIdentifiers, type Chart } from './chart.ts'
 import { identifier, identifierKey } from './datatypes.ts'
-import { checkLimit, named } from './message.ts'
+import { requireWithinLimit, named } from './message.ts'
 import { numbersIn } from './patient.ts'
 
 /**
@@ -15,7 +15,7 @@ export function readVisitMoves(chart: Chart): VisitMove[] {
   if (priors.length === 0) return []
   const visits = named(segments, 'PV1')
   const count = Math.max(priors.length, visits.length)
-  checkLimit('patientCountMax', count)
+  requireWithinLimit('patientCountMax', count)
   const patientKeys = patientIdentifiers(chart.pid, [3, 2, 4], chart).map(identifierKey)
 
   const moves: VisitMove[] = []

@@ -3,7 +3,7 @@ import type { Chart } from './chart.ts'
 import { concept } from './codes.ts'
 import { quantity, type Unit } from './datatypes.ts'
 import type { Element } from './json.ts'
-import { checkLimit, isFilled, type Segment, type Value } from './message.ts'
+import { requireWithinLimit, isFilled, type Segment, type Value } from './message.ts'
 
 export const TEXT_TYPES: ReadonlySet<string> = new Set(['ST', 'TX', 'FT', ''])
 const CODED_TYPES: ReadonlySet<string> = new Set(['CE', 'CWE', 'CNE', 'CF', 'ID', 'IS'])
@@ -55,16 +55,21 @@ function toText(type: string, value: Value): string {
   return value.text().replace(/^([<>=]*)\^/, '$1')
 }
 
+/** Lists the repetitions of OBX-5 that are not empty. Throws if there are too many. */
 export function repetitionsOf(obx: Segment): Value[] {
   const values: Value[] = []
   for (const value of obx.lines(5)) {
     if (!isFilled(value)) continue
     values.push(value)
-    checkLimit('repetitionCountMax', values.length)
+    requireWithinLimit('repetitionCountMax', values.length)
   }
   return values
 }
 
+/**
+ * Maps one repetition by its type in OBX-2. If the value does not fit, the result or its only
+ * member is undefined.
+ */
 function typedValue(chart: Chart, type: string, value: Value, unit: Unit): Element | undefined {
   const time = (at: number): string | undefined => chart.times.convert(value(at), 'OBX-5')
   if (CODED_TYPES.has(type)) return { valueCodeableConcept: concept(value) }

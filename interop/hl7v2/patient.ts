@@ -14,7 +14,7 @@ import {
 } from './datatypes.ts'
 import { mapDemographics } from './demographics.ts'
 import { table, toJson, type Element } from './json.ts'
-import { checkLimit, named, type Message, type Segment } from './message.ts'
+import { requireWithinLimit, named, type Message, type Segment } from './message.ts'
 
 const gender = table({ male: 'M MALE', female: 'F FEMALE', other: 'O A X', unknown: 'U N' })
 /** The events in which MRG names the same person. Others move an account or a visit to another. */
@@ -97,7 +97,7 @@ function readFacts(
   const unlinked = [...named(message.segments, 'PID').slice(0, 2), ...named(segments, 'MRG')]
   const otherPatients =
     chart.event === 'A37' ? unlinked.filter((each) => each !== pid) : mergeSegments
-  checkLimit('patientCountMax', otherPatients.length)
+  requireWithinLimit('patientCountMax', otherPatients.length)
   const [evn] = named(segments, 'EVN')
   const { sendingApplication, sendingFacility } = message.header
   // PV1-19 names the visit. Without a PV1, PID-19 is read in its place.

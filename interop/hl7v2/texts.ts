@@ -93,16 +93,17 @@ function joinTexts(
   }
   // A correction may repeat the lines that it deletes, so those are left out unless all are
   // deleted.
-  const kept = run.filter((line) => !/^[DW]$/.test(statusOf(line)))
+  const undeletedLines = run.filter((line) => !/^[DW]$/.test(statusOf(line)))
   for (const [obx] of run.slice(1)) obx.markRead(3)
   // The status B marks appended lines, so the text is cut where that status begins or ends.
   const [, ...parts] = cutBefore(
-    kept.length > 0 ? kept : run,
+    undeletedLines.length > 0 ? undeletedLines : run,
     (line, last) => !last || (statusOf(line) === 'B') !== (statusOf(last) === 'B'),
   )
   return parts.map((lines) => ({ lines, text: isAddendum(lines) ? 'addendum' : kind }))
 }
 
+/** Joins the values of these lines into one text. */
 export function joinedText(lines: readonly ObxLine[]): string {
   return lines
     .map(([obx]) => textOf(obx, 5))

@@ -43,10 +43,10 @@ export class Times {
 
   /**
    * Converts a time. One without an offset takes the sender's time zone, or else the offset of
-   * MSH-7, or else UTC. `place` names the field in a warning.
+   * MSH-7, or else UTC. `position` names the field in a warning.
    */
-  convert(text: string, place: string): string | undefined {
-    const parts = this.#read(text, place)
+  convert(text: string, position: string): string | undefined {
+    const parts = this.#read(text, position)
     if (parts?.time === undefined) return parts?.date
     const local = `${parts.date}T${parts.time}`
     const zone =
@@ -55,25 +55,27 @@ export class Times {
     return local + (zone ?? 'Z')
   }
 
-  period(start: string | undefined, end: string | undefined, place: string): Element {
+  /** Makes a Period. An end before the start is left out, with a warning about `position`. */
+  period(start: string | undefined, end: string | undefined, position: string): Element {
     if (start === undefined || end === undefined) return { start, end }
     // FHIR cannot order a day and a time within that day.
     if (start.startsWith(end)) return { start: end, end }
     if (end.startsWith(start)) return { start, end: start }
     if (Date.parse(start) <= Date.parse(end)) return { start, end }
-    this.#warn(`${place} is before the start of its period and was left out`, place)
+    this.#warn(`${position} is before the start of its period and was left out`, position)
     return { start }
   }
 
-  #read(text: string, place: string): ReturnType<typeof parse> {
+  #read(text: string, position: string): ReturnType<typeof parse> {
     const parts = parse(text)
     if (parts === undefined && text !== '') {
-      this.#warn(`${place} is not a valid date or time and was left out`, place)
+      this.#warn(`${position} is not a valid date or time and was left out`, position)
     }
     return parts
   }
 }
 
+/** Splits a DTM into its FHIR date, time and offset. Undefined if it is not a valid time. */
 function parse(
   text: string,
 ): { date: string; time: string | undefined; zone: string | undefined } | undefined {

@@ -46,8 +46,11 @@ const REPEATED_IN: Readonly<Record<string, RegExp>> = {
   RXO: /RAS/,
   TQ1: /ORU|OUL|MDM|RAS|VXU|SIU/,
 }
-/** What was asked for. An RXE after these has what the pharmacy made of it. */
-const ASKED_FOR = /RXO|RXR|RXC|TQ1/
+/**
+ * What the prescriber asked for. These are not reported if an RXE follows, which has the pharmacy's
+ * version.
+ */
+const REQUEST_SEGMENTS = /RXO|RXR|RXC|TQ1/
 
 /**
  * Lists the positions of the unread clinical values, such as `OBX-5.2`, and never the values. Call
@@ -56,11 +59,11 @@ const ASKED_FOR = /RXO|RXR|RXC|TQ1/
 export function unchartedIn(segments: readonly Segment[], type: string): string[] {
   const lists: string[][] = []
   // Going backwards shows whether an RXE follows in the same order.
-  let isEncoded = false
+  let isFollowedByRxe = false
   for (const segment of segments.toReversed()) {
     const { name } = segment
-    if (name === 'RXE' || name === 'ORC') isEncoded = name === 'RXE'
-    if (REPEATED_IN[name]?.test(type) || (isEncoded && ASKED_FOR.test(name))) continue
+    if (name === 'RXE' || name === 'ORC') isFollowedByRxe = name === 'RXE'
+    if (REPEATED_IN[name]?.test(type) || (isFollowedByRxe && REQUEST_SEGMENTS.test(name))) continue
     const fields = (CLINICAL_FIELDS[name] ?? []).filter((field) => !isInDrugName(segment, field))
     const amount = type === 'RAS' ? undefined : AMOUNT_FIELDS[name]
     const unusable = amount && !isAmount(segment, amount) ? [`${name}-${amount}`] : []

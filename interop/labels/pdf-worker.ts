@@ -14,9 +14,10 @@ const LIMITS = { pages: 300, characters: 2_000_000, imagePixels: 2_000_000 }
 /** Logos may cover this share of a page, within this share of its height from the top or bottom. */
 const LOGO = { area: 0.05, margin: 0.17 }
 /**
- * Rules and tables have no curved or slanted strokes. Handwriting and outlined letters have many.
+ * A page whose body has more curved or slanted strokes than this may show writing that is not text.
+ * Rules and tables have none, while handwriting and outlined letters have many.
  */
-const STROKES_MAX = 60
+const IRREGULAR_STROKES_MAX = 60
 /** The length of each step of a path, by its code: move, line, two kinds of curve, and close. */
 const STEP_LENGTHS = [3, 3, 7, 5, 1]
 const STEP = { line: 1, cubicCurve: 2, quadraticCurve: 3 }
@@ -31,7 +32,7 @@ const TEXT_ANNOTATIONS = /^(?:Link|Widget|Text|FreeText|Popup|Highlight|Underlin
 const OPERATOR_NAMES = new Map(Object.entries(OPS).map(([name, code]) => [code, name]))
 
 /** Whether the text found so far is all that the current file shows. It is reset for each file. */
-let isComplete = true
+let isFullyExtracted = true
 // A warning is the only sign that PDF.js has skipped something, so its warnings are caught here.
 Object.assign(console, {
   warn(message: string): void {
@@ -41,7 +42,7 @@ Object.assign(console, {
 process.on('unhandledRejection', markIncomplete)
 
 function markIncomplete(): void {
-  isComplete = false
+  isFullyExtracted = false
 }
 
 const countMatches = (text: string, pattern: RegExp): number => text.match(pattern)?.length ?? 0
@@ -61,9 +62,10 @@ function isGarbled(text: string): boolean {
 }
 
 /** Counts the curves and slanted lines of a path. */
-function strokesIn(path: ArrayLike<number>): number {
+function countIrregularStrokes(path: ArrayLike<number>): number {
   let strokes = 0
   for (let at = 0; at < path.length; at += STEP_LENGTHS[path[at]!]!) {
+    // A step is its code and its coordinates, so the previous point stands just before `at`.
     const isSlanted = path[at + 1] !== path[at - 2] && path[at + 2] !== path[at - 1]
     const isCurve = path[at] === STEP.cubicCurve || path[at] === STEP.quadraticCurve
     if (isCurve || (path[at] === STEP.line && isSlanted)) strokes++
@@ -74,14 +76,14 @@ function strokesIn(path: ArrayLike<number>): number {
 /**
  * Whether a page draws nothing but its extracted text, straight rules, and logos in its margins.
  */
-async function showsOnly(text: string, page: Page): Promise<boolean> {
+async function pageShowsOnlyText(text: string, page: Page): Promise<boolean> {
   const { fnArray, argsArray } = await page.getOperatorList({ annotationMode: 0 })
   const { width, height, transform } = page.getViewport({ scale: 1 })
   const savedMatrices: number[][] = []
   let matrix = transform as number[]
   let logoShare = 0
   let bodyStrokes = 0
-  let glyphs = ''
+  let drawnText = ''
   const isInMargin = (box: number[]): boolean => {
     const bounds = [Infinity, Infinity, -Infinity, -Infinity]
     Util.axialAlignedBoundingBox(box, matrix, bounds)
@@ -101,29 +103,37 @@ async function showsOnly(text: string, page: Page): Promise<boolean> {
     } else if (name === 'transform') {
       matrix = Util.transform(matrix, args)
     } else if (name === 'showText') {
-      for (const glyph of args[0]) glyphs += glyph?.unicode ?? ''
+      for (const glyph of args[0]) drawnText += glyph?.unicode ?? ''
     } else if (name === 'constructPath') {
-      const strokes = strokesIn(args[1][0] ?? [])
+      const strokes = countIrregularStrokes(args[1][0] ?? [])
       const mayBeWriting = strokes > 0 && strokes !== ROUNDED_SHAPE_STROKES
       if (mayBeWriting && !isInMargin(args[2])) bodyStrokes += strokes
     } else if (/^paint(?:Inline)?Image/.test(name)) {
+      // An image fills the unit square under the current matrix. Any but a logo may show text.
       const mayBeLogo = name.endsWith('XObject') && isInMargin([0, 0, 1, 1])
       if (!mayBeLogo) return false
       const area = Math.abs(matrix[0]! * matrix[3]! - matrix[1]! * matrix[2]!)
       logoShare += area / (width * height)
     } else if (args?.[0] === 'TilingPattern') {
+      // A pattern can draw anything, and its content is not inspected.
       return false
     }
   }
   const hasOnlyDrawings = text.trim() === '' && logoShare + bodyStrokes > 0
   if (hasOnlyDrawings) return false
   // The text leaves out what lies beyond the edge of a cropped page, so count the letters.
-  const isAllRead = countMatches(glyphs, /[a-z]/gi) <= countMatches(text, /[a-z]/gi)
-  return isAllRead && logoShare <= LOGO.area && bodyStrokes <= STROKES_MAX && !isGarbled(glyphs)
+  const hasAllDrawnLetters = countMatches(drawnText, /[a-z]/gi) <= countMatches(text, /[a-z]/gi)
+  return (
+    hasAllDrawnLetters &&
+    logoShare <= LOGO.area &&
+    bodyStrokes <= IRREGULAR_STROKES_MAX &&
+    !isGarbled(drawnText)
+  )
 }
 
 /**
- * Whether a file is encrypted, is an XFA form or has embedded files, so that its pages are not all.
+ * Whether a file may have content outside its pages: it is encrypted, is an XFA form or has
+ * embedded files.
  */
 async function mayHideContent(pdf: Pdf, info: Record<string, unknown>): Promise<boolean> {
   if (info['EncryptFilterName'] || info['IsXFAPresent']) return true
@@ -131,7 +141,8 @@ async function mayHideContent(pdf: Pdf, info: Record<string, unknown>): Promise<
 }
 
 /**
- * Yields the texts of the pages, annotations and metadata, and calls `markIncomplete` for the rest.
+ * Yields the texts of the pages, annotations and metadata. It calls `markIncomplete` if the file
+ * shows anything else, has no text, or has too many pages.
  */
 async function* extractTexts(pdf: Pdf): AsyncGenerator<unknown> {
   let characters = 0
@@ -147,7 +158,7 @@ async function* extractTexts(pdf: Pdf): AsyncGenerator<unknown> {
       yield* [each.contentsObj?.str, each.fieldValue, each.textContent?.join('\n')]
       if (!TEXT_ANNOTATIONS.test(each.subtype) || each.pushButton) markIncomplete()
     }
-    if (isComplete && !(await showsOnly(text, page))) markIncomplete()
+    if (isFullyExtracted && !(await pageShowsOnlyText(text, page))) markIncomplete()
     page.cleanup()
   }
   const info = (await pdf.getMetadata()).info as Record<string, unknown>
@@ -158,14 +169,16 @@ async function* extractTexts(pdf: Pdf): AsyncGenerator<unknown> {
 
 const { port, signal } = workerData as { port: MessagePort; signal: Int32Array }
 
-function send(message: unknown): void {
+/** Posts a message, and wakes the parent thread, which waits synchronously on `signal`. */
+function sendAndWakeParent(message: unknown): void {
   port.postMessage(message)
   Atomics.add(signal, 0, 1)
   Atomics.notify(signal, 0)
 }
 
+// Each message is one PDF. The answer has its text, and whether that text is all that it shows.
 port.on('message', async (data: Uint8Array) => {
-  isComplete = true
+  isFullyExtracted = true
   const texts: unknown[] = []
   const task = getDocument({ data, maxImageSize: LIMITS.imagePixels, useSystemFonts: true })
   try {
@@ -180,9 +193,9 @@ port.on('message', async (data: Uint8Array) => {
   const text = [lines, ...hyphenated.map((word) => word.replace(/.\n/, ''))].join('\n')
   const result = {
     text: text.slice(0, LIMITS.characters),
-    complete: isComplete && text.length <= LIMITS.characters,
+    complete: isFullyExtracted && text.length <= LIMITS.characters,
   }
   await task.destroy()
-  send(result)
+  sendAndWakeParent(result)
 })
-send('ready')
+sendAndWakeParent('ready')

@@ -26,7 +26,7 @@ import { isDocumentOnly } from '../fhir/originals.ts'
 import { ChartDraft, isPossibleDuplicate } from './draft.ts'
 import { idOf, typeOf, valueOf } from './elements.ts'
 import { replaceItems, toItem, type Item } from './item.ts'
-import { isFixed } from './keys.ts'
+import { isNeverMerged } from './keys.ts'
 import { applyListRules } from './lists.ts'
 import { matchToRecords } from './match.ts'
 import { mergeVersion, lastWriterStamp } from './merge.ts'
@@ -52,7 +52,9 @@ export async function applyUpdate(conversion: Conversion, view: ChartView): Prom
   const isMessage = conversion.type !== 'CDA'
 
   applyPatient(draft, patient, patients.at(-1), conversion)
-  const sent = incoming.filter((each) => !isFixed(each)).map((each) => toItem(each, conversion))
+  const sent = incoming
+    .filter((each) => !isNeverMerged(each))
+    .map((each) => toItem(each, conversion))
   const remaining = isMessage ? await applyBareOrders(draft, sent) : sent
   const matched = await matchToRecords(draft, withTimelines(remaining, conversion))
   const merged = matched.map((item) => mergeIntoRecord(draft, item))
@@ -67,11 +69,12 @@ export async function applyUpdate(conversion: Conversion, view: ChartView): Prom
 
   await addUnversioned(
     draft,
-    incoming.filter((each) => each !== patient && isFixed(each)),
+    incoming.filter((each) => each !== patient && isNeverMerged(each)),
   )
   return draft.finish()
 }
 
+/** Drafts the merged Patient, under the stored Patient's id if there is one. */
 function applyPatient(
   draft: ChartDraft,
   patient: Resource,
@@ -121,6 +124,7 @@ async function propagateOrdersAndReports(
   return replaceItems(items, updated.flat())
 }
 
+/** Marks a record, and those of which it may be a version, as possible duplicates. */
 function markPossibleDuplicates(draft: ChartDraft, { resource, doubts = [] }: Item): void {
   const type = typeOf(resource)
   const merged = draft.current(resource)

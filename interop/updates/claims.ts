@@ -4,16 +4,18 @@
  *
  * A claim is one value that one sender gave for a fact, such as `severe` for an allergy's severity.
  * It is dropped once that sender says otherwise. It carries its message's stamp: the times, the
- * sender (`by`), and the role in which that spoke. A standing is a sender's authority over a
- * record.
+ * sender (`by`), and the role in which that sender spoke.
  */
 import { compare } from '../../clinical/json.ts'
 import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { Claim, Role, Stamp, Stated } from './state.ts'
 import { compareStamps } from './versions.ts'
 
-/** An owner's act, a description, a filler's report of its own step, and a repetition. */
-const STRONGEST_FIRST: readonly Role[] = ['action', 'statement', 'notice', 'copy']
+/**
+ * An `action` is what only an owner does, such as stopping a drug. A `statement` describes the
+ * record, a `notice` is a filler's report of its own step, and a `copy` repeats another department.
+ */
+const ROLES_STRONGEST_FIRST: readonly Role[] = ['action', 'statement', 'notice', 'copy']
 /** The value of a claim that only says that its sender has stated the fact, or has emptied it. */
 const NO_VALUE = ''
 
@@ -33,6 +35,7 @@ export const sourceStamp = ({ by, role, recorded, sent, isInferred }: Stamp): St
 export function withClaims(before: readonly Claim[], stamp: Stamp, stated: Stated): Claim[] {
   let claims = [...before]
   for (const [fact, values] of Object.entries(stated)) {
+    // No list says nothing about the fact. An empty list takes back the sender's values.
     if (values === undefined) continue
     // An interface engine may give all departments one name, so second-hand claims are kept apart.
     const isOfSender = (each: Claim): boolean =>
@@ -56,23 +59,27 @@ function restateFact(
   const source = sourceStamp(stamp)
   const first = { firstMs: stamp.recorded ?? stamp.sent ?? 0, firstSentMs: stamp.sent ?? 0 }
   const newer = ofSender.filter((each) => compareStamps(each, source) > 0)
-  const said = new Set(values.length > 0 ? values : [NO_VALUE])
+  const statedValues = new Set(values.length > 0 ? values : [NO_VALUE])
+  // A message that arrives after a newer one adds its claims, but the newer values stay in force.
   const isLate = newer.length > 0
-  const inForce = isLate ? new Set(currentClaims(newer, fact).map(({ value }) => value)) : said
-  const added = [...said].map((value) => ({ fact, value, ...first, ...source }))
+  const valuesInForce = isLate
+    ? new Set(currentClaims(newer, fact).map(({ value }) => value))
+    : statedValues
+  const added = [...statedValues].map((value) => ({ fact, value, ...first, ...source }))
   // The repetitions of a value become one claim, with the last stamp and the first times.
   const repetitions = groupBy([...ofSender, ...added], (each) => each.role + each.value)
   return [...repetitions.values()].map((same) => ({
     ...latestClaim(same)!,
     firstMs: Math.min(...same.map((each) => each.firstMs)),
     firstSentMs: Math.min(...same.map((each) => each.firstSentMs)),
-    isDropped: inForce.has(same[0]!.value) ? undefined : true,
+    isDropped: valuesInForce.has(same[0]!.value) ? undefined : true,
   }))
 }
 
 export const claimsAbout = (claims: readonly Claim[], fact: string): Claim[] =>
   claims.filter((each) => each.fact === fact)
 
+/** Lists the claims about a fact that their senders have not taken back. */
 export const currentClaims = (claims: readonly Claim[], fact: string): Claim[] =>
   claimsAbout(claims, fact).filter((each) => !each.isDropped)
 
@@ -84,7 +91,7 @@ export const latestClaim = (claims: readonly Claim[]): Claim | undefined =>
 
 /** The claim that the others repeat: the earliest in the strongest role. */
 export function originalClaim(claims: readonly Claim[]): Claim | undefined {
-  const weakness = ({ role }: Claim): number => STRONGEST_FIRST.indexOf(role!)
+  const weakness = ({ role }: Claim): number => ROLES_STRONGEST_FIRST.indexOf(role!)
   return claims.toSorted(
     (a, b) => weakness(a) - weakness(b) || a.firstMs - b.firstMs || a.firstSentMs - b.firstSentMs,
   )[0]
@@ -97,27 +104,31 @@ export function originalClaim(claims: readonly Claim[]): Claim | undefined {
  */
 export function upheldValues(claims: readonly Claim[], fact: string): string[] {
   // For each sender, the time of its first claim about any fact. The earliest entry is set last.
-  const sinceMs = new Map(
+  const firstMsBySender = new Map(
     claims.toSorted((a, b) => b.firstMs - a.firstMs).map(({ by, firstMs }) => [by, firstMs]),
   )
-  const all = claimsAbout(claims, fact).map((each) => ({ ...each, firstMs: sinceMs.get(each.by)! }))
+  const all = claimsAbout(claims, fact).map((each) => ({
+    ...each,
+    firstMs: firstMsBySender.get(each.by)!,
+  }))
   return [...groupBy(all, ({ value }) => value)].flatMap(([value, same]) => {
-    const deciding = [originalClaim(same)!, ...same.filter(({ role }) => role === 'action')]
-    const holds = deciding.some((each) => !each.isDropped || isSecondHand(each))
+    const decidingClaims = [originalClaim(same)!, ...same.filter(({ role }) => role === 'action')]
+    const holds = decidingClaims.some((each) => !each.isDropped || isSecondHand(each))
     return value !== NO_VALUE && holds ? [value] : []
   })
 }
 
-/** How much a version counts. A higher standing wins a field, whatever the times. */
-export const STANDING = { owner: 0, secondary: -1, lowest: -2 } as const
+/** How much a version's sender counts. The higher authority wins a field, whatever the times. */
+export const AUTHORITY = { owner: 0, secondary: -1, lowest: -2 } as const
 
 /**
- * Gives the standing of a version. A record is owned by the senders that act on it, or else by the
- * first that stated it. A version whose sender is not known counts as the owner's.
+ * Gives the authority of a version's sender. A record is owned by the first sender in the strongest
+ * role, and by all that act on it. A copy counts least.
  */
-export function ownerStanding({ by, role }: Stamp, claims: readonly Claim[]): number {
-  if (role === 'copy') return STANDING.lowest
-  if (!role || claims.length === 0) return STANDING.owner
+export function authorityOverRecord({ by, role }: Stamp, claims: readonly Claim[]): number {
+  if (role === 'copy') return AUTHORITY.lowest
+  // Without a role or any claim, nothing tells the senders apart, so the version counts in full.
+  if (!role || claims.length === 0) return AUTHORITY.owner
   const owners = [originalClaim(claims), ...claims.filter((each) => each.role === 'action')]
-  return owners.some((each) => each?.by === by) ? STANDING.owner : STANDING.secondary
+  return owners.some((each) => each?.by === by) ? AUTHORITY.owner : AUTHORITY.secondary
 }

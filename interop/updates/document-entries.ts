@@ -3,7 +3,7 @@ import { textAt } from '../../clinical/json.ts'
 import { groupBy } from '../../primitives/collections/group-by.ts'
 import { identifiersOf, searchName } from '../fhir/search.ts'
 import { codeOf, msOf, timeOf, typeOf } from './elements.ts'
-import { EVENTS } from './keys.ts'
+import { EVENT_TYPES } from './keys.ts'
 import type { Resource } from './view.ts'
 
 const IDENTIFIERS_MAX = 8
@@ -15,7 +15,7 @@ const IDENTIFIERS_MAX = 8
 function buildNames(entry: Resource): string[] {
   const type = typeOf(entry)
   if (type === 'Composition' || !('subject' in entry || 'patient' in entry)) return []
-  const isEvent = EVENTS.test(type) || type === 'MedicationAdministration'
+  const isEvent = EVENT_TYPES.test(type) || type === 'MedicationAdministration'
   const time = isEvent ? timeOf(entry) : textAt(entry, 'onsetDateTime', 'effectivePeriod.start')
   // Nothing tells an undated event from another of its kind, so it gets no name.
   if (isEvent && time === '') return []

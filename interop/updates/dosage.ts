@@ -8,15 +8,23 @@ import type { Fields, FieldVersions } from './fields.ts'
 import { differsByName } from './names.ts'
 import type { Resource } from './view.ts'
 
-/** Each group is taken over whole. The text may state a dose or a timing, so it is in both. */
-const GROUPS = {
+/**
+ * The elements of a Dosage that belong together. A version that has any element of a group takes
+ * none of that group from the other version. `text` may state a dose or a timing, so it is in both.
+ */
+const ELEMENT_GROUPS = {
   'dosage.route': /^(?:route|site|method)$/,
   'dosage.timing': /^(?:timing|asNeeded\w+|text)$/,
   'dosage.dose': /^(?:doseAndRate|text)$/,
 }
 /** The parts that a sender can clear, each with the elements of a Dosage that it removes. */
-const PARTS = Object.entries({ ...GROUPS, 'dosage.site': /^site$/, 'dosage.text': /^text$/ })
+const CLEARABLE_PARTS = Object.entries({
+  ...ELEMENT_GROUPS,
+  'dosage.site': /^site$/,
+  'dosage.text': /^text$/,
+})
 
+/** Lists the dosages. `fields` maps each field's name to an object with that field's elements. */
 const dosagesIn = (fields: Fields): readonly Resource[] =>
   asList(fields.get('dosageInstruction')?.['dosageInstruction']) as Resource[]
 
@@ -28,8 +36,11 @@ function withDosages(fields: Fields, dosageInstruction: readonly Resource[]): Fi
 }
 
 /** Returns the fields without the parts of each dosage that were sent as `""`. */
-export function clearDosage(fields: Fields, isCleared: (part: string) => boolean): Fields {
-  const cleared = PARTS.filter(([part]) => isCleared(part)).map(([, pattern]) => pattern)
+export function withoutClearedDosageParts(
+  fields: Fields,
+  isCleared: (part: string) => boolean,
+): Fields {
+  const cleared = CLEARABLE_PARTS.filter(([part]) => isCleared(part)).map(([, pattern]) => pattern)
   if (cleared.length === 0) return fields
   const isKept = (name: string): boolean => !cleared.some((pattern) => pattern.test(name))
   const dosages = dosagesIn(fields)
@@ -39,8 +50,12 @@ export function clearDosage(fields: Fields, isCleared: (part: string) => boolean
   return withDosages(fields, dosages)
 }
 
-/** Completes each version's dosage from the other, if both have one dosage of the same drug. */
-export function shareDosage(versions: FieldVersions): FieldVersions {
+/**
+ * Returns the stored and the incoming version, each with the parts of the dosage that only the
+ * other has. They come back unchanged unless each has exactly one dosage, and their drugs do not
+ * differ.
+ */
+export function fillDosageGaps(versions: FieldVersions): FieldVersions {
   const { stored, incoming } = versions
   if (dosagesIn(stored).length !== 1 || dosagesIn(incoming).length !== 1) return versions
   const drug = stored.get('medication') ?? {}
@@ -57,10 +72,12 @@ export function shareDosage(versions: FieldVersions): FieldVersions {
 function completeDosage(fields: Fields, source: Fields): Fields {
   const incomplete = dosagesIn(fields)[0]!
   const other = dosagesIn(source)[0]!
-  const stated = Object.values(GROUPS).filter((group) =>
+  const statedGroups = Object.values(ELEMENT_GROUPS).filter((group) =>
     Object.keys(incomplete).some((name) => group.test(name)),
   )
-  const rest = Object.entries(other).filter(([name]) => !stated.some((group) => group.test(name)))
-  const dosage = Object.fromEntries([...Object.entries(incomplete), ...rest])
+  const missingElements = Object.entries(other).filter(
+    ([name]) => !statedGroups.some((group) => group.test(name)),
+  )
+  const dosage = Object.fromEntries([...Object.entries(incomplete), ...missingElements])
   return withDosages(fields, [dosage])
 }

@@ -4,8 +4,14 @@ import { hasEventTime } from './event-time.ts'
 import { withSentUnits } from './sent-units.ts'
 import type { Resource } from './view.ts'
 
-const CONCEPTS = ['code', 'vaccineCode', 'medicationCodeableConcept', 'relationship', 'type']
-const TIMES = ['effective', 'performed', 'occurrence'].flatMap((name) => [
+const CONCEPT_ELEMENTS = [
+  'code',
+  'vaccineCode',
+  'medicationCodeableConcept',
+  'relationship',
+  'type',
+]
+const TIME_PATHS = ['effective', 'performed', 'occurrence'].flatMap((name) => [
   `${name}DateTime`,
   `${name}Period.start`,
 ])
@@ -17,8 +23,9 @@ export const typeOf = (resource: Resource): string => resource['resourceType'] a
 export const idOf = (resource: Resource): string => resource['id'] as string
 export const isEqual = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b)
 
+/** The concept that says what a resource is about, or else its description. */
 export const conceptOf = (resource: Resource): unknown =>
-  resource[CONCEPTS.find((each) => each in resource) ?? 'description']
+  resource[CONCEPT_ELEMENTS.find((each) => each in resource) ?? 'description']
 
 /** The sender's own code, or else its words. A specimen has its number instead. */
 export function codeOf(resource: Resource): string {
@@ -29,7 +36,7 @@ export function codeOf(resource: Resource): string {
 
 /** The time that the source stated, or '' if it stated none. */
 export const timeOf = (resource: Resource): string =>
-  hasEventTime(resource) ? '' : textAt(resource, ...TIMES, 'period.start')
+  hasEventTime(resource) ? '' : textAt(resource, ...TIME_PATHS, 'period.start')
 
 /** Parses a FHIR time into milliseconds, or gives undefined. */
 export const msOf = (time = ''): number | undefined => Date.parse(time) || undefined
@@ -57,6 +64,7 @@ export function numberOf(identifier: unknown): string {
   return number.replace(/^\|(2\.25\.[\d.]+):/, 'urn:oid:$1|')
 }
 
+/** Lists a resource's identifiers in the form of `numberOf`. */
 export const numbersOf = (resource: Resource): string[] =>
   ['identifier', 'masterIdentifier'].flatMap((name) => valuesAt(resource, name)).map(numberOf)
 
@@ -71,6 +79,7 @@ export function haveOtherNumbers(a: Resource, b: Resource, kind = ''): boolean {
   return own.length > 0 && other.size > 0 && !own.some((number) => other.has(number))
 }
 
+/** Whether an element of this name holds an Observation's value. */
 export const isValue = (name: string): boolean => /^(?:value[A-Z]|component$)/.test(name)
 
 /**

@@ -8,7 +8,13 @@
 import { textAt, textsAt, valuesAt } from '../../clinical/json.ts'
 import { wordsOf } from '../../clinical/names.ts'
 import { groupBy } from '../../primitives/collections/group-by.ts'
-import { currentClaims, latestClaim, ownerStanding, STANDING, upheldValues } from './claims.ts'
+import {
+  currentClaims,
+  latestClaim,
+  authorityOverRecord,
+  AUTHORITY,
+  upheldValues,
+} from './claims.ts'
 import { statusConcept, typeOf } from './elements.ts'
 import { digestOf, type Claim, type Stated } from './state.ts'
 import type { Resource } from './view.ts'
@@ -23,6 +29,7 @@ const NO_REACTION =
 /** The code of an entry's `verificationStatus`. */
 export const verificationCode = (entry: unknown): string =>
   textAt(entry, 'verificationStatus.coding.code')
+/** Turns an empty list into undefined, which says nothing. An empty list would take values back. */
 const ifAny = (values: string[]): string[] | undefined => (values.length > 0 ? values : undefined)
 
 /** The key of every manifestation that names no reaction. */
@@ -41,7 +48,7 @@ function reactionKey(manifestation: unknown): string {
 function decideStatus(claims: readonly Claim[]): string | undefined {
   const all = currentClaims(claims, 'status')
   const isEndedByOwner = (claim: Claim): boolean =>
-    claim.value !== 'active' && ownerStanding(claim, claims) === STANDING.owner
+    claim.value !== 'active' && authorityOverRecord(claim, claims) === AUTHORITY.owner
   const decision = latestClaim(all.filter((each) => each.role === 'action' || isEndedByOwner(each)))
   if (decision) return decision.value
   // Any other sender ends the entry only if nobody still lists it as active.

@@ -22,7 +22,7 @@ import {
 } from './elements.ts'
 import { identityForm } from './identity-form.ts'
 import type { Item, Match } from './item.ts'
-import { DOCUMENTS_KEY, EVENTS, identityKeys, numberKeys, originOf, visitKey } from './keys.ts'
+import { DOCUMENTS_KEY, EVENT_TYPES, identityKeys, numberKeys, originOf, visitKey } from './keys.ts'
 import { inferState } from './merge.ts'
 import { mayDifferByName, nameKey, differsByName } from './names.ts'
 import { stateOf, withState } from './state.ts'
@@ -155,7 +155,7 @@ async function matchDocumentEntry(
  * Whether the item may return with another code: a lasting entry, an allergy, or a stated change.
  */
 function mayBeRecoded({ resource, hints }: Item): boolean {
-  if (originOf(resource) === 'document') return !EVENTS.test(typeOf(resource))
+  if (originOf(resource) === 'document') return !EVENT_TYPES.test(typeOf(resource))
   return typeOf(resource) === 'AllergyIntolerance' || hints.isChange === true
 }
 

@@ -31,6 +31,7 @@ export function toItem(converted: Resource, conversion: Conversion): Item {
   const hints = conversion.hints?.get(idOf(converted)) ?? {}
   const stamp = makeStamp(converted, hints, conversion)
   const state = makeState(converted, hints, conversion)
+  // If the sender always sends whole records, a field that this version omits is to be removed.
   const isSnapshot =
     conversion.sender.snapshots && hints.name !== undefined && !hints.isPartial && !hints.cancels
   return { resource: withState(converted, {}), hints, stamp, state, isSnapshot }

@@ -1,9 +1,7 @@
 /**
  * The keys under which the rules look resources up. A view indexes each resource by `keysOf`.
  *
- * A number is any identifier. A group is a digest that stands for a result's report. A quote is a
- * result that an order or an ADT message only repeats, and a rival is a version that was kept
- * beside the result that it contradicts.
+ * A quote is a result that an order or an ADT message only repeats.
  */
 import { textAt, valuesAt } from '../../clinical/json.ts'
 import { citedIds, codeOf, idOf, msOf, numberOf, numbersOf, timeOf, typeOf } from './elements.ts'
@@ -11,10 +9,11 @@ import type { Coding } from '../fhir/codings.ts'
 import { digestOf, stateOf } from './state.ts'
 import type { Resource } from './view.ts'
 
-const NUMBERS_MAX = 8
+const IDENTIFIERS_MAX = 8
 const CODINGS_MAX = 4
 /** The types that happen at one time, unlike problems, allergies and medicines, which last. */
-export const EVENTS = /^(?:Observation|DiagnosticReport|Encounter|Procedure|Immunization)$/
+export const EVENT_TYPES = /^(?:Observation|DiagnosticReport|Encounter|Procedure|Immunization)$/
+/** The one key of all original C-CDA documents. */
 export const DOCUMENTS_KEY = 'documents'
 
 /** Captures the version of a converter's UUID: 5 for HL7 v2, and 8 for C-CDA. */
@@ -34,7 +33,7 @@ export function originOf(resource: Resource): 'message' | 'document' | undefined
  * Whether the rules never merge this resource. An original message or document, and a party such as
  * its author, are named by their content and have no versions.
  */
-export function isFixed(resource: Resource): boolean {
+export function isNeverMerged(resource: Resource): boolean {
   // An appointment names its patient only as a participant.
   if (typeOf(resource) === 'Appointment') return false
   if (!('subject' in resource || 'patient' in resource)) return true
@@ -43,19 +42,24 @@ export function isFixed(resource: Resource): boolean {
   return originOf(resource) === 'document' || system === 'urn:stele:hl7v2:message-type'
 }
 
+/** Keys a resource by its code within a scope, such as a report, a visit or an identifier. */
 export const codeKey = (scope: string, resource: Resource): string => `${scope} ${codeOf(resource)}`
+/** Keys a resource by its code and its clinical time within a scope. */
 export const timeKey = (scope: string, resource: Resource): string =>
   `${codeKey(scope, resource)} ${msOf(timeOf(resource)) ?? ''}`
+/** Keys a resource by each identifier. Messages and documents get separate keys. */
 export const numberKeys = (resource: Resource): string[] =>
   numbersOf(resource)
-    .slice(0, NUMBERS_MAX)
+    .slice(0, IDENTIFIERS_MAX)
     .map((number) => `${originOf(resource)} ${number}`)
 /** Keys a result by its own identifier (OBX-21) within its report. */
 export const instanceKeys = (group: string, result: Resource): string[] =>
   typeOf(result) === 'Observation'
     ? numberKeys(result).map((number) => codeKey(group + number, result))
     : []
+/** Keys a quote by its code and time, so that the reported result finds it. */
 export const quoteKey = (result: Resource): string => timeKey('quote', result)
+/** Keys a result by its first coding. */
 export const codingKey = (result: Resource): string =>
   `coding ${textAt(valuesAt(result, 'code.coding')[0], 'system')} ${codeOf(result)}`
 
@@ -67,18 +71,20 @@ export const testKeys = (result: Resource): string[] =>
   valuesAt(result, 'code.coding')
     .slice(0, CODINGS_MAX)
     .map((each) => `test ${textAt(each, 'system')} ${textAt(each, 'code')}`)
-    .filter(codingIn)
+    .filter(codingOfKey)
 
 /**
- * Returns the coding in a `codingKey` or a test key. Every release has tagged a record with its
- * codings, so such a key needs no tag of its own.
+ * Returns the coding in a key from `codingKey` or `testKeys`, and undefined for any other key.
+ * Every release has tagged a record with its codings, so such a key needs no tag of its own.
  */
-export function codingIn(key: string): Coding | undefined {
+export function codingOfKey(key: string): Coding | undefined {
   const [, system, code] = /^(?:coding|test) (\S+) (.+)$/.exec(key) ?? []
   return system && code ? { system, code } : undefined
 }
 
+/** The key of the results that are `derivedFrom` the result with this id. */
 export const childrenKey = (id: string): string => `from ${id}`
+/** The key of the records that cite the same Encounter. */
 export const visitKey = (resource: Resource): string => `visit ${citedIds(resource, 'encounter')}`
 
 /** Lists the number keys of the documents that this document replaces. */
@@ -93,7 +99,7 @@ export function identityKeys(resource: Resource): string[] {
   const type = typeOf(resource)
   const numbers = numberKeys(resource)
   if (originOf(resource) === 'document' || type === 'DiagnosticReport') {
-    const makeKey = EVENTS.test(type) ? timeKey : codeKey
+    const makeKey = EVENT_TYPES.test(type) ? timeKey : codeKey
     return numbers.map((number) => makeKey(number, resource))
   }
   if (/^(?:AllergyIntolerance|Immunization)$/.test(type)) return [...numbers, codeKey('', resource)]
@@ -102,8 +108,11 @@ export function identityKeys(resource: Resource): string[] {
   return numbers
 }
 
-/** Whether a key that some version of the record had should still find the record. */
-export const stillHasKey = (resource: Resource, key: string): boolean =>
+/**
+ * Whether a key finds the record: the record has it now, or lost it when a FHIR write changed its
+ * code or time.
+ */
+export const isFoundByKey = (resource: Resource, key: string): boolean =>
   keysOf(resource).includes(key) || String(stateOf(resource)?.formerKeys).includes(digestOf(key))
 
 /** Lists every key under which a view must index the resource. */
@@ -111,28 +120,32 @@ export function keysOf(resource: Resource): string[] {
   const type = typeOf(resource)
   const origin = originOf(resource)
   if (origin === 'document' && type === 'DocumentReference') return [DOCUMENTS_KEY]
-  const tests = type === 'Observation' ? testKeys(resource) : []
-  if (origin === undefined || isFixed(resource)) return tests
+  const codingKeys = type === 'Observation' ? testKeys(resource) : []
+  // What no converter made, or is never merged, is found only by its codings, if it is a result.
+  if (origin === undefined || isNeverMerged(resource)) return codingKeys
 
+  // `group` stands for a result's report, and `name` for what its sender calls the record. `rival`
+  // is set on a version that was kept beside the result that it contradicts.
   const { group, name, rival, isQuote } = stateOf(resource) ?? {}
   // By these keys, a quote and the result that it repeats find each other.
   const isMessageResult = type === 'Observation' && origin === 'message'
-  const readingKey = isQuote ? quoteKey : codingKey
-  const readingKeys = isMessageResult ? [readingKey(resource), ...tests] : tests
+  const makeQuoteMatchKey = isQuote ? quoteKey : codingKey
+  const resultKeys = isMessageResult ? [makeQuoteMatchKey(resource), ...codingKeys] : codingKeys
   if (group !== undefined) {
-    // A rival is found only through the result that it contradicts, and not by its own code.
+    // A contradicting version is found through the result that it contradicts, not by its code.
     const matchKeys = rival ? [rival] : keysInGroup(group, resource)
     const parents = citedIds(resource, 'derivedFrom').filter(Boolean)
-    return [group, ...matchKeys, ...readingKeys, ...parents.map(childrenKey)]
+    return [group, ...matchKeys, ...resultKeys, ...parents.map(childrenKey)]
   }
 
   const keys = name === undefined ? [] : [name]
-  keys.push(...readingKeys, ...numberKeys(resource), ...identityKeys(resource))
+  keys.push(...resultKeys, ...numberKeys(resource), ...identityKeys(resource))
   for (const key of replacedKeys(resource)) keys.push(`replaces ${key}`)
   if (/^(?:Condition|Procedure)$/.test(type) && origin === 'message') keys.push(visitKey(resource))
   return [...new Set(keys)]
 }
 
+/** Keys a member of a report by its code, by its code and time, and by its own identifiers. */
 const keysInGroup = (group: string, member: Resource): string[] => [
   codeKey(group, member),
   timeKey(group, member),

@@ -29,6 +29,7 @@ export async function matchToRecords(draft: ChartDraft, items: readonly Item[]):
   const members = await matchMembers(draft, items, independent)
   return replaceItems(items, [...independent.values()]).flatMap((item) => {
     if (!item.state.group) return [item]
+    // A member without an entry is one of the results that are left out.
     return members.get(item.resource) ?? []
   })
 }

@@ -2,15 +2,15 @@
  * Merges a version into a record, field by field.
  *
  * A stamp has a version's status, times and sender. The record's state keeps, for each field, the
- * stamp of the version that last wrote it. A standing is a sender's authority over the record. A
- * snapshot is a version from a sender that always sends the whole record. A visit's facts are what
- * has happened to it, such as a discharge. They are merged like fields, and kept in the state.
+ * stamp of the version that last wrote it. A snapshot is a version from a sender that always sends
+ * the whole record. A visit's facts are what has happened to it, such as a discharge. They are
+ * merged like fields, and kept in the state.
  */
 import { textAt } from '../../clinical/json.ts'
 import { groupBy } from '../../primitives/collections/group-by.ts'
 import { asObject, valuesAt } from '../fhir/json.ts'
-import { STANDING } from './claims.ts'
-import { clearDosage, shareDosage } from './dosage.ts'
+import { AUTHORITY } from './claims.ts'
+import { withoutClearedDosageParts, fillDosageGaps } from './dosage.ts'
 import { isValue, msOf, numberOf, typeOf, valueOf } from './elements.ts'
 import { verificationCode } from './entries.ts'
 import { replacesEventTime } from './event-time.ts'
@@ -70,8 +70,8 @@ export function mergeVersion(stored: Resource | undefined, version: Version): Re
   const storedState = stored ? inferState(stored) : {}
   const stamps = stampsByField(storedState)
   // `claims` are what each sender has said, and `derive` sets the elements that those decide.
-  const { claims, standing, derive } = decideOwnership(stored, storedState, version)
-  const { isLatest, mayOverwrite } = rankAgainstWriters(stamp, stamps, standing)
+  const { claims, standing: authorityOf, derive } = decideOwnership(stored, storedState, version)
+  const { isLatest, mayOverwrite } = rankAgainstWriters(stamp, stamps, authorityOf)
   const merge: Merge = {
     stored: splitFields({ ...stored, facts: storedState.facts }),
     incoming: splitFields({ ...resource, facts: hints.facts }),
@@ -94,7 +94,7 @@ export function mergeVersion(stored: Resource | undefined, version: Version): Re
     written: groupByWriter(chosen.stamps),
     facts: facts as State['facts'],
     claims,
-    cancelled: lastCancellationByOwner(storedState, version, standing),
+    cancelled: lastCancellationByOwner(storedState, version, authorityOf),
   })
 }
 
@@ -107,27 +107,27 @@ function stampsByField({ written: fieldsByStamp = [] }: State): Stamps {
 function lastCancellationByOwner(
   storedState: State,
   { stamp, hints }: Version,
-  standing: Ownership['standing'],
+  authorityOf: Ownership['standing'],
 ): Stamp | undefined {
   const cancellations = storedState.cancelled ? [storedState.cancelled] : []
   if (hints?.cancels) cancellations.push({ ...stamp, rank: RANK.void })
-  return newest(cancellations.filter((each) => standing(each) === STANDING.owner))
+  return newest(cancellations.filter((each) => authorityOf(each) === AUTHORITY.owner))
 }
 
 /**
- * Compares a version with a record's writers: by the senders' standing, then by `compareStamps`.
+ * Compares a version with a record's writers: by the senders' authority, then by `compareStamps`.
  * Returns whether it outranks the last writer of the status, and a test for each field.
  */
 function rankAgainstWriters(
   stamp: Stamp,
   writers: Stamps,
-  standing: Ownership['standing'],
+  authorityOf: Ownership['standing'],
 ): { isLatest: boolean; mayOverwrite: MayOverwrite } {
   const lastStatus = writers.get('status')
   const lastSnapshot = writers.get(ALL_FIELDS)
   const outranks = (other: Stamp): boolean => {
-    const byStanding = standing(stamp) - standing(other)
-    return byStanding === 0 ? compareStamps(stamp, other) >= 0 : byStanding > 0
+    const byAuthority = authorityOf(stamp) - authorityOf(other)
+    return byAuthority === 0 ? compareStamps(stamp, other) >= 0 : byAuthority > 0
   }
   const isLatest = lastStatus === undefined || outranks(lastStatus)
   // A version that is issued after a cancellation starts afresh, and so wins every field.
@@ -169,14 +169,17 @@ function completeVersions(
   // A cleared part of a dosage is removed from the older version, so that sharing cannot restore
   // it.
   const versions = {
-    stored: clearDosage(
+    stored: withoutClearedDosageParts(
       stored,
       (part) => clearedFields.has(part) && mayOverwrite('dosageInstruction', stamps),
     ),
-    incoming: clearDosage(incoming, (part) => stamps.has(part) && !mayOverwrite(part, stamps)),
+    incoming: withoutClearedDosageParts(
+      incoming,
+      (part) => stamps.has(part) && !mayOverwrite(part, stamps),
+    ),
   }
   if (isSnapshot || originOf(resource) !== 'message') return { ...versions, stamps }
-  return { ...shareDosage(versions), stamps }
+  return { ...fillDosageGaps(versions), stamps }
 }
 
 /** If the two values differ, removes the fields that describe the losing one, such as its flag. */

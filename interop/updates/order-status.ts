@@ -3,8 +3,7 @@
  *
  * A claim is one value that one sender gave for a fact. An order's facts are `placed`, `status`,
  * `dose`, `refused` (a status that the filler refuses) and `reported` (it has a final report). A
- * claim is dropped once its sender says otherwise. A standing is a sender's authority over the
- * order.
+ * claim is dropped once its sender says otherwise.
  */
 import { textAt, valuesAt } from '../../clinical/json.ts'
 import {
@@ -13,7 +12,7 @@ import {
   isSecondHand,
   latestClaim,
   originalClaim,
-  STANDING,
+  AUTHORITY,
 } from './claims.ts'
 import { typeOf } from './elements.ts'
 import type { Claim, Stamp, Stated } from './state.ts'
@@ -55,19 +54,19 @@ export function orderClaims(order: Resource): Stated {
 }
 
 /**
- * Gives the standing of a version of an order, which its placer owns. A pharmacy counts as the
- * placer of an order that nobody else has placed.
+ * Gives the authority of a version's sender over an order, which its placer owns. A pharmacy counts
+ * as the placer of an order that nobody else has placed.
  */
-export function placerStanding({ by, role }: Stamp, claims: readonly Claim[]): number {
+export function authorityOverOrder({ by, role }: Stamp, claims: readonly Claim[]): number {
   const placement = originalClaim(claimsAbout(claims, 'placed'))
-  if (!role) return STANDING.owner
+  if (!role) return AUTHORITY.owner
   if (placement && placement.by !== by) {
     // Another sender's request counts as the placer's, unless that sender has spoken as the filler.
     const isFiller = claims.some((each) => each.by === by && isSecondHand(each))
-    return role === 'action' && !isFiller ? STANDING.owner : STANDING.lowest
+    return role === 'action' && !isFiller ? AUTHORITY.owner : AUTHORITY.lowest
   }
   const isSecondary = role === 'copy' || (role === 'notice' && placement?.role === 'statement')
-  return isSecondary ? STANDING.secondary : STANDING.owner
+  return isSecondary ? AUTHORITY.secondary : AUTHORITY.owner
 }
 
 /**
@@ -88,7 +87,7 @@ function isRefused(request: Claim, claims: readonly Claim[]): boolean {
  */
 function isRequest(claim: Claim, claims: readonly Claim[]): boolean {
   if (isSecondHand(claim) && claim.isDropped) return false
-  return placerStanding(claim, claims) === STANDING.owner
+  return authorityOverOrder(claim, claims) === AUTHORITY.owner
 }
 
 /**
@@ -144,7 +143,7 @@ function decideStatus(order: Resource, claims: readonly Claim[]): string {
 function findDisputedDoses(order: Resource, claims: readonly Claim[]): string[] {
   const chartedDoses = doseClaims(order)['dose'] ?? []
   const prescribedDoses = claimsAbout(claims, 'dose').filter(
-    (each) => placerStanding(each, claims) === STANDING.owner,
+    (each) => authorityOverOrder(each, claims) === AUTHORITY.owner,
   )
   const undisputed = [...chartedDoses, ...prescribedDoses.map(({ value }) => value)]
   const unitOf = (dose: string): string => dose.slice(dose.indexOf(' '))

@@ -2,14 +2,14 @@
  * The table of who decides each kind of fact. A type without a row has no owner.
  *
  * A claim is one value that one sender gave for a fact, such as `stopped` for an order's status.
- * From a record's claims follows each sender's standing, which is its authority over the record. A
- * version of higher standing wins a field, however old it is, and time decides only between equals.
+ * From a record's claims follows each sender's authority over the record. The version with the
+ * higher authority wins a field, however old it is, and time decides only between equals.
  */
 import { textAt } from '../../clinical/json.ts'
-import { ownerStanding, STANDING, withClaims } from './claims.ts'
+import { authorityOverRecord, AUTHORITY, withClaims } from './claims.ts'
 import { typeOf } from './elements.ts'
 import { allergyClaims, diagnosisClaims, deriveAllergy, deriveDiagnosis } from './entries.ts'
-import { doseClaims, orderClaims, placerStanding, deriveOrder } from './order-status.ts'
+import { doseClaims, orderClaims, authorityOverOrder, deriveOrder } from './order-status.ts'
 import type { Claim, Stamp, State, Stated } from './state.ts'
 import { isFinal, newest, rankOf, type Version } from './versions.ts'
 import type { Resource } from './view.ts'
@@ -20,40 +20,54 @@ interface Rule {
   readonly claims: (resource: Resource) => Stated
   /** What a record says about those facts, if an earlier release or a FHIR write stored it. */
   readonly inherited?: (resource: Resource) => Stated
+  /** Gives the authority of a version's sender, as a value of `AUTHORITY`. */
   readonly standing: (stamp: Stamp, claims: readonly Claim[]) => number
   /** Gives the elements that follow from the claims. `versions` are the two that were merged. */
   readonly derive?: (merged: Resource, claims: Claim[], versions: Resource[]) => Resource
 }
 
-/** A result belongs to the first sender that finished it. */
-const LABORATORY: Rule = {
+/**
+ * A result belongs to the first sender that finished it. A fact with an empty list, here and below,
+ * claims no value: it only records that this sender has spoken.
+ */
+const RESULT_RULE: Rule = {
   claims: (result) => (isFinal(rankOf(result)) ? { issued: [] } : {}),
   inherited: () => ({}),
-  standing: ownerStanding,
+  standing: authorityOverRecord,
 }
-const PLACER: Rule = {
+/** An order belongs to its placer. */
+const ORDER_RULE: Rule = {
   claims: doseClaims,
   inherited: orderClaims,
-  standing: placerStanding,
+  standing: authorityOverOrder,
   derive: deriveOrder,
 }
-const CODER: Rule = { claims: diagnosisClaims, standing: ownerStanding, derive: deriveDiagnosis }
+const DIAGNOSIS_RULE: Rule = {
+  claims: diagnosisClaims,
+  standing: authorityOverRecord,
+  derive: deriveDiagnosis,
+}
 
 const OWNERS: Readonly<Record<string, Rule>> = {
-  Observation: LABORATORY,
-  DiagnosticReport: LABORATORY,
-  ServiceRequest: PLACER,
-  MedicationRequest: PLACER,
-  AllergyIntolerance: { claims: allergyClaims, standing: ownerStanding, derive: deriveAllergy },
-  Condition: CODER,
-  Procedure: CODER,
-  Encounter: { claims: () => ({ described: [] }), standing: ownerStanding },
+  Observation: RESULT_RULE,
+  DiagnosticReport: RESULT_RULE,
+  ServiceRequest: ORDER_RULE,
+  MedicationRequest: ORDER_RULE,
+  AllergyIntolerance: {
+    claims: allergyClaims,
+    standing: authorityOverRecord,
+    derive: deriveAllergy,
+  },
+  Condition: DIAGNOSIS_RULE,
+  Procedure: DIAGNOSIS_RULE,
+  Encounter: { claims: () => ({ described: [] }), standing: authorityOverRecord },
 }
 
 /** Who decides what about one record. */
 export interface Ownership {
+  /** The claims to store with the record. Undefined if it has never had any. */
   readonly claims: Claim[] | undefined
-  /** The authority of the sender that wrote a version, as a value of `STANDING`. */
+  /** The authority of the sender that wrote a version, as a value of `AUTHORITY`. */
   readonly standing: (stamp: Stamp) => number
   /** Gives a merged version the elements that follow from the claims, such as its status. */
   readonly derive: (merged: Resource) => Resource
@@ -72,10 +86,12 @@ export function decideOwnership(
   const rule = OWNERS[typeOf(stored ?? resource)]
   // A version without a role, such as a document's, makes no claim, and so only time decides.
   if (!rule || !stamp.role)
-    return { claims: before.claims, standing: () => STANDING.owner, derive: (merged) => merged }
+    return { claims: before.claims, standing: () => AUTHORITY.owner, derive: (merged) => merged }
   const storedClaims = stored ? inferClaims(stored, before) : []
+  // An inferred claim names no sender. It gets this version's sender if that is taken to have made
+  // it.
   const attributed = storedClaims.map((each) =>
-    isAuthor(version, each, before) ? { ...each, by: stamp.by } : each,
+    isSenderOfInferredClaim(version, each, before) ? { ...each, by: stamp.by } : each,
   )
   const claims = withClaims(attributed, stamp, { ...rule.claims(resource), ...hints?.claims })
   return {
@@ -95,18 +111,20 @@ export function inferClaims(stored: Resource, { claims, written = [] }: State): 
   const stated = (rule.inherited ?? rule.claims)(stored)
   const isEnded = !['', 'active'].includes(textAt(stated, 'status'))
   // An order or an ended entry counts as an action, which is the strongest role.
-  const role = isEnded || rule === PLACER ? 'action' : 'statement'
+  const role = isEnded || rule === ORDER_RULE ? 'action' : 'statement'
+  // `written` pairs each stamp with the fields that it set. The claims take the stamp of the
+  // status, or else the newest one.
   const stamp = written.find(([, names]) => names.includes('status'))?.[0]
   const last = stamp ?? newest(written.map(([each]) => each))
   return withClaims([], { ...last, by: undefined, role }, stated)
 }
 
 /**
- * Whether an inferred claim, which names no sender, is that of this version's sender. The record's
- * creator placed it, and made all claims if its last sender is not known. Otherwise the last sender
- * made them, and the creator may have made any that is no action.
+ * Whether this version's sender is taken to have made a claim that names no sender. A copy's sender
+ * never is. The record's creator gets the claim `placed`, and every claim if the last sender is not
+ * known. Otherwise the last sender gets the claim, and so does the creator unless it is an action.
  */
-function isAuthor(
+function isSenderOfInferredClaim(
   { stamp, state, isCreator = false }: Version,
   claim: Claim,
   before: State,

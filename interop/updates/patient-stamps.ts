@@ -13,8 +13,9 @@ export interface FieldStamp {
   /** The writer had the authority of registration, which wins over other departments. */
   readonly hasAuthority: boolean
   readonly atMs: number
-  /** Digests of the sender, and of the last values that it has itself replaced. */
+  /** A digest of the sender's name. */
   readonly by?: string | undefined
+  /** Digests of the last values that this sender has itself replaced. */
   readonly replaced?: readonly string[] | undefined
   /** For a death, a digest of the visit whose discharge stated it, or `NO_VISIT`. */
   readonly visit?: string | undefined
@@ -25,9 +26,10 @@ export const STAMP_URI = 'urn:stele:field-source'
 /**
  * A stamp under this prefix and a sender's digest says that the sender has registered the patient.
  */
-const REGISTRAR = 'registrar:'
+const REGISTRAR_PREFIX = 'registrar:'
+/** Marks a death that no discharge stated. */
 const NO_VISIT = '0'
-const REPLACED_MAX = 4
+const REPLACED_VALUES_MAX = 4
 
 export const isDead = (field: JsonObject = {}): boolean => personOf(field).deceased === true
 
@@ -48,6 +50,7 @@ export function readStamps(patient: JsonObject | undefined): Map<string, FieldSt
   return stamps
 }
 
+/** Turns each stamp into one extension, whose value is its members separated by spaces. */
 export function writeStamps(stamps: FieldStamps): JsonObject[] {
   return [...stamps].map(([name, { hasAuthority, atMs, by, replaced, visit }]) => {
     const words = [name, hasAuthority ? 'registration' : 'other', atMs, by, replaced, visit]
@@ -64,20 +67,26 @@ export function isFromNonRegistrar(
   { sender, makesRegistrar }: PatientSource,
 ): boolean {
   if (sender === undefined || makesRegistrar) return false
-  const registrars = [...readStamps(patient).keys()].filter((name) => name.startsWith(REGISTRAR))
-  return registrars.length > 0 && !registrars.includes(REGISTRAR + digestOf(sender))
+  const registrars = [...readStamps(patient).keys()].filter((name) =>
+    name.startsWith(REGISTRAR_PREFIX),
+  )
+  return registrars.length > 0 && !registrars.includes(REGISTRAR_PREFIX + digestOf(sender))
 }
 
+/** Whether the sender with the digest `by` has registered the patient. */
 export const isRegistrar = (stamps: FieldStamps, by: string | undefined): boolean =>
-  stamps.has(REGISTRAR + by)
+  stamps.has(REGISTRAR_PREFIX + by)
 
-/** Notes a sender as a registrar. What senders that are none have said then loses its authority. */
+/**
+ * Returns the stamps with `by` as a registrar. The fields that were set by a sender that is no
+ * registrar lose their authority.
+ */
 export function withRegistrar(
   before: FieldStamps,
   by: string | undefined,
 ): Map<string, FieldStamp> {
   const stamps = new Map(before)
-  stamps.set(REGISTRAR + by, { hasAuthority: true, atMs: 0 })
+  stamps.set(REGISTRAR_PREFIX + by, { hasAuthority: true, atMs: 0 })
   for (const [name, stamp] of stamps)
     if (stamp.by && !isRegistrar(stamps, stamp.by))
       stamps.set(name, { ...stamp, hasAuthority: false })
@@ -87,15 +96,16 @@ export function withRegistrar(
 /**
  * Digests a field's value. All deaths are equal, and a name does not depend on the former names.
  */
-export function valueKey(field: JsonObject = {}): string {
+export function digestOfFieldValue(field: JsonObject = {}): string {
   if (isDead(field)) return digestOf('true')
   return digestOf(JSON.stringify(valuesAt(field, 'name')[0] ?? field).toLowerCase())
 }
 
 /**
- * Notes the value that a sender replaces, so that another sender's stale copy cannot restore it.
+ * Returns the `by` and `replaced` of a field's next stamp, when `value` follows `old`. Remembering
+ * the replaced values keeps another sender's stale copy from restoring one.
  */
-export function trackReplaced(
+export function nextReplacedValues(
   stamp: FieldStamp | undefined,
   by?: string,
   old?: JsonObject,
@@ -104,11 +114,15 @@ export function trackReplaced(
   // Another sender starts a history of its own. A death is remembered whoever takes it back.
   const isOtherSender = Boolean(stamp?.by) && stamp?.by !== by
   if (isOtherSender && !isDead(old)) return { by }
-  const replacedNow = old && !isEqual(value, old) ? [valueKey(old)] : []
-  return { by, replaced: [...(stamp?.replaced ?? []), ...replacedNow].slice(-REPLACED_MAX) }
+  const replacedNow = old && !isEqual(value, old) ? [digestOfFieldValue(old)] : []
+  return { by, replaced: [...(stamp?.replaced ?? []), ...replacedNow].slice(-REPLACED_VALUES_MAX) }
 }
 
-/** Gives the `visit` for the stamp of a death. `old` and `stamp` are the field's stored ones. */
+/**
+ * Gives the `visit` for the stamp of a death: the visit that the message discharges from, or else
+ * that of a death which is already stored, or else `NO_VISIT`. `old` and `stamp` are the stored
+ * ones.
+ */
 export function visitOfDeath(
   { discharges }: PatientSource,
   old: JsonObject | undefined,
@@ -120,14 +134,14 @@ export function visitOfDeath(
 
 /**
  * Whether cancelling the discharge from this visit also takes back her death: it does if the death
- * came with that discharge. If the stamp does not tell, any death from registration counts. If she
- * is not dead, the discharge may still arrive, so it is true unless the chart says that she is
- * alive.
+ * came with that discharge.
  */
-export function diedIn(patient: JsonObject | undefined, visit: string): boolean {
+export function isDeathTiedToVisit(patient: JsonObject | undefined, visit: string): boolean {
+  // The discharge with the death may still arrive, so only a chart that says "alive" gives false.
   if (!isDead(patient)) return patient?.['deceasedBoolean'] !== false
   const stamp = readStamps(patient).get('deceased')
   if (stamp?.visit) return stamp.visit === digestOf(visit)
+  // The stamp does not tell the visit, so any death from registration counts.
   return stamp?.hasAuthority === true
 }
 
@@ -136,10 +150,10 @@ export const wasRevived = (patient: JsonObject | undefined): boolean =>
   !isDead(patient) &&
   readStamps(patient)
     .get('deceased')
-    ?.replaced?.includes(valueKey({ deceasedBoolean: true })) === true
+    ?.replaced?.includes(digestOfFieldValue({ deceasedBoolean: true })) === true
 
 /** When registration last stated a field, by its own clock. 0 if it never has. */
-export function registeredMs(patient: JsonObject | undefined, field: string): number {
+export function lastRegistrationMs(patient: JsonObject | undefined, field: string): number {
   const stamp = readStamps(patient).get(field)
   return stamp?.hasAuthority ? stamp.atMs : 0
 }

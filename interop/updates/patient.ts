@@ -16,14 +16,14 @@ import { identifierKey, personOf } from '../fhir/person.ts'
 import { identifiersOf } from '../fhir/search.ts'
 import type { Fields } from './fields.ts'
 import {
-  diedIn,
+  isDeathTiedToVisit,
   isDead,
   isFromNonRegistrar,
   isRegistrar,
   readStamps,
   STAMP_URI,
-  trackReplaced,
-  valueKey,
+  nextReplacedValues,
+  digestOfFieldValue,
   visitOfDeath,
   wasRevived,
   withRegistrar,
@@ -149,7 +149,7 @@ function prepareMerge(
 ): Merge {
   const { fhir, readmits, cleared = [] } = source
   // To cancel the discharge at which she was reported dead also clears her death.
-  const revives = readmits !== undefined && diedIn(stored, readmits)
+  const revives = readmits !== undefined && isDeathTiedToVisit(stored, readmits)
   // A source that does not say whether it speaks for registration does so only as a FHIR update.
   const speaksForRegistration = source.leads ?? fhir === 'update'
   return {
@@ -235,7 +235,7 @@ function wasFirstToState(merge: Merge, proposal: Proposal): boolean {
 function copiesOtherRegistrar(merge: Merge, proposal: Proposal): boolean {
   if (!isSecondRegistrar(merge, proposal)) return false
   const { value, isRepeat, stamp } = proposal
-  return isRepeat || (stamp?.replaced ?? []).includes(valueKey(value))
+  return isRepeat || (stamp?.replaced ?? []).includes(digestOfFieldValue(value))
 }
 
 const repeatsRetractedDeath = ({ stored, hasAuthority }: Merge, { value }: Proposal): boolean =>
@@ -281,7 +281,7 @@ function overwrite(merge: Merge, proposal: Proposal): MergedField {
   const isChanged = !previousStamp || !isRepeat || gainsAuthority || isAnnounced
   if (source.fhir) return { value, stamp: stamp && { ...stamp, hasAuthority }, isChanged }
 
-  const history = trackReplaced(stamp, by, old, value)
+  const history = nextReplacedValues(stamp, by, old, value)
   const visit = isDead(value) ? visitOfDeath(source, old, stamp) : undefined
   const statedMs = atMs === UNKNOWN_TIME ? previousMs : atMs
   return { value, stamp: { hasAuthority, atMs: statedMs, ...history, visit }, isChanged }

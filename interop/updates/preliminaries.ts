@@ -15,7 +15,7 @@ import type { Resource } from './view.ts'
 
 /** These say only that the result is still to come, often under a code of their own. */
 const INTERIM = /^(?:no growth (?:to date|so far)|(?:culture )?(?:in progress|pending))\.?$/i
-const FINALS_MAX = 16
+const COMPARED_FINALS_MAX = 16
 
 /** Withdraws the replaced texts when a final and a preliminary version of a report meet. */
 export async function dropPreliminaries(
@@ -23,6 +23,7 @@ export async function dropPreliminaries(
   { stored, stamp }: Item,
   members: readonly Item[],
 ): Promise<void> {
+  // There is work only if exactly one of the stored and the incoming version is final.
   if (!stored || isFinal(rankOf(stored)) === isFinal(stamp.rank)) return
   const report = draft.current(stored)
   if (!isFinal(rankOf(report))) return
@@ -33,18 +34,20 @@ export async function dropPreliminaries(
   ]).map((each) => draft.current(each))
   // A report in stages, such as a culture's, gives each stage another time, so its times are
   // ignored.
-  const kindOf = (each: Resource): string => {
+  const matchKeyOf = (each: Resource): string => {
     const time = reportsInStages(report) ? undefined : msOf(timeOf(each))
     return [codeOf(each), sectionOf(each), time].join()
   }
   const finals = results.filter((each) => isFinal(rankOf(each)))
-  const byKind = groupBy(finals, kindOf)
+  const finalsByKey = groupBy(finals, matchKeyOf)
   for (const text of results.filter(wordsOf)) {
     const textStamp = lastWriterStamp(text, 'status')
     if (textStamp?.rank !== RANK.preliminary) continue
-    const candidates = isInterim(text) ? finals : (byKind.get(kindOf(text)) ?? [])
+    // Any final result replaces an interim text. Another text needs one of its code, section and
+    // time.
+    const candidates = isInterim(text) ? finals : (finalsByKey.get(matchKeyOf(text)) ?? [])
     const isReplaced = candidates
-      .slice(-FINALS_MAX)
+      .slice(-COMPARED_FINALS_MAX)
       .some((final) => replaces(final, text, textStamp))
     if (isReplaced) draft.retire(text)
   }

@@ -5,7 +5,7 @@
  * A version's stamp has its status, its times and its sender. The owner of a result is the first
  * sender that reported it as final.
  */
-import { STANDING } from './claims.ts'
+import { AUTHORITY } from './claims.ts'
 import { CANDIDATES_MAX, type ChartDraft } from './draft.ts'
 import { idOf, typeOf, valueOf, wordsOf } from './elements.ts'
 import { pressuresAgree } from './halves.ts'
@@ -131,14 +131,14 @@ function compareWithRecord(item: Item, record: Resource): Comparison {
   const { resource, stamp } = item
   const incoming = incomingReading(item)
   const storedVersion = storedReading(record)
-  const { standing } = decideOwnership(record, inferState(record), item)
+  const { standing: authorityOf } = decideOwnership(record, inferState(record), item)
   const order = compareStamps(stamp, lastWriterStamp(record, 'value') ?? storedVersion.stamp)
   return {
     item,
     record,
     incoming,
-    isFromOwner: standing(stamp) === STANDING.owner,
-    outranksWriter: standing(stamp) > standing(storedVersion.stamp),
+    isFromOwner: authorityOf(stamp) === AUTHORITY.owner,
+    outranksWriter: authorityOf(stamp) > authorityOf(storedVersion.stamp),
     isNewer: order > 0,
     isUnordered: order === 0,
     valuesDiffer: stateOtherValues(incoming, storedVersion) && !pressuresAgree(resource, record),

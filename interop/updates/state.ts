@@ -102,6 +102,7 @@ export type State = Optional<{
 const isFlat = (value: unknown): boolean =>
   asObject(value) !== undefined && Object.values(value!).every((each) => typeof each !== 'object')
 
+/** Whether parsed JSON has the shape of a `State`. */
 function isWellFormed(state: Resource): boolean {
   const { written = [], facts = {}, cancelled = {}, claims = [], ...rest } = state
   const isClaim = (each: Claim): boolean => isFlat(each) && typeof each.value === 'string'
@@ -140,6 +141,7 @@ function parseState(text: string): State | undefined {
   }
 }
 
+/** Returns the resource with this state in the place of any that it had. */
 export function withState(resource: Resource, state: State): Resource {
   const others = valuesAt(resource, 'meta.extension').filter((each) => !isState(each))
   const extension = { url: UPDATE_URI, valueString: canonical(state) }

@@ -76,6 +76,7 @@ function compareSendingTimes(a: Stamp, b: Stamp): number {
   return difference(a.recorded ?? a.sent, b.recorded ?? b.sent) || bySent
 }
 
+/** Whether a rank is that of a final or a corrected version. */
 export const isFinal = (rank: number | undefined): boolean =>
   rank === RANK.final || rank === RANK.corrected
 
@@ -83,6 +84,7 @@ export const isFinal = (rank: number | undefined): boolean =>
 export const reopens = (a: Stamp, b: Stamp = {}): boolean =>
   a.rank === RANK.preliminary && isFinal(b.rank) && difference(a.recorded, b.recorded) > 0
 
+/** Returns the newest stamp by `compareStamps`, and the first of equally new ones. */
 export function newest(stamps: readonly (Stamp | undefined)[]): Stamp | undefined {
   let found: Stamp | undefined
   for (const stamp of stamps)

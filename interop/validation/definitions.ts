@@ -3,7 +3,7 @@ import { loadDataType } from '@medplum/core'
 import type { ElementDefinition, StructureDefinition } from '@medplum/fhirtypes'
 import { indexStructures, readValueSets, type Codes } from './definition-files.ts'
 import { invariantsOf, type Invariant } from './invariants.ts'
-import { asInR4, NOT_RESOURCE_TYPES } from './r4-corrections.ts'
+import { restoreR4Elements, NOT_RESOURCE_TYPES } from './r4-corrections.ts'
 
 /** One JSON property. A choice such as `value[x]` has one for each of its types. */
 export interface Field {
@@ -78,7 +78,7 @@ export class Definitions {
     const definition = (this.#resources.get(type) ?? this.#types.get(type))!()
     // FHIRPath needs the types of elements. SimpleQuantity is only a profile of Quantity.
     if (definition.derivation !== 'constraint') loadDataType(definition)
-    for (const element of asInR4(definition.snapshot!.element)) {
+    for (const element of restoreR4Elements(definition.snapshot!.element)) {
       const [, ...names] = element.path.split('.')
       const path = [type, ...names].join('.')
       const firstType = element.type?.[0]?.code

@@ -57,6 +57,7 @@ function isInOrder(first: unknown, last: unknown): boolean {
 const COSTLY = /isDistinct|distinct\(|intersect|descendants|repeat\(|%resource\.(?!type\b)|%context/
 const UCUM: TypedValue = { type: 'string', value: 'http://unitsofmeasure.org' }
 
+/** Lists the constraints of an element whose breach is an error, each with its check. */
 export function invariantsOf(element: ElementDefinition): Invariant[] {
   return (element.constraint ?? []).flatMap(({ key, human, severity, expression }): Invariant[] => {
     if (severity !== 'error' || expression === undefined || CHECKED_ELSEWHERE.has(key)) return []

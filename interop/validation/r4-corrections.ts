@@ -1,7 +1,7 @@
 // Undoes Medplum's changes to the R4 definitions, so that other servers can read what we accept.
 import type { ElementDefinition } from '@medplum/fhirtypes'
 
-/** Names in the file of resources that are abstract, or not part of R4. */
+/** The types that Medplum defines among the resources, but that are abstract or not part of R4. */
 export const NOT_RESOURCE_TYPES: ReadonlySet<string> = new Set([
   'Resource',
   'DomainResource',
@@ -9,7 +9,8 @@ export const NOT_RESOURCE_TYPES: ReadonlySet<string> = new Set([
   'SubscriptionStatus',
 ])
 
-const ADDED_ELEMENTS: Readonly<Record<string, string>> = {
+/** The elements that R4 does not have, by the path of their parent. */
+const ADDED_BY_MEDPLUM: Readonly<Record<string, string>> = {
   Meta: 'project author onBehalfOf account accounts compartment deleted',
   Binary: 'url',
   DeviceDefinition: 'classification bodySite',
@@ -24,7 +25,8 @@ const ADDED_ELEMENTS: Readonly<Record<string, string>> = {
     'progressStatus whyStopped recruitment comparisonGroup outcomeMeasure result',
   'ResearchStudy.objective': 'description',
 }
-const ADDED = Object.entries(ADDED_ELEMENTS).flatMap(([parent, names]) =>
+/** Each ends in a dot, so that it matches an added element and everything below it. */
+const ADDED_PATH_PREFIXES = Object.entries(ADDED_BY_MEDPLUM).flatMap(([parent, names]) =>
   names.split(' ').map((name) => `${parent}.${name}.`),
 )
 
@@ -33,10 +35,11 @@ function referenceTo(types: string): Partial<ElementDefinition> {
   return { type: [{ code: 'Reference', targetProfile: types.split(' ').map((t) => base + t) }] }
 }
 
-const AGENTS = 'PractitionerRole Practitioner Organization Device Patient RelatedPerson'
-const CHANGED: Readonly<Record<string, Partial<ElementDefinition>>> = {
-  'AuditEvent.agent.who': referenceTo(AGENTS),
-  'AuditEvent.source.observer': referenceTo(AGENTS),
+const AUDIT_AGENT_TYPES = 'PractitionerRole Practitioner Organization Device Patient RelatedPerson'
+/** What R4 says about the elements whose definitions Medplum has changed. */
+const R4_VALUES_BY_PATH: Readonly<Record<string, Partial<ElementDefinition>>> = {
+  'AuditEvent.agent.who': referenceTo(AUDIT_AGENT_TYPES),
+  'AuditEvent.source.observer': referenceTo(AUDIT_AGENT_TYPES),
   'Bundle.entry.response.outcome': { type: [{ code: 'Resource' }] },
   'DetectedIssue.status': {
     binding: { strength: 'required', valueSet: 'http://hl7.org/fhir/ValueSet/observation-status' },
@@ -48,7 +51,8 @@ const CHANGED: Readonly<Record<string, Partial<ElementDefinition>>> = {
   'ResearchStudy.site': referenceTo('Location'),
 }
 
-function removed(
+/** Defines a child of `EvidenceVariable.characteristic`, by default optional and single. */
+function characteristicElement(
   name: string,
   types: string,
   rest?: Partial<ElementDefinition>,
@@ -57,23 +61,28 @@ function removed(
   return { path: `EvidenceVariable.characteristic.${name}`, min: 0, max: '1', type, ...rest }
 }
 
+/** The elements of R4 that Medplum has removed. */
 const REMOVED_FROM_EVIDENCE_VARIABLE = [
-  removed(
+  characteristicElement(
     'definition[x]',
     'Reference canonical CodeableConcept Expression DataRequirement TriggerDefinition',
     { min: 1 },
   ),
-  removed('usageContext', 'UsageContext', { max: '*' }),
-  removed('participantEffective[x]', 'dateTime Period Duration Timing'),
-  removed('timeFromStart', 'Duration'),
-  removed('groupMeasure', 'code', {
+  characteristicElement('usageContext', 'UsageContext', { max: '*' }),
+  characteristicElement('participantEffective[x]', 'dateTime Period Duration Timing'),
+  characteristicElement('timeFromStart', 'Duration'),
+  characteristicElement('groupMeasure', 'code', {
     binding: { strength: 'required', valueSet: 'http://hl7.org/fhir/ValueSet/group-measure' },
   }),
 ]
 
-export function asInR4(elements: readonly ElementDefinition[]): ElementDefinition[] {
+/**
+ * Returns one type's elements as R4 defines them: it drops those that Medplum added, corrects those
+ * that it changed, and appends those that it removed.
+ */
+export function restoreR4Elements(elements: readonly ElementDefinition[]): ElementDefinition[] {
   return elements
-    .filter(({ path }) => !ADDED.some((added) => `${path}.`.startsWith(added)))
-    .map((element) => ({ ...element, ...CHANGED[element.path] }))
+    .filter(({ path }) => !ADDED_PATH_PREFIXES.some((added) => `${path}.`.startsWith(added)))
+    .map((element) => ({ ...element, ...R4_VALUES_BY_PATH[element.path] }))
     .concat(elements[0]?.path === 'EvidenceVariable' ? REMOVED_FROM_EVIDENCE_VARIABLE : [])
 }

@@ -17,7 +17,7 @@ import type { RecordInChart } from '../../../institution/updates/visit-records.t
 import { nameOf, WorkingView } from '../../../institution/updates/working-view.ts'
 import type { PlannedResource } from '../../../interop/fhir/import/plan.ts'
 import { idOf, typeOf } from '../../../interop/updates/elements.ts'
-import { isFixed } from '../../../interop/updates/keys.ts'
+import { isNeverMerged } from '../../../interop/updates/keys.ts'
 import type { Resource } from '../../../interop/updates/view.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import type { Correction } from './corrections.ts'
@@ -81,7 +81,7 @@ function findCited({ records, made, corrections }: Comparison): {
       const isListed = corrections.has(id) || context.has(cited)
       if (isListed || typeOf(cited) === 'Patient') continue
       context.add(cited)
-      if (isFixed(cited) && !records.has(id))
+      if (isNeverMerged(cited) && !records.has(id))
         newParties.push({ action: 'add', resource: cited, originals, relatedIds: [] })
     }
   }

@@ -11,7 +11,7 @@ import { deniedBy } from '../../../clinical/denials.ts'
 import { textAt, textsAt, valuesAt } from '../../../clinical/json.ts'
 import { asObject } from '../../../interop/fhir/json.ts'
 import { codeOf, idOf, statusConcept, typeOf } from '../../../interop/updates/elements.ts'
-import { isFixed } from '../../../interop/updates/keys.ts'
+import { isNeverMerged } from '../../../interop/updates/keys.ts'
 import { describeAllergy, isActive } from '../../../interop/updates/lists.ts'
 import { ALL_FIELDS, lastWriterStamp } from '../../../interop/updates/merge.ts'
 import { stateOf, withState } from '../../../interop/updates/state.ts'
@@ -197,7 +197,7 @@ function correctRecords(
     const resource = replayed
       ? withLabelsOf(storedVersion, replayed.resource)
       : superseded(storedVersion!)
-    if (isFixed(resource) || differences(storedVersion, resource).length === 0) continue
+    if (isNeverMerged(resource) || differences(storedVersion, resource).length === 0) continue
     if (isOutdatedDenial(resource, storedVersion, stored)) continue
     const listings = listingsById.get(id) ?? []
     const relatedIds = findRelatedIds(id, listings, codesOf)

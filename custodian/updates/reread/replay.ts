@@ -11,7 +11,7 @@ import { parseWithDecimals } from '../../../interop/fhir/decimals.ts'
 import { applyUpdate } from '../../../interop/updates/apply.ts'
 import { citedIds, codeOf, idOf, numbersOf } from '../../../interop/updates/elements.ts'
 import { timeOf, typeOf, valueOf } from '../../../interop/updates/elements.ts'
-import { keysOf, stillHasKey } from '../../../interop/updates/keys.ts'
+import { keysOf, isFoundByKey } from '../../../interop/updates/keys.ts'
 import { digestOf } from '../../../interop/updates/state.ts'
 import type { ChartView, Resource } from '../../../interop/updates/view.ts'
 import { groupBy } from '../../../primitives/collections/group-by.ts'
@@ -100,7 +100,7 @@ function createView(
     find: async (type, key, limit = Infinity) =>
       visibleRecords(index.get(`${type} ${key}`))
         .slice(-limit)
-        .filter((each) => stillHasKey(each, key)),
+        .filter((each) => isFoundByKey(each, key)),
   }
 }
 

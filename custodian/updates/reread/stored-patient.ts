@@ -15,7 +15,7 @@ import { isOriginal } from '../../../institution/tombstones/fingerprints.ts'
 import { directivesOf } from '../../../institution/writes/collection.ts'
 import { isDocumentOnly, MESSAGE_TYPE_SYSTEM } from '../../../interop/fhir/originals.ts'
 import { codeOf, idOf, msOf, typeOf } from '../../../interop/updates/elements.ts'
-import { isFixed, originOf } from '../../../interop/updates/keys.ts'
+import { isNeverMerged, originOf } from '../../../interop/updates/keys.ts'
 import { stateOf } from '../../../interop/updates/state.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import type { ChartEntry } from '../../../primitives/calls/charts/chart-log.ts'
@@ -94,7 +94,7 @@ export async function readPatient(
   // This loop adds to `held`, and to the `accounts` of originals that reached a merged account.
   for (const [id, each] of records) {
     if (held.has(id) || !originOf(each.resource)) continue
-    const trace = isFixed(each.resource) ? undefined : traceVersions(each)
+    const trace = isNeverMerged(each.resource) ? undefined : traceVersions(each)
     for (const original of trace?.fromOtherAccounts ?? []) original.accounts.push(accountOf(each))
     if (trace?.unexplainedReason) held.set(id, trace.unexplainedReason)
     else if (isRefused(each, deniedTags)) held.set(id, 'refused')
@@ -120,7 +120,7 @@ async function openRecords(
     const originalsByArrival = new Map<ChartEntry, RecordInChart>()
     for (const each of currentRecords.map((current) => ({ ...current, chart }))) {
       const id = originOf(each.resource) ? idOf(each.resource) : toHex(each.record)
-      if (records.has(id) && !isFixed(each.resource)) held.set(id, 'unclear')
+      if (records.has(id) && !isNeverMerged(each.resource)) held.set(id, 'unclear')
       records.set(id, each)
       if (isOriginal(each.resource)) originalsByArrival.set(arrivalOf(each), each)
     }

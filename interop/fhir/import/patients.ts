@@ -11,7 +11,7 @@ import {
   identifierKey,
   joinPersons,
   nameWords,
-  NOBODY,
+  EMPTY_PERSON,
   type Person,
 } from '../person.ts'
 import { areTwoServers, localName } from '../references.ts'
@@ -217,7 +217,7 @@ class Resolver {
     const hasResource = group.first.kind === 'resource'
     if (!hasResource) group.person = joinPersons(group.person, mention.person)
     group.addresses = union(group.addresses, mention.addresses)
-    this.#index(group, { ...mention, person: hasResource ? NOBODY : mention.person })
+    this.#index(group, { ...mention, person: hasResource ? EMPTY_PERSON : mention.person })
     return group
   }
 

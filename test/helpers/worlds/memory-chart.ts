@@ -4,7 +4,7 @@ import { parseWithDecimals } from '../../../interop/fhir/decimals.ts'
 import { convertMessage } from '../../../interop/hl7v2/convert.ts'
 import type { Senders } from '../../../interop/senders.ts'
 import { applyUpdate } from '../../../interop/updates/apply.ts'
-import { keysOf, stillHasKey } from '../../../interop/updates/keys.ts'
+import { keysOf, isFoundByKey } from '../../../interop/updates/keys.ts'
 import type { ChartView, Resource, Update } from '../../../interop/updates/view.ts'
 
 export class MemoryChart implements ChartView {
@@ -27,7 +27,7 @@ export class MemoryChart implements ChartView {
       const last = this.records.get(`${type}/${each.id}`)
       const now = JSON.parse(text)
       const keys = [
-        ...new Set([...keysOf(now), ...(last?.keys ?? []).filter((key) => stillHasKey(now, key))]),
+        ...new Set([...keysOf(now), ...(last?.keys ?? []).filter((key) => isFoundByKey(now, key))]),
       ]
       this.records.delete(`${type}/${each.id}`)
       this.records.set(`${type}/${each.id}`, { text, type, keys, before: last?.text })
