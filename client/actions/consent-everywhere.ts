@@ -9,7 +9,7 @@ import { outcomeOf, revokeFound } from '../charts/revoke-found.ts'
 import type { AccountOutcome, EverywhereOptions } from '../charts/consent-steps.ts'
 import { attempt, ownAccounts } from '../charts/own-accounts.ts'
 import type { OwnAccount, Retrying } from '../charts/own-accounts.ts'
-import { asListed, counterpartTest, hasSameTerms, isOpen } from '../charts/same-consent.ts'
+import { asListed, counterpartMatcher, hasSameTerms, isOpen } from '../charts/same-consent.ts'
 import { compileConsent } from '../consent-choices.ts'
 import type { ConsentChoices } from '../consent-choices.ts'
 import type { Client } from '../create-client.ts'
@@ -125,7 +125,7 @@ export async function findConsents(
         ? matches[at]!.map(({ id }) => id)
         : each.consents
             .filter((consent) => isOpen(consent, nowMs))
-            .filter(counterpartTest(wallet, { ...grant, to: each.relation }, nowMs))
+            .filter(counterpartMatcher(wallet, { ...grant, to: each.relation }, nowMs))
             .map(({ id }) => fromHex(id))
     return outcomeOf(each, ids, each.error)
   })

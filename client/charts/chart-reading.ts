@@ -35,6 +35,7 @@ interface OlderAndSource {
 /** One decision can open many large files, so a page ends after this much content. */
 const PAGE_BYTES = 32 * 1024 * 1024
 
+/** Sorts by clinical date, newest first. Ties go by record id and section. */
 export const newestFirst = (resources: readonly ChartResource[]): ChartResource[] =>
   resources
     .map((resource) => ({ resource, time: timeOf(resource.descriptor) }))
@@ -44,6 +45,7 @@ export const newestFirst = (resources: readonly ChartResource[]): ChartResource[
     )
     .map(({ resource }) => resource)
 
+/** One reading of one chart. Iterate `pages` once. */
 export class ChartReading {
   readonly #client: Client
   readonly #input: ChartInput

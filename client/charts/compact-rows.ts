@@ -15,8 +15,8 @@ import { SizedCache } from './sized-cache.ts'
 const decoded = new SizedCache<Uint8Array, PackChange>(1_000_000)
 
 function decodePack(encoded: Uint8Array): PackChange {
-  const known = decoded.get(encoded)
-  if (known !== undefined) return known
+  const cached = decoded.get(encoded)
+  if (cached !== undefined) return cached
   const { change } = decode(chartRow, encoded)
   invariant(change.kind === 'pack', 'only packs stay encoded')
   return decoded.set(encoded, change.value, encoded.length)

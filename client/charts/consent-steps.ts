@@ -34,12 +34,12 @@ export interface Storing<At> {
  */
 export function storeAtEach<At extends OwnAccount & { readonly error?: SteleError }>(
   client: Client,
-  own: readonly At[],
+  ownAccounts: readonly At[],
   { store, holder, accounts }: Storing<At>,
   options: EverywhereOptions,
 ): Promise<AccountOutcome[]> {
   return Promise.all(
-    own.map(async (at) => {
+    ownAccounts.map(async (at) => {
       const stored = at.error ?? (await attempt(() => store(at), options))
       if (stored instanceof SteleError) return outcomeOf(at, [], stored)
       const { consent, grantee } = stored
@@ -64,7 +64,7 @@ export function fetchGrants(
 }
 
 /**
- * Grants a consent unless one with the same terms is open already, and returns its id.
+ * Grants a consent unless an active, unexpired one has the same terms, and returns its id.
  * `revokedBefore` has the ids, in hex, of the grants that were revoked when the caller began.
  *
  * It looks for the consent after the sequence number is chosen. If an earlier attempt lands later
@@ -78,12 +78,12 @@ export function grantOnce(
 ): Promise<Uint8Array> {
   return sendUnlessWithdrawn(client, signed, async (seq, waitMs) => {
     const nowMs = client.nowMs()
-    const same = (await fetchGrants(client, signed.account, signed)).filter(
+    const withSameTerms = (await fetchGrants(client, signed.account, signed)).filter(
       (each) => !revokedBefore.includes(each.id) && hasSameTerms(each, asListed(terms), nowMs),
     )
-    const existing = same.find((each) => isOpen(each, nowMs))
+    const existing = withSameTerms.find((each) => isOpen(each, nowMs))
     if (existing !== undefined) return fromHex(existing.id)
-    if (same.some(({ status }) => status === 'revoked')) {
+    if (withSameTerms.some(({ status }) => status === 'revoked')) {
       throw clientError('CLIENT_CONSENT_INVALID', {
         details: { field: 'consent', rule: 'was revoked while it was being granted' },
       })

@@ -23,6 +23,7 @@ interface Described {
 const DATE = /^\d{4}(?:-\d{2}(?:-\d{2})?)?/
 const TIME_WITHOUT_ZONE = /T[\d:.]+$/
 
+/** Whether the filter sets any condition. */
 export const isNarrowed = ({ types, codes, since, latest }: ChartFilter): boolean =>
   types !== undefined || codes !== undefined || since !== undefined || latest === true
 
@@ -36,6 +37,7 @@ export function checkFilter({ types, codes, since }: ChartFilter): void {
     throw invalidCall('since', 'must be a date as YYYY, YYYY-MM or YYYY-MM-DD')
 }
 
+/** Whether the text is a real date, as `YYYY`, `YYYY-MM` or `YYYY-MM-DD`. */
 export function isDate(text: string): boolean {
   if (DATE.exec(text)?.[0] !== text) return false
   const time = Date.parse(text)

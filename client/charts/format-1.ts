@@ -83,27 +83,30 @@ export async function readOlderRecords(
   const readMember = async (member: number, list: readonly OlderRecord[]): Promise<void> => {
     const source = await sourceOf(member)
     // The error code, once this institution's custodian has failed to release a key.
-    let outage: string | undefined
+    let outageCode: string | undefined
     const read = async ({ record, version, sections }: OlderRecord): Promise<void> => {
       const location = { subject, record, format: 1, source } as const
-      if (outage !== undefined) {
-        missing.push({ ...location, code: outage })
+      if (outageCode !== undefined) {
+        missing.push({ ...location, code: outageCode })
         return
       }
       const asked = { subject, record, version, sections, action, purpose, details, auditors }
-      const got = await readRecord(client, asked, { ...options, keyWaitMs }).catch(
+      const result = await readRecord(client, asked, { ...options, keyWaitMs }).catch(
         (error: unknown) => {
           if (signal?.aborted === true || !(error instanceof SteleError)) throw error
-          if (error.code === 'CLIENT_KEY_NOT_RELEASED') outage = error.code
+          if (error.code === 'CLIENT_KEY_NOT_RELEASED') outageCode = error.code
           missing.push({ ...location, code: error.code })
         },
       )
       done++
       onProgress?.(done, records.length)
-      if (got === undefined) return
-      const described = got.sections.find(({ section }) => section === 0)
-      const descriptor = described ? parseDescriptor(described.plaintext) : { codes: [] }
-      const bodies = got.sections.filter(({ section }) => section > 0)
+      // A failed read gives undefined, and is listed in `missing` already.
+      if (result === undefined) return
+      const descriptorSection = result.sections.find(({ section }) => section === 0)
+      const descriptor = descriptorSection
+        ? parseDescriptor(descriptorSection.plaintext)
+        : { codes: [] }
+      const bodies = result.sections.filter(({ section }) => section > 0)
       if (bodies.length === 0) resources.push({ ...location, version, section: 0, descriptor })
       for (const { section, plaintext: bytes } of bodies) {
         spend(bytes.length)

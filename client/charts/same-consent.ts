@@ -85,7 +85,7 @@ function buildDictionary(wallet: Wallet, relation: number): TagDictionary | unde
  * account has its own tags. If the wallet cannot translate them, any tags in the same numbers match:
  * a revocation had better end one consent too many than leave one in force.
  */
-export function counterpartTest(
+export function counterpartMatcher(
   wallet: Wallet,
   { terms, from, to }: { readonly terms: ListedTerms; readonly from: number; readonly to: number },
   nowMs: number,

@@ -49,6 +49,7 @@ export async function provenCustodian(
       if (errorCode(error) !== 'RPC_NOT_FOUND') throw error
     },
   )
+  // Without a successor, the member keeps the charts itself. A successor may have one in turn.
   if (proof?.value === undefined) return enroller
   return provenCustodian(client, decode(successorRow, proof.value), signed)
 }
@@ -71,13 +72,13 @@ export function sourceFinder(
   client: Client,
   signed: SignedOptions,
 ): (member: number) => Promise<ChartSource> {
-  const known = new Map<number, Promise<ChartSource>>()
+  const sourcesByMember = new Map<number, Promise<ChartSource>>()
   const find = async (member: number): Promise<ChartSource> => {
     const { value } = await getStateProof(client, { kind: 'member', id: member }, signed)
     return { member, name: value ? decode(memberRow, value).name : `member ${member}` }
   }
   return (member) => {
-    if (!known.has(member)) known.set(member, find(member))
-    return known.get(member)!
+    if (!sourcesByMember.has(member)) sourcesByMember.set(member, find(member))
+    return sourcesByMember.get(member)!
   }
 }

@@ -30,14 +30,14 @@ export class CiphertextCollection {
   /** Keeps all that the node can serve. Throws its error if a pack is still lacking. */
   async collect(client: Client, signed: SignedOptions): Promise<void> {
     try {
-      await this.#fetch(client, signed, true)
+      await this.#fetchAndKeep(client, signed, true)
     } catch (error) {
       // An older node does not know `partial`, so it is asked again without.
       if (errorCode(error) !== 'RPC_PARAMS_INVALID') throw error
-      return this.#fetch(client, signed, false)
+      return this.#fetchAndKeep(client, signed, false)
     }
     if (this.lacking.length === 0) return
-    this.#fault ??= await this.#askWhy(client, signed)
+    this.#fault ??= await this.#findFault(client, signed)
     if (this.lacking.length > 0) throw this.#fault
   }
 
@@ -46,8 +46,8 @@ export class CiphertextCollection {
    * fault. The error of a node that is down may hide it, so there is a general error to fall back
    * on.
    */
-  async #askWhy(client: Client, signed: SignedOptions): Promise<SteleError> {
-    const cause = await this.#fetch(client, { ...signed, retries: 0 }, false).catch(
+  async #findFault(client: Client, signed: SignedOptions): Promise<SteleError> {
+    const cause = await this.#fetchAndKeep(client, { ...signed, retries: 0 }, false).catch(
       (error: unknown) => error,
     )
     if (isPackFault(cause)) return cause
@@ -59,7 +59,7 @@ export class CiphertextCollection {
    * Requests the packs from the first lacking one on, and keeps those that verify. With `partial`,
    * a node sends an empty one for a pack that it cannot serve, in place of an error.
    */
-  async #fetch(client: Client, signed: SignedOptions, partial: boolean): Promise<void> {
+  async #fetchAndKeep(client: Client, signed: SignedOptions, partial: boolean): Promise<void> {
     const { opened, part } = this.#permit
     const asked = { request: toHex(opened.request), ...(partial && { partial }) }
     for (let from = this.packs.indexOf(undefined); from >= 0;) {

@@ -272,6 +272,7 @@ export async function completeDealing(
   return { number, threshold, holders: (await Promise.all(completing)).flat() }
 }
 
+/** Builds the retryable error for a dealing that too few holders have taken. */
 export function tooFew(
   answered: number,
   needed: number,

@@ -52,7 +52,7 @@ type ListedEntry = Readonly<{ record: string; version: number; accepted: boolean
 type ListedPacks = readonly (readonly ListedEntry[])[] | undefined
 
 /** Whether the loss of every entry of the pack at this position is known to be accepted. */
-function isGivenUp(listedPacks: ListedPacks, at: number): boolean {
+function isPackLossAccepted(listedPacks: ListedPacks, at: number): boolean {
   if (listedPacks === undefined) return false
   return listedPacks[at]!.every(({ accepted }) => accepted)
 }
@@ -120,7 +120,8 @@ export class Gaps {
       const error = mostTellingError(errors)
       const mayHelp = errors.some(isRetryable) && collection.mayGrow && !isTimeUp(error)
       if (!mayHelp) return this.add(collection.lacking, error)
-      const isLossAccepted = isPackFault(error) && (await this.#areLost(collection.lacking))
+      const isLossAccepted =
+        isPackFault(error) && (await this.#areLossesAccepted(collection.lacking))
       if (isLossAccepted) return this.add(collection.lacking, error)
       await sleep(OPEN_DEFAULTS.pauseMs, this.#signed.signal)
     }
@@ -134,7 +135,7 @@ export class Gaps {
     if (listedPacks === undefined || !this.#isPartial) {
       // An outage is reported before an accepted loss, since trying again may cure it.
       for (const [at, error] of failed) {
-        if (!isGivenUp(listedPacks, at)) throw error
+        if (!isPackLossAccepted(listedPacks, at)) throw error
       }
       throw clientError(RECORD_LOST)
     }
@@ -155,9 +156,9 @@ export class Gaps {
     return entry?.accepted ? clientError(RECORD_LOST, { cause }) : cause
   }
 
-  async #areLost(packs: readonly number[]): Promise<boolean> {
+  async #areLossesAccepted(packs: readonly number[]): Promise<boolean> {
     const listedPacks = await this.#fetchEntries()
-    return packs.every((at) => isGivenUp(listedPacks, at))
+    return packs.every((at) => isPackLossAccepted(listedPacks, at))
   }
 
   /**

@@ -39,7 +39,7 @@ import {
 import type { Holders, PackKeys } from './deal-keys.ts'
 import { atOwnNode } from './own-node.ts'
 import { Rounds } from './rounds.ts'
-import { commitRound, shareOfRound, stageRound } from './send-round.ts'
+import { commitRound, estimateFractionOfRound, stageRound } from './send-round.ts'
 import type { RoundOffer, RoundOutcome, SignedRound, StagedRound } from './send-round.ts'
 
 /** Sizes count characters of JSON. A node takes 1 MiB in a request. */
@@ -167,7 +167,7 @@ export class GroupCommit {
     attempt: <T>(step: () => Promise<T>) => Promise<T>,
   ): Promise<Registered | undefined> {
     const holderCount = voters.length + (planned?.incoming ? 1 : 0)
-    const fractionOfRound = shareOfRound(registration, holderCount, LIMITS.bytesMax)
+    const fractionOfRound = estimateFractionOfRound(registration, holderCount, LIMITS.bytesMax)
     if (fractionOfRound > 1 || this.#client.nowMs() < this.#noRoundsUntilMs) return undefined
     const { signal } = registration
     const bytes = Math.ceil(fractionOfRound * LIMITS.bytesMax)
@@ -274,7 +274,7 @@ export class GroupCommit {
       // A staged round goes on with the items whose keys are kept, and a failed one with those that
       // were not at fault.
       const remaining = args
-        ? await withKeysKept(items)
+        ? await awaitStoredKeys(items)
         : items.filter((_, i) => !refused.includes(i))
       if (remaining.length < items.length) {
         items = remaining
@@ -351,15 +351,15 @@ export class GroupCommit {
 }
 
 /** The items whose keys are kept in time, and whose callers still wait. */
-async function withKeysKept(items: readonly Registration[]): Promise<Registration[]> {
+async function awaitStoredKeys(items: readonly Registration[]): Promise<Registration[]> {
   const ready = new Set<Registration>()
   const keeping = items.map((each) => each.kept.then(() => ready.add(each)))
-  await settledWithin(KEYS_WAIT_MS.first, [Promise.any(keeping)])
-  await settledWithin(KEYS_WAIT_MS.others, keeping)
+  await waitAtMost(KEYS_WAIT_MS.first, [Promise.any(keeping)])
+  await waitAtMost(KEYS_WAIT_MS.others, keeping)
   return items.filter((each) => ready.has(each) && each.signal?.aborted !== true)
 }
 
-async function settledWithin(ms: number, all: readonly Promise<unknown>[]): Promise<void> {
+async function waitAtMost(ms: number, all: readonly Promise<unknown>[]): Promise<void> {
   let timer: ReturnType<typeof setTimeout> | undefined
   const timeout = new Promise((resolve) => (timer = setTimeout(resolve, ms)))
   await Promise.race([Promise.allSettled(all), timeout])

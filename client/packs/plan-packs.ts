@@ -50,7 +50,7 @@ export const isInline = (content: EntryInput['content']): content is Uint8Array 
   content instanceof Uint8Array && content.length <= PACK_BYTES.inlineMax
 
 /** A pack that is being filled, with the sizes that count against its limits. */
-class Draft {
+class PackDraft {
   readonly entries: EntryInput[] = []
   readonly #keys = new Set<string>()
   readonly #tags = new Set<string>()
@@ -59,7 +59,7 @@ class Draft {
   #files = 0
 
   /** Adds the entry if there is room. Two versions of one record never share a pack. */
-  add(entry: EntryInput): boolean {
+  tryAdd(entry: EntryInput): boolean {
     const key = bytesToText(firstHalf(entry.record))
     const newTags = new Set(entry.tags.map(bytesToText).filter((tag) => !this.#tags.has(tag)))
     const citations = entry.tags.filter(
@@ -93,7 +93,7 @@ class Draft {
   }
 }
 
-const refuse = (field: string, rule: string): Error =>
+const invalidRecordError = (field: string, rule: string): Error =>
   clientError('CLIENT_RECORD_INVALID', { details: { field, rule } })
 
 /**
@@ -103,7 +103,7 @@ const refuse = (field: string, rule: string): Error =>
 export function planPacks(entries: readonly EntryInput[]): EntryInput[][] {
   const packs = divideEntries(entries)
   if (packs.length <= CHART_LIMITS.importPacksMax) return packs
-  throw refuse(
+  throw invalidRecordError(
     'entries',
     `must fit in ${CHART_LIMITS.importPacksMax} packs; these need ${packs.length}`,
   )
@@ -119,16 +119,19 @@ export function divideLabels(entries: readonly EntryLabels[]): EntryLabels[][] {
 
 /** As `planPacks`, for any number of packs. */
 export function divideEntries(entries: readonly EntryInput[]): EntryInput[][] {
-  const drafts: Draft[] = []
+  const drafts: PackDraft[] = []
   entries.forEach((entry, i) => {
     if (entry.descriptor.length > PACK_BYTES.descriptorMax) {
-      throw refuse(`entries[${i}].descriptor`, `must be at most ${PACK_BYTES.descriptorMax} bytes`)
+      throw invalidRecordError(
+        `entries[${i}].descriptor`,
+        `must be at most ${PACK_BYTES.descriptorMax} bytes`,
+      )
     }
-    const wasAdded = drafts.at(-1)?.add(entry)
+    const wasAdded = drafts.at(-1)?.tryAdd(entry)
     if (wasAdded) return
-    const draft = new Draft()
-    const fitsAlone = draft.add(entry)
-    if (!fitsAlone) throw refuse(`entries[${i}].tags`, 'must be at most 2000')
+    const draft = new PackDraft()
+    const fitsAlone = draft.tryAdd(entry)
+    if (!fitsAlone) throw invalidRecordError(`entries[${i}].tags`, 'must be at most 2000')
     drafts.push(draft)
   })
   return drafts.map((draft) => draft.entries)

@@ -30,12 +30,12 @@ export function placeEntries<T>(
 ): { entry: T; slot: number }[] {
   // The first steps of a Fisher-Yates shuffle. With 64 bits for each, the bias is below 2^-55.
   const draws = new DataView(new Uint8Array(random.bytes(8 * PACK_LIMITS.slots)).buffer)
-  const moved = new Map<number, number>()
+  const swappedSlots = new Map<number, number>()
   return entries
     .map((entry, i) => {
       const drawn = i + Number(draws.getBigUint64(8 * i) % BigInt(PACK_LIMITS.slots - i))
-      const slot = moved.get(drawn) ?? drawn
-      moved.set(drawn, moved.get(i) ?? i)
+      const slot = swappedSlots.get(drawn) ?? drawn
+      swappedSlots.set(drawn, swappedSlots.get(i) ?? i)
       return { entry, slot }
     })
     .sort((a, b) => a.slot - b.slot)
@@ -49,8 +49,8 @@ export async function preparePack(
   random: Random,
 ): Promise<PreparedPack> {
   const pack = idInChart(subject, random.bytes(16))
-  const placed = placeEntries(entries, random)
-  const secrets = random.bytes(ENTRY_KEY_BYTES * placed.length)
+  const slotted = placeEntries(entries, random)
+  const secrets = random.bytes(ENTRY_KEY_BYTES * slotted.length)
   const files: PackFile[] = []
   const fileRoots: Uint8Array[] = []
 
@@ -72,7 +72,7 @@ export async function preparePack(
   }
 
   const plain: PlainEntry[] = []
-  for (const [i, { entry, slot }] of placed.entries()) {
+  for (const [i, { entry, slot }] of slotted.entries()) {
     const { record, version, descriptor, note = new Uint8Array(0) } = entry
     const key = secrets.subarray(i * ENTRY_KEY_BYTES, (i + 1) * ENTRY_KEY_BYTES)
     plain.push({
@@ -95,9 +95,9 @@ export async function preparePack(
       blob: blobId(chunkRoot, size),
       size,
       files,
-      slots: placed.map(({ slot }) => slot),
+      slots: slotted.map(({ slot }) => slot),
       labels: packLabelsOf(
-        placed.map(({ entry }) => entry),
+        slotted.map(({ entry }) => entry),
         kinds,
         random,
       ),
@@ -110,7 +110,7 @@ export async function preparePack(
       pack,
       entries: plain.map(({ slot, key, body }) => ({ slot, key, note: body.note })),
     },
-    entries: placed.map(({ entry }) => entry),
+    entries: slotted.map(({ entry }) => entry),
     chunkRoots: [chunkRoot, ...fileRoots],
   }
 }

@@ -48,7 +48,7 @@ export async function* readPages<Page>(
 ): AsyncGenerator<Page> {
   const inFlight: Promise<Page>[] = []
   /** Decides a page, starts to open it, and returns where the next page begins. */
-  const start = async (after: ChartDecision['next']): Promise<ChartDecision['next']> => {
+  const startPage = async (after: ChartDecision['next']): Promise<ChartDecision['next']> => {
     const asked = { ...input, after, ...(steps.nextPart && { part: steps.nextPart() }) }
     const { decided, deposit } = await decide(client, asked, options, steps.onAccounts)
     steps.onDecided?.(decided)
@@ -61,15 +61,15 @@ export async function* readPages<Page>(
   try {
     let after: ChartDecision['next'] = null
     for (let count = 0; count < pagesMax; count++) {
-      let next = await start(after)
+      let next = await startPage(after)
       const mustRepeat = steps.repeatsClosed && (await failsAsClosed(inFlight.at(-1)!))
       if (mustRepeat) {
         void inFlight.pop()
-        next = await start(after)
+        next = await startPage(after)
       }
       // After the last page, every page in flight is yielded.
-      const yieldFrom = next === null ? 1 : atOnce
-      while (inFlight.length >= yieldFrom) yield inFlight.shift()!
+      const inFlightToYield = next === null ? 1 : atOnce
+      while (inFlight.length >= inFlightToYield) yield inFlight.shift()!
       if (next === null) return
       after = next
     }

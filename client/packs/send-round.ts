@@ -63,7 +63,7 @@ const REQUEST_BYTES = { item: 80, newcomer: 220, set: 256, entry: 68 } as const
  * Estimates the fraction of a round that an offer fills, by the size of the transaction or of the
  * request, whichever is tighter. An offer above 1 fits in no round.
  */
-export function shareOfRound(
+export function estimateFractionOfRound(
   { item, blob }: RoundOffer,
   voters: number,
   requestMax: number,

@@ -1,25 +1,25 @@
 /**
- * Guesses how confidential a missing record was, so that the records which cite it can be closed
- * too.
+ * Guesses how confidential a missing record was, so that the records which cite it can be
+ * restricted too.
  *
  * Release 0.4.0 and earlier kept no level for a record that was never collected, nor for an erased
- * one under a name that no tag shows. The guess errs on the closed side.
+ * one under a name that no tag shows. The guess errs towards a higher level.
  *
  * A gap is a time in which records may have gone missing. A name is the form in which a resource
  * cites another, such as `Condition/1`, and it dangles if no record has it. A level is packed into
- * bits, so that `|` gives the higher of two. It is closed if it is above normal.
+ * bits, so that `|` gives the higher of two.
  */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import { qualifierOf } from '../../custodian-api/labels/names.ts'
 import type { RememberedResource } from '../../custodian-api/patients/patient-file.ts'
-import { closedMsOf } from '../../institution/charts/log-index.ts'
+import { findRemovalTimeMs } from '../../institution/charts/log-index.ts'
 import type { Tagger } from '../../institution/charts/resource-entry.ts'
 import { packedLevelOf, typed } from '../../institution/charts/tagged-chart.ts'
 import { erasedEntries } from '../../institution/tombstones/logged-levels.ts'
 import { KEEPS_REMNANTS } from '../../institution/writes/earlier-labels.ts'
 import { topicFacets } from '../../interop/fhir/facets.ts'
 import { LEVEL_BY_SENSITIVITY, type Sensitivity } from '../../interop/fhir/sensitivity-table.ts'
-import { isClosed, packLevel } from '../../interop/fhir/import/spread.ts'
+import { isClosed as isAboveNormal, packLevel } from '../../interop/fhir/import/spread.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { recordIdOf } from '../../primitives/calls/charts/chart-log.ts'
 import type { DirectiveTerms } from '../../primitives/calls/directives/directives.ts'
@@ -84,8 +84,8 @@ export function gapsOfVersions(versions: readonly DirectiveVersion[], tagOf: Tag
 }
 
 /**
- * Lists a gap for each closed level that the terms forbid to collect. A guess has no topic, which
- * would be a false statement, and could forbid the record's updates.
+ * Lists a gap for each level above normal that the terms forbid to collect. A guess has no topic,
+ * which would be a false statement, and could forbid the record's updates.
  */
 function gapsOfDirective({ active, rules }: DirectiveTerms, sinceMs: number, tagOf: Tagger): Gap[] {
   const conditions = rules
@@ -100,14 +100,14 @@ function gapsOfDirective({ active, rules }: DirectiveTerms, sinceMs: number, tag
   const namedLevels = conditions.flatMap(({ levels }) => levels)
   return [...levelsOfTopics, ...namedLevels]
     .map((confidentiality) => packLevel({ confidentiality, sensitivities: [] }))
-    .filter(isClosed)
+    .filter(isAboveNormal)
     .map((level) => ({ sinceMs, types: REASON_TYPES, level }))
 }
 
 /** Lists the gaps that erased records have left. */
 export function gapsOfErasures(log: ChartLog, tagOf: Tagger): Gap[] {
   return [...erasedEntries(log, tagOf).entries].map((entry) => ({
-    sinceMs: closedMsOf(log, recordIdOf(log.chart, entry)) ?? 0,
+    sinceMs: findRemovalTimeMs(log, recordIdOf(log.chart, entry)) ?? 0,
     types: REASON_TYPES.filter((type) => hasTag(entry, tagOf(typed(type)))),
     level: packedLevelOf(entry, undefined),
     hasFingerprints: hasTag(entry, fingerprintTag(fingerprintKeyOf({ tagOf }), HAS_FINGERPRINTS)),
@@ -135,6 +135,7 @@ export async function guessLevels(
   { keys, cites }: RememberedResource,
 ): Promise<NamedLevel[]> {
   const entry = keys.flatMap((key) => chart.stored.byKey(key)?.packed ?? []).at(-1)
+  // Only a live record needs a guess, and only if its importer did not keep the levels itself.
   if (entry?.state !== 'live' || cites.includes(KEEPS_REMNANTS)) return []
   // A later version may only repeat a reference that was stored during a gap, so all versions
   // count.
@@ -157,6 +158,7 @@ export async function guessLevels(
       .filter(({ types }) => types.includes(type))
       .filter(({ hasFingerprints }) => !(hasFingerprints && isByIdentifier))
       .reduce((highestLevel, gap) => highestLevel | gap.level, 0)
+    // A level of 0 means that no gap fits, so there is no guess.
     return level === 0 ? [] : [{ name, level }]
   })
 }

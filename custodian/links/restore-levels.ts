@@ -72,7 +72,7 @@ export async function restoreLevels(
   if (levels.length === 0) return
   const verdicts = levels.map(({ name, level }) => verdictUnder(hashName(name), level))
   await labels.add(subject, { verdicts, resources: [] }, 'unsaved')
-  await run.closeCiters(route)
+  await run.raiseCitingRecords(route)
 }
 
 /** Guesses a level for each cited name that none of her records has, in any state. */
@@ -116,7 +116,7 @@ async function readGaps({ client }: LevelServices, { log, tagOf }: Account): Pro
   const directives = await collectPages((page) =>
     client.callSigned('consent_directives', { ...page, patient }),
   ).catch((error: unknown) => {
-    // The account is another institution's.
+    // `RPC_NOT_FOUND` means that the account is another institution's, so no directive is listed.
     if (errorCode(error) !== 'RPC_NOT_FOUND') throw error
     return []
   })

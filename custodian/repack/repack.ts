@@ -20,7 +20,7 @@ import { collectBytes, openSection } from '../../privacy/decrypt-section.ts'
 import { PACK_BYTES } from '../../privacy/packs/pack-format.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 import { appendEntries, changeChart } from '../../institution/writes/chart-writes.ts'
-import { closeEntries } from '../../institution/writes/close-entries.ts'
+import { raiseEntryLevels } from '../../institution/writes/close-entries.ts'
 import { EarlierLabels } from '../../institution/writes/earlier-labels.ts'
 import { encodeNote } from '../../institution/charts/entry-note.ts'
 import { requireTagKey } from '../../institution/enrolment/identity-check.ts'
@@ -117,11 +117,11 @@ export async function repackChart(
       if (needsRepack(after, record)) left.push({ record: toHex(record), reason: 'changed' })
   }
 
-  // In format 1, a record could not be raised when a later import closed what it cites, so that is
-  // done now.
+  // A record must be as confidential as the records that it cites. In format 1, its level could
+  // not be raised when a later import restricted one of those, so that is done now.
   const scope = { subject, tags, source: IMPORTER }
-  const inherited = await new EarlierLabels(scope, services).needs()
-  await closeEntries(services, scope, inherited, (count) => {
+  const inherited = await new EarlierLabels(scope, services).listRequiredLevels()
+  await raiseEntryLevels(services, scope, inherited, (count) => {
     raised += count
   })
   await retry(services.client, () => custodian.backUp(subject))
@@ -159,11 +159,11 @@ async function storeGroup(
   return { entries, raised }
 }
 
-/** Whether the record is live, in an open chart, and in no pack yet. */
+/** Whether the record is live and in no pack, and its chart is neither erased nor about to be. */
 function needsRepack(chart: StoredChart, record: Uint8Array): boolean {
   const { original, packed } = chart.byId(record)
-  const isChartOpen = !chart.log.head.erased && !chart.log.chart.isClosed
-  return isChartOpen && original?.state === 'live' && packed.length === 0
+  const isChartLive = !chart.log.head.erased && !chart.log.chart.isClosed
+  return isChartLive && original?.state === 'live' && packed.length === 0
 }
 
 /** A pack names a record by the first half of its id. This takes and returns hex. */
@@ -255,6 +255,7 @@ async function readCopy(
   })
   const read = (section: number): Promise<Uint8Array> =>
     retry(client, () => collectBytes(stream(section), Number(READ_BYTES_MAX)))
+  // A section above `READ_BYTES_MAX` is not read here, and is undefined.
   const descriptor =
     BigInt(descriptorSection.size) > READ_BYTES_MAX ? undefined : await read(SECTION.descriptor)
   if (descriptor === undefined || descriptor.length > PACK_BYTES.descriptorMax)

@@ -20,15 +20,15 @@ type Pack = readonly EntryInput[]
 /** Ledger bytes besides the labels, at most: of a row, of an entry, and of a format 1 record's id. */
 const OVERHEAD_BYTES = { pack: 1024, entry: 8, original: 54 } as const
 /** The size of each import, when an input needs several. */
-const PART_BYTES = 1_000_000
+const SPLIT_IMPORT_BYTES = 1_000_000
 
-const protocols = new WeakMap<Client, number>()
+const lastSeenProtocols = new WeakMap<Client, number>()
 
 /** Whether the network runs this protocol or a later one. The node is asked until it says so. */
 export async function hasProtocol(client: Client, wanted: number): Promise<boolean> {
-  if ((protocols.get(client) ?? 0) >= wanted) return true
+  if ((lastSeenProtocols.get(client) ?? 0) >= wanted) return true
   const { protocol = 1 } = await retry(client, () => client.call('node_info', {}))
-  protocols.set(client, protocol)
+  lastSeenProtocols.set(client, protocol)
   return protocol >= wanted
 }
 
@@ -42,7 +42,7 @@ const measureLabelBytes = ({ random }: Client, pack: Pack, kinds: readonly Label
   encode(packLabels, packLabelsOf(pack, kinds, random)).length
 
 /** Estimates a pack's bytes on the ledger besides its labels, from above. */
-export const spareBytesOf = (entries: Pack): number =>
+export const estimateOverheadBytes = (entries: Pack): number =>
   OVERHEAD_BYTES.pack +
   sum(
     entries.map(
@@ -54,7 +54,7 @@ export const spareBytesOf = (entries: Pack): number =>
 export const surelyFit = (packs: number, freeBytes: number = CHART_LIMITS.bytesMax): boolean =>
   packs * TRANSACTION_LIMITS.transactionBytesMax <= freeBytes
 
-/** Refuses before any upload if the labels, and `spareBytes` besides, would not fit. */
+/** Throws `IMPORT_CHART_FULL` if the labels and `spareBytes` would pass the chart's limit. */
 export async function requireRoom(
   client: Client,
   log: ChartLog,
@@ -79,9 +79,10 @@ export async function divideImports<P extends Pack>(
   // imports. All sizes then count as 0.
   const isMeasured = !surelyFit(packs.length) && !(await hasChartLimit(client))
   const sizes = packs.map((pack) =>
-    isMeasured ? measureLabelBytes(client, pack, kinds) + spareBytesOf(pack) : 0,
+    isMeasured ? measureLabelBytes(client, pack, kinds) + estimateOverheadBytes(pack) : 0,
   )
-  const bytesMax = sum(sizes) <= CHART_LIMITS.bytesMax ? Infinity : PART_BYTES
+  // If all packs fit in one import by size, only their number can divide them.
+  const bytesMax = sum(sizes) <= CHART_LIMITS.bytesMax ? Infinity : SPLIT_IMPORT_BYTES
   const imports: P[][] = []
   let bytes = 0
   packs.forEach((pack, at) => {
@@ -110,7 +111,7 @@ export async function leavesBacklog(
   if (packs.length <= 2) return false
   let { bytes } = head
   for (const pack of packs) {
-    bytes += measureLabelBytes(client, pack, kinds) + spareBytesOf(pack)
+    bytes += measureLabelBytes(client, pack, kinds) + estimateOverheadBytes(pack)
     if (bytes > VOLUME_LIMITS.undividedBytes) return !(await hasChartLimit(client))
   }
   return false
@@ -118,6 +119,7 @@ export async function leavesBacklog(
 
 export const UPGRADE_ADVICE = 'the limit ends when the members vote with `stele member upgrade`'
 
+/** Builds the error for a chart that has reached its size limit. */
 export const chartFull = ({ chart, head }: ChartLog): SteleError =>
   new SteleError({
     code: 'IMPORT_CHART_FULL',

@@ -1,6 +1,6 @@
 /**
- * Finds a chart's entries by tag, and the times at which its records were closed, which is to say
- * withdrawn or erased. Each index is built on first use, and then reads only the log's new rows.
+ * Finds a chart's entries by tag, and the times at which its records were withdrawn or erased.
+ * Each index is built on first use, and then reads only the log's new rows.
  */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
@@ -22,48 +22,50 @@ function firstTagsOf(entry: ChartEntry): Uint8Array[] {
 class LogIndex {
   /** The entries that have or had a tag. Most tags have only one. */
   readonly #byTag = new Map<string, ChartEntry | ChartEntry[]>()
-  readonly #closedMs = new Map<string, number>()
+  readonly #removalTimesMs = new Map<string, number>()
   /** How many entries, or rows, each index has read. */
-  readonly #done = { entries: 0, relabellings: 0, closings: 0 }
+  readonly #readCounts = { entries: 0, relabellings: 0, closings: 0 }
 
+  /** Indexes the new entries and relabellings, and lists the entries that have or had the tag. */
   everTagged({ chart, rows, head }: ChartLog, tag: Uint8Array): readonly ChartEntry[] {
-    const done = this.#done
-    for (; done.entries < chart.entries.length; done.entries++) {
-      const entry = chart.entries[done.entries]!
+    const readCounts = this.#readCounts
+    for (; readCounts.entries < chart.entries.length; readCounts.entries++) {
+      const entry = chart.entries[readCounts.entries]!
       for (const each of firstTagsOf(entry)) this.#add(each, entry)
     }
-    for (; done.relabellings < head.revision; done.relabellings++) {
-      const { change } = rows[done.relabellings]!
+    for (; readCounts.relabellings < head.revision; readCounts.relabellings++) {
+      const { change } = rows[readCounts.relabellings]!
       if (change.kind === 'relabel') this.#addRelabelled(chart, change.value)
     }
     const found = this.#byTag.get(bytesToText(tag)) ?? []
     return Array.isArray(found) ? found : [found]
   }
 
-  /** Record → when a withdrawal or an erasure last named it. */
-  closings({ rows, head }: ChartLog): ReadonlyMap<string, number> {
-    for (; this.#done.closings < head.revision; this.#done.closings++) {
-      const { change, timeMs } = rows[this.#done.closings]!
+  /** Reads the new rows, and maps each record to the time of its last withdrawal or erasure. */
+  removalTimes({ rows, head }: ChartLog): ReadonlyMap<string, number> {
+    for (; this.#readCounts.closings < head.revision; this.#readCounts.closings++) {
+      const { change, timeMs } = rows[this.#readCounts.closings]!
       if (change.kind !== 'withdrawal' && change.kind !== 'erasure') continue
-      for (const each of change.value.records) this.#closedMs.set(bytesToText(each), Number(timeMs))
+      for (const each of change.value.records)
+        this.#removalTimesMs.set(bytesToText(each), Number(timeMs))
     }
-    return this.#closedMs
+    return this.#removalTimesMs
   }
 
   #addRelabelled({ histories }: Chart, labels: PackLabels): void {
     for (const key of labels.keys) {
       const entry = histories.get(bytesToText(key))?.findLast((each) => each.labels === labels)
       if (entry === undefined) continue
-      const before = firstTagsOf(entry)
-      for (const tag of tagsOf(entry)) if (!includes(before, tag)) this.#add(tag, entry)
+      const firstTags = firstTagsOf(entry)
+      for (const tag of tagsOf(entry)) if (!includes(firstTags, tag)) this.#add(tag, entry)
     }
   }
 
   #add(tag: Uint8Array, entry: ChartEntry): void {
     const name = bytesToText(tag)
-    const known = this.#byTag.get(name)
-    if (Array.isArray(known)) known.push(entry)
-    else this.#byTag.set(name, known === undefined ? entry : [known, entry])
+    const earlierEntries = this.#byTag.get(name)
+    if (Array.isArray(earlierEntries)) earlierEntries.push(entry)
+    else this.#byTag.set(name, earlierEntries === undefined ? entry : [earlierEntries, entry])
   }
 }
 
@@ -84,13 +86,13 @@ export const newestTagged = (log: ChartLog, tag: Uint8Array): ChartEntry | undef
     (entry) => entry.state === 'live' && (!isRelabelled(entry) || includes(tagsOf(entry), tag)),
   )
 
-/** When a withdrawal or an erasure last named a record. */
-export const closedMsOf = (log: ChartLog, record: Uint8Array): number | undefined =>
-  getOrCreateIndex(log).closings(log).get(bytesToText(record))
+/** The time of a record's last withdrawal or erasure. Undefined if it has had neither. */
+export const findRemovalTimeMs = (log: ChartLog, record: Uint8Array): number | undefined =>
+  getOrCreateIndex(log).removalTimes(log).get(bytesToText(record))
 
 /**
  * Whether a record may be withdrawn or erased. This cheap test spares most charts the index of
  * tags.
  */
-export const hasClosedRecords = (log: ChartLog): boolean =>
-  log.head.erased || log.chart.isClosed || getOrCreateIndex(log).closings(log).size > 0
+export const mayHaveRemovedRecords = (log: ChartLog): boolean =>
+  log.head.erased || log.chart.isClosed || getOrCreateIndex(log).removalTimes(log).size > 0

@@ -52,15 +52,16 @@ export function contentOf(record: string, version: number, digest: string): TagM
   return secretOf('content', [record, version, digest])
 }
 
-export function hasContent(tags: TagDictionary, known: RpcRecordVersion, digest: string): boolean {
+/** Whether the version was stored from content with this digest. */
+export function hasContent(tags: TagDictionary, stored: RpcRecordVersion, digest: string): boolean {
   return (
-    known.provenance.source === toHex(tags.tagOf(contentOf(known.record, known.version, digest)))
+    stored.provenance.source === toHex(tags.tagOf(contentOf(stored.record, stored.version, digest)))
   )
 }
 
 /** Whether this institution registered the version, for this subject. */
-export function isOwn(client: Client, subject: Uint8Array, known: RpcRecordVersion): boolean {
-  return known.subject === toHex(subject) && known.registrar === toHex(client.signer().id)
+export function isOwn(client: Client, subject: Uint8Array, stored: RpcRecordVersion): boolean {
+  return stored.subject === toHex(subject) && stored.registrar === toHex(client.signer().id)
 }
 
 /** The newest version that this institution stored under a name, if there is one. */
@@ -73,7 +74,7 @@ export async function findRecord(
     const versions = await versionsOf(client, recordIdOf(scope, name, attempt))
     if (versions.length === 0) return undefined
     if (isOwn(client, scope.subject, versions[0]!)) {
-      return versions.findLast((known) => isOwn(client, scope.subject, known))
+      return versions.findLast((stored) => isOwn(client, scope.subject, stored))
     }
   }
 }
@@ -95,6 +96,7 @@ export async function versionsOf(client: Client, record: Uint8Array): Promise<Rp
   }
 }
 
+/** Whether the node lists any record of this subject. */
 export async function hasRecords(client: Client, subject: Uint8Array): Promise<boolean> {
   const asked = { subject: toHex(subject), limit: 1, consistency: 'linearizable' } as const
   const { items } = await retry(client, () => client.callSigned('record_list', asked))

@@ -87,14 +87,15 @@ export function typeAndCodes(resourceType: string, codes: readonly Coding[]): Ta
  * Returns a stored record's labels, with the tag `ALLERGY_MARK` if and only if it is an allergy at
  * level R.
  */
-export function withAllergyMark<T extends Pick<EntryInput, 'tags' | 'confidentiality'>>(
+export function withAllergyTag<T extends Pick<EntryInput, 'tags' | 'confidentiality'>>(
   labels: T,
   { tagOf }: TagDictionary,
 ): T {
   const type = tagOf(typeAndCodes('AllergyIntolerance', [])[0]!)
   const tags = labels.tags.filter((tag) => !equalBytes(tag, ALLERGY_MARK))
-  const isDue = labels.confidentiality === 'R' && tags.some((tag) => equalBytes(tag, type))
-  return { ...labels, tags: isDue ? [...tags, ALLERGY_MARK] : tags }
+  const isRestrictedAllergy =
+    labels.confidentiality === 'R' && tags.some((tag) => equalBytes(tag, type))
+  return { ...labels, tags: isRestrictedAllergy ? [...tags, ALLERGY_MARK] : tags }
 }
 
 /** Repeats a tag that names a resource for each other name of that resource. */

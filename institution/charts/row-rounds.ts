@@ -46,7 +46,8 @@ export function shareRows(client: Client, ask: AskNode = (call) => call(client, 
   return rounds
 }
 
-export const sharesRows = (client: Client): boolean => roundsByClient.has(client)
+/** Whether `shareRows` was called for this client. */
+export const isBatchingReads = (client: Client): boolean => roundsByClient.has(client)
 
 /** As `followChartLog`. A log that came in a round also has `collection`. */
 export const readLog = (client: Client, subject: Uint8Array): Promise<ChartLog> =>

@@ -9,7 +9,7 @@
 import { hkdfSync } from 'node:crypto'
 import type { EntryInput } from '../../client/packs/plan-packs.ts'
 import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
-import { isClosed, packLevel } from '../../interop/fhir/import/spread.ts'
+import { isClosed as isRestricted, packLevel } from '../../interop/fhir/import/spread.ts'
 import type { StayCopy } from '../../interop/labels/stay-copy.ts'
 import { concatBytes, equalBytes, toHex } from '../../primitives/bytes.ts'
 import { tagsOf, type ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
@@ -33,10 +33,13 @@ const MEMO_ROOM_BYTES = 16 * 1024
 type Version = Pick<ChartEntry, 'key' | 'version'>
 type Entry = Pick<EntryInput, 'record' | 'version' | 'tags' | 'descriptor'>
 
-/** Says that this very version has a copy. A relabelling without the tag revokes the copy. */
+/**
+ * The tag that marks a version as having a copy. A relabelling without the tag revokes the copy.
+ */
 export const stayCopyTag = (tags: TagDictionary, { key, version }: Version): Uint8Array =>
   tags.tagOf(secretOf('stay', ['tag', toHex(key), version]))
 
+/** Whether this version has a copy that is not revoked. */
 export function hasStayCopy(tags: TagDictionary, entry: ChartEntry): boolean {
   const tag = stayCopyTag(tags, entry)
   return tagsOf(entry).some((each) => equalBytes(each, tag))
@@ -53,7 +56,7 @@ export const revokesStayCopy = (
 ): boolean =>
   resource.resourceType === 'Encounter' &&
   resource.stayCopy === undefined &&
-  isClosed(packLevel(resource)) &&
+  isRestricted(packLevel(resource)) &&
   stored?.state === 'live' &&
   hasStayCopy(tags, stored)
 
@@ -88,6 +91,7 @@ export function stayCopySealer(tags: TagDictionary, random: Pick<Random, 'bytes'
     // The descriptor is a JSON object, and the copy goes in as its last member.
     const member = Buffer.from(`,"stayMemo":"${sealed.toString('base64url')}"}`)
     const descriptor = concatBytes(entry.descriptor.subarray(0, -1), member)
+    // If the descriptor has no room, the version is stored without a copy.
     if (descriptor.length + MEMO_ROOM_BYTES > PACK_BYTES.descriptorMax) return entry
     const tag = stayCopyTag(tags, current)
     sealedTags.add(toHex(tag))

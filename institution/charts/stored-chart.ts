@@ -30,13 +30,13 @@ import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { RpcChartOriginals } from '../../primitives/rpc-types.ts'
 import { askOnce, type SharedAnswers } from '../core/answers.ts'
 import { decodeNote, keyedDigest, type EntryNote } from './entry-note.ts'
-import { closedMsOf, newestTagged } from './log-index.ts'
+import { findRemovalTimeMs, newestTagged } from './log-index.ts'
 import { contentOf, entryKeyOf, recordIdOf, type RecordScope } from './record-lookup.ts'
 import { recordIdIn } from './record-names.ts'
 import { typeAndCodes } from './resource-entry.ts'
 import { readLog } from './row-rounds.ts'
 import { retry } from '../core/retry.ts'
-import type { ClosedVersion, StoredVersion } from './version-rules.ts'
+import type { RemovedVersion, StoredVersion } from './version-rules.ts'
 
 /** Format 1 moves on to the next id of a name when someone else has taken one. */
 const FORMAT_ONE_IDS = 8
@@ -233,7 +233,7 @@ export class StoredChart {
     { record, original, packed }: ChartRecord,
     { digest, former }: Naming,
     isCurrent = false,
-  ): { readonly live: StoredVersion[]; readonly closed: ClosedVersion[] } {
+  ): { readonly live: StoredVersion[]; readonly closed: RemovedVersion[] } {
     const { client, door: custodian } = this.parts
     const digests = former === undefined ? [digest] : [digest, former.digest]
     const versions: { readonly state: ChartEntry['state']; readonly version: StoredVersion }[] = []
@@ -256,26 +256,29 @@ export class StoredChart {
       if (equalBytes(content.value, fromHex(digest))) return true
       return equalBytes(content.value, keyedDigest(scope.tags, fromHex(digest)))
     }
-    for (const entry of isCurrent ? closedAndNewest(packed) : packed)
+    for (const entry of isCurrent ? removedAndNewest(packed) : packed)
       versions.push({ state: entry.state, version: this.#packedVersion(entry, hasSameContent) })
 
     const live: StoredVersion[] = []
-    const closed: ClosedVersion[] = []
+    const closed: RemovedVersion[] = []
     for (const { state, version } of versions) {
       if (state === 'live') live.push(version)
-      else closed.push({ ...version, ...this.#closureOf(record, state) })
+      else closed.push({ ...version, ...this.#describeRemoval(record, state) })
     }
     return { live, closed }
   }
 
-  /** Says how and when a record was closed. No version may be added while its erasure waits. */
-  #closureOf(
+  /**
+   * Says whether a record was withdrawn or erased, and when. A pending erasure or an unknown time
+   * gives `Infinity`, so that no resource counts as changed afterwards.
+   */
+  #describeRemoval(
     record: Uint8Array,
-    state: ClosedVersion['state'],
-  ): Pick<ClosedVersion, 'state' | 'closedMs'> {
+    state: RemovedVersion['state'],
+  ): Pick<RemovedVersion, 'state' | 'closedMs'> {
     const awaitsErasure = this.log.chart.waiting.has(bytesToText(record))
     if (awaitsErasure) return { state: 'erased', closedMs: Infinity }
-    return { state, closedMs: closedMsOf(this.log, record) ?? Infinity }
+    return { state, closedMs: findRemovalTimeMs(this.log, record) ?? Infinity }
   }
 
   /** Describes an entry for the version rules. Its note is read only if they ask. */
@@ -350,8 +353,8 @@ export class StoredChart {
   }
 }
 
-/** Leaves out the live versions but for the newest. Closed versions are the oldest of a record. */
-function closedAndNewest(packed: readonly ChartEntry[]): readonly ChartEntry[] {
+/** Leaves out the live versions but for the newest. Withdrawn or erased ones come first. */
+function removedAndNewest(packed: readonly ChartEntry[]): readonly ChartEntry[] {
   const firstLive = packed.findIndex(({ state }) => state === 'live')
   return firstLive < 0 ? packed : [...packed.slice(0, firstLive), packed.at(-1)!]
 }

@@ -1,12 +1,14 @@
 /**
- * Decides whether an imported resource becomes a new version. The rules hold for both formats.
- *
- * A resource "has a place" if the stored versions cover it already. A bar is a withdrawn or erased
- * version that keeps it out. Of two confidentiality levels, the higher is the more closed.
+ * Decides whether an imported resource becomes a new version. It does not if the stored versions
+ * cover it already, or if a withdrawn or erased version blocks it. The rules hold for both storage
+ * formats.
  */
 import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
 import type { KnownResource } from '../../interop/fhir/record.ts'
-import { isWithinConfidentiality, type Confidentiality } from '../../primitives/calls/labels.ts'
+import {
+  isWithinConfidentiality as isAtMostAsConfidential,
+  type Confidentiality,
+} from '../../primitives/calls/labels.ts'
 import { groupBy } from '../../primitives/collections/group-by.ts'
 
 /** A version that this institution has stored, compared with the resource at hand. */
@@ -15,14 +17,15 @@ export interface StoredVersion {
   /** Whether it has the same content as the resource. */
   isSame(): Promise<boolean>
   /**
-   * Returns the sender's time of change, which is kept with the keys. Undefined if the custodian
-   * has none.
+   * Looks up the version's decryption keys at the custodian, and returns the sender's time of
+   * change, which is kept with them. Undefined means that the keys are lost, so the version cannot
+   * be read. An empty object means that the sender gave no time.
    */
   findKeys(): Promise<{ readonly changedMs?: number } | undefined>
 }
 
 /** A version that was withdrawn or erased. */
-export interface ClosedVersion extends StoredVersion {
+export interface RemovedVersion extends StoredVersion {
   readonly state: 'withdrawn' | 'erased'
   /** Block time of the withdrawal or erasure. */
   readonly closedMs: number
@@ -46,64 +49,73 @@ export function versionsByName(resources: readonly KnownResource[]): KnownResour
 }
 
 /**
- * Whether a resource needs no new version, judged by the stored versions that can still be opened.
- * It needs none in these cases:
+ * Whether the stored versions that can still be read cover a resource, so that it needs no new
+ * version. They do in these cases:
  *
  * - The newest version is of a later time. A resource without a time is never the older one.
- * - The newest version has the same content, and is no less closed.
- * - An earlier version has the same content and is no less closed, and the resource may be an old
- *   one. It may be if the export goes on to a later one (`isLast` is false), or if the newest
- *   version is more closed than it. Otherwise what was corrected has become true again.
+ * - The newest version has the same content, and at least the same confidentiality.
+ * - An earlier version has the same content and at least the same confidentiality, and the resource
+ *   may be a repeat of it. It may be if the input goes on to a later version, or if the newest
+ *   version is more confidential than the resource. Otherwise the sender has changed the resource
+ *   back to its earlier content, and that needs a new version.
  */
 export async function hasPlace(
   { confidentiality, changedMs = Infinity }: Resource,
   storedVersions: readonly StoredVersion[],
-  isLast: boolean,
+  isLastInInput: boolean,
 ): Promise<boolean> {
-  let newest: StoredVersion | undefined
+  let newestReadable: StoredVersion | undefined
+  // The loop goes from the newest version to the oldest.
   for (const version of storedVersions.toReversed()) {
     const isSame = await version.isSame()
     // Pass over an earlier version with other content, and any version whose keys are lost.
-    if (newest !== undefined && !isSame) continue
-    const keys = await version.findKeys()
-    if (keys === undefined) continue
-    const isOlderThanNewest = newest === undefined && changedMs < (keys.changedMs ?? NO_TIME)
+    if (newestReadable !== undefined && !isSame) continue
+    const senderTime = await version.findKeys()
+    if (senderTime === undefined) continue
+    const isOlderThanNewest =
+      newestReadable === undefined && changedMs < (senderTime.changedMs ?? NO_TIME)
     if (isOlderThanNewest) return true
-    if (isSame && isWithinConfidentiality(confidentiality, version.level)) return true
-    newest ??= version
-    if (isLast && isWithinConfidentiality(newest.level, confidentiality)) return false
+    // This version covers it. An earlier one gets here only if the resource may be a repeat.
+    if (isSame && isAtMostAsConfidential(confidentiality, version.level)) return true
+    // The first version that gets here is the newest that can be read.
+    newestReadable ??= version
+    // The newest version does not cover the resource. Earlier ones count only if it may be a
+    // repeat, so stop if it is the input's last version and at least as confidential as the newest.
+    if (isLastInInput && isAtMostAsConfidential(newestReadable.level, confidentiality)) return false
   }
   return false
 }
 
 /**
- * The closed version that keeps a resource out: one with the same content or of a later time. An
- * erasure also destroys what was known of the content, so then the resource must say that it
- * changed afterwards. A time in the future proves nothing.
+ * Finds the withdrawn or erased version that keeps a resource out: one with the same content or of
+ * a later time. Undefined means that none does. An erasure also destroys what was known of the
+ * content, so then the resource must say that it changed after the erasure.
  */
-export async function findBar(
+export async function findBlockingVersion(
   { changedMs }: Resource,
-  closed: readonly ClosedVersion[],
+  removedVersions: readonly RemovedVersion[],
   nowMs: number,
-): Promise<ClosedVersion | undefined> {
-  for (const version of closed.toReversed()) {
+): Promise<RemovedVersion | undefined> {
+  for (const version of removedVersions.toReversed()) {
     if (await version.isSame()) return version
-    if (!(await isLaterThanClosed(changedMs, version, nowMs))) return version
+    if (!(await isLaterThanRemoved(changedMs, version, nowMs))) return version
   }
   return undefined
 }
 
 /**
- * Whether a resource of this time is later than a closed version. If that version's own time of
- * change is gone with its keys, the resource must be dated between the closing and now.
+ * Whether a resource of this time is later than a withdrawn or erased version. While that version's
+ * time of change is known, a resource of the same time or of none counts as later. Once the time is
+ * gone with the keys, the resource must be dated between the withdrawal or erasure and now.
  */
-async function isLaterThanClosed(
+async function isLaterThanRemoved(
   changedMs: number | undefined,
-  version: ClosedVersion,
+  version: RemovedVersion,
   nowMs: number,
 ): Promise<boolean> {
-  const keys = version.state === 'erased' ? undefined : await version.findKeys()
-  if (keys !== undefined) return changedMs === undefined || changedMs >= (keys.changedMs ?? NO_TIME)
+  const senderTime = version.state === 'erased' ? undefined : await version.findKeys()
+  if (senderTime !== undefined)
+    return changedMs === undefined || changedMs >= (senderTime.changedMs ?? NO_TIME)
   if (changedMs === undefined) return false
   return changedMs > version.closedMs && changedMs <= nowMs
 }

@@ -45,14 +45,14 @@ export function memberFetch(server: AnnouncedServer, ca: string | undefined): ty
   }
   return async (input, init) => {
     if (new URL(String(input)).origin !== server.origin) throw foreignServerError(server)
-    if (!isConfirmed) await confirm(server, send, init?.signal)
+    if (!isConfirmed) await requireMembersServer(server, send, init?.signal)
     isConfirmed = true
     return send(input, init)
   }
 }
 
 /** Asks the server whose it is, and throws unless it names the expected chain and member. */
-async function confirm(
+async function requireMembersServer(
   server: AnnouncedServer,
   send: typeof fetch,
   signal?: AbortSignal | null,
@@ -73,8 +73,8 @@ async function confirm(
       ? foreignServerError(server)
       : error
   }
-  const said = server.kind === 'node' ? answer?.result : answer
-  if (said?.chain !== server.chain || said.member !== server.member)
+  const statedIdentity = server.kind === 'node' ? answer?.result : answer
+  if (statedIdentity?.chain !== server.chain || statedIdentity.member !== server.member)
     throw foreignServerError(server)
 }
 

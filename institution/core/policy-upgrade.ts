@@ -67,19 +67,23 @@ export interface PolicyDraft {
 
 const namesRole = (text: string, role: Role): boolean => text.includes(`"${role}"`)
 
-/** The rule after its effect, for `roles` in place of `model`, and only within `scope`. */
-function copyConditions(rule: PolicyRule, model: Role, { roles, scope }: Addition): string {
+/** The rule after its effect, for `roles` in place of `comparableRole`, and only within `scope`. */
+function copyConditions(
+  rule: PolicyRule,
+  comparableRole: Role,
+  { roles, scope }: Addition,
+): string {
   const isNewRole = `principal.role in [${roles.map((role) => `Role::"${role}"`).join(', ')}]`
   const effect = rule.tokens.find(({ text }) => text === rule.effect)!
   const copied = rule.text
     .slice(effect.at - rule.at + effect.text.length, -1)
     .replaceAll(ROLE_TEST, (test, operator: string) => {
-      if (!namesRole(test, model)) return test
+      if (!namesRole(test, comparableRole)) return test
       return operator === '!=' ? `!(${isNewRole})` : isNewRole
     })
     // What remains tests the role in another way, as in `[…].contains(principal.role)`. With the
-    // principal's own role in place of the model's, that test holds as it did for the model.
-    .replaceAll(new RegExp(`Role\\s*::\\s*"${model}"`, 'g'), 'principal.role')
+    // principal's own role in place of the comparable one, that test holds as it did for that role.
+    .replaceAll(new RegExp(`Role\\s*::\\s*"${comparableRole}"`, 'g'), 'principal.role')
   const guards = [`when { ${isNewRole} }`, ...scope.split('\n')]
   return [copied, ...guards.filter((guard) => !copied.includes(guard))].join('\n')
 }
@@ -101,17 +105,23 @@ function canApply(
   })
 }
 
-/** Copies the rules that name `model`, for the new roles. Empty if no permit would apply to them. */
+/**
+ * Copies the rules that name `comparableRole`, for the new roles. Empty if no permit would apply to
+ * them.
+ */
 function copyRules(
   rules: readonly PolicyRule[],
-  model: Role,
+  comparableRole: Role,
   addition: Addition,
   declared: readonly DeclaredAttribute[],
   network: Network,
 ): string[] {
   const copies = rules
-    .filter(({ text }) => namesRole(text, model))
-    .map((rule) => ({ effect: rule.effect, conditions: copyConditions(rule, model, addition) }))
+    .filter(({ text }) => namesRole(text, comparableRole))
+    .map((rule) => ({
+      effect: rule.effect,
+      conditions: copyConditions(rule, comparableRole, addition),
+    }))
     .filter(
       ({ effect, conditions }) =>
         effect === 'forbid' || canApply(conditions, addition.roles[0]!, declared, network),
@@ -130,16 +140,18 @@ export function draftPolicyUpgrade(
 ): PolicyDraft | undefined {
   const source = formatPolicyFile(policy)
   const { rules } = parsePolicyFile(source)
-  const isDecided = (role: Role): boolean =>
+  const isNamedByPermit = (role: Role): boolean =>
     rules.some(({ effect, text }) => effect === 'permit' && namesRole(text, role))
   const ids = new Set(rules.map(({ id }) => id))
   const added: string[] = []
   const gains: string[] = []
   for (const addition of ADDITIONS) {
-    const roles = addition.roles.filter((role) => !isDecided(role))
+    const roles = addition.roles.filter((role) => !isNamedByPermit(role))
     if (roles.length === 0) continue
     const copies = addition.models
-      .map((model) => copyRules(rules, model, { ...addition, roles }, policy.attributes, network))
+      .map((comparableRole) =>
+        copyRules(rules, comparableRole, { ...addition, roles }, policy.attributes, network),
+      )
       .find(({ length }) => length > 0)
     if (copies === undefined) continue
     gains.push(`${addition.words}: ${roles.join(', ').replaceAll('-', ' ')}`)
@@ -170,9 +182,10 @@ export async function findPolicyUpgrade(client: Client): Promise<PolicyUpgrade |
   const members = membership.members.map(({ member }) => member)
   const draft = draftPolicyUpgrade(inForce, { members, timeMs: BigInt(client.nowMs()) })
   if (draft === undefined) return undefined
-  const squeezed = (text: string): string => text.replaceAll(/\s+/g, ' ')
+  const collapseSpaces = (text: string): string => text.replaceAll(/\s+/g, ' ')
   const proposal = (await listPolicyProposals(client)).find(
-    ({ state, source }) => state === 'open' && squeezed(source) === squeezed(draft.source),
+    ({ state, source }) =>
+      state === 'open' && collapseSpaces(source) === collapseSpaces(draft.source),
   )
   return { ...draft, replaces: inForce.version, proposal }
 }

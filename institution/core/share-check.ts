@@ -3,7 +3,6 @@
  * lost.
  *
  * The vote is on a change of members, and share-effects.ts works out what that does to the shares.
- * An answer has settled once each loss in it is certain, or accepted by the operator.
  */
 import type { Client } from '../../client/create-client.ts'
 import { SteleError } from '../../primitives/error.ts'
@@ -13,7 +12,7 @@ import type { RpcMembership } from '../../primitives/rpc-types.ts'
 import { NO_EFFECTS, type Loss, type ShareEffects, type ShareSituation } from './share-effects.ts'
 
 /** A node that has just returned needs a moment to report, and to fetch the boxes kept for it. */
-const SETTLING = { attempts: 15, pauseMs: 1_000 } as const
+const POLLING = { attempts: 15, pauseMs: 1_000 } as const
 
 export interface ShareQuestion {
   readonly membership: RpcMembership
@@ -24,9 +23,11 @@ export interface ShareQuestion {
   readonly shouldSettle: boolean
 }
 
+/** The descriptions of the losses, each once. */
 export const lossTexts = (losses: readonly Loss[]): string[] => [
   ...new Set(losses.map(({ text }) => text)),
 ]
+/** The members that would lose packs, in ascending order. */
 export const losingMembers = (losses: readonly Loss[]): number[] =>
   [...new Set(losses.map(({ member }) => member))].sort((a, b) => a - b)
 
@@ -39,6 +40,10 @@ function assumeAllLost(
   return { ...NO_EFFECTS, losses: members.map(({ member }) => ({ member, text, isUncertain })) }
 }
 
+/**
+ * Assesses the node's custody status. A partial status is an uncertain loss, and an error a certain
+ * one.
+ */
 async function askOnce(
   client: Client,
   { membership, assess }: ShareQuestion,
@@ -59,14 +64,15 @@ async function askOnce(
  * accepts is returned as a risk.
  */
 export async function checkShares(client: Client, question: ShareQuestion): Promise<ShareEffects> {
-  const { membership, acceptLoss = [], shouldSettle } = question
+  const { membership, acceptLoss = [], shouldSettle: mayAskAgain } = question
   if (!runsProtocol(membership, CHARTS_PROTOCOL)) return NO_EFFECTS
   const isAccepted = ({ member }: Loss): boolean => acceptLoss.includes(member)
-  const isSettled = ({ losses }: ShareEffects): boolean =>
-    !shouldSettle || losses.every((loss) => isAccepted(loss) || !loss.isUncertain)
+  // Asking again ends once each loss is certain, or accepted by the operator.
+  const isConclusive = ({ losses }: ShareEffects): boolean =>
+    !mayAskAgain || losses.every((loss) => isAccepted(loss) || !loss.isUncertain)
   const { losses, risks, notes } = await poll(() => askOnce(client, question), {
-    ...SETTLING,
-    until: isSettled,
+    ...POLLING,
+    until: isConclusive,
   })
   const accepted = lossTexts(losses.filter(isAccepted)).map((text) => `accepted as lost: ${text}`)
   return {

@@ -28,9 +28,11 @@ const patientIn = (bundle: unknown): Resource =>
     (each) => each['resourceType'] === 'Patient',
   ) ?? {}
 
+/** The conversion's first Patient, or an empty object if it has none. */
 export const patientOf = ({ bundle }: Pick<Conversion, 'bundle'>): Readonly<Resource> =>
   patientIn(parseOnce(bundle))
 
+/** Parses a fresh copy of the conversion's resources. */
 export const resourcesOf = ({ bundle }: Pick<Conversion, 'bundle'>): Resource[] =>
   valuesAt(JSON.parse(new TextDecoder().decode(bundle)), 'entry.resource') as Resource[]
 
@@ -38,13 +40,14 @@ export const resourcesOf = ({ bundle }: Pick<Conversion, 'bundle'>): Resource[] 
  * Builds the claim: the identity that a message states for its patient. Its `notes.decided` has one
  * digest, under which a decision of staff about these details is remembered.
  */
-export function claimOf({ bundle, patient: facts, sender }: Conversion): PatientIdentity {
+export function claimOf({ bundle, patient: statedPatient, sender }: Conversion): PatientIdentity {
   const patient = patientOf({ bundle })
   const person = personOf(patient)
-  const { identifiers, roles } = facts?.numbers ?? {
+  const { identifiers, roles } = statedPatient?.numbers ?? {
     identifiers: person.identifiers,
     roles: fhirRoles(patient['identifier'], sender.recordNumbers),
   }
+  // A patient without an identifier that names its system is known by the Patient's id instead.
   const isNumbered = identifiers.some(({ system }) => system !== '')
   const claim = toIdentity({
     ...person,
@@ -53,9 +56,11 @@ export function claimOf({ bundle, patient: facts, sender }: Conversion): Patient
     sourceIds: isNumbered ? [] : [{ source: IMPORTER.value, id: String(patient['id'] ?? '') }],
     notes: roles,
   })
+  // The digest covers her identifying numbers. If she has no main number, it covers all her ids and
+  // the visit instead.
   const numbers = mainNumber(claim)
     ? identifying(claim).map(identifierKey).sort()
-    : [claim.identifiers, claim.sourceIds, facts?.visit]
+    : [claim.identifiers, claim.sourceIds, statedPatient?.visit]
   const details = JSON.stringify([numbers, fold(claim.names[0] ?? ''), claim.birthDates])
   return withNotes(claim, { decided: [sha256Hex(Buffer.from(details))] })
 }
@@ -80,6 +85,7 @@ export function recordNumbersOf(conversion: Conversion): PatientIdentity {
   const identifiers = [claim, ...readOtherPatients(conversion), ...sources].flatMap((each) =>
     [mainNumber(each) ?? [], recordNumbers(each)].flat(),
   )
+  // A message without any such number is matched by its source id and the digest of its details.
   const byDetails = [...claim.sourceIds, { source: 'details', id: claim.notes!.decided[0]! }]
   return toIdentity({ identifiers, sourceIds: identifiers.length > 0 ? [] : byDetails })
 }
@@ -105,11 +111,11 @@ export function withPatient(
 /** Takes numbers out of the conversion's Patient. */
 export function withoutNumbers(conversion: Conversion, numbers: readonly Identifier[]): Conversion {
   if (numbers.length === 0) return conversion
-  const isTaken = isAmong(numbers)
+  const isToRemove = isAmong(numbers)
   return withPatient(conversion, (patient) => {
     for (const field of ['identifier', 'link']) {
       const rest = asList(patient[field]).filter(
-        (each) => !identifiersOf([each, ...valuesAt(each, 'other.identifier')]).some(isTaken),
+        (each) => !identifiersOf([each, ...valuesAt(each, 'other.identifier')]).some(isToRemove),
       )
       patient[field] = rest.length > 0 ? rest : undefined
     }

@@ -20,9 +20,9 @@ export const REASON_TEXT: Readonly<Record<ReviewReason, string>> = {
 }
 
 /**
- * Says why a stated identity needs a review, if it does. `owners` are the other accounts that have
- * one of its identifiers. Staff's assertion that it is the same person excuses such a duplicate,
- * but not a death.
+ * Returns the reason why a stated identity needs a review, or undefined if it needs none. `owners`
+ * are the other accounts that have one of its identifiers. A dead owner always needs a review. A
+ * living one does unless staff have asserted that it is the same person.
  */
 export function reasonToStop(
   { owners, isOwnerDead }: ClaimResult,
@@ -32,7 +32,10 @@ export function reasonToStop(
   return owners.length > 0 && !isAssertedSamePerson ? 'duplicate' : undefined
 }
 
-/** Throws `PATIENT_MISMATCH`, with the review's id, unless the review of this doubt is approved. */
+/**
+ * Adds a review of this doubt to the queue, if it has none yet. Throws `PATIENT_MISMATCH`, with the
+ * review's id, unless that review is approved.
+ */
 export async function requireApproval(
   custodian: Pick<CustodianDoorClient, 'reviews'>,
   doubt: Doubt,
@@ -56,17 +59,17 @@ export async function requireApproval(
   })
 }
 
-/** Finds the review of a doubt, without opening one. */
+/** Finds the review with the same reason, `about` and identifiers. It adds none to the queue. */
 export async function findReview(
   custodian: Pick<CustodianDoorClient, 'reviews'>,
   { reason, about, identity }: Pick<Doubt, 'reason' | 'about' | 'identity'>,
 ): Promise<Review | undefined> {
-  const terms = identityTerms({ identifiers: identity.identifiers }).join('\n')
+  const statedIdentifiers = identityTerms({ identifiers: identity.identifiers }).join('\n')
   return (await custodian.reviews('list', {})).find(
     (review) =>
       review.reason === reason &&
       equalBytes(review.about, about) &&
-      identityTerms(review.identity).join('\n') === terms,
+      identityTerms(review.identity).join('\n') === statedIdentifiers,
   )
 }
 

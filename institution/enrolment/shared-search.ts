@@ -62,6 +62,7 @@ const clearsAllPatients = ({ living, isDead, isRefused }: Searched): boolean =>
 
 export class SharedSearch {
   readonly #search: Search
+  /** `isOwn` means that the round had only this patient, so its result is hers. */
   readonly #rounds: Rounds<Question, { found: Searched; isOwn: boolean }>
   /** How many more terms are searched without sharing. */
   #unsharedTermsLeft = 0

@@ -26,18 +26,20 @@ const enrolmentsRunning = new WeakMap<Client, number>()
 
 /**
  * Enrols a patient, backs up her file, and returns her account. The same details give the same
- * account. `isConfirmed` allows numbers that another account has.
+ * account. `allowsTakenNumbers` allows numbers that another account has.
  */
 export async function enrolUnclaimed(
   institution: Parts,
   identity: PatientIdentity,
-  isConfirmed: boolean,
+  allowsTakenNumbers: boolean,
 ): Promise<Uint8Array> {
   const staffDecisions = utf8Bytes(identity.notes?.decided.join() ?? '')
-  const isNamed = identity.identifiers.length + identity.sourceIds.length > 0
+  const hasNumberOrSourceId = identity.identifiers.length + identity.sourceIds.length > 0
   // The id comes from her details, so that a repetition finds the same account. Without a number or
   // a source id, it is random.
-  const idSource = isNamed ? encode(identitySchema, splitNotes(identity).identity) : randomBytes(32)
+  const idSource = hasNumberOrSourceId
+    ? encode(identitySchema, splitNotes(identity).identity)
+    : randomBytes(32)
   const card = {
     id: sha256(concatBytes(utf8Bytes('stele/unclaimed/v1\0'), idSource, staffDecisions)),
     // Readers must seal their details to a key of the patient. Nobody keeps this one's secret.
@@ -59,7 +61,14 @@ export async function enrolUnclaimed(
     othersRunning > 0
       ? undefined
       : (enrolment: Transaction) => stageEarly(institution, enrolment, card.tagKey, identity)
-  const { account } = await enrolPatient(institution, card, identity, isConfirmed, inRound, stage)
+  const { account } = await enrolPatient(
+    institution,
+    card,
+    identity,
+    allowsTakenNumbers,
+    inRound,
+    stage,
+  )
     .catch(explainMissingVote)
     .finally(() => enrolmentsRunning.set(client, enrolmentsRunning.get(client)! - 1))
   await carryRefusals(institution, account)
@@ -105,6 +114,7 @@ export async function carryRefusals(
   await retry(client, () => custodian.tombstones({ kind: 'accounts', value: [account] }))
 }
 
+/** Whether the account has no signing key yet. */
 export const isUnclaimed = async (client: Client, account: Uint8Array): Promise<boolean> =>
   (await signKeysOf(client, account)).length === 0
 

@@ -1,8 +1,8 @@
 /**
  * Decides whom a message is about, from the accounts that hold its numbers. It changes nothing.
  *
- * The claim is the identity that the message states, and `known` is what the custodian has for an
- * account. A holder is an account that has the claim's main record number. A doubt holds the
+ * The claim is the identity that the message states, and is compared with an account's stored one.
+ * A holder is an account that has the claim's main record number. A doubt holds the
  * message for staff.
  */
 import {
@@ -45,28 +45,30 @@ const MOVE_VISIT_EVENT = 'A45'
 const ADT_EVENT = /^A\d\d$/
 
 /** Whether the message is older than the details that are known. */
-export const isLate = ({ atMs }: Statement, known: PatientIdentity): boolean =>
-  atMs > 0 && atMs < notesOf(known).asOfMs
+export const isLate = ({ atMs }: Statement, storedIdentity: PatientIdentity): boolean =>
+  atMs > 0 && atMs < notesOf(storedIdentity).asOfMs
 
 /**
  * Whether the message repeats one that was applied. Of two messages with one time, the one whose
  * details are history is the resend.
  */
-export const isResend = ({ claim, atMs }: Statement, known: PatientIdentity): boolean =>
+export const isResend = ({ claim, atMs }: Statement, storedIdentity: PatientIdentity): boolean =>
   atMs > 0 &&
-  BigInt(atMs) === notesOf(known).asOfMs &&
-  differences(known, claim).length === 0 &&
-  known.names.includes(claim.names[0] ?? '')
+  BigInt(atMs) === notesOf(storedIdentity).asOfMs &&
+  differences(storedIdentity, claim).length === 0 &&
+  storedIdentity.names.includes(claim.names[0] ?? '')
 
-export const hasOtherBirthDate = (known: PatientIdentity, claim: PatientIdentity): boolean =>
-  compareIdentities(known, claim).differing.includes('birthDate')
+export const hasOtherBirthDate = (
+  storedIdentity: PatientIdentity,
+  claim: PatientIdentity,
+): boolean => compareIdentities(storedIdentity, claim).differing.includes('birthDate')
 
 /** Picks the patient among the likely accounts, or says that she is new or in doubt. */
 export function identify(
   statement: Statement,
   likely: readonly Candidate[],
 ): Candidate | 'new' | Doubted {
-  const { claim, leads } = statement
+  const { claim, leads: isFromRegistration } = statement
   const mainRecordNumber = mainNumber(claim)
   const isDescribed = !isUnnamed(claim) && claim.birthDates.length > 0
   const hasIdentifier = Boolean(mainRecordNumber) || claim.sourceIds.length > 0
@@ -74,7 +76,7 @@ export function identify(
   // Registration has given this person another record number, and will send the merge. So she gets
   // a new account, as does a patient whom no account matches.
   const isDuplicate = ({ identity }: Candidate): boolean =>
-    leads &&
+    isFromRegistration &&
     !holds(identity, mainRecordNumber) &&
     hasOtherNumber(identity, claim) &&
     differences(identity, claim).length === 0
@@ -88,16 +90,18 @@ export function identify(
  * registration corrects it under the patient's own record number.
  */
 function acceptOrDoubt(statement: Statement, candidate: Candidate): Candidate | Doubted {
-  const { claim, leads, event } = statement
-  const known = candidate.identity
-  const differingFields = differences(known, claim)
+  const { claim, leads: isFromRegistration, event } = statement
+  const storedIdentity = candidate.identity
+  const differingFields = differences(storedIdentity, claim)
   // A missing name contradicts none.
   const isSameName =
-    known.names.length === 0 || claim.names.length === 0 || hasSameName(known, claim)
-  const isHolder = holds(known, mainNumber(claim))
+    storedIdentity.names.length === 0 ||
+    claim.names.length === 0 ||
+    hasSameName(storedIdentity, claim)
+  const isHolder = holds(storedIdentity, mainNumber(claim))
   // A conflicting number is accepted only if the main number and all details agree.
   const agreesOtherwise = isHolder && isSameName && differingFields.length === 0
-  if (hasOtherNumber(known, claim) && !agreesOtherwise)
+  if (hasOtherNumber(storedIdentity, claim) && !agreesOtherwise)
     return doubted('mismatch', [candidate], ['identifier', ...differingFields])
   // Without the main number, a name that is only similar is not enough.
   if (!isHolder && !isSameName && differingFields.length === 0)
@@ -105,16 +109,19 @@ function acceptOrDoubt(statement: Statement, candidate: Candidate): Candidate | 
 
   // In the move of a visit, other details may mean that the visit is about to be misfiled a second
   // time, so it corrects nothing.
-  const mayCorrect = leads && isHolder && ADT_EVENT.test(event) && event !== MOVE_VISIT_EVENT
+  const mayCorrect =
+    isFromRegistration && isHolder && ADT_EVENT.test(event) && event !== MOVE_VISIT_EVENT
   if (mayCorrect) {
-    const getsHerName = isUnnamed(known) && !isUnnamed(claim)
+    const getsHerName = isUnnamed(storedIdentity) && !isUnnamed(claim)
     if (!ADMISSION.test(event) || getsHerName) return candidate
     // A late admission may predate her naming or the correction of one detail, so it is accepted.
     const mayBeEarlierDetails = isUnnamed(claim) || differingFields.length <= 1
-    if (isLate(statement, known) && mayBeEarlierDetails) return candidate
+    if (isLate(statement, storedIdentity) && mayBeEarlierDetails) return candidate
     // The placeholder of a patient who has been named since is in use again.
     const isPlaceholderReused =
-      statement.atMs > notesOf(known).asOfMs && isUnnamed(claim) && hasOtherBirthDate(known, claim)
+      statement.atMs > notesOf(storedIdentity).asOfMs &&
+      isUnnamed(claim) &&
+      hasOtherBirthDate(storedIdentity, claim)
     if (isPlaceholderReused) return doubted('mismatch', [candidate], ['birthDate'])
   }
   return differingFields.length === 0
@@ -123,13 +130,17 @@ function acceptOrDoubt(statement: Statement, candidate: Candidate): Candidate | 
 }
 
 /** Whether it gives a name or birth date that a FHIR create would be refused for. */
-export function isCorrection(statement: Statement, known: PatientIdentity): boolean {
-  const { claim, leads } = statement
-  const { differing } = compareIdentities(known, claim)
+export function isCorrection(statement: Statement, storedIdentity: PatientIdentity): boolean {
+  const { claim, leads: isFromRegistration } = statement
+  const { differing } = compareIdentities(storedIdentity, claim)
   const isHistory =
-    isResend(statement, known) ||
-    (isLate(statement, known) && differences(known, claim).length === 0)
-  return leads && !isHistory && (differing.includes('name') || differing.includes('birthDate'))
+    isResend(statement, storedIdentity) ||
+    (isLate(statement, storedIdentity) && differences(storedIdentity, claim).length === 0)
+  return (
+    isFromRegistration &&
+    !isHistory &&
+    (differing.includes('name') || differing.includes('birthDate'))
+  )
 }
 
 /**

@@ -2,7 +2,7 @@
  * Carries out the merge or unmerge of two accounts that a message asks for.
  *
  * The patient files keep a link for each such message, with its time, by which a repeated or
- * overtaken message is recognized. A doubt holds the message for staff.
+ * overtaken message is recognized. A result of `doubted` holds the message for staff to decide.
  */
 import {
   listMergeHistory,
@@ -28,7 +28,8 @@ export interface MergeDone {
 
 /**
  * Merges the other account into the message's own, or unmerges them for an A37. Undefined if there
- * is nothing to do: the message is a repeat, or a newer one has overtaken it.
+ * is nothing to do: the message is a repeat, a newer one has overtaken it, or the accounts are
+ * already as it asks.
  */
 export async function mergeOrUnmerge(
   { client, door: custodian }: Pick<Institution, 'client' | 'door'>,
@@ -39,12 +40,14 @@ export async function mergeOrUnmerge(
   const into = toHex(own.account)
   const from = toHex(other.account)
   const isMerge = event !== 'A37'
-  const earlier = [
+  const earlierLinks = [
     ...notesOf(own.identity).links.filter((link) => link.other === from),
     ...notesOf(other.identity).links.filter((link) => link.other === into),
   ]
-  const isOvertaken = earlier.some((link) => link.atMs > atMs)
-  const isRepeat = earlier.some((link) => Number(link.atMs) === atMs && link.isMerge === isMerge)
+  const isOvertaken = earlierLinks.some((link) => link.atMs > atMs)
+  const isRepeat = earlierLinks.some(
+    (link) => Number(link.atMs) === atMs && link.isMerge === isMerge,
+  )
   if (isOvertaken || isRepeat) return undefined
 
   const pair = { from: other.account, into: own.account }
@@ -55,34 +58,39 @@ export async function mergeOrUnmerge(
     (entry) => entry.change !== 'released' && [entry.from, entry.into].includes(from),
   )?.change
   // An unmerge also withdraws a merge that was asked for and still waits.
-  const isDue = isMerge ? !isMerged : isMerged || lastChange === 'asked'
-  if (isDue && isMerge) {
-    const newest = earlier.toSorted((a, b) => Number(a.atMs - b.atMs)).at(-1)
+  const needsLedgerChange = isMerge ? !isMerged : isMerged || lastChange === 'asked'
+  if (needsLedgerChange && isMerge) {
+    const newestLink = earlierLinks.toSorted((a, b) => Number(a.atMs - b.atMs)).at(-1)
     // A merge that was declined or undone is not made again, unless a message had undone it.
     const isUndone =
-      lastChange === 'declined' || (lastChange === 'unmerged' && newest?.isMerge !== false)
+      lastChange === 'declined' || (lastChange === 'unmerged' && newestLink?.isMerge !== false)
     if (isUndone) return doubted('merge-undone', [own, other])
     const readIdentities = (ids: readonly Uint8Array[]) =>
       Promise.all(ids.map(async (id) => (await custodian.patient(id)).identity))
     const otherGroup = await mergedAccounts(client, other.account)
-    const others = await readIdentities(otherGroup.accounts)
+    const otherIdentities = await readIdentities(otherGroup.accounts)
     // The stored details count too, or a PID with the other's details would merge anybody.
-    const stored = await readIdentities(accounts)
-    if (!mayBeOnePerson(stored, others) || !mayBeOnePerson([claim], others))
+    const ownIdentities = await readIdentities(accounts)
+    if (
+      !mayBeOnePerson(ownIdentities, otherIdentities) ||
+      !mayBeOnePerson([claim], otherIdentities)
+    )
       return doubted('merge-mismatch', [own, other], ['name', 'birthDate'])
   }
   let isWaiting = false
   try {
-    if (isDue && isMerge) isWaiting = (await mergeAccounts(client, pair)).status === 'waiting'
-    else if (isDue) await unmergeAccounts(client, pair)
+    if (needsLedgerChange && isMerge)
+      isWaiting = (await mergeAccounts(client, pair)).status === 'waiting'
+    else if (needsLedgerChange) await unmergeAccounts(client, pair)
   } catch (error) {
     if (errorCode(error) === 'UPGRADE_VOTE_MISSING')
       return doubted('merge-unavailable', [own, other])
     if (errorCode(error) === 'CLIENT_TX_FAILED') return doubted('merge-refused', [own, other])
     throw error
   }
+  // The message is recorded even if it changed nothing, so that an older one counts as overtaken.
   const links = [{ other: from, atMs: BigInt(atMs), isMerge }]
   await custodian.claimIdentity(own.account, withNotes(NO_IDENTITY, { links }), 'add')
-  if (!isDue) return undefined
+  if (!needsLedgerChange) return undefined
   return { from, into, action: isMerge ? 'merge' : 'unmerge', isWaiting }
 }

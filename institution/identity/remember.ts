@@ -1,8 +1,8 @@
 /**
  * Tells the custodian what a message says that is new about a patient, if anything is.
  *
- * The claim is the identity that the message states, and `known` is what the custodian has. A
- * message `leads` if its sender is the registration system. To revive a patient is to take back a
+ * The claim is the identity that the message states, and `known` is what the custodian has.
+ * To revive a patient is to take back a
  * wrong report of her death. `asOfMs` is the time of the known details, and like the message's
  * `atMs` it is 0 if there is none.
  */
@@ -72,21 +72,22 @@ async function findChanges(
   facts: PatientFacts,
   flush: (() => Promise<void>) | undefined,
 ): Promise<IdentityChanges> {
-  const { claim, leads, atMs } = statement
+  const { claim, leads: isFromRegistration, atMs } = statement
   const { readmits, isAlive = false } = facts
   const { wasRevived } = notesOf(known)
   // A message that repeats the details costs the custodian no write, so only the chart has its
   // time. That is why a change is checked against the chart too.
   const isNewest = async (field: string): Promise<boolean> => {
+    // A message without a time, or a chart that is not in packs, allows no comparison.
     if (atMs === 0 || !(await canPack(parts.client, { subject: account }))) return true
     await flush?.()
     const run = new ImportRun(parts, { source: IMPORTER, indexSoon: false })
-    const asked = { ...facts, field, atMs, leads }
+    const asked = { ...facts, field, atMs, leads: isFromRegistration }
     return !(await inCustodian({ run, subject: account }, 'isOutdated', asked))
   }
   const isOtherDate = hasOtherBirthDate(known, claim)
   const isOtherName = hasOtherName(known, claim)
-  const isUpToDateRegistration = leads && !isLate(statement, known)
+  const isUpToDateRegistration = isFromRegistration && !isLate(statement, known)
   const mayChange = isUpToDateRegistration && !isResend(statement, known)
   const changesName = mayChange && isOtherName && (await isNewest('name'))
   const changesBirthDate = mayChange && isOtherDate && (await isNewest('birthDate'))
@@ -107,14 +108,14 @@ function buildLearntIdentity(
   statement: Statement,
   { changesName, changesBirthDate, revives, dies }: IdentityChanges,
 ): PatientIdentity {
-  const { claim, leads, event, atMs } = statement
+  const { claim, leads: isFromRegistration, event, atMs } = statement
   const { asOfMs } = notesOf(known)
-  const isUpToDateRegistration = leads && !isLate(statement, known)
+  const isUpToDateRegistration = isFromRegistration && !isLate(statement, known)
   // The details get the message's time if it changes them, if it is an update of the person (A31),
   // or if they have no time yet.
   const hasChanges = changesName || changesBirthDate || revives || dies
   const confirmsDetails = isUpToDateRegistration && (event === 'A31' || asOfMs === 0n)
-  const renewsTime = leads && (hasChanges || confirmsDetails)
+  const renewsTime = isFromRegistration && (hasChanges || confirmsDetails)
   let learnt = withNotes(
     { ...claim, deceased: dies },
     { asOfMs: BigInt(renewsTime ? atMs : 0), wasRevived: revives },
@@ -123,12 +124,12 @@ function buildLearntIdentity(
   if (hasOtherBirthDate(known, claim) && !changesBirthDate)
     learnt = withNotes(
       { ...learnt, birthDates: [] },
-      { formerBirthDates: leads ? claim.birthDates : [] },
+      { formerBirthDates: isFromRegistration ? claim.birthDates : [] },
     )
   if (hasOtherName(known, claim) && !changesName)
     learnt = { ...learnt, names: mergeIdentities(known, claim).names }
   // Another sender's "A Lima" would let every later Ana or Alba Lima pass, so only registration
   // adds to the known names.
-  if (!leads && known.names.length > 0) learnt = { ...learnt, names: [] }
+  if (!isFromRegistration && known.names.length > 0) learnt = { ...learnt, names: [] }
   return learnt
 }

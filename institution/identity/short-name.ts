@@ -65,17 +65,17 @@ export async function withFullName(
   if (!dates.includes(born)) return sent
 
   const { names } = holder.identity
-  const fuller = names.find((each) => isShortFor(name, each))
+  const fullerStoredName = names.find((each) => isShortFor(name, each))
   // The system with the narrow field may have been the first to send her, so the stored name may be
   // the short one.
-  const stored = fuller ?? names.slice(0, 1).find((each) => isShortFor(each, name))
-  if (stored === undefined || name === names[0]) return sent
+  const storedName = fullerStoredName ?? names.slice(0, 1).find((each) => isShortFor(each, name))
+  if (storedName === undefined || name === names[0]) return sent
 
-  const differsAt = (at: number): boolean => wordsOf(name).at(at) !== wordsOf(stored).at(at)
+  const differsAt = (at: number): boolean => wordsOf(name).at(at) !== wordsOf(storedName).at(at)
   // Results often lack or add a middle name. That holds no message up, and must not cost a read of
   // the chart. So such a difference is passed over, unless an ADT message could replace the fuller
   // name.
-  const mayReplace = fuller !== undefined && conversion.type === 'ADT'
+  const mayReplace = fullerStoredName !== undefined && conversion.type === 'ADT'
   if (!differsAt(FIRST_WORD) && !differsAt(LAST_WORD) && !mayReplace) return sent
 
   const details = await parts.door.contactDetails(holder.account)
@@ -83,9 +83,11 @@ export async function withFullName(
   if (differsAt(FIRST_WORD)) {
     const sexes = [details?.sex, patientOf(conversion)['gender']]
     if (sexes.includes('male') && sexes.includes('female')) return sent
-    if (await fitsAnother(parts, holder, fuller ? name : stored, dates)) return sent
+    if (await matchesAnotherPatient(parts, holder, fullerStoredName ? name : storedName, dates))
+      return sent
   }
-  if (!fuller) return { conversion, claim: { ...claim, names: [...claim.names, stored] } }
+  if (!fullerStoredName)
+    return { conversion, claim: { ...claim, names: [...claim.names, storedName] } }
   return {
     claim: { ...claim, names },
     // The short name is taken out of the Patient. But a chart that has no Patient yet, and so no
@@ -95,7 +97,7 @@ export async function withFullName(
 }
 
 /** Whether another patient who was born that day, such as her twin, has a name that begins so. */
-async function fitsAnother(
+async function matchesAnotherPatient(
   { client, door: custodian }: Parts,
   { account, identity }: Candidate,
   short: string,
@@ -114,6 +116,6 @@ async function fitsAnother(
     (each) => !hasSameName(withPresentNameOnly(each.identity), withPresentNameOnly(identity)),
   )
   if (others.length === 0) return false
-  const own = (await mergedAccounts(client, account)).accounts.map(toHex)
-  return others.some((each) => !own.includes(toHex(each.account)))
+  const ownAccounts = (await mergedAccounts(client, account)).accounts.map(toHex)
+  return others.some((each) => !ownAccounts.includes(toHex(each.account)))
 }

@@ -3,7 +3,6 @@
  *
  * A route is a patient's account. Updates are messages and C-CDA documents, which the update rules
  * merge into the stored records. A shared resource, such as a Practitioner, belongs to no patient.
- * To close a record is to raise its confidentiality level.
  */
 import { resolverOf } from '../../interop/fhir/facets.ts'
 import type { ImportPlan, PlannedResource } from '../../interop/fhir/import/plan.ts'
@@ -13,7 +12,7 @@ import { groupBy } from '../../primitives/collections/group-by.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 import { collectable } from '../writes/collection.ts'
 import { isForInstitutionChart } from '../writes/institution-chart.ts'
-import type { OpenRecord } from '../writes/earlier-labels.ts'
+import type { UnderLabelledRecord } from '../writes/earlier-labels.ts'
 import { flushIndex } from './flush-index.ts'
 import {
   findRoutes,
@@ -47,9 +46,12 @@ export interface FhirImportResult {
   readonly counts: ImportCounts
   /** The patients who were skipped, because they have no account or several. */
   readonly unrouted: readonly UnroutedPatient[]
-  /** Format 1 records of earlier imports that should be closed. Importing their files again does that. */
-  readonly stillOpen: readonly OpenRecord[]
-  /** How many packed records of earlier imports this one closed. */
+  /**
+   * Format 1 records of earlier imports whose level is too low. Importing their files again raises
+   * it.
+   */
+  readonly stillOpen: readonly UnderLabelledRecord[]
+  /** How many packed records of earlier imports this one raised to a higher level. */
   readonly relabelled: number
   /**
    * How many resources were not stored: because their record was withdrawn or erased, or the
@@ -77,6 +79,7 @@ export async function importFhir(
   plan: ImportPlan,
   options: FhirImportOptions,
 ): Promise<FhirImportResult> {
+  // If format 2 was asked for, `canPack` throws in place of returning false.
   const isPacked =
     options.format !== 1 &&
     (await canPack(institution.client, { isRequired: options.format === 2 }))

@@ -15,7 +15,7 @@ import { taggerOf, typeAndCodes } from '../charts/resource-entry.ts'
 import { retry } from '../core/retry.ts'
 import { withScratchSpools } from '../writes/scratch-spool.ts'
 import type { PackParts } from '../charts/stored-chart.ts'
-import { findFileBar } from '../tombstones/consult.ts'
+import { findFileRemoval } from '../tombstones/consult.ts'
 import { fileFingerprints, fingerprintTag } from '../tombstones/fingerprints.ts'
 
 export interface FileInput extends Pick<EntryInput, 'class' | 'confidentiality'> {
@@ -75,9 +75,9 @@ export async function importFile(
       const { transaction, height } = chart.log.rows[earlier.position]!
       return { record: entry.record, version: 1, transaction, height: Number(height) }
     }
-    const closure = await findFileBar(chart, scope, fingerprints)
-    if (closure !== undefined) {
-      const message = `this file was ${closure} for this patient, and is not stored again`
+    const removalState = await findFileRemoval(chart, scope, fingerprints)
+    if (removalState !== undefined) {
+      const message = `this file was ${removalState} for this patient, and is not stored again`
       throw new SteleError({ code: 'IMPORT_FILE_CLOSED', message })
     }
     let stored: StoredRecord | undefined

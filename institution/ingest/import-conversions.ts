@@ -8,12 +8,12 @@ import { mergedAccounts } from '../../client/actions/merges.ts'
 import type { Conversion } from '../../interop/conversion.ts'
 import { valuesAt, type JsonObject } from '../../interop/fhir/json.ts'
 import type { ImportPlan, PlannedPatient, PlannedResource } from '../../interop/fhir/import/plan.ts'
-import { isClosed, packLevel } from '../../interop/fhir/import/spread.ts'
+import { isClosed as isRestricted, packLevel } from '../../interop/fhir/import/spread.ts'
 import { groupLines, WarningList } from '../../interop/fhir/import/warnings.ts'
 import { optionsOf, type Labeller } from '../../interop/labels/labeller.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
-import { closeEntries } from '../writes/close-entries.ts'
+import { raiseEntryLevels } from '../writes/close-entries.ts'
 import { requireTagKey } from '../enrolment/identity-check.ts'
 import {
   routePatients,
@@ -66,7 +66,7 @@ export async function importConversions(
 ): Promise<{ readonly unrouted: UnroutedPatient[]; readonly warnings: string[] }> {
   const warnings = new WarningList()
   const warn = (message: string): void => warnings.add({ kind: 'converted', message })
-  const subjectsPatient = await checkSubject(run, plan, options, warn)
+  const subjectsPatient = await acceptPatientForSubject(run, plan, options, warn)
   const unrouted = new Map<PlannedPatient, UnroutedPatient>()
   const batches = new Batches(run, plan, warn)
   const { subject } = options
@@ -123,9 +123,10 @@ async function findAccount(
 
 /**
  * Checks the account that the caller has named as a FHIR import does, if it does not have the
- * record number yet. Returns the patient who is thereby accepted for it.
+ * record number yet. The custodian then remembers her details, and a mismatch throws. Returns the
+ * patient who is thereby accepted for the account.
  */
-async function checkSubject(
+async function acceptPatientForSubject(
   { parts }: ImportRun,
   plan: ImportPlan,
   options: RoutingOptions,
@@ -265,10 +266,10 @@ class Batches {
         const unchanged = sent.filter(({ name }) => !changedNames.has(name))
         const unchangedCount = Math.max(sent.length - result.names.length, 0)
         run.countOffered(subject, unchanged.slice(0, unchangedCount))
-        const needs = unchanged
-          .filter((each) => isClosed(packLevel(each)))
+        const requiredLevels = unchanged
+          .filter((each) => isRestricted(packLevel(each)))
           .map((each) => ({ ...each, source: run.options.source.value, keys: [] }))
-        await closeEntries(run.parts, run.scopeOf(route), needs, (count) => {
+        await raiseEntryLevels(run.parts, run.scopeOf(route), requiredLevels, (count) => {
           run.relabelled += count
         }).catch(run.defer)
       },

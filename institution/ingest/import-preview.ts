@@ -6,7 +6,7 @@ import { recognise } from '../../interop/fhir/record.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import { LABEL_KINDS } from '../../primitives/calls/charts/pack-labels.ts'
 import type { SharedAnswers } from '../core/answers.ts'
-import { requireRoom, spareBytesOf, surelyFit } from '../charts/chart-room.ts'
+import { requireRoom, estimateOverheadBytes, surelyFit } from '../charts/chart-room.ts'
 import { collectable } from '../writes/collection.ts'
 import { EarlierLabels } from '../writes/earlier-labels.ts'
 import type { Institution } from '../core/institution.ts'
@@ -19,7 +19,7 @@ import { withErasedLevels } from '../writes/erased-levels.ts'
 /** Ledger bytes of the custodian's backup. */
 const BACKUP_BYTES = 2048
 /** Stands in for an entry's note when sizes are estimated. */
-const NOTE = new Uint8Array(128)
+const PLACEHOLDER_NOTE = new Uint8Array(128)
 
 export interface ChartPreview extends VersionPlan {
   /** What the patient has forbidden to collect. */
@@ -58,6 +58,7 @@ export async function previewChart(
   // the custodian is asked for those labels only if some record exists.
   const areNew = given.every((each) => latestVersion(chart.find(scope, each)) === 0)
   const isInstitutionChart = equalBytes(scope.subject, client.signer().id)
+  // The institution's own chart has no patient, so nothing in it is refused or inherits a level.
   const [allowed, resources] = isInstitutionChart
     ? [given, given]
     : await Promise.all([
@@ -69,15 +70,15 @@ export async function previewChart(
   const entries = plan.versions.map((version) => ({
     ...entryOf(version.known.resource, resolve),
     ...version,
-    note: NOTE,
+    note: PLACEHOLDER_NOTE,
   }))
   const packs = divideEntries(entries)
-  const spare = packs.reduce((sum, pack) => sum + spareBytesOf(pack), BACKUP_BYTES)
-  await requireRoom(client, chart.log, packs, LABEL_KINDS, spare)
-  const kept = new Set(allowed)
+  const overheadBytes = packs.reduce((sum, pack) => sum + estimateOverheadBytes(pack), BACKUP_BYTES)
+  await requireRoom(client, chart.log, packs, LABEL_KINDS, overheadBytes)
+  const allowedSet = new Set(allowed)
   return {
     ...plan,
     mayBeSplit: !surelyFit(packs.length),
-    refused: given.filter((resource) => !kept.has(resource)),
+    refused: given.filter((resource) => !allowedSet.has(resource)),
   }
 }

@@ -2,25 +2,25 @@
  * Gives packed records the labels that an import would give them now. It works from the source's
  * files, because a stored resource lacks the labels that its sender put on the bundle.
  *
- * A level is explained if one of the record's topics calls for it. A closed stay is an Encounter
- * that an ordinary consent does not open. It may have a copy for studies (charts/stay-copies.ts),
+ * A level is explained if one of the record's topics calls for it. A stay (an Encounter) above the
+ * normal level may have a copy for studies (charts/stay-copies.ts),
  * which is revoked by taking its tag away.
  */
 import { resolverOf, topicFacets } from '../../interop/fhir/facets.ts'
 import type { PlannedResource } from '../../interop/fhir/import/plan.ts'
 import { LEVEL_BY_SENSITIVITY, type Sensitivity } from '../../interop/fhir/sensitivity-table.ts'
-import { isClosed } from '../../interop/fhir/import/tally.ts'
+import { isClosed as isAboveNormal } from '../../interop/fhir/import/tally.ts'
 import { compareConfidentiality, type Confidentiality } from '../../interop/labels/verdict.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { flagsOf, newestOf, recordIdOf, tagsOf } from '../../primitives/calls/charts/chart-log.ts'
 import type { ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
 import { decodeFlags } from '../../primitives/calls/charts/pack-labels.ts'
 import { changeChart } from '../writes/chart-writes.ts'
-import { closeEntries, sendLabels, type Relabelling } from '../writes/close-entries.ts'
+import { raiseEntryLevels, sendLabels, type Relabelling } from '../writes/close-entries.ts'
 import { EarlierLabels } from '../writes/earlier-labels.ts'
 import type { Institution } from '../core/institution.ts'
 import type { RecordScope } from '../charts/record-lookup.ts'
-import { withAllergyMark } from '../charts/resource-entry.ts'
+import { withAllergyTag } from '../charts/resource-entry.ts'
 import { retry } from '../core/retry.ts'
 import { hasStayCopy, revokesStayCopy, stayCopyTag } from '../charts/stay-copies.ts'
 import { requireTagKey } from '../enrolment/identity-check.ts'
@@ -43,7 +43,7 @@ export interface RelabelResult {
     resource: string
     from: Confidentiality
     to: Confidentiality
-    /** It is a closed stay, which is stored again with a copy for studies. */
+    /** It is a restricted stay, which is stored again with a copy for studies. */
     getsStayCopy?: true
   }[]
   /** Records that have other versions or other content, or are in format 1. */
@@ -113,7 +113,7 @@ function revokedCopies(
 
 interface RelabelPlan extends Pick<RelabelResult, 'changed'> {
   readonly due: Relabelling[]
-  /** The closed stays that must be stored again with a copy for studies. */
+  /** The restricted stays that must be stored again with a copy for studies. */
   readonly lackingCopy: ResourceDraft[]
 }
 
@@ -147,12 +147,13 @@ function planLabels(
     // A restricted record needs a tag of its own, by which the patient can share it alone.
     const isRestricted = to === 'R' || to === 'V'
     if (!kinds.includes('instance') && isRestricted) tags.push(scope.tags.padding(record)[0]!)
-    const next = withAllergyMark({ ...flags, confidentiality: to, record, tags, kinds }, scope.tags)
+    const next = withAllergyTag({ ...flags, confidentiality: to, record, tags, kinds }, scope.tags)
 
     const isSame = from === to && tagSetKey(next.tags) === tagSetKey(tagsOf(entry))
     if (!isSame) plan.due.push({ ...next, tags: withoutCurrentMark(next.tags) })
     const change = { record: toHex(record), resource: todays?.resourceType ?? '', from, to }
-    const lacksStayCopy = todays?.stayCopy && isClosed(todays) && !hasStayCopy(scope.tags, entry)
+    const lacksStayCopy =
+      todays?.stayCopy && isAboveNormal(todays) && !hasStayCopy(scope.tags, entry)
     if (lacksStayCopy) {
       // A descriptor cannot change, so the copy needs a new version of the same content.
       plan.lackingCopy.push({ ...todays, isChange: true, onlyAfter: entry.version })
@@ -196,7 +197,7 @@ export async function relabelChart(
     await run.storePacks({ subject, tagKey }, staysLackingCopy)
   }
   // What cites a record whose level has risen follows it.
-  await closeEntries(parts, scope, await labels.needs(), () => {})
+  await raiseEntryLevels(parts, scope, await labels.listRequiredLevels(), () => {})
   await retry(parts.client, () => parts.door.backUp(scope.subject))
   return outcome
 }

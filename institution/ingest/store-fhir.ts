@@ -3,8 +3,7 @@
  * read stored content: finding outdated results, merging the Patient, and passing cancellations on.
  *
  * A result is late if the chart has a newer version of it. A Patient `joins` the stored one if it
- * is to be merged into it. To settle is to update the other records that a write affects. A `place`
- * is the record, stored or not, to which a resource belongs.
+ * is to be merged into it. A `place` is the record, stored or not, to which a resource belongs.
  */
 import type { Naming } from '../../interop/fhir/import/names.ts'
 import type { PlannedResource } from '../../interop/fhir/import/plan.ts'
@@ -17,7 +16,7 @@ import type { Route } from '../identity/import-routing.ts'
 import { ImportRun } from '../writes/import-run.ts'
 import type { RunOptions } from '../writes/run-options.ts'
 import { Overtaken } from '../writes/chart-writes.ts'
-import type { OpenRecord } from '../writes/earlier-labels.ts'
+import type { UnderLabelledRecord } from '../writes/earlier-labels.ts'
 import type { RecordScope } from '../charts/record-lookup.ts'
 import { forgetStoredChart, readStoredChart, type ChartRecord } from '../charts/stored-chart.ts'
 import { TaggedChart, jsonOf } from '../charts/tagged-chart.ts'
@@ -43,7 +42,7 @@ function mayBeLate(resource: Resource): boolean {
 }
 
 /** The results that would replace a newer version. */
-export async function lateAmong<T extends { place: ChartRecord; resource: Resource }>(
+export async function findOutdatedResults<T extends { place: ChartRecord; resource: Resource }>(
   parts: ImportRun['parts'],
   { subject, source }: RecordScope,
   given: readonly T[],
@@ -73,7 +72,7 @@ export async function importChart(
   route: Omit<Route, 'patient'>,
   resources: readonly ResourceDraft[],
   { atRevision, ...options }: ChartOptions,
-): Promise<{ readonly stillOpen: readonly OpenRecord[] }> {
+): Promise<{ readonly stillOpen: readonly UnderLabelledRecord[] }> {
   const run = new ImportRun(institution, { ...options, indexSoon: true })
   if (resources.every(({ joins }) => joins === undefined)) {
     await run.storePacks(route, resources, { atRevision })
@@ -81,7 +80,7 @@ export async function importChart(
     const isStored = await inCustodian({ run, subject: route.subject }, 'storeJoined', resources)
     if (!isStored) throw new Overtaken()
   }
-  await settleOthers(run, route.subject, resources)
+  await updateAffectedRecords(run, route.subject, resources)
   return { stillOpen: run.stillOpen.flat() }
 }
 
@@ -106,7 +105,7 @@ export async function storeExport(
     if (newestVersion === undefined) continue
     if (!(await newestVersion.isSame())) changed.push({ planned, place, resource: jsonOf(planned) })
   }
-  const outdated = (await lateAmong(parts, scope, changed)).map(({ planned }) => planned)
+  const outdated = (await findOutdatedResults(parts, scope, changed)).map(({ planned }) => planned)
   if (outdated.length > 0) run.countOffered(subject, outdated)
   const handled = new Set(outdated)
 
@@ -127,7 +126,7 @@ export async function storeExport(
   }
   const remaining = given.filter((each) => !handled.has(each))
   await run.storePacks(route, remaining, { parts })
-  await settleOthers(run, subject, remaining)
+  await updateAffectedRecords(run, subject, remaining)
 }
 
 const namingOf = ({ name, digest, former }: Naming): Naming => ({
@@ -141,7 +140,7 @@ const namingOf = ({ name, digest, former }: Naming): Naming => ({
  * results. It runs after a resend too, and so finishes what a crash cut short. The writer gets no
  * report of it.
  */
-async function settleOthers(
+async function updateAffectedRecords(
   { parts, options }: ImportRun,
   subject: Uint8Array,
   written: readonly ResourceDraft[],

@@ -1,6 +1,6 @@
 /**
  * Resolves the links of an input in one chart, and gives each resource its link tags (ADR 0107).
- * The ledger uses them to close linked records together.
+ * The ledger uses them to withdraw or erase linked records together.
  *
  * An "original" is a stored message or document, and is linked with the records made from it. Any
  * record is linked with the files and drugs that it cites. A link's target is `inside` if it is in
@@ -34,12 +34,13 @@ const LISTING_PRIORITY = { erased: 2, withdrawn: 1, live: 0 } as const
 /** The most link tags that a file or drug takes over from its stored version. */
 const STORED_LINK_TAGS_MAX = 4 * ENTRY_LIMITS.names
 
+/** Whether one entry has room for these tags. */
 export function fitsInEntry(tags: readonly Uint8Array[]): boolean {
   const citationCount = tags.filter((tag) => isLinkTag(tag, 'citation')).length
   return tags.length + ENTRY_LIMITS.perCitation * citationCount <= ENTRY_LIMITS.tags
 }
 
-/** Settles ambiguous names when linking stored resources, whose writer can no longer be asked. */
+/** Decides ambiguous names when linking stored resources, whose writer can no longer be asked. */
 export interface StoredNameResolver<Resource extends Linkable> {
   /** Picks one of the entries that have the same name. */
   readonly choose: (named: readonly ChartEntry[]) => ChartEntry | undefined
@@ -88,18 +89,18 @@ export class ChartLinks<Resource extends Linkable> {
    */
   withTags(resource: Resource, given: readonly Uint8Array[]): readonly Uint8Array[] {
     const citations = this.#citationTags(resource).slice(0, ENTRY_LIMITS.citations)
-    const marks = this.#citableTags(resource)
+    const citableTags = this.#citableTags(resource)
     const keys = this.#repeatedKeys(resource)
     const hadLinks = given.some((tag) => isLinkTag(tag))
-    if (!hadLinks && citations.length + marks.length + keys.length === 0) return given
+    if (!hadLinks && citations.length + citableTags.length + keys.length === 0) return given
     const { histories } = this.#chart.log.chart
     const ordinaryTags = given.filter((tag) => !isLinkTag(tag) && !histories.has(bytesToText(tag)))
-    const tags = [...ordinaryTags, ...marks, ...citations]
+    const tags = [...ordinaryTags, ...citableTags, ...citations]
     if (keys.length === 0) return tags
     const tagsLeft =
       ENTRY_LIMITS.tags - tags.length - ENTRY_LIMITS.perCitation * citations.length - 1
     // If not all keys fit, the mark shows that. Erased and then withdrawn records are listed first,
-    // since they decide whether the original closes.
+    // since they decide whether the original may still be read.
     const rank = (key: Uint8Array): number => {
       const history = histories.get(bytesToText(key))
       // A record that is not stored yet will be live.
@@ -219,6 +220,7 @@ export class ChartLinks<Resource extends Linkable> {
   }
 }
 
+/** Drops the repeats from a list of tags. */
 export const distinct = (tags: readonly Uint8Array[]): Uint8Array[] => [
   ...new Map(tags.map((tag) => [bytesToText(tag), tag])).values(),
 ]

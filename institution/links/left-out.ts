@@ -2,9 +2,6 @@
  * Keeps a resource out of a chart together with the records that it is linked with: an original (a
  * stored message or document) with any record made from it, and a file or a drug with all that cite
  * it. See docs/reference/spec/links.md.
- *
- * A verdict says what becomes of one resource. `closed` has those that stay out, each with the
- * reason: withdrawn or erased.
  */
 import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
 import type { KnownResource } from '../../interop/fhir/record.ts'
@@ -13,7 +10,7 @@ import { linkTag } from '../../primitives/calls/charts/link-tags.ts'
 import { everTagged } from '../charts/log-index.ts'
 import type { RecordScope } from '../charts/record-lookup.ts'
 import type { ChartRecord, StoredChart } from '../charts/stored-chart.ts'
-import type { ClosedVersion } from '../charts/version-rules.ts'
+import type { RemovedVersion } from '../charts/version-rules.ts'
 import { ChartLinks } from './chart-links.ts'
 import { InputLinks } from './input-links.ts'
 
@@ -22,16 +19,17 @@ export interface JudgedVersion {
   readonly known: KnownResource
   readonly found: ChartRecord
   /** It becomes a new version, needs none, or stays out because its record is withdrawn or erased. */
-  readonly verdict: 'new' | 'not needed' | ClosedVersion['state']
+  readonly verdict: 'new' | 'not needed' | RemovedVersion['state']
 }
 
-type ClosedStates = ReadonlyMap<FhirResource, ClosedVersion['state']>
+type RemovalStates = ReadonlyMap<FhirResource, RemovedVersion['state']>
 
 interface LinkedPlan {
   readonly links: ChartLinks<FhirResource>
   /** The versions to store, in the given order. */
   readonly toStore: readonly JudgedVersion[]
-  readonly closed: ClosedStates
+  /** The resources that stay out, each with the reason: withdrawn or erased. */
+  readonly closed: RemovalStates
 }
 
 /** Revises the verdicts on an input's resources by the links among them and with the chart. */
@@ -47,14 +45,15 @@ export function applyLinks(
   const links = new ChartLinks(input, chart, scope, recordOf)
 
   const toStore = new Set<JudgedVersion>()
-  const closed = new Map<FhirResource, ClosedVersion['state']>()
+  const keptOut = new Map<FhirResource, RemovedVersion['state']>()
   for (const each of judged) {
     if (each.verdict === 'new') toStore.add(each)
-    else if (each.verdict !== 'not needed') closed.set(each.known.resource, each.verdict)
+    else if (each.verdict !== 'not needed') keptOut.set(each.known.resource, each.verdict)
   }
   const isNew = (resource: FhirResource): boolean => toStore.has(byResource.get(resource)!)
-  const keepOut = (resource: FhirResource, state: ClosedVersion['state']): void => {
-    if (isNew(resource)) closed.set(resource, state)
+  // Takes a resource out of `toStore`. Only one that would have been stored is added to `keptOut`.
+  const keepOut = (resource: FhirResource, state: RemovedVersion['state']): void => {
+    if (isNew(resource)) keptOut.set(resource, state)
     toStore.delete(byResource.get(resource)!)
   }
 
@@ -68,17 +67,17 @@ export function applyLinks(
   const drugs = resources.filter(({ resourceType }) => resourceType === 'Medication')
   for (const drug of drugs) if (isErasedWithCiters(chart, recordOf(drug))) keepOut(drug, 'erased')
   const revivable = drugs.filter(
-    (drug) => closed.get(drug) === 'erased' && !isErasurePending(chart, recordOf(drug)),
+    (drug) => keptOut.get(drug) === 'erased' && !isErasurePending(chart, recordOf(drug)),
   )
   for (const drug of findCitedDrugs(input, resources.filter(isNew), new Set(revivable))) {
-    closed.delete(drug)
+    keptOut.delete(drug)
     toStore.add(byResource.get(drug)!)
   }
 
   // 3. What stays out takes its originals along, and the files and drugs that nothing else cites.
-  for (const [resource, cause] of input.following(closed.keys()))
-    keepOut(resource, closed.get(cause)!)
-  return { links, toStore: judged.filter((each) => toStore.has(each)), closed }
+  for (const [resource, cause] of input.following(keptOut.keys()))
+    keepOut(resource, keptOut.get(cause)!)
+  return { links, toStore: judged.filter((each) => toStore.has(each)), closed: keptOut }
 }
 
 const isErasurePending = (chart: StoredChart, record: Uint8Array): boolean =>

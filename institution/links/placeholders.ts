@@ -1,6 +1,6 @@
 /**
  * Replaces the displays of other records in a resource with placeholders, so that it cannot reveal
- * a record that is closed to its reader (docs/reference/spec/links.md#names).
+ * a record that its reader may not open (docs/reference/spec/links.md#names).
  */
 import { NAME_OF } from '../../client/charts/record-names.ts'
 import { parseWithDecimals } from '../../interop/fhir/decimals.ts'
@@ -29,10 +29,10 @@ export function narrativeEditor(
   named: readonly NamedRecord[],
 ): (html: string) => string {
   // A name that the resource also has in its own elements reveals nothing more, so it stays.
-  const own = ownWords(resource)
-  const foreign = named.filter(({ display }) => !hasPhrase(own, display))
+  const resourceWords = ownWords(resource)
+  const revealing = named.filter(({ display }) => !hasPhrase(resourceWords, display))
   return phraseReplacer(
-    new Map(foreign.map(({ display, record }) => [display, `[${NAME_OF}:${toHex(record)}]`])),
+    new Map(revealing.map(({ display, record }) => [display, `[${NAME_OF}:${toHex(record)}]`])),
   )
 }
 
@@ -73,11 +73,11 @@ function editText(text: string, resource: JsonObject, named: readonly NamedRecor
     const record = records.get(value)
     const parts = Array.isArray(value) ? arraySpans(text, span).entries() : objectSpans(text, span)
     const pieces: string[] = []
-    let copied = span.start + 1
+    let copiedUpTo = span.start + 1
     for (const [name, inner] of parts) {
       // The comma, the member's name and the white space before the value.
-      const before = text.slice(copied, inner.start)
-      copied = inner.end
+      const before = text.slice(copiedUpTo, inner.start)
+      copiedUpTo = inner.end
       // The extensions of a display are its translations, so they are dropped with it.
       if (record !== undefined && name === '_display') continue
       if (record !== undefined && name === 'display') {
@@ -89,7 +89,7 @@ function editText(text: string, resource: JsonObject, named: readonly NamedRecor
     // If the first member was dropped, the second must lose its comma.
     const members = pieces.join('').replace(LEADING_COMMA, '')
     const opening = text[span.start]
-    const closing = text.slice(copied, span.end)
+    const closing = text.slice(copiedUpTo, span.end)
     return opening + members + closing
   }
   return edit(resource, wholeSpan(text), '')

@@ -56,6 +56,8 @@ export async function firstLoad(
 ): Promise<{ readonly counts: Counts; readonly warningGroups: WarningGroup[] }> {
   const { client, door: custodian, member } = institution
   // Reading the files may take an hour, so check first that the node and the custodian are ready.
+  // Each call throws if not: `canPack` does so because of `isRequired`. Their results are not
+  // needed.
   await canPack(client, { isRequired: true })
   await custodian.tagKey(client.signer().id)
   const receivedMs = client.nowMs()

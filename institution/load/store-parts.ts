@@ -218,12 +218,14 @@ export async function isOnChain(
   }
 }
 
+/** Formats the progress, as in "5 of 10 resources (50%), about 2 min left". */
 export function progressText({ done, total, remainingMs }: Progress): string {
   // An empty export shows 0%.
   const percent = Math.floor((100 * done) / (total || 1))
   return `${done} of ${total} resources (${percent}%)${remainingText(remainingMs)}`
 }
 
+/** Formats the time that is left. Empty while there is no estimate. */
 export function remainingText(ms: number): string {
   if (!Number.isFinite(ms)) return ''
   const minutes = Math.ceil(ms / 60_000)

@@ -1,9 +1,8 @@
 /**
  * Describes an arrival: a resource that is about to be stored, with the fingerprints and dates by
- * which the tombstone rules tell a resend of closed data from new care.
+ * which the tombstone rules tell a resend of withdrawn or erased data from new care.
  *
- * Closed data was withdrawn or erased. A fingerprint is a keyed hash of a resource's content, or of
- * one of its identifiers.
+ * A fingerprint is a keyed hash of a resource's content, or of one of its identifiers.
  */
 import { textAt } from '../../clinical/json.ts'
 import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
@@ -46,6 +45,7 @@ export interface Arrival extends Fingerprints, Pick<FhirResource, 'codes'> {
   readonly files?: () => readonly Fingerprints[]
 }
 
+/** Works out a resource's fingerprints, date and origin. */
 export function describeArrival(
   json: JsonObject,
   codes: Arrival['codes'] = [],
@@ -88,12 +88,12 @@ export function withUntagged(arrival: Arrival): Arrival[] {
  */
 export type Age = 'before' | 'around' | 'after' | 'unknown'
 
-/** Compares a FHIR date or time, at its own precision, with the moment `closedMs`. */
-export function ageRelativeTo(time: string | undefined, closedMs: number): Age {
+/** Compares a FHIR date or time, at its own precision, with the moment `removedMs`. */
+export function ageRelativeTo(time: string | undefined, removedMs: number): Age {
   const fromMs = msOf(time)
   if (time === undefined || fromMs === undefined) return 'unknown'
-  if (fromMs > closedMs) return 'after'
-  return fromMs + spanMsOf(time, fromMs) > closedMs ? 'around' : 'before'
+  if (fromMs > removedMs) return 'after'
+  return fromMs + spanMsOf(time, fromMs) > removedMs ? 'around' : 'before'
 }
 
 /**
@@ -107,21 +107,22 @@ function spanMsOf(time: string, fromMs: number): number {
 }
 
 /** As `ageRelativeTo`, for the latest of the times at which the care took place, ended or was recorded. */
-export function ageOfCare({ json, type, date }: Arrival, closedMs: number): Age {
+export function ageOfCare({ json, type, date }: Arrival, removedMs: number): Age {
   const paths = type === 'Encounter' ? ['period.end'] : RECORDED
   const ages = [date, ...paths.map((path) => textAt(json, path))].map((at) =>
-    ageRelativeTo(at, closedMs),
+    ageRelativeTo(at, removedMs),
   )
   // The latest age that occurs decides.
   return (['after', 'around', 'before'] as const).find((age) => ages.includes(age)) ?? 'unknown'
 }
 
 /**
- * Whether its date shows that it is another event than a closed one of the same identifier. A date
- * that is years ahead, as in data whose dates were shifted, shows nothing.
+ * Whether its date shows that it is another event than a withdrawn or erased one of the same
+ * identifier. A date that is years ahead, as in data whose dates were shifted, shows nothing.
  */
-export const isDatedAfter = ({ date }: Arrival, closedMs: number): boolean =>
-  ageRelativeTo(date, closedMs) === 'after' && ageRelativeTo(date, Date.now() + YEAR_MS) !== 'after'
+export const isDatedAfter = ({ date }: Arrival, removedMs: number): boolean =>
+  ageRelativeTo(date, removedMs) === 'after' &&
+  ageRelativeTo(date, Date.now() + YEAR_MS) !== 'after'
 
 /**
  * Whether a resource, as it was sent, may be an erased one that no fingerprint finds. The stored

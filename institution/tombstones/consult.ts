@@ -3,8 +3,8 @@
  * which are the fingerprints that such records leave, and consults them before a record is stored
  * or an account is made.
  *
- * A record is closed if it was withdrawn or erased, and a closure says which. A resource that a
- * tombstone keeps out is barred. An arrival is an incoming resource, as rules.ts compares it.
+ * A `RemovalKind` is `withdrawn` or `erased`. A resource that a tombstone keeps out is barred.
+ * An arrival is an incoming resource, as rules.ts compares it.
  */
 import { followChartLog } from '../../client/charts/log-cache.ts'
 import { splitNotes, type PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
@@ -18,7 +18,7 @@ import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { groupBy } from '../../primitives/collections/group-by.ts'
 import { createTagDictionary, type TagMeaning } from '../../privacy/tags.ts'
 import { askOnce, withAnswers, type SharedAnswers } from '../core/answers.ts'
-import { hasClosedRecords } from '../charts/log-index.ts'
+import { mayHaveRemovedRecords } from '../charts/log-index.ts'
 import type { RecordScope } from '../charts/record-lookup.ts'
 import { retry } from '../core/retry.ts'
 import { readStoredChart, type PackParts, type StoredChart } from '../charts/stored-chart.ts'
@@ -38,7 +38,7 @@ import {
   parseResource,
   type Fingerprints,
 } from './fingerprints.ts'
-import { ClosedRecords, ErasedChart, type Closure, type Tombstones } from './rules.ts'
+import { RemovedRecords, ErasedChart, type RemovalKind, type Tombstones } from './rules.ts'
 import { addedBy } from '../charts/resource-entry.ts'
 import { termOf } from '../../custodian-api/labels/names.ts'
 
@@ -103,13 +103,13 @@ async function readTombstones(
   { subject, tags }: RecordScope,
 ): Promise<Tombstones[]> {
   const { client, door: custodian } = parts
-  const all: Tombstones[] = hasClosedRecords(log) ? [new ClosedRecords(log, tags)] : []
+  const all: Tombstones[] = mayHaveRemovedRecords(log) ? [new RemovedRecords(log, tags)] : []
   const others = (log.merged ?? []).filter((id) => id !== toHex(subject)).map(fromHex)
   for (const account of others) {
     const other = (await readStoredChart(parts, account)).log
-    if (!hasClosedRecords(other)) continue
+    if (!mayHaveRemovedRecords(other)) continue
     const tagKey = await retry(client, async () => custodian.tagKey?.(account))
-    if (tagKey) all.push(new ClosedRecords(other, createTagDictionary(tagKey)))
+    if (tagKey) all.push(new RemovedRecords(other, createTagDictionary(tagKey)))
   }
   // The account began with the first row of its log. Without one, it is newer than any erasure.
   const sinceMs = Number(log.rows[0]?.timeMs ?? Infinity)
@@ -160,12 +160,12 @@ interface GatewayAdditions {
 }
 
 /** The resources that stay out, each with the reason. */
-type Barred = Map<KnownResource, Closure>
+type Barred = Map<KnownResource, RemovalKind>
 
 export interface Moved {
   /** It comes with a visit that registration has given to this patient. */
   readonly isMoved?: boolean
-  /** The account for which it was sent. What is closed there stays out here too. */
+  /** The account for which it was sent. What was withdrawn or erased there stays out here too. */
   readonly movedFrom?: Uint8Array
 }
 
@@ -178,16 +178,16 @@ async function formerTombstones(
   const tagKey = await retry(parts.client, async () => parts.door.tagKey?.(movedFrom))
   if (!tagKey) return undefined
   const chart = await readStoredChart(parts, movedFrom)
-  return new ClosedRecords(chart.log, createTagDictionary(tagKey))
+  return new RemovedRecords(chart.log, createTagDictionary(tagKey))
 }
 
 /** The resources that a tombstone keeps out. A new version of a live record is never among them. */
-export async function findBarred(
+export async function findBlockedByTombstones(
   chart: StoredChart,
   scope: RecordScope,
   resources: readonly KnownResource[],
 ): Promise<Barred> {
-  const barred = new Map<KnownResource, Closure>()
+  const barred = new Map<KnownResource, RemovalKind>()
   if (resources.length === 0) return barred
   const isInstitutionChart = equalBytes(scope.subject, chart.parts.client.signer().id)
   if (isInstitutionChart) return barred
@@ -207,13 +207,13 @@ export async function findBarred(
     if (resource.resourceType === 'Device') devices.push(known)
     if (isReusable(resource.resourceType)) continue
     // The first tombstone that bars any form of the resource decides.
-    const closure = listArrivalForms(resource, binaries, hasOnlyFiles)
+    const removalKind = listArrivalForms(resource, binaries, hasOnlyFiles)
       .flatMap((form) => [
         ...tombstones.map((each) => each.bars(form, record)),
         formerChart?.bars(form),
       ])
       .find(Boolean)
-    if (closure !== undefined) barred.set(known, closure)
+    if (removalKind !== undefined) barred.set(known, removalKind)
   }
   if (barred.size === 0) return barred
   return withOrphans(resources, accessories, withImplants(devices, barred))
@@ -237,11 +237,11 @@ const listAllForms = (arrival: Arrival): Arrival[] =>
   withUntagged(arrival).flatMap(withIdentityForm)
 
 /** Says why a plain file stays out, if it does. It has no date, so only its fingerprints count. */
-export async function findFileBar(
+export async function findFileRemoval(
   chart: StoredChart,
   scope: RecordScope,
   fingerprints: Fingerprints,
-): Promise<Closure | undefined> {
+): Promise<RemovalKind | undefined> {
   const arrival = { ...describeArrival({ resourceType: 'Binary' }), ...fingerprints }
   return (await readTombstones(chart, scope)).map((each) => each.bars(arrival)).find(Boolean)
 }
@@ -268,19 +268,19 @@ function citedFiles(json: JsonObject, binaries: readonly KnownResource[]): Finge
 function withImplants(devices: readonly KnownResource[], alreadyBarred: Barred): Barred {
   if (devices.length === 0) return alreadyBarred
   const barred = new Map(alreadyBarred)
-  const closures = new Map<string, Closure>()
-  for (const [{ resource }, closure] of barred) {
+  const removalKinds = new Map<string, RemovalKind>()
+  for (const [{ resource }, removalKind] of barred) {
     if (resource.resourceType !== 'Procedure') continue
     for (const type of valuesAt(parseResource(resource), 'usedCode'))
-      closures.set(JSON.stringify(type), closure)
+      removalKinds.set(JSON.stringify(type), removalKind)
   }
   for (const device of devices.filter((each) => !barred.has(each))) {
     const json = parseResource(device.resource)
     const isImplant =
       originOf(json) === 'document' && ['active', 'inactive'].includes(String(json['status']))
     if (!isImplant) continue
-    const closure = closures.get(JSON.stringify(json['type']))
-    if (closure) barred.set(device, closure)
+    const removalKind = removalKinds.get(JSON.stringify(json['type']))
+    if (removalKind) barred.set(device, removalKind)
   }
   return barred
 }
@@ -300,10 +300,11 @@ function withOrphans(
     ({ target }) => localName(String(target['reference'])),
   )
   for (const accessory of accessories) {
-    const closures = citedAs(accessory)
+    const removalKinds = citedAs(accessory)
       .flatMap((name) => citers.get(name) ?? [])
       .map(({ known }) => barred.get(known))
-    if (closures.length > 0 && closures.every(Boolean)) barred.set(accessory, closures[0]!)
+    if (removalKinds.length > 0 && removalKinds.every(Boolean))
+      barred.set(accessory, removalKinds[0]!)
   }
   return barred
 }

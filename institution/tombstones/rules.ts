@@ -1,8 +1,8 @@
 /**
- * The rules by which closed entries keep a resource out (docs/reference/records/tombstones.md).
+ * The rules by which removed entries keep a resource out (docs/reference/records/tombstones.md).
  * They read only the chart's log, so an undo lifts a tombstone and a recovery has nothing to restore.
  *
- * An entry is closed if it was withdrawn or erased, and its closure says which. An arrival is a
+ * An entry counts as removed if it was withdrawn or erased. An arrival is a
  * resource that is about to be stored, and to bar it is to keep it out. A fingerprint is a tag made
  * from a record's content or from one of its identifiers. Legacy entries have none, because they
  * are from release 0.3.0 or earlier.
@@ -29,19 +29,19 @@ import type { ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
 import { decodeFlags } from '../../primitives/calls/charts/pack-labels.ts'
 import { marksOf } from '../../primitives/calls/charts/link-tags.ts'
 import type { TagDictionary } from '../../privacy/tags.ts'
-import { closedMsOf, everTagged } from '../charts/log-index.ts'
+import { findRemovalTimeMs, everTagged } from '../charts/log-index.ts'
 import { instanceOf, taggerOf, typeAndCodes, type Tagger } from '../charts/resource-entry.ts'
-import type { ClosedVersion } from '../charts/version-rules.ts'
+import type { RemovedVersion } from '../charts/version-rules.ts'
 import { ageRelativeTo, ageOfCare, isDatedAfter, type Arrival } from './arrival.ts'
 import { fingerprintTag, HAS_FINGERPRINTS, isOriginal, stageOf, STAGES } from './fingerprints.ts'
 import { loggedLevels } from './logged-levels.ts'
 import { keyed } from '../charts/tagged-chart.ts'
 
-export type Closure = ClosedVersion['state']
+export type RemovalKind = RemovedVersion['state']
 
 export interface Tombstones {
   /** Why the resource stays out, if it does. `record` is where it would be stored. */
-  bars(arrival: Arrival, record?: Uint8Array): Closure | undefined
+  bars(arrival: Arrival, record?: Uint8Array): RemovalKind | undefined
   /** The packed level that the log's erased records pass on under each name, or 0. */
   levels(names: readonly string[]): number[]
 }
@@ -49,7 +49,7 @@ export interface Tombstones {
 /** The fingerprints of these tell a correction from a repeat. */
 const CORRECTED_TYPES = ['Observation', 'DiagnosticReport', 'DocumentReference', 'Specimen']
 
-const isClosed = ({ state }: ChartEntry): boolean => state !== 'live'
+const isRemoved = ({ state }: ChartEntry): boolean => state !== 'live'
 
 const hasTag = (entry: ChartEntry, tag: Uint8Array): boolean =>
   tagsOf(entry).some((each) => equalBytes(each, tag))
@@ -62,11 +62,11 @@ const isOneEvent = ({ type, date, updated, identifiers, isConverted }: Arrival):
   type === 'Binary' || isConverted || date !== undefined || updated !== '' || identifiers.length > 0
 
 /** The withdrawn and erased records of a chart that is still in use. */
-export class ClosedRecords implements Tombstones {
+export class RemovedRecords implements Tombstones {
   readonly #log: ChartLog
   readonly #key: Uint8Array
   readonly #tagOf: Tagger
-  /** Type → its closed entries without fingerprints. */
+  /** Type → its removed entries without fingerprints. */
   readonly #legacyByType = new Map<string, ChartEntry[]>()
 
   constructor(log: ChartLog, tags: TagDictionary) {
@@ -75,48 +75,50 @@ export class ClosedRecords implements Tombstones {
     this.#tagOf = taggerOf(tags)
   }
 
-  bars(arrival: Arrival, record?: Uint8Array): Closure | undefined {
+  bars(arrival: Arrival, record?: Uint8Array): RemovalKind | undefined {
     // The version rules know more about the record's own versions, and let a correction in. So most
     // rules here pass over those versions.
     const isOwnVersion = (entry: ChartEntry): boolean =>
       !arrival.isConverted && record !== undefined && equalBytes(this.#recordOf(entry), record)
     const appliesHere = (entry: ChartEntry): boolean =>
       !arrival.isMoved || !this.#wasMisplaced(entry)
-    // A match by anything but content bars the arrival only if that is not dated after the closing.
+    // A match by anything but content bars the arrival only if that is not dated after the removal.
     const barsUnlessNewer = (entry: ChartEntry): boolean =>
-      appliesHere(entry) && !isOwnVersion(entry) && !isDatedAfter(arrival, this.#closedMs(entry))
+      appliesHere(entry) &&
+      !isOwnVersion(entry) &&
+      !isDatedAfter(arrival, this.#removalTimeMs(entry))
     const barsItsFile = (citer: ChartEntry): boolean =>
       appliesHere(citer) && (arrival.isLoneFile || !this.#mayBeCorrected(citer))
 
     const barsByContent = (entry: ChartEntry): boolean =>
       entry.state === 'erased' || !isOwnVersion(entry)
 
-    // Each line is one rule, and the first that finds a closed entry decides.
+    // Each line is one rule, and the first that finds a removed entry decides.
     const barringEntry =
-      this.#closedWithSameContent(arrival).filter(appliesHere).find(barsByContent) ??
-      this.#closedCiters(arrival).find(barsItsFile) ??
+      this.#removedWithSameContent(arrival).filter(appliesHere).find(barsByContent) ??
+      this.#removedCiters(arrival).find(barsItsFile) ??
       this.#withIdentifier(arrival).find(barsUnlessNewer) ??
       this.#mergedFrom(arrival).find(barsUnlessNewer) ??
       this.#erasedVersions(arrival, record).find(barsUnlessNewer) ??
       this.#alikeWithoutFingerprints(arrival).find(barsUnlessNewer)
-    return barringEntry === undefined ? undefined : this.#closureOf(barringEntry)
+    return barringEntry === undefined ? undefined : this.#removalKindOf(barringEntry)
   }
 
   levels(names: readonly string[]): number[] {
     return loggedLevels(this.#log, { fingerprintKey: this.#key, tagOf: this.#tagOf }, names)
   }
 
-  /** Lists the closed entries that the arrival repeats, and neither corrects nor states anew. */
-  #closedWithSameContent(arrival: Arrival): ChartEntry[] {
+  /** Lists the removed entries that the arrival repeats, and neither corrects nor states anew. */
+  #removedWithSameContent(arrival: Arrival): ChartEntry[] {
     return this.#withFingerprint(arrival.content)
-      .filter(isClosed)
+      .filter(isRemoved)
       .filter((entry) => !this.#isCorrectedBy(entry, arrival))
       .filter((entry) => isOneEvent(arrival) || !this.#mayBeCorrected(entry))
   }
 
   /**
-   * The closed records that were merged from several messages, of which this may be one. No version
-   * of such a record has the content or the id that the later message gives alone.
+   * The removed records that were merged from several messages, of which this may be one. No
+   * version of such a record has the content or the id that the later message gives alone.
    */
   #mergedFrom(arrival: Arrival): ChartEntry[] {
     const { type, json, date, updated } = arrival
@@ -134,23 +136,23 @@ export class ClosedRecords implements Tombstones {
     // shows only in its message's time, so that is compared here.
     const isDatedOrder = isOrder && date !== undefined
     const isOld = (entry: ChartEntry): boolean =>
-      isDatedOrder || ageRelativeTo(updated, this.#closedMs(entry)) !== 'after'
+      isDatedOrder || ageRelativeTo(updated, this.#removalTimeMs(entry)) !== 'after'
     return tags
       .flatMap((tag) => everTagged(this.#log, tag))
-      .filter((entry) => entry.history.length > 1 && isClosed(newestOf(entry)))
+      .filter((entry) => entry.history.length > 1 && isRemoved(newestOf(entry)))
       .filter((entry) => entry.reason !== 'duplicate' && isSameRecord(entry) && isOld(entry))
   }
 
   /**
-   * Lists the records that cite a stored copy of this Binary, if all are closed. A stored file is
-   * closed with the last record that cites it, although its own entry lives.
+   * Lists the records that cite a stored copy of this Binary, if all are removed. A stored file
+   * goes with the last record that cites it, although its own entry lives.
    */
-  #closedCiters({ type, content }: Arrival): ChartEntry[] {
+  #removedCiters({ type, content }: Arrival): ChartEntry[] {
     if (type !== 'Binary') return []
     const citers = this.#withFingerprint(content)
       .flatMap((file) => marksOf(file)?.citedBy ?? [])
       .flatMap((tag) => everTagged(this.#log, tag))
-    return citers.every(isClosed) ? citers : []
+    return citers.every(isRemoved) ? citers : []
   }
 
   /**
@@ -163,7 +165,7 @@ export class ClosedRecords implements Tombstones {
     const name = instanceOf(`${arrival.type}/${arrival.json['id']}`)
     const versions = arrival.isMoved ? everTagged(this.#log, this.#tagOf(name)) : recordHistory
     return versions.filter(
-      (entry) => this.#closureOf(entry) === 'erased' && this.#isAlike(entry, arrival),
+      (entry) => this.#removalKindOf(entry) === 'erased' && this.#isAlike(entry, arrival),
     )
   }
 
@@ -173,12 +175,12 @@ export class ClosedRecords implements Tombstones {
    */
   #wasMisplaced(entry: ChartEntry): boolean {
     const isMisfiled = entry.reason === 'wrong-patient' || entry.reason === 'duplicate'
-    return isMisfiled && this.#closureOf(entry) === 'withdrawn'
+    return isMisfiled && this.#removalKindOf(entry) === 'withdrawn'
   }
 
   /** A withdrawal for any other reason than the wrong patient leaves room for a correction. */
   #mayBeCorrected(entry: ChartEntry): boolean {
-    return this.#closureOf(entry) === 'withdrawn' && entry.reason !== 'wrong-patient'
+    return this.#removalKindOf(entry) === 'withdrawn' && entry.reason !== 'wrong-patient'
   }
 
   /**
@@ -206,9 +208,9 @@ export class ClosedRecords implements Tombstones {
       const entries = this.#withFingerprint(identifier)
       // All results of an order may bear its number, and documents repeat the ids of templates. So
       // if the identifier may be shared, the code and the day must agree too.
-      const mayBeShared = arrival.isConverted || !entries.map(newestOf).every(isClosed)
+      const mayBeShared = arrival.isConverted || !entries.map(newestOf).every(isRemoved)
       return entries
-        .filter(isClosed)
+        .filter(isRemoved)
         .filter((entry) => !this.#mayBeCorrected(entry))
         .filter((entry) => arrival.type !== 'Observation' || this.#hasCode(entry, arrival))
         .filter((entry) => !mayBeShared || this.#isAlike(entry, arrival))
@@ -216,7 +218,7 @@ export class ClosedRecords implements Tombstones {
   }
 
   /**
-   * Matches closed records of release 0.3.0 and earlier by type, code and day. This is a guess,
+   * Matches removed records of release 0.3.0 and earlier by type, code and day. This is a guess,
    * which `meta.lastUpdated` can overrule.
    */
   #alikeWithoutFingerprints(arrival: Arrival): ChartEntry[] {
@@ -227,8 +229,8 @@ export class ClosedRecords implements Tombstones {
     if (isOriginal(json)) return this.#alikeDocuments(arrival)
     const mayOverrule = !isConverted || (codes.length === 0 && date === undefined)
     const isOverruled = (entry: ChartEntry): boolean =>
-      mayOverrule && ageRelativeTo(updated, this.#closedMs(entry)) === 'after'
-    return this.#listLegacyClosed(type).filter(
+      mayOverrule && ageRelativeTo(updated, this.#removalTimeMs(entry)) === 'after'
+    return this.#listLegacyRemoved(type).filter(
       (entry) => this.#isAlike(entry, arrival) && !isOverruled(entry),
     )
   }
@@ -240,19 +242,20 @@ export class ClosedRecords implements Tombstones {
   #alikeDocuments(arrival: Arrival): ChartEntry[] {
     if (originOf(arrival.json) !== 'document') return []
     const created = textAt(arrival.json, 'content.attachment.creation')
-    return this.#listLegacyClosed(arrival.type).filter(
+    return this.#listLegacyRemoved(arrival.type).filter(
       (entry) =>
-        this.#isAlike(entry, arrival) && ageRelativeTo(created, this.#closedMs(entry)) !== 'after',
+        this.#isAlike(entry, arrival) &&
+        ageRelativeTo(created, this.#removalTimeMs(entry)) !== 'after',
     )
   }
 
   /** Lists a type's legacy entries that were erased, or withdrawn other than as duplicates. */
-  #listLegacyClosed(type: string): ChartEntry[] {
+  #listLegacyRemoved(type: string): ChartEntry[] {
     if (!this.#legacyByType.has(type)) {
       const marker = fingerprintTag(this.#key, HAS_FINGERPRINTS)
       const entries = everTagged(this.#log, this.#tagOf(typeAndCodes(type, [])[0]!))
         .filter(
-          (entry) => entry.state === 'erased' || (isClosed(entry) && entry.reason !== 'duplicate'),
+          (entry) => entry.state === 'erased' || (isRemoved(entry) && entry.reason !== 'duplicate'),
         )
         .filter((entry) => lacksFingerprints(entry, marker))
       this.#legacyByType.set(type, entries)
@@ -287,16 +290,16 @@ export class ClosedRecords implements Tombstones {
     return recordIdOf(this.#log.chart, entry)
   }
 
-  /** When the entry's record was closed. If the log has no time, no arrival counts as later. */
-  #closedMs(entry: ChartEntry): number {
-    return closedMsOf(this.#log, this.#recordOf(entry)) ?? Infinity
+  /** When the entry's record was removed. If the log has no time, no arrival counts as later. */
+  #removalTimeMs(entry: ChartEntry): number {
+    return findRemovalTimeMs(this.#log, this.#recordOf(entry)) ?? Infinity
   }
 
   /**
-   * Says whether a closed entry counts as erased or as withdrawn. The log shows an entry whose
+   * Says whether a removed entry counts as erased or as withdrawn. The log shows an entry whose
    * erasure waits as withdrawn.
    */
-  #closureOf(entry: ChartEntry): Closure {
+  #removalKindOf(entry: ChartEntry): RemovalKind {
     if (entry.state === 'erased') return 'erased'
     const { waiting: recordsAwaitingErasure, isClosed: chartAwaitsErasure } = this.#log.chart
     if (chartAwaitsErasure) return 'erased'
@@ -329,7 +332,7 @@ export class ErasedChart implements Tombstones {
     this.#barsByAge = barsByAge
   }
 
-  bars(arrival: Arrival): Closure | undefined {
+  bars(arrival: Arrival): RemovalKind | undefined {
     if (this.#hasErasedFingerprint(arrival)) return 'erased'
     return this.#barsByAge && this.#isOld(arrival) ? 'erased' : undefined
   }

@@ -22,7 +22,7 @@ import { storeDrafts, type UpdateContext } from './apply-updates.ts'
 import type { DraftedMessage } from './drafts.ts'
 import type { AppliedMessage, AuthoredUpdate } from './messages.ts'
 import { draftUnlessResent } from './resends.ts'
-import { isOrdinaryMessage, isRestricted, mayJoin, takesEveryDraft } from './shared-pack.ts'
+import { isOrdinaryMessage, isRestricted, mayJoin, willStoreEveryDraft } from './shared-pack.ts'
 import { nameOf, type WorkingView } from './working-view.ts'
 
 /**
@@ -94,7 +94,7 @@ async function draftPack(
   const drafts = [await draftUnlessResent(run, first!.conversion, view, labeller)]
   if (following.length === 0 || !isOrdinaryMessage(first!.conversion)) return drafts
   if (drafts[0] !== undefined && isRestricted(drafts[0])) return drafts
-  if (!(await takesEveryDraft(view))) return drafts
+  if (!(await willStoreEveryDraft(view))) return drafts
   for (const { conversion, by } of following) {
     if (!isOrdinaryMessage(conversion)) break
     forgetNewProviders(view, drafts.at(-1))

@@ -33,7 +33,7 @@ import {
 } from './plan-resources.ts'
 import { nameOf, type KnownRecord, type WorkingView } from './working-view.ts'
 import type { ResourceDraft } from '../writes/pack-import.ts'
-import { levelOfClosed, withPredecessors } from './predecessors.ts'
+import { levelOfRemovedPredecessors, withPredecessors } from './predecessors.ts'
 
 export type ChangedRecord = KnownRecord & { readonly draft: ResourceDraft }
 
@@ -79,7 +79,7 @@ export async function draftUpdate(
   labeller: Labeller,
 ): Promise<DraftedMessage | undefined> {
   const sent = parseSent(conversion)
-  if (await isResend(sent, view)) return undefined
+  if (await detectResendOrRewind(sent, view)) return undefined
 
   const clinical = sent.resources.filter((each) => !isPatient(each))
   await view.prefetch(clinical.map(nameOf))
@@ -144,7 +144,7 @@ const stableName = ({ patient }: Sent, resource: Resource): string =>
  * Whether a chart has the original already. If some of its records were lost since, it counts as
  * new, and that chart is rewound so that the input restores them.
  */
-async function isResend(sent: Sent, view: WorkingView): Promise<boolean> {
+async function detectResendOrRewind(sent: Sent, view: WorkingView): Promise<boolean> {
   const { original } = sent
   const name = nameOf(original)
   if (view.known.has(name)) return true
@@ -262,8 +262,8 @@ function levelOfOriginal(
 }
 
 /**
- * Combines the levels of the records that a version follows, so that an update never opens a
- * record.
+ * Combines the levels of the records that a version follows, so that an update never lowers a
+ * record's level.
  */
 function inheritedLevel(
   { resource, chart }: ChartVersion,
@@ -277,7 +277,9 @@ function inheritedLevel(
   if (view.known.has(nameOf(resource))) return level | levelOfParts(resource, retired)
   const replacedParts = isPossibleDuplicate(resource) ? [...retired, ...marked] : retired
   return (
-    level | levelOfClosed(planned, resource, view.charts) | levelOfParts(resource, replacedParts)
+    level |
+    levelOfRemovedPredecessors(planned, resource, view.charts) |
+    levelOfParts(resource, replacedParts)
   )
 }
 

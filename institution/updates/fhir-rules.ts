@@ -10,7 +10,7 @@ import type { Resource } from '../../interop/updates/view.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { Overtaken, untilStored } from '../writes/chart-writes.ts'
 import { instanceOf } from '../charts/resource-entry.ts'
-import { findBar, type StoredVersion } from '../charts/version-rules.ts'
+import { findBlockingVersion, type StoredVersion } from '../charts/version-rules.ts'
 import { openChart, type UpdateContext } from './apply-updates.ts'
 import type { CurrentChart } from './current-chart.ts'
 import { atLeast, jsonOf, keyTagsOf } from '../charts/tagged-chart.ts'
@@ -92,8 +92,8 @@ async function predatesNewest(
   { changedMs }: PlannedResource,
   versions: readonly StoredVersion[],
 ): Promise<boolean> {
-  const keys = await versions.at(-1)?.findKeys()
-  const storedMs = keys?.changedMs ?? 0
+  const senderTime = await versions.at(-1)?.findKeys()
+  const storedMs = senderTime?.changedMs ?? 0
   return changedMs !== undefined && changedMs < storedMs
 }
 
@@ -129,9 +129,9 @@ async function mergeImportedPatient(
     Object.keys(current.resource).some((key) => !(key in incoming || key === 'meta'))
   // A Patient that the update rules made is always merged.
   const needsMerge = chart.isMerged(current.entry) || losesNumber || losesElement
-  const { live, closed } = stored.compare(scope, target, sent)
+  const { live, closed: removedVersions } = stored.compare(scope, target, sent)
   // If a withdrawn or erased version keeps it out, the importer finds that too.
-  if (!needsMerge || (await findBar(sent, closed, nowMs))) return 'as sent'
+  if (!needsMerge || (await findBlockingVersion(sent, removedVersions, nowMs))) return 'as sent'
 
   const storedLevel = chart.levelOf(current.entry)
   // Levels are sets of bits, so the sent one is stricter if it adds any.

@@ -11,7 +11,12 @@ import { sha256Hex } from '../../primitives/hash.ts'
 import type { ImportRun } from '../writes/import-run.ts'
 import { retry } from '../core/retry.ts'
 import { forgetStoredChart } from '../charts/stored-chart.ts'
-import { decodeMessage, encodeMessage, passBytes, UNKNOWN_LABELLER } from './messages.ts'
+import {
+  decodeMessage,
+  encodeMessage,
+  updateAuthorizationBytes,
+  UNKNOWN_LABELLER,
+} from './messages.ts'
 import type { Outline, UpdateRequest, UpdateResponse } from './messages.ts'
 import type { Operations } from './serve.ts'
 
@@ -24,8 +29,8 @@ export interface UpdateCaller {
 }
 
 /** The default options, for input that the writer has labelled itself. */
-const BUILT_IN: LabellerOptions = { unreadable: 'N' }
-const digests = new WeakMap<LabellerOptions, string>()
+const DEFAULT_LABELLING: LabellerOptions = { unreadable: 'N' }
+const labellingDigests = new WeakMap<LabellerOptions, string>()
 
 /**
  * Runs one of the operations of serve.ts in the custodian. Every operation is safe to repeat, so it
@@ -36,22 +41,25 @@ export async function inCustodian<Name extends keyof Operations>(
   operation: Name,
   input: Parameters<Operations[Name]>[1],
 ): Promise<Awaited<ReturnType<Operations[Name]>>> {
-  const { run, subject, labelling = BUILT_IN } = caller
+  const { run, subject, labelling = DEFAULT_LABELLING } = caller
   const { parts } = run
   const { source, by, indexSoon } = run.options
-  const pass = parts.client.signer().signer.sign(passBytes(subject))
+  // The signature shows the custodian that this writer has the operator key.
+  const pass = parts.client.signer().signer.sign(updateAuthorizationBytes(subject))
   const ask = async (labeller: UpdateRequest['labeller']): Promise<unknown> => {
     const request = encodeMessage({ pass, operation, input, source, by, indexSoon, labeller })
     const response = await retry(parts.client, () => parts.door.update(subject, request))
     if (response) return decodeMessage(response)
-    // With a custodian of an earlier release it runs here, where no stored record can be opened.
+    // No response means a custodian of an earlier release. The operation then runs here, where no
+    // stored record can be opened.
     const { serveUpdate } = await import('./serve.ts')
     return decodeMessage(await serveUpdate(parts, subject, request))
   }
   // The labeller's options can be large, so their digest is sent first. The options follow only if
   // the custodian does not know it.
-  if (!digests.has(labelling)) digests.set(labelling, sha256Hex(encodeMessage(labelling)))
-  const first = await ask(digests.get(labelling)!)
+  if (!labellingDigests.has(labelling))
+    labellingDigests.set(labelling, sha256Hex(encodeMessage(labelling)))
+  const first = await ask(labellingDigests.get(labelling)!)
   const response = (first === UNKNOWN_LABELLER ? await ask(labelling) : first) as UpdateResponse
   if (response.stored.length > 0) forgetStoredChart(parts, subject)
   addToRun(caller, response)

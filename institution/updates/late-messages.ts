@@ -154,14 +154,15 @@ async function wasOrderMoved(
   { from, to, visit }: { from: CurrentChart; to: Uint8Array; visit: string },
 ): Promise<boolean> {
   const { run } = update
-  // An erased chart cannot be searched, so a closed order in the old chart must do.
-  if (await isErased(update, to)) return hasClosedOrder(from, orderNumbers)
+  // An erased chart cannot be searched, so a withdrawn or erased order in the old chart counts.
+  if (await isErased(update, to)) return hasRemovedOrder(from, orderNumbers)
   const charts: CurrentChart[] = []
   for (const account of [to, ...(await otherAccounts(run.parts, to))])
     charts.push((await openChart(run, account)).chart)
-  const isClosedInBoth =
-    hasClosedOrder(from, orderNumbers) && charts.some((each) => hasClosedOrder(each, orderNumbers))
-  if (isClosedInBoth) return true
+  const isRemovedInBoth =
+    hasRemovedOrder(from, orderNumbers) &&
+    charts.some((each) => hasRemovedOrder(each, orderNumbers))
+  if (isRemovedInBoth) return true
   const view = new WorkingView(charts)
   const orders: Resource[] = []
   for (const number of orderNumbers)
@@ -173,7 +174,7 @@ async function wasOrderMoved(
  * Whether the chart had such an order, and all of it is withdrawn or erased. Its tags outlast that,
  * so they are searched.
  */
-function hasClosedOrder(
+function hasRemovedOrder(
   { stored, scope }: CurrentChart,
   orderNumbers: ReadonlySet<string>,
 ): boolean {

@@ -11,11 +11,11 @@ import type { StoredRecord } from '../writes/record-import.ts'
 import type { RecordScope } from '../charts/record-lookup.ts'
 
 /** What a writer signs with the operator key, because the custodian will use that key for it. */
-export const passBytes = (subject: Uint8Array): Uint8Array =>
+export const updateAuthorizationBytes = (subject: Uint8Array): Uint8Array =>
   Buffer.concat([Buffer.from('stele/custodian-update/v1\0'), subject])
 
 export interface UpdateRequest {
-  /** The signature of `passBytes`. It crosses only the socket. */
+  /** The signature of `updateAuthorizationBytes`. It crosses only the socket. */
   readonly pass: Uint8Array
   readonly operation: string
   readonly input: unknown
@@ -48,6 +48,7 @@ export interface UpdateResponse extends Pick<
   readonly error?: SteleErrorInit
 }
 
+/** The answer to a digest that the custodian does not know. The writer then sends the options. */
 export const UNKNOWN_LABELLER = 'unknown labeller'
 
 export interface SentConversion extends Conversion {
@@ -109,6 +110,7 @@ function toJson(value: unknown): unknown {
 
 const decoder = new TextDecoder()
 
+/** Decodes what `encodeMessage` wrote. */
 export const decodeMessage = (bytes: Uint8Array): unknown =>
   revive(JSON.parse(decoder.decode(bytes)))
 

@@ -83,14 +83,14 @@ export async function noteMoves(
   account: Uint8Array,
   notes: readonly MoveNote[],
 ): Promise<boolean> {
-  const known = notesOf((await door.patient(account)).identity).links
+  const storedLinks = notesOf((await door.patient(account)).identity).links
   const links = notes
     .map(({ visit, to, message, atMs }) => ({
       other: `visit ${visit} ${to} ${message}`,
       atMs: BigInt(atMs),
       isMerge: false,
     }))
-    .filter(({ other }) => !known.some((each) => each.other === other))
+    .filter(({ other }) => !storedLinks.some((each) => each.other === other))
   await door.claimIdentity(account, withNotes(NO_IDENTITY, { links }), 'add')
   await door.backUp(account)
   return links.length > 0
@@ -104,13 +104,15 @@ export async function findVisitDestination(
 ): Promise<Uint8Array | undefined> {
   // The accounts on the way so far. A move to one of them ends the search, so that it cannot
   // circle.
-  const passed = new Set<string>()
+  const visitedAccounts = new Set<string>()
   let destination: Uint8Array | undefined
   for (;;) {
     const { accounts } = await mergedAccounts(parts.client, destination ?? subject)
-    for (const account of accounts) passed.add(toHex(account))
-    const last = (await readMoves(parts, accounts)).find((each) => isSameVisit(each.visit, visit))
-    if (last === undefined || passed.has(last.to)) return destination
-    destination = fromHex(last.to)
+    for (const account of accounts) visitedAccounts.add(toHex(account))
+    const newestMove = (await readMoves(parts, accounts)).find((each) =>
+      isSameVisit(each.visit, visit),
+    )
+    if (newestMove === undefined || visitedAccounts.has(newestMove.to)) return destination
+    destination = fromHex(newestMove.to)
   }
 }

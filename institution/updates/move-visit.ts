@@ -148,10 +148,13 @@ function planCopies(
   return { copies, leftBehind }
 }
 
-/** Gives the visit its new number. A record whose visit is closed cites that number instead. */
+/**
+ * Gives the visit its new number. A record whose visit is withdrawn or erased cites that number
+ * instead.
+ */
 function renumbered(resource: Resource, visit: VisitRecords, move: Move): Resource {
   const { newNumber = move.visit } = move
-  if (visit.isClosedVisit(textAt(resource, 'encounter.reference')))
+  if (visit.isRemovedVisit(textAt(resource, 'encounter.reference')))
     return { ...resource, encounter: { identifier: newNumber } }
   if (typeOf(resource) !== 'Encounter') return resource
   if (visitsNamedIn(resource).some((each) => isSameVisit(each, visitName(newNumber))))
@@ -176,8 +179,8 @@ async function withdraw(
   const stillCited = new Set(
     all.flatMap((each) => (visit.members.has(each) ? [] : visit.supportingRecords(each))),
   )
-  // A drug closes with its last citer, and withdrawing it would keep it from a new prescription. So
-  // of the supporting records only files are withdrawn, and only those that nothing else cites.
+  // A drug is hidden with its last citer, and withdrawing it would keep it from a new prescription.
+  // So of the supporting records only files are withdrawn, and only those that nothing else cites.
   const files = [...visit.members]
     .flatMap((each) => visit.supportingRecords(each))
     .filter((each) => typeOf(each.resource) === 'Binary' && !stillCited.has(each))

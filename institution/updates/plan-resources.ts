@@ -21,8 +21,9 @@ export function withoutForeignParentName(
   resource: Resource,
   chartOf: (name: string) => CurrentChart | undefined,
 ): Resource {
-  const [id, second] = citedIds(resource, 'derivedFrom')
-  if (!id || second) return resource
+  const [id, secondParentId] = citedIds(resource, 'derivedFrom')
+  // Only a result with exactly one parent is changed.
+  if (!id || secondParentId) return resource
   const parentChart = chartOf(`Observation/${id}`)
   if (!parentChart || parentChart === chartOf(nameOf(resource))) return resource
   const { display: _display, ...link } = asObject(valuesAt(resource, 'derivedFrom')[0])!
@@ -35,6 +36,7 @@ const actorOf = (resource: Resource): unknown =>
     ? valuesAt(resource, 'participant.actor')[0]
     : undefined
 
+/** The reference by which a resource names its patient. Undefined if it has none. */
 export const subjectOf = (resource: Resource): unknown =>
   asObject(resource['subject'] ?? resource['patient'] ?? actorOf(resource))?.['reference']
 
@@ -71,7 +73,7 @@ export function planResources(
       return { resourceType, json, bytes, fullUrl, entry, bundle }
     }),
   )
-  const made = new ImportPlan(planner.finish(), labeller, new WarningList())
-  const own = made.patients.flatMap((each) => made.resourcesOf(each))
-  return [...own, ...made.shared(), ...made.unassigned()].sort((a, b) => a.entry - b.entry)
+  const plan = new ImportPlan(planner.finish(), labeller, new WarningList())
+  const ofPatients = plan.patients.flatMap((each) => plan.resourcesOf(each))
+  return [...ofPatients, ...plan.shared(), ...plan.unassigned()].sort((a, b) => a.entry - b.entry)
 }

@@ -5,7 +5,7 @@
 import type { Labeller } from '../../interop/labels/labeller.ts'
 import { newestOf } from '../../primitives/calls/charts/chart-log.ts'
 import type { ImportRun } from '../writes/import-run.ts'
-import { everTagged, hasClosedRecords } from '../charts/log-index.ts'
+import { everTagged, mayHaveRemovedRecords } from '../charts/log-index.ts'
 import { resourcesOf } from '../enrolment/claim.ts'
 import { instanceOf } from '../charts/resource-entry.ts'
 import { draftDocumentOnly } from './document-only.ts'
@@ -35,7 +35,7 @@ function findClosedStates(
   conversion: SentConversion,
   view: WorkingView,
 ): ('withdrawn' | 'erased')[] {
-  const charts = view.charts.filter(({ stored }) => hasClosedRecords(stored.log))
+  const charts = view.charts.filter(({ stored }) => mayHaveRemovedRecords(stored.log))
   return charts.flatMap(({ stored, scope }) =>
     resourcesOf(conversion).flatMap((resource) => {
       const tag = scope.tags.tagOf(instanceOf(nameOf(resource)))

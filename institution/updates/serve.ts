@@ -13,7 +13,12 @@ import { verify } from '../../primitives/signature.ts'
 import { ImportRun } from '../writes/import-run.ts'
 import { isOutdated, type UpdateContext } from './apply-updates.ts'
 import { findLate, joinPatient, storeJoined } from './fhir-rules.ts'
-import { decodeMessage, encodeMessage, passBytes, UNKNOWN_LABELLER } from './messages.ts'
+import {
+  decodeMessage,
+  encodeMessage,
+  updateAuthorizationBytes,
+  UNKNOWN_LABELLER,
+} from './messages.ts'
 import type { Outline, UpdateRequest, UpdateResponse } from './messages.ts'
 import { applyConversionsAfterMoves, applyMessageAfterMoves } from './late-messages.ts'
 import { moveVisit } from './move-visit.ts'
@@ -43,7 +48,10 @@ export async function serveUpdate(
   const asked = decodeMessage(request) as UpdateRequest
   const { pass, operation, input, source, by, indexSoon } = asked
   const { publicKey } = parts.client.signer().signer
-  if (!(pass instanceof Uint8Array) || !verify(publicKey, passBytes(subject), pass)) {
+  if (
+    !(pass instanceof Uint8Array) ||
+    !verify(publicKey, updateAuthorizationBytes(subject), pass)
+  ) {
     const message = 'the writer and the custodian have different operator keys'
     throw new SteleError({ code: 'CUSTODIAN_NOT_OPERATOR', message })
   }

@@ -28,6 +28,7 @@ export interface Written {
   readonly mayChange: readonly string[] | undefined
 }
 
+/** Stores the new versions that the update rules derive from the written resources. */
 export async function settle(update: UpdateContext, written: Written): Promise<void> {
   await applyUpdates(update, [written], draftEffects)
 }
@@ -42,10 +43,13 @@ async function draftEffects(
   const current = await view.open(
     causes.flatMap((each) => stored.find(scope, each).packed.slice(-1)),
   )
-  const { resources: all, warnings } = await settleWritten(current, view)
-  const resources = all.filter((each) => mayChange?.includes(String(each['resourceType'])) ?? true)
+  const { resources: allEffects, warnings } = await settleWritten(current, view)
+  const resources = allEffects.filter(
+    (each) => mayChange?.includes(String(each['resourceType'])) ?? true,
+  )
   if (resources.length === 0) return undefined
 
+  // A chart without a Patient gets a stand-in, which the planner needs but which is not stored.
   const [patient = { resourceType: 'Patient', id: toHex(scope.subject) }] =
     await view.all('Patient')
   const referenceOf = (each: Resource): string =>
@@ -61,12 +65,13 @@ async function draftEffects(
   )
   const changed = resources.map((resource, at) => {
     const known = view.known.get(nameOf(resource))!
-    const { former: _former, ...own } = planned[at]!
+    const { former: _former, ...plannedEffect } = planned[at]!
     const record = toHex(known.record!)
+    // The new version keeps its record, and at least the level of the stored version.
     const draft = {
-      ...atLeast(own, known.chart.levelOf(known.entry!)),
-      name: `${own.resourceType}/${record}`,
-      digest: digests.get(record) ?? own.digest,
+      ...atLeast(plannedEffect, known.chart.levelOf(known.entry!)),
+      name: `${plannedEffect.resourceType}/${record}`,
+      digest: digests.get(record) ?? plannedEffect.digest,
       ...(known.chart.isMerged(known.entry!) && { moreTags: keyTagsOf(resource) }),
       isCurrent: true,
       isChange: true,

@@ -10,7 +10,7 @@ import type { PlannedResource } from '../../interop/fhir/import/plan.ts'
 import { isClosed, packLevel } from '../../interop/fhir/import/spread.ts'
 import { msOf } from '../../interop/updates/elements.ts'
 import type { Resource } from '../../interop/updates/view.ts'
-import { hasClosedRecords } from '../charts/log-index.ts'
+import { mayHaveRemovedRecords } from '../charts/log-index.ts'
 import { hasErasedChart } from '../tombstones/consult.ts'
 import { collectionRule } from '../writes/collection.ts'
 import { isForInstitutionChart } from '../writes/institution-chart.ts'
@@ -36,10 +36,15 @@ export const isOrdinaryMessage = ({ type, fullBundle, moves }: SentConversion): 
  * Whether every draft will be stored in this one chart. Otherwise a message could build on a draft
  * that a refusal or a tombstone then keeps out.
  */
-export async function takesEveryDraft({ charts, receivingChart }: WorkingView): Promise<boolean> {
+export async function willStoreEveryDraft({
+  charts,
+  receivingChart,
+}: WorkingView): Promise<boolean> {
   const { stored, scope } = receivingChart
   const { log, parts } = stored
-  if (charts.length > 1 || log.originals > 0 || log.lost?.size || hasClosedRecords(log))
+  // A draft may go elsewhere or stay out if the patient has merged charts, format 1 records, lost,
+  // withdrawn or erased records, a limit on collection, or an erased chart.
+  if (charts.length > 1 || log.originals > 0 || log.lost?.size || mayHaveRemovedRecords(log))
     return false
   if ((await collectionRule(parts, scope.subject)).length > 0) return false
   return !(await hasErasedChart(stored, scope))

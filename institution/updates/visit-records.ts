@@ -109,11 +109,12 @@ export class VisitRecords {
         this.members.add(each)
   }
 
+  /** Finds the current record that a reference names. */
   find(reference: string): RecordInChart | undefined {
     return this.#byName.get(reference) ?? this.#byName.get(localName(reference))
   }
 
-  /** The records of an original. One that is closed, or was never stored, is undefined. */
+  /** The records of an original. One that is withdrawn, erased or was never stored is undefined. */
   readonly listedBy = ({ resource }: RecordInChart): (RecordInChart | undefined)[] =>
     (listedIn(resource) ?? []).map((reference) => this.find(reference))
 
@@ -135,9 +136,10 @@ export class VisitRecords {
    * Whether a reference is to this visit's withdrawn or erased Encounter, whose tags still show its
    * number. The patient may have erased a visit that she never had.
    */
-  isClosedVisit(reference: string): boolean {
+  isRemovedVisit(reference: string): boolean {
     const name = reference.replace('urn:uuid:', 'Encounter/')
-    // The Encounter is closed, and no longer counts as closed once this visit's number is excepted.
+    // `isRetired` holds for a withdrawn or erased record that had none of the given keys. So this
+    // finds such an Encounter that did have this visit's number.
     const wasVisit = (chart: CurrentChart): boolean =>
       chart.isRetired(name, []) && !chart.isRetired(name, [this.#visitNumberKey])
     return !this.find(reference) && this.#charts.some(wasVisit)
@@ -188,7 +190,7 @@ export class VisitRecords {
     const cited = references.flatMap((reference) => {
       const found = this.find(reference)
       if (found) return [`at ${reference}`, ...visitsNamedIn(found.resource)]
-      return this.isClosedVisit(reference) ? this.names : `at ${reference}`
+      return this.isRemovedVisit(reference) ? this.names : `at ${reference}`
     })
     return [...visitsNamedIn(resource), ...cited]
   }

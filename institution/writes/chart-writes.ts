@@ -97,6 +97,7 @@ export async function untilStored<T>(
   }
 }
 
+/** Builds the retryable error for an update that was not applied. */
 export function updatePending(reason: string): SteleError {
   const message = `the update was not applied, because ${reason}; try again`
   return new SteleError({ code: 'IMPORT_UPDATE_PENDING', message, retryable: true })
@@ -114,7 +115,7 @@ export function changeChart<T>(
   atRevision?: number,
 ): Promise<T> {
   const attempt = async (): Promise<T> => {
-    const chart = await readWritable(parts, subject)
+    const chart = await requireWritableChart(parts, subject)
     const rows = chart.log.rows.length
     if (atRevision !== undefined && atRevision !== chart.log.head.revision) throw new Outdated()
     try {
@@ -130,7 +131,7 @@ export function changeChart<T>(
 }
 
 /** Reads a chart. Throws `IMPORT_CHART_ERASED` if it is erased, or waits for its erasure. */
-async function readWritable(parts: PackParts, subject: Uint8Array): Promise<StoredChart> {
+async function requireWritableChart(parts: PackParts, subject: Uint8Array): Promise<StoredChart> {
   const chart = await readStoredChart(parts, subject)
   if (!chart.log.head.erased && !chart.log.chart.isClosed) return chart
   const message = 'everything of this patient was erased'
@@ -150,7 +151,7 @@ async function prepareRetry(parts: PackParts, chart: StoredChart, error: unknown
     if (await hasChartLimit(client)) throw chartFull(chart.log)
     await retry(client, () => catchUpIndex(client, subject))
   } else if (result === 'CHART_CHANGED' || result === 'CHART_ERASED') {
-    const { revision, pending } = (await readWritable(parts, subject)).log.head
+    const { revision, pending } = (await requireWritableChart(parts, subject)).log.head
     // Another change, such as a backup, is complete, so there is nothing to wait for.
     if (revision > chart.log.head.revision && pending === null) return
   }

@@ -23,7 +23,7 @@ import { InputLinks } from '../links/input-links.ts'
 import { otherAccounts } from '../charts/merged-charts.ts'
 import type { RecordScope } from '../charts/record-lookup.ts'
 import { resourceEntry, taggerOf, typeAndCodes, type Tagger } from '../charts/resource-entry.ts'
-import { sharesRows } from '../charts/row-rounds.ts'
+import { isBatchingReads } from '../charts/row-rounds.ts'
 import { askedChart, readStoredChart } from '../charts/stored-chart.ts'
 import { retry } from '../core/retry.ts'
 import { withErasedLevels } from './erased-levels.ts'
@@ -84,7 +84,7 @@ async function directivesWithChart(
   parts: Asker,
   subject: Uint8Array,
 ): Promise<OwnedTerms[] | undefined> {
-  if (!sharesRows(parts.client)) return undefined
+  if (!isBatchingReads(parts.client)) return undefined
   const chart = await askedChart(parts, subject)
   return chart?.log.collection?.map(decodeTerms)
 }

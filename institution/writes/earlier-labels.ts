@@ -1,34 +1,25 @@
 /**
  * Carries confidentiality levels between the imports of one account, through what the custodian
  * remembers. A resource inherits the level of a restricted resource that it cites, whichever of the
- * two arrives first.
+ * two arrives first. A level is a confidentiality with its topics, and it is restricted if it is
+ * above normal or has a topic. A resource's labels are its names, citations and level.
  *
  * Use one `EarlierLabels` for each import, in this order:
  *
- * 1. `apply` tells the custodian the import's labels and references, and raises the resources. This
- *    comes before storing, so of two concurrent imports at least one sees the other. In its
- *    place, `assumePlain` lets `keepPack` tell them, which is still before the transaction.
- * 2. `describe` adds a memo of those labels to each descriptor that has room, for use in a
- *    recovery. Call `stored` once the entry is committed. Pass both the objects in `resources`,
- *    not copies.
- * 3. `finishPacks` has the caller raise the earlier records that cite what is now restricted. They
- *    keep their old level until then. The custodian reports each one until it is settled, so the
- *    next import completes an interrupted one. For format 1, `finish` only reports such records.
- *
- * Call `leaveOut` before step 1 with the resources that the patient's choices keep out.
+ * 1. `recordOmitted` takes the resources that the patient's choices keep out. The custodian keeps
+ *    a remnant of each: its level and hashed names, through which levels still pass.
+ * 2. `apply` tells the custodian the import's labels, and raises the resources. This comes before
+ *    storing, so of two concurrent imports at least one sees the other. `assumeNothingInherited`
+ *    instead leaves that to `sendKeysAndLabels`, which is still before the transaction.
+ * 3. `attachAndRecordMemo` adds a memo to each descriptor that has room: a sealed copy of the
+ *    labels, for use in a recovery. Call `recordCommitted` once the entry is committed. Pass both
+ *    the objects in `resources`, not copies.
+ * 4. `finishPacks` has the caller raise the earlier records that cite what is now restricted. They
+ *    keep their old level until then. The custodian reports each one until it is told that it was
+ *    raised, so the next import completes an interrupted one. `finishFormatOne` only reports them.
  *
  * No resource is returned below its planned level. Of these methods, only `replace` makes the
  * custodian forget a level.
- *
- * Terms:
- *
- * - A level is a confidentiality with its topics. It is closed if an ordinary consent does not open
- *   it, and a record is open if its level is lower than it should be.
- * - A verdict is the level of one name that others can cite. A resource `leaves` its verdicts.
- * - A memo is a sealed copy of a resource's labels in its own descriptor.
- * - A remnant is what the custodian keeps of a resource that is not stored: its level and hashed
- *   names. Levels pass through it as they would through the resource.
- * - A record is settled once the custodian has been told that it was raised.
  */
 import type { PackKeys } from '../../client/packs/deal-keys.ts'
 import type { EntryInput } from '../../client/packs/plan-packs.ts'
@@ -53,7 +44,12 @@ import type {
   RememberedVerdict,
 } from '../../custodian-api/patients/patient-file.ts'
 import type { PlannedResource } from '../../interop/fhir/import/plan.ts'
-import { isClosed, packLevel, unpackLevel, type Level } from '../../interop/fhir/import/spread.ts'
+import {
+  isClosed as isRestricted,
+  packLevel as toLevelBits,
+  unpackLevel as fromLevelBits,
+  type Level,
+} from '../../interop/fhir/import/spread.ts'
 import { topicsOf, type Confidentiality } from '../../interop/labels/verdict.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
@@ -69,7 +65,7 @@ import { toRemnants } from '../../custodian-api/labels/remnants.ts'
 import { PATIENT_LABEL } from '../../interop/fhir/citations.ts'
 
 /** A record that is stored at a lower level than what it cites now asks for. */
-export interface OpenRecord {
+export interface UnderLabelledRecord {
   readonly subject: Uint8Array
   /** The resource's stable name, such as "Patient/7 MedicationRequest/3". */
   readonly resource: string
@@ -81,7 +77,7 @@ export interface OpenRecord {
 }
 
 /** The level to which a record must be raised. */
-export interface Need extends Level {
+export interface RequiredLevel extends Level {
   readonly source: string
   readonly name: string
   /** The entry keys that its record may have. Release 0.1.0 named some resources otherwise. */
@@ -94,10 +90,10 @@ export interface Need extends Level {
  */
 export const KEEPS_REMNANTS = 'remnants kept'
 
-/** The packed level that adds nothing to another. */
+/** A level as a bit set, with no bit set. It adds nothing to another level. */
 const NO_LEVEL = 0
 
-/** Asks the custodian about the resources of all imports, and not only those of this one. */
+/** With `others` null, the custodian answers for the resources of all imports of the account. */
 const EVERY_RESOURCE = { packed: NO_LABELS, others: null, indexSoon: false }
 
 type Parts = Pick<Institution, 'client' | 'door'>
@@ -115,17 +111,17 @@ export class EarlierLabels {
   readonly #resourcesWithMemo = new Set<object>()
   /** Those of `#resourcesWithMemo` that are committed. */
   readonly #committedWithMemo = new Set<object>()
-  /** Names that every resource cites beside its own citations. See `markResources`. */
+  /** Names that every resource cites beside its own citations. See `citeRemnantsMarker`. */
   #extraCitations: readonly string[] = []
   /**
    * The resources are assumed to inherit nothing, and their labels are sent with the pack's keys.
    */
-  #isAssumed = false
+  #assumesNothingInherited = false
   /**
-   * Whether the custodian had nothing left to do at the last pack. Undefined if no pack took
-   * labels.
+   * Whether, at the last pack, the custodian found no record to raise and no backup due. Undefined
+   * if no labels have gone with a pack.
    */
-  #wasSettled: boolean | undefined
+  #lastPackNeededNoFollowUp: boolean | undefined
 
   /** `others` are the merged accounts, whose records a resource may cite too. */
   constructor(scope: RecordScope, parts: Parts, others: readonly Uint8Array[] = []) {
@@ -139,46 +135,54 @@ export class EarlierLabels {
    * import before it answers, so of two imports at once, one sees the other.
    */
   async apply(resources: readonly PlannedResource[]): Promise<readonly PlannedResource[]> {
-    this.assumePlain(resources)
-    this.#inherit(await this.#sendLabels(this.#sentItems()))
+    this.assumeNothingInherited(resources)
+    this.#adoptInheritedLevels(await this.#sendLabels(this.#sentItems()))
     return this.resources
   }
 
-  /** As `apply` for resources that inherit nothing, but without a call. `keepPack` checks that. */
-  assumePlain(resources: readonly PlannedResource[]): void {
+  /**
+   * Takes the resources at their planned levels, without asking the custodian. `sendKeysAndLabels`
+   * later sends their labels, and throws if the answer shows that they do inherit something.
+   */
+  assumeNothingInherited(resources: readonly PlannedResource[]): void {
     this.#sentLabels = new Map(resources.map((each) => [each, this.#toLabels(each)]))
     this.resources = resources
-    this.#isAssumed = true
+    this.#assumesNothingInherited = true
   }
 
   /**
-   * Gives the custodian a pack's keys, before the pack's transaction. If `assumePlain` turns out to
-   * be wrong, it raises `resources` and throws `Outdated`.
+   * Gives the custodian a pack's keys, before the pack's transaction. After
+   * `assumeNothingInherited` it sends the labels too, and records the answer. If the resources do
+   * inherit something, it replaces `resources` by raised copies and throws `Outdated`, so that the
+   * write is planned again.
    */
-  readonly keepPack = async (keys: PackKeys, entries: readonly EntryInput[]): Promise<void> => {
+  readonly sendKeysAndLabels = async (
+    keys: PackKeys,
+    entries: readonly EntryInput[],
+  ): Promise<void> => {
     const { door: custodian } = this.#parts
-    if (!this.#isAssumed) return custodian.keepPack(keys, entries)
-    const { added, isSettled } = await custodian.keepWrite(
+    if (!this.#assumesNothingInherited) return custodian.keepPack(keys, entries)
+    const { added, isSettled: needsNoFollowUp } = await custodian.keepWrite(
       keys,
       entries,
       labelsOf(this.#sentItems()),
     )
-    this.#wasSettled = isSettled && inheritsNothing(added)
+    this.#lastPackNeededNoFollowUp = needsNoFollowUp && inheritsNothing(added)
     if (inheritsNothing(added)) return
-    this.#inherit(added)
+    this.#adoptInheritedLevels(added)
     throw new Outdated()
   }
 
   /**
    * Raises `resources` by the custodian's answer, and keys the sent labels by the raised copies.
    */
-  #inherit(added: LabelsAdded): void {
+  #adoptInheritedLevels(added: LabelsAdded): void {
     const labelsInOrder = this.resources.map((each) => this.#sentLabels.get(each)!)
     noteAnswer(this.#scope.subject, this.resources, added)
-    this.resources = this.#raise(this.resources, added)
+    this.resources = this.#withInheritedLevels(this.resources, added)
     this.#sentLabels = new Map(this.resources.map((each, at) => [each, labelsInOrder[at]!]))
     this.#committedWithMemo.clear()
-    this.#isAssumed = false
+    this.#assumesNothingInherited = false
   }
 
   #sentItems(): Item[] {
@@ -186,42 +190,50 @@ export class EarlierLabels {
   }
 
   /**
-   * Whether the write may be acknowledged before `finishPacks`. The custodian found nothing to raise
-   * or back up, after the chart was read. The write has committed at that revision, so a write that
-   * raises a level since then commits later, and finds these records when it finishes.
+   * Whether the write may be acknowledged before `finishPacks`. It may if the custodian found
+   * nothing to raise or back up, and every resource is committed with a memo.
+   *
+   * That is safe because the custodian answered after the chart was read, and this write committed
+   * at the revision that was read. A write that has raised a level since then commits later, and
+   * finds these records when it finishes.
    */
-  get isSettled(): boolean {
-    return this.#wasSettled === true && this.#committedWithMemo.size === this.#sentLabels.size
+  get mayFinishInBackground(): boolean {
+    return (
+      this.#lastPackNeededNoFollowUp === true &&
+      this.#committedWithMemo.size === this.#sentLabels.size
+    )
   }
 
   /**
-   * Adds `KEEPS_REMNANTS` to each resource. Call it first, for a chart with an erasure or a limit
-   * on collection.
+   * Makes each resource cite `KEEPS_REMNANTS` from now on. Call it before `apply`, for a chart with
+   * an erasure or a limit on collection.
    */
-  markResources(): void {
+  citeRemnantsMarker(): void {
     this.#extraCitations = [KEEPS_REMNANTS]
   }
 
   /**
-   * Has the custodian keep remnants of resources that are not stored. Returns the levels of the closed
-   * ones, which hold for their stored versions too.
+   * Has the custodian keep remnants of resources that are not stored. Returns the levels of the
+   * restricted ones, which hold for their stored versions too.
    */
-  async leaveOut(resources: readonly PlannedResource[]): Promise<Need[]> {
+  async recordOmitted(resources: readonly PlannedResource[]): Promise<RequiredLevel[]> {
     const passingLevels = resources.filter(mayPassLevel)
     if (passingLevels.length === 0) return []
-    const closed = (await this.preview(passingLevels)).filter((each) => isClosed(packLevel(each)))
+    const restricted = (await this.preview(passingLevels)).filter((each) =>
+      isRestricted(toLevelBits(each)),
+    )
     await this.#sendLabels(
       passingLevels.flatMap((each) => itemsOf(toRemnants(this.#toLabels(each)))),
     )
-    return closed.map((each) =>
-      toNeed({ resource: this.#toLabels(each).resources[0]!, level: packLevel(each) }),
+    return restricted.map((each) =>
+      toRequiredLevel({ resource: this.#toLabels(each).resources[0]!, level: toLevelBits(each) }),
     )
   }
 
   /** As `apply`, but the custodian learns nothing. */
   async preview(resources: readonly PlannedResource[]): Promise<PlannedResource[]> {
     const items = resources.flatMap((each) => itemsOf(this.#toLabels(each)))
-    return this.#raise(resources, await this.#sendLabels(items, { isPreview: true }))
+    return this.#withInheritedLevels(resources, await this.#sendLabels(items, { isPreview: true }))
   }
 
   /** As `apply`, but what earlier imports said of these same resources no longer counts. */
@@ -232,11 +244,17 @@ export class EarlierLabels {
     const { client, door: custodian } = this.#parts
     const labels = labelsOf(resources.flatMap((each) => itemsOf(this.#toLabels(each))))
     const asked = { subject: this.#scope.subject, labels, isPreview }
-    return this.#raise(resources, await retry(client, () => custodian.replaceLabels(asked)))
+    return this.#withInheritedLevels(
+      resources,
+      await retry(client, () => custodian.replaceLabels(asked)),
+    )
   }
 
-  /** The descriptor for the entry of a resource from `apply`, with its memo if that fits. */
-  describe(resource: object, entry: MemoEntry, tagKey: Uint8Array): Uint8Array {
+  /**
+   * Returns the entry's descriptor with a memo, and records that the resource has one. If the memo
+   * does not fit, it returns the descriptor unchanged.
+   */
+  attachAndRecordMemo(resource: object, entry: MemoEntry, tagKey: Uint8Array): Uint8Array {
     const items = itemsOf(this.#sentLabels.get(resource)!)
     const descriptor = withMemo(entry, items, tagKey, this.#parts.client.random)
     if (descriptor !== undefined) this.#resourcesWithMemo.add(resource)
@@ -244,41 +262,57 @@ export class EarlierLabels {
   }
 
   /** Notes that a resource's entry is committed. */
-  stored(resource: object): void {
+  recordCommitted(resource: object): void {
     if (this.#resourcesWithMemo.has(resource)) this.#committedWithMemo.add(resource)
   }
 
   /**
-   * Ends an import of packs. It has `close` raise the records that may be too open, and returns
-   * those that stay so.
+   * Ends an import of packs. It has `raiseRecords` raise the records whose level may be too low,
+   * and tells the custodian which are high enough now. It returns the rest as `open`.
    */
   async finishPacks(
     { indexSoon }: Pick<FinishLabels, 'indexSoon'>,
-    close: (needs: Need[]) => Promise<OpenRecord[]>,
-  ): Promise<{ readonly open: OpenRecord[]; readonly isBackedUp: boolean }> {
+    raiseRecords: (required: RequiredLevel[]) => Promise<UnderLabelledRecord[]>,
+  ): Promise<{ readonly open: UnderLabelledRecord[]; readonly isBackedUp: boolean }> {
     const { client, door: custodian } = this.#parts
     // Assumed labels go along with a pack's keys. If there was no pack, they are sent now.
-    const areLabelsUnsent = this.#isAssumed && this.#wasSettled === undefined
+    const areLabelsUnsent =
+      this.#assumesNothingInherited && this.#lastPackNeededNoFollowUp === undefined
     if (areLabelsUnsent) await this.#sendLabels(this.#sentItems())
-    const packed = labelsOf(
+    const labelsInMemos = labelsOf(
       [...this.#committedWithMemo].flatMap((each) => itemsOf(this.#sentLabels.get(each)!)),
     )
-    const others = [...this.#sentLabels]
+    const withoutMemo = [...this.#sentLabels]
       .flatMap(([each, { resources }]) => (this.#committedWithMemo.has(each) ? [] : resources))
       .map(({ source, name }) => ({ source, name }))
-    const { inherited, isBackedUp } = await this.#finish({ packed, others, indexSoon })
-    const open = await close(inherited.map(toNeed))
-    const settled = withoutOpen(inherited, open)
-    if (settled.length > 0)
-      await retry(client, () => custodian.settleLabels(this.#scope.subject, settled))
-    return { open, isBackedUp }
+    const { inherited, isBackedUp } = await this.#requestFinish({
+      packed: labelsInMemos,
+      others: withoutMemo,
+      indexSoon,
+    })
+    const underLabelled = await raiseRecords(inherited.map(toRequiredLevel))
+    const highEnough = withoutUnderLabelled(inherited, underLabelled)
+    if (highEnough.length > 0)
+      await retry(client, () => custodian.settleLabels(this.#scope.subject, highEnough))
+    return { open: underLabelled, isBackedUp }
   }
 
-  /** Builds what the custodian is to remember of a resource: its names, citations and verdicts. */
+  /**
+   * Builds what the custodian is to remember of a resource: its names, its citations, and its
+   * verdicts. A verdict is the level that one name passes on to the resources that cite it.
+   */
   #toLabels(planned: PlannedResource): RememberedLabels {
-    const { name, former, citedAs, cites, leaves, alsoCitedAs = [], alsoCites = [] } = planned
-    const level = packLevel(planned)
-    const aliasVerdicts = isClosed(level)
+    const {
+      name,
+      former,
+      citedAs,
+      cites,
+      leaves: ownVerdicts,
+      alsoCitedAs = [],
+      alsoCites = [],
+    } = planned
+    const level = toLevelBits(planned)
+    const aliasVerdicts = isRestricted(level)
       ? alsoCitedAs.map((each) => verdictUnder(each, level))
       : []
     const resource = {
@@ -287,7 +321,7 @@ export class EarlierLabels {
       citedAs: [...citedAs, ...alsoCitedAs].map(wellFormed),
       cites: [...cites, ...alsoCites, ...this.#extraCitations].map(wellFormed),
     }
-    return { verdicts: [...leaves.map(toRemembered), ...aliasVerdicts], resources: [resource] }
+    return { verdicts: [...ownVerdicts.map(toRemembered), ...aliasVerdicts], resources: [resource] }
   }
 
   /** Lists the entry keys that the record of a name may have. */
@@ -302,9 +336,13 @@ export class EarlierLabels {
   }
 
   /**
-   * Returns the resources at their inherited levels. Packed levels are bit sets, so `|` joins them.
+   * Returns the resources at their inherited levels. The levels are bit sets here, so `|` joins
+   * them.
    */
-  #raise(resources: readonly PlannedResource[], answer: LabelsAdded): PlannedResource[] {
+  #withInheritedLevels(
+    resources: readonly PlannedResource[],
+    answer: LabelsAdded,
+  ): PlannedResource[] {
     if (inheritsNothing(answer)) return [...resources]
     const inherited = new Map<string, number>()
     const byKey = new Map<string, number>()
@@ -317,51 +355,55 @@ export class EarlierLabels {
     }
     return resources.map((given) => {
       const resource = names.withFormerNames(given)
-      const planned = packLevel(resource)
+      const planned = toLevelBits(resource)
       const levelByName = inherited.get(wellFormed(resource.name)) ?? NO_LEVEL
       const entryKey = entryKeyIn(resource.name)
       const levelByKey = byKey.get(entryKey ?? '') ?? NO_LEVEL
       const raised = planned | levelByName | levelByKey
       if (raised === planned) return resource
-      const level = unpackLevel(raised)
+      const level = fromLevelBits(raised)
       const topics = topicsOf(level.sensitivities)
       return { ...resource, ...level, topics, follows: 'an earlier import' }
     })
   }
 
   /**
-   * Ends an import in format 1. It notes the stored levels by name, and returns the records that
-   * are too open.
+   * Ends an import in format 1. It notes the stored levels by name, and returns the records whose
+   * level is too low.
    */
-  async finish(stored: ReadonlyMap<string, Confidentiality>): Promise<OpenRecord[]> {
+  async finishFormatOne(
+    stored: ReadonlyMap<string, Confidentiality>,
+  ): Promise<UnderLabelledRecord[]> {
     await this.#sendLabels(
       [...stored].map(([name, level]) => this.#rememberedResource(name, level)),
     )
-    const { inherited } = await this.#finish(EVERY_RESOURCE)
-    const open: OpenRecord[] = []
-    const closed: RememberedResource[] = []
+    const { inherited } = await this.#requestFinish(EVERY_RESOURCE)
+    const underLabelled: UnderLabelledRecord[] = []
+    const highEnough: RememberedResource[] = []
     const { subject } = this.#scope
     await forEachBounded(inherited, IMPORT_DEFAULTS.atOnce, async ({ resource: entry, level }) => {
       const { source, name, storedAt } = entry
-      const needed = unpackLevel(level).confidentiality
+      const needed = fromLevelBits(level).confidentiality
+      // `storedAt` is the level that the custodian last heard of. If it is null or too low, the
+      // ledger is asked.
       if (storedAt !== null && isWithinConfidentiality(needed, storedAt)) return
       const scope = { ...this.#scope, source: { ...this.#scope.source, value: source } }
       const found = await findRecord(this.#parts.client, scope, name)
       const confidentiality = found?.sections[0]!.confidentiality ?? null
       if (confidentiality !== null && isWithinConfidentiality(needed, confidentiality)) {
-        closed.push({ ...entry, storedAt: confidentiality })
+        highEnough.push({ ...entry, storedAt: confidentiality })
       } else {
         const record = found?.record ?? null
-        open.push({ subject, resource: name, source, record, confidentiality, needed })
+        underLabelled.push({ subject, resource: name, source, record, confidentiality, needed })
       }
     })
-    if (closed.length > 0) await this.#sendLabels(closed)
-    return open.sort((a, b) => (a.resource < b.resource ? -1 : 1))
+    if (highEnough.length > 0) await this.#sendLabels(highEnough)
+    return underLabelled.sort((a, b) => (a.resource < b.resource ? -1 : 1))
   }
 
-  /** The resources of any import that cite something closed, with the level that this asks for. */
-  async needs(): Promise<Need[]> {
-    return (await this.#finish(EVERY_RESOURCE)).inherited.map(toNeed)
+  /** Lists the resources of any import that cite something restricted, with their levels. */
+  async listRequiredLevels(): Promise<RequiredLevel[]> {
+    return (await this.#requestFinish(EVERY_RESOURCE)).inherited.map(toRequiredLevel)
   }
 
   #rememberedResource(name: string, storedAt: Confidentiality | null): RememberedResource {
@@ -388,27 +430,30 @@ export class EarlierLabels {
     }
   }
 
-  #finish(asked: Omit<FinishLabels, 'subject'>): Promise<LabelsFinished> {
+  #requestFinish(asked: Omit<FinishLabels, 'subject'>): Promise<LabelsFinished> {
     const { client, door: custodian } = this.#parts
     const finish = () => custodian.finishLabels({ ...asked, subject: this.#scope.subject })
-    return this.isSettled ? retryUnawaited(client, finish) : retry(client, finish)
+    return this.mayFinishInBackground ? retryUnawaited(client, finish) : retry(client, finish)
   }
 }
 
 /** Whether a resource has a level to pass on, or cites more than its patient and so may get one. */
-const mayPassLevel = ({ leaves, cites }: PlannedResource): boolean =>
-  leaves.length > 0 || cites.some((name) => name !== PATIENT_LABEL)
+const mayPassLevel = ({ leaves: ownVerdicts, cites }: PlannedResource): boolean =>
+  ownVerdicts.length > 0 || cites.some((name) => name !== PATIENT_LABEL)
 
-function toNeed({ resource: { source, name, keys }, level }: Inherited): Need {
-  return { source, name, keys, ...unpackLevel(level) }
+function toRequiredLevel({ resource: { source, name, keys }, level }: Inherited): RequiredLevel {
+  return { source, name, keys, ...fromLevelBits(level) }
 }
 
 /**
- * Leaves out the records that are still open. Each is reported under one name, but may have
- * several.
+ * Drops the records whose level is still too low. Each is reported under one name but may have
+ * several, so all that share an entry key with it are dropped too.
  */
-function withoutOpen(inherited: readonly Inherited[], open: readonly OpenRecord[]): Inherited[] {
-  const ids = new Set(open.map(({ source, resource: name }) => idOf({ source, name })))
+function withoutUnderLabelled(
+  inherited: readonly Inherited[],
+  underLabelled: readonly UnderLabelledRecord[],
+): Inherited[] {
+  const ids = new Set(underLabelled.map(({ source, resource: name }) => idOf({ source, name })))
   const namesOf = ({ resource }: Inherited): string[] => [
     idOf(resource),
     ...resource.keys.map(toHex),

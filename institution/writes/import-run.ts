@@ -3,15 +3,13 @@
  * and messages all go through `storePacks`, which has their steps in order.
  *
  * A record's level is its confidentiality and topics, and it inherits the level of what it cites.
- * To close a record is to raise its level, and one whose level is too low is still open. A need is
- * the level to which a record must be raised. Only in a plan of versions does `closed` mean
- * withdrawn or erased. earlier-labels.ts explains memos and remnants. `parts` are the
- * institution's connections, and `parts.door` is the one to its custodian.
+ * A resource that is left out still passes its level on, through a remnant that the custodian
+ * keeps. `parts` are the institution's connections, and `parts.door` is the one to its custodian.
  */
 import type { Resolver } from '../../interop/fhir/facets.ts'
 import type { PlannedResource } from '../../interop/fhir/import/plan.ts'
 import { recognise } from '../../interop/fhir/record.ts'
-import { isClosed } from '../../interop/fhir/import/tally.ts'
+import { isClosed as isRestricted } from '../../interop/fhir/import/tally.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { historyOf } from '../../primitives/calls/charts/chart-log.ts'
 import type { Confidentiality } from '../../primitives/calls/labels.ts'
@@ -29,9 +27,9 @@ import type { Institution } from '../core/institution.ts'
 import { retry } from '../core/retry.ts'
 import { requireTagKey } from '../enrolment/identity-check.ts'
 import { appendEntries, changeChart, type StoredRecord } from './chart-writes.ts'
-import { closeEntries } from './close-entries.ts'
+import { raiseEntryLevels } from './close-entries.ts'
 import { collectable, collectionRule, resolverAmong } from './collection.ts'
-import { EarlierLabels, type Need, type OpenRecord } from './earlier-labels.ts'
+import { EarlierLabels, type RequiredLevel, type UnderLabelledRecord } from './earlier-labels.ts'
 import { withErasedLevels } from './erased-levels.ts'
 import { areDisplayedEarlier, keepsDisplays } from './input-names.ts'
 import { importProviders, isForInstitutionChart } from './institution-chart.ts'
@@ -73,8 +71,8 @@ interface KnownToCaller extends Partial<
   readonly sharesLater?: boolean
 }
 
-/** Identifies an open record by its id, or by its resource's name if the ledger lacks it. */
-const openRecordKey = ({ record, resource }: OpenRecord): string => record ?? resource
+/** Identifies a record by its id, or by its resource's name if the ledger lacks it. */
+const underLabelledKey = ({ record, resource }: UnderLabelledRecord): string => record ?? resource
 
 function without<T>(all: readonly T[], some: readonly T[]): T[] {
   const excluded = new Set(some)
@@ -92,7 +90,7 @@ function mayHoldDisplays(
 
 export class ImportRun {
   /** The records that need a higher level, and could not be raised. */
-  readonly stillOpen: OpenRecord[][] = []
+  readonly stillOpen: UnderLabelledRecord[][] = []
   /**
    * Counts the resources that stayed out: as withdrawn, as erased, or refused by the institution
    * chart.
@@ -149,7 +147,7 @@ export class ImportRun {
     this.#totals.stored++
     if (stored.version > 1) this.#totals.newVersions++
     if (equalBytes(subject, this.parts.client.signer().id)) this.#totals.inDirectory++
-    if (isClosed(resource)) this.#totals.closed++
+    if (isRestricted(resource)) this.#totals.closed++
     this.options.onStored?.(subject, resource, stored, this.#progress())
   }
 
@@ -180,7 +178,7 @@ export class ImportRun {
     const scope = this.scopeOf(route)
     const labels = new EarlierLabels(scope, this.parts)
     const allowed = await this.#selectCollectable(scope, selected, 1)
-    await labels.leaveOut(without(selected, allowed))
+    await labels.recordOmitted(without(selected, allowed))
     await noteRefused(this.parts, scope.subject, without(selected, allowed))
     const resources = await labels.apply(allowed)
     this.refused += selected.length - resources.length
@@ -192,7 +190,7 @@ export class ImportRun {
       levels.set(resource.name, resource.confidentiality)
       this.countStored(scope.subject, resource, version)
     })
-    this.stillOpen.push(await labels.finish(levels))
+    this.stillOpen.push(await labels.finishFormatOne(levels))
   }
 
   /**
@@ -215,7 +213,7 @@ export class ImportRun {
     const labels = new EarlierLabels(scope, this.parts, others)
     const offered = await withErasedLevels(chartBefore, scope, ofPatient)
     const { forbidden = [] } = basis
-    const forbiddenNeeds = await labels.leaveOut(forbidden)
+    const forbiddenLevels = await labels.recordOmitted(forbidden)
     const { allowed, needs } = await this.#withoutForbidden(scope, labels, offered, basis)
     const refused = [...forbidden, ...without(offered, allowed)]
     await noteRefused(parts, subject, refused)
@@ -224,11 +222,11 @@ export class ImportRun {
     // 2. Raise each resource to the level of what it cites, even if that is left out.
     const rules = await collectionRule(parts, subject)
     const hasErasure = chartBefore.log.chart.lastErasure >= 0
-    if (rules.length > 0 || hasErasure) labels.markResources()
-    const mayInheritFromOutside = others.length > 0 || hasLeftOut || forbiddenNeeds.length > 0
+    if (rules.length > 0 || hasErasure) labels.citeRemnantsMarker()
+    const mayInheritFromOutside = others.length > 0 || hasLeftOut || forbiddenLevels.length > 0
     const assumesNoInheritance =
       !mayInheritFromOutside && (await this.#mayAssumeNoInheritance(parts, scope, allowed))
-    if (assumesNoInheritance) labels.assumePlain(allowed)
+    if (assumesNoInheritance) labels.assumeNothingInherited(allowed)
     else await labels.apply(allowed)
     // The resources are counted once: now if their levels are final, and otherwise after step 4.
     const areLevelsFinal = atRevision === undefined && !assumesNoInheritance
@@ -242,9 +240,9 @@ export class ImportRun {
         ...this.#callbacks(subject),
         resolve: hasLeftOut ? resolverAmong(ofPatient, resolve) : resolve,
         findRefused: refusedFinder(parts, { ...scope, rules, others }),
-        describe: (resource, entry) => labels.describe(resource, entry, route.tagKey),
+        describe: (resource, entry) => labels.attachAndRecordMemo(resource, entry, route.tagKey),
         onStored: (resource, stored) => {
-          labels.stored(resource)
+          labels.recordCommitted(resource)
           onStored?.(resource, stored)
           this.countStored(subject, resource as PlannedResource, stored)
         },
@@ -254,19 +252,21 @@ export class ImportRun {
         .map(({ known }) => known.resource)
       hasDisplaysToRemove ||= areDisplayedEarlier(chart, scope, newRecords)
       // 4. Send the keys to the custodian and the ciphertext to the nodes, and commit.
-      await appendEntries(parts, chart, { ...planned, keepPack: labels.keepPack })
+      await appendEntries(parts, chart, { ...planned, keepPack: labels.sendKeysAndLabels })
+      // These resources stay out because their records were withdrawn or erased.
       return planned.closed
     }
-    const barred = await changeChart(parts, subject, write, atRevision)
-    for (const { state } of barred) this.skipped[state]++
+    const keptOut = await changeChart(parts, subject, write, atRevision)
+    for (const { state } of keptOut) this.skipped[state]++
     this.refused += ofPatient.length - allowed.length
     if (!areLevelsFinal) this.countOffered(subject, labels.resources)
 
-    // 5. Close the earlier records that cite what is closed now, and back up what no memo holds.
-    const erased = barred.filter(({ state }) => state === 'erased').map(({ resource }) => resource)
-    await this.#closeStoredVersions(scope, [...forbiddenNeeds, ...needs])
+    // 5. Raise the earlier records that cite what is restricted now. Back up the labels that no
+    // descriptor holds a copy of.
+    const erased = keptOut.filter(({ state }) => state === 'erased').map(({ resource }) => resource)
+    await this.#raiseStoredVersions(scope, [...forbiddenLevels, ...needs])
     // If nothing is left to raise, the caller need not wait for the labels to be finished.
-    if (labels.isSettled)
+    if (labels.mayFinishInBackground)
       void this.#raiseEarlierRecords(scope, labels).catch(this.options.onLateFailure)
     else this.stillOpen.push(await this.#finishLabels(scope, labels, erased as PlannedResource[]))
     if (!sharesLater) await this.shareLabels([subject, ...others])
@@ -285,36 +285,36 @@ export class ImportRun {
     labels: EarlierLabels,
     resources: readonly PlannedResource[],
     basis: KnownToCaller,
-  ): Promise<{ readonly allowed: readonly PlannedResource[]; readonly needs: Need[] }> {
+  ): Promise<{ readonly allowed: readonly PlannedResource[]; readonly needs: RequiredLevel[] }> {
     const allowed = await this.#selectCollectable(scope, resources, 2, basis)
-    const needs = await labels.leaveOut(without(resources, allowed))
+    const needs = await labels.recordOmitted(without(resources, allowed))
     if (needs.length === 0) return { allowed, needs }
     const resolve = resolverAmong(resources, basis.resolve ?? this.#resolve)
     const rest = await this.#withoutForbidden(scope, labels, allowed, { ...basis, resolve })
     return { allowed: rest.allowed, needs: [...needs, ...rest.needs] }
   }
 
-  /** Stores none of the resources, but closes every record that storing them would have closed. */
+  /** Stores none of the resources, but raises every record that storing them would have raised. */
   async leaveOut(route: ChartKeys, resources: readonly PlannedResource[]): Promise<void> {
     const scope = this.scopeOf(route)
     const chart = await readStoredChart(this.parts, scope.subject)
     const others = await otherAccounts(this.parts, scope.subject)
     const labels = new EarlierLabels(scope, this.parts, others)
-    const needs = await labels.leaveOut(await withErasedLevels(chart, scope, resources))
+    const needs = await labels.recordOmitted(await withErasedLevels(chart, scope, resources))
     const refused = without(resources, await this.#selectCollectable(scope, resources, 2))
     await noteRefused(this.parts, scope.subject, refused)
-    // A remnant without a level closes nothing yet and is backed up in the background, so only
-    // needs call for work now.
+    // A remnant without a level raises nothing yet and is backed up in the background, so there is
+    // work now only if one of the resources is restricted.
     if (needs.length > 0) {
-      await this.#closeStoredVersions(scope, needs)
-      await this.closeCiters(route)
+      await this.#raiseStoredVersions(scope, needs)
+      await this.raiseCitingRecords(route)
     }
     if (refused.length > 0 && mayHoldDisplays(chart, scope, others))
       await retry(this.parts.client, () => this.parts.door.removeNames({ subject: scope.subject }))
   }
 
   /** Raises the records of an account, and of those merged with it, to what the custodian knows. */
-  async closeCiters(route: ChartKeys): Promise<void> {
+  async raiseCitingRecords(route: ChartKeys): Promise<void> {
     const scope = this.scopeOf(route)
     const others = await otherAccounts(this.parts, scope.subject)
     if (others.length > 0) await this.shareLabels([scope.subject, ...others])
@@ -324,9 +324,9 @@ export class ImportRun {
   /**
    * Raises stored records to the levels of their newest versions, even though those were left out.
    */
-  async #closeStoredVersions(scope: RecordScope, needs: readonly Need[]): Promise<void> {
-    const open = await this.#relabel(scope, needs)
-    if (open.length > 0) this.stillOpen.push(open.filter(({ record }) => record !== null))
+  async #raiseStoredVersions(scope: RecordScope, needs: readonly RequiredLevel[]): Promise<void> {
+    const tooLow = await this.#relabel(scope, needs)
+    if (tooLow.length > 0) this.stillOpen.push(tooLow.filter(({ record }) => record !== null))
   }
 
   /**
@@ -343,7 +343,7 @@ export class ImportRun {
     return resources.every((each) => latestVersion(chart.find(scope, each)) === 0)
   }
 
-  /** Closes the records that cite something closed in another of these merged accounts. */
+  /** Raises the records that cite something restricted in another of these merged accounts. */
   async shareLabels(accounts: Uint8Array[]): Promise<void> {
     if (accounts.length === 1) return
     const { client, door: custodian } = this.parts
@@ -352,24 +352,24 @@ export class ImportRun {
       const tagKey = await retry(client, () => requireTagKey(custodian, subject))
       const scope = this.scopeOf({ subject, tagKey })
       forgetStoredChart(this.parts, subject)
-      const open = await this.#finishLabels(scope, new EarlierLabels(scope, this.parts))
-      const reported = new Set(this.stillOpen.flat().map(openRecordKey))
-      this.stillOpen.push(open.filter((each) => !reported.has(openRecordKey(each))))
+      const tooLow = await this.#finishLabels(scope, new EarlierLabels(scope, this.parts))
+      const reported = new Set(this.stillOpen.flat().map(underLabelledKey))
+      this.stillOpen.push(tooLow.filter((each) => !reported.has(underLabelledKey(each))))
     }
   }
 
   /**
-   * Raises earlier records and has the labels backed up. Returns the records that stay too open.
+   * Raises earlier records and has the labels backed up. Returns those whose level stays too low.
    */
   async #finishLabels(
     scope: RecordScope,
     labels: EarlierLabels,
     erased: readonly PlannedResource[] = [],
-  ): Promise<OpenRecord[]> {
-    const { open, isBackedUp } = await this.#raiseEarlierRecords(scope, labels)
+  ): Promise<UnderLabelledRecord[]> {
+    const { open: tooLow, isBackedUp } = await this.#raiseEarlierRecords(scope, labels)
     if (erased.length > 0) await this.#forgetErased(scope, erased)
     if (!isBackedUp) await retry(this.parts.client, () => this.parts.door.backUp(scope.subject))
-    return open
+    return tooLow
   }
 
   #raiseEarlierRecords(
@@ -379,8 +379,8 @@ export class ImportRun {
     return labels.finishPacks(this.options, (needs) => this.#relabel(scope, needs))
   }
 
-  #relabel(scope: RecordScope, needs: readonly Need[]): Promise<OpenRecord[]> {
-    return closeEntries(this.parts, scope, needs, (count) => {
+  #relabel(scope: RecordScope, needs: readonly RequiredLevel[]): Promise<UnderLabelledRecord[]> {
+    return raiseEntryLevels(this.parts, scope, needs, (count) => {
       this.relabelled += count
     })
   }

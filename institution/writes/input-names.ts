@@ -1,10 +1,11 @@
 /**
  * Takes the displays of other records out of the resources of one write, so that a reference cannot
- * reveal a record that is closed to its reader (ADR 0145). A display is the `Reference.display` of
+ * reveal a record that its reader may not open (ADR 0145). A display is the `Reference.display` of
  * FHIR, and a title is the name that a reader of the record can take from the record itself.
  *
- * A display goes only if its record can give a reader the name, or is closed. Any other is stored
- * as it came, and `custodian/links/stored-names.ts` deals with it once its record is there.
+ * A display goes only if its record can give a reader the name, or is withdrawn or erased. Any
+ * other is stored as it came, and `custodian/links/stored-names.ts` deals with it once its record
+ * is there.
  */
 import type { Authorship } from '../../client/packs/descriptor.ts'
 import { identifierKey } from '../../custodian-api/patients/patient-identity.ts'
@@ -197,7 +198,7 @@ async function openAccounts({ chart, scope }: NamingInput): Promise<NamedTargets
  * write first, and then in the stored charts.
  */
 function outcomeFinder(
-  { chart, scope, resources, closed, resolve, by }: NamingInput,
+  { chart, scope, resources, closed: keptOut, resolve, by }: NamingInput,
   accounts: readonly NamedTargets[],
 ): (named: NamedReference, from: AuthoredResource) => Outcome {
   const findInInput = inputFinder(resources)
@@ -206,7 +207,7 @@ function outcomeFinder(
     if (!hasPrivateName(resource.resourceType)) return { kind: 'not clinical' }
     const hasTitle = titleOf(resource.resourceType, parseResource(resource)) !== undefined
     const { record } = chart.find(scope, known)
-    return { kind: hasTitle || closed.has(resource) ? 'replace' : 'untitled', record }
+    return { kind: hasTitle || keptOut.has(resource) ? 'replace' : 'untitled', record }
   })
   return (named, from) => {
     const inInput = findInInput(named, from)

@@ -63,18 +63,19 @@ export async function keptInstitutionTagKey(
   subject: Uint8Array,
 ): Promise<Uint8Array | undefined> {
   const { client, door: custodian } = parts
-  const read = (): Promise<Uint8Array | undefined> => retry(client, () => custodian.tagKey(subject))
-  const kept = await read()
-  if (kept !== undefined) return kept
+  const readTagKey = (): Promise<Uint8Array | undefined> =>
+    retry(client, () => custodian.tagKey(subject))
+  const existingKey = await readTagKey()
+  if (existingKey !== undefined) return existingKey
   // A second key would store every resource again, and block the recovery of the first. So a chart
   // that has records gets no new key.
-  if ((await readStoredChart(parts, subject)).log.head.revision > 0) return read()
-  const fresh = firstInstitutionTagKey(client.signer())
-  await retry(client, () => custodian.keepRelation(subject, fresh)).catch(
+  if ((await readStoredChart(parts, subject)).log.head.revision > 0) return readTagKey()
+  const newKey = firstInstitutionTagKey(client.signer())
+  await retry(client, () => custodian.keepRelation(subject, newKey)).catch(
     async (error: unknown) => {
       // Another import may have been faster, so this fails only if there is still no key.
-      if ((await read()) === undefined) throw error
+      if ((await readTagKey()) === undefined) throw error
     },
   )
-  return read()
+  return readTagKey()
 }

@@ -2,7 +2,7 @@
  * Works out which FHIR resources of one account become new versions, and makes their entries.
  *
  * `planVersions` gives each resource a verdict: `new`, `not needed` if the chart covers it already,
- * or `withdrawn` or `erased` if such a closed record keeps it out. `planEntries` then builds a pack
+ * or `withdrawn` or `erased` if such a record keeps it out. `planEntries` then builds a pack
  * entry for each new version. A `KnownResource` is a resource with its record name and the digest
  * of its content.
  */
@@ -43,13 +43,18 @@ import {
   type StoredChart,
 } from '../charts/stored-chart.ts'
 import { SUMMARY_RULE } from '../charts/summary-rule.ts'
-import { findBar, hasPlace, versionsByName, type ClosedVersion } from '../charts/version-rules.ts'
+import {
+  findBlockingVersion,
+  hasPlace as isCoveredByVersions,
+  versionsByName,
+  type RemovedVersion,
+} from '../charts/version-rules.ts'
 import { askOnce, type SharedAnswers } from '../core/answers.ts'
 import { IMPORT_DEFAULTS } from '../core/retry.ts'
 import type { ChartLinks } from '../links/chart-links.ts'
 import type { Linkable } from '../links/input-links.ts'
 import { applyLinks, type JudgedVersion } from '../links/left-out.ts'
-import { afterTombstones, findBarred, type Moved } from '../tombstones/consult.ts'
+import { afterTombstones, findBlockedByTombstones, type Moved } from '../tombstones/consult.ts'
 import { fingerprintTags } from '../tombstones/fingerprints.ts'
 import {
   appendEntries,
@@ -65,7 +70,7 @@ export interface PackImportOptions {
   /** Called for each new record version, once it is visible. */
   readonly onStored: (resource: FhirResource, stored: StoredRecord) => void
   /** Called for each resource that stays out because its record was withdrawn or erased. */
-  readonly onClosed?: ((resource: FhirResource, state: ClosedVersion['state']) => void) | undefined
+  readonly onClosed?: ((resource: FhirResource, state: RemovedVersion['state']) => void) | undefined
   /** Called after each pack. */
   readonly onProgress?: ((sent: number, total: number) => void) | undefined
   /** Resolves references to resources that are not among those given. */
@@ -145,9 +150,10 @@ export interface VersionPlan {
   /** The first new version of each record, then the second, because a pack holds only one. */
   readonly versions: readonly NewVersion[]
   readonly links: ChartLinks<FhirResource>
+  /** The resources that stay out because a withdrawn or erased record blocks them. */
   readonly closed: readonly {
     readonly resource: FhirResource
-    readonly state: ClosedVersion['state']
+    readonly state: RemovedVersion['state']
   }[]
 }
 
@@ -163,7 +169,12 @@ export async function planVersions(
     versions,
     found: chart.find(scope, versions[0]!),
   }))
-  const parts = { chart, scope, nowMs, barred: await findBarred(chart, scope, resources) }
+  const parts = {
+    chart,
+    scope,
+    nowMs,
+    barred: await findBlockedByTombstones(chart, scope, resources),
+  }
   const judged: JudgedVersion[][] = records.map(() => [])
   await forEachBounded(records, IMPORT_DEFAULTS.atOnce, async ({ at, versions, found }) => {
     judged[at] = await judgeVersions(versions, found, parts)
@@ -181,7 +192,7 @@ interface JudgingParts {
   readonly scope: RecordScope
   readonly nowMs: number
   /** The resources that a tombstone keeps out. */
-  readonly barred: Awaited<ReturnType<typeof findBarred>>
+  readonly barred: Awaited<ReturnType<typeof findBlockedByTombstones>>
 }
 
 /** The source's time of change, if it gives one, but no later than now. */
@@ -228,11 +239,14 @@ async function judgeVersions(
       (await stored.live.at(-1)?.isSame())
     const isLast = at === versions.length - 1
     const needsVersion = isChange || revokesStay
-    const isCovered = !needsVersion && (await hasPlace(current, compared, isLast))
-    // A closed version of its own record may keep it out, and so may another record's tombstone.
-    const ownClosed = isCovered ? undefined : await findBar(resource, stored.closed, nowMs)
-    const closedState = ownClosed?.state ?? barred.get(known)
-    if (closedState !== undefined) judged.push({ known, found, verdict: closedState })
+    const isCovered = !needsVersion && (await isCoveredByVersions(current, compared, isLast))
+    // A withdrawn or erased version of its own record may keep it out, and so may another
+    // record's tombstone.
+    const blockingVersion = isCovered
+      ? undefined
+      : await findBlockingVersion(resource, stored.closed, nowMs)
+    const removalState = blockingVersion?.state ?? barred.get(known)
+    if (removalState !== undefined) judged.push({ known, found, verdict: removalState })
     else judged.push({ known, found, verdict: isCovered ? 'not needed' : 'new' })
   }
   return judged

@@ -32,7 +32,7 @@ export const inheritsNothing = ({ inherited, named }: LabelsAdded): boolean =>
   inherited.length === 0 && named.length === 0
 
 /** Whether the write is small, and none of its resources has a level to pass on (`leaves`). */
-const areFewAndOpen = (resources: readonly Citing[]): boolean =>
+const areFewAndUnlabelled = (resources: readonly Citing[]): boolean =>
   resources.length <= RESOURCES_MAX && resources.every(({ leaves }) => leaves.length === 0)
 
 /** Lists the names that a resource cites, except its own, which is new with every record. */
@@ -45,7 +45,7 @@ const othersCitedBy = ({ cites, citedAs }: Citing): string[] =>
  */
 export function likelyInheritNothing(subject: Uint8Array, resources: readonly Citing[]): boolean {
   const names = byAccount.get(toHex(subject))
-  if (names === undefined || !areFewAndOpen(resources)) return false
+  if (names === undefined || !areFewAndUnlabelled(resources)) return false
   return resources.flatMap(othersCitedBy).every((name) => names.has(name))
 }
 
@@ -59,7 +59,7 @@ export function noteAnswer(
   added: LabelsAdded,
 ): void {
   const account = toHex(subject)
-  if (!inheritsNothing(added) || !areFewAndOpen(resources)) {
+  if (!inheritsNothing(added) || !areFewAndUnlabelled(resources)) {
     byAccount.delete(account)
     return
   }

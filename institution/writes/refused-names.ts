@@ -45,7 +45,7 @@ const loadLabeller = memoize<void, Promise<Labeller>>(async () =>
   (await import('../../interop/labels/labeller.ts')).createLabeller(),
 )
 
-const asRefused = (names: readonly string[]): string[] =>
+const hashAsRefusedNames = (names: readonly string[]): string[] =>
   [...new Set(names)]
     .filter((name) => name !== '' && !QUALIFIER.test(name))
     .map((name) => hashName(`refused ${name}`))
@@ -63,7 +63,7 @@ export async function noteRefused(
     ...each.citedAs,
     ...(each.alsoCitedAs ?? []),
   ])
-  const verdicts = asRefused(names).map((name): RememberedVerdict => ({
+  const verdicts = hashAsRefusedNames(names).map((name): RememberedVerdict => ({
     name,
     confidentiality: 'N',
     sensitivities: [],
@@ -76,7 +76,7 @@ export async function noteRefused(
  * Finds the references whose names `noteRefused` has noted. It asks the custodian what a resource
  * would inherit if it cited those verdicts.
  */
-async function findNoted(
+async function findRecordedRefusals(
   { client, door }: Parts,
   subject: Uint8Array,
   missing: readonly NamedReference[],
@@ -84,7 +84,11 @@ async function findNoted(
   // Each probe is named by its position in `missing`, by which the answer leads back to it.
   const resources = missing.map(({ reference, identifier, type }, at) => {
     const byIdentifier = identifier ? [identifierName(type, identifier)] : []
-    const cites = asRefused([localName(reference), ...referenceNames(reference), ...byIdentifier])
+    const cites = hashAsRefusedNames([
+      localName(reference),
+      ...referenceNames(reference),
+      ...byIdentifier,
+    ])
     return { source: '', name: `${at}`, citedAs: [], cites, storedAt: null, keys: [] }
   })
   const asked = { subject, labels: { verdicts: [], resources }, isPreview: true }
@@ -100,7 +104,9 @@ export function refusedFinder(parts: Parts, chart: LimitedChart): FindRefused {
   return async (missing, kinds = LABEL_KINDS) => {
     if (chart.rules.length === 0 || missing.length === 0) return new Set()
     const accounts = [chart.subject, ...chart.others]
-    const noted = await Promise.all(accounts.map((each) => findNoted(parts, each, missing)))
+    const noted = await Promise.all(
+      accounts.map((each) => findRecordedRefusals(parts, each, missing)),
+    )
     const refused = new Set(noted.flat())
     const labeller = await loadLabeller()
     for (const { owner, isRefused } of chart.rules) {

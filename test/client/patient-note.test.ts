@@ -1,7 +1,7 @@
 // The sealed note, the linking of accounts, and the recognition of one consent at several accounts.
 import t from 'tap'
 import { linkAccounts, matchesNote } from '../../client/charts/link-accounts.ts'
-import { asListed, counterpartTest } from '../../client/charts/same-consent.ts'
+import { asListed, counterpartMatcher } from '../../client/charts/same-consent.ts'
 import { compileConsent } from '../../client/consent-choices.ts'
 import { exportBackup, exportWallet, importWallet } from '../../client/wallet-file.ts'
 import { createWallet } from '../../client/wallet.ts'
@@ -105,7 +105,7 @@ t.test('a consent is recognised at another account, although its tags differ', a
   const at = (relation, more) =>
     asListed(compileConsent({ ...base, ...more }, wallet.tags(relation), nowMs))
   const pair = { terms: at(0), from: 0, to: 1 }
-  const isSame = counterpartTest(wallet, pair, nowMs)
+  const isSame = counterpartMatcher(wallet, pair, nowMs)
   t.ok(isSame(at(1)))
   for (const other of [
     { types: ['Condition'] },
@@ -114,7 +114,7 @@ t.test('a consent is recognised at another account, although its tags differ', a
     { actions: ['read'] },
   ])
     t.notOk(isSame(at(1, other)))
-  const restored = counterpartTest(importWallet(exportBackup(wallet)), pair, nowMs)
+  const restored = counterpartMatcher(importWallet(exportBackup(wallet)), pair, nowMs)
   t.same(
     [at(1), at(1, { types: ['Condition'] }), at(1, { days: 31 })].map(restored),
     [true, true, false],

@@ -12,8 +12,8 @@ import { resourceEntry, taggerOf } from '../../institution/charts/resource-entry
 import { keyTagsOf } from '../../institution/charts/tagged-chart.ts'
 import { resourcesOf } from '../../institution/enrolment/claim.ts'
 import { describeArrival } from '../../institution/tombstones/arrival.ts'
-import { findBarred } from '../../institution/tombstones/consult.ts'
-import { ClosedRecords } from '../../institution/tombstones/rules.ts'
+import { findBlockedByTombstones } from '../../institution/tombstones/consult.ts'
+import { RemovedRecords } from '../../institution/tombstones/rules.ts'
 import { convertCcda } from '../../interop/ccda/convert.ts'
 import { mainCodings } from '../../interop/fhir/fields.ts'
 import { convertMessage } from '../../interop/hl7v2/convert.ts'
@@ -71,7 +71,7 @@ class Released extends ConsentWorld {
     const records = this.resources.filter(isErased).map(({ id }) => this.recordId(id))
     const args = { subject: this.patient.account, records: records.sort(Buffer.compare) }
     assert.equal(this.send(this.patient, 'charts', 'erase', args).code, 'OK')
-    const closed = new ClosedRecords(this.log, tags)
+    const closed = new RemovedRecords(this.log, tags)
     return (json) => closed.bars(describeArrival(json, mainCodings(json.resourceType, json)))
   }
 
@@ -83,7 +83,11 @@ class Released extends ConsentWorld {
     const sent = planResources(resources, urnOf, urnOf(patient), labeller).map((resource) => ({
       resource,
     }))
-    const barred = await findBarred(chart, { subject: this.patient.account, tags }, sent)
+    const barred = await findBlockedByTombstones(
+      chart,
+      { subject: this.patient.account, tags },
+      sent,
+    )
     return [...barred.keys()].map(({ resource }) => resource.resourceType).sort()
   }
 

@@ -6,7 +6,7 @@ import { packLabelsOf } from '../../client/packs/plan-packs.ts'
 import { webRandom } from '../../client/platform.ts'
 import { divideImports, requireRoom } from '../../institution/charts/chart-room.ts'
 import { appendEntries } from '../../institution/writes/chart-writes.ts'
-import { planClosing } from '../../institution/writes/close-entries.ts'
+import { planLevelRaises } from '../../institution/writes/close-entries.ts'
 import { decodeNote, encodeNote } from '../../institution/charts/entry-note.ts'
 import { planVersions } from '../../institution/writes/pack-import.ts'
 import { contentOf, entryKeyOf, recordIdOf } from '../../institution/charts/record-lookup.ts'
@@ -231,7 +231,7 @@ t.test('a packed record is relabelled, and one in format 1 is listed', async (t)
     sensitivities: ['HIV'],
   })
   const needs = ['a', 'b', 'c', 'd'].map((id) => need(id, 'R'))
-  const { raised, open } = planClosing(chart.stored, scope, needs)
+  const { raised, open } = planLevelRaises(chart.stored, scope, needs)
   t.same(
     raised.map(({ confidentiality }) => confidentiality),
     ['R', 'V'],
@@ -242,9 +242,9 @@ t.test('a packed record is relabelled, and one in format 1 is listed', async (t)
     [old, null],
   )
   chart.append('relabel', packLabelsOf(raised, LABEL_KINDS, webRandom))
-  t.same(planClosing(chart.stored, scope, needs).raised, [])
+  t.same(planLevelRaises(chart.stored, scope, needs).raised, [])
   const renamed = (key) =>
-    planClosing(chart.stored, scope, [{ ...need('renamed', 'V'), keys: [key] }])
+    planLevelRaises(chart.stored, scope, [{ ...need('renamed', 'V'), keys: [key] }])
   t.equal(renamed(entryKeyOf(scope, needs[0].name)).raised.length, 1, 'found under a former name')
   t.equal(renamed(entryKeyOf(scope, needs[2].name)).open[0].record, old)
 })

@@ -1,5 +1,5 @@
 /** `stele record put --fhir`: runs the import and reports on it. */
-import type { OpenRecord } from '../../../institution/writes/earlier-labels.ts'
+import type { UnderLabelledRecord } from '../../../institution/writes/earlier-labels.ts'
 import { importFhir } from '../../../institution/ingest/fhir-import.ts'
 import type {
   FhirImportOptions,
@@ -110,7 +110,7 @@ function unroutedText(plan: ImportPlan, unrouted: readonly UnroutedPatient[]): s
   ].join('\n')
 }
 
-function stillOpenText(open: readonly OpenRecord[]): string {
+function stillOpenText(open: readonly UnderLabelledRecord[]): string {
   const rows = open
     .slice(0, LISTED)
     .map(({ record, resource, source, confidentiality, needed }) => [

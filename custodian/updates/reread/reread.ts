@@ -11,7 +11,7 @@ import { hasLinks } from '../../../client/links/has-links.ts'
 import { everTagged } from '../../../institution/charts/log-index.ts'
 import { otherAccounts } from '../../../institution/charts/merged-charts.ts'
 import { latestVersion } from '../../../institution/charts/stored-chart.ts'
-import { findBarred } from '../../../institution/tombstones/consult.ts'
+import { findBlockedByTombstones } from '../../../institution/tombstones/consult.ts'
 import { isOriginal } from '../../../institution/tombstones/fingerprints.ts'
 import { withoutForeignParentName } from '../../../institution/updates/plan-resources.ts'
 import { collectable } from '../../../institution/writes/collection.ts'
@@ -80,8 +80,8 @@ export async function rereadPatient(job: Rereading): Promise<Reread> {
 }
 
 /**
- * Records the levels of the sensitive records that stay out, since they still close what cites
- * them.
+ * Records the levels of the sensitive records that stay out, since they still restrict what
+ * cites them.
  */
 async function keepLevels({ run }: UpdateContext, leftOut: Drafted['changed']): Promise<void> {
   const sensitive = leftOut.filter(({ draft }) => draft.leaves.length > 0)
@@ -197,7 +197,7 @@ async function draftStorable(
     )
     const hasNewExclusion = unstorableIds.some((id) => !held.has(id))
     if (hasNewExclusion) continue
-    // Without its link, a superseded record would stay open when its successor is erased. So
+    // Without its link, a superseded record would stay readable when its successor is erased. So
     // records are superseded only once the network has links.
     const superseded = [...corrections].filter(([, { action }]) => action === 'supersede')
     if (superseded.length === 0 || (await hasLinks(job.parts.client)))
@@ -228,7 +228,9 @@ async function findUnstorable(
     const allowed = new Set(
       await collectable(parts, scope, drafts, { format: 2, resolve: resolverOf(planned) }),
     )
-    for (const { resource } of (await findBarred(stored, scope, recognise(drafts))).keys())
+    for (const { resource } of (
+      await findBlockedByTombstones(stored, scope, recognise(drafts))
+    ).keys())
       allowed.delete(resource as PlannedResource)
     for (const { draft, resource, record } of changesInChart) {
       // A new record must not take the name of one that the chart has had.

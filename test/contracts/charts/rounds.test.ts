@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import t from 'tap'
-import { shareOfRound } from '../../../client/packs/send-round.ts'
+import { estimateFractionOfRound } from '../../../client/packs/send-round.ts'
 import { readRows } from '../../../contracts/charts/read.ts'
 import { dealings, heads, packs, rows } from '../../../contracts/charts/tables.ts'
 import { progress } from '../../../contracts/charts/volumes/tables.ts'
@@ -194,7 +194,10 @@ t.test('what the client puts into one round fits in a transaction', async (t) =>
     item.labels.kinds = [...LABEL_KINDS]
     item.slots = item.slots.map((slot) => 300 + slot)
     item.dealing.holders = names(voters).map((_, i) => ({ node: 300 + i, root: item.root }))
-    const count = Math.min(64, Math.floor(1 / shareOfRound({ item, blob: [] }, voters, Infinity)))
+    const count = Math.min(
+      64,
+      Math.floor(1 / estimateFractionOfRound({ item, blob: [] }, voters, Infinity)),
+    )
     const from = { chain: world.chain, secret: item.root, sign: () => new Uint8Array(64) }
     const { length } = encode(chartsCalls.registerRound, roundArgs(names(count).fill(item), from))
     assert.ok(length <= TRANSACTION_LIMITS.argumentBytesMax, `${length} bytes`)

@@ -4,7 +4,7 @@
  * A target is a write's record in one chart. A level is a confidentiality, which passes from a
  * record to those that cite it.
  */
-import { lateAmong } from '../../../../institution/ingest/store-fhir.ts'
+import { findOutdatedResults } from '../../../../institution/ingest/store-fhir.ts'
 import { forEachBounded } from '../../../../primitives/bounded.ts'
 import { toHex } from '../../../../primitives/bytes.ts'
 import { groupBy } from '../../../../primitives/collections/group-by.ts'
@@ -201,7 +201,8 @@ async function findOutdated({ drafts }: DraftedWrites): Promise<WriteTarget[]> {
   const byChart = [...groupBy(all, ({ target }) => target.chart)]
   const outdated: WriteTarget[] = []
   await forEachBounded(byChart, CHECKS_AT_ONCE, async ([{ institution, scope }, list]) => {
-    for (const { target } of await lateAmong(institution, scope, list)) outdated.push(target)
+    for (const { target } of await findOutdatedResults(institution, scope, list))
+      outdated.push(target)
   })
   return outdated
 }

@@ -1,8 +1,8 @@
 /** Brings checked resources up to date with a chart that another program has changed since. */
 import { latestVersion } from '../../../../institution/charts/stored-chart.ts'
 import { jsonOf } from '../../../../institution/charts/tagged-chart.ts'
-import { lateAmong } from '../../../../institution/ingest/store-fhir.ts'
-import { findBarred } from '../../../../institution/tombstones/consult.ts'
+import { findOutdatedResults } from '../../../../institution/ingest/store-fhir.ts'
+import { findBlockedByTombstones } from '../../../../institution/tombstones/consult.ts'
 import { isStored, type WrittenResource } from '../../../../institution/writes/pack-import.ts'
 import type { PlannedResource } from '../../../../interop/fhir/import/plan.ts'
 import { recognise } from '../../../../interop/fhir/record.ts'
@@ -27,7 +27,7 @@ export async function rebase(
   const kept: CheckedResource[] = []
   const overtaken = []
   const known = recognise(resources)
-  const barred = await findBarred(stored, scope, known)
+  const barred = await findBlockedByTombstones(stored, scope, known)
   for (const each of resources.filter((_, at) => !barred.has(known[at]!))) {
     const place = stored.find(scope, each)
     const { onlyAfter = latestVersion(place), ...unguarded } = each
@@ -38,7 +38,7 @@ export async function rebase(
     else if (await isStored(stored, scope, each, onlyAfter + 1)) kept.push(each)
     else if (mayFollow(each)) overtaken.push({ each, place, resource: jsonOf(each) })
   }
-  const late = new Set(await lateAmong(institution, scope, overtaken))
+  const late = new Set(await findOutdatedResults(institution, scope, overtaken))
   const changedMs = institution.client.nowMs()
   for (const { each, place } of overtaken.filter((one) => !late.has(one)))
     kept.push({ ...each, changedMs, onlyAfter: latestVersion(place) })
