@@ -1,7 +1,9 @@
 /**
- * The aliases of each chart, in pages, so that adding one does not rewrite the others. An account's
- * prefix holds the newest aliases and the number of full pages. `PREFIX/N` holds page N, which never
- * changes and so is cached.
+ * Stores the aliases of each chart. An alias is the id that a client chose for a resource.
+ *
+ * They are kept in pages, so that adding one does not rewrite the others. A chart's key is its
+ * prefix, the first half of its account. That entry holds the newest aliases and the number of full
+ * pages. `PREFIX/N` holds page N, which never changes and so is cached.
  */
 import { LRUCache } from 'lru-cache'
 import type { CachedStore } from '../core/cached-store.ts'
@@ -29,18 +31,18 @@ const CACHED_ALIASES = 400_000
 
 /** Reads and changes the lists. The caller must not run two changes of one prefix at once. */
 export class AliasLists {
-  readonly #open: () => Promise<AliasStore>
+  readonly #openStore: () => Promise<AliasStore>
   readonly #cache = new LRUCache<string, FullPages>({
     maxSize: CACHED_ALIASES,
     sizeCalculation: ({ aliases }) => Math.min(1 + aliases.size, CACHED_ALIASES / 4),
   })
 
   constructor(open: () => Promise<AliasStore>) {
-    this.#open = open
+    this.#openStore = open
   }
 
   async read(prefix: string): Promise<AliasList> {
-    const { count, newest } = await this.#head(prefix)
+    const { count, newest } = await this.#readHead(prefix)
     const older = await this.#fullPages(prefix, count)
     // Looking a built string up in an object would intern it, so a Map is used.
     const recent = new Map(Object.entries(newest))
@@ -51,9 +53,10 @@ export class AliasLists {
     }
   }
 
+  /** Adds aliases to the chart's newest ones, and stores those as a page once they fill one. */
   async add(prefix: string, added: AliasPage): Promise<void> {
-    const store = await this.#open()
-    const { count, newest } = await this.#head(prefix)
+    const store = await this.#openStore()
+    const { count, newest } = await this.#readHead(prefix)
     const page = { ...newest, ...added }
     const isFull = Object.keys(page).length >= PAGE_ALIASES
     if (!isFull) return store.put(prefix, count === 0 ? page : { ...page, pages: `${count}` })
@@ -65,8 +68,8 @@ export class AliasLists {
   }
 
   async delete(prefix: string): Promise<void> {
-    const store = await this.#open()
-    const { count } = await this.#head(prefix)
+    const store = await this.#openStore()
+    const { count } = await this.#readHead(prefix)
     for (let page = 0; page <= count; page++) await store.delete(`${prefix}/${page}`)
     await store.delete(prefix)
     this.#cache.delete(prefix)
@@ -78,7 +81,7 @@ export class AliasLists {
     const full = this.#cache.get(prefix) ?? { count: 0, aliases: new Map<string, string>() }
     while (full.count < count) {
       const next = full.count
-      const page = await this.#page(`${prefix}/${next}`)
+      const page = await this.#readPage(`${prefix}/${next}`)
       // Another request may have added the page meanwhile, and it must not be counted twice.
       if (full.count !== next) continue
       for (const [name, alias] of Object.entries(page)) full.aliases.set(name, alias)
@@ -90,13 +93,14 @@ export class AliasLists {
     return full.aliases
   }
 
-  async #head(prefix: string): Promise<{ readonly count: number; readonly newest: AliasPage }> {
-    const { pages = '0', ...newest } = await this.#page(prefix)
+  /** Reads the prefix's own entry: the number of full pages, and the aliases in none of them. */
+  async #readHead(prefix: string): Promise<{ readonly count: number; readonly newest: AliasPage }> {
+    const { pages = '0', ...newest } = await this.#readPage(prefix)
     return { count: Number(pages), newest }
   }
 
-  async #page(key: string): Promise<AliasPage> {
-    const store = await this.#open()
+  async #readPage(key: string): Promise<AliasPage> {
+    const store = await this.#openStore()
     return ((await store.get(key)) ?? {}) as AliasPage
   }
 }

@@ -68,30 +68,32 @@ export class AliasRecovery {
     this.#position = context.service(Position)
   }
 
+  /** Makes lookups of aliases wait for the recovery, and starts it in the background. */
   start(): void {
-    this.#context.service(Aliases).requireComplete = (unknown) => this.#requireComplete(unknown)
+    this.#context.service(Aliases).waitForRecovery = (missingId) =>
+      this.#waitUntilComplete(missingId)
     this.#context.every('comparing ids with the charts', NOTE_PAUSE_MS, () =>
       this.#isComplete ? this.#noteHeight() : this.complete(),
     )
   }
 
   /**
-   * Waits until the aliases are complete, or throws a 503. `unknown` is an id that was not found.
+   * Waits until the aliases are complete, or throws a 503. `missingId` is an id that was not found.
    */
-  async #requireComplete(unknown: string | undefined): Promise<void> {
+  async #waitUntilComplete(missingId: string | undefined): Promise<void> {
     // Reading by the server's ids needs no custodian, so after an ordinary start only an unknown
     // alias waits.
-    const isUnknownAlias = unknown !== undefined && !isLedgerId(unknown)
+    const isUnknownAlias = missingId !== undefined && !isLedgerId(missingId)
     if (!isUnknownAlias && !this.#position.isRebuilding) return
     if (this.#isComplete) return this.#position.requireIntact()
     const untilMs = performance.now() + REQUEST_WAIT_MS
     const when = (error: unknown): boolean =>
       isRetryable(error) && !awaitsRecovery(error) && performance.now() < untilMs
     const completing = retry(this.complete, { when, pauseMs: RETRY_PAUSE_MS })
-    if (!(await finishesWithin(REQUEST_WAIT_MS, completing))) throw this.#unfinished()
+    if (!(await finishesWithin(REQUEST_WAIT_MS, completing))) throw this.#notReadyRefusal()
   }
 
-  #unfinished(): Refusal {
+  #notReadyRefusal(): Refusal {
     return this.#position.isRebuilding
       ? new Refusal(503, 'GATEWAY_DATA_OLD', `${WENT_BACK}, and is being rebuilt; try again`)
       : new Refusal(503, 'GATEWAY_UNAVAILABLE', 'the ids are not checked yet; try again')
@@ -111,7 +113,7 @@ export class AliasRecovery {
     // ones.
     if (incomplete.size === 0 || !this.#position.isRebuilding) return
     this.#unreadSinceMs ??= performance.now()
-    if (performance.now() - this.#unreadSinceMs < UNREAD_WAIT_MS) throw this.#unfinished()
+    if (performance.now() - this.#unreadSinceMs < UNREAD_WAIT_MS) throw this.#notReadyRefusal()
     const message = 'the ids of unreadable records were not rebuilt; send those records again'
     this.#context.logger.error({ charts: incomplete.size }, message)
   }
@@ -124,9 +126,12 @@ export class AliasRecovery {
       const page = await client
         .callSigned('index_changes', { after, consistency: 'linearizable' }, { signal })
         .catch(rethrowUnlessBeforeUpgrade)
+      // The node gives no page before the network's upgrade. Then, or without a newer block, there
+      // is nothing to read.
       if (page === undefined || page.newest === height) return
       // The node lists only patients, and not the institution chart.
       yield [...(page.subjects ?? []), toHex(client.signer().id)]
+      // Null means that the node can no longer tell which charts have changed.
       if (page.subjects === null) break
       if (page.height === page.newest) return
       after = page.height
@@ -149,6 +154,7 @@ export class AliasRecovery {
       // An inherited chart must not hold up an ordinary start. Only a rebuild needs every memo.
       if (this.#position.isRebuilding || !awaitsSuccession(error)) throw error
     })
+    // Memos are found by a tag, so a chart without a tag key has none to read.
     if (tagKey === undefined) return true
     const tag = createTagDictionary(tagKey).tagOf({ kind: 'source', ...SOURCE })
     const hasLeftByPrefix = new Map<string, boolean>()

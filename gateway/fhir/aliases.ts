@@ -42,8 +42,11 @@ const spaceOfClient = (client: { id: string; idSpace?: string | undefined }): st
   client.idSpace ?? client.id
 
 export class Aliases {
-  /** Waits or throws while aliases may be missing. It gets the id that was not found, if any. */
-  requireComplete: ((unknown?: string) => Promise<void>) | undefined
+  /**
+   * Waits or throws while aliases may be missing. It gets the id that was not found, if any.
+   * `AliasRecovery` sets it when it starts.
+   */
+  waitForRecovery: ((missingId?: string) => Promise<void>) | undefined
   readonly #context: GatewayContext
   /** A client's id → its account in hex, once it has one. */
   readonly #accounts = new Map<string, string>()
@@ -136,7 +139,7 @@ export class Aliases {
     const name = `${type}/${idOrAlias}`
     // A known alias waits for a rebuild too, because it may have moved since the copy.
     const isKnown = (await this.#findInOwnSpace(caller, name)) !== undefined
-    await this.requireComplete?.(isKnown ? undefined : idOrAlias)
+    await this.waitForRecovery?.(isKnown ? undefined : idOrAlias)
     const id = (await this.#findInOwnSpace(caller, name)) ?? (await this.#findShared(caller, name))
     if (id !== undefined) return id
     return isLedgerId(idOrAlias) ? idOrAlias : undefined
@@ -233,7 +236,7 @@ export class Aliases {
   }
 
   async #listOf(prefix: string): Promise<AliasList> {
-    await this.requireComplete?.()
+    await this.waitForRecovery?.()
     return this.#lists.read(prefix)
   }
 
@@ -266,6 +269,7 @@ export class Aliases {
     return this.#cached
   }
 
+  /** Opens the store without its cache. The erasure of a patient drops her chart's aliases. */
   files(): Promise<Store<string | AliasPage>> {
     return this.#context.store('aliases', {
       bytesMax: CHART_BYTES_MAX,

@@ -22,11 +22,11 @@ import { stateKeyOf } from '../../primitives/state-key.ts'
 import type { GatewayContext } from '../core/context.ts'
 
 /** Tables of the `charts` contract (contracts/charts/README.md). */
-const HEADS = Uint8Array.of(7, 1)
-const ROWS = Uint8Array.of(7, 2)
-const PREFIXES = Uint8Array.of(7, 6)
+const CHART_HEADS_TABLE = Uint8Array.of(7, 1)
+const CHART_LOG_TABLE = Uint8Array.of(7, 2)
+const CHART_PREFIXES_TABLE = Uint8Array.of(7, 6)
 /** A table of the `consent` contract. */
-const DIRECTIVES = Uint8Array.of(3, 7)
+const DIRECTIVES_TABLE = Uint8Array.of(3, 7)
 const grantRow = struct({
   patient: fixedBytes(32),
   state: oneOf('live', 'revoked'),
@@ -35,7 +35,7 @@ const grantRow = struct({
   sinceMs: u64,
   terms: consentTerms,
 })
-const olderRecord = struct({ subject: fixedBytes(32), latest: u32, current: u32 })
+const formatOneRecordRow = struct({ subject: fixedBytes(32), latest: u32, current: u32 })
 
 async function provenValue(
   context: GatewayContext,
@@ -70,7 +70,7 @@ export async function subjectOfPrefix(
   const { subjects } = context.service(FactCache)
   const cachedSubject = subjects.get(toHex(prefix))
   if (cachedSubject !== undefined) return fromHex(cachedSubject)
-  const value = await provenValue(context, concatBytes(PREFIXES, prefix))
+  const value = await provenValue(context, concatBytes(CHART_PREFIXES_TABLE, prefix))
   const subject = value && decode(fixedBytes(32), value)
   if (subject !== undefined) subjects.set(toHex(prefix), toHex(subject))
   return subject
@@ -87,7 +87,7 @@ export async function subjectOfRecord(
   const subject = await subjectOfPrefix(context, secondHalf(record))
   if (subject !== undefined) return subject
   const formatOneRow = await provenValue(context, stateKeyOf({ kind: 'record', id: record }))
-  return formatOneRow && decode(olderRecord, formatOneRow).subject
+  return formatOneRow && decode(formatOneRecordRow, formatOneRow).subject
 }
 
 /** Finds the patient of a Consent, which on the ledger is either a grant or a directive. */
@@ -97,18 +97,19 @@ export async function patientOfConsent(
 ): Promise<Uint8Array | undefined> {
   const [grant, directive] = await Promise.all([
     provenValue(context, stateKeyOf({ kind: 'consent', id })),
-    provenValue(context, concatBytes(DIRECTIVES, id)),
+    provenValue(context, concatBytes(DIRECTIVES_TABLE, id)),
   ])
   if (grant) return decode(grantRow, grant).patient
   if (directive) return decode(directiveRow, directive).patient
   return undefined
 }
 
+/** Fetches the head of a chart's log. Undefined if the account has no log. */
 export async function fetchChartHead(
   context: GatewayContext,
   subject: Uint8Array,
 ): Promise<ChartHead | undefined> {
-  const value = await provenValue(context, concatBytes(HEADS, subject))
+  const value = await provenValue(context, concatBytes(CHART_HEADS_TABLE, subject))
   return value && decode(chartHead, value)
 }
 
@@ -118,7 +119,9 @@ export async function provenLog(
   subject: Uint8Array,
 ): Promise<{ readonly rows: readonly ChartRow[]; readonly chart: Chart }> {
   const length = (await fetchChartHead(context, subject))?.revision ?? 0
-  const keys = Array.from({ length }, (_, at) => concatBytes(ROWS, subject, u32Bytes(at)))
+  const keys = Array.from({ length }, (_, at) =>
+    concatBytes(CHART_LOG_TABLE, subject, u32Bytes(at)),
+  )
   const byKey = new Map<string, ChartRow>()
   const decodeRow = (key: Uint8Array, value: Uint8Array | undefined): void => {
     if (value !== undefined) byKey.set(toHex(key), decode(chartRow, value))
@@ -134,6 +137,7 @@ export async function provenLog(
 /** The block time at which a packed version became visible. Undefined if the log lacks it. */
 export type VersionTimes = (record: Uint8Array, version: number) => number | undefined
 
+/** Fetches a chart's log, and returns a function that looks up the time of each version. */
 export async function versionTimes(
   context: GatewayContext,
   subject: Uint8Array,

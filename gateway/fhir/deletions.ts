@@ -34,6 +34,7 @@ export async function hasDeleted(
   type: string,
   name: string,
 ): Promise<boolean> {
+  // Only an application's grant has a `connection`, and an application never gets the 410.
   if (caller.grant.connection !== undefined) return false
   const id = await context.service(Aliases).resolve(caller, type, name)
   if (!id) return false
@@ -43,5 +44,6 @@ export async function hasDeleted(
   const { readStoredChart } = await import('../../institution/charts/stored-chart.ts')
   const chart = await readStoredChart(context.institution, subject)
   const { packed, original } = chart.byId(fromHex(id))
+  // The newest packed version has the record's state. Without one, its format 1 original has it.
   return (packed.at(-1) ?? original)?.state === 'withdrawn'
 }

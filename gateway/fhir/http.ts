@@ -80,7 +80,8 @@ export async function authenticate(
   const caller: Caller = {
     ...admitted,
     logs,
-    // The block of a recent admission is fresh enough for what the request came to do.
+    // Says how current a node's state must be. The block of a recent authentication is enough for
+    // what the request came to do. Otherwise `{}` names no block, and so allows no such shortcut.
     freshness: (use) => {
       if (use !== requestUse || minHeight === undefined) return {}
       return isRecent() ? { minHeight } : {}
@@ -119,6 +120,7 @@ export const outcomeOf = (issue: readonly OutcomeIssue[]): object => ({
   issue,
 })
 
+/** Makes an OperationOutcome that only informs. */
 export const informed = (diagnostics: string): object =>
   outcomeOf([{ severity: 'information', code: 'informational', diagnostics }])
 
@@ -134,6 +136,7 @@ export function outcomeOfRefusal({ status, code, message, details }: Refusal): o
   return outcomeOf(issues.map((issue) => ({ ...issue, details: { coding } })))
 }
 
+/** Sends a refusal as an OperationOutcome, with the headers that its status needs. */
 export function sendRefusal(reply: FastifyReply, refusal: Refusal): FastifyReply {
   if (refusal.status === 401) reply.header('www-authenticate', 'Bearer error="invalid_token"')
   if (refusal.retryable) reply.header('retry-after', refusal.retryAfter(RETRY_AFTER_SECONDS))

@@ -21,8 +21,9 @@ const HEAP_BYTES_PER = { value: 600, byte: 8 } as const
  */
 export const VALUES_MAX = Math.min(6_000_000, Math.floor(HEAP_BYTES / HEAP_BYTES_PER.value))
 /**
- * Limits the density of objects and lists, because `{},` takes twenty times its size once parsed.
- * Sample exports have 40 bytes for each.
+ * Limits the density of objects and lists, because `{},` takes twenty times its size once parsed. A
+ * body may have `free` of them, and one more for every `bytesEach` bytes. Sample exports have 40
+ * bytes for each.
  */
 const CONTAINERS = { free: 10_000, bytesEach: 10 } as const
 const [QUOTE, BACKSLASH, COMMA, OPEN_LIST, OPEN_OBJECT, CLOSE_LIST, CLOSE_OBJECT] =
@@ -72,7 +73,7 @@ export const heapBytesOf = (bytes: Uint8Array): number =>
  * Refuses a caller's JSON that would take too much memory once parsed. Stored records are not
  * checked, so that they always open.
  */
-export function limitValues(bytes: Uint8Array = new Uint8Array(0)): void {
+export function requireJsonWithinLimits(bytes: Uint8Array = new Uint8Array(0)): void {
   const { values, containers, depth } = measure(bytes)
   if (depth > DEPTH_MAX) throw tooDeep()
   if (values > VALUES_MAX)
@@ -87,7 +88,7 @@ export function limitValues(bytes: Uint8Array = new Uint8Array(0)): void {
  */
 export function parseFhirJson(bytes: Uint8Array | undefined, opening: '{' | '[' = '{'): FhirJson {
   // A list is a patch, which always comes from a caller.
-  if (opening === '[') limitValues(bytes)
+  if (opening === '[') requireJsonWithinLimits(bytes)
   const text = decode(bytes ?? new Uint8Array(0))
   const first = /\S/.exec(text)?.[0]
   if (first === '<')

@@ -59,7 +59,10 @@ export async function allAccountsOf(
   return accounts.map((each) => toHex(each))
 }
 
-/** The patient's accounts that the caller may read. If there is none, the account stands alone. */
+/**
+ * Lists the patient's merged accounts that the caller may read. If she has only one, or the caller
+ * may read none, it returns just the given account.
+ */
 export async function readableAccountsOf(
   context: GatewayContext,
   caller: Caller,
@@ -70,10 +73,11 @@ export async function readableAccountsOf(
   const found = await Promise.all(
     all.map((subject) => readableCharts(context, caller, { subject })),
   )
-  const open = found.flat().map(({ subject }) => subject)
-  return open.length > 0 ? open : [account]
+  const readableAccounts = found.flat().map(({ subject }) => subject)
+  return readableAccounts.length > 0 ? readableAccounts : [account]
 }
 
+/** Names one version of a record as `RECORD/VERSION`, with the record's id in hex. */
 export const versionKey = (record: Uint8Array | string, version: number): string =>
   `${typeof record === 'string' ? record : toHex(record)}/${version}`
 

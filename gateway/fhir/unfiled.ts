@@ -102,6 +102,7 @@ export class Unfiled {
    * catalogue.
    */
   async find(caller: Caller, type: string, name: string): Promise<UnfiledEntry | undefined> {
+    // Only an application's grant has a `connection`, and applications have no uploads.
     const mayHaveUploads = !caller.grant.connection
     const mayExist = type === 'Binary' ? mayHaveUploads : mayBeInCatalogue(type)
     if (!mayExist || !isFhirId(name)) return undefined
@@ -160,6 +161,7 @@ export class Unfiled {
     }
   }
 
+  /** Stores an entry, or replaces the one with its type and id. */
   async put(entry: UnfiledEntry): Promise<void> {
     const all = await this.#all()
     await (await this.store()).put(keyOf(entry), entry)

@@ -36,29 +36,31 @@ export async function* findNotices(
   await recent.catchUp(query.height)
   for (const subject of recent.charts(query.isRecent)) {
     if (!(await query.hasChart(subject))) continue
-    const held = await context.service(ServedCopies).heldBy(caller, subject)
-    const copies = held.filter(({ type }) => query.hasType(type))
+    const servedCopies = await context.service(ServedCopies).heldBy(caller, subject)
+    const copies = servedCopies.filter(({ type }) => query.hasType(type))
     if (copies.length === 0) continue
     const findNewest = newestClosingFinder((await recent.inChart(subject)).filter(query.isRecent))
     // Several records can have one URL, as the Patients of a chart do. So there is one notice for
     // each URL, and it is gone only if all of its records are closed.
-    const touched = [...Map.groupBy(copies, noticeUrl)]
+    const affectedGroups = [...Map.groupBy(copies, noticeUrl)]
       .filter(([, sameUrl]) => sameUrl.some(({ record }) => findNewest(record)))
       .sort(([a], [b]) => (a < b ? -1 : 1))
       .map(([, sameUrl]) => sameUrl)
-    const closed = await recent.closedAmong(
+    const removedRecords = await recent.closedAmong(
       subject,
-      touched.flat().map(({ record }) => record),
+      affectedGroups.flat().map(({ record }) => record),
     )
-    for (const sameUrl of touched) {
+    for (const sameUrl of affectedGroups) {
       const copy = sameUrl.findLast(({ record }) => findNewest(record))!
       const { height, timeMs, isUndo } = findNewest(copy.record)!
-      const isGone = sameUrl.every(({ record }) => closed.has(record))
+      const isGone = sameUrl.every(({ record }) => removedRecords.has(record))
+      // A URL that still has a live record gets a notice only if an undo has just restored it.
       if (isGone || isUndo) yield { ...copy, height, timeMs, isGone }
     }
   }
 }
 
+/** Collects all of `findNotices` in memory. */
 export async function listNotices(
   context: GatewayContext,
   caller: Caller,

@@ -37,6 +37,7 @@ export function newestClosingFinder(
   const byRecord = new Map<string, Closing>()
   let ofChart: Closing | undefined
   for (const closing of closings) {
+    // Null means the whole chart, so this closing replaces all earlier ones of single records.
     if (closing.records === null) {
       ofChart = closing
       byRecord.clear()
@@ -50,9 +51,9 @@ export function newestClosingFinder(
  * second row when it becomes final. Keeping that would repeat its notice, and show that it was no
  * deletion.
  */
-const isRepeatOf = (known: Closing, next: Closing): boolean =>
-  known.transaction === next.transaction &&
-  (known.height < next.height || isDeepStrictEqual(known, next))
+const isRepeatOf = (stored: Closing, next: Closing): boolean =>
+  stored.transaction === next.transaction &&
+  (stored.height < next.height || isDeepStrictEqual(stored, next))
 
 function refuseOldNode(error: unknown): never {
   if (errorCode(error) !== 'RPC_METHOD_UNKNOWN') throw error
@@ -74,6 +75,7 @@ export class RecentClosings {
     this.#context = context
   }
 
+  /** Starts to follow the ledger in the background. */
   start(): void {
     this.#context.every('following deletions', FOLLOW_PAUSE_MS, () => this.tend(Date.now()))
   }
@@ -127,7 +129,10 @@ export class RecentClosings {
     )
   }
 
-  /** Asks the node which of these records are closed now. A closed record can get a new version. */
+  /**
+   * Asks the node which of these records are withdrawn or erased now. The stored closings cannot
+   * tell, because such a record can get a new version.
+   */
   async closedAmong(subject: string, records: readonly string[]): Promise<Set<string>> {
     const { institution, signal } = this.#context
     const unasked = [...new Set(records)]
@@ -152,7 +157,7 @@ export class RecentClosings {
       isDamaged = true
     })
     for await (const [subject, closings] of entries) this.#index(subject, closings)
-    if (isDamaged) return this.#startOver()
+    if (isDamaged) return this.#logDamageAndRestart()
     // A first start begins near the newest block, whose height comes with an empty page.
     const height =
       (await this.#storedHeight()) ?? (await this.#fetchClosings(Number.MAX_SAFE_INTEGER)).height
@@ -162,12 +167,12 @@ export class RecentClosings {
   async #storedHeight(): Promise<number | undefined> {
     return (await this.#cursor()).get('height').catch((error: unknown) => {
       if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
-      return this.#startOver()
+      return this.#logDamageAndRestart()
     })
   }
 
   /** Logs the damage, and returns the height from which all is read again. */
-  #startOver(): number {
+  #logDamageAndRestart(): number {
     this.#context.logger.warn({}, 'the stored deletions are damaged, and are read again')
     return 0
   }
@@ -185,7 +190,7 @@ export class RecentClosings {
     for (const [subject, found] of Map.groupBy(items, (each) => each.subject)) {
       const before = await this.inChart(subject)
       const all = [...before]
-      for (const next of found) if (!all.some((known) => isRepeatOf(known, next))) all.push(next)
+      for (const next of found) if (!all.some((stored) => isRepeatOf(stored, next))) all.push(next)
       if (all.length > before.length)
         await this.#save(
           subject,

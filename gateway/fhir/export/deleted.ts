@@ -23,12 +23,13 @@ export async function noticesForExport(
   subjects: readonly string[],
 ): Promise<Notice[]> {
   if (sinceMs === undefined) return []
-  const named = patients && new Set([...patients, ...subjects])
+  // Undefined means that the export names no patients, and so covers every chart.
+  const requestedPatients = patients && new Set([...patients, ...subjects])
   async function hasChart(subject: string): Promise<boolean> {
-    if (named === undefined || named.has(subject)) return true
+    if (requestedPatients === undefined || requestedPatients.has(subject)) return true
     // The alias of an erased patient no longer leads to her account.
-    const held = await context.service(ServedCopies).heldBy(caller, subject)
-    return held.some(({ type, id }) => type === 'Patient' && named.has(id))
+    const servedCopies = await context.service(ServedCopies).heldBy(caller, subject)
+    return servedCopies.some(({ type, id }) => type === 'Patient' && requestedPatients.has(id))
   }
   return listNotices(context, caller, {
     isRecent: ({ timeMs }) => timeMs >= sinceMs,
@@ -37,6 +38,7 @@ export async function noticesForExport(
   })
 }
 
+/** Makes the line for one removed record: a transaction Bundle that deletes it. */
 export function deletionLine(notice: Notice): Line {
   const entry = [{ request: { method: 'DELETE', url: noticeUrl(notice) } }]
   const text = JSON.stringify({ resourceType: 'Bundle', type: 'transaction', entry })

@@ -45,7 +45,7 @@ export async function stillPermitted(
 }
 
 /** Returns the ids of records that the caller may read now, in whichever version. */
-export async function findOpenRecords(
+export async function findReadableRecords(
   context: GatewayContext,
   caller: Caller,
   records: readonly { readonly subject: string; readonly record: string }[],
@@ -76,7 +76,7 @@ function* splitIntoCalls(
  * (see read/scope-links.ts). The download's token may have fewer scopes than the kick-off's, and a
  * file may have lost the only record within them that cites it.
  */
-export async function outsideScopes(
+export async function findOutsideScopes(
   context: GatewayContext,
   caller: Caller,
   subject: string,
@@ -88,6 +88,6 @@ export async function outsideScopes(
     return { subject, record: record!, version: Number(version) }
   })
   const withheld = (await reading.scopeLinks?.withheld(versions)) ?? new Set<string>()
-  reading.requireSettled()
+  reading.requireNoOutage()
   return withheld
 }

@@ -31,6 +31,7 @@ function buildManifest(job: ExportJob, jobUrl: string): object {
   }
 }
 
+/** Loads the stored exports, and registers the routes. */
 export async function serveExport(app: FastifyInstance, context: GatewayContext): Promise<void> {
   const jobs = context.service(ExportJobs)
   await jobs.load()

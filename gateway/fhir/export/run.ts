@@ -183,6 +183,7 @@ async function* readPatient(
         filterMatches.has(each) || !filters.some(({ type }) => type === each.type)
       yield { resources: batch.filter(passesFilters) }
     }
+    // Throw if an outage makes the whole chart look empty. The last attempt reports gaps instead.
     if (mayRetry) reading.requireInReach()
     yield { gaps: reading.issues.map(({ diagnostics }) => diagnostics) }
   } catch (error) {

@@ -10,7 +10,7 @@ import { Refusal } from '../../core/refusal.ts'
 import type { Store } from '../../core/store.ts'
 import { ServedCopies, type Copy } from '../copies/served-copies.ts'
 import type { FilledNames } from '../read/record-names.ts'
-import { findOpenRecords, outsideScopes, stillPermitted } from './recheck.ts'
+import { findReadableRecords, findOutsideScopes, stillPermitted } from './recheck.ts'
 
 const PART_CHARACTERS = 1024 * 1024
 /** A part ends with the line that fills it, and one resource may be very large. */
@@ -157,7 +157,7 @@ async function keepPermitted(
 ): Promise<Line[]> {
   const permittedBySubject = await stillPermitted(context, caller, lines)
   const namedRecords = lines.flatMap(({ names }) => names?.records ?? [])
-  const readable = await findOpenRecords(context, caller, namedRecords)
+  const readable = await findReadableRecords(context, caller, namedRecords)
   const mustMask = ({ records, types }: FilledNames): boolean =>
     records.some(({ record }) => !readable.has(record)) ||
     types.some((type) => !caller.scopes.allows(type, 'r'))
@@ -171,7 +171,7 @@ async function keepPermitted(
       mayHaveLinks && permitted?.has(version) ? version : [],
     )
     if (versionsWithLinks.length > 0)
-      for (const key of await outsideScopes(context, caller, subject!, versionsWithLinks))
+      for (const key of await findOutsideScopes(context, caller, subject!, versionsWithLinks))
         permitted!.delete(key)
     for (const line of chartLines) {
       const { version, names, deletedType } = line
@@ -213,6 +213,7 @@ export async function* download(
   }
 }
 
+/** Deletes all stored lines of an export. */
 export async function deleteParts(context: GatewayContext, { id, parts }: Spooled): Promise<void> {
   const store = await openPartStore(context)
   for (const number of parts.keys()) await store.delete(`${id} ${number}`)

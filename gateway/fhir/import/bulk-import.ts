@@ -21,6 +21,10 @@ import { BulkImport } from './run.ts'
 const RESUMED_LINES_MIN = 100_000
 const SORTING = 'sorting by patient'
 
+/**
+ * Imports the body and answers with the report. With `Prefer: respond-async` it answers 202 once
+ * the body has arrived, and a job stores the lines.
+ */
 export async function bulkImport(
   context: GatewayContext,
   request: FastifyRequest,

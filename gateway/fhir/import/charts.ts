@@ -41,14 +41,14 @@ export function chartsOf(stage: IndexedPart['stage'], judged: readonly JudgedLin
   // lines.
   const shared = lines.filter(({ role, kind, floor }) => {
     if (role !== 'shared') return false
-    const isOpenProvider = kind === 'directory' && floor === 0
-    return stage === 'directory' ? isOpenProvider : !isOpenProvider
+    const isUnrestrictedProvider = kind === 'directory' && floor === 0
+    return stage === 'directory' ? isUnrestrictedProvider : !isUnrestrictedProvider
   })
-  const offering = indexLines(shared, 'offers')
+  const findCitedLines = indexLines(shared, 'offers')
   const withShared = (startLines: readonly JudgedLine[]): JudgedLine[] => {
     const all = new Set(startLines)
     // The iteration also visits what it adds, so it follows chains of citations.
-    for (const { needs } of all) for (const cited of offering(needs)) all.add(cited)
+    for (const { needs } of all) for (const cited of findCitedLines(needs)) all.add(cited)
     return [...all]
   }
   if (stage === 'directory') return { charts: [withShared(ownLines)], unclear: [] }
@@ -89,15 +89,15 @@ function assignCharts(
 
   // A line that names no patient takes the chart of a line that it cites or that cites it. So a
   // Binary goes with its document, and a Provenance with its targets.
-  const citing = indexLines(ownLines, 'needs')
-  const offering = indexLines(ownLines, 'offers')
+  const findCitingLines = indexLines(ownLines, 'needs')
+  const findCitedLines = indexLines(ownLines, 'offers')
   const linesToVisit = [...ownLines]
   for (const line of linesToVisit) {
     const { owner, offers, needs } = line
     const hasOwner = owner >= 0
     const isAmbiguous = owner === OWNER.several || (hasSeveral && !hasOwner)
     if (chartOf.has(line) || isAmbiguous) continue
-    const neighbours = [...citing(offers), ...offering(needs)]
+    const neighbours = [...findCitingLines(offers), ...findCitedLines(needs)]
     const neighbour = neighbours.find(
       (each) => chartOf.has(each) && (!hasOwner || each.owner === owner),
     )

@@ -5,7 +5,7 @@
  * A write sees the lines of one patient. The part also holds all that they cite in other charts, so
  * the planner gives each line the level that it has in the whole export. No write stores it lower.
  *
- * A line's role is `ownLines` if it belongs to this part's patient, and `foreign` if it is another
+ * A line's role is `own` if it belongs to this part's patient, and `foreign` if it is another
  * patient's and is here only to pass on its level. `floor` is the least level with which a line may
  * be stored.
  */

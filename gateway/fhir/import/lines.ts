@@ -10,7 +10,7 @@ import { isResource, type RawResource } from '../../../interop/fhir/import/sourc
 import type { Labeller } from '../../../interop/labels/labeller.ts'
 import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { Refusal, tooLarge } from '../../core/refusal.ts'
-import { limitValues, parseFhirJson } from '../json.ts'
+import { requireJsonWithinLimits, parseFhirJson } from '../json.ts'
 
 const NEWLINE = 0x0a
 const SPACE = 0x20
@@ -55,7 +55,7 @@ export async function readLines(
     const isBlank = bytes.every((byte) => byte <= SPACE)
     if (isBlank) continue
     try {
-      limitValues(bytes)
+      requireJsonWithinLimits(bytes)
       const raw = rawResourceOf(parseFhirJson(bytes), bytes, number)
       let ties = tiesOf(raw)
       // The institution chart would refuse a provider with a confidentiality label. So she becomes

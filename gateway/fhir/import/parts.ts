@@ -34,7 +34,8 @@ export function divideLines<T extends Line>(
 ): Parts<T> {
   if (lines.length <= linesMax && totalBytes(lines) <= bytesMax)
     return { parts: [lines], tooLarge: [] }
-  const offering = indexLines(lines, 'offers')
+  // A line `offers` the names by which it can be cited, and `needs` those that it cites.
+  const findCitedLines = indexLines(lines, 'offers')
   const patient = lines.find(({ kind }) => kind === 'patient')
   let stepsLeft = STEPS_PER_ITEM * lines.reduce((sum, { needs }) => sum + 1 + needs.length, 0)
   const newPart = (): Part<T> => ({ lines: new Set(), bytes: 0 })
@@ -47,7 +48,7 @@ export function divideLines<T extends Line>(
     for (const each of needed) {
       bytes += each.length
       if (bytes > bytesMax || part.lines.size + needed.size > linesMax) return undefined
-      for (const target of offering(each.needs)) {
+      for (const target of findCitedLines(each.needs)) {
         if (stepsLeft < 0) return undefined
         stepsLeft--
         if (!part.lines.has(target)) needed.add(target)
@@ -57,10 +58,11 @@ export function divideLines<T extends Line>(
   }
 
   const parts = [newPart()]
-  const placed = new Set<T>()
+  const assignedLines = new Set<T>()
   for (const line of lines) {
+    // Once the steps are used up, all lines that are in no part yet count as too large.
     if (stepsLeft < 0) break
-    if (placed.has(line)) continue
+    if (assignedLines.has(line)) continue
     // Try the last part, and then a new one. A line that fits neither is too large.
     let part = parts.at(-1)!
     let addition = findAddition(part, line)
@@ -72,12 +74,12 @@ export function divideLines<T extends Line>(
     }
     for (const each of addition) {
       part.lines.add(each)
-      placed.add(each)
+      assignedLines.add(each)
     }
     part.bytes += totalBytes(addition)
   }
   return {
     parts: parts.map((part) => [...part.lines]),
-    tooLarge: lines.filter((line) => !placed.has(line)),
+    tooLarge: lines.filter((line) => !assignedLines.has(line)),
   }
 }

@@ -19,7 +19,10 @@ export function addCounts(a: Counts, b: Counts): Counts {
 }
 
 export class ImportReport {
-  /** A byte for each line, as its place in `OUTCOMES` plus one. */
+  /**
+   * One byte for each line, in pages: its index in `OUTCOMES` plus one, or 0 if it has no outcome
+   * yet.
+   */
   readonly #outcomes: Uint8Array[] = []
   readonly #errorsByLine = new Map<number, OutcomeIssue>()
   readonly #warnings = new WarningList()
@@ -51,6 +54,7 @@ export class ImportReport {
     return this.record(lines.map(({ number }) => ({ line: number, result })))
   }
 
+  /** Builds the report: the counts, and an OperationOutcome if there are errors or warnings. */
   toParameters(counts: Counts, warnings: readonly string[]): object {
     const issues = [
       ...this.#errorsByLine.values(),
@@ -71,6 +75,7 @@ export class ImportReport {
     return this.#outcomes[at]
   }
 
+  /** Keeps a refused line's error. For a stored line, it drops that and keeps the warnings. */
   #noteIssues(line: number, result: LineResult): void {
     if (result.outcome === 'refused') {
       const { issue } = result

@@ -5,6 +5,7 @@ import { Refusal } from '../../core/refusal.ts'
 import { authenticate, refuseApplications, sendFhir } from '../http.ts'
 import { ImportJobs } from './jobs.ts'
 
+/** Loads the stored imports, resumes those that were running, and registers the route. */
 export async function serveImportJobs(
   app: FastifyInstance,
   context: GatewayContext,
@@ -26,6 +27,7 @@ export async function serveImportJobs(
         await jobs.table.cancel(id)
         return reply.code(202).send()
       }
+      // A job gets its time of expiry only when it ends, so this one is still running.
       if (expiresMs === undefined)
         return reply.code(202).headers({ 'x-progress': progress, 'retry-after': '5' }).send()
       // Not 503, which would tell the caller to ask again.

@@ -29,6 +29,7 @@ export type StoreWrapper = (
   store: StoreWrites,
 ) => Promise<WriteOutcome[]>
 
+/** Makes a line's result from the first issue of a refusal. */
 export const refusedLine = (refusal: Refusal): LineResult => ({
   outcome: 'refused',
   issue: (outcomeOfRefusal(refusal) as { issue: OutcomeIssue[] }).issue[0]!,
@@ -50,7 +51,9 @@ export async function storeLines(
   const patientAt = lines.findIndex(({ kind }) => kind === 'patient')
   const writes = imported.map(({ write, refusal }, at) => {
     const { floor, hasItsFiles, hasStayCopy, owner } = lines[at]!
+    // A line of the batch's Patient gets that Patient's position, and any other line none.
     const patientIndex = patientAt >= 0 && owner === lines[patientAt]!.owner ? patientAt : undefined
+    // The write gets what only the whole import shows, such as the line's least confidentiality.
     const inExport = { floor, hasItsFiles, hasStayCopy, patientIndex }
     return { write: { ...write, inExport }, refusal }
   })
@@ -72,6 +75,7 @@ export async function storeLines(
   })
 }
 
+/** Turns a line into a PUT if its resource has a valid id, and otherwise into a POST. */
 async function parseLine(caller: Caller, bytes: Uint8Array): Promise<Imported> {
   return importedWrite(bytes, await loadValidator(), (type, resource) => {
     const id = asText(resource['id']) ?? ''

@@ -9,7 +9,7 @@ import { PROVIDER_TYPES, type RequestReading } from '../read/reading.ts'
 import { attachmentsIn, type Names } from '../read/references.ts'
 import type { Served } from '../read/served.ts'
 import { outlineOf } from '../search/described.ts'
-import { judgeBodies } from '../search/hits.ts'
+import { cacheBodyResults } from '../search/hits.ts'
 import { SERVED_TYPES } from '../search/parameters.ts'
 import { careDatesOf, type CareRange } from './care-dates.ts'
 
@@ -138,7 +138,7 @@ export class CareRecords {
       for (const row of chartRows)
         if (!datingCache.has(row) && this.#isResultOutside(row))
           datingCache.set(row, { type: 'Observation', isInRange: false, anchors: [], cited: [] })
-      await judgeBodies(chart, chartRows, datingCache, async (batch) => {
+      await cacheBodyResults(chart, chartRows, datingCache, async (batch) => {
         await this.#reading.link(batch)
         const names = await chart.names()
         return (served) => this.#datingOf(served, names)

@@ -6,11 +6,12 @@ import type { RequestReading } from '../read/reading.ts'
 import { PageRequest } from '../search/bundle.ts'
 import { dateTest } from '../search/matching.ts'
 import { parametersOf } from '../search/parameters.ts'
-import { allowOnly, oneOf, parseQuery } from '../search/query.ts'
+import { refuseOtherParameters, oneOf, parseQuery } from '../search/query.ts'
 import { factsOf, groupedSearchset, newestByCode } from './newest.ts'
 
 const TYPE = 'DocumentReference'
 const CCD = 'http://loinc.org|34133-9'
+/** The parameters that are passed on unchanged to the search for DocumentReference. */
 const AS_IN_A_SEARCH = ['patient', '_count', '_elements', '_summary']
 
 /** Makes a test for each value of a date parameter. `eb` is "ends before", and `sa` "starts after". */
@@ -33,7 +34,7 @@ function parseDateTests(
 export async function docref(reading: RequestReading, params: URLSearchParams): Promise<FhirJson> {
   const request = new PageRequest(reading, `${TYPE}/$docref`, params)
   const asked = request.params
-  allowOnly(asked, [...AS_IN_A_SEARCH, 'start', 'end', 'type', 'on-demand', 'profile'])
+  refuseOtherParameters(asked, [...AS_IN_A_SEARCH, 'start', 'end', 'type', 'on-demand', 'profile'])
   const outOfRangeTests = [
     ...parseDateTests(asked, 'start', 'eb'),
     ...parseDateTests(asked, 'end', 'sa'),
@@ -50,17 +51,22 @@ export async function docref(reading: RequestReading, params: URLSearchParams): 
   if (asked.has('type')) search.set('type', asked.getAll('type').join())
 
   return groupedSearchset(reading, request, parseQuery(TYPE, search, await parametersOf(TYPE)), {
+    // Gives a document's type codes and the time by which it is ranked, or null to leave it out.
     facts(json) {
       const [care] = valuesAt(json, 'context.period')
       const written = ['date', 'content.attachment.creation']
         .map((path) => valuesAt(json, path)[0])
         .find(Boolean)
       const time = care ?? written
+      // If a range is given, a document without any time counts as outside it.
       const isOutside = outOfRangeTests.some((test) => time === undefined || test(time))
       if (isOutside || onDemand === 'true' || json['docStatus'] === 'entered-in-error') return null
-      // Every summary of a life covers the care since birth, so its period cannot tell the newest.
+      // Rank by when it was written, or else by the end of its care. Every summary of a life covers
+      // the care since birth, so the start of its period cannot tell the newest.
       return factsOf(json['type'], written ?? valuesAt(care, 'end')[0] ?? care)
     },
+    // Picks the documents to return: with a range all, in one group, and otherwise the newest of
+    // each type.
     groups(items) {
       if (isDated) return [{ name: '', items }]
       const summaries = asked.has('type') ? [] : items.filter(({ codes }) => codes.includes(CCD))

@@ -8,12 +8,17 @@ import { urlOf } from '../search/bundle.ts'
 /** How deep references are followed. Each level costs an access decision. */
 const LEVELS_MAX = 8
 
+/**
+ * Builds the document Bundle by following the Composition's references, level by level. It leaves
+ * out what the caller may not read, and throws a 503 in an outage.
+ */
 export async function assembleDocument(
   reading: RequestReading,
   composition: Served,
 ): Promise<Served> {
   const all = [composition]
   const seen = new Set([`Composition/${composition.id}`])
+  // `link` resolves a resource's references in place, and `linksOf` then lists their targets.
   await reading.link(all)
   for (let level = 0; level < LEVELS_MAX; level++) {
     const names = all
@@ -24,8 +29,8 @@ export async function assembleDocument(
     await reading.link(found)
     all.push(...found)
   }
-  reading.requireSettled()
-  reading.handOut(all)
+  reading.requireNoOutage()
+  reading.recordAsServed(all)
   const tag = reading.issues.map(({ code, diagnostics }) => ({
     system: CHART_URLS.tag,
     code,

@@ -12,11 +12,11 @@ import { collect } from '../read/permits.ts'
 import { PROVIDER_TYPES, type RequestReading } from '../read/reading.ts'
 import { updatedMs, type Served } from '../read/served.ts'
 import { entryOf, MATCH, PageRequest } from '../search/bundle.ts'
-import { judgeBodies, openPage, type RowHit } from '../search/hits.ts'
+import { cacheBodyResults, openPage, type RowHit } from '../search/hits.ts'
 import { parseWantedRange } from '../search/matching.ts'
 import type { SortKey } from '../search/paging.ts'
 import { SERVED_TYPES } from '../search/parameters.ts'
-import { allowOnly, parseCount } from '../search/query.ts'
+import { refuseOtherParameters, parseCount } from '../search/query.ts'
 import { parseCareRange } from './care-dates.ts'
 import { CareRecords } from './care-records.ts'
 import { joinHospitals } from './hospitals.ts'
@@ -34,6 +34,7 @@ const PATIENT_FIRST = ''
 /** A sort key without a time has the type and the id. */
 const UNTIMED_KEY_LENGTH = 2
 
+/** Whether a selected record is the Patient. */
 export const isPatientHit = ({ key }: RowHit): boolean => key[0] === PATIENT_FIRST
 
 export interface EverythingOptions {
@@ -74,7 +75,7 @@ async function classifyRows(
 ): Promise<(TypeAndTime & { row: Row })[]> {
   const opened = await chart.memo<TypeAndTime>('kinds')
   const uncertain = rows.filter((row) => certainTypeOf(row) === undefined)
-  await judgeBodies(chart, uncertain, opened, async () => typeAndTime)
+  await cacheBodyResults(chart, uncertain, opened, async () => typeAndTime)
   const all = rows.flatMap((row) => {
     const fromBody = opened.get(row)
     const type = fromBody?.type ?? certainTypeOf(row)
@@ -149,7 +150,7 @@ async function select(
       return opened.filter((each) => isWanted(typeAndTime(each)))
     },
     async cited() {
-      await judgeBodies(chart, citingRows, citations, async (batch) => {
+      await cacheBodyResults(chart, citingRows, citations, async (batch) => {
         await reading.link(batch)
         return (served) => reading.citedBy(served)
       })
@@ -261,7 +262,7 @@ export async function everything(
   requireScope(reading.caller, 'Patient', 'r')
   const request = new PageRequest(reading, `Patient/${id}/$everything`, params)
   const query = request.params
-  allowOnly(query, ['start', 'end', '_type', '_since', '_count', ...JOIN_PARAMETERS])
+  refuseOtherParameters(query, ['start', 'end', '_type', '_since', '_count', ...JOIN_PARAMETERS])
   const count = parseCount(query.get('_count') ?? `${EVERYTHING_COUNT_MAX}`, EVERYTHING_COUNT_MAX)
   const types = parseTypes(query)
   const range = parseCareRange(query)
@@ -281,8 +282,9 @@ export async function everything(
     (await new CareRecords(range, reading).find(subject, types ?? SERVED_TYPES, isFirstPage))
   const options = { types, since, only }
   const selection = await selectMerged(reading, subject, options, { count, isFirstPage })
+  // The caller sees nothing of her. That is a 404, unless an outage or a loss may be the cause.
   if (selection === undefined) {
-    reading.requireComplete()
+    reading.requireNoOutageOrLoss()
     throw notFound()
   }
   const hits = inPageOrder(selection.hits, after)

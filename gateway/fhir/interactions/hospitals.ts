@@ -17,14 +17,14 @@ import type { FhirJson } from '../json.ts'
 import { locate } from '../locate.ts'
 import type { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
-import { patientsWith } from '../search/indexes.ts'
+import { findPatientsByIdentifier } from '../search/indexes.ts'
 import { matchesToken, parseToken, type Token } from '../search/matching.ts'
 
 /** The most identifiers to look up. Each costs one of the caller's daily lookups. */
 const IDENTIFIERS_MAX = 8
 /** The most Patients that the parameter `patient` may name. */
 const NAMED_MAX = 16
-/** For `patientsWith`: the search is not limited to this institution's patients. */
+/** For `findPatientsByIdentifier`: the search is not limited to this institution's patients. */
 const IS_LOCAL = false
 
 const hasNameAndBirthDate = ({ names, birthDates }: Person): boolean =>
@@ -127,7 +127,7 @@ class IdentifierSearch {
       reading.warn('suppressed', 'other hospitals are searched only for a treatment purpose')
     else if (this.#searched.size === 0)
       reading.warn('suppressed', 'the Patient has no identifier by which to search other hospitals')
-    return patientsWith(reading, newTokens, IS_LOCAL, showsNumber)
+    return findPatientsByIdentifier(reading, newTokens, IS_LOCAL, showsNumber)
   }
 }
 
@@ -175,10 +175,11 @@ export async function joinHospitals(
     throw badRequest('hospitals must be all')
   if (!ids.every(isFhirId) || (isFirstPage && ids.length > NAMED_MAX))
     throw badRequest(`patient must be ID or Patient/ID, at most ${NAMED_MAX} times`)
+  // A token for one patient has all its charts joined already, and may open no others.
   if (reading.confined) return []
   if (params.has('hospitals')) requireScope(reading.caller, 'Patient', 's')
 
-  reading.reportOutages()
+  reading.tolerateChartOutages()
   const firstPatient = await readSurvivor(reading, subject)
   if (firstPatient === undefined) {
     reading.warn('suppressed', 'no other chart was joined, because that needs the Patient')
@@ -204,11 +205,11 @@ export async function joinIdentified(
   requireScope(reading.caller, 'Patient', 's')
   const token = texts.length === 1 ? parseToken(texts[0]!) : undefined
   if (token?.code === undefined) throw badRequest('give one identifier, as system|value')
-  reading.reportOutages()
-  const found = await patientsWith(reading, [token], IS_LOCAL, showsNumber)
+  reading.tolerateChartOutages()
+  const found = await findPatientsByIdentifier(reading, [token], IS_LOCAL, showsNumber)
   const [firstPatient] = found
   if (firstPatient === undefined) {
-    reading.requireComplete()
+    reading.requireNoOutageOrLoss()
     throw notFound()
   }
   const differsFromAnother = (a: Served): boolean =>

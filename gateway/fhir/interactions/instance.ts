@@ -13,12 +13,12 @@ import type { FhirJson } from '../json.ts'
 import { PageRequest, urlOf } from '../search/bundle.ts'
 import { parseWantedRange } from '../search/matching.ts'
 import { parametersOf } from '../search/parameters.ts'
-import { allowOnly, parseCount, parseQuery } from '../search/query.ts'
-import { consentsNamed } from '../read/consents.ts'
+import { refuseOtherParameters, parseCount, parseQuery } from '../search/query.ts'
+import { readConsentsById } from '../read/consents.ts'
 import { NEWEST_VERSION } from '../read/permits.ts'
 import type { RequestReading } from '../read/reading.ts'
 import { lastUpdatedOf, updatedMs, type Served } from '../read/served.ts'
-import { provenancesNamed } from '../us-core/provenance.ts'
+import { readProvenancesById } from '../us-core/provenance.ts'
 import { Unfiled } from '../unfiled.ts'
 import { assembleDocument } from './document.ts'
 
@@ -54,11 +54,11 @@ export async function readAsStored(
   version: number,
 ): Promise<Served | undefined> {
   if (type === 'Consent') {
-    const [consent] = await consentsNamed(reading, [name])
+    const [consent] = await readConsentsById(reading, [name])
     if (consent !== undefined) return consent
   }
   if (type === 'Provenance' && version <= 1) {
-    const [derived] = await provenancesNamed(reading, [name])
+    const [derived] = await readProvenancesById(reading, [name])
     if (derived !== undefined) return derived
   }
   const unfiled = reading.context.service(Unfiled)
@@ -70,7 +70,8 @@ export async function readAsStored(
   const { id, subject } = await locate(reading, type, name)
   if (type === 'Patient') {
     const newest = await reading.patient(subject)
-    if (newest === undefined) reading.requireComplete()
+    // A Patient that did not open must not be reported as absent, so an outage or a loss throws.
+    if (newest === undefined) reading.requireNoOutageOrLoss()
     if (newest === undefined || wantsNewest(newest)) return newest
     return readFromChart(reading, newest, version)
   }
@@ -136,7 +137,7 @@ async function readVersions(
 }
 
 function historyParameters(asked: URLSearchParams): { count: number; sinceMs: number } {
-  allowOnly(asked, ['_count', '_since'])
+  refuseOtherParameters(asked, ['_count', '_since'])
   const count = parseCount(asked.get('_count') ?? `${HISTORY_COUNT.default}`, HISTORY_COUNT.max)
   const since = parseWantedRange(asked.get('_since') ?? EARLIEST_YEAR)
   if (since === undefined)
@@ -194,7 +195,8 @@ export async function typeHistory(
     watermark,
   } = await listPage(reading, request, { ...query, count }, isHistory)
   await reading.link(page)
-  reading.handOut(page)
+  reading.recordAsServed(page)
+  // Deletions and versions are listed together, newest first.
   const timed = [
     ...deleted.map((each) => ({ timeMs: each.timeMs, entry: deletionEntry(reading, each) })),
     ...page.map((each) => ({ timeMs: updatedMs(each), entry: historyEntry(reading, each) })),
@@ -232,7 +234,7 @@ export async function history(
   const versions = opened.filter((each) => each.type === type)
   const page = versions.filter((each) => passesSince(each, sinceMs))
   await reading.link(page)
-  reading.handOut(page)
+  reading.recordAsServed(page)
   const entries = page.map((each) => historyEntry(reading, each))
   // There is a next page if older versions exist, and `_since` has cut none off this one. That
   // reveals nothing of withheld versions, since the newest number tells how many there are anyway.

@@ -10,7 +10,7 @@ import { crossReference } from '../search/cross-reference.ts'
 import { findMatches, type FindOptions } from '../search/find.ts'
 import { matchPatient } from '../search/match.ts'
 import { LEDGER_TYPES, parametersOf, SERVED_TYPES } from '../search/parameters.ts'
-import { allowOnly, parseQuery } from '../search/query.ts'
+import { refuseOtherParameters, parseQuery } from '../search/query.ts'
 import { searchset } from '../search/searchset.ts'
 import { subsetter } from '../search/subset.ts'
 import { docref } from './docref.ts'
@@ -61,7 +61,7 @@ export async function findResources(
   const reading = new RequestReading(context, caller, IN_SESSION)
   const parameters = await parametersOf(type)
   const found = await findMatches(reading, parseQuery(type, query, parameters), parameters, options)
-  reading.requireSettled()
+  reading.requireNoOutage()
   return found
 }
 
@@ -119,7 +119,7 @@ async function read(
   const user = version === NEWEST_VERSION ? ownPractitioner(reading.caller, type, id) : undefined
   if (user !== undefined) return { resource: user }
   requireScope(reading.caller, type, 'r')
-  allowOnly(params, ['_elements', '_summary'])
+  refuseOtherParameters(params, ['_elements', '_summary'])
   const subsetOf = await subsetter(
     params.get('_summary') ?? undefined,
     params.get('_elements')?.split(','),
@@ -130,7 +130,7 @@ async function read(
     if (bare) return { resource: bare }
     throw await notFoundOrGone(reading, type, id)
   }
-  reading.handOut([served])
+  reading.recordAsServed([served])
   const hasGaps = reading.issues.some(({ code }) => code === 'incomplete')
   return { resource: subsetOf(served.json), served, hasGaps }
 }

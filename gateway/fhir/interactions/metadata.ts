@@ -16,7 +16,7 @@ import {
 import { reverseIncludesOf } from '../search/conditions.ts'
 import { INTO_A_CHART } from '../search/places.ts'
 import { UNINDEXED } from '../search/unindexed.ts'
-import { checkFormat, RESULT_PARAMETERS, SEARCH_LIMITS } from '../search/query.ts'
+import { requireJsonFormat, RESULT_PARAMETERS, SEARCH_LIMITS } from '../search/query.ts'
 import { SUBSCRIPTION_CAPABILITY } from '../subscriptions/routes.ts'
 import { CATALOGUE_TYPES } from '../unfiled.ts'
 import { profilesOf, US_CORE } from '../us-core/profiles.ts'
@@ -214,6 +214,7 @@ async function describeResource(type: string): Promise<object> {
   }
 }
 
+/** Builds the CapabilityStatement. */
 export async function statementOf(context: GatewayContext): Promise<object> {
   const types = SERVED_TYPES.filter((type) => !OTHER_RESOURCES.some((each) => each.type === type))
   return {
@@ -246,7 +247,7 @@ export async function statementOf(context: GatewayContext): Promise<object> {
 export function serveMetadata(app: FastifyInstance, context: GatewayContext): void {
   let statement: Promise<string> | undefined
   app.get('/fhir/metadata', async (request, reply) => {
-    checkFormat(new URLSearchParams(request.url.split('?')[1]))
+    requireJsonFormat(new URLSearchParams(request.url.split('?')[1]))
     statement ??= statementOf(context).then((each) => JSON.stringify(each))
     return sendFhir(reply, 200, await statement)
   })

@@ -9,12 +9,12 @@ import type { Row } from '../read/listing.ts'
 import { CHARTS_AT_ONCE, type RequestReading } from '../read/reading.ts'
 import { entryOf, INCLUDE, MATCH, type PageRequest } from '../search/bundle.ts'
 import { decides, type Comparable } from '../search/described.ts'
-import { keepMatches, rowTest } from '../search/filter.ts'
-import { judgeBodies, openPage, type RowHit } from '../search/hits.ts'
-import { includedBy } from '../search/includes.ts'
+import { keepMatches, compileDescriptorTest } from '../search/filter.ts'
+import { cacheBodyResults, openPage, type RowHit } from '../search/hits.ts'
+import { readIncludes } from '../search/includes.ts'
 import { sortTimeOf, tokensOf } from '../search/matching.ts'
 import { parametersOf, type TypeParameters } from '../search/parameters.ts'
-import { placesOf } from '../search/places.ts'
+import { planSearch } from '../search/places.ts'
 import { preload } from '../search/preload.ts'
 import type { Query } from '../search/query.ts'
 import { subsetter } from '../search/subset.ts'
@@ -95,10 +95,10 @@ async function collectMatches(
   { facts, reads }: Selection,
 ): Promise<Match[]> {
   const isLocal = false
-  const places = await placesOf(reading, query, parameters, isLocal)
+  const plan = await planSearch(reading, query, parameters, isLocal)
   // A token for one patient need not name her, and is then searched in her charts.
-  const charts = places.charts ?? reading.confined ?? []
-  const test = await rowTest(reading, query, parameters)
+  const charts = plan.charts ?? reading.confined ?? []
+  const testDescriptor = await compileDescriptorTest(reading, query, parameters)
   const statesFacts = (outline: Comparable): boolean =>
     reads !== undefined &&
     reads.every((name) => decides(outline, parameters.filters.get(name)!, parameters))
@@ -108,7 +108,9 @@ async function collectMatches(
     // Each row's facts, or null if it does not match. Descriptors fill it first, and then bodies.
     const factsByRow = new WeakMap<Row, Facts | null>()
     for (const row of rows) {
-      const outline = test(row)
+      // The test gives null for a mismatch, and undefined if only the body can tell. For a match it
+      // gives an outline: a resource with just the elements that the descriptor states.
+      const outline = testDescriptor(row)
       if (outline === null) factsByRow.set(row, null)
       else if (outline && statesFacts(outline)) factsByRow.set(row, facts(outline.json))
     }
@@ -117,7 +119,7 @@ async function collectMatches(
       const possibleMatches = rows.filter((row) => factsByRow.get(row) !== null)
       await preload(reading, chart, possibleMatches, query, parameters)
     }
-    await judgeBodies(chart, rows, factsByRow, async (batch) => {
+    await cacheBodyResults(chart, rows, factsByRow, async (batch) => {
       const matchingBodies = new Set(await keepMatches(reading, batch, query, parameters))
       return (served) => (matchingBodies.has(served) ? facts(served.json) : null)
     })
@@ -153,8 +155,9 @@ export async function groupedSearchset(
   const isDescending = [false, false, true]
   const opened = await openPage(hits, isDescending, query.count, request.after)
   const page = await keepMatches(reading, opened.page, query, parameters)
+  // `link` rewrites ids and references in place, to those that this caller knows.
   await reading.link(page)
-  const included = await includedBy(reading, page, query.includes, parameters)
+  const included = await readIncludes(reading, page, query.includes, parameters)
   const subsetOf = await subsetter(query.summary, query.elements)
   const entries = [
     ...page.map((each) => entryOf(reading, each, MATCH, subsetOf(each.json))),

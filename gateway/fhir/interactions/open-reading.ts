@@ -20,6 +20,7 @@ export function filterOf(scopes: ReadScopes, permission: 'r' | 's'): ScopeFilter
     limits: (type) => limitsOn(type) !== undefined,
     async admits({ type, json }) {
       const choices = limitsOn(type)
+      // Undefined means that no granular scope limits this type.
       if (choices === undefined) return true
       const { filters, valuesOf } = await parameters(type)
       const holds = ([name, wanted]: Condition): boolean => {
@@ -27,6 +28,7 @@ export function filterOf(scopes: ReadScopes, permission: 'r' | 's'): ScopeFilter
         const values = parameter?.type === 'token' ? valuesOf(parameter, json) : []
         return values.some((own) => wanted.some((each) => matchesToken(parseToken(each)!, own)))
       }
+      // Each choice is one scope's query. A resource must meet all conditions of one of them.
       return choices.some((conditions) => conditions.every(holds))
     },
   }
@@ -44,6 +46,6 @@ export async function openReading(
   const scopes = new ReadScopes(caller.grant.scope, caller.charts !== undefined)
   const filter = scopes.isGranular ? filterOf(scopes, permission) : undefined
   const reading = new RequestReading(context, { ...caller, scopes }, { usesSession: true, filter })
-  await reading.admitApproved()
+  await reading.openApprovedCharts()
   return reading
 }

@@ -13,7 +13,10 @@ import { etagOf } from './instance.ts'
 import { answer, INTERACTIONS, type Interaction } from './interactions.ts'
 import { updatedMs } from '../read/served.ts'
 
-/** A Reference, Coding or Identifier as a query would have it. */
+/**
+ * Spells a Reference as its URL, and a Coding or Identifier as `system|code` with escapes. Other
+ * values are returned unchanged.
+ */
 function toQueryValue(given: unknown): unknown {
   const { reference, system, value, code = value } = asObject(given) ?? {}
   if (typeof code !== 'string') return reference ?? given
@@ -40,6 +43,7 @@ function parsePosted(
   const params = new URLSearchParams()
   for (const parameter of asList(body['parameter'])) {
     const { name, resource, ...rest } = asObject(parameter) ?? {}
+    // The Patient of `$match` is no query value. The operation takes it from `body`.
     if (name === 'resource' && resource !== undefined) continue
     const value = toQueryValue(Object.entries(rest).find(([key]) => key.startsWith('value'))?.[1])
     if (asText(name) === undefined || !['string', 'number', 'boolean'].includes(typeof value))
@@ -49,7 +53,10 @@ function parsePosted(
   return { params, body }
 }
 
+/** Registers a route for each of `INTERACTIONS`, and starts the background work that reads need. */
 export function serveReads(app: FastifyInstance, context: GatewayContext): void {
+  // The first call stores which clients share the aliases of release 0.2.0, so it is made at the
+  // start.
   context.spawn('id spaces', async () => {
     await context.service(Aliases).olderSpaces()
   })
@@ -76,6 +83,7 @@ export function serveReads(app: FastifyInstance, context: GatewayContext): void 
         if (served !== undefined) {
           const timeMs = updatedMs(served)
           reply.header('etag', etagOf(served))
+          // 0 means that the version's time is unknown.
           if (timeMs > 0) reply.header('last-modified', new Date(timeMs).toUTCString())
         }
         if (served?.type === 'Binary' && wantsContent(request)) return sendContent(reply, resource)

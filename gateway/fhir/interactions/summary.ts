@@ -7,7 +7,7 @@ import type { FhirJson } from '../json.ts'
 import { locate } from '../locate.ts'
 import type { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
-import { allowOnly } from '../search/query.ts'
+import { refuseOtherParameters } from '../search/query.ts'
 import { isPatientHit, JOIN_PARAMETERS, selectMerged } from './everything.ts'
 import { joinHospitals, joinIdentified } from './hospitals.ts'
 
@@ -32,7 +32,10 @@ async function findAndJoinCharts(
   id: string | undefined,
   params: URLSearchParams,
 ): Promise<Uint8Array> {
-  allowOnly(params, ['profile', ...(id === undefined ? ['identifier'] : JOIN_PARAMETERS)])
+  refuseOtherParameters(params, [
+    'profile',
+    ...(id === undefined ? ['identifier'] : JOIN_PARAMETERS),
+  ])
   if (!params.getAll('profile').every((each) => PROFILE.test(each)))
     throw badRequest('profile must be that of the International Patient Summary')
   if (id === undefined) return joinIdentified(reading, params.getAll('identifier'))
@@ -63,8 +66,9 @@ export async function summary(
   ]
   const subject = await findAndJoinCharts(reading, id, params)
   const selection = await selectMerged(reading, subject, { types })
+  // The caller sees nothing of her. That is a 404, unless an outage or a loss may be the cause.
   if (selection === undefined) {
-    reading.requireComplete()
+    reading.requireNoOutageOrLoss()
     throw notFound()
   }
 
@@ -78,7 +82,7 @@ export async function summary(
       const entry = { json: JSON.parse(JSON.stringify(json)) as Json, source, record }
       if (!isSummarized(entry)) continue
       entries.push(entry)
-      reading.handOut([served])
+      reading.recordAsServed([served])
     }
     if (entries.length > RECORDS_MAX)
       throw badRequest(`a summary takes at most ${RECORDS_MAX} records; search by type and date`)
@@ -90,7 +94,8 @@ export async function summary(
   for (const hits of hitGroups.values())
     for await (const batch of hits[0]!.chart.open(hits.map(({ row }) => row)))
       addEntries(await selection.finish(batch))
-  reading.requireEachChart()
+  reading.requireEveryChartRead()
+  // Throws if an outage is the reason why the summary is empty.
   if (entries.length === 0) reading.requireInReach()
   const cautions = reading.issues.map(({ diagnostics }) => `May be incomplete: ${diagnostics}.`)
   if (typesOutOfScope.length > 0)

@@ -15,6 +15,7 @@ export const SCORES = {
   contradicted: 0.3,
 } as const
 
+/** Turns a score into FHIR's `match-grade`. */
 export function gradeOf(score: number): 'certain' | 'probable' | 'possible' {
   if (score >= SCORES.withContact) return 'certain'
   return score >= SCORES.bareIdentifier ? 'probable' : 'possible'
@@ -41,6 +42,8 @@ export function scoreMatch(wanted: FhirJson, stored: FhirJson): number {
   const sought = personOf(wanted)
   const candidate = personOf(stored)
   const isContradicted = contradictions(comparePersons(sought, candidate)).length > 0
+  // An identifier is shared if the values are equal, and the sought one has the same system or
+  // none.
   const shared = sought.identifiers.filter(({ system, value }) =>
     candidate.identifiers.some((own) => own.value === value && ['', own.system].includes(system)),
   )
@@ -49,10 +52,13 @@ export function scoreMatch(wanted: FhirJson, stored: FhirJson): number {
     // A value without a system may be another institution's number, so it scores lower.
     return shared.some(({ system }) => system) ? SCORES.identifier : SCORES.bareIdentifier
   }
+  // An element differs only if both Patients state it, with different values other than `unknown`.
   const differs = (name: string): boolean =>
     new Set([wanted[name], stored[name]].filter((each) => each && each !== 'unknown')).size > 1
   if (isContradicted || ['gender', 'multipleBirthInteger'].some(differs)) return SCORES.contradicted
 
+  // Whether a name of each has the same family name, and the same `partOf` the given names. A bare
+  // initial is not enough.
   const sharesName = (partOf: (given: string) => string | undefined): boolean =>
     sought.names.some(
       ({ given, family }) =>
@@ -63,6 +69,7 @@ export function scoreMatch(wanted: FhirJson, stored: FhirJson): number {
             normalize(own.family) === normalize(family) && partOf(own.given) === partOf(given),
         ),
     )
+  // Only a full date, `YYYY-MM-DD`, counts.
   const sharesDay = sought.birthDates.some(
     (date) => date.length === 10 && candidate.birthDates.includes(date),
   )

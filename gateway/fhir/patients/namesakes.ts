@@ -18,7 +18,7 @@ import { readableCharts } from '../readable.ts'
 import { COST_MS, SearchAllowance } from './allowance.ts'
 
 /** How many Patients one request opens. Each gets an entry in her audit trail. */
-export const OPENED = { usual: 20, max: 100 } as const
+export const PATIENTS_OPENED = { usual: 20, max: 100 } as const
 const CHECKED_AT_ONCE = 512
 const TERMS_MAX = 32
 
@@ -39,7 +39,7 @@ export async function readableAmong(
 }
 
 /** Reads the only Patient that a single-patient token can find. Undefined for other callers. */
-export async function ownPatient(reading: RequestReading): Promise<Served[] | undefined> {
+export async function readTokenPatient(reading: RequestReading): Promise<Served[] | undefined> {
   const names = reading.confined?.slice(0, 1).map(({ hex }) => `Patient/${hex}`)
   return names === undefined ? undefined : reading.named(names)
 }
@@ -78,12 +78,14 @@ export async function namesakes(
   after = '',
 ): Promise<(count: number) => Promise<Served[]>> {
   const { context, caller } = reading
-  const ownMatches = (await ownPatient(reading))?.filter((patient) => fits(patient, query))
+  const ownMatches = (await readTokenPatient(reading))?.filter((patient) => fits(patient, query))
+  // A token for one patient can find only her, so the index is not asked.
   if (ownMatches !== undefined) return async (count) => ownMatches.splice(0, count)
   const terms = [...query.names.flat().flatMap(({ words }) => words), ...query.born.flat()]
   if (terms.length > TERMS_MAX)
     throw badRequest(`a search for Patient takes at most ${TERMS_MAX} words and birth dates`)
   const allowance = context.service(SearchAllowance)
+  // Throws if this caller has lately read too many patients.
   allowance.admit(caller.grant.profile.id)
   const { door: custodian } = context.institution
   const proposedAccounts = await custodian.findByName(query)

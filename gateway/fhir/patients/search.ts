@@ -6,7 +6,7 @@ import { toHex } from '../../../primitives/bytes.ts'
 import { tooCostly } from '../read/permits.ts'
 import type { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
-import { namesakes, OPENED } from './namesakes.ts'
+import { namesakes, PATIENTS_OPENED } from './namesakes.ts'
 
 const NAME_PARAMETERS = ['name', 'family', 'given']
 
@@ -83,19 +83,23 @@ export async function findPatients(
   // The cursor ends with the last account of the previous page.
   const lastAccount = paging?.after?.at(-1)?.toString()
   const openNext = await namesakes(reading, toNameQuery(query), lastAccount)
-  const count = paging === undefined ? OPENED.max : (paging.count ?? OPENED.usual)
+  const count = paging === undefined ? PATIENTS_OPENED.max : (paging.count ?? PATIENTS_OPENED.usual)
   const opened: Served[] = []
   const matches: Served[] = []
   // One patient beyond either limit shows that there is a next page.
-  while (matches.length <= count && opened.length <= OPENED.max) {
-    const batch = await openNext(1 + Math.min(count - matches.length, OPENED.max - opened.length))
+  while (matches.length <= count && opened.length <= PATIENTS_OPENED.max) {
+    const batch = await openNext(
+      1 + Math.min(count - matches.length, PATIENTS_OPENED.max - opened.length),
+    )
     if (batch.length === 0)
       return { page: matches, next: undefined, total: paging?.after ? undefined : matches.length }
     opened.push(...batch)
     matches.push(...(await keep(batch)))
   }
   if (paging === undefined)
-    throw tooCostly(`more than ${OPENED.max} patients have this name or birth date; give both`)
+    throw tooCostly(
+      `more than ${PATIENTS_OPENED.max} patients have this name or birth date; give both`,
+    )
   // The last patient opened was the look-ahead, so the next page starts with her.
   const page = matches.filter((each) => each !== opened.at(-1))
   return { page, next: [toHex(opened.at(-2)!.subject)], total: undefined }

@@ -8,8 +8,8 @@ import { enrol } from '../../../institution/enrolment/enrolment.ts'
 import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
 import { ed25519KeyId } from '../../../primitives/signature.ts'
 import type { GatewayContext } from '../../core/context.ts'
-import { unlessUnknown } from './consents.ts'
-import { mayOversee } from './oversight.ts'
+import { rethrowUnlessNotFound } from './consents.ts'
+import { requestConsentOrAuditAccess } from './oversight.ts'
 import type { RequestReading } from './reading.ts'
 import { fromLedger, type Served } from './served.ts'
 
@@ -47,7 +47,7 @@ export async function readAuditEvents(
     reading.warn('suppressed', `audit trails need \`readBack\` or the role ${AUDIT_ROLE}`)
     return []
   }
-  if (!(await mayOversee(reading, subject, 'AuditEvent'))) return []
+  if (!(await requestConsentOrAuditAccess(reading, subject, 'AuditEvent'))) return []
   const events: Served[] = []
   /** Adds an event to `events`, with its first entity pointing at the Patient. */
   function addEvent(event: AuditEvent): void {
@@ -79,6 +79,6 @@ export async function readAuditEvents(
       addEvent(auditEventOf(entry))
     }
   }
-  await collect().catch(unlessUnknown)
+  await collect().catch(rethrowUnlessNotFound)
   return events
 }

@@ -133,7 +133,7 @@ export class Chart implements UnlinkedChart {
     if (!isDivided || !session || session.listed || !isAllPacked) return undefined
     const describe = (ids: readonly string[]) =>
       this.#fetch(session, ids.map(wantedOf), 'descriptor')
-    const found = await this.#unlessChartFails(
+    const found = await this.#catchChartFailure(
       propose({ ...this.#dependencies, session, revision, describe }),
     )
     // Null means that nothing could be proposed. Undefined means that there is nothing to serve.
@@ -157,14 +157,15 @@ export class Chart implements UnlinkedChart {
     }
     const openedRows = ids.flatMap((id) => this.#opened.find(session, id)?.row ?? [])
     const wanted = ids.filter((id) => !this.#opened.find(session, id)).map(wantedOf)
-    const pages = (await this.#unlessChartFails(this.#fetch(undefined, wanted, 'descriptor'))) ?? []
+    const pages =
+      (await this.#catchChartFailure(this.#fetch(undefined, wanted, 'descriptor'))) ?? []
     const inScope = await this.#inScope(new Listing(openedRows.concat(rowsIn(pages))))
     return [...inScope.rows]
   }
 
   async isVersionInScope(id: string, version: number): Promise<boolean> {
     const read = this.#version(fromHex(id), version).then((item) => item && this.#serve(item))
-    return (await this.#unlessRecordFails(id, read)) !== undefined
+    return (await this.#catchRecordFailure(id, read)) !== undefined
   }
 
   /** The rows of the permitted ones among these records. */
@@ -173,7 +174,7 @@ export class Chart implements UnlinkedChart {
     const pages = await this.#fetch(undefined, wanted, 'descriptor')
     if (pages === undefined) return []
     const packed = new Listing(rowsIn(pages))
-    const isDone = ids.every((id) => packed.byId.has(id) || !this.#mayBeOlder(id))
+    const isDone = ids.every((id) => packed.byId.has(id) || !this.#mayBeFormatOne(id))
     const { byId } = isDone ? packed : await this.listing()
     return ids.flatMap((id) => byId.get(id) ?? [])
   }
@@ -269,14 +270,14 @@ export class Chart implements UnlinkedChart {
   ): AsyncGenerator<Served[]> {
     return parseInBatches(
       wanted,
-      (part) => this.#unlessChartFails(fetch(part)),
-      (item) => this.#unlessRecordFails(item.row.id, this.#serve(item)),
+      (part) => this.#catchChartFailure(fetch(part)),
+      (item) => this.#catchRecordFailure(item.row.id, this.#serve(item)),
     )
   }
 
   /** Gets these bodies with as few decisions as possible, for `open` to serve later. */
   async preload(wanted: readonly Wanted[]): Promise<void> {
-    await this.#unlessChartFails(
+    await this.#catchChartFailure(
       this.#bodies(inPackOrder(wanted.filter(({ format }) => format !== 1))),
     )
   }
@@ -346,7 +347,7 @@ export class Chart implements UnlinkedChart {
   async #list(extent: Extent, bodies: number): Promise<Listing> {
     const { session, older: olderFromNode } = await this.#checkToList()
     const list = () => this.#listPacked(session, extent, bodies)
-    const packed = await this.#unlessChartFails(session ? session.lock.run(extent, list) : list())
+    const packed = await this.#catchChartFailure(session ? session.lock.run(extent, list) : list())
     if (packed === undefined) return new Listing([])
     const { listing, permit } = packed
     for (const [id, code] of listing.gaps) this.missing.set(id, code)
@@ -434,19 +435,19 @@ export class Chart implements UnlinkedChart {
     const packed = wanted.filter(({ id, format }) => format !== 1 && !bodiesById.get(id))
     if (packed.length > 0) cacheAndKeep((await this.#fetch(session, packed, 'body')) ?? [])
     const older = wanted.filter(
-      ({ id }) => !bodiesById.get(id) && !this.missing.has(id) && this.#mayBeOlder(id),
+      ({ id }) => !bodiesById.get(id) && !this.missing.has(id) && this.#mayBeFormatOne(id),
     )
     await forEachBounded(older, DECISIONS_AT_ONCE, async ({ id, record, format }) => {
       const read = this.#permits!.single(session?.id, record, NEWEST_VERSION)
       // Only a listed record is known to be permitted, and may be reported as missing.
-      const page = await (format === undefined ? read : this.#unlessRecordFails(id, read))
+      const page = await (format === undefined ? read : this.#catchRecordFailure(id, read))
       if (page !== undefined) cacheAndKeep([page])
     })
     return [...bodiesById.values()].filter((each) => each !== undefined)
   }
 
   /** An id that does not end in the chart's prefix may be that of a format 1 record. */
-  #mayBeOlder(id: string): boolean {
+  #mayBeFormatOne(id: string): boolean {
     return !id.endsWith(this.hex.slice(0, 32))
   }
 
@@ -479,7 +480,7 @@ export class Chart implements UnlinkedChart {
   }
 
   /** Hands a failed read to `onFailure`, which throws, or reports the whole chart as a gap. */
-  #unlessChartFails<T>(read: Promise<T>): Promise<T | undefined> {
+  #catchChartFailure<T>(read: Promise<T>): Promise<T | undefined> {
     return read.catch((error: unknown) => {
       this.#hasFailed = true
       return this.#options.onFailure(error)
@@ -487,7 +488,7 @@ export class Chart implements UnlinkedChart {
   }
 
   /** Notes a failed read of one record in `missing`, and gives undefined for it. */
-  #unlessRecordFails<T>(id: string, read: Promise<T>): Promise<T | undefined> {
+  #catchRecordFailure<T>(id: string, read: Promise<T>): Promise<T | undefined> {
     return read.catch((error: unknown) => {
       if (this.#context.signal.aborted || !(error instanceof SteleError)) throw error
       this.missing.set(id, error.code)

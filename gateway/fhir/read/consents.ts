@@ -7,7 +7,7 @@ import { createTagDictionary } from '../../../privacy/tags.ts'
 import { isLedgerId } from '../ids.ts'
 import type { FhirJson } from '../json.ts'
 import { patientOfConsent } from '../chart-facts.ts'
-import { mayOversee } from './oversight.ts'
+import { requestConsentOrAuditAccess } from './oversight.ts'
 import type { RequestReading } from './reading.ts'
 import { fromLedger, type Served } from './served.ts'
 
@@ -15,7 +15,7 @@ import { fromLedger, type Served } from './served.ts'
  * Turns "not found" into an empty list. The node refuses another institution's patient as it
  * refuses an account that does not exist.
  */
-export function unlessUnknown(error: unknown): [] {
+export function rethrowUnlessNotFound(error: unknown): [] {
   if (errorCode(error) === 'RPC_NOT_FOUND') return []
   throw error
 }
@@ -38,8 +38,8 @@ function isOnlyFor(
 }
 
 /**
- * Reads the consents of one of this institution's patients. A client without `readBack` sees only
- * the plain permits for itself.
+ * Reads the consents of one of this institution's patients. A client that is configured with
+ * `readBack` sees them all. Any other sees only the plain permits for itself.
  */
 export async function readConsents(
   reading: RequestReading,
@@ -47,14 +47,15 @@ export async function readConsents(
 ): Promise<Served[]> {
   const { context, caller } = reading
   const { client, door: custodian, member } = context.institution
-  if (!(await mayOversee(reading, patient, 'Consent'))) return []
+  if (!(await requestConsentOrAuditAccess(reading, patient, 'Consent'))) return []
   const at = { patient, member, account: client.signer(), tags: undefined }
   const { readBack } = caller.grant.profile
-  const consents = (await storedConsents(client, at, context).catch(unlessUnknown)).filter(
+  const consents = (await storedConsents(client, at, context).catch(rethrowUnlessNotFound)).filter(
     (each) => readBack || isOnlyFor(each, caller.client.signer().id, member),
   )
   if (consents.length === 0) return []
   const { consentAsFhir } = await import('../../../client/directives/documents.ts')
+  // Consents name categories of records by tags, which only the patient's tag key turns into words.
   const tagKey = await custodian.tagKey(patient)
   const tags = tagKey && createTagDictionary(tagKey)
   return consents.map((consent) => {
@@ -65,7 +66,8 @@ export async function readConsents(
   })
 }
 
-export async function consentsNamed(
+/** Reads the consents with these ids. Unknown and withheld ones are left out. */
+export async function readConsentsById(
   reading: RequestReading,
   ids: readonly string[],
 ): Promise<Served[]> {

@@ -1,4 +1,7 @@
-/** Gets the links of records from the ledger. That needs no key, so it works for any hospital's chart. */
+/**
+ * Gets the links of records from the ledger: which records were made from a version, and which cite
+ * it. That needs no key, so it works for any hospital's chart.
+ */
 import { fromHex } from '../../../primitives/bytes.ts'
 import { historyOf } from '../../../primitives/calls/charts/chart-log.ts'
 import { namedNeedsOf, type VersionName } from '../../../primitives/calls/charts/link-needs.ts'
@@ -47,6 +50,8 @@ export function linkFinder(context: GatewayContext): LinkFinder {
       const answer = await context
         .service(OwnNode)
         .ask((node, options) => node.callSigned('visit_links', { subject, versions }, options))
+      // The node may answer only for the first versions, and the loop then asks for the rest. If it
+      // answers for none, the logs are used.
       found.push(...(answer?.items.length ? answer.items : await findInLogs(subject, batch)))
     }
     return found

@@ -73,10 +73,14 @@ export type Wanted = Pick<Row, 'id' | 'record'> & Partial<Pick<Row, 'format' | '
 
 export const wantedOf = (id: string): Wanted => ({ id, record: fromHex(id) })
 
+/** Orders records so that those of one pack, the unit in which they are stored, are adjacent. */
 export const inPackOrder = (wanted: readonly Wanted[]): Wanted[] =>
   [...groupBy(wanted, ({ pack }) => pack).values()].flat()
 
-/** Cuts records, which are grouped by pack, into lists that one decision each can open. */
+/**
+ * Cuts records, which are grouped by pack, into lists. One access decision of the ledger can open
+ * each list.
+ */
 export function decisionsFor(wanted: readonly Wanted[]): Uint8Array[][] {
   const lists: Uint8Array[][] = []
   let packs = new Set<string | undefined>()

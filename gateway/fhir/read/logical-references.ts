@@ -9,9 +9,9 @@ import type { FhirJson } from '../json.ts'
 import { typedIdentifiersOf, type TypedIdentifier } from './references.ts'
 
 /** Marks a `reference` that the gateway has added. Its value shows whether a client has changed that. */
-const RESOLVED = 'urn:stele:resolved-reference'
+const RESOLVED_EXTENSION_URL = 'urn:stele:resolved-reference'
 /** The members of a logical Reference. They tell it from other elements with an `identifier`. */
-const MEMBER = /^(?:id|extension|identifier|_?type|_?display)$/
+const REFERENCE_MEMBER = /^(?:id|extension|identifier|_?type|_?display)$/
 
 export interface LogicalReference {
   /** The Reference element itself. */
@@ -21,6 +21,7 @@ export interface LogicalReference {
   readonly type: string | undefined
 }
 
+/** The type of target that the element's name implies, if it implies one. */
 function impliedType({ member, root }: Link, { resourceType }: JsonObject): string | undefined {
   if (member === 'encounter' || member === 'context') return 'Encounter'
   if (member === 'request' && resourceType === 'MedicationAdministration')
@@ -28,6 +29,7 @@ function impliedType({ member, root }: Link, { resourceType }: JsonObject): stri
   return member === 'target' && root === 'relatesTo' ? 'DocumentReference' : undefined
 }
 
+/** Lists a resource's logical references, except those that state an unknown type. */
 export function logicalReferencesIn(json: JsonObject): LogicalReference[] {
   const links = linksOf(json).filter(({ target }) => !('reference' in target))
   if (links.length === 0) return []
@@ -37,7 +39,7 @@ export function logicalReferencesIn(json: JsonObject): LogicalReference[] {
   return links.flatMap((link) => {
     const { target: holder } = link
     const [identifier] = typedIdentifiersOf(holder['identifier'])
-    if (!identifier || !Object.keys(holder).every((name) => MEMBER.test(name))) return []
+    if (!identifier || !Object.keys(holder).every((name) => REFERENCE_MEMBER.test(name))) return []
     if (!('type' in holder)) return { holder, identifier, type: impliedType(link, json) }
     const type = asText(holder['type'])?.split('/').at(-1) ?? ''
     return RESOURCE_TYPES.includes(type) ? { holder, identifier, type } : []
@@ -46,7 +48,10 @@ export function logicalReferencesIn(json: JsonObject): LogicalReference[] {
 
 /** The members that a logical reference gains when it is served with its target. */
 export const resolvedMembers = (holder: JsonObject, reference: string): JsonObject => ({
-  extension: [...asList(holder['extension']), { url: RESOLVED, valueString: reference }],
+  extension: [
+    ...asList(holder['extension']),
+    { url: RESOLVED_EXTENSION_URL, valueString: reference },
+  ],
   reference,
 })
 
@@ -62,11 +67,15 @@ export function dropResolved(
   for (const { target } of linksOf(json)) {
     const holder: FhirJson = target
     const extensions = asList(holder['extension'])
-    const mark = extensions.map(asObject).find((each) => each?.['url'] === RESOLVED)
-    if (mark === undefined) continue
-    const isAsServed = mark['valueString'] === holder['reference'] && 'identifier' in holder
+    const resolvedExtension = extensions
+      .map(asObject)
+      .find((each) => each?.['url'] === RESOLVED_EXTENSION_URL)
+    if (resolvedExtension === undefined) continue
+    const isAsServed =
+      resolvedExtension['valueString'] === holder['reference'] && 'identifier' in holder
     if (isAsServed && !needsId(holder)) delete holder['reference']
-    if (extensions.length > 1) holder['extension'] = extensions.filter((each) => each !== mark)
+    if (extensions.length > 1)
+      holder['extension'] = extensions.filter((each) => each !== resolvedExtension)
     else delete holder['extension']
   }
 }

@@ -29,8 +29,9 @@ export class OpenedBodies {
   }
 
   /**
-   * Keeps a page's bodies for this request, and in the read session if the node watches them.
-   * `asOf` is the read session's `seen` from before the page was asked for.
+   * Keeps a page's bodies for this request. If the node reports their changes, which `keptUntilMs`
+   * shows, it also keeps them in the read session, the cache that the caller's requests share.
+   * `asOf` is the session's count of changes from before the page was asked for.
    */
   addPage(session: ReadSession | undefined, asOf: number, { items, keptUntilMs }: Permitted): void {
     this.add(items)

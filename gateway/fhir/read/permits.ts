@@ -89,7 +89,7 @@ export function asLedgerRequester(caller: Caller): Caller & { readonly details: 
  * whole read once. One page cannot be repeated alone: the later pages are already decided, and a
  * new decision may end at another entry.
  */
-async function unlessDenied<T>(
+async function readIfPermitted<T>(
   read: (isRepeat: boolean) => Promise<T>,
   { isRepeat } = { isRepeat: false },
 ): Promise<T | undefined> {
@@ -101,7 +101,7 @@ async function unlessDenied<T>(
     const isOutage = code !== RECORD_LOST && (OUTAGES.has(code) || isPackFault(error))
     if (!isOutage) throw error
     const deservesRepeat = !isRepeat && (code === REFUSED || wasClosed(error))
-    if (deservesRepeat) return unlessDenied(read, { isRepeat: true })
+    if (deservesRepeat) return readIfPermitted(read, { isRepeat: true })
     throw unavailable(code)
   }
 }
@@ -156,7 +156,7 @@ export class Permits {
     selection: Pick<ChartRequestInput, 'records' | 'classes'> = {},
     plan?: PagePlan,
   ): Promise<Permitted[] | undefined> {
-    return unlessDenied(async (isRepeat) => {
+    return readIfPermitted(async (isRepeat) => {
       const planned =
         plan && !isRepeat
           ? new PlannedDecisions(plan, (entries) => partAfter(entries, 0))
@@ -200,7 +200,7 @@ export class Permits {
       sections: [0, 1],
       action: 'read',
     } as const
-    return unlessDenied(async () => {
+    return readIfPermitted(async () => {
       const access = await requestAccess(this.#client, asked, options)
       const opened = openedOf(access.receipt)
       if (opened !== undefined) return this.#open({ ...access, opened }, session)
@@ -213,7 +213,9 @@ export class Permits {
 
   /** Lists the chart's format 1 records, if the node's check of the read session has not. */
   async listOlder(permit: Uint8Array): Promise<OlderRecord[]> {
-    return (await unlessDenied(() => listOlderRecords(this.#client, permit, this.#options))) ?? []
+    return (
+      (await readIfPermitted(() => listOlderRecords(this.#client, permit, this.#options))) ?? []
+    )
   }
 
   /** Opens records in format 1. `missing` has the cause for each one that could not be read. */

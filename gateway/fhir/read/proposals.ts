@@ -62,7 +62,7 @@ export function proposeAll(
       ? draftAfterChanges(cached.listing, session.changedAfter(cached.asOf))
       : await firstDraft(dependencies, question)
     if (draft === undefined) return null
-    const listing = await completeDraft(dependencies, withAudit(session, draft))
+    const listing = await completeDraft(dependencies, withAuditEntry(session, draft))
     if (listing === undefined) return null
     // Each conditional write asks for another identifier, and would only evict the other proposals.
     // So it is not cached.
@@ -75,7 +75,7 @@ export function proposeAll(
  * Makes sure that the draft needs a decision, because a search must show in the audit trail even if
  * it finds nothing. A random id opens no record.
  */
-export function withAudit(session: ReadSession, draft: Draft): Draft {
+export function withAuditEntry(session: ReadSession, draft: Draft): Draft {
   if (draft.toDescribe.length > 0 || session.hasPermit) return draft
   const anyId = draft.rows[0]?.id ?? toHex(randomBytes(32))
   return { ...draft, toDescribe: [anyId] }

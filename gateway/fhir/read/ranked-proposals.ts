@@ -15,7 +15,7 @@ import type { Candidate, Question } from '../../../custodian-api/messages/candid
 import type { RankedRecords, Ranking } from '../../../custodian-api/messages/ranking.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { askCustodian, completeDraft, draftFrom, permittedVersions } from './proposals.ts'
-import { proposeAll, withAudit, WITHHELD, type ProposalParts } from './proposals.ts'
+import { proposeAll, withAuditEntry, WITHHELD, type ProposalParts } from './proposals.ts'
 import type { Proposal } from './read-sessions.ts'
 import { askInSession, WITHOUT_QUORUM } from './session-check.ts'
 
@@ -146,7 +146,7 @@ async function listFirst(
   const isAuditedLater = opensRecord && draft.rows.length > 0
   const listing = await completeDraft(
     dependencies,
-    isAuditedLater ? draft : withAudit(dependencies.session, draft),
+    isAuditedLater ? draft : withAuditEntry(dependencies.session, draft),
   )
   if (listing === undefined) return null
   const last = surplus.size > 0 ? first[ranking.count - 1] : undefined

@@ -6,10 +6,9 @@
  * which a resource is called linked. A confined caller has a token for only one patient.
  *
  * Charts are joined if they are one patient's at several hospitals, and are served under one
- * Patient. A chart is closed to a confined caller whose token does not cover it. A gap is a
- * permitted record or chart that could not be read. An institution chart holds a hospital's
- * provider records. The last 32 hex digits of a packed record's id are the first 32 of its chart's
- * account.
+ * Patient. A gap is a permitted record or chart that could not be read. An institution chart holds
+ * a hospital's provider records. The last 32 hex digits of a packed record's id are the first 32 of
+ * its chart's account.
  */
 import { institutionChartOf } from '../../../client/packs/institution-record.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
@@ -68,8 +67,12 @@ export class RequestReading {
   )
   readonly #mergedWith = memoize(async (chart: Chart) => {
     const accounts = this.isInstitutionChart(chart.subject) ? [] : await chart.accounts()
-    const open = accounts.map(fromHex).filter((account) => !this.#isClosed(account))
-    return open.length === 0 ? [chart] : open.map((account) => this.chart(account))
+    const coveredAccounts = accounts
+      .map(fromHex)
+      .filter((account) => !this.#isOutsideToken(account))
+    return coveredAccounts.length === 0
+      ? [chart]
+      : coveredAccounts.map((account) => this.chart(account))
   })
   readonly #usesSession: boolean
   /** For a confined caller: who signs for each account that it may open. */
@@ -110,7 +113,7 @@ export class RequestReading {
   }
 
   /** Opens the approved charts to a confined caller, who sees no patient until this has run. */
-  async admitApproved(): Promise<void> {
+  async openApprovedCharts(): Promise<void> {
     const { charts, grant } = this.caller
     if (charts === undefined) return
     if (charts.length === 0) throw forbidden('the token is for no patient')
@@ -124,7 +127,7 @@ export class RequestReading {
       if (grant.profile.kind === 'clinician')
         for (const hex of await this.chart(subject).accounts()) this.#signers.set(hex, client)
     }
-    if (charts.length > 1) this.reportOutages()
+    if (charts.length > 1) this.tolerateChartOutages()
     await this.join(charts.map(({ subject }) => subject))
   }
 
@@ -137,11 +140,14 @@ export class RequestReading {
   }
 
   /** From now on, a chart that is unavailable is a gap in `issues`, and the others are served. */
-  reportOutages(): void {
+  tolerateChartOutages(): void {
     this.#outages ??= new Map()
   }
 
-  /** The charts of a caller that is confined to one patient. The first has her id. */
+  /**
+   * The charts of a token for one patient, of which the first has her id. Undefined for any other
+   * token.
+   */
   get confined(): readonly Chart[] | undefined {
     return this.caller.charts && [...this.#joined.keys()]
   }
@@ -188,6 +194,7 @@ export class RequestReading {
     return this.#institutionChartOf(toHex(firstHalf(subject))) !== undefined
   }
 
+  /** Adds a warning to the response, unless it has one with this text. `code` is an issue type. */
   warn(code: string, diagnostics: string): void {
     if (!this.#issues.some((each) => each.diagnostics === diagnostics))
       this.#issues.push({ severity: 'warning', code, diagnostics })
@@ -230,17 +237,20 @@ export class RequestReading {
     return [...counted, ...outages]
   }
 
-  /** Throws if anything permitted could not be read, so that a gap is not taken for an absence. */
-  requireComplete(): void {
-    this.requireSettled()
+  /**
+   * Throws a 503 for an outage, and a 409 for a permitted record that is lost for good. Call it
+   * before reporting that something does not exist.
+   */
+  requireNoOutageOrLoss(): void {
+    this.requireNoOutage()
     if (this.#gaps.length > 0) throw recordLost()
   }
 
   /**
-   * Throws for a gap that a retry may close. An accepted loss passes, because waiting would not end
-   * it.
+   * Throws a 503 if something permitted could not be read, and a retry may cure that. A record that
+   * is lost for good passes, because waiting would not bring it back.
    */
-  requireSettled(): void {
+  requireNoOutage(): void {
     const warning = this.#issues.find(({ code }) => code === 'incomplete')
     const reason = warning?.diagnostics ?? this.#gaps.find(({ isLost }) => !isLost)?.text
     if (reason !== undefined) throw unavailable(reason)
@@ -255,11 +265,11 @@ export class RequestReading {
       if (isOutOfReach && total === 0) return true
       return isProposed && retryableIds(missing).length > 0
     }
-    if ([...this.#charts.values()].some(looksEmpty)) this.requireSettled()
+    if ([...this.#charts.values()].some(looksEmpty)) this.requireNoOutage()
   }
 
   /** Throws if the request for a whole chart failed. */
-  requireEachChart(): void {
+  requireEveryChartRead(): void {
     if (this.#outages?.size) throw unavailable(this.#gaps.at(-1)!.text)
   }
 
@@ -311,7 +321,7 @@ export class RequestReading {
   }
 
   /** Notes that the caller gets these linked records, so that it is told when they are gone. */
-  handOut(list: readonly Served[]): void {
+  recordAsServed(list: readonly Served[]): void {
     for (const copy of copiesAmong(list)) this.copies.push(copy)
   }
 
@@ -351,7 +361,8 @@ export class RequestReading {
     return this.caller.scopes.allows(type, 'r') || this.caller.scopes.allows(type, 's')
   }
 
-  #isClosed(subject: Uint8Array): boolean {
+  /** Whether a token for one patient does not cover this chart, which then reads as empty. */
+  #isOutsideToken(subject: Uint8Array): boolean {
     if (this.caller.charts === undefined || this.#signers.has(toHex(subject))) return false
     return !this.isInstitutionChart(subject)
   }
@@ -361,7 +372,7 @@ export class RequestReading {
     const client = this.#signers.get(toHex(subject)) ?? caller.client
     const chart: Chart = new Chart(context, { ...caller, client, charts: undefined }, subject, {
       usesSession: this.#usesSession,
-      isClosed: this.#isClosed(subject),
+      isClosed: this.#isOutsideToken(subject),
       filter,
       links: this.scopeLinks,
       mark: async ({ json }) => {

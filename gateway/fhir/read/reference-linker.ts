@@ -254,8 +254,9 @@ export class ReferenceLinker {
     const found = await Promise.all(
       charts.map((each) => this.#resolverOf(each).candidatesFor(lookups)),
     )
-    // A record that did not open may be the target. So unless all have opened, neither one that was
-    // entered in error nor one in a further chart stands in for it.
+    // A record that did not open may be the target. So while a chart has such a record
+    // (`isUnsettled`), neither one that was entered in error nor one in a further chart stands in
+    // for it.
     const hasOpenedAll = charts.every(({ isUnsettled }) => !isUnsettled)
     const withoutCandidate: Lookup[] = []
     for (const [at, lookup] of lookups.entries()) {

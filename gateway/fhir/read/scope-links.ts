@@ -66,7 +66,7 @@ export class ScopeLinks {
   /** The types whose links may lead out of the scopes. */
   readonly #linkedTypes = [...ORIGINAL_TYPES, ...CITED_TYPES]
   /** Whether each version may be served, by `versionKey`. */
-  readonly #isOpen = new Map<string, boolean>()
+  readonly #isAllowedByKey = new Map<string, boolean>()
   /**
    * The charts that have links into a merged account, whose changes their read sessions do not
    * follow.
@@ -90,10 +90,10 @@ export class ScopeLinks {
 
   /** Returns the `versionKey` of each of these packed versions that its links put out of scope. */
   async withheld(versions: readonly VersionName[]): Promise<Set<string>> {
-    const unchecked = versions.filter((each) => !this.#isOpen.has(keyOf(each)))
-    const open = await this.#openByLinks(unchecked, 0)
-    for (const key of unchecked.map(keyOf)) this.#isOpen.set(key, open.has(key))
-    return new Set(versions.map(keyOf).filter((key) => !this.#isOpen.get(key)))
+    const unchecked = versions.filter((each) => !this.#isAllowedByKey.has(keyOf(each)))
+    const open = await this.#allowedByLinks(unchecked, 0)
+    for (const key of unchecked.map(keyOf)) this.#isAllowedByKey.set(key, open.has(key))
+    return new Set(versions.map(keyOf).filter((key) => !this.#isAllowedByKey.get(key)))
   }
 
   /** As `withheld`, for any permitted rows of one chart. It returns their ids. */
@@ -114,16 +114,16 @@ export class ScopeLinks {
     const versions = this.#linkable(subject, inScope.ofTypes(this.#linkedTypes))
     const cached = narrowingCache.get(permitted)
     // This request's earlier results may be older than the listing, so they are not used.
-    const open = cached?.types === types ? cached.open : await this.#openByLinks(versions, 0)
+    const open = cached?.types === types ? cached.open : await this.#allowedByLinks(versions, 0)
     // Cache the result only if the read session will learn of every change to it, and all has
     // opened.
     if (!this.#linkedAcrossAccounts.has(subject) && !this.#dependencies.chart(subject).isUnsettled)
       narrowingCache.set(permitted, { types, open })
     const withheldIds = new Set<string>()
     for (const each of versions) {
-      const isOpen = open.has(keyOf(each))
-      this.#isOpen.set(keyOf(each), isOpen)
-      if (!isOpen) withheldIds.add(each.record)
+      const isAllowed = open.has(keyOf(each))
+      this.#isAllowedByKey.set(keyOf(each), isAllowed)
+      if (!isAllowed) withheldIds.add(each.record)
     }
     if (withheldIds.size === 0) return inScope
     return new Listing(inScope.rows.filter(({ id }) => !withheldIds.has(id)))
@@ -141,11 +141,13 @@ export class ScopeLinks {
   }
 
   /** The keys of the versions that their links leave open. All are judged together, to share decisions. */
-  async #openByLinks(versions: readonly VersionName[], depth: number): Promise<Set<string>> {
+  async #allowedByLinks(versions: readonly VersionName[], depth: number): Promise<Set<string>> {
     const open = new Set<string>()
+    // Links that lead too deep count as outside the scopes.
     if (depth > LINK_DEPTH_MAX) return open
     for (const [subject, chartVersions] of bySubject(versions)) {
       const found = await this.#dependencies.findLinks(subject, chartVersions)
+      // A version whose links are unknown (null) is dropped here, and so withheld.
       const linksOfVersions = found.flatMap((needs, at) =>
         needs ? { ...needs, key: keyOf(chartVersions[at]!) } : [],
       )
@@ -206,6 +208,6 @@ export class ScopeLinks {
         else withoutLinks.push(keyOf(each))
       })
     }
-    return new Set([...withoutLinks, ...(await this.#openByLinks(linked, depth + 1))])
+    return new Set([...withoutLinks, ...(await this.#allowedByLinks(linked, depth + 1))])
   }
 }

@@ -1,4 +1,9 @@
-/** Asks the institution's own node about one caller's read session on one chart. */
+/**
+ * Asks the institution's own node about one caller's read session on one chart.
+ *
+ * A read session is the gateway's cache of what the caller has opened (read-sessions.ts). The RPC
+ * calls it `visit`, and `seen` counts the changes that it has applied.
+ */
 import { toHex } from '../../../primitives/bytes.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import type { RpcParams, RpcVisitState } from '../../../primitives/rpc-types.ts'
@@ -37,6 +42,7 @@ export interface Checked {
   readonly accounts: readonly string[] | undefined
 }
 
+/** Builds the result from the node's answer. `state` is undefined if the node gave none. */
 export const checkedFrom = (
   state: RpcVisitState | undefined,
   session: ReadSession | undefined,
@@ -45,8 +51,10 @@ export const checkedFrom = (
   session,
   isDivided: state?.divided === true,
   revision: state?.revision,
-  // Without a read session, a consent may begin between this answer and the decision.
+  // Without a read session, a consent may begin between this answer and the ledger's decision. So
+  // the node's list is then not used.
   older: state?.visit ? state.older : undefined,
+  // The node leaves out `merged` if there is only this account.
   accounts: state && (state.merged ?? [subject]),
 })
 
@@ -63,6 +71,7 @@ export function askOwnNode(
   }
   return context.service(OwnNode).ask((node, options) =>
     node.callSigned('visit_check', params, options).catch((error: unknown) => {
+      // An older node refuses the parameter `records`. That counts as no answer.
       if (errorCode(error) !== 'RPC_PARAMS_INVALID' || !question.records) throw error
       return undefined
     }),

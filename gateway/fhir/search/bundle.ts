@@ -6,12 +6,13 @@ import type { FhirJson } from '../json.ts'
 import type { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { openCursor, sealCursor, type SortKey } from './paging.ts'
-import { allowOnly } from './query.ts'
+import { refuseOtherParameters } from './query.ts'
 
 /** One page of a request to `path`. A link to the next page carries a cursor and the page size. */
 export class PageRequest {
   /** The parameters of the first request. */
   readonly params: URLSearchParams
+  /** The sort key of the previous page's last result. Undefined on the first page. */
   readonly after: SortKey | undefined
   readonly #reading: RequestReading
   readonly #url: string
@@ -31,9 +32,10 @@ export class PageRequest {
     this.params = position === undefined ? params : new URLSearchParams(position.query)
     this.after = position?.after
     if (position === undefined) return
-    // Clients add a page size to the link, or repeat their first parameters. The cursor replaces an offset.
+    // Clients repeat their first parameters beside the cursor, which is allowed. Of new ones, only
+    // those about paging are. `_count` takes effect, and the cursor replaces an offset.
     const added = [...params].filter(([name, value]) => !this.params.has(name, value))
-    allowOnly(new URLSearchParams(added), ['_cursor', '_count', '_offset', '_total'])
+    refuseOtherParameters(new URLSearchParams(added), ['_cursor', '_count', '_offset', '_total'])
     const count = params.getAll('_count').at(-1)
     if (count !== undefined) this.params.set('_count', count)
   }
@@ -65,6 +67,7 @@ export class PageRequest {
       const query = new URLSearchParams({ ...(count && { _count: count }), _cursor: cursor })
       link.push({ relation: 'next', url: `${this.#url}?${query.toString()}` })
     }
+    // Throws a 503 if the page is empty only because of an outage.
     if (entries.length === 0) this.#reading.requireInReach(total)
     const { issues } = this.#reading
     const entry = [...entries]
@@ -95,6 +98,7 @@ function outcomeEntry(resource: object): object {
   return { fullUrl, resource, search: { mode: 'outcome' } }
 }
 
+/** The resource's full URL on this server. */
 export const urlOf = ({ context }: RequestReading, { type, json }: Served): string =>
   `${baseUrlOf(context)}/${type}/${json['id'] as string}`
 
@@ -105,7 +109,7 @@ export function entryOf(
   search: object,
   resource = served.json,
 ): object {
-  reading.handOut([served])
+  reading.recordAsServed([served])
   return { fullUrl: urlOf(reading, served), resource, search }
 }
 

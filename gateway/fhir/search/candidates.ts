@@ -17,7 +17,7 @@ import type { Query } from './query.ts'
 import { tokensIn } from './values.ts'
 
 /** Returns the codes of a plain token filter on these elements, and undefined for other filters. */
-function valuesIn(elements: readonly unknown[], filter: Filter): string[] | undefined {
+function tokenCodesOn(elements: readonly unknown[], filter: Filter): string[] | undefined {
   const { parameter, modifier, values } = filter
   const isCovered = parameter.paths.every((path) => path.length === 1 && elements.includes(path[0]))
   if (parameter.type !== 'token' || modifier || !isCovered) return undefined
@@ -35,17 +35,18 @@ const needsDescriptor = ({ name, paths }: SearchParameter): boolean =>
 /** Turns a search into a question for the custodian, if outlines of one type can answer it. */
 export function toCustodianQuestion(query: Query): Question | undefined {
   const { type, filters, sort, joins, includes } = query
-  const byCode = filters.find((each) => valuesIn(['code'], each))
+  const byCode = filters.find((each) => tokenCodesOn(['code'], each))
   const others = [...filters.filter((each) => each !== byCode), ...sort]
   if (joins.length + includes.length > 0) return undefined
   if (others.some(({ parameter }) => needsDescriptor(parameter))) return undefined
-  // These can give a total without serving a record, and the trail must list the descriptors behind
-  // it. So they get no proposal.
+  // A count or an offset can give a total without serving a record, and the audit trail must list
+  // the descriptors behind that total. So such a search gets no question, and lists the chart.
   if (query.count === 0 || query.offset > 0) return undefined
-  const identifiers = filters.map((each) => valuesIn(IDENTIFIER_ELEMENTS, each)).find(Boolean)
+  const identifiers = filters.map((each) => tokenCodesOn(IDENTIFIER_ELEMENTS, each)).find(Boolean)
+  // Null means that the custodian does not filter by that field.
   return {
     type,
-    codes: byCode ? valuesIn(['code'], byCode)! : null,
+    codes: byCode ? tokenCodesOn(['code'], byCode)! : null,
     identifiers: identifiers?.map(checksumOf) ?? null,
   }
 }
@@ -60,5 +61,6 @@ export async function candidatesIn(
   // To follow the links of every document, one listing is cheaper than their descriptors by name.
   const followsLinks = scopeLinks && mayHaveLinks(query.type) && !question?.identifiers
   const proposed = question && !followsLinks ? await chart.proposed(question) : undefined
+  // Without a proposal from the custodian, the whole chart is listed.
   return proposed ?? chart.listing()
 }

@@ -8,17 +8,17 @@ import { badRequest, notFound, Refusal } from '../../core/refusal.ts'
 import { baseUrlOf } from '../http.ts'
 import { isFhirId } from '../ids.ts'
 import type { FhirJson } from '../json.ts'
-import { ownPatient, readableAmong } from '../patients/namesakes.ts'
+import { readTokenPatient, readableAmong } from '../patients/namesakes.ts'
 import type { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { urlOf } from './bundle.ts'
-import { patientsWith } from './indexes.ts'
+import { findPatientsByIdentifier } from './indexes.ts'
 import { parseToken } from './matching.ts'
-import { allowOnly } from './query.ts'
+import { refuseOtherParameters } from './query.ts'
 
 const TARGETS_MAX = 32
 
-const unknownDomain = (status: number, diagnostics: string): Refusal =>
+const unknownSystem = (status: number, diagnostics: string): Refusal =>
   new Refusal(status, 'GATEWAY_BAD_REQUEST', diagnostics, {
     issues: [{ severity: 'error', code: 'code-invalid', diagnostics }],
   })
@@ -27,10 +27,11 @@ const listIdentifiers = (patients: readonly Served[]) =>
   patients.flatMap(({ json }) => identifiersOf(json['identifier']))
 
 /**
- * Whether an identifier system is known, as far as this caller may learn. A system that few
- * patients have would give them away, so the caller must be able to read one of them.
+ * Whether an identifier system is known, as far as this caller may learn. Admitting to a system
+ * that few patients have would give them away, so such a system is known only if the caller may
+ * read one of them. `found` are the Patients that the source identifier has found.
  */
-async function isKnownDomain(
+async function isKnownSystem(
   reading: RequestReading,
   system: string,
   found: Served[],
@@ -38,23 +39,33 @@ async function isKnownDomain(
   const hasSystem = (patients: Served[]): boolean =>
     listIdentifiers(patients).some((each) => each.system === system)
   if (system === baseUrlOf(reading.context) || hasSystem(found)) return true
-  const tokensPatient = await ownPatient(reading)
+  // A token for one patient learns only of her systems. Any other token gives undefined here.
+  const tokensPatient = await readTokenPatient(reading)
   if (tokensPatient !== undefined) return hasSystem(tokensPatient)
+  // The custodian, which indexes this institution's patients, accepts no system this long.
   if (system.length > IDENTITY_LIMITS.charactersMax) return false
   const { door: custodian } = reading.context.institution
-  const holders = await custodian.findInSystem(system)
-  if (holders === undefined || holders.length === HOLDERS_MAX) return true
-  for (const account of await readableAmong(reading, holders))
+  const accountsInSystem = await custodian.findInSystem(system)
+  // The custodian lists at most `HOLDERS_MAX` accounts. A full list means that the system is common
+  // and gives nobody away, so it is known. Undefined comes from a custodian that is too old for
+  // this request, and every system then counts as known.
+  if (accountsInSystem === undefined || accountsInSystem.length === HOLDERS_MAX) return true
+  for (const account of await readableAmong(reading, accountsInSystem))
     if (hasSystem(await reading.named([`Patient/${toHex(account)}`]))) return true
   return false
 }
 
+/**
+ * Answers `$ihe-pix`: finds the readable Patients who have `sourceIdentifier`, and returns their
+ * other identifiers and their URLs as a Parameters. This server's base URL is the system of Patient
+ * ids. An unknown source system gets a 400, an unknown target system a 403, and no match a 404.
+ */
 export async function crossReference(
   reading: RequestReading,
   params: URLSearchParams,
 ): Promise<FhirJson> {
   requireScope(reading.caller, 'Patient', 's')
-  allowOnly(params, ['sourceIdentifier', 'targetSystem'])
+  refuseOtherParameters(params, ['sourceIdentifier', 'targetSystem'])
   const [source, ...more] = params.getAll('sourceIdentifier').map(parseToken)
   const { system, code } = source ?? {}
   if (!system || !code || more.length > 0)
@@ -65,19 +76,23 @@ export async function crossReference(
   const base = baseUrlOf(reading.context)
   const id = code.replace(/^Patient\//, '')
   const isByPatientId = system === base && isFhirId(id)
+  // Other institutions are searched too.
   const isLocal = false
   const found = await (isByPatientId
     ? reading.named([`Patient/${id}`])
-    : patientsWith(reading, [{ system, code }], isLocal))
-  if (found.length === 0) reading.requireComplete()
-  else reading.requireSettled()
-  if (!(await isKnownDomain(reading, system, found)))
-    throw unknownDomain(400, 'sourceIdentifier Assigning Authority not found')
+    : findPatientsByIdentifier(reading, [{ system, code }], isLocal))
+  // An outage always fails the request. A record that is lost for good fails it only if nobody was
+  // found, because a 404 would then claim that there is no such patient.
+  if (found.length === 0) reading.requireNoOutageOrLoss()
+  else reading.requireNoOutage()
+  if (!(await isKnownSystem(reading, system, found)))
+    throw unknownSystem(400, 'sourceIdentifier Assigning Authority not found')
   for (const target of targets)
-    if (!(await isKnownDomain(reading, target, found)))
-      throw unknownDomain(403, 'targetSystem not found')
+    if (!(await isKnownSystem(reading, target, found)))
+      throw unknownSystem(403, 'targetSystem not found')
   if (found.length === 0) throw notFound('sourceIdentifier Patient Identifier not found')
 
+  // Rewrites each Patient's id to the one that this caller knows, which the URLs need.
   await reading.link(found)
   return toParameters(reading, found, { system, code }, targets)
 }

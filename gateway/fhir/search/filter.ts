@@ -34,21 +34,24 @@ export function relative({ context }: RequestReading, value: string): string {
 }
 
 /** The references that a filter asks for. A bare id stands for each type of target. */
-export const wantedBy = (reading: RequestReading, { parameter, values }: Filter): string[] =>
+export const wantedReferences = (
+  reading: RequestReading,
+  { parameter, values }: Filter,
+): string[] =>
   values.flatMap((value) => {
     const name = relative(reading, unescaped(value))
     return isFhirId(name) ? parameter.targets.map((target) => `${target}/${name}`) : name
   })
 
 /** Links the resources, with every reference that the parameter covers. */
-export const linkAlong = (
+export const resolveParameter = (
   reading: RequestReading,
   list: readonly Served[],
   parameter: SearchParameter,
   { valuesOf }: TypeParameters,
 ): Promise<void> => reading.follow(list, parameter.targets, ({ json }) => valuesOf(parameter, json))
 
-/** Where a parameter leads from a resource after `linkAlong`, as `Type/id` on the ledger. */
+/** Where a parameter leads from a resource after `resolveParameter`, as `Type/id` on the ledger. */
 export const targetsOf = (
   reading: RequestReading,
   served: Served,
@@ -70,19 +73,19 @@ function permittedBranches(caller: Caller, { branches }: Join): Conditions[] {
  * Lists the branches of all chains and `_has` at every depth, and checks the token's scopes for
  * them. Call it before reading, so that a refusal does not depend on the records.
  */
-export const checkJoins = (
+export const authorizeAndListJoins = (
   caller: Caller,
   { joins }: Conditions,
 ): { branch: Conditions; isReverse: boolean }[] =>
   joins.flatMap((join) =>
     permittedBranches(caller, join).flatMap((branch) => [
       { branch, isReverse: join.isReverse },
-      ...checkJoins(caller, branch),
+      ...authorizeAndListJoins(caller, branch),
     ]),
   )
 
 /** The charts in which references to these resources are looked for. */
-export async function chartsAround(
+export async function findPatientCharts(
   reading: RequestReading,
   list: readonly Served[],
 ): Promise<Set<Chart>> {
@@ -151,10 +154,10 @@ const referenceOrUrlIn = (value: unknown): unknown => asObject(value)?.['referen
 const keepReferring: Keep<Filter> = async (reading, list, filter, parameters) => {
   const { parameter, values } = filter
   const aliases = reading.context.service(Aliases)
-  await linkAlong(reading, list, parameter, parameters)
+  await resolveParameter(reading, list, parameter, parameters)
   const links = list.map((served) => targetsOf(reading, served, parameter, parameters))
   const types = new Set(links.flat().map(typeIn))
-  const wantedNames = wantedBy(reading, filter)
+  const wantedNames = wantedReferences(reading, filter)
   const names = new Set<unknown>(wantedNames)
   for (const name of wantedNames.filter((each) => types.has(typeIn(each)))) {
     const [type, id = ''] = name.split('/')
@@ -210,25 +213,30 @@ const citedIn = new WeakMap<Chart, Map<Join, Set<string>>>()
 /** Applies a `_has`: keeps the resources that a matching resource cites. */
 const keepCited: Keep<Join> = async (reading, list, join, parameters, onJoined) => {
   const branch = permittedBranches(reading.caller, join)[0]!
-  const test = await rowTest(reading, branch, parameters)
+  const test = await compileDescriptorTest(reading, branch, parameters)
   const scan = async (chart: Chart): Promise<Set<string>> => {
     const names = new Set<string>()
+    // Null means that the descriptor rules the row out. All other rows must be opened.
     const mayMatch = (row: Row): boolean => test(row) !== null
     for await (const batch of resourcesIn(reading, chart, [branch.type], mayMatch)) {
       onJoined?.(batch)
       const matches = await keepMatches(reading, batch, branch, parameters, onJoined)
-      await linkAlong(reading, matches, join.parameter, parameters)
+      await resolveParameter(reading, matches, join.parameter, parameters)
       for (const served of matches)
         for (const name of targetsOf(reading, served, join.parameter, parameters)) names.add(name)
     }
     return names
   }
   const cited: Set<string>[] = []
-  await forEachBounded([...(await chartsAround(reading, list))], CHARTS_AT_ONCE, async (chart) => {
-    const names = citedIn.get(chart)?.get(join) ?? (await scan(chart))
-    citedIn.set(chart, new Map(citedIn.get(chart)).set(join, names))
-    cited.push(names)
-  })
+  await forEachBounded(
+    [...(await findPatientCharts(reading, list))],
+    CHARTS_AT_ONCE,
+    async (chart) => {
+      const names = citedIn.get(chart)?.get(join) ?? (await scan(chart))
+      citedIn.set(chart, new Map(citedIn.get(chart)).set(join, names))
+      cited.push(names)
+    },
+  )
   return list.filter((served) => cited.some((names) => names.has(nameOf(served))))
 }
 
@@ -236,7 +244,7 @@ const keepCited: Keep<Join> = async (reading, list, join, parameters, onJoined) 
  * Compiles the conditions into a test of descriptors, which opens no body. The test returns the
  * outline of a row that matches, null if it does not, and undefined if only its body can tell.
  */
-export async function rowTest(
+export async function compileDescriptorTest(
   reading: RequestReading,
   { type, filters, joins }: Conditions,
   parameters: TypeParameters,
@@ -285,7 +293,7 @@ export const keepMatches: Keep<Conditions> = async (
   }
   for (const join of joins) {
     if (found.length === 0) break
-    if (!join.isReverse) await linkAlong(reading, found, join.parameter, parameters)
+    if (!join.isReverse) await resolveParameter(reading, found, join.parameter, parameters)
     const keepJoined = join.isReverse ? keepCited : keepChained
     found = await keepJoined(reading, found, join, parameters, onJoined)
   }

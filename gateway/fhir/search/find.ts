@@ -7,13 +7,13 @@ import type { Listing, Row } from '../read/listing.ts'
 import { CHARTS_AT_ONCE, type RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { candidatesIn } from './candidates.ts'
-import { keepMatches, rowTest } from './filter.ts'
-import { recordsWith } from './indexes.ts'
+import { keepMatches, compileDescriptorTest } from './filter.ts'
+import { readRecordsByCode } from './indexes.ts'
 import type { ConditionScans } from './list-condition.ts'
 import { codesIn } from './list-question.ts'
 import { tokensOf, type Token } from './matching.ts'
 import type { TypeParameters } from './parameters.ts'
-import { nowhereToLook, placesOf } from './places.ts'
+import { nowhereToLook, planSearch } from './places.ts'
 import type { Filter, Query } from './query.ts'
 import { tokensIn } from './values.ts'
 
@@ -80,15 +80,17 @@ export async function findMatches(
     served = [],
     codes,
     isList,
-  } = await placesOf(reading, query, parameters, isLocal)
+  } = await planSearch(reading, query, parameters, isLocal)
+  // The search names no chart. It then needs an identifier, and a caller that allows scans.
   if (isList) {
     const identifier = query.filters.find(namesIdentifier)
     if (!scans || !identifier) throw nowhereToLook(parameters)
     return scans.find(reading, query, parameters, identifier)
   }
-  const candidates = served.concat(codes ? await recordsWith(reading, query.type, codes) : [])
+  const candidates = served.concat(codes ? await readRecordsByCode(reading, query.type, codes) : [])
   const lists = [await keepMatches(reading, candidates, query, parameters)]
-  const test = await rowTest(reading, query, parameters)
+  const test = await compileDescriptorTest(reading, query, parameters)
+  // The test gives null only if the row's descriptor rules it out. All other rows must be opened.
   const mayMatch = (row: Row): boolean => test(row) !== null
   await forEachBounded(charts, CHARTS_AT_ONCE, async (chart) => {
     const listing = await (listsCharts ? chart.listing() : candidatesIn(reading, chart, query))

@@ -25,27 +25,27 @@ export interface Page {
 }
 
 /**
- * Fills `memo`, a cache of one result for each row. It opens the rows that have none, a batch at a
- * time, and keeps only the result. `judge` prepares a batch, and returns the function that gives
- * each resource's result.
+ * Fills `cache` with one result for each row. It opens the bodies of the rows that have none, a
+ * batch at a time, and keeps only the result. `prepareBatch` returns the function that gives each
+ * resource's result.
  */
-export async function judgeBodies<T>(
+export async function cacheBodyResults<T>(
   chart: Chart,
   rows: readonly Row[],
-  memo: WeakMap<Row, T>,
-  judge: (batch: readonly Served[]) => Promise<(served: Served) => T>,
+  cache: WeakMap<Row, T>,
+  prepareBatch: (batch: readonly Served[]) => Promise<(served: Served) => T>,
 ): Promise<void> {
-  const due = rows.filter((row) => !memo.has(row))
-  const byId = new Map(due.map((row) => [row.id, row]))
-  for await (const batch of chart.open(due)) {
-    const resultFor = await judge(batch)
-    for (const served of batch) memo.set(byId.get(toHex(served.record))!, resultFor(served))
+  const uncachedRows = rows.filter((row) => !cache.has(row))
+  const byId = new Map(uncachedRows.map((row) => [row.id, row]))
+  for await (const batch of chart.open(uncachedRows)) {
+    const resultFor = await prepareBatch(batch)
+    for (const served of batch) cache.set(byId.get(toHex(served.record))!, resultFor(served))
   }
 }
 
 /**
- * Opens the `count` hits after the cursor, or fewer if they are too large. The resources are not
- * linked yet. Records that were withheld since the listing are left out.
+ * Opens the `count` hits after the cursor, or fewer if they are too large. Their references are
+ * still as stored. Records that were withheld since the listing are left out.
  */
 export async function openPage(
   hits: readonly Hit[],
@@ -61,9 +61,9 @@ export async function openPage(
     page.filter((hit) => 'row' in hit),
     ({ chart }) => chart,
   )
-  await forEachBounded([...byChart], CHARTS_AT_ONCE, async ([chart, own]) => {
+  await forEachBounded([...byChart], CHARTS_AT_ONCE, async ([chart, chartHits]) => {
     if (isTooLarge()) return
-    for await (const batch of chart.open(own.map(({ row }) => row))) {
+    for await (const batch of chart.open(chartHits.map(({ row }) => row))) {
       for (const served of batch) {
         opened.set(toHex(served.record), served)
         bytes += served.size ?? 0

@@ -5,7 +5,14 @@ import type { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { buildProvenances } from '../us-core/provenance.ts'
 import { LINKS_MAX, type Include } from './conditions.ts'
-import { chartsAround, linkAlong, nameOf, resourcesIn, targetsOf, typeIn } from './filter.ts'
+import {
+  findPatientCharts,
+  resolveParameter,
+  nameOf,
+  resourcesIn,
+  targetsOf,
+  typeIn,
+} from './filter.ts'
 import type { TypeParameters } from './parameters.ts'
 
 /** The types that includes may add under the token. Finding what cites a resource is a search. */
@@ -23,7 +30,7 @@ function targetTypeOf({ parameter, target }: Include): string | undefined {
 }
 
 /** Reads and links the page's includes. They are sorted by name, to hide how they are stored. */
-export async function includedBy(
+export async function readIncludes(
   reading: RequestReading,
   page: readonly Served[],
   includes: readonly Include[],
@@ -47,7 +54,7 @@ export async function includedBy(
     await reading.link(list)
     const byType = Map.groupBy(list, ({ type }) => type)
     for (const { source, parameter } of rules)
-      await linkAlong(reading, byType.get(source) ?? [], parameter, parameters)
+      await resolveParameter(reading, byType.get(source) ?? [], parameter, parameters)
   }
 
   /**
@@ -70,7 +77,7 @@ export async function includedBy(
     if (reverse.some(({ source }) => source === 'Provenance'))
       yield (await buildProvenances(reading, list)).filter(cites)
     const types = includedTypes(caller, reverse)
-    for (const chart of types.length > 0 ? await chartsAround(reading, list) : []) {
+    for (const chart of types.length > 0 ? await findPatientCharts(reading, list) : []) {
       for await (const batch of resourcesIn(reading, chart, types)) {
         await linkFor(batch, reverse)
         yield batch.filter(cites)

@@ -88,8 +88,11 @@ async function otherAccounts(
   }
 }
 
-/** The Patients that the caller may read and that show one of the identifiers. */
-export async function patientsWith(
+/**
+ * Finds the Patients that the caller may read and that show one of the identifiers. With `isLocal`,
+ * it asks no other institution.
+ */
+export async function findPatientsByIdentifier(
   reading: RequestReading,
   identifiers: readonly Token[],
   isLocal: boolean,
@@ -152,7 +155,7 @@ function toCodeTerm({ system, code }: Token): string {
  * Searches the encrypted index by code, page by page. Only the patients of the pages that are taken
  * are disclosed. The index also matches ICD prefixes, so the caller filters again.
  */
-export async function* hitPages(
+export async function* searchIndexByCode(
   reading: RequestReading,
   type: string,
   codes: readonly Token[],
@@ -182,15 +185,15 @@ export async function* hitPages(
   }
 }
 
-/** Discloses and opens every hit. */
-export async function recordsWith(
+/** Finds the records with one of the codes in the encrypted index, and opens them all. */
+export async function readRecordsByCode(
   reading: RequestReading,
   type: string,
   codes: readonly Token[],
 ): Promise<Served[]> {
   const { hitsMax } = SEARCH_LIMITS
   const hits: SearchHit[] = []
-  for await (const page of hitPages(reading, type, codes, { limit: hitsMax })) {
+  for await (const page of searchIndexByCode(reading, type, codes, { limit: hitsMax })) {
     hits.push(...page.hits)
     if (hits.length > hitsMax)
       throw tooCostly(`more than ${hitsMax} records have this code; search by patient`)

@@ -7,9 +7,9 @@ import { tooCostly } from '../read/permits.ts'
 import type { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { openListed, versionKeyOf } from './list-open.ts'
-import { scopesMayWithhold, startOfList, type Listed } from './list-permitted.ts'
+import { scopesMayWithhold, fetchListStart, type Listed } from './list-permitted.ts'
 import { codesIn, isIndexed } from './list-question.ts'
-import { fromTimeline, hasUnlistedRecords, UNLISTED, type List } from './list-sources.ts'
+import { fromTimeline, hasUnlistedRecords, UNLISTED_MESSAGE, type List } from './list-sources.ts'
 import { ListWork, WORK_LIMITS } from './list-work.ts'
 import { tokensOf } from './matching.ts'
 import type { TypeParameters } from './parameters.ts'
@@ -53,7 +53,7 @@ export class ConditionScans {
     // share could reopen them all without limit.
     if (withWantedValue.length > 1) this.#charge(withWantedValue)
     const { matches } = await openListed({ reading, query, parameters }, withWantedValue)
-    reading.requireComplete()
+    reading.requireNoOutageOrLoss()
     // A caller who has been shut out must get a refusal, not an answer that looks complete.
     await reading.caller.recheck()
     return [...matches.values()]
@@ -68,8 +68,8 @@ export class ConditionScans {
     { parameter }: Filter,
   ): Promise<Scanned[]> {
     const { reading, parameters } = search
-    if (await hasUnlistedRecords(reading)) throw tooCostly(`${UNLISTED}; ${ADVICE}`)
-    const { newest: snapshot, subjects } = await startOfList(reading)
+    if (await hasUnlistedRecords(reading)) throw tooCostly(`${UNLISTED_MESSAGE}; ${ADVICE}`)
+    const { newest: snapshot, subjects } = await fetchListStart(reading)
     const list: List = { ...search, isHistory: false, snapshot, subjects, after: undefined }
     const candidates: Listed[] = []
     for await (const batch of fromTimeline(list)) {
@@ -82,7 +82,7 @@ export class ConditionScans {
     while (candidates.length > 0) {
       const batch = candidates.splice(0, OPENED_AT_ONCE)
       const { matches } = await openListed(list, batch)
-      reading.requireComplete()
+      reading.requireNoOutageOrLoss()
       for (const each of batch) {
         const served = matches.get(versionKeyOf(each))
         if (served === undefined) continue

@@ -62,7 +62,7 @@ async function passMatches(
       for (const each of uncertain) work.add(each)
       if (work.isSpent) return undefined
       const { matches } = await openListed(list, uncertain)
-      list.reading.requireSettled()
+      list.reading.requireNoOutage()
       count += nextVersions.filter(
         (each) => !isUncertain(each) || matches.has(versionKeyOf(each)),
       ).length

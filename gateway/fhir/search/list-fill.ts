@@ -3,8 +3,7 @@
  * within the limits of list-work.ts.
  *
  * A page's work is the records, bytes and charts that it has opened, and is spent once it reaches a
- * limit. A scan is a list with a filter that the custodian's index cannot apply. A chart is
- * unsettled if a permitted record of it did not open, and may at the next try.
+ * limit. A scan is a list with a filter that the custodian's index cannot apply.
  */
 import { toHex } from '../../../primitives/bytes.ts'
 import { tooCostly, unavailable } from '../read/permits.ts'
@@ -18,7 +17,7 @@ import type { List } from './list-sources.ts'
 import { ListWork, PAGE_PACE, startDeadline, WORK_LIMITS, type Item } from './list-work.ts'
 
 /** If more charts than this cannot be read, the page fails instead of trying every patient. */
-const UNSETTLED_MAX = 8
+const FAILED_CHARTS_MAX = 8
 
 export interface Filled extends Page {
   /** The patients whose records were tested for the page. */
@@ -42,7 +41,7 @@ class VisibleVersions {
   readonly #checkDeadline = startDeadline()
   readonly #outOfScope = new ListWork(WORK_LIMITS.outOfScope)
   readonly #unindexedCharts = new Set<string>()
-  readonly #unsettledCharts = new Set<string>()
+  readonly #failedCharts = new Set<string>()
   /** The versions that are open and visible, and have not been taken. */
   readonly #ready: Visible[] = []
   /** The versions from the source that are not open yet. */
@@ -88,15 +87,17 @@ class VisibleVersions {
     const { reading, query } = this.#list
     for (const { subject, isUnopened } of versions)
       if (isUnopened) this.#unindexedCharts.add(toHex(subject))
-    if (this.#unindexedCharts.size > UNSETTLED_MAX)
+    if (this.#unindexedCharts.size > FAILED_CHARTS_MAX)
       throw unavailable('the custodian has not indexed them yet')
     const unjoined = { ...this.#list, query: { ...query, joins: [] } }
     const { opened, matches } = await openListed(unjoined, versions)
     for (const each of versions) {
       const key = versionKeyOf(each)
       const served = opened.get(key)
+      // `isUnsettled`: a permitted record of the chart did not open, and may at the next try. In
+      // any other chart, a version that did not open counts as outside the token's scopes.
       const { hex, isUnsettled } = reading.chart(each.subject)
-      if (isUnsettled) this.#unsettledCharts.add(hex)
+      if (isUnsettled) this.#failedCharts.add(hex)
       if (served)
         this.#ready.push({
           ...itemOf(served),
@@ -106,7 +107,7 @@ class VisibleVersions {
       else if (!isUnsettled) this.#outOfScope.add(each)
     }
     // A poller reads no warning, and would move past what did not open, so its page fails instead.
-    if (isPoll(query) || this.#unsettledCharts.size > UNSETTLED_MAX) reading.requireSettled()
+    if (isPoll(query) || this.#failedCharts.size > FAILED_CHARTS_MAX) reading.requireNoOutage()
   }
 }
 
@@ -124,7 +125,7 @@ async function testJoins(
     parameters,
     (batch) => batches.push(batch.map(itemOf)),
   )
-  if (isPoll(query)) reading.requireSettled()
+  if (isPoll(query)) reading.requireNoOutage()
   return { matches: new Set(matches), joined: batches.flat() }
 }
 
@@ -136,7 +137,8 @@ export async function fill(list: List, source: AsyncIterator<Listed[], void>): P
   const work = new ListWork(scans ? WORK_LIMITS.scan : WORK_LIMITS.indexed)
   const page: Served[] = []
   const endAt = (next: Page['next']): Filled => {
-    if (page.length === 0) reading.requireSettled()
+    // An outage must not look like an empty page.
+    if (page.length === 0) reading.requireNoOutage()
     return { page, next, patientsRead: work.charts }
   }
   // A scan's batches grow with its misses, or a rare match would cost a decision for each record.

@@ -7,7 +7,7 @@ import { findNotices, noticeUrl, type Notice } from '../copies/notices.ts'
 import type { Chart } from '../read/chart.ts'
 import type { Served } from '../read/served.ts'
 import { readableCharts } from '../readable.ts'
-import { allowedStartRange, UPDATED } from './list-question.ts'
+import { allowedStartRange, LAST_UPDATED } from './list-question.ts'
 import type { List } from './list-sources.ts'
 import type { SortKey } from './paging.ts'
 
@@ -23,6 +23,7 @@ export interface NoticePage {
 
 export const NO_NOTICES: NoticePage = { deleted: [], reopened: [] }
 
+/** Whether the requested page starts among the notices, as a history's first page does. */
 export const isAtNotices = ({ isHistory, after }: List): boolean =>
   isHistory && (after === undefined || after[0] === NOTICES)
 
@@ -30,8 +31,12 @@ export const isAtNotices = ({ isHistory, after }: List): boolean =>
  * Reads a restored record. It checks the permission first, so that a consent that has ended leaves
  * no denial in the patient's trail.
  */
-async function openAgain({ reading }: List, { subject, record, type }: Notice): Promise<Served[]> {
+async function readRestored(
+  { reading }: List,
+  { subject, record, type }: Notice,
+): Promise<Served[]> {
   const { context, caller } = reading
+  // The check is skipped for a token for one patient, and for a hospital's provider records.
   if (!reading.confined && !reading.isInstitutionChart(fromHex(subject))) {
     const readable = await readableCharts(context, caller, {
       charts: [{ subject, records: [record] }],
@@ -39,7 +44,7 @@ async function openAgain({ reading }: List, { subject, record, type }: Notice): 
     if (readable.length === 0) return []
   }
   const found = await reading.named([`${type}/${type === 'Patient' ? subject : record}`])
-  reading.requireSettled()
+  reading.requireNoOutage()
   return found
 }
 
@@ -52,7 +57,7 @@ export async function pageOfNotices(
   charts: readonly Chart[] | undefined,
 ): Promise<NoticePage> {
   const { reading, query, snapshot, after } = list
-  const sinceMs = allowedStartRange(query.filters, UPDATED).start
+  const sinceMs = allowedStartRange(query.filters, LAST_UPDATED).start
   // The cursor is `[NOTICES, chart, URL]` of the last notice. Without one, '' sorts before
   // everything.
   const [, lastChart = '', lastUrl = ''] = after?.map(String) ?? []
@@ -69,7 +74,7 @@ export async function pageOfNotices(
     if (notice.subject === lastChart && noticeUrl(notice) <= lastUrl) continue
     if (notice.isGone) deleted.push(notice)
     // A history without `_since` has a restored record among its versions, and needs none here.
-    else if (sinceMs > 0) reopened.push(...(await openAgain(list, notice)))
+    else if (sinceMs > 0) reopened.push(...(await readRestored(list, notice)))
     if (deleted.length + reopened.length === query.count)
       return { deleted, reopened, next: [NOTICES, notice.subject, noticeUrl(notice)] }
   }

@@ -28,40 +28,43 @@ async function asServed(reading: RequestReading, served: Served): Promise<Served
   if (served.type !== 'Patient') return served
   const charts = await reading.chartsOf(served.subject)
   if (charts.length === 1) return served
+  // A token for one patient sees all her accounts under the id of the first.
   if (reading.confined) return { ...served, id: charts[0]!.hex }
   const merged = await reading.patient(served.subject)
+  // Her current version gets all that merges add. Any other gets only the links between accounts.
   return merged && versionKeyOf(merged) === versionKeyOf(served)
     ? merged
     : withMergeLinks(served, charts)
 }
 
 /**
- * Opens and filters the versions. A chart's newest versions share a decision, and each older one
- * takes its own.
+ * Opens and filters the versions. A chart's newest versions share one access decision of the
+ * ledger, and each older one takes its own. An older version that is lost is noted in
+ * `chart.missing`.
  */
 export async function openListed(
   { reading, query, parameters }: Pick<List, 'reading' | 'query' | 'parameters'>,
-  due: readonly Listed[],
+  versions: readonly Listed[],
 ): Promise<OpenedVersions> {
   const opened = new Map<string, Served>()
-  const older = due.filter(({ isNewest }) => !isNewest)
+  const olderVersions = versions.filter(({ isNewest }) => !isNewest)
   const byChart = groupBy(
-    due.filter(({ isNewest }) => isNewest),
+    versions.filter(({ isNewest }) => isNewest),
     ({ subject }) => reading.chart(subject),
   )
-  await forEachBounded([...byChart], CHARTS_AT_ONCE, async ([chart, own]) => {
-    const byId = new Map(own.map((each) => [toHex(each.record), each]))
+  await forEachBounded([...byChart], CHARTS_AT_ONCE, async ([chart, chartVersions]) => {
+    const byId = new Map(chartVersions.map((each) => [toHex(each.record), each]))
     for await (const batch of chart.open([...byId.keys()].map(wantedOf))) {
       for (const served of batch) {
         const wanted = byId.get(toHex(served.record))!
         // If the record was corrected since the node was asked, the wanted version is now an older
         // one.
-        if (served.version !== wanted.version) older.push(wanted)
+        if (served.version !== wanted.version) olderVersions.push(wanted)
         else opened.set(versionKeyOf(served), await asServed(reading, served))
       }
     }
   })
-  await forEachBounded(older, CHARTS_AT_ONCE, async ({ subject, record, version }) => {
+  await forEachBounded(olderVersions, CHARTS_AT_ONCE, async ({ subject, record, version }) => {
     const chart = reading.chart(subject)
     const served = await chart.version(record, version).catch((error: unknown) => {
       if (errorCode(error) !== RECORD_LOST) throw error

@@ -18,7 +18,7 @@ import { TIMELINE_LIMITS } from '../../../custodian-api/messages/timeline.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { badRequest } from '../../core/refusal.ts'
 import { COST_MS, SearchAllowance } from '../patients/allowance.ts'
-import { OPENED } from '../patients/namesakes.ts'
+import { PATIENTS_OPENED } from '../patients/namesakes.ts'
 import type { Chart } from '../read/chart.ts'
 import { tooCostly } from '../read/permits.ts'
 import { PROVIDER_TYPES, type RequestReading } from '../read/reading.ts'
@@ -31,14 +31,14 @@ import { countMatches, positionAtOffset, TOO_MANY_TO_COUNT, whyUncounted } from 
 import { fill, type Filled } from './list-fill.ts'
 import { isAtNotices, NO_NOTICES, pageOfNotices, type NoticePage } from './list-notices.ts'
 import { versionKeyOf } from './list-open.ts'
-import { startOfList, type Snapshot } from './list-permitted.ts'
+import { fetchListStart, type Snapshot } from './list-permitted.ts'
 import type { SortKey } from './paging.ts'
 import { isScan, sortParametersOf } from './list-question.ts'
 import {
   fromCharts,
   fromTimeline,
   hasUnlistedRecords,
-  UNLISTED,
+  UNLISTED_MESSAGE,
   type List,
 } from './list-sources.ts'
 import { WORK_LIMITS } from './list-work.ts'
@@ -80,7 +80,7 @@ async function fillAfterNotices(
 }
 
 /** Refuses the counts, offsets and sorts that would open every chart. */
-function checkShape(reading: RequestReading, query: Query, isHistory: boolean): void {
+function requireListableQuery(reading: RequestReading, query: Query, isHistory: boolean): void {
   const { type, count, offset, sort } = query
   const whyNoCount = isHistory
     ? 'it is a history; follow its next links'
@@ -172,7 +172,7 @@ export async function listPage(
   asked: Query,
   isHistory = false,
 ): Promise<ListPage> {
-  checkShape(reading, asked, isHistory)
+  requireListableQuery(reading, asked, isHistory)
   const { context, caller } = reading
   const { type } = asked
   // A list of providers or for one patient's token is in known charts. Others use the timeline.
@@ -182,11 +182,11 @@ export async function listPage(
   const namesPatients = type === 'Patient' || asked.includes.length + asked.joins.length > 0
   const isCharged = namesPatients && !charts
   const allowance = isCharged ? context.service(SearchAllowance) : undefined
-  const countMax = request.params.has('_count') ? OPENED.max : OPENED.usual
+  const countMax = request.params.has('_count') ? PATIENTS_OPENED.max : PATIENTS_OPENED.usual
   const query =
     isCharged && type === 'Patient' ? { ...asked, count: Math.min(asked.count, countMax) } : asked
 
-  const { newest, subjects } = await startOfList(reading)
+  const { newest, subjects } = await fetchListStart(reading)
   const { snapshot, after, total: firstPageTotal } = decodeCursor(request.after, newest, isHistory)
   const parameters = await parametersOf(type)
   const list = { reading, query, parameters, isHistory, snapshot, after, subjects }
@@ -205,7 +205,8 @@ export async function listPage(
     : await requestedTotal(list, request, firstPageTotal)
   // A caller who has been shut out must get a refusal, not an answer that looks complete.
   if (next === undefined) await caller.recheck()
-  if (!charts && !after && (await hasUnlistedRecords(reading))) reading.warn('suppressed', UNLISTED)
+  if (!charts && !after && (await hasUnlistedRecords(reading)))
+    reading.warn('suppressed', UNLISTED_MESSAGE)
   return {
     page,
     deleted,

@@ -48,7 +48,7 @@ function refuseOldNode(error: unknown): never {
  * Fetches the newest block, and a superset of the patients whom the caller may read. `subjects` is
  * null if they are too many to name.
  */
-export async function startOfList({
+export async function fetchListStart({
   context,
   caller,
 }: RequestReading): Promise<{ readonly newest: Snapshot; readonly subjects: Uint8Array[] | null }> {
@@ -72,8 +72,8 @@ export async function startOfList({
 }
 
 /**
- * Keeps the versions that the caller may open now, in their order, so that no decision names a
- * withheld one. A version is dropped if the caller may open one of its `newer` versions.
+ * Keeps the versions that the caller may open now, in their order, so that no access decision names
+ * a withheld one. A version is dropped if the caller may open one of its `newer` versions.
  */
 export async function permittedAmong(
   { context, caller }: RequestReading,

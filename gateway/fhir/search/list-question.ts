@@ -18,14 +18,14 @@ import { badRequest } from '../../core/refusal.ts'
 import { Aliases } from '../aliases.ts'
 import { PROVIDER_TYPES, type RequestReading } from '../read/reading.ts'
 import { comparesLinks } from './conditions.ts'
-import { isTypeAndId, nameOf, typeIn, wantedBy } from './filter.ts'
+import { isTypeAndId, nameOf, typeIn, wantedReferences } from './filter.ts'
 import { parseWantedRange, type Range } from './matching.ts'
 import { LEDGER_TYPES } from './parameters.ts'
 import { SEARCH_LIMITS, type Filter, type Query } from './query.ts'
 import { tokensIn } from './values.ts'
 import { CATALOGUE_TYPES } from '../unfiled.ts'
 
-export const UPDATED = '_lastUpdated'
+export const LAST_UPDATED = '_lastUpdated'
 const ANY_TIME: Range = { start: -Infinity, end: Infinity }
 
 /** Whether the resources of this type are records in patients' charts. */
@@ -36,20 +36,21 @@ export const isListedType = (type: string): boolean =>
 export function countedParametersOf(type: string): string[] {
   const fields = Object.entries(WORKLISTS.get(type) ?? {})
   const exact = fields.filter(([, { searchType }]) => searchType !== 'reference')
-  return [...exact.map(([name]) => name), UPDATED]
+  return [...exact.map(([name]) => name), LAST_UPDATED]
 }
 
+/** The parameters by which a search across patients can be sorted. */
 export const sortParametersOf = (type: string): string[] =>
-  WORKLISTS.get(type)?.['date'] ? [UPDATED, 'date'] : [UPDATED]
+  WORKLISTS.get(type)?.['date'] ? [LAST_UPDATED, 'date'] : [LAST_UPDATED]
 
 /** A poll is a search that filters or sorts by `_lastUpdated`, to learn what has changed. */
 export const isPoll = ({ filters, sort }: Pick<Query, 'filters' | 'sort'>): boolean =>
-  [...filters, ...sort].some(({ parameter }) => parameter.name === UPDATED)
+  [...filters, ...sort].some(({ parameter }) => parameter.name === LAST_UPDATED)
 
 /** Whether the timeline rules out nearly all records that fail the filter. */
 export function isIndexed(type: string, filter: Filter): boolean {
   const { parameter, modifier } = filter
-  if (parameter.name === UPDATED) return true
+  if (parameter.name === LAST_UPDATED) return true
   const field = WORKLISTS.get(type)?.[parameter.name]
   if (field === undefined) return false
   if (modifier === 'text') return field.hasText === true
@@ -115,7 +116,7 @@ async function namesFor(reading: RequestReading, filter: Filter): Promise<string
   if (filter.values.length > SEARCH_LIMITS.placesMax)
     throw badRequest(`${filter.parameter.name} takes at most ${SEARCH_LIMITS.placesMax} values`)
   const aliases = context.service(Aliases)
-  const names = wantedBy(reading, filter)
+  const names = wantedReferences(reading, filter)
   const targets: string[] = []
   for (const name of names.filter(isTypeAndId)) {
     const [type, idOrAlias] = name.split('/') as [string, string]

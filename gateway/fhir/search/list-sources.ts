@@ -24,7 +24,7 @@ import {
   isDecidedByIndex,
   isIndexed,
   allowedStartRange,
-  UPDATED,
+  LAST_UPDATED,
 } from './list-question.ts'
 import { startDeadline } from './list-work.ts'
 
@@ -47,7 +47,7 @@ export interface List {
   readonly subjects: Uint8Array[] | null
 }
 
-export const UNLISTED = 'records of release 0.1.0 are not listed until they are repacked'
+export const UNLISTED_MESSAGE = 'records of release 0.1.0 are not listed until they are repacked'
 
 /** Whether the institution has records that the timeline does not cover. */
 export async function hasUnlistedRecords({ context }: RequestReading): Promise<boolean> {
@@ -69,7 +69,9 @@ async function* proposals(
   firstQuestion: TimelineQuestion,
   checkDeadline: () => void,
 ): AsyncGenerator<Proposed[]> {
-  const dateParameter = query.sort.find(({ parameter }) => parameter.name !== UPDATED)?.parameter
+  const dateParameter = query.sort.find(
+    ({ parameter }) => parameter.name !== LAST_UPDATED,
+  )?.parameter
   const tests = query.filters
     .filter((filter) => isDecidedByIndex(query.type, filter))
     .map(({ parameter, modifier, values }) => ({
@@ -89,7 +91,9 @@ async function* proposals(
       const json = { ...(JSON.parse(each.outline ?? '{}') as FhirJson), meta }
       // A version without an outline can be tested only for `_lastUpdated`. Its body decides the
       // rest.
-      const applicable = tests.filter(({ parameter }) => each.outline || parameter.name === UPDATED)
+      const applicable = tests.filter(
+        ({ parameter }) => each.outline || parameter.name === LAST_UPDATED,
+      )
       if (!applicable.every(({ parameter, test }) => test(parameters.valuesOf(parameter, json))))
         return []
       const date = dateParameter ? sortTimeOf(parameters.valuesOf(dateParameter, json)[0]) : null
@@ -107,7 +111,7 @@ async function* proposals(
 /** Yields the permitted candidates from the custodian's index of this institution's patients. */
 export async function* fromTimeline(list: List): AsyncGenerator<Listed[]> {
   const { reading, query, isHistory, snapshot, subjects } = list
-  const { start, end } = allowedStartRange(query.filters, UPDATED)
+  const { start, end } = allowedStartRange(query.filters, LAST_UPDATED)
   const fromMs = Math.max(start, 0)
   const toMs = Math.min(end - 1, snapshot.timeMs)
   if (fromMs > toMs) return
@@ -128,7 +132,7 @@ export async function* fromTimeline(list: List): AsyncGenerator<Listed[]> {
     after: null,
     limit: query.count,
   }
-  if (rule === undefined || rule.parameter.name === UPDATED) {
+  if (rule === undefined || rule.parameter.name === LAST_UPDATED) {
     const after = list.after ? fromHex(String(list.after.at(-1))) : null
     for await (const batch of proposals(list, { ...question, after }, checkDeadline))
       yield await permittedAmong(reading, batch)
@@ -154,7 +158,7 @@ export async function* fromCharts(
   { reading, query, snapshot, after }: List,
   charts: readonly Chart[],
 ): AsyncGenerator<Listed[]> {
-  const { start } = allowedStartRange(query.filters, UPDATED)
+  const { start } = allowedStartRange(query.filters, LAST_UPDATED)
   const found: Listed[] = []
   // The request may have checked its read sessions before the snapshot's block.
   const caller = { ...reading.caller, freshness: () => ({ minHeight: snapshot.height }) }
@@ -162,7 +166,7 @@ export async function* fromCharts(
     usesSession: true,
     filter: reading.filter,
   })
-  await snapshotReading.admitApproved()
+  await snapshotReading.openApprovedCharts()
   for (const { subject } of charts) {
     const rows = (await snapshotReading.chart(subject).listing())
       .ofTypes([query.type])
@@ -188,7 +192,7 @@ export async function* fromCharts(
       }
     }
   }
-  snapshotReading.requireSettled()
+  snapshotReading.requireNoOutage()
   for (const { diagnostics } of snapshotReading.issues) reading.warn('suppressed', diagnostics)
   yield selectPage(
     found,

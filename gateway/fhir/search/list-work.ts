@@ -12,6 +12,7 @@ export interface WorkLimits {
 
 const MIB = 2 ** 20
 
+/** The limits for each kind of work. `scan` is for a page with a filter that no index covers. */
 export const WORK_LIMITS = {
   /** A page whose filters are all indexed opens little but its matches, so `_count` bounds it. */
   indexed: { records: Infinity, charts: Infinity, bytes: 64 * MIB },
@@ -65,6 +66,7 @@ export class ListWork {
     return this.#charts.size
   }
 
+  /** Whether any of the limits has been reached. */
   get isSpent(): boolean {
     const { records, charts, bytes } = this.#limits
     return this.#records >= records || this.charts >= charts || this.#bytes >= bytes

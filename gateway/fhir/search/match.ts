@@ -7,13 +7,13 @@ import { requireScope } from '../../auth/caller.ts'
 import { badRequest } from '../../core/refusal.ts'
 import type { FhirJson } from '../json.ts'
 import { gradeOf, scoreMatch, SCORES } from '../patients/grade.ts'
-import { namesakes, OPENED } from '../patients/namesakes.ts'
+import { namesakes, PATIENTS_OPENED } from '../patients/namesakes.ts'
 import { toDaySpan, toNameTerm } from '../patients/search.ts'
 import type { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { entryOf, PageRequest } from './bundle.ts'
-import { patientsWith } from './indexes.ts'
-import { allowOnly, parseCount, SEARCH_LIMITS } from './query.ts'
+import { findPatientsByIdentifier } from './indexes.ts'
+import { refuseOtherParameters, parseCount, SEARCH_LIMITS } from './query.ts'
 
 const GRADE = 'http://hl7.org/fhir/StructureDefinition/match-grade'
 const IDENTIFIERS_MAX = 16
@@ -66,7 +66,7 @@ export async function matchPatient(
   body: FhirJson | undefined,
 ): Promise<FhirJson> {
   requireScope(reading.caller, 'Patient', 's')
-  allowOnly(params, ['onlyCertainMatches', 'count'])
+  refuseOtherParameters(params, ['onlyCertainMatches', 'count'])
   const parameters = asList(body?.['parameter']).map(asObject)
   const resourceParameter = parameters.find((each) => each?.['name'] === 'resource')
   const patient = asObject(resourceParameter?.['resource']) ?? body
@@ -84,11 +84,13 @@ export async function matchPatient(
     )
   const count = parseCount(params.get('count') ?? '100', SEARCH_LIMITS.countMax)
   // The usual number of patients is compared, or more if `count` asks for more.
-  const wantedLimit = params.has('count') ? Math.max(count, OPENED.usual) : OPENED.usual
-  const limit = Math.min(wantedLimit, OPENED.max)
+  const wantedLimit = params.has('count')
+    ? Math.max(count, PATIENTS_OPENED.usual)
+    : PATIENTS_OPENED.usual
+  const limit = Math.min(wantedLimit, PATIENTS_OPENED.max)
 
   const isLocal = false
-  const found = await patientsWith(reading, tokens, isLocal)
+  const found = await findPatientsByIdentifier(reading, tokens, isLocal)
   // A number that the other details contradict may be mistyped. So if the identifiers find nobody,
   // or only doubtful matches, search by name and birth date too.
   if (found.every(({ json }) => gradeOf(scoreMatch(patient, json)) === 'possible')) {
@@ -110,6 +112,7 @@ export async function matchPatient(
     .filter(({ score }) => !onlyCertain || gradeOf(score) === 'certain')
     .sort((a, b) => b.score - a.score)
     .slice(0, count)
+  // `link` rewrites ids and references in place, to those that this caller knows.
   await reading.link(best.map(({ served }) => served))
   const entries = best.map(({ served, score }) =>
     entryOf(reading, served, {

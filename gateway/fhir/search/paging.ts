@@ -23,6 +23,7 @@ export function sealCursor(key: Uint8Array, audience: string, position: Position
   return Buffer.concat([nonce, cipher.getAuthTag(), ...sealed]).toString('base64url')
 }
 
+/** Decrypts a cursor. Throws a 400 if it was altered, or is for another audience. */
 export function openCursor(key: Uint8Array, audience: string, cursor: string): Position {
   const bytes = Buffer.from(cursor, 'base64url')
   const start = NONCE_BYTES + TAG_BYTES
@@ -38,6 +39,7 @@ export function openCursor(key: Uint8Array, audience: string, cursor: string): P
   }
 }
 
+/** Compares two keys part by part. `descending` gives the direction of each part. */
 export function compareKeys(a: SortKey, b: SortKey, descending: readonly boolean[]): number {
   for (let at = 0; at < a.length; at++) {
     const x = a[at] ?? null

@@ -31,19 +31,20 @@ export interface TypeParameters {
 
 let loaded: Promise<(type: string) => TypeParameters> | undefined
 
+/** Reads FHIR's definitions, and returns a function that builds each type's parameters once. */
 async function load(): Promise<(type: string) => TypeParameters> {
   const { readSearchParameters, valuesOf } =
     await import('../../../interop/fhir/search-parameters.ts')
   const all = readSearchParameters()
-  const ownOf = (type: string): SearchParameter[] => [...(all.get(type)?.values() ?? [])]
+  const definedFor = (type: string): SearchParameter[] => [...(all.get(type)?.values() ?? [])]
   const referencesOf = memoize((type: string) =>
-    ownOf(type).filter(({ targets }) => targets.length > 0 && !LEDGER_TYPES.includes(type)),
+    definedFor(type).filter(({ targets }) => targets.length > 0 && !LEDGER_TYPES.includes(type)),
   )
   const byName = (list: SearchParameter[]): Map<string, SearchParameter> =>
     new Map(list.map((each) => [each.name, each]))
   const build = memoize((type: string): TypeParameters => {
-    const own = ownOf(type).filter(({ name }) => !PATIENT_PARAMETERS.includes(name))
-    const filters = byName([...ownOf('Resource'), ...own])
+    const own = definedFor(type).filter(({ name }) => !PATIENT_PARAMETERS.includes(name))
+    const filters = byName([...definedFor('Resource'), ...own])
     const referrers = SERVED_TYPES.flatMap((source) =>
       referencesOf(source)
         .filter(({ targets }) => targets.includes(type))
@@ -51,6 +52,7 @@ async function load(): Promise<(type: string) => TypeParameters> {
     )
     return { type, filters, references: byName(referencesOf(type)), referrers, of, valuesOf }
   })
+  // All unknown types share the cache key '', and so one result.
   const of = (type: string): TypeParameters => build(SERVED_TYPES.includes(type) ? type : '')
   return of
 }

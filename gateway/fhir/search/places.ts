@@ -17,27 +17,27 @@ import { locate } from '../locate.ts'
 import { findPatients, isNameSearch, type NamePage, type NamePaging } from '../patients/search.ts'
 import { AUDIT_ROLE, readAuditEvents } from '../read/audit-events.ts'
 import type { Chart } from '../read/chart.ts'
-import { consentsNamed, readConsents } from '../read/consents.ts'
+import { readConsentsById, readConsents } from '../read/consents.ts'
 import { CHARTS_AT_ONCE, PROVIDER_TYPES, type RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { allAccountsOf } from '../readable.ts'
 import { Unfiled } from '../unfiled.ts'
-import { provenancesNamed, buildProvenances } from '../us-core/provenance.ts'
+import { readProvenancesById, buildProvenances } from '../us-core/provenance.ts'
 import { comparesLinks } from './conditions.ts'
-import { chartsAround, checkJoins, isTypeAndId, keepMatches } from './filter.ts'
-import { relative, typeIn, wantedBy } from './filter.ts'
-import { patientsWith } from './indexes.ts'
+import { findPatientCharts, authorizeAndListJoins, isTypeAndId, keepMatches } from './filter.ts'
+import { relative, typeIn, wantedReferences } from './filter.ts'
+import { findPatientsByIdentifier } from './indexes.ts'
 import type { Token } from './matching.ts'
 import { PATIENT_PARAMETERS, type TypeParameters } from './parameters.ts'
 import { preload } from './preload.ts'
 import { plainValues, SEARCH_LIMITS, type Filter, type Query } from './query.ts'
-import { chartsToScan, isUnindexed, ONLY_HERE } from './unindexed.ts'
+import { chartsToScan, isUnindexed, ONLY_HERE_WARNING } from './unindexed.ts'
 import { tokensIn } from './values.ts'
 
-function requireWithinLimit<T>(places: readonly T[]): readonly T[] {
-  if (places.length > SEARCH_LIMITS.placesMax)
+function requireWithinLimit<T>(patientsOrIds: readonly T[]): readonly T[] {
+  if (patientsOrIds.length > SEARCH_LIMITS.placesMax)
     throw badRequest(`a search names at most ${SEARCH_LIMITS.placesMax} patients or ids`)
-  return places
+  return patientsOrIds
 }
 
 /** Finds the accounts of the patients named, merged ones included. Undefined if none is named. */
@@ -56,14 +56,15 @@ async function findNamedAccounts(
   const named = await Promise.all([
     ...patients.map((values) => Promise.all(values.map(accountOf))),
     ...patientIdentifiers.map(async (tokens) =>
-      (await patientsWith(reading, tokens, isLocal)).map(({ id }) => id),
+      (await findPatientsByIdentifier(reading, tokens, isLocal)).map(({ id }) => id),
     ),
   ])
   // A privacy officer may open no chart, so her search takes all merged accounts, readable or not.
   // Each account's trail then gets a decision of its own.
-  const isAudit = type === 'AuditEvent' && reading.caller.grant.profile.role === AUDIT_ROLE
+  const isOfficerReadingTrail =
+    type === 'AuditEvent' && reading.caller.grant.profile.role === AUDIT_ROLE
   const withMerged = async (account: string): Promise<string[]> =>
-    isAudit
+    isOfficerReadingTrail
       ? allAccountsOf(reading.context, account)
       : (await reading.chartsOf(fromHex(account))).map(({ hex }) => hex)
   const lists = await Promise.all(
@@ -76,7 +77,7 @@ async function findNamedAccounts(
 }
 
 /** Where the matches of a search are. */
-export interface Places {
+export interface SearchPlan {
   /** The finished page of a search by name, which opens no other patients. */
   readonly named?: NamePage
   readonly charts?: readonly Chart[]
@@ -108,11 +109,11 @@ async function searchCatalogue(
 }
 
 /** Plans a search in these accounts: their charts, and what the ledger has of the type. */
-async function placesInAccounts(
+async function planInAccounts(
   reading: RequestReading,
   type: string,
   accounts: string[],
-): Promise<Places> {
+): Promise<SearchPlan> {
   const subjects = accounts.map(fromHex)
   const lists: Served[][] = []
   await forEachBounded(subjects, CHARTS_AT_ONCE, async (subject) => {
@@ -158,8 +159,8 @@ async function readByIds(
     })
   }
   return [
-    ...(type === 'Consent' ? await consentsNamed(reading, ids) : []),
-    ...(type === 'Provenance' ? await provenancesNamed(reading, ids) : []),
+    ...(type === 'Consent' ? await readConsentsById(reading, ids) : []),
+    ...(type === 'Provenance' ? await readProvenancesById(reading, ids) : []),
     ...(await reading.named(ids.map((id) => `${type}/${id}`))),
   ]
 }
@@ -168,14 +169,14 @@ async function readByIds(
 export const INTO_A_CHART = ['encounter', 'target', 'beneficiary']
 
 /** The permitted resources that the search's matches must cite. Undefined if it names none. */
-async function citedBy(
+async function readCitedResources(
   reading: RequestReading,
   { filters }: Query,
   names: readonly string[],
 ): Promise<Served[] | undefined> {
   const filter = filters.find((each) => comparesLinks(each) && names.includes(each.parameter.name))
   if (filter === undefined) return undefined
-  const wanted = wantedBy(reading, filter).filter(isTypeAndId)
+  const wanted = wantedReferences(reading, filter).filter(isTypeAndId)
   if (wanted.length > SEARCH_LIMITS.placesMax)
     throw badRequest(
       `${filter.parameter.name} must be Type/ID, at most ${SEARCH_LIMITS.placesMax} times`,
@@ -200,7 +201,7 @@ function patientsCitedBy(reading: RequestReading, { filters }: Query): string[] 
     name.startsWith('Patient/') && isFhirId(name.slice('Patient/'.length))
   return filters
     .filter((filter) => comparesLinks(filter) && !mayCiteRelative(filter))
-    .map((filter) => wantedBy(reading, filter))
+    .map((filter) => wantedReferences(reading, filter))
     .find((names) => names.length > 0 && names.every(isPatient))
 }
 
@@ -217,13 +218,13 @@ export function nowhereToLook({ type, filters }: TypeParameters): Refusal {
 }
 
 /** Plans a search for Patient: by identifier, by name and birth date, or else as a list. */
-async function placesForPatients(
+async function planPatientSearch(
   reading: RequestReading,
   query: Query,
   parameters: TypeParameters,
   isLocal: boolean,
   paging: NamePaging | undefined,
-): Promise<Places> {
+): Promise<SearchPlan> {
   // A token for one patient finds only her, and the first of its charts has her id.
   const ownId = reading.confined?.slice(0, 1).map(({ hex }) => hex)
   if (ownId) return { served: await readByIds(reading, query, parameters, ownId) }
@@ -232,7 +233,7 @@ async function placesForPatients(
     .map(({ values }) => tokensIn('identifier', values))
     .find((list) => list.every(({ code }) => code !== undefined))
   if (tokens !== undefined)
-    return { served: await patientsWith(reading, requireWithinLimit(tokens), isLocal) }
+    return { served: await findPatientsByIdentifier(reading, requireWithinLimit(tokens), isLocal) }
   if (!isNameSearch(query)) return { isList: true }
   const keep = (some: readonly Served[]) => keepMatches(reading, some, query, parameters)
   const named = await findPatients(reading, query, keep, paging)
@@ -244,30 +245,31 @@ async function placesForPatients(
  * decides: a Provenance's targets, patients, ids, a type with a place of its own, a token for one
  * patient, the catalogue, codes, and references.
  */
-export async function placesOf(
+export async function planSearch(
   reading: RequestReading,
   query: Query,
   parameters: TypeParameters,
   isLocal: boolean,
   paging?: NamePaging,
-): Promise<Places> {
+): Promise<SearchPlan> {
   const { type } = query
   const { caller, confined } = reading
-  checkJoins(caller, query)
+  authorizeAndListJoins(caller, query)
   const ids = plainValues(query, '_id')
   const codes = plainValues(query, 'code')
   const accounts = await findNamedAccounts(reading, query, isLocal)
-  const targets = type === 'Provenance' ? await citedBy(reading, query, ['target']) : undefined
+  const targets =
+    type === 'Provenance' ? await readCitedResources(reading, query, ['target']) : undefined
   if (targets !== undefined) {
     const isOfNamedPatient = ({ subject }: Served): boolean =>
       accounts === undefined || accounts.includes(toHex(subject))
     const wantedTargets = targets.filter(isOfNamedPatient)
     return {
-      charts: [...(await chartsAround(reading, wantedTargets))],
+      charts: [...(await findPatientCharts(reading, wantedTargets))],
       served: await buildProvenances(reading, wantedTargets),
     }
   }
-  if (accounts !== undefined) return placesInAccounts(reading, type, accounts)
+  if (accounts !== undefined) return planInAccounts(reading, type, accounts)
   if (type === 'AuditEvent') throw badRequest('a search for AuditEvent must name the patient')
   const catalogue = await searchCatalogue(reading, query, parameters)
   const served: Served[] = catalogue ?? []
@@ -275,8 +277,9 @@ export async function placesOf(
     const validIds = requireWithinLimit(ids).filter(isFhirId)
     return { served: served.concat(await readByIds(reading, query, parameters, validIds)) }
   }
-  if (type === 'Patient') return placesForPatients(reading, query, parameters, isLocal, paging)
+  if (type === 'Patient') return planPatientSearch(reading, query, parameters, isLocal, paging)
   if (PROVIDER_TYPES.includes(type)) return { charts: reading.institutionCharts }
+  // A token for one patient is searched in her charts.
   if (confined) return { charts: confined, served }
   const codeTokens = codes && tokensIn('code', codes)
   // The index can look up a code, but not a system alone.
@@ -289,28 +292,28 @@ export async function placesOf(
   }
   if (codeTokens && isIndexed)
     return { codes: codeTokens, served: await keepMatches(reading, served, query, parameters) }
-  return placesByReference(reading, query, parameters, isLocal)
+  return planByReference(reading, query, parameters, isLocal)
 }
 
 /** Plans a search without a patient, id or code: in the charts that it cites, or else as a list. */
-async function placesByReference(
+async function planByReference(
   reading: RequestReading,
   query: Query,
   parameters: TypeParameters,
   isLocal: boolean,
-): Promise<Places> {
+): Promise<SearchPlan> {
   const { type } = query
-  const cited = await citedBy(reading, query, INTO_A_CHART)
-  if (cited !== undefined) return { charts: [...(await chartsAround(reading, cited))] }
+  const cited = await readCitedResources(reading, query, INTO_A_CHART)
+  if (cited !== undefined) return { charts: [...(await findPatientCharts(reading, cited))] }
   const scanned = isLocal ? undefined : await chartsToScan(reading, query)
   if (scanned !== undefined) return { charts: scanned }
   // The timeline finds an indexed reference in every chart, and not only in the patient's own.
   // A write's condition must not miss a match in another chart, such as her child's.
   const patients = !isLocal && isScan(query) ? patientsCitedBy(reading, query) : undefined
   if (patients !== undefined)
-    return placesOf(reading, { ...query, patients: [patients] }, parameters, isLocal)
+    return planSearch(reading, { ...query, patients: [patients] }, parameters, isLocal)
   // A document Bundle is built from its Composition, so a list would silently miss it.
   if (!isListedType(type) || (type === 'Bundle' && !isPoll(query))) throw nowhereToLook(parameters)
-  if (!isLocal && isUnindexed(query)) reading.warn('too-costly', ONLY_HERE)
+  if (!isLocal && isUnindexed(query)) reading.warn('too-costly', ONLY_HERE_WARNING)
   return { isList: true }
 }

@@ -55,14 +55,15 @@ export interface Query extends Conditions {
 /** `json`, `application/json` or `application/fhir+json`, whose `+` a URL may turn into a space. */
 const JSON_FORMAT = /^(?:application\/(?:fhir[+ ])?)?json\b/
 
-export function checkFormat(params: URLSearchParams): void {
+/** Throws a 406 if `_format` asks for anything but JSON. */
+export function requireJsonFormat(params: URLSearchParams): void {
   if (params.getAll('_format').some((each) => !JSON_FORMAT.test(each)))
     throw new Refusal(406, 'GATEWAY_BAD_REQUEST', '_format must be json')
 }
 
 /** Refuses any parameter that is not among `names`. */
-export function allowOnly(params: URLSearchParams, names: readonly string[]): void {
-  checkFormat(params)
+export function refuseOtherParameters(params: URLSearchParams, names: readonly string[]): void {
+  requireJsonFormat(params)
   for (const name of params.keys())
     if (!names.includes(name) && !IGNORED.includes(name)) throw unsupported(name, names)
 }
@@ -73,11 +74,13 @@ const unsupported = (name: string, names: readonly string[]): Refusal =>
       `Supported: ${[...names, '_format'].join(', ')}`,
   )
 
+/** Parses a whole number, and lowers it to `max` if it is larger. */
 export function parseCount(text: string, max: number, name = '_count'): number {
   if (!/^\d{1,9}$/.test(text)) throw badRequest(`${name} must be a whole number`)
   return Math.min(Number(text), max)
 }
 
+/** Returns the value if it is among those allowed, and refuses the parameter otherwise. */
 export function oneOf<T extends string>(name: string, value: string, allowed: readonly T[]): T {
   const found = allowed.find((each) => each === value)
   if (found === undefined) throw notSupported(`${name} must be one of: ${allowed.join(', ')}`)
@@ -113,7 +116,7 @@ export function parseQuery(
 ): Query {
   if (params.toString().length > SEARCH_LIMITS.charactersMax)
     throw badRequest(`a search has at most ${SEARCH_LIMITS.charactersMax} characters`)
-  checkFormat(params)
+  requireJsonFormat(params)
   const conditions = { type, patients: [], patientIdentifiers: [], filters: [], joins: [] }
   const paging = { count: SEARCH_LIMITS.countDefault, offset: 0, hasTotal: true }
   const query: Query = { ...conditions, ...paging, sort: [], includes: [], ignored: [] }

@@ -3,8 +3,7 @@
  *
  * Opening a record's body is costly, so a search first tests its row in the chart's listing. A row
  * has the record's descriptor, from which an outline is built: a resource with only the elements
- * that the descriptor states. A hit is a match with its sort key. Places are where to look
- * (places.ts).
+ * that the descriptor states. A hit is a match with its sort key.
  */
 import { hash } from 'node:crypto'
 import { forEachBounded } from '../../../primitives/bounded.ts'
@@ -21,17 +20,17 @@ import type { Served } from '../read/served.ts'
 import { entryOf, INCLUDE, MATCH, PageRequest } from './bundle.ts'
 import { candidatesIn } from './candidates.ts'
 import { decides, outlineOf, type Comparable } from './described.ts'
-import { keepMatches, rowTest } from './filter.ts'
+import { keepMatches, compileDescriptorTest } from './filter.ts'
 import { firstHitsByDate, type ChartHits } from './first-by-date.ts'
-import { judgeBodies, openPage, type Hit, type Page } from './hits.ts'
+import { cacheBodyResults, openPage, type Hit, type Page } from './hits.ts'
 import { adaptToIhe } from './ihe-results.ts'
-import { includedBy } from './includes.ts'
-import { hitPages, recordsWith } from './indexes.ts'
+import { readIncludes } from './includes.ts'
+import { searchIndexByCode, readRecordsByCode } from './indexes.ts'
 import { rangeOf, tokensOf, type Token } from './matching.ts'
 import { PageReads } from './page-reads.ts'
 import { selectPage, type Order, type SortKey } from './paging.ts'
 import { parametersOf, type TypeParameters } from './parameters.ts'
-import { placesOf, type Places } from './places.ts'
+import { planSearch, type SearchPlan } from './places.ts'
 import { preload } from './preload.ts'
 import { parseQuery, type Query, type SortRule } from './query.ts'
 import { subsetter } from './subset.ts'
@@ -146,7 +145,7 @@ async function testDescriptors(
     query.joins.length > 0
       ? new WeakMap<Row, SortKey | null>()
       : await chart.memo<SortKey | null>(name, startsEmpty)
-  const test = await rowTest(reading, query, parameters)
+  const test = await compileDescriptorTest(reading, query, parameters)
   /** Gives null if the row does not match, and undefined if its body is needed. */
   const keyOf = (row: Row): SortKey | null | undefined => {
     const outline = test(row)
@@ -175,7 +174,7 @@ async function hitsIn(search: Search, chart: Chart, listing: Listing): Promise<C
   const rows = listing.ofTypes([query.type])
   const keys = await testDescriptors(search, chart, rows)
   const testBodies = (some: readonly Row[]): Promise<void> =>
-    judgeBodies(chart, some, keys, async (batch) => {
+    cacheBodyResults(chart, some, keys, async (batch) => {
       const found = await matchAndKey(search, batch)
       return (served) => found.get(served) ?? null
     })
@@ -225,16 +224,16 @@ async function testUntilPageIsFull(
 const sumIfKnown = (a: number | undefined, b: number | undefined): number | undefined =>
   a === undefined || b === undefined ? undefined : a + b
 
-/** Gathers the hits of all places, and opens the requested page of them. */
-async function sortedPage(search: Search, places: Places): Promise<CountedPage> {
+/** Gathers the hits from everywhere that the plan names, and opens the requested page of them. */
+async function sortedPage(search: Search, plan: SearchPlan): Promise<CountedPage> {
   const { reading, query, parameters, order, after } = search
-  const indexed = places.codes ? await recordsWith(reading, query.type, places.codes) : []
-  const keys = await matchAndKey(search, indexed.concat(places.served ?? []))
+  const indexed = plan.codes ? await readRecordsByCode(reading, query.type, plan.codes) : []
+  const keys = await matchAndKey(search, indexed.concat(plan.served ?? []))
   let hits: Hit[] = [...keys].map(([served, key]) => ({ key, served }))
   let total: number | undefined = hits.length
   const awaitingPermit: Chart[] = []
-  const isOnlyPlace = hits.length === 0 && places.charts?.length === 1
-  await forEachBounded(places.charts ?? [], CHARTS_AT_ONCE, async (chart) => {
+  const isOnlyPlace = hits.length === 0 && plan.charts?.length === 1
+  await forEachBounded(plan.charts ?? [], CHARTS_AT_ONCE, async (chart) => {
     const findHits = (listing: Listing): Promise<ChartHits> => hitsIn(search, chart, listing)
     const found =
       (await firstHitsByDate(search, { chart, isOnlyPlace }, findHits)) ??
@@ -287,7 +286,7 @@ async function indexPage(
   let next: SortKey | undefined
   let indexPagesRead = 0
   const reads = new PageReads(reading)
-  for await (const found of hitPages(reading, query.type, codes, indexPosition, reads)) {
+  for await (const found of searchIndexByCode(reading, query.type, codes, indexPosition, reads)) {
     const opened = await reads.open(query.type, found.hits)
     matches = await keepMatches(reading, opened, query, parameters)
     next = found.next === null ? undefined : [found.next]
@@ -299,7 +298,7 @@ async function indexPage(
   return { page, next, total: isOnlyPage ? page.length : undefined }
 }
 
-/** Finds the page in the places that the search names, or else in a list across patients. */
+/** Plans where to look, and finds the page there or else in a list across patients. */
 async function findPage(search: Search, request: PageRequest): Promise<ListPage> {
   const { reading, query, parameters, needsTotal } = search
   const needsEveryHit = query.sort.length > 0 || needsTotal
@@ -309,21 +308,21 @@ async function findPage(search: Search, request: PageRequest): Promise<ListPage>
   }
   const isLocal = false
   const namePaging = needsEveryHit ? undefined : paging
-  const places = await placesOf(reading, query, parameters, isLocal, namePaging)
+  const plan = await planSearch(reading, query, parameters, isLocal, namePaging)
   // If the caller has gained or lost charts since the last page, the search may have switched
   // between a list and single charts. Their orders differ, so the cursor is refused.
   if (request.after && isUnindexed(query)) {
-    const hasSwitched = isListPosition(request.after) !== (places.isList === true)
+    const hasSwitched = isListPosition(request.after) !== (plan.isList === true)
     if (hasSwitched) throw badRequest('_cursor is too old; repeat the search')
   }
-  if (places.isList) return listPage(reading, request, query)
-  if (places.named) return places.named
-  const openedMatches = request.after ? [] : (places.served ?? [])
+  if (plan.isList) return listPage(reading, request, query)
+  if (plan.named) return plan.named
+  const openedMatches = request.after ? [] : (plan.served ?? [])
   // A position of several parts is that of a sorted page, as release 0.2.0 gave for any search.
   const hasSortedCursor = request.after !== undefined && request.after.length !== 1
   const followsIndex = !needsEveryHit && openedMatches.length < query.count && !hasSortedCursor
-  if (places.codes && followsIndex) return indexPage(search, places.codes, openedMatches)
-  return sortedPage(search, places)
+  if (plan.codes && followsIndex) return indexPage(search, plan.codes, openedMatches)
+  return sortedPage(search, plan)
 }
 
 /** Runs a search, and returns the Bundle of one page. `isLenient` ignores unknown parameters. */
@@ -344,8 +343,9 @@ export async function searchset(
     query.count === 0 || query.offset > 0 || request.params.get('_total') === 'accurate'
   const search = { reading, query, parameters, order, after: request.after, offset, needsTotal }
   const { page, next, total, watermark } = await findPage(search, request)
+  // `link` rewrites ids and references in place, to those that this caller knows.
   await reading.link(page)
-  const included = await includedBy(reading, page, query.includes, parameters)
+  const included = await readIncludes(reading, page, query.includes, parameters)
   const { summary, elements, hasTotal } = query
   const ofMatch = await subsetter(summary, elements)
   const ofIncluded = await subsetter(summary)

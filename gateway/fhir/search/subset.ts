@@ -29,6 +29,7 @@ export async function subsetter(
     const summarize = await summarizer
     cut = (json) => summarize(json, mode)
   }
+  // A key is a choice of a name if it goes on with anything but a lower-case letter.
   const isKept = (key: string): boolean =>
     elements === undefined ||
     ['resourceType', 'id', 'modifierExtension', 'implicitRules'].includes(key) ||

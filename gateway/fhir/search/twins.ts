@@ -7,7 +7,7 @@ import { identifiersOf, searchName } from '../../../interop/fhir/search.ts'
 import type { Chart } from '../read/chart.ts'
 import type { Row } from '../read/listing.ts'
 import type { Served } from '../read/served.ts'
-import { judgeBodies } from './hits.ts'
+import { cacheBodyResults } from './hits.ts'
 import type { Query } from './query.ts'
 import { folded } from './values.ts'
 
@@ -133,7 +133,7 @@ export async function withoutTwinRows(
 ): Promise<readonly Row[]> {
   if (!mayHaveTwins(query, rows.length)) return rows
   const providers = await chart.memo<Provider>('providers')
-  await judgeBodies(chart, rows, providers, async () => describeProvider)
+  await cacheBodyResults(chart, rows, providers, async () => describeProvider)
   const twins = findTwins(rows.flatMap((row) => providers.get(row) ?? []))
   return rows.filter(({ id }) => !twins.has(id))
 }

@@ -11,7 +11,7 @@ export const UNINDEXED: Readonly<Record<string, string>> = {
   RelatedPerson: 'name',
 }
 
-export const ONLY_HERE =
+export const ONLY_HERE_WARNING =
   `only this institution was searched, because you may read over ${SEARCH_LIMITS.placesMax} charts; ` +
   'name a patient to search other institutions'
 

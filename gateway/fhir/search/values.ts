@@ -7,6 +7,7 @@ import type { SearchParameter } from './parameters.ts'
 
 type Test = (value: unknown) => boolean
 
+/** Parses the values of a token parameter, and refuses a malformed one. */
 export function tokensIn(name: string, values: readonly string[]): Token[] {
   return values.map((value) => {
     const token = parseToken(value)

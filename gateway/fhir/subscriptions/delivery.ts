@@ -60,6 +60,7 @@ export class Delivery {
           this.#nextChanges(authorized, cursor),
         )
         for (const [at, change] of changes.entries()) {
+          // Only a notice of a deletion has `isGone`.
           if ('isGone' in change) await this.#deliverDeletion(authorized, change)
           else await this.#deliver(authorized, change)
           const isLastOfBlock = changes[at + 1]?.height !== change.height
@@ -101,6 +102,7 @@ export class Delivery {
       deletionsAfter(this.#context, await this.#caller(), authorized.query.type, charts, cursor),
     )
     for (const notice of notices) await this.#deliverDeletion(authorized, notice)
+    // With `isLast`, the criteria can match nobody any more, so the subscription ends now.
     await this.#update({ erased: undefined, ...(erased.isLast && { endMs: Date.now() }) })
   }
 

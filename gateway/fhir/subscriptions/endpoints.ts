@@ -10,7 +10,7 @@ const HEADERS_MAX = 16
 /** `Name: value`, with an HTTP token as the name and printable ASCII as the value. */
 const HEADER = /^([\w!#$%&'*+.^`|~-]{1,100}):[ \t]*([!-~][ -~]{0,4095})$/
 /** The headers that would change where a request goes, or how it is read. */
-const RESERVED =
+const RESERVED_HEADERS =
   /^(?:host|connection|keep-alive|upgrade|expect|te|trailer|transfer-encoding|forwarded|(?:content|proxy|sec|x-forwarded|x-http|x-method|x-original|x-rewrite)-.*)$/i
 
 export const invalidSubscription = (message: string): Refusal =>
@@ -20,7 +20,7 @@ export const invalidSubscription = (message: string): Refusal =>
  * Parses a URL. Returns undefined unless it is https or on loopback, and has no credentials or
  * fragment.
  */
-function safeUrl(text: string): URL | undefined {
+function parseSafeUrl(text: string): URL | undefined {
   const url = text.length > URL_LENGTH_MAX || text.includes('#') ? null : URL.parse(text)
   if (url === null || url.username !== '' || url.password !== '') return undefined
   // Refuse an escaped `/`, `\`, `.` or `%`, and `..;`. A receiver that decodes these before it
@@ -31,10 +31,12 @@ function safeUrl(text: string): URL | undefined {
 }
 
 /** Throws `CONFIG_INVALID` if a client's allow-list has an unsafe entry. */
-export function checkAllowLists({ config, isDevelopment }: GatewayContext): void {
+export function requireSafeAllowLists({ config, isDevelopment }: GatewayContext): void {
   for (const [at, { endpoints }] of config.clients.entries()) {
     for (const entry of endpoints) {
-      const isValid = entry === ANY_LOOPBACK ? isDevelopment : safeUrl(entry)?.search === ''
+      // The word `loopback` is only for development. Any other entry must be a safe URL without a
+      // query.
+      const isValid = entry === ANY_LOOPBACK ? isDevelopment : parseSafeUrl(entry)?.search === ''
       if (isValid) continue
       throw invalidConfig(
         `clients.${at}.endpoints`,
@@ -53,7 +55,7 @@ export function checkAllowLists({ config, isDevelopment }: GatewayContext): void
 export function allowedEndpoint(endpoint: string, allowList: readonly string[]): URL {
   const refuse = (rule: string): Refusal =>
     new Refusal(422, 'SUBSCRIPTION_ENDPOINT_REFUSED', `channel.endpoint ${rule}`)
-  const url = safeUrl(endpoint)
+  const url = parseSafeUrl(endpoint)
   if (url === undefined)
     throw refuse('must be an https or loopback URL without credentials, fragment or escaped / . %')
   const allows = (entry: string): boolean => {
@@ -74,7 +76,7 @@ export function headersOf(lines: readonly string[]): [string, string][] {
     const [, name, value] = HEADER.exec(line) ?? []
     if (name === undefined || value === undefined)
       throw invalidSubscription(`channel.header[${at}] must be "Name: value" in printable ASCII`)
-    if (RESERVED.test(name)) throw invalidSubscription(`channel.header may not set ${name}`)
+    if (RESERVED_HEADERS.test(name)) throw invalidSubscription(`channel.header may not set ${name}`)
     return [name, value]
   })
 }

@@ -139,17 +139,18 @@ export async function readMatches(
       tokens.some((token) => identifiers.some((identifier) => matchesToken(token, identifier))),
     )
     // A Patient that failed to open must not count as a mismatch, so throw and try again.
-    if (patient === undefined) reading.requireSettled()
+    if (patient === undefined) reading.requireNoOutage()
     if (!isNamed) return []
   }
   const charts = query.type === 'Patient' ? await reading.chartsOf(chart.subject) : [chart]
   const opened = await chart.records(wanted.map(fromHex))
   const served = opened.map((each) => withMergeLinks(each, charts))
   const matches = await matching(reading, query, served)
+  // `link` rewrites ids and references in place, to those that this caller knows.
   await reading.link(matches)
   // Throw, and so try again, only if a changed record did not open. A format 1 record is no change,
   // and its custodian's outage must not hold the others up.
-  if (records.some((record) => chart.missing.has(record))) reading.requireSettled()
+  if (records.some((record) => chart.missing.has(record))) reading.requireNoOutage()
   const positions = new Map(wanted.map((record, at) => [record, at]))
   return matches.toSorted(
     (a, b) => positions.get(toHex(a.record))! - positions.get(toHex(b.record))!,

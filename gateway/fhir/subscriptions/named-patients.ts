@@ -77,7 +77,7 @@ export const criteriaForNobody = (criteria: string): string =>
  */
 export function criteriaWithout(
   criteria: string,
-  isErased: (naming: string) => boolean,
+  isErased: (criteriaValue: string) => boolean,
 ): string | undefined {
   const { type, params } = splitCriteria(criteria)
   const remainingParams = new URLSearchParams()

@@ -7,8 +7,8 @@ import { badRequest } from '../../core/refusal.ts'
 import { authenticate, baseUrlOf, sendFhir } from '../http.ts'
 import { parseFhirJson } from '../json.ts'
 import { splitAt, unescaped } from '../search/matching.ts'
-import { allowOnly } from '../search/query.ts'
-import { checkAllowLists } from './endpoints.ts'
+import { refuseOtherParameters } from '../search/query.ts'
+import { requireSafeAllowLists } from './endpoints.ts'
 import { toResource, parseTerms, type Subscription } from './subscription.ts'
 import { Subscriptions } from './subscriptions.ts'
 
@@ -47,7 +47,7 @@ export async function serveSubscriptions(
   app: FastifyInstance,
   context: GatewayContext,
 ): Promise<void> {
-  checkAllowLists(context)
+  requireSafeAllowLists(context)
   const subscriptions = context.service(Subscriptions)
   await subscriptions.load()
   const path = '/fhir/Subscription'
@@ -81,7 +81,7 @@ export async function serveSubscriptions(
   app.get(path, options, async (request, reply) => {
     const caller = await requireCallerWith(request, 's')
     const { searchParams, search } = new URL(request.url, base)
-    allowOnly(searchParams, Object.keys(PARAMETERS))
+    refuseOtherParameters(searchParams, Object.keys(PARAMETERS))
     const entry = subscriptions
       .of(caller)
       .filter((each) => matchesSearch(each, searchParams))

@@ -12,7 +12,10 @@ const failed = (cause: string): Refusal =>
 
 type Channel = Pick<Terms, 'payload' | 'header'>
 
-/** The endpoint has no such copy, or takes no deletions. A retry would only hold up later changes. */
+/**
+ * The statuses by which an endpoint says that it has no such copy, or takes no deletions. They are
+ * not retried, since that would only hold up later changes.
+ */
 const DELETION_DECLINED = [400, 403, 404, 405, 409, 410, 415, 422, 501]
 
 const isSuccess = (status: number): boolean => status >= 200 && status < 300
@@ -46,7 +49,10 @@ export async function sendDeletion(
   throw failed(`answered with the status ${status}`)
 }
 
-/** Makes the request, and returns its status. It never follows a redirect. */
+/**
+ * Makes the request, and returns its status. It never follows a redirect. A channel with a payload
+ * gets the change at `ENDPOINT/Type/id`. One without gets only an empty POST to the endpoint.
+ */
 async function notify(
   endpoint: URL,
   { payload, header }: Channel,

@@ -67,6 +67,7 @@ export function parseTerms(json: FhirJson): Terms {
   const lines = header.map((line) => requireText('channel.header', line))
   // Parsing refuses a malformed or reserved header.
   headersOf(lines)
+  // Without an `end`, the subscription gets the longest lifetime.
   const endMs = end === undefined ? Infinity : Date.parse(requireText('end', end))
   if (Number.isNaN(endMs) || endMs <= Date.now())
     throw invalidSubscription('end must be an instant in the future')
@@ -114,6 +115,7 @@ export async function authorize(
   return { query, patients, url: allowedEndpoint(endpoint, client.endpoints) }
 }
 
+/** Builds the FHIR Subscription that its owner reads. */
 export function toResource(subscription: Subscription): object {
   const { id, version, status, reason, criteria, failure, endpoint, payload, header } = subscription
   return {

@@ -1,9 +1,13 @@
 /**
  * The subscriptions of this gateway: their owners, their storage, and one delivery for each.
  *
- * Terms are what the client has asked for. A naming is one `PARAMETER=VALUE` of the criteria that
- * names a patient. A revocation is also stored in the network (`NetworkMarks`), so that it outlasts
- * a restore of the gateway's own store.
+ * When a client replaces or deletes a subscription, its old version is revoked. The revocation is
+ * stored in the network (`NetworkMarks`), so that it outlasts a restore of the gateway's own store.
+ *
+ * When a patient is erased, she is taken out of all criteria that name her. The subscriber must
+ * still be sent a deletion for each of her records that it has received. Until those are sent, the
+ * stored field `erased` has her account. Its flag `isLast` means that the criteria can match nobody
+ * any more, so the subscription ends after those deletions.
  */
 import { randomUUID } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
@@ -61,13 +65,13 @@ export class Subscriptions {
         if (clientIdOf(grant.profile) !== client) continue
         // The sweep starts a stopped delivery again, under the client's new scopes and endpoints.
         const isRemoved = clients.wasRemoved(grant.profile)
-        await this.#exclusive(grant, () => (isRemoved ? this.#remove(id) : this.#stop(id)))
+        await this.#exclusive(grant, () => (isRemoved ? this.#remove(id) : this.#stopDelivery(id)))
       }
     })
     this.#context.keepSwept(this.#patientStore())
     this.#context.every('finding the patients of subscriptions', PATIENT_LOOKUP_MS, async () => {
       for (const { id, grant } of this.#byId.values())
-        await this.#exclusive(grant, () => this.#notePatients(id))
+        await this.#exclusive(grant, () => this.#recordNamedPatients(id))
     })
     this.#context.every('tending subscriptions', SWEEP_MS, async () => {
       for (const { id, grant } of this.#byId.values())
@@ -87,7 +91,7 @@ export class Subscriptions {
     const isRevoked = !isRunning && (await this.#revocations.has(revocationKey(subscription)))
     if (isRevoked) return this.#remove(id)
     // This also starts a delivery again that a failing disk has ended.
-    this.#start(subscription)
+    this.#startDelivery(subscription)
   }
 
   /** Lists the caller's subscriptions, the least recently changed first. */
@@ -104,6 +108,7 @@ export class Subscriptions {
     return found
   }
 
+  /** Stores a subscription with the client's settings (`terms`), and delivers from now on. */
   async create(caller: Caller, terms: Terms): Promise<Subscription> {
     await authorize(this.#context, caller, terms)
     const cursor = await this.#context.service(ChartChanges).height()
@@ -112,7 +117,7 @@ export class Subscriptions {
         const message = `a client may have ${PER_CLIENT_MAX} subscriptions; delete one`
         throw new Refusal(422, 'SUBSCRIPTION_LIMIT', message)
       }
-      return this.#put(caller, terms, { id: randomUUID(), version: 1, cursor })
+      return this.#saveAndStart(caller, terms, { id: randomUUID(), version: 1, cursor })
     })
   }
 
@@ -129,24 +134,33 @@ export class Subscriptions {
       await authorize(this.#context, caller, terms)
       const restartHeight =
         status === 'off' ? await this.#context.service(ChartChanges).height() : undefined
-      await this.#stop(id)
+      await this.#stopDelivery(id)
       const cursor = restartHeight ?? this.get(caller, id).cursor
-      // Deletions that are owed for erased patients stay owed. But new criteria may match again, so
-      // the subscription then no longer ends after those deletions.
-      const { erased: pendingErasure, criteria } = this.get(caller, id)
-      const erased = pendingErasure && {
-        ...pendingErasure,
-        isLast: pendingErasure.isLast && terms.criteria === criteria,
+      // The deletions for erased patients must still be sent after an update. But new criteria may
+      // match again, so the subscription ends after those deletions only if its criteria are
+      // unchanged.
+      const { erased: unsentDeletions, criteria } = this.get(caller, id)
+      const erased = unsentDeletions && {
+        ...unsentDeletions,
+        isLast: unsentDeletions.isLast && terms.criteria === criteria,
       }
-      const updated = await this.#put(caller, terms, { id, version: version + 1, cursor, erased })
+      const updated = await this.#saveAndStart(caller, terms, {
+        id,
+        version: version + 1,
+        cursor,
+        erased,
+      })
       await this.#revocations.add(revocationKey(before))
       return updated
     })
   }
 
   /**
-   * Deletes a subscription. Nothing is sent once this returns. The 404 of a repeated request also
-   * counts as done.
+   * Deletes a subscription. Nothing is sent once this returns.
+   *
+   * A client takes both a success and the 404 of a repeated request to mean that it is deleted for
+   * good. So `confirm` runs after either, and turns it into a 503 while a revocation has yet to
+   * reach the network.
    */
   delete(caller: Caller, id: string): Promise<void> {
     return this.#exclusive(caller.grant, async () => {
@@ -156,15 +170,15 @@ export class Subscriptions {
   }
 
   /** Stores a subscription with these terms, starts its delivery, and notes its patients. */
-  async #put(
+  async #saveAndStart(
     { grant }: Caller,
     terms: Terms,
     identityAndProgress: Pick<Subscription, 'id' | 'version' | 'cursor' | 'erased'>,
   ): Promise<Subscription> {
     const subscription = { ...terms, ...identityAndProgress, grant, updatedMs: Date.now() }
     await this.#save(subscription)
-    this.#start(subscription)
-    await this.#notePatients(subscription.id)
+    this.#startDelivery(subscription)
+    await this.#recordNamedPatients(subscription.id)
     return subscription
   }
 
@@ -172,12 +186,12 @@ export class Subscriptions {
    * Stores which accounts the criteria name, so that an erasure finds the subscription. A client
    * can subscribe while the custodian is down, so a failure waits for the next round.
    */
-  async #notePatients(id: string): Promise<void> {
+  async #recordNamedPatients(id: string): Promise<void> {
     const subscription = this.#byId.get(id)
     if (subscription === undefined || this.#context.signal.aborted) return
     const store = await this.#patientStore()
     const storedPatients = (await store.get(id)) ?? {}
-    const named = await namedPatients(this.#context, subscription, storedPatients).catch(
+    const accountByValue = await namedPatients(this.#context, subscription, storedPatients).catch(
       (error: unknown) => {
         this.#context.logger.warn(
           { code: errorCode(error) },
@@ -186,48 +200,57 @@ export class Subscriptions {
         return storedPatients
       },
     )
-    if (!isDeepStrictEqual(named, storedPatients)) await store.put(id, named)
+    if (!isDeepStrictEqual(accountByValue, storedPatients)) await store.put(id, accountByValue)
   }
 
   /**
-   * Takes erased patients out of the criteria. The version stays, so that revoking it later also
-   * ends a restored copy.
+   * Takes erased patients out of the criteria, and stores their accounts in `erased`, so that the
+   * next delivery sends their deletions. The version stays, so that revoking it later also ends a
+   * restored copy. `accountByValue` has the account for each `PARAMETER=VALUE` that names a
+   * patient.
    */
-  async #forgetErased(id: string, named: NamedPatients, ended: Ended): Promise<void> {
-    const isErased = (naming: string): boolean => ended.hasPatient(named[naming] ?? '')
-    await this.#stop(id)
+  async #removeErasedPatients(
+    id: string,
+    accountByValue: NamedPatients,
+    erasures: Ended,
+  ): Promise<void> {
+    const isErased = (criteriaValue: string): boolean =>
+      erasures.hasPatient(accountByValue[criteriaValue] ?? '')
+    await this.#stopDelivery(id)
     const before = this.#byId.get(id)
     if (before === undefined) return this.#remove(id)
     const remainingCriteria = criteriaWithout(before.criteria, isErased)
-    // `isLast`: the criteria can match nobody now, so the subscription ends once its deletions are
-    // sent.
+    // Undefined criteria mean that a parameter has lost all its values, so nobody can match now. An
+    // earlier erasure may have had that result too.
     const isLast = remainingCriteria === undefined || before.erased?.isLast === true
-    // A subscription that is off is owed no deletions, so it can end at once.
+    // A subscription that is off sends no deletions, so if nobody can match, it ends at once.
     const isOff = before.status === 'off'
     if (isLast && isOff) return this.#remove(id)
     if (remainingCriteria !== before.criteria) {
       const accounts = [
         ...(before.erased?.accounts ?? []),
-        ...Object.values(named).filter(ended.hasPatient),
+        ...Object.values(accountByValue).filter(erasures.hasPatient),
       ]
       const criteria = remainingCriteria ?? criteriaForNobody(before.criteria)
       const erased = isOff ? undefined : { accounts, isLast }
       // The reason is free text, which may name her too, so it is replaced.
       await this.#save({ ...before, criteria, reason: ERASED_REASON, erased })
     }
-    const remainingNamings = Object.entries(named).filter(([naming]) => !isErased(naming))
-    await (await this.#patientStore()).swap(id, named, Object.fromEntries(remainingNamings))
+    const remaining = Object.entries(accountByValue).filter(
+      ([criteriaValue]) => !isErased(criteriaValue),
+    )
+    await (await this.#patientStore()).swap(id, accountByValue, Object.fromEntries(remaining))
   }
 
   async #remove(id: string): Promise<void> {
-    await this.#stop(id)
+    await this.#stopDelivery(id)
     await (await this.#store()).delete(id)
     this.#byId.delete(id)
     await (await this.#patientStore()).delete(id)
   }
 
   /** Starts the delivery of an active subscription, unless it is running. */
-  #start(subscription: Subscription): void {
+  #startDelivery(subscription: Subscription): void {
     const { id, status } = subscription
     if (status !== 'active' || this.#deliveries.has(id)) return
     const stop = new AbortController()
@@ -235,11 +258,13 @@ export class Subscriptions {
     const running = new Delivery(this.#context, subscription, (each) => this.#save(each), signal)
       .run()
       .finally(() => this.#deliveries.delete(id))
+    // `ended` resolves once the delivery has stopped, even if it has failed.
     this.#deliveries.set(id, { stop, ended: Promise.allSettled([running]) })
     this.#context.spawn('delivering notifications', () => running)
   }
 
-  async #stop(id: string): Promise<void> {
+  /** Stops the delivery if it is running, and waits for its end. */
+  async #stopDelivery(id: string): Promise<void> {
     const delivery = this.#deliveries.get(id)
     delivery?.stop.abort()
     await delivery?.ended
@@ -250,6 +275,7 @@ export class Subscriptions {
     this.#byId.set(subscription.id, subscription)
   }
 
+  /** Runs the task under the lock on all subscriptions of one client. */
   #exclusive<T>({ profile }: Subscription['grant'], task: () => Promise<T>): Promise<T> {
     return this.#context.locks.run(`subscriptions of ${profile.id}`, task)
   }
@@ -258,11 +284,13 @@ export class Subscriptions {
   #patientStore(): Promise<Store<NamedPatients>> {
     return this.#context.store('subscription-patients', {
       bytesMax: 1024 * 1024,
-      patientsOf: (named) => Object.values(named),
-      remove: (id, named, ended) => {
+      patientsOf: (accountByValue) => Object.values(accountByValue),
+      remove: (id, accountByValue, erasures) => {
         const subscription = this.#byId.get(id)
         if (subscription === undefined) return this.#remove(id)
-        return this.#exclusive(subscription.grant, () => this.#forgetErased(id, named, ended))
+        return this.#exclusive(subscription.grant, () =>
+          this.#removeErasedPatients(id, accountByValue, erasures),
+        )
       },
     })
   }

@@ -10,7 +10,7 @@ import type { Served } from '../read/served.ts'
 import { findSourceHospital } from '../read/sources.ts'
 
 /** The table of format 1 versions (contracts/records/README.md). */
-const VERSIONS = Uint8Array.of(4, 2)
+const VERSIONS_TABLE = Uint8Array.of(4, 2)
 const versionRow = struct({
   sectionCount: u32,
   custodians: array(u32, { max: RECORD_LIMITS.custodiansMax }),
@@ -35,7 +35,8 @@ export async function findOrigins(
   list: readonly Served[],
 ): Promise<Origin[]> {
   const { institution, signal } = context
-  const keyOf = ({ record, version }: Served) => concatBytes(VERSIONS, record, u32Bytes(version))
+  const keyOf = ({ record, version }: Served) =>
+    concatBytes(VERSIONS_TABLE, record, u32Bytes(version))
   const formatOneRows = new Map<string, Uint8Array | undefined>()
   await getStateProofs(
     institution.client,

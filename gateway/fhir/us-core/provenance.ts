@@ -96,6 +96,7 @@ export async function buildProvenances(
   const { context, caller } = reading
   const allowsType = (type: string) =>
     caller.scopes.allows(type, 'r') || caller.scopes.allows(type, 's')
+  // Only a stored record has a `size`.
   const records = list.filter(({ type, size }) => size !== undefined && allowsType(type))
   if (records.length === 0 || !allowsType('Provenance')) return []
   const origins = await findOrigins(context, records)
@@ -130,7 +131,7 @@ export async function buildProvenances(
 }
 
 /** Reads Provenances by opening the versions that their ids name. Other ids are left out. */
-export async function provenancesNamed(
+export async function readProvenancesById(
   reading: RequestReading,
   ids: readonly string[],
 ): Promise<Served[]> {

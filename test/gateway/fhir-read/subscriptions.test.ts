@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import {
   allowedEndpoint,
-  checkAllowLists,
+  requireSafeAllowLists,
   headersOf,
 } from '../../../gateway/fhir/subscriptions/endpoints.ts'
 import { send, sendDeletion } from '../../../gateway/fhir/subscriptions/send.ts'
@@ -70,7 +70,7 @@ t.test('no spelling leads out of a prefix', async (t) => {
 
 t.test('an unsafe allow-list stops the start', async (t) => {
   const check = (endpoints, isDevelopment = false) =>
-    checkAllowLists({ config: { clients: [{ endpoints }] }, isDevelopment })
+    requireSafeAllowLists({ config: { clients: [{ endpoints }] }, isDevelopment })
   t.doesNotThrow(() => check([...ALLOWED, 'http://127.0.0.1:9000']))
   t.doesNotThrow(() => check(['loopback'], true))
   for (const entry of ['loopback', 'http://ehr.example', 'https://ehr.example/?a', 'ehr.example'])

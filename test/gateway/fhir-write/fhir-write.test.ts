@@ -3,7 +3,7 @@ import { gzipSync } from 'node:zlib'
 import fc from 'fast-check'
 import t from 'tap'
 import { Scopes } from '../../../gateway/auth/scopes.ts'
-import { limitValues, parseFhirJson, VALUES_MAX } from '../../../gateway/fhir/json.ts'
+import { requireJsonWithinLimits, parseFhirJson, VALUES_MAX } from '../../../gateway/fhir/json.ts'
 import { parseBody } from '../../../gateway/fhir/write/parse/body.ts'
 import { findCharts } from '../../../gateway/fhir/write/placement/find-charts.ts'
 import { createLabeller } from '../../../interop/labels/labeller.ts'
@@ -83,12 +83,17 @@ t.test('JSON with too many values is refused from a caller, and read from a char
   const body = Buffer.from(`{"a":${dense}}`)
   t.throws(() => parseBody(body), { status: 413, message: /object or list/ })
   t.throws(() => parseFhirJson(Buffer.from(dense), '['), { status: 413 })
-  t.throws(() => limitValues(Buffer.from(list(0, VALUES_MAX))), { status: 413, message: /values/ })
-  t.doesNotThrow(() => limitValues(Buffer.from(list(0, VALUES_MAX - 1))))
+  t.throws(() => requireJsonWithinLimits(Buffer.from(list(0, VALUES_MAX))), {
+    status: 413,
+    message: /values/,
+  })
+  t.doesNotThrow(() => requireJsonWithinLimits(Buffer.from(list(0, VALUES_MAX - 1))))
   t.equal(parseFhirJson(body).a.length, 20_001)
   const property = fc.property(fc.string({ unit: fc.constantFrom(...'"\\{é') }), (text) => {
-    limitValues(Buffer.from(JSON.stringify([text, text + dense])))
-    t.throws(() => limitValues(Buffer.from(`[${JSON.stringify(text)},${dense}]`)), { status: 413 })
+    requireJsonWithinLimits(Buffer.from(JSON.stringify([text, text + dense])))
+    t.throws(() => requireJsonWithinLimits(Buffer.from(`[${JSON.stringify(text)},${dense}]`)), {
+      status: 413,
+    })
   })
   t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 30 }))
 })

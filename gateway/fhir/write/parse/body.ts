@@ -1,7 +1,7 @@
 /** Parses the JSON of a write. */
 import type { FastifyRequest } from 'fastify'
 import { Refusal } from '../../../core/refusal.ts'
-import { limitValues, parseFhirJson, type FhirJson } from '../../json.ts'
+import { requireJsonWithinLimits, parseFhirJson, type FhirJson } from '../../json.ts'
 
 /** The two forms of a body. */
 export interface ParsedBody {
@@ -12,7 +12,7 @@ export interface ParsedBody {
 }
 
 export function parseBody(bytes: Uint8Array | undefined): ParsedBody {
-  limitValues(bytes)
+  requireJsonWithinLimits(bytes)
   const json = parseFhirJson(bytes)
   return { json, plain: JSON.parse(new TextDecoder().decode(bytes)) as FhirJson }
 }

@@ -258,7 +258,7 @@ export class Lookups {
       ? await keepMatches(reading, among, parsed, parameters)
       : await findMatches(reading, parsed, parameters, options)
     // A record that did not open must not count as absent.
-    reading.requireSettled()
+    reading.requireNoOutage()
     if (isInPatientChart) this.#matchCount += found.length
     // A reference may lead into a merged account, so those count for it. A write has been placed in
     // the chart of its match already, so only that chart counts.
