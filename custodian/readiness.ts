@@ -14,6 +14,7 @@ const KEYS_GONE =
   'CUSTODIAN_KEYS_GONE: `dataDir` has lost its key store; mount its volume and restart, or run stele custody recover'
 const NOT_APPLIED = 'not applied yet; no key is released until they are'
 
+/** Returns the result of each check, and passes the current readings to `updateMetrics`. */
 export async function checkReadiness(
   services: Services,
   updateMetrics: (readings: Omit<CustodianReadings, 'counts'>) => void,
@@ -22,7 +23,7 @@ export async function checkReadiness(
   const node = await checkNode(services.client)
   // Just after a start, the first comparisons with the ledger are about to end, so wait for them.
   const waitMs = node.ok ? PROBE_MS : 0
-  const [tombstoneFault, isLacking, isApplied] = await Promise.all([
+  const [tombstoneFault, lacksPatients, areErasuresApplied] = await Promise.all([
     services.tombstones.fault(waitMs),
     services.patients.isLacking(waitMs),
     services.erasures.applied(waitMs).then(
@@ -41,26 +42,32 @@ export async function checkReadiness(
     identity: services.identity.readings,
     lookupsBuilt: builtPart(services.keys.stores),
     foreignCompactions: services.compactor.foreign,
-    keysMissing: isLacking === true || keyCheck.isMissing === true,
+    keysMissing: lacksPatients === true || keyCheck.isMissing === true,
   })
 
   return [
     node,
     await checkStorage(config.dataDir),
-    { name: 'erasures', ok: isApplied, text: isApplied ? 'applied' : NOT_APPLIED },
-    checkPatients(isLacking),
+    {
+      name: 'erasures',
+      ok: areErasuresApplied,
+      text: areErasuresApplied ? 'applied' : NOT_APPLIED,
+    },
+    checkPatients(lacksPatients),
     hasFolder ? keyCheck.result : { name: 'keys', ok: false, text: KEYS_GONE },
     ...checkTombstones(tombstoneFault),
     ...checkSuccession(services),
   ]
 }
 
-function checkPatients(isLacking: boolean | undefined): HealthCheck {
+function checkPatients(lacksPatients: boolean | undefined): HealthCheck {
   const name = 'patients'
-  if (isLacking === undefined) return { name, ok: false, text: 'not compared with the ledger yet' }
-  return { name, ok: !isLacking, text: isLacking ? PATIENTS_LOST : 'none found missing' }
+  if (lacksPatients === undefined)
+    return { name, ok: false, text: 'not compared with the ledger yet' }
+  return { name, ok: !lacksPatients, text: lacksPatients ? PATIENTS_LOST : 'none found missing' }
 }
 
+/** Reports the tombstones only if they have a fault. */
 function checkTombstones(fault: string | undefined): HealthCheck[] {
   return fault === undefined ? [] : [{ name: 'tombstones', ok: false, text: fault }]
 }

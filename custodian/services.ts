@@ -86,16 +86,16 @@ export function createServices(
     await Promise.all([
       erasuresApplied(),
       patients.requireAll(ERASURE_WAIT_MS),
-      custody.known(ERASURE_WAIT_MS),
+      custody.requireFirstRead(ERASURE_WAIT_MS),
     ])
   }
   /** Whether this is an inherited chart that is still being restored. */
   async function isPending(subject: Uint8Array): Promise<boolean> {
-    await custody.known(ERASURE_WAIT_MS)
+    await custody.requireFirstRead(ERASURE_WAIT_MS)
     return inheritance.isPending(subject)
   }
   const isInheriting = (): boolean => inheritance.status !== undefined
-  const successionStatus = (): string | undefined => inheritance.status ?? manual.status
+  const successionStatus = (): string | undefined => inheritance.status ?? manualSuccessions.status
   const successionKeys = (departed: number): SealKeyPair =>
     deriveSuccessionKeys(masterKey, client.chain.id, departed)
   const options = { directory, member }
@@ -129,14 +129,15 @@ export function createServices(
       tombstones.changes.notify()
     },
   })
-  const manual = new ManualSuccessions({ ...options, ...parts })
-  const custody = new CustodyWatch(options, { ...parts, inheritance, manual })
+  const manualSuccessions = new ManualSuccessions({ ...options, ...parts })
+  const custody = new CustodyWatch(options, { ...parts, inheritance, manual: manualSuccessions })
   const keyCheck = new KeyCheck({ ...options, ...parts })
   const patients = new PatientGuard({ ...options, client, packs }, parts)
 
   // Backups of patient files.
   const isLeaving = (): boolean => custody.current.role === 'leaving'
   const backups = new Backups({ member }, { ...parts, isLeaving })
+  // A missing file of an inherited chart must wait for that chart's restore, so this throws then.
   keys.patients.restoreFile = async (account, isListed) => {
     if (inheritance.isPending(account) && !(await keys.patients.hasFile(account)))
       inheritance.requireRestored(account)
@@ -187,12 +188,16 @@ export function createServices(
     logOf: (subject) => readLog(client, subject),
     read: (entries) => indexer.read(entries),
   })
-  /** Lets the other two indexes learn from the entries that the search indexer opens. */
+  /**
+   * Returns a callback by which the other two indexes learn from the entries that the search
+   * indexer opens in this chart. Undefined for the institution's own chart, which they leave out.
+   */
   function onChart({
     chart: { subject },
     head,
   }: ChartLog): ((read: ReadEntry) => void) | undefined {
     if (equalBytes(subject, client.signer().id)) return undefined
+    // Only a large chart gets an index of candidates.
     if (head.bytes <= VOLUME_LIMITS.undividedBytes) return timeline.learner()
     candidates.changed(subject)
     const learners = [timeline.learner(), candidates.learner()]
@@ -246,14 +251,15 @@ export function createServices(
     checks: [(plan) => departure.findObstacle(plan), () => indexer.prepareForPlan()],
   })
 
+  /** An erasure or withdrawal was undone, so the services look again at records that are back. */
   function onUndone(): void {
     backups.rescan()
     indexer.rescan()
     keys.patients.labels.unsettle()
   }
-  const withTasks = [inheritance, backups, tombstones, repair, compactor, indexer, linker]
-  const forCharts: readonly Task[] = [
-    ...withTasks.flatMap((service) => service.background),
+  const servicesWithTasks = [inheritance, backups, tombstones, repair, compactor, indexer, linker]
+  const tasksNeedingCustody: readonly Task[] = [
+    ...servicesWithTasks.flatMap((service) => service.background),
     ...candidates.background,
     ...timeline.background,
     ...identity.background,
@@ -266,7 +272,7 @@ export function createServices(
   const background: readonly Task[] = [
     watchNodeTask(WATCH_PAUSE_MS, parts),
     ...[erasures, patients, custody].flatMap((service) => service.background),
-    ...forCharts.map((task) => custody.whileKeeping(task)),
+    ...tasksNeedingCustody.map((task) => custody.skipAfterHandover(task)),
   ]
 
   return {

@@ -61,6 +61,7 @@ const version2 = struct({ ...fields, memosFrom: u32 })
 export type BackupCopy = Infer<typeof version1> & { readonly memosFrom?: number }
 const storedCopy = variant({ version1, version2 })
 
+/** Encodes and compresses a copy. If `memosFrom` is 0, all memos count, and version 1 is used. */
 export function encodeCopy({ memosFrom = 0, ...value }: BackupCopy): Uint8Array {
   const plain = encode(
     storedCopy,
@@ -93,6 +94,7 @@ export function divideFile(
   return parts.map((items) => encodePatientFile({ identity, labels: labelsOf(items) }))
 }
 
+/** Decompresses and decodes a copy of either version. Throws if it is damaged or too large. */
 export function decodeCopy(content: Uint8Array): BackupCopy {
   const plain = new Uint8Array(inflateRawSync(content, { maxOutputLength: COPY_BYTES_MAX }))
   return decode(storedCopy, plain, { maxBytes: COPY_BYTES_MAX }).value
@@ -153,6 +155,7 @@ export function copiesToApply(chart: Chart, opened: ReadonlyMap<string, BackupCo
   const replaced = new Set([...opened.values()].flatMap(({ replaces }) => replaces.map(toHex)))
   return listCopies(chart).flatMap((entry) => {
     const record = toHex(recordIdOf(chart, entry))
+    // A copy that did not open is left out too.
     return replaced.has(record) ? [] : (opened.get(record) ?? [])
   })
 }
@@ -165,5 +168,6 @@ export const erasedRecords = ({ chart, rows }: ChartLog): Uint8Array[] =>
 
 /** Replaces the labels of erased records by remnants, so that no copy brings their names back. */
 export function withoutErased(labels: RememberedLabels, log: ChartLog): RememberedLabels {
+  // `lastErasure` is negative if no single record of the chart has been erased.
   return log.chart.lastErasure < 0 ? labels : withoutRecords(labels, erasedRecords(log))
 }

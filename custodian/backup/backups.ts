@@ -75,7 +75,7 @@ const NO_CHART_CAUSES: ReadonlySet<unknown> = new Set([
 export interface BackupParts {
   readonly client: Client
   readonly keys: CustodianKeys
-  /** Whether an inherited chart is not whole yet. A copy of it would replace one that knows more. */
+  /** Whether an inherited chart is still being restored. A new copy would replace a fuller one. */
   readonly isPending?: (subject: Uint8Array) => Promise<boolean>
   /** While the member is leaving, a tag key or an identity does not wait for a quiet moment. */
   readonly isLeaving?: () => boolean
@@ -181,8 +181,8 @@ export class Backups {
    */
   async restoreFile(subject: Uint8Array, isListed: boolean): Promise<void> {
     // An enrolment is not listed yet, and so needs no node.
-    const isWhole = await this.#restoreIfLost(subject, isListed)
-    if (!isWhole) throw backupUnreadError()
+    const hasNoUnreadBackup = await this.#restoreIfLost(subject, isListed)
+    if (!hasNoUnreadBackup) throw backupUnreadError()
   }
 
   /** Restores the patient file if it may be lost. Returns false if a backup did not open. */
@@ -196,6 +196,7 @@ export class Backups {
     return this.#services.keys.unsaved.unflagIf(subject, () => this.isCurrent(subject))
   }
 
+  /** Whether the network's protocol can enrol a patient and store her backup in one transaction. */
   async #hasRounds(): Promise<boolean> {
     const { client, signal } = this.#services
     if (this.#protocol < ROUNDS_PROTOCOL)
@@ -277,8 +278,8 @@ export class Backups {
     for (const [name, changedMs] of [...this.#dueSinceMs]) {
       if (!this.#dueSinceMs.has(name)) continue
       if (changedMs > sinceMs && !(await this.#isDue(name, changedMs))) continue
-      const isSettled = await this.#storeInBackground(name, changedMs)
-      if (!isSettled) isDone = false
+      const isNoLongerDue = await this.#storeInBackground(name, changedMs)
+      if (!isNoLongerDue) isDone = false
     }
     return isDone && this.#failedAccounts.size === 0
   }

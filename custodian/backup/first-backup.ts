@@ -80,6 +80,7 @@ export async function stageBackup(
   const { enrolment, tagKey, identity } = backup
   const group = groupOf(client, {})
   const holders = await group.holders(signal)
+  // Staging needs every voting node as a holder, and no planned change of members.
   if (holders.nodes.length < holders.voters.length || holders.planned) return undefined
   const entry = await buildEntry(parts, backup)
   const spool = memorySpool()
@@ -93,7 +94,8 @@ export async function stageBackup(
   try {
     round = (await stageRound(client, [offer], { holders, sendBox }, { signal })).args
   } finally {
-    // Otherwise her round, and each later newcomer, would wait for the same missing holder.
+    // If staging failed, the cached list of holders is dropped. Otherwise her round, and each later
+    // newcomer, would wait for the same missing holder.
     if (round === undefined) group.forgetHolders()
   }
   if (round === undefined) return undefined

@@ -19,7 +19,7 @@ import {
 } from './backup-copy.ts'
 import type { BackupCopy } from './backup-copy.ts'
 import { rethrowUnlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
-import { settledEnrollers } from './custody.ts'
+import { listEnrollersInFolder } from './custody.ts'
 import { readRecoveryMark } from './recovery-mark.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
 import { decodePatientFile } from '../../custodian-api/patients/patient-file.ts'
@@ -82,6 +82,7 @@ export async function restoreLostFile(
   const log = await followChartLog(client, subject, { signal }).catch((error: unknown) => {
     if (errorCode(error) !== 'RPC_NOT_FOUND') rethrowUnlessBeforeUpgrade(error)
   })
+  // The ledger has no chart for her, or no charts at all, so there is no backup to wait for.
   if (log === undefined) return true
   // The followed chart grows in place, so its copies are listed only once.
   const { chart } = log
@@ -128,6 +129,7 @@ async function openCopies(
   for await (const { entry, open } of findEntries(services, copies)) {
     try {
       const copy = decodeCopy(await entryContent(client, open(), COPY_BYTES_MAX, { signal }))
+      // This throws if the copy holds no valid patient file.
       decodePatientFile(copy.file)
       opened.set(recordHex(entry), copy)
     } catch (error) {
@@ -152,7 +154,7 @@ async function withoutAccepted(
   const state = remoteState(client, 'final', { signal })
   const wasCovered =
     enroller === member ||
-    (await state.read((reader) => settledEnrollers(reader, member))).includes(enroller)
+    (await state.read((reader) => listEnrollersInFolder(reader, member))).includes(enroller)
   const isAccepted = (copy: ChartEntry): boolean => {
     if (copy.changedAt > acceptedHeight) return false
     const isLostOnLedger = lost?.has(placeNumberOf(copy)) === true

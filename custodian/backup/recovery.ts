@@ -28,10 +28,11 @@ export function recoveryKeys(
   return { secretKey, publicKey: sealPublicKey(secretKey) }
 }
 
+/** Whether there is a recovery that has not ended yet. Its delay may still be running. */
 export const isOpen = (recovery: Recovery | null, nowMs: number): recovery is Recovery =>
   recovery !== null && nowMs < recovery.until
 
-/** The member's newest recovery, open or not. */
+/** Reads the member's newest recovery, even if it has ended. Null if there never was one. */
 export async function newestRecovery(client: Client, member: number): Promise<Recovery | null> {
   const { members } = await client.callSigned('custody_status', { consistency: 'linearizable' })
   return members.find((each) => each.member === member)?.recovery ?? null
@@ -41,31 +42,33 @@ export async function newestRecovery(client: Client, member: number): Promise<Re
 export const approvalText = (client: Client, member: number, { number, key }: Recovery): string =>
   toHex(recoveryApproval(client.chain.id, member, number, fromHex(key)))
 
-/** Ends the delay, if the members have voted for that. */
+/** Ends the delay if the members have voted for that, and returns the recovery as it is then. */
 async function endDelayIfVoted(
   client: Client,
   member: number,
   recovery: Recovery,
 ): Promise<Recovery> {
+  // `from` is the time at which the delay ends.
   if (recovery.from <= client.nowMs()) return recovery
   const membership = await client.call('cluster_membership', {})
   const approval = approvalText(client, member, recovery)
-  const voted = membership.proposals.find(
+  const passedProposal = membership.proposals.find(
     ({ state, ballots }) =>
       state === 'passed' &&
       ballots.filter(({ text }) => text === approval).length >= membership.needed,
   )
-  if (voted === undefined || !canEndDelay(membership)) return recovery
-  const args = { proposal: fromHex(voted.proposal) }
+  if (passedProposal === undefined || !canEndDelay(membership)) return recovery
+  const args = { proposal: fromHex(passedProposal.proposal) }
   await sendAndWait(client, { contract: 'charts', call: 'endRecoveryDelay', args }).catch(
     (error: unknown) => {
-      // An earlier run has ended it, and this clock is behind.
+      // This refusal is ignored: an earlier run has ended the delay, and this clock is behind.
       if (resultOf(error) !== 'RECOVERY_NOT_WAITING') throw error
     },
   )
   return (await newestRecovery(client, member))!
 }
 
+/** Whether the network's protocol lets the members waive a recovery's delay by a vote. */
 export const canEndDelay = (membership: RpcMembership): boolean =>
   runsProtocol(membership, AUTHORITY_PROTOCOL)
 
@@ -96,6 +99,7 @@ export async function openRecovery(
   return { recovery: (await newestRecovery(client, member))!, keys, isNew: true }
 }
 
+/** Ends the recovery with this number on the ledger. */
 export async function endRecovery(client: Client, number: number): Promise<void> {
   await sendAndWait(client, { contract: 'charts', call: 'endRecovery', args: { number } })
 }

@@ -78,8 +78,9 @@ export async function restoreCustodian(
   return report
 }
 
+/** Whether the error is limited to one chart, so that the restore can go on with the others. */
 function concernsOneChart(error: unknown): error is SteleError {
-  // A denial means that the recovery has ended, or has not begun.
+  // A denial hits every chart: it means that the recovery has ended, or has not begun.
   if (errorCode(error) === 'CLIENT_ACCESS_DENIED') return false
   return error instanceof SteleError && !error.retryable
 }
@@ -89,17 +90,17 @@ async function* findLostRecords(
   { client, keys, member }: RestoreParts & { readonly member: number },
   subject: Uint8Array,
 ): AsyncGenerator<string> {
-  const unpacked = await remoteState(client, 'final').read((reader) =>
-    formatOneOnly(reader, subject, member),
+  const formatOneRecords = await remoteState(client, 'final').read((reader) =>
+    listFormatOneRecords(reader, subject, member),
   )
-  for (const { record, version, commitment } of unpacked) {
+  for (const { record, version, commitment } of formatOneRecords) {
     const found = await keys.sections.find(record, version, [commitment])
     if (found === undefined) yield toHex(record)
   }
 }
 
 /** Lists the live records in `member`'s custody that exist only in format 1. Absent rows are skipped. */
-export function formatOneOnly(
+export function listFormatOneRecords(
   reader: Reader,
   subject: Uint8Array,
   member: number,

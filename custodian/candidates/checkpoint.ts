@@ -1,9 +1,10 @@
 /**
- * Proposes from the disk alone while a chart's log ends where it did when its index was saved. The
- * first question after a start then reads one row of the log, and not all of it.
+ * Finds the records that may fit a search in a chart's saved index, without loading its log.
  *
- * A checkpoint records that end. The index has the facts of each entry (`facts.ts`), and a
- * candidate is a live, newest version. `closed` numbers the entries that are no candidates.
+ * A checkpoint records where the log ended when the index was saved. While it still ends there, the
+ * first search after a start reads one row of the log, and not all of it. The index has the type,
+ * date, codes and identifiers of each entry (`facts.ts`). A candidate is a record's newest version,
+ * if that is live.
  */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import type { FetchedRows } from '../../client/charts/log-pages.ts'
@@ -34,12 +35,17 @@ export function buildCheckpoint(
   facts: readonly (Facts | null)[],
 ): Checkpoint | undefined {
   if (revision === 0 || rows.length !== revision) return undefined
-  const closed: number[] = []
+  const nonCandidates: number[] = []
   for (const [at, entry] of entries.entries()) {
-    if (!isCandidate(entry)) closed.push(at)
+    if (!isCandidate(entry)) nonCandidates.push(at)
     else if (!facts[at]) return undefined
   }
-  return { revision, lastRow: rowIdentity(rows.at(-1)!), entries: entries.length, closed }
+  return {
+    revision,
+    lastRow: rowIdentity(rows.at(-1)!),
+    entries: entries.length,
+    closed: nonCandidates,
+  }
 }
 
 /**
@@ -51,24 +57,26 @@ export async function proposeFromDisk(
   subject: Uint8Array,
   question: Question,
 ): Promise<Candidate[] | undefined> {
-  const saved = store.checkpoint(subject)
-  if (saved === undefined) return undefined
-  const { head, rows, lost } = await rowsFrom(subject, saved.revision - 1)
-  if (head.erased || lost !== undefined || head.revision !== saved.revision) return undefined
+  const checkpoint = store.checkpoint(subject)
+  if (checkpoint === undefined) return undefined
+  // The checkpoint holds if the log still ends in the same row, and nothing is erased or lost.
+  const { head, rows, lost } = await rowsFrom(subject, checkpoint.revision - 1)
+  if (head.erased || lost !== undefined || head.revision !== checkpoint.revision) return undefined
   const lastRow = decode(chartRow, bytesOf('rows', rows[0]))
-  if (rowIdentity(lastRow) !== saved.lastRow) return undefined
+  if (rowIdentity(lastRow) !== checkpoint.lastRow) return undefined
 
   const outlineOf = outlinerFor(question)
   const mayFit = (summary: Facts): boolean => outlineOf(summary) !== undefined
-  const closed = new Set(saved.closed)
+  const nonCandidates = new Set(checkpoint.closed)
   const pause = gently(signal, FULL_SPEED)
   const found: Candidate[] = []
-  for (let start = 0; start < saved.entries; start += BLOCK_ENTRIES) {
-    const count = Math.min(BLOCK_ENTRIES, saved.entries - start)
+  for (let start = 0; start < checkpoint.entries; start += BLOCK_ENTRIES) {
+    const count = Math.min(BLOCK_ENTRIES, checkpoint.entries - start)
     const block = store.search({ subject, start, count }, mayFit)
     if (block === undefined) return undefined
     block.places.forEach(([id, version, position], at) => {
-      const outline = closed.has(start + at) ? undefined : outlineOf(block.facts[at]!)
+      // An entry is left out if it is no candidate, or if `outlineOf` finds that it cannot fit.
+      const outline = nonCandidates.has(start + at) ? undefined : outlineOf(block.facts[at]!)
       if (outline !== undefined) found.push({ record: fromHex(id), version, position, outline })
     })
     await pause()

@@ -71,7 +71,8 @@ async function loadIntactSources(
   subject: Uint8Array,
   positions: readonly number[],
 ): Promise<SourcePack[]> {
-  // Only a row in force never changes. The head does, and is read again after the plan.
+  // Only the log's rows below the chart's revision are used, because those never change. The head
+  // does change, so it is forgotten here, and read again after the plan.
   const revision = await state.read((reader) => reader.get(heads, subject)?.revision ?? 0)
   state.forget(heads.keyOf(subject))
   const inForce = positions.filter((position) => position < revision)
@@ -87,9 +88,10 @@ async function loadIntactSources(
     if (storedKeys === undefined) return
     const blob = await download(client, each.stored, signal)
     const entries = entriesInPack(blob)
-    const isWhole = each.slots.every((slot) => entries.has(slot))
-    if (!isWhole || !equalBytes(loadPack(each.pack, blob).root, each.root)) return
+    const hasAllSlots = each.slots.every((slot) => entries.has(slot))
+    if (!hasAllSlots || !equalBytes(loadPack(each.pack, blob).root, each.root)) return
     const keys = storedKeys.entries.filter(({ slot }) => each.slots.includes(slot))
+    // This throws if a stored key does not open its entry, and the pack is then left out.
     for (const { slot, key } of keys) openEntry(each.pack, entries.get(slot)!, 'body', key)
     if (keys.length === each.slots.length) sources.push({ ...each, entries })
     else lackingKeys.push({ ...each, entries })

@@ -3,15 +3,15 @@
  * undoes all others. One loop does all three, so a plan that it finds is never work in progress.
  *
  * A compaction copies a chart's small packs into one (`compact.ts`). It is planned, then activated,
- * and in the end settled: completed or undone. It is this custodian's own if its activation has the
- * MAC of the master key, and foreign otherwise. The ledger has one queue of compactions for each
- * enroller, which is the member that enrolled the patients.
+ * and in the end completed or undone. It is this custodian's own if its activation has the MAC of
+ * the master key, and foreign otherwise. The ledger has one queue of compactions for each enroller,
+ * which is the member that enrolled the patients.
  */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { resultOf } from '../../client/failed-call.ts'
 import { bytesOf } from '../../client/hex.ts'
-import { isSettled } from '../../contracts/charts/placement.ts'
+import { isSettled as isCompletedOrUndone } from '../../contracts/charts/placement.ts'
 import { replaceFile } from '../../host/durable-file.ts'
 import type { Task } from '../../host/tasks.ts'
 import { equalBytes, toHex, utf8Bytes } from '../../primitives/bytes.ts'
@@ -21,7 +21,11 @@ import { rethrowUnlessBeforeUpgrade } from '../../institution/core/before-upgrad
 import type { RepairParts } from '../repair/pack-repair.ts'
 import { compact, compactionMac } from './compact.ts'
 import type { CompactParts } from './compact.ts'
-import { openCompactions, readCompactionQueues, settle } from './open-compactions.ts'
+import {
+  openCompactions,
+  readCompactionQueues,
+  settle as completeOrUndo,
+} from './open-compactions.ts'
 import type { OpenCompaction, Queue } from './open-compactions.ts'
 
 const SCHEDULE = { firstMs: 5_000, intervalMs: 5_000, retryMs: 10_000 } as const
@@ -31,7 +35,7 @@ const REVIEW_MS = 60_000
 type Options = Pick<CompactParts, 'member' | 'masterKey'> & { readonly directory: string }
 
 interface CompactorServices extends RepairParts {
-  /** Whether an inherited chart is not whole yet. */
+  /** Whether an inherited chart is still being restored. */
   readonly isPending?: (subject: Uint8Array) => Promise<boolean>
 }
 
@@ -78,6 +82,7 @@ export class Compactor {
       )
       if (changes !== this.#lastChangeCount) await this.#review()
       this.#lastChangeCount = changes
+      // The node offers nothing if no chart has small packs that are due.
       if (offer === null) return
       await erasuresApplied()
       const subject = bytesOf('subject', offer.subject, 32)
@@ -110,13 +115,13 @@ export class Compactor {
 
   /**
    * Looks for compactions that this custodian did not make. A thief of the operator key may already
-   * have undone or completed his, so settled ones are read too. A file counts those that were seen.
+   * have undone or completed his, so those are read too. A file counts the ones that were seen.
    */
   async #detectForeign(queue: Queue): Promise<void> {
     const { client, directory, signal } = this.#services
     const path = join(directory, `compactions-${queue.enroller}`)
-    // A new folder or a successor has no file and another master key, and cannot judge settled
-    // ones.
+    // Without the file, only unfinished compactions are read. A new folder or a successor has
+    // another master key, and would take all earlier compactions for foreign.
     const seenCount = await readSeenCount(path)
     const isInherited = seenCount === undefined && queue.enroller !== this.#services.member
     for await (const each of openCompactions(client, queue, { signal }, seenCount))
@@ -125,7 +130,10 @@ export class Compactor {
       await replaceFile(path, `${path}.new`, utf8Bytes(`${queue.count}\n`))
   }
 
-  /** Completes the queue's compactions whose delay has passed. Returns when the next one is due. */
+  /**
+   * Completes the queue's compactions whose delay has passed. Returns the time at which the next
+   * one is due, or Infinity if none is left.
+   */
   async #completeDue(queue: Queue): Promise<number> {
     const { client, signal } = this.#services
     for await (const each of openCompactions(client, queue, { signal })) {
@@ -133,7 +141,7 @@ export class Compactor {
       if (wasForeign) continue
       const dueMs = Number(each.activation!.dueMs)
       if (client.nowMs() < dueMs) return dueMs
-      const isCompleted = await this.#settle('completeCompaction', each.pack)
+      const isCompleted = await this.#tryCompleteOrUndo('completeCompaction', each.pack)
       if (!isCompleted) return dueMs
     }
     return Infinity
@@ -157,7 +165,7 @@ export class Compactor {
         'records were moved without this custodian, which undoes that if it is still active; unless it has a new master key, the operator key may be stolen',
       )
     }
-    if (!isSettled(stored)) await this.#settle('undoCompaction', pack)
+    if (!isCompletedOrUndone(stored)) await this.#tryCompleteOrUndo('undoCompaction', pack)
     return true
   }
 
@@ -165,10 +173,13 @@ export class Compactor {
    * Undoes or completes a compaction. False if an operator was first, or block time is a little
    * behind this clock.
    */
-  async #settle(call: Parameters<typeof settle>[1], pack: Uint8Array): Promise<boolean> {
+  async #tryCompleteOrUndo(
+    call: Parameters<typeof completeOrUndo>[1],
+    pack: Uint8Array,
+  ): Promise<boolean> {
     const { client, signal } = this.#services
     try {
-      await settle(client, call, pack, { signal })
+      await completeOrUndo(client, call, pack, { signal })
       return true
     } catch (error) {
       const result = resultOf(error)

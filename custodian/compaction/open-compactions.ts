@@ -1,4 +1,7 @@
-/** Reads an institution's open compactions with proofs, and settles them: completes or undoes them. */
+/**
+ * Reads an institution's unfinished compactions with proofs, and completes or undoes them. A
+ * compaction copies the entries of a chart's small packs into one pack.
+ */
 import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
 import type { Client, SignedOptions } from '../../client/create-client.ts'
 import {
@@ -6,7 +9,7 @@ import {
   compactionQueues,
   compactions,
 } from '../../contracts/charts/compaction-tables.ts'
-import { isSettled } from '../../contracts/charts/placement.ts'
+import { isSettled as isCompletedOrUndone } from '../../contracts/charts/placement.ts'
 import { custodianMember } from '../../contracts/charts/read.ts'
 import { packs } from '../../contracts/charts/tables.ts'
 import { governanceTable } from '../../contracts/membership/tables.ts'
@@ -16,7 +19,10 @@ import type { BlobRef } from '../../privacy/blob.ts'
 
 const BATCH = 32
 
-/** The compactions `first` to before `count` of the subjects that one member enrolled. */
+/**
+ * The list of compactions for the subjects that one member enrolled. It has `count` positions, and
+ * the unfinished compactions are at position `first` or later.
+ */
 export interface Queue {
   readonly enroller: number
   readonly first: number
@@ -37,6 +43,7 @@ export function readCompactionQueues(
     const length = reader.get(governanceTable)!.nextMember - 1
     return Array.from({ length }, (_, i) => i + 1).flatMap((enroller) => {
       if (custodianMember(reader, enroller) !== member) return []
+      // A member without a row has had no compaction, so its queue is empty.
       return [{ first: 0, count: 0, ...reader.get(compactionQueues, enroller), enroller }]
     })
   })
@@ -44,7 +51,7 @@ export function readCompactionQueues(
 
 /**
  * Yields the planned and active compactions, oldest first. From position `allFrom` on, it yields
- * settled ones too.
+ * completed and undone ones too.
  */
 export async function* openCompactions(
   client: Client,
@@ -58,7 +65,7 @@ export async function* openCompactions(
     const batch = await state.readEach(positions, (reader, position) => {
       const pack = reader.get(compactionList, enroller, position)!
       const row = reader.get(compactions, pack)!
-      if (isSettled(row) && position < allFrom) return []
+      if (isCompletedOrUndone(row) && position < allFrom) return []
       const { blob, size } = reader.get(packs, pack)!
       return [{ ...row, pack, blob, size }]
     })
@@ -66,6 +73,7 @@ export async function* openCompactions(
   }
 }
 
+/** Completes or undoes the compaction that made this pack, and waits for the receipt. */
 export async function settle(
   client: Client,
   call: 'undoCompaction' | 'completeCompaction',

@@ -37,7 +37,7 @@ export interface DestroyParts {
 const NO_SLOTS: ReadonlySet<number> = new Set()
 const PACKS_PER_PROOF = 512
 /** Each clean-up also checks this many older packs: the ledger can lose one that it had. */
-const RECHECKED = 8_192
+const RECHECKED_PACKS = 8_192
 
 const damageReporter =
   (logger: Logger) =>
@@ -55,6 +55,7 @@ export async function destroyErased(
     // This comes first, so that an import that is still running cannot store anything afterwards.
     if (all) await keys.markErased(subject)
     for (const { pack, slots } of packs) await keepOnly(services, pack, new Set(slots))
+    // For a whole account, `destroyPatients` below destroys the rest.
     if (all) continue
     await destroyFormatOneKeys(services, subject, records)
     const wasFileDamaged = await keys.patients.forgetRecords(subject, records, timeMs)
@@ -71,6 +72,7 @@ export async function destroyErased(
   for (const store of keys.stores) await store.purge()
 }
 
+/** Destroys the keys of every version that these records have in the old format 1. */
 async function destroyFormatOneKeys(
   { keys, state }: DestroyParts,
   subject: Uint8Array,
@@ -188,7 +190,7 @@ async function destroyPatients(
 export async function destroyAbandoned(
   services: DestroyParts,
   nowMs: number,
-  rechecked = RECHECKED,
+  rechecked = RECHECKED_PACKS,
 ): Promise<number> {
   const candidates: { pack: Uint8Array; afterMs: number }[] = []
   const { unconfirmed } = services.keys.packs

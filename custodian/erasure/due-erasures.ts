@@ -19,31 +19,35 @@ const BATCH = 32
 const AT_ONCE = 4
 
 /**
- * Computes when work on a batch starts. The routine (`quiet`) erasures of held HL7 messages wait
- * for another erasure, a full batch, or an hour. Those messages share one chart, and each round of
- * erasures checks all of its packs.
+ * Computes when work on a batch starts: at the earliest deadline of its erasures, from the oldest
+ * waiting one on. Returns 0 if none waits.
+ *
+ * An erasure's deadline is its due time. The routine (`quiet`) erasure of an HL7 message that was
+ * held for review gets an hour more, unless it fills the batch. Those messages share one chart, and
+ * each round of erasures checks all of its packs, so they are best erased together.
  */
 export function batchStartMs(
   batch: readonly Pick<Announced, 'dueMs' | 'quiet' | 'state'>[],
 ): number {
   const oldest = batch.findIndex(({ state }) => state === 'waiting')
   if (oldest < 0) return 0
-  const latest = batch.map(({ dueMs, quiet }, at) => {
+  const deadlinesMs = batch.map(({ dueMs, quiet }, at) => {
     const mayWait = quiet && at < BATCH - 1
     return Number(dueMs) + (mayWait ? HOUR_MS : 0)
   })
-  return Math.min(...latest.slice(oldest))
+  return Math.min(...deadlinesMs.slice(oldest))
 }
 
 export interface DueErasuresParts {
   readonly client: Client
-  /** Some erasure or withdrawal was undone, so records that were closed may be open again. */
+  /** Some erasure or withdrawal was undone, so records that were hidden may be readable again. */
   readonly onUndone: () => void
   /** Notified when the node may have something new. Without it, the node is polled. */
   readonly changes?: Changes
   readonly signal: AbortSignal
 }
 
+/** Returns the task that follows the ledger's queue of announced erasures, and completes them. */
 export function dueErasuresTask(own: { readonly member: number }, parts: DueErasuresParts): Task {
   const { client, onUndone, changes, signal } = parts
   const options = { timeoutMs: 10_000, retries: 0, signal }
@@ -103,6 +107,6 @@ export function dueErasuresTask(own: { readonly member: number }, parts: DueEras
   }
 
   const failure = 'erasures that are due could not be completed'
-  // An erasure in the queue becomes due by the clock.
+  // An erasure becomes due by the clock, and no event says so. The task polls while one waits.
   return { schedule: SCHEDULE, failure, pass, changes, hasWorkLeft: () => next < seenCount }
 }

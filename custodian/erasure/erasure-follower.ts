@@ -88,7 +88,7 @@ export class ErasureFollower {
    * be applied before it is confirmed, so that the keys of those records are gone as well.
    */
   readonly #countNeededToConfirm = new Map<string, number>()
-  #isApplied = false
+  #hasCaughtUp = false
   #confirmBackoff = { atMs: 0, waitMs: 0 }
 
   constructor(options: ErasureFollowerOptions, services: ErasureFollowerParts) {
@@ -137,7 +137,7 @@ export class ErasureFollower {
    */
   async applied(waitMs = Infinity): Promise<void> {
     const deadline = performance.now() + waitMs
-    while (!this.#isApplied) {
+    while (!this.#hasCaughtUp) {
       if (this.#services.signal.aborted || performance.now() >= deadline) {
         throw new SteleError({
           code: 'CUSTODIAN_CATCHING_UP',
@@ -151,21 +151,21 @@ export class ErasureFollower {
 
   /** Applies the erasures of the ledger's list, up to the end that the node reports. */
   async applyNew(): Promise<void> {
-    if (this.#isApplied) {
-      const localEnd = await this.#listEnd('local')
+    if (this.#hasCaughtUp) {
+      const localEnd = await this.#readListEnd('local')
       if (this.#cursor.endsWith(localEnd.last)) return
     }
     // A node that is behind would hide erasures from an old copy of the folder, so this read is
     // linearizable.
-    const end = await this.#listEnd('linearizable')
+    const end = await this.#readListEnd('linearizable')
     if (!this.#cursor.endsWith(end.last)) {
       await this.#rewindIfReplaced()
       while (this.#cursor.saved.count < end.count) await this.#applyBatch(end.count)
     }
-    this.#isApplied = true
+    this.#hasCaughtUp = true
   }
 
-  /** Sends what the ledger lacks of each open erasure. One stays open while a voter is missing. */
+  /** Sends what the ledger lacks of each erasure. One is tried again while a voter is missing. */
   async confirm(): Promise<void> {
     const fullyConfirmed = new Set<string>()
     try {
@@ -193,7 +193,8 @@ export class ErasureFollower {
     this.#appliedBatches.notify()
   }
 
-  async #listEnd(
+  /** Asks the node how many erasures the ledger lists, and for the last one's id. Null if none. */
+  async #readListEnd(
     consistency: 'local' | 'linearizable',
   ): Promise<{ count: number; last: Uint8Array | null }> {
     try {
@@ -204,7 +205,7 @@ export class ErasureFollower {
       )
       return { count: end.count, last: end.last === null ? null : fromHex(end.last) }
     } catch (error) {
-      // A node of release 0.1.0 cannot follow a chain that has erasures.
+      // A node of release 0.1.0 cannot follow a chain that has erasures, so there are none.
       if (errorCode(error) === 'RPC_METHOD_UNKNOWN') return { count: 0, last: null }
       if (errorCode(error) !== 'RPC_UNAUTHENTICATED') throw error
       throw new SteleError({
@@ -234,6 +235,7 @@ export class ErasureFollower {
     await destroyErased(this.#services, erasures)
     await this.#alsoErase?.(erasures)
     for (const { subject } of erasures) this.#onApplied?.(subject)
+    // No record is linked to a backup copy, so such an erasure may be confirmed at once.
     for (const { id } of erasures.filter(erasesOnlyCopies))
       this.#countNeededToConfirm.set(toHex(id), 0)
     const ids = erasures.map(({ id }) => id)
@@ -247,6 +249,7 @@ export class ErasureFollower {
     this.#services.logger.info({ count: ids.length }, 'erasures applied')
   }
 
+  /** Runs `confirm` if an erasure is unconfirmed, and doubles the wait before the next attempt. */
   async #confirmWhenDue(): Promise<void> {
     const backoff = this.#confirmBackoff
     if (this.#cursor.saved.unconfirmed.length === 0 || performance.now() < backoff.atMs) return
@@ -265,6 +268,7 @@ export class ErasureFollower {
   async #confirmOne(erasure: Uint8Array): Promise<boolean> {
     const { member } = this.#options
     const confirmations = await collectConfirmations(this.#client, erasure, this.#callOptions)
+    // Nothing is left to send if this member is not among the custodians that must confirm.
     if (!confirmations.custodians.includes(member)) return true
     const isConfirmed = confirmations.row.custodians.includes(member)
     if (!isConfirmed) {
@@ -294,7 +298,7 @@ export class ErasureFollower {
         this.#services.logger.warn({ erasure: id, error }, 'linked records are not erased yet')
         return false
       }
-      this.#countNeededToConfirm.set(id, (await this.#listEnd('linearizable')).count)
+      this.#countNeededToConfirm.set(id, (await this.#readListEnd('linearizable')).count)
     }
     return this.#cursor.saved.count >= this.#countNeededToConfirm.get(id)!
   }

@@ -70,6 +70,7 @@ export async function eraseFirstCopies(
   subject: Uint8Array,
 ): Promise<boolean> {
   const [log] = await mergedLogs(services, subject)
+  // Nothing is left to do if there is no chart, or all of it is erased or awaits its erasure.
   if (log === undefined || log.head.erased || log.chart.isClosed) return true
   const notes = movesNotedIn([await services.keys.patients.identity(subject)])
   const accounts = [...new Set(notes.map(({ to }) => to))]
@@ -198,6 +199,7 @@ type Undos = Readonly<Record<'withdrawals' | 'erasures', ReadonlyMap<string, num
 /** Stands for the height of an undo that never happened, and is below that of every erasure. */
 const NEVER_UNDONE = 0
 
+/** Finds the records whose withdrawal or announced erasure was undone, each with the height. */
 function indexUndos({ rows }: ChartLog): Undos {
   const heights = new Map<string, number>()
   for (const row of rows)

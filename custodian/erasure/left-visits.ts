@@ -20,6 +20,7 @@ export interface WithdrawnVersion {
   readonly entry: ChartEntry
 }
 
+/** A record of a moved visit, as it was first stored in the wrong chart. */
 export interface FirstCopy extends WithdrawnVersion {
   /** Undefined if it is no FHIR resource, or cannot be opened. */
   readonly resource: Resource | undefined
@@ -35,8 +36,8 @@ export interface LeftVisit {
 }
 
 /**
- * Lists the versions that each withdrawal for the wrong patient closed, even if it was undone
- * since.
+ * Lists the chart's withdrawals with the reason `wrong-patient`, even those that were undone since.
+ * Each is given as the versions that were newest when it withdrew their records.
  */
 export function listMisfiled({ chart, rows }: ChartLog): WithdrawnVersion[][] {
   const withdrawals: WithdrawnVersion[][] = []
@@ -60,14 +61,14 @@ export async function readLeftVisit(
   { chart, lost }: ChartLog,
   versions: readonly WithdrawnVersion[],
 ): Promise<LeftVisit> {
-  const kept = versions.filter(({ entry }) => entry.state !== 'erased')
-  const entries = kept.map(({ entry }) => entry)
+  const unerased = versions.filter(({ entry }) => entry.state !== 'erased')
+  const entries = unerased.map(({ entry }) => entry)
   const opened = new Map<ChartEntry, Resource | undefined>()
   for await (const { entry, bytes } of readEntries({ client, packs: keys.packs, signal }, entries))
-    opened.set(entry, bytes && parseUnlessFile(bytes))
+    opened.set(entry, bytes && parseIfJson(bytes))
   const resources = [...opened.values()].filter((each) => each !== undefined)
   return {
-    copies: kept
+    copies: unerased
       .filter(({ record }) => !chart.waiting.has(bytesToText(record)))
       .map((version) => ({ ...version, resource: opened.get(version.entry) })),
     names: [...new Set(resources.flatMap(listVisitNames))],
@@ -75,7 +76,8 @@ export async function readLeftVisit(
   }
 }
 
-function parseUnlessFile(bytes: Uint8Array): Resource | undefined {
+/** Parses a FHIR resource. Undefined for a plain file, which is not JSON. */
+function parseIfJson(bytes: Uint8Array): Resource | undefined {
   try {
     return parseResource({ bytes })
   } catch (error) {

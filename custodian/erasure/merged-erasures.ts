@@ -19,10 +19,11 @@ import { announcedBy } from '../../primitives/calls/charts/announcements.ts'
 import type { RpcMergeStatus } from '../../primitives/rpc-types.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import { eraseInBatches, type FollowUpParts } from './erase-in-batches.ts'
-import { splitCare } from './older-care.ts'
+import { splitCareAtErasure } from './older-care.ts'
 
 type GroupErasure = NonNullable<RpcMergeStatus['erasure']>
 
+/** Reads which of the accounts merged with this one are erased. Undefined if none is. */
 async function readGroupErasure(
   { client, signal }: FollowUpParts,
   account: Uint8Array,
@@ -77,7 +78,7 @@ export class MergedErasures {
     })
   }
 
-  /** Lists the reviews, and drops the questions that an undo, an unmerge or an erasure has settled. */
+  /** Lists the reviews, and deletes those that an undo, an unmerge or an erasure has answered. */
   list(): Promise<Review[]> {
     const { reviews } = this.#services.keys
     return this.#lock.run('reviews', async () => {
@@ -109,7 +110,7 @@ export class MergedErasures {
       if (erasure === undefined || review.status !== 'pending')
         return review.status === status ? review : undefined
       if (status === 'approved') await this.#erase(review.about, erasure)
-      else await this.#separate(review.about, erasure)
+      else await this.#unmergeFromErased(review.about, erasure)
       return reviews.decide(id, status, nowMs)
     })
   }
@@ -125,7 +126,8 @@ export class MergedErasures {
     await reviews.open(doubt, Date.now())
   }
 
-  async #separate(from: Uint8Array, { erased }: GroupErasure): Promise<void> {
+  /** Undoes the merge of this account with each erased account of its group. */
+  async #unmergeFromErased(from: Uint8Array, { erased }: GroupErasure): Promise<void> {
     const { client, signal } = this.#services
     for (const into of erased.map(fromHex))
       await unmergeAccounts(client, { from, into }, { signal })
@@ -136,7 +138,7 @@ export class MergedErasures {
     const { client, signal } = this.#services
     const height = await findErasureHeight(this.#services, erased)
     const stored = await readStoredChart(this.#services, subject)
-    const { older: olderRecords, hasNewer } = await splitCare(
+    const { older: olderRecords, hasNewer } = await splitCareAtErasure(
       stored,
       await this.#services.keys.tagKey(subject),
       height,

@@ -23,7 +23,7 @@ const CITED_TYPES = ['Patient', 'Medication', ...PROVIDER_TYPES]
  * Lists the records from before the erasure at `height`, and says whether the chart has newer ones.
  * A record is older only if no sender has written a version of it above this height.
  */
-export async function splitCare(
+export async function splitCareAtErasure(
   stored: StoredChart,
   tagKey: Uint8Array | undefined,
   height: number,
@@ -51,6 +51,10 @@ function listCare(stored: StoredChart, tags: TagDictionary | undefined): ChartRe
     .filter(({ packed }) => !packed.some((entry) => cited.has(entry)))
 }
 
+/**
+ * Whether a sender wrote a version of the record above this block height. `packed` are its versions
+ * in packs, and `original` is the record in the old format 1, if it began there.
+ */
 async function isWrittenSince(
   stored: StoredChart,
   { packed, original }: ChartRecord,
@@ -90,6 +94,7 @@ async function isCustodiansCopy(
   }
   const [content, previous] = await Promise.all([readNote(entry), readNote(before)])
   if (content?.kind === 'copyOf') return true
+  // A version with names taken out has, as its digest, the keyed hash of the previous digest.
   if (content === undefined || previous?.kind !== 'digest' || tags === undefined) return false
   return equalBytes(content.value, keyedDigest(tags, previous.value))
 }

@@ -47,6 +47,7 @@ export interface ProvenState {
   absentAtMs(key: Uint8Array): Promise<number | undefined>
 }
 
+/** Returns a view of the ledger's state in which the client's node proves every value. */
 export function createProvenState(client: Client, options: SignedOptions): ProvenState {
   return {
     async values(keys) {
@@ -67,6 +68,7 @@ export function createProvenState(client: Client, options: SignedOptions): Prove
   }
 }
 
+/** Proves values that must exist. Throws `CUSTODIAN_ERASURE_UNPROVEN` for an absent one. */
 async function proveRequired<T>(prove: Prove, schema: Schema<T>, keys: Uint8Array[]): Promise<T[]> {
   return (await prove(keys)).map((value, i) => {
     if (value !== undefined) return decode(schema, value)

@@ -16,7 +16,7 @@ import { rethrowUnlessBeforeUpgrade } from '../../institution/core/before-upgrad
 import type { PackKeyStore } from '../keys/pack-key-store.ts'
 import type { HealthCheck } from '../../institution/core/health-checks.ts'
 import { readRecoveryMark } from '../backup/recovery-mark.ts'
-import { settledEnrollers } from '../backup/custody.ts'
+import { listEnrollersInFolder } from '../backup/custody.ts'
 
 /** Charts compared at each end of the list: a new folder lacks the oldest, an old copy the newest. */
 const CHARTS_PER_END = 3
@@ -56,6 +56,7 @@ export class KeyCheck {
     return this.#compared.promise
   }
 
+  /** The outcome of the last comparison, for /readyz. It fails until the first one has ended. */
   get result(): HealthCheck {
     const name = 'keys'
     if (this.isMissing === false) return { name, ok: true, text: 'none found missing' }
@@ -75,9 +76,10 @@ export class KeyCheck {
       .callSigned('custody_subjects', { consistency: 'linearizable' }, this.#callOptions)
       .catch(rethrowUnlessBeforeUpgrade)
     const state = remoteState(client, 'rising', this.#callOptions)
+    // `ownCharts` is undefined until the network is upgraded to charts. Nothing is sampled then.
     const hasCharts = ownCharts !== undefined && ownCharts.total > 0
     const enrollers = hasCharts
-      ? await state.read((reader) => settledEnrollers(reader, member))
+      ? await state.read((reader) => listEnrollersInFolder(reader, member))
       : []
     const acceptedHeight = await readRecoveryMark(directory)
     if (acceptedHeight === 'unfinished') this.isMissing = true

@@ -18,7 +18,7 @@ import { PATIENTS_LOST } from '../../custodian-api/errors.ts'
 import type { PackKeyStore } from '../keys/pack-key-store.ts'
 import { packsAtEnds, samplePacks } from './key-check.ts'
 import { readRecoveryMark } from '../backup/recovery-mark.ts'
-import { settledEnrollers } from '../backup/custody.ts'
+import { listEnrollersInFolder } from '../backup/custody.ts'
 
 const SCHEDULE = { firstMs: 0, intervalMs: 5_000, retryMs: 500 }
 
@@ -36,14 +36,16 @@ export interface Folder {
  */
 export async function lacksPatients(folder: Folder, call: RequestOptions = {}): Promise<boolean> {
   const { directory, member, client, packs } = folder
+  // A recovery notes the block height up to which the operator has accepted the loss of keys.
   const acceptedHeight = await readRecoveryMark(directory)
   if (acceptedHeight === 'unfinished') return true
   const listed = await client
     .callSigned('custody_subjects', { consistency: 'linearizable' }, call)
     .catch(rethrowUnlessBeforeUpgrade)
+  // `listed` is undefined if the network has no charts yet. No patient can be missing then.
   if (listed === undefined || listed.total === 0) return false
   const state = remoteState(client, 'linearizable', call)
-  const enrollers = await state.read((reader) => settledEnrollers(reader, member))
+  const enrollers = await state.read((reader) => listEnrollersInFolder(reader, member))
   const hasInternal = ({ labels }: PackChange): boolean => labels.flags.some(isInternal)
   const samples = await Promise.all([
     samplePacks(client, enrollers, call, hasInternal),
@@ -55,11 +57,12 @@ export async function lacksPatients(folder: Folder, call: RequestOptions = {}): 
 }
 
 /**
- * Repeats `lacksPatients` from the start until the folder is whole. After that, nothing on the
+ * Repeats `lacksPatients` from the start until no patient is missing. After that, nothing on the
  * ledger blocks requests again.
  */
 export class PatientGuard {
   readonly background: readonly Task[]
+  /** Undefined until the first comparison with the ledger has ended. */
   #isLacking: boolean | undefined
   readonly #folder: Folder
   readonly #compared = Promise.withResolvers<void>()

@@ -21,7 +21,7 @@ export function createCustodianMetrics(register: MetricsRegister) {
     'stele_custodian_keys_missing',
     "1 while the ledger lists packs of this institution whose keys are not in the custodian's folder",
   )
-  const foreign = register.gauge(
+  const foreignCompactionsGauge = register.gauge(
     'stele_custodian_foreign_compactions',
     'Compactions that the custodian has found since its start and did not make',
   )
@@ -34,19 +34,19 @@ export function createCustodianMetrics(register: MetricsRegister) {
     'stele_custodian_faults_total',
     'Failures to read permits or to release keys',
   )
-  const dealt = register.gauge(
+  const repairDealtPacks = register.gauge(
     'stele_custodian_repair_dealt_packs',
     'Packs that the running repair has dealt again',
   )
-  const left = register.gauge(
+  const repairLeftPacks = register.gauge(
     'stele_custodian_repair_left_packs',
     'Packs of this institution that wait for fresh key shares',
   )
-  const remaining = register.gauge(
+  const repairRemainingSeconds = register.gauge(
     'stele_custodian_repair_remaining_seconds',
     'Time that the repair still needs at the rate of the last minute; -1 if it stands still',
   )
-  const built = register.gauge(
+  const lookupsBuiltRatio = register.gauge(
     'stele_custodian_lookups_built_ratio',
     'Below 1 while the custodian builds its lookups; searches by name and erasures wait for them',
   )
@@ -63,21 +63,22 @@ export function createCustodianMetrics(register: MetricsRegister) {
     'stele_custodian_identity_check_failing',
     '1 if the last attempt to check identifiers at other institutions, or to collect disputes, failed',
   )
-  let shown: FollowerCounts = { released: 0, ended: 0, waiting: 0, faults: 0 }
+  // The readings are totals, so each counter grows by the difference since the last scrape.
+  let previousCounts: FollowerCounts = { released: 0, ended: 0, waiting: 0, faults: 0 }
   return (readings: CustodianReadings): void => {
     const { counts, foreignCompactions, keysMissing: isMissing, repair } = readings
-    dealt.set(repair.dealt)
-    left.set(repair.left)
-    remaining.set(repair.remainingSeconds ?? -1)
-    built.set(readings.lookupsBuilt)
+    repairDealtPacks.set(repair.dealt)
+    repairLeftPacks.set(repair.left)
+    repairRemainingSeconds.set(repair.remainingSeconds ?? -1)
+    lookupsBuiltRatio.set(readings.lookupsBuilt)
     for (const [state, count] of Object.entries(readings.unlinked)) unlinked.set(count, { state })
     reviews.set(readings.identity.pendingReviews)
     checkFailing.set(Number(readings.identity.isFailing))
-    foreign.set(foreignCompactions)
+    foreignCompactionsGauge.set(foreignCompactions)
     keysMissing.set(Number(isMissing))
     for (const outcome of ['released', 'ended', 'waiting'] as const)
-      releases.inc({ outcome }, counts[outcome] - shown[outcome])
-    faults.inc({}, counts.faults - shown.faults)
-    shown = { ...counts }
+      releases.inc({ outcome }, counts[outcome] - previousCounts[outcome])
+    faults.inc({}, counts.faults - previousCounts.faults)
+    previousCounts = { ...counts }
   }
 }

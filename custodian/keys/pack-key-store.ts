@@ -24,6 +24,7 @@ interface PackNote {
   readonly keptAtMs: number
 }
 
+/** Says how the objects are indexed: by subject, and by the kinds of their entries' notes. */
 export const PACK_FILES: StoreLayout<PackNote> = {
   name: 'packs',
   appended: true,
@@ -62,6 +63,7 @@ export class PackKeyStore {
       if (found === undefined)
         return this.#write({ subject, pack, entries: given, keptAtMs: BigInt(nowMs) })
       const keys = new Map(given.map(({ slot, key }) => [slot, key]))
+      // A stored key conflicts only with another key for the same slot.
       const isSame = ({ slot, key }: PackKeys['entries'][number]): boolean =>
         equalBytes(keys.get(slot) ?? key, key)
       if (equalBytes(found.subject, subject) && found.entries.every(isSame)) return
@@ -80,6 +82,7 @@ export class PackKeyStore {
     )
   }
 
+  /** Reads a pack's keys. Undefined if none are stored. Throws `KEY_STORE_DAMAGED`. */
   async get(pack: Uint8Array): Promise<KeptPackKeys | undefined> {
     const value = await this.#files.get(pack)
     return value === undefined ? undefined : { ...decode(fileSchema, value), pack }
@@ -101,11 +104,11 @@ export class PackKeyStore {
     })
   }
 
-  /** Destroys the keys of all slots but `kept`, and the object with its last key. */
-  keepOnly(pack: Uint8Array, kept: ReadonlySet<number>): Promise<void> {
+  /** Destroys the keys of all slots but `slotsToKeep`. If no key is left, it deletes the object. */
+  keepOnly(pack: Uint8Array, slotsToKeep: ReadonlySet<number>): Promise<void> {
     return this.#locks.run(toHex(pack), async () => {
-      const found = kept.size === 0 ? undefined : await this.get(pack)
-      const rest = found?.entries.filter(({ slot }) => kept.has(slot)) ?? []
+      const found = slotsToKeep.size === 0 ? undefined : await this.get(pack)
+      const rest = found?.entries.filter(({ slot }) => slotsToKeep.has(slot)) ?? []
       if (rest.length === 0) await this.#files.delete(pack)
       else if (rest.length < found!.entries.length) await this.#write({ ...found!, entries: rest })
     })

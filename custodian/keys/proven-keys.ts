@@ -20,13 +20,17 @@ import type { ReadParts } from '../../institution/charts/read-entries.ts'
  */
 export type KeysToDeal = PackKeys | 'needless' | 'missing'
 
-/** The kept slots of a pack, each with the logged pack and slot under which its key is stored. */
+/**
+ * Finds, for each of these slots of a pack, the logged pack and slot under which its key is stored.
+ * Undefined if the ledger does not know the pack, or `slots` is empty.
+ */
 function locateKeys(reader: Reader, pack: Uint8Array, slots: readonly number[]) {
   const subject = reader.get(packs, pack)?.subject
-  const moved = reader.get(origins, pack)
+  const compactionOrigins = reader.get(origins, pack)
   if (subject === undefined) return undefined
-  const bySlot = moved && originsBySlot(moved)
+  const bySlot = compactionOrigins && originsBySlot(compactionOrigins)
   const places = slots.map((slot) => {
+    // A slot has no origin if its pack is not a compacted one. Its key is then under that pack.
     const origin = bySlot?.get(slot)
     const logged = origin ? packAt(reader, subject, origin.position)!.pack : pack
     return { slot, logged, loggedSlot: origin?.slot ?? slot }
@@ -47,8 +51,8 @@ export async function keysToDeal(
   ids: readonly Uint8Array[],
 ): Promise<KeysToDeal[]> {
   const proven = await state.read((reader) => {
-    const keptOf = keptFinder(reader)
-    return state.map(ids, (pack) => locateKeys(reader, pack, keptOf(pack)))
+    const listUnerasedSlots = keptFinder(reader)
+    return state.map(ids, (pack) => locateKeys(reader, pack, listUnerasedSlots(pack)))
   })
   const loadKeys = async (pack: Uint8Array, i: number): Promise<KeysToDeal> => {
     if (proven[i] === undefined) return 'needless'
@@ -56,9 +60,10 @@ export async function keysToDeal(
     const entries: PackKeys['entries'][number][] = []
     for (const [logged, list] of groupBy(places, (place) => place.logged)) {
       const stored = await store.getIntact(logged)
-      const held = new Map(stored?.entries.map((each) => [each.slot, each]))
-      if (!list.every(({ loggedSlot }) => held.has(loggedSlot))) return 'missing'
-      for (const { slot, loggedSlot } of list) entries.push({ ...held.get(loggedSlot)!, slot })
+      const storedBySlot = new Map(stored?.entries.map((each) => [each.slot, each]))
+      if (!list.every(({ loggedSlot }) => storedBySlot.has(loggedSlot))) return 'missing'
+      for (const { slot, loggedSlot } of list)
+        entries.push({ ...storedBySlot.get(loggedSlot)!, slot })
     }
     return { subject, pack, entries: entries.sort((a, b) => a.slot - b.slot) }
   }

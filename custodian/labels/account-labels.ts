@@ -87,6 +87,7 @@ export class AccountLabels {
   readonly copied = new Set<string>()
   /** Changes whenever the next backup must be a full copy. */
   epoch = ''
+  /** The last complete backup. Undefined if there was none in this epoch. */
   mark: BackupMark | undefined
   /** Memos below this position of the chart were forgotten. Null until a backup has fixed it. */
   memosFrom: number | null = 0
@@ -102,6 +103,7 @@ export class AccountLabels {
     return isNew || backupState === 'copied'
   }
 
+  /** Applies one frame of the log to the state in memory. */
   apply(frame: Frame): void {
     switch (frame.kind) {
       case 'add':
@@ -129,11 +131,11 @@ export class AccountLabels {
   }
 
   /** Lists the ids of the unsaved items that a recovery would find in memos with these labels. */
-  savedBy(packed: RememberedLabels): string[] {
+  savedBy(memoLabels: RememberedLabels): string[] {
     // Until the next backup, a recovery would ignore new memos too, so they save nothing.
     if (this.memosFrom === null) return []
     const memos = new Map<string, Item>()
-    for (const item of itemsOf(packed)) {
+    for (const item of itemsOf(memoLabels)) {
       const id = idOf(item)
       if (this.unsaved.has(id)) memos.set(id, mergeItems(memos.get(id), item))
     }
@@ -144,10 +146,10 @@ export class AccountLabels {
    * Whether memos with these labels would leave nothing unsaved, and no record needs a higher
    * level.
    */
-  isSettledBy(packed: RememberedLabels): boolean {
+  isSettledBy(memoLabels: RememberedLabels): boolean {
     return (
-      this.savedBy(packed).length === this.unsaved.size &&
-      this.graph.needs(packed.resources).length === 0
+      this.savedBy(memoLabels).length === this.unsaved.size &&
+      this.graph.needs(memoLabels.resources).length === 0
     )
   }
 

@@ -62,8 +62,8 @@ interface LabelServices extends EarlierFiles {
   readonly beforeChange: (account: Uint8Array) => Promise<void>
 }
 
-/** An account's open log. Only the holder of the account's lock uses it. */
-interface OpenLog {
+/** An account's log in memory. Only the holder of the account's lock uses it. */
+interface LoadedLog {
   readonly account: Uint8Array
   readonly state: AccountLabels
   /** The store's `#generation` when this was loaded. */
@@ -100,7 +100,7 @@ export class LabelStore {
   readonly #earlierFiles: EarlierFiles
   readonly #beforeChange: LabelServices['beforeChange']
   readonly #locks = new KeyedLock()
-  readonly #cache = new LRUCache<string, OpenLog>({
+  readonly #cache = new LRUCache<string, LoadedLog>({
     maxSize: CACHE.items,
     sizeCalculation: ({ state }) => Math.min(CACHE.perAccount + state.graph.size, CACHE.countedMax),
   })
@@ -117,6 +117,7 @@ export class LabelStore {
     return this.#files.start()
   }
 
+  /** Runs `read` on the account's labels, under the account's lock. */
   read<T>(account: Uint8Array, read: (state: AccountLabels) => T): Promise<T> {
     return this.#withLog(account, async ({ state }) => read(state))
   }
@@ -137,6 +138,7 @@ export class LabelStore {
     })
   }
 
+  /** Records whether the chart may hold labels that the log lacks. */
   setPartial(account: Uint8Array, isPartial: boolean): Promise<void> {
     return this.#withLog(account, (log) =>
       this.#applyAndAppend(log, { ...log.state.recovery, isPartial }),
@@ -152,7 +154,7 @@ export class LabelStore {
     return this.#withLog(account, (log) => this.#add(log, labels, backupState))
   }
 
-  async #add(log: OpenLog, labels: RememberedLabels, backupState: BackupState): Promise<void> {
+  async #add(log: LoadedLog, labels: RememberedLabels, backupState: BackupState): Promise<void> {
     const added: Item[] = []
     const pause = gently(undefined, FULL_SPEED)
     for (const item of itemsOf(labels)) {
@@ -336,20 +338,24 @@ export class LabelStore {
    * Applies a frame and appends it. One that only says where items are backed up is not synced,
    * because its loss costs no more than another backup.
    */
-  #applyAndAppend(log: OpenLog, frame: Frame): Promise<void> {
+  #applyAndAppend(log: LoadedLog, frame: Frame): Promise<void> {
     log.state.apply(frame)
     const sync = frame.kind === 'epoch' || frame.kind === 'recovery'
     return this.#append(log, [frame], { sync })
   }
 
   /** Appends frames, after the labels of a version 1 patient file if those have yet to move. */
-  async #append(log: OpenLog, frames: Iterable<Frame>, options: { sync: boolean }): Promise<void> {
+  async #append(
+    log: LoadedLog,
+    frames: Iterable<Frame>,
+    options: { sync: boolean },
+  ): Promise<void> {
     await this.#migrate(log)
     await this.#writeFrames(log, frames, options)
   }
 
   async #writeFrames(
-    log: OpenLog,
+    log: LoadedLog,
     frames: Iterable<Frame>,
     { sync }: { sync: boolean },
   ): Promise<void> {
@@ -364,7 +370,7 @@ export class LabelStore {
   }
 
   /** Moves the labels of a version 1 patient file to the log. */
-  async #migrate(log: OpenLog): Promise<void> {
+  async #migrate(log: LoadedLog): Promise<void> {
     if (log.unmigrated.length === 0) return
     const frames = addFrames(log.unmigrated, () => 'copied')
     log.unmigrated = []
@@ -376,7 +382,7 @@ export class LabelStore {
    * Runs `work` on the account's log, under its lock. After a failure or a rewrite, memory may
    * differ from the disk, so the log goes back into the cache only if neither has happened.
    */
-  #withLog<T>(account: Uint8Array, work: (log: OpenLog) => Promise<T>): Promise<T> {
+  #withLog<T>(account: Uint8Array, work: (log: LoadedLog) => Promise<T>): Promise<T> {
     return this.#exclusive(account, async (cached) => {
       const changeToken = this.#files.changeToken(account)
       const isCurrent =
@@ -391,7 +397,7 @@ export class LabelStore {
   /** Takes the account's lock, and takes its log out of the cache for `work`. */
   #exclusive<T>(
     account: Uint8Array,
-    work: (cached: OpenLog | undefined) => Promise<T>,
+    work: (cached: LoadedLog | undefined) => Promise<T>,
   ): Promise<T> {
     const name = toHex(account)
     return this.#locks.run(name, () => {
@@ -403,7 +409,7 @@ export class LabelStore {
     })
   }
 
-  async #load(account: Uint8Array, changeToken: string | undefined): Promise<OpenLog> {
+  async #load(account: Uint8Array, changeToken: string | undefined): Promise<LoadedLog> {
     const state = new AccountLabels()
     const apply = (text: string): void => state.apply(JSON.parse(text) as Frame)
     const end = changeToken === undefined ? 0 : await this.#files.read(account, apply)

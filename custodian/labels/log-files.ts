@@ -52,7 +52,7 @@ export class LogFiles {
       await mkdir(path, { recursive: true, mode: 0o700 })
     await syncDirectory(join(this.#filesFolder, '..'))
     for (const name of await namesIn(this.#temporaryFolder))
-      await destroy(join(this.#temporaryFolder, name))
+      await shredFile(join(this.#temporaryFolder, name))
   }
 
   /** Returns a text that changes whenever the account's file does. Undefined if it has no file. */
@@ -124,8 +124,8 @@ export class LogFiles {
       await rename(newPath, path)
       await syncDirectory(this.#filesFolder)
     } finally {
-      await destroy(newPath)
-      await destroy(oldPath)
+      await shredFile(newPath)
+      await shredFile(oldPath)
     }
   }
 
@@ -134,7 +134,7 @@ export class LogFiles {
     const oldPath = this.#newTemporaryPath()
     await rename(this.#pathOf(account), oldPath)
     await syncDirectory(this.#filesFolder)
-    await destroy(oldPath)
+    await shredFile(oldPath)
   }
 
   /**
@@ -168,6 +168,7 @@ export class LogFiles {
     }
   }
 
+  /** Returns the text of the frame at this offset, or undefined if it does not decrypt. */
   #decryptFrame(account: Uint8Array, offset: number, frame: Buffer): string | undefined {
     const key = this.#deriveFrameKey(account, offset, frame)
     try {
@@ -205,7 +206,7 @@ export class LogFiles {
 }
 
 /** Removes a file. It overwrites it first, unless the file is still a log under another name. */
-async function destroy(path: string): Promise<void> {
+async function shredFile(path: string): Promise<void> {
   const stats = statSync(path, { throwIfNoEntry: false })
   if (stats === undefined) return
   if (stats.nlink === 1) {

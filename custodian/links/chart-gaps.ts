@@ -25,6 +25,7 @@ import { memoize } from '../../primitives/collections/memoize.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import type { StoredAccount } from './stored-account.ts'
 
+/** Whether the confidentiality is above normal (`N`). */
 export const isRestricted = (entry: ChartEntry): boolean =>
   !isWithinConfidentiality(decodeFlags(flagsOf(entry)).confidentiality, 'N')
 
@@ -36,6 +37,7 @@ export const mayBeOfPregnancy = (account: StoredAccount, entry: ChartEntry): boo
   (decodeFlags(flagsOf(entry)).summary || isRestricted(entry)) &&
   account.isOf(PREGNANCY_TYPES, entry)
 
+/** The block time at which the entry was stored. */
 export const storedMsOf = ({ rows }: ChartLog, { position }: ChartEntry): number =>
   Number(rows[position]!.timeMs)
 
@@ -63,6 +65,7 @@ export function findGaps(
   erased: readonly ChartLog[],
   nowMs: number,
 ): Omit<ChartHistory, 'storedMs'> {
+  // A gap is the newest version of a record that is not live, lacks its key, or did not open.
   const gaps = accounts.flatMap((account) =>
     account.log.chart.entries
       .filter((entry) => newestOf(entry) === entry && entry.labels.kinds.includes('instance'))

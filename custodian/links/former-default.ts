@@ -24,7 +24,7 @@ import { CURRENT_PROTOCOL } from '../../primitives/protocol.ts'
  * account narrowed that. Her refusals are carried to the new account, but her answer and her
  * permits are not.
  */
-export function hadWholeDefault(reader: Reader, former: Uint8Array): boolean {
+export function hadFullEmergencyDefault(reader: Reader, former: Uint8Array): boolean {
   const hasNarrowed = (account: Uint8Array): boolean => {
     const live = liveDirectives(reader, account).map(({ terms }) => terms)
     // An erasure revokes her permits.
@@ -53,14 +53,15 @@ export async function keepFormerDefault(
   formers: readonly Uint8Array[],
 ): Promise<void> {
   if (formers.length === 0) return
-  const due = await remoteState(client, 'linearizable', { signal }).read((reader) => {
+  const mustAskFirst = await remoteState(client, 'linearizable', { signal }).read((reader) => {
     const hasState = (state: string) => (account: Uint8Array) =>
       readAnswer(reader, account).state === state
     const mayKeepDefault =
-      group.some(hasState('yes')) || formers.every((former) => hadWholeDefault(reader, former))
+      group.some(hasState('yes')) ||
+      formers.every((former) => hadFullEmergencyDefault(reader, former))
     return mayKeepDefault ? [] : group.filter(hasState('joined'))
   })
-  for (const patient of due)
+  for (const patient of mustAskFirst)
     await sendAndWait(
       client,
       { contract: 'emergency', call: 'askFirst', args: { patient } },

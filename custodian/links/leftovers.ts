@@ -43,6 +43,7 @@ export interface Leftovers {
   readonly records: Uint8Array[]
 }
 
+/** Whether the whole chart, or any single record of it, has been erased. */
 export const hasErasure = ({ head, chart }: ChartLog): boolean =>
   head.erased || chart.lastErasure >= 0
 
@@ -71,7 +72,7 @@ export function findLeftovers(logs: readonly ChartLog[]): Leftovers[] {
       const link = leftoverOf(folds[at]!, history, () => others)
       if (link === undefined) continue
       const record = recordIdOf(chart, history[0]!)
-      // A delayed erasure is not announced twice, after an undo, or in a closed chart.
+      // A delayed erasure is not announced twice, after an undo, or if the chart awaits erasure.
       const mayAnnounce = !chart.isClosed && !waitingOrSpared.has(bytesToText(record))
       if (link === 'added' && !mayAnnounce) continue
       const call = calls.findLast((each) => each.link === link)
@@ -90,7 +91,7 @@ export async function eraseLeftovers(services: LeftoverParts, subject: Uint8Arra
   for (;;) {
     let count = 0
     for (const call of findLeftovers(await mergedLogs(services, subject)))
-      count += await erase(services, call)
+      count += await sendErasure(services, call)
     if (count === 0) return
     services.logger.info({ account: toHex(subject), count }, 'linked records erased')
   }
@@ -100,7 +101,7 @@ export async function eraseLeftovers(services: LeftoverParts, subject: Uint8Arra
  * Sends one call, and splits it if it costs too much. Returns how many records it erased or
  * announced.
  */
-async function erase(
+async function sendErasure(
   services: LeftoverParts,
   { subject, records }: Omit<Leftovers, 'link'>,
   call: 'eraseLinked' | 'erase' = 'eraseLinked',
@@ -121,8 +122,8 @@ async function erase(
     if (cause !== 'TX_COST_TOO_HIGH' || call === 'erase') throw error
   }
   // The contract cannot check so many links, so this erasure waits like any other.
-  if (records.length === 1) return erase(services, { subject, records }, 'erase')
+  if (records.length === 1) return sendErasure(services, { subject, records }, 'erase')
   let count = 0
-  for (const record of records) count += await erase(services, { subject, records: [record] })
+  for (const record of records) count += await sendErasure(services, { subject, records: [record] })
   return count
 }

@@ -2,9 +2,9 @@
  * Plans the relabellings that give stored records the links that an import would give them now
  * (docs/reference/spec/links.md#records-that-were-stored-without-links).
  *
- * A file closes once it is marked, unless an open record cites it. So the calls tag all citers
- * first, and no file is marked while a record that may cite it does not open. A plan that was sent
- * only in part is completed by the next.
+ * A marked file is hidden from a reader unless she may read a record that cites it. So the calls
+ * tag all citers first, and no file is marked while a record that may cite it cannot be decrypted.
+ * A plan that was sent only in part is completed by the next.
  *
  * Three kinds of record have links. An original, such as an HL7 message or a document, lists the
  * records that were made from it. A file, which is a Binary or a Medication, has a mark. A citer
@@ -154,7 +154,7 @@ class LinkPlanner {
     if (CITED_TYPES.has(resourceType) && !isFile(this.#tagsOf(newest)))
       this.#markedFiles.set(newest, { account, entry, descriptor })
     // A converter's record is missing if collecting it was forbidden, and a Composition's `fullUrl`
-    // is erased with its record. Counting one more closes the original, and keeps it.
+    // is erased with its record. Counting one more hides the original without erasing it.
     const listsUnknownRecord = links
       .unknownNamesIn(resource)
       .some((name) => name.startsWith('urn:'))
@@ -218,7 +218,7 @@ class LinkPlanner {
       }
       const citer = inferErasedCiter(account, file, sameKind.get(kindOf(file))!.length, citesAny)
       if (citer !== undefined) addTag(citer, linkTag('citation', entry.key))
-      // With the mark of a file, a drug stays closed until a record cites it, and is not destroyed.
+      // With the mark of a file, a drug stays hidden until a record cites it, and is not destroyed.
       if (hasErasedDose) addTag(entry, linkTag('file', entry.key))
     }
   }

@@ -4,10 +4,10 @@
  * and takes the names of other records out of stored ones. From protocol 5 on, it marks current items.
  * The same passes follow erasures to merged accounts, and to the charts that moved visits have left.
  *
- * It scans every chart once, and again after the votes for protocols 4 and 5.
- * In between it follows the ledger's changes,
- * because released programs and repacks still store incomplete labels. Progress is saved after the
- * work, so a crash repeats at most one page. A chart that fails holds up no other.
+ * It scans every chart once, and again after the votes for protocols 4 and 5. In between it follows
+ * the ledger's changes, because released programs and repacks still store incomplete labels.
+ * Progress is saved after the work, so a crash repeats at most one page. A chart that fails holds
+ * up no other.
  *
  * Throughout, `since` is the height up to which a chart is done, and 0 means the whole chart. A
  * current item is a restricted record that break-glass may open, such as a medicine that the
@@ -48,7 +48,7 @@ const WHOLE_CHART = 0
  * A `batch` of failed charts is tried again every `everyMs`. With `max` of them, all other work
  * waits.
  */
-const FAILED = { batch: 64, everyMs: 60_000, max: 10_000 } as const
+const FAILED_CHARTS = { batch: 64, everyMs: 60_000, max: 10_000 } as const
 
 export interface LinkerOptions {
   readonly directory: string
@@ -70,7 +70,7 @@ export interface LinkerParts extends MarkParts, NameParts {
   }
   /** The scan waits while this is true, because inherited charts would fail one by one. */
   readonly isInheriting?: () => boolean
-  /** Closes what cites a record whose level the custodian has lost. The scan calls it. */
+  /** Raises the confidentiality of what cites a record whose level the custodian has lost. */
   readonly restoreLevels?: (logs: readonly ChartLog[]) => Promise<void>
   /** Notified when the node may have something new. Without it, the node is polled. */
   readonly changes?: Changes
@@ -112,6 +112,7 @@ export class Linker {
     this.#progress = await this.#progressFile.load()
   }
 
+  /** How many charts wait for the scan, and how many have failed. */
   get unlinked(): UnlinkedCharts {
     const { scan, failed } = this.#progress
     return { waiting: scan === null ? 0 : scan.total - scan.done, failed: failed.length }
@@ -134,10 +135,11 @@ export class Linker {
   async #linkNow(subject: Uint8Array): Promise<void> {
     const { feed, scan, failed, hasLinks } = this.#progress
     const account = toHex(subject)
+    // Only the changes since the saved height need links, unless the chart may lack older ones.
     const isCaughtUp = hasLinks && scan === null && !failed.includes(account)
     const since = isCaughtUp && feed ? feed.height : WHOLE_CHART
     // The erasure is also a change, so `pass` comes back to whatever does not open now.
-    await this.#withLogs(account, (logs) => this.#link(account, logs, since))
+    await this.#withLogs(account, (logs) => this.#linkAndEraseLeftovers(account, logs, since))
   }
 
   /**
@@ -158,7 +160,7 @@ export class Linker {
       if (protocol < CHARTS_PROTOCOL) return
       this.#restartIfRulesChanged(protocol)
       await this.#retryFailed()
-      if (this.#progress.failed.length >= FAILED.max) return
+      if (this.#progress.failed.length >= FAILED_CHARTS.max) return
       const isAtEnd = await this.#followChanges()
       // Changes go first: a node keeps only so many blocks, and a gap would start the scan again.
       const mayScan = this.#services.isInheriting?.() !== true
@@ -174,6 +176,7 @@ export class Linker {
     if (this.#protocol < CURRENT_PROTOCOL || this.#services.isInheriting?.() === true) return
     const recheck = async (logs: ChartLog[]): Promise<boolean> =>
       logs.some(hasMarks) ? markCurrent(this.#services, logs, 0n) : true
+    // With a `since` of Infinity, a success does not take the chart off the list of failed ones.
     const visit = (account: string): Promise<void> =>
       this.#runAndTrackFailure(account, Infinity, () => this.#withLogs(account, recheck))
     for await (const ageing of visitDaily(this.#services, this.#progress.ageing, visit))
@@ -192,6 +195,7 @@ export class Linker {
     if (!isSameWork) this.#progress = { ...noProgress(), hasLinks, summaryRule, limitsVersions }
   }
 
+  /** Returns the network's protocol. It asks the node until the last one that matters here runs. */
   async #readProtocol(): Promise<number> {
     if (this.#protocol < NAMES_PROTOCOL)
       this.#protocol =
@@ -250,10 +254,10 @@ export class Linker {
     const { failed } = this.#progress
     if (failed.length === 0 || performance.now() < this.#retryAtMs) return
     const failedBefore = failed.length
-    await forEachBounded(failed.slice(0, FAILED.batch), AT_ONCE, (each) =>
+    await forEachBounded(failed.slice(0, FAILED_CHARTS.batch), AT_ONCE, (each) =>
       this.#runAndTrackFailure(each, WHOLE_CHART),
     )
-    if (failed.length === failedBefore) this.#retryAtMs = performance.now() + FAILED.everyMs
+    if (failed.length === failedBefore) this.#retryAtMs = performance.now() + FAILED_CHARTS.everyMs
   }
 
   /**
@@ -291,7 +295,9 @@ export class Linker {
       // A step that does not apply counts as finished.
       const [ownLog] = logs
       const isFollowed = ownLog ? await this.#followErasures(ownLog) : true
-      const isLinked = this.#progress.hasLinks ? await this.#link(account, logs, since) : true
+      const isLinked = this.#progress.hasLinks
+        ? await this.#linkAndEraseLeftovers(account, logs, since)
+        : true
       if (since === WHOLE_CHART) await this.#services.restoreLevels?.(logs)
       const isSummarized = await completeSummary(this.#services, logs, BigInt(since))
       const names = { since: BigInt(since), canLimit: this.#progress.limitsVersions === true }
@@ -336,7 +342,12 @@ export class Linker {
     return isDone
   }
 
-  async #link(account: string, logs: readonly ChartLog[], since: number): Promise<boolean> {
+  /** Links the records, and erases what goes with erased ones. False if it must be repeated. */
+  async #linkAndEraseLeftovers(
+    account: string,
+    logs: readonly ChartLog[],
+    since: number,
+  ): Promise<boolean> {
     try {
       return await linkPatient(this.#services, logs, BigInt(since))
     } finally {

@@ -49,7 +49,7 @@ const CONTEXT_TYPES = ['Encounter', 'Medication', 'Patient']
 const VISIT = ['Encounter']
 const DRUG = ['Medication']
 const REPORT = ['DiagnosticReport']
-const OTHER_TOPICS = topicFacets(
+const NON_REPRODUCTIVE_TOPICS = topicFacets(
   TOPICS.filter((topic) => topic !== 'reproductive-health').map(
     (topic) => SENSITIVITY_BY_TOPIC[topic],
   ),
@@ -150,7 +150,7 @@ function selectContext(candidates: readonly StoredRecord[]): Selector {
  */
 function mayOpenAs(kind: CurrentKind, { tagOf }: StoredAccount, entry: ChartEntry): boolean {
   if (kind !== 'pregnancy') return true
-  const hasOtherTopic = OTHER_TOPICS.some((topic) => hasTag(entry, tagOf(topic)))
+  const hasOtherTopic = NON_REPRODUCTIVE_TOPICS.some((topic) => hasTag(entry, tagOf(topic)))
   return decodeFlags(flagsOf(entry)).confidentiality === 'R' && !hasOtherTopic
 }
 
@@ -172,7 +172,7 @@ async function planAccountCalls(
   const entriesToMark = entries.filter((each) => !isMarked(each) && deservesMark(each))
   const namingOthers = await names.findNaming(entriesToMark)
   const markableEntries = entriesToMark.filter((each) => !namingOthers.has(each))
-  // What closes comes first, in case only some of the calls are sent.
+  // The removals of marks come first, in case only some of the calls are sent.
   return relabelCalls(account.log, [...entriesToUnmark, ...markableEntries], (entry) => ({
     tags: isMarked(entry) ? withoutCurrentMark(tagsOf(entry)) : [...tagsOf(entry), CURRENT_MARK],
   }))

@@ -33,6 +33,7 @@ export interface LinkProgress {
 const NAME = 'links'
 const BYTES_MAX = 16 * 1024 * 1024
 
+/** The progress of a custodian that has looked at no chart yet. */
 export const noProgress = (): LinkProgress => ({
   feed: null,
   scan: null,
@@ -44,19 +45,20 @@ export const noProgress = (): LinkProgress => ({
 export class ProgressFile {
   readonly #path: string
   readonly #cipher: ReturnType<typeof fileCipher>
-  #saved = ''
+  #savedJson = ''
 
   constructor(directory: string, masterKey: Uint8Array) {
     this.#path = join(directory, NAME)
     this.#cipher = fileCipher(masterKey, BYTES_MAX)
   }
 
+  /** Reads the progress. A missing or damaged file counts as no progress. */
   async load(): Promise<LinkProgress> {
     try {
       const name = toHex(this.#cipher.mac('name', utf8Bytes(NAME)))
       const { value } = this.#cipher.decrypt(name, await readFile(this.#path))
-      this.#saved = new TextDecoder().decode(value)
-      const saved = JSON.parse(this.#saved) as LinkProgress
+      this.#savedJson = new TextDecoder().decode(value)
+      const saved = JSON.parse(this.#savedJson) as LinkProgress
       // Earlier releases followed no erasure to another chart, so their progress is discarded.
       return 'movedFrom' in saved ? saved : noProgress()
     } catch (error) {
@@ -65,11 +67,12 @@ export class ProgressFile {
     }
   }
 
+  /** Writes the progress, unless the file already has it. */
   async save(progress: LinkProgress): Promise<void> {
     const text = JSON.stringify(progress)
-    if (text === this.#saved) return
+    if (text === this.#savedJson) return
     const bytes = this.#cipher.encrypt(utf8Bytes(NAME), utf8Bytes(text))
     await replaceFile(this.#path, `${this.#path}.new`, bytes)
-    this.#saved = text
+    this.#savedJson = text
   }
 }

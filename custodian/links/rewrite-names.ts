@@ -1,6 +1,6 @@
 /**
  * Takes the names of other records out of a patient's stored records (ADR 0145). A reference's
- * `display` would otherwise reveal a diagnosis that she has closed.
+ * `display` would otherwise reveal a diagnosis that she has hidden.
  *
  * It first sends a limit, which ties the versions that have a name to the named records. Then it
  * stores a version with placeholders. A limit never binds the newest version, so the record is
@@ -51,7 +51,7 @@ const MEMOS = /,"(?:stay|label)Memo":"[\w-]*"/g
 type Rewritten = EntryInput & Pick<ChartEntry, 'changedAt'>
 
 const hasMention = ({ mentions }: NamingVersion): boolean => mentions.some(Boolean)
-const isCurrent = ({ entry }: NamingVersion): boolean =>
+const isLiveAndNewest = ({ entry }: NamingVersion): boolean =>
   entry.state === 'live' && entry === newestOf(entry)
 const mentionedIn = (versions: readonly NamingVersion[]): ChartEntry[] =>
   versions.flatMap(({ mentions }) => mentions.flatMap((each) => each?.entries ?? []))
@@ -101,7 +101,7 @@ export async function rewriteNames(
     }
     const due = namingVersions
       .flat()
-      .filter((each) => isCurrent(each) && keepsItsLinks(source, each.entry))
+      .filter((each) => isLiveAndNewest(each) && keepsItsLinks(source, each.entry))
     const areStored = await storeVersions(services, source, due)
     if (!areStored || !names.isComplete) isComplete = false
     calls.push(...planWaitingTags(names.account, records.flat()))
@@ -114,7 +114,7 @@ export async function rewriteNames(
  * changed, or a named record is refused, has changed, or is no longer live.
  */
 function mayNeedNewLimit(versions: readonly NamingVersion[], since: bigint): boolean {
-  if (versions.some((each) => isCurrent(each) || each.entry.changedAt > since)) return true
+  if (versions.some((each) => isLiveAndNewest(each) || each.entry.changedAt > since)) return true
   if (namesRefused(versions)) return true
   return mentionedIn(versions).some((each) => each.changedAt > since || each.state !== 'live')
 }
@@ -136,14 +136,14 @@ function keepsItsLinks({ log }: AccountToLink, entry: ChartEntry): boolean {
 
 /**
  * Builds a record's limit: its versions up to the last one with a name open only together with the
- * records that they name. If those are too many, the closed ones are listed first.
+ * records that they name. In case those are too many, the ones that are not live come first.
  */
 function planLimit({ log }: AccountToLink, versions: readonly NamingVersion[]): VersionLimit {
   const last = versions.at(-1)!.entry
-  const closedFirst = mentionedIn(versions).sort(
+  const notLiveFirst = mentionedIn(versions).sort(
     (a, b) => Number(a.state === 'live') - Number(b.state === 'live'),
   )
-  const keys = distinct(closedFirst.map(({ key }) => key))
+  const keys = distinct(notLiveFirst.map(({ key }) => key))
   // If the list is incomplete, it gets a key that no record has, so only the patient opens the
   // versions.
   const isListComplete = keys.length <= NAMED_MAX && !namesRefused(versions)
@@ -230,7 +230,7 @@ function followsNewest({ log }: StoredChart, { record, version, changedAt }: Rew
 
 /**
  * Builds the version with placeholders. It has the present labels of the stored version, and its
- * writer, time and memos.
+ * writer, time and memos. Undefined if the stored content is damaged.
  */
 async function nextVersion(
   { log, tagKey }: AccountToLink,
@@ -271,6 +271,7 @@ async function nextVersion(
 /** Replaces the note's digest by a keyed one, so that it confirms no guess of the removed names. */
 function withKeyedDigest(note: Uint8Array, tags: TagDictionary): Uint8Array {
   const old = decodeNote(note)
+  // A note without a digest stays as it is.
   if (old?.content.kind !== 'digest') return note
   return encodeNote({
     ...old,

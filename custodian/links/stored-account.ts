@@ -47,6 +47,7 @@ export interface StoredResource extends Linkable, Pick<OpenedRecord, 'entry' | '
   readonly isOriginal: boolean
 }
 
+/** Names the import that stored this entry, for use as a key in a map. */
 export const importOf = ({ pack }: ChartEntry): string => bytesToText(pack.import)
 
 const hasLinkTag = (tags: readonly Uint8Array[]): boolean => tags.some((tag) => isLinkTag(tag))
@@ -94,10 +95,12 @@ export class StoredAccount {
       .flatMap(({ history }) => history.filter(mayLackLinks))
   }
 
+  /** Whether an entry that is not erased has, or once had, this tag. */
   hasTagged(tag: Uint8Array): boolean {
     return everTagged(this.log, tag).some(({ state }) => state !== 'erased')
   }
 
+  /** Whether the chart has a record of one of these resource types that is not erased. */
   hasAny(types: Iterable<string>): boolean {
     return [...types].some((type) => this.hasTagged(this.tagOf(typeAndCodes(type, [])[0]!)))
   }
@@ -108,6 +111,7 @@ export class StoredAccount {
     return lastErasure !== undefined && lastErasure.height > since
   }
 
+  /** Whether the entry's tags show one of these resource types. */
   isOf(types: Iterable<string>, entry: ChartEntry): boolean {
     const typeTags = this.#typeTags(types)
     return tagsOf(entry).some((tag) => typeTags.has(bytesToText(tag)))
@@ -241,6 +245,7 @@ function parseObject(bytes: Uint8Array): JsonObject | undefined {
   }
 }
 
+/** Describes an opened record as an import describes its input, so that links can be found. */
 function toStoredResource(
   { entry, descriptor }: OpenedRecord,
   bytes: Uint8Array,

@@ -1,6 +1,6 @@
 /**
  * Plans the relabellings that put stored records into the emergency summary (ADR 0117). They set
- * that flag on the newest versions of open records, take it from administrative alerts, and change
+ * that flag on the newest versions of live records, take it from administrative alerts, and change
  * nothing else.
  *
  * The summary is the set of records whose labels have the `summary` flag. A record belongs there
@@ -32,9 +32,9 @@ interface OpenedResource extends Entry {
   readonly references: readonly string[]
 }
 
-const isCurrent = (entry: ChartEntry): boolean =>
+const isLiveAndNewest = (entry: ChartEntry): boolean =>
   entry.state === 'live' && newestOf(entry) === entry
-const hasFlag = (entry: ChartEntry): boolean => decodeFlags(flagsOf(entry)).summary
+const hasSummaryFlag = (entry: ChartEntry): boolean => decodeFlags(flagsOf(entry)).summary
 
 /**
  * Plans the flags of an account that is done up to height `since`. It opens no record that an
@@ -64,7 +64,7 @@ export async function planSummary(source: AccountToLink, since: bigint): Promise
       if (bytes !== undefined) unread.delete(entry)
       const json = resourceOf(bytes)
       if (json === undefined) continue
-      if (hasFlag(entry) && isAdministrativeAlert(json)) flaggedAlerts.add(entry)
+      if (hasSummaryFlag(entry) && isAdministrativeAlert(json)) flaggedAlerts.add(entry)
       const isIncluded = isInSummary(json)
       const references = textsAt(summaryReferences(json, isIncluded || areCited), 'reference')
       const recordAddress = { source: '', record: toHex(entry.key), fullUrl: descriptor.fullUrl }
@@ -88,7 +88,7 @@ export async function planSummary(source: AccountToLink, since: bigint): Promise
   const included = allRelevant.filter(({ json }) => isInSummary(json))
   const entriesToFlag = [...explaining, ...included]
     .map(({ entry }) => entry)
-    .filter((entry) => !hasFlag(entry) && isCurrent(entry))
+    .filter((entry) => !hasSummaryFlag(entry) && isLiveAndNewest(entry))
   const calls = relabelCalls(account.log, [...entriesToFlag, ...flaggedAlerts], (entry) => ({
     summary: !flaggedAlerts.has(entry),
   }))
@@ -99,19 +99,22 @@ export async function planSummary(source: AccountToLink, since: bigint): Promise
 function listUnjudged(account: StoredAccount, since: bigint): ChartEntry[] {
   const isDeviceReading = (entry: ChartEntry): boolean =>
     decodeFlags(flagsOf(entry)).class === 'device' && account.isOf(OBSERVATION, entry)
-  const changed = account.ofTypes(JUDGED_TYPES, since).filter(isCurrent)
+  const changed = account.ofTypes(JUDGED_TYPES, since).filter(isLiveAndNewest)
   const judgedTag = account.tagOf(SUMMARY_RULE)
   const unjudged = changed.filter((each) => !hasTag(each, judgedTag) && !isDeviceReading(each))
   // A new version that came alone may have lost its flag although another record needs it. So such
   // a record is judged again, together with the flagged ones.
   const lostTheirFlag = changed.filter(
-    (each) => !hasFlag(each) && each.history.some(hasFlag) && account.isOf(RELATED_TYPES, each),
+    (each) =>
+      !hasSummaryFlag(each) &&
+      each.history.some(hasSummaryFlag) &&
+      account.isOf(RELATED_TYPES, each),
   )
   if (lostTheirFlag.length === 0) return unjudged
   return [
     ...unjudged,
     ...lostTheirFlag,
-    ...account.ofTypes(RELATED_TYPES, 0n).filter(isCurrent).filter(hasFlag),
+    ...account.ofTypes(RELATED_TYPES, 0n).filter(isLiveAndNewest).filter(hasSummaryFlag),
   ]
 }
 
@@ -133,6 +136,6 @@ function citedBy(account: StoredAccount, citers: readonly OpenedResource[]): Cha
   }
   const cited = new Set([...lists].flat().map(newestOf))
   return [...cited].filter(
-    (each) => isCurrent(each) && account.isKept(each) && account.isOf(RELATED_TYPES, each),
+    (each) => isLiveAndNewest(each) && account.isKept(each) && account.isOf(RELATED_TYPES, each),
   )
 }

@@ -135,6 +135,7 @@ export class IndexedFiles<Note = null> {
       rmSync(`${path}-salts`)
       return this.#open(markerId)
     }
+    // A lookup without a `state` row is new. Unless the store is empty, a build must read it all.
     if (found === undefined) {
       const isEmpty = await this.#hasNoFiles()
       const { db } = this.#lookup
@@ -148,6 +149,7 @@ export class IndexedFiles<Note = null> {
     await syncDirectory(dirname(path))
   }
 
+  /** Whether the store is empty. A damaged file counts as a file. */
   async #hasNoFiles(): Promise<boolean> {
     let hasDamagedFile = false
     const entries = this.#files.entries(() => {
@@ -263,7 +265,7 @@ export class IndexedFiles<Note = null> {
       batch.push(entry)
       if (batch.length < FILES_PER_TRANSACTION) continue
       db.transaction(commit)
-      await this.#pause()
+      await this.#yieldOrAbort()
     }
     db.transaction(() => {
       commit()
@@ -274,7 +276,7 @@ export class IndexedFiles<Note = null> {
       if (onDamaged === undefined) throw error
       onDamaged(error)
     }
-    await this.#pause()
+    await this.#yieldOrAbort()
   }
 
   /** The values with one of the terms, once for each. Without terms, all values. */
@@ -303,7 +305,7 @@ export class IndexedFiles<Note = null> {
       const sizes: number[] = []
       for (const terms of choices) {
         sizes.push(terms.reduce((sum, term) => sum + this.#lookup.count(term, max - sum), 0))
-        if (max > PAGE) await this.#pause()
+        if (max > PAGE) await this.#yieldOrAbort()
       }
       const smallestSize = sizes.reduce((a, b) => Math.min(a, b))
       if (smallestSize < max) return choices[sizes.indexOf(smallestSize)]
@@ -363,11 +365,12 @@ export class IndexedFiles<Note = null> {
       const found = this.#lookup.read(row)
       if (found !== undefined) yield found
       count++
-      if (count % PAGE === 0) await this.#pause()
+      if (count % PAGE === 0) await this.#yieldOrAbort()
     }
   }
 
-  async #pause(): Promise<void> {
+  /** Lets other work run. Throws `CUSTODIAN_CATCHING_UP` if the custodian is stopping. */
+  async #yieldOrAbort(): Promise<void> {
     await pause()
     if (!this.#folder.signal?.aborted) return
     const message = 'the custodian is stopping'

@@ -83,13 +83,14 @@ export class Lookup<Note> {
     this.db.run('INSERT OR IGNORE INTO changing VALUES (?, ?)', this.#hashId(id), sealed)
   }
 
+  /** Lists the ids whose change was announced, and has not been entered yet. */
   changing(): Uint8Array[] {
     return this.db
       .all<{ sealed: Uint8Array }>('SELECT sealed FROM changing')
       .map(({ sealed }) => new Uint8Array(this.#unseal(this.#keys.changing, sealed)))
   }
 
-  /** Replaces or deletes the row of an id. */
+  /** Replaces the row of an id, and flags it. Without a description, it deletes the row. */
   set(id: Uint8Array, description: Description<Note> | undefined): void {
     const { db } = this
     const name = this.#hashId(id)
@@ -143,6 +144,7 @@ export class Lookup<Note> {
     return this.db.get<{ row: number }>('SELECT row FROM rows WHERE name = ?', name)?.row
   }
 
+  /** Decrypts a row. Undefined if it was deleted. */
   read(row: number): Row<Note> | undefined {
     const found = this.db.get<{ sealed: Uint8Array }>('SELECT sealed FROM rows WHERE row = ?', row)
     if (found === undefined) return undefined

@@ -55,11 +55,16 @@ export async function findLikelyDuplicates(
  */
 function blockKeys({ identity }: Candidate): Set<string> {
   const date = identity.birthDates[0]?.split('-').sort() ?? []
+  // A patient without a full birth date or without a name gets no key, and is never compared.
   if (date.length < 3 || isUnnamed(identity)) return new Set()
   const words = identity.names.flatMap(wordsOf)
   return new Set(words.map((word) => `${date.join()} ${word.slice(0, START_LETTERS)}`))
 }
 
+/**
+ * Whether two accounts that share a blocking key are probably one person. Either they have the same
+ * name, or they have the same birth date and one name is a short form or a typo of the other.
+ */
 function areLikelyOne(one: Candidate, other: Candidate): boolean {
   if (toHex(one.account) === toHex(other.account)) return false
   if (hasSameName(one.identity, other.identity)) return true

@@ -36,6 +36,7 @@ function substringTerms(word: string): string[] {
 const clampedYear = (date: string): number =>
   Math.min(YEARS.last, Math.max(YEARS.first, Number(date.slice(0, 4)) || 0))
 
+/** Lists all terms under which a patient with these name words and birth dates is indexed. */
 export const nameTerms = ({ words, birthDates }: Searchable): string[] => [
   ...words.split(' ').flatMap((word) => [...prefixTerms(word), ...substringTerms(word)]),
   ...birthDates.flatMap((date) => [`born ${date}`, `year ${clampedYear(date)}`]),
@@ -46,6 +47,7 @@ export const nameTerms = ({ words, birthDates }: Searchable): string[] => [
  * year or month is known. A longer span is looked up by its years.
  */
 function spanTerms({ from, to }: DaySpan): string[] {
+  // These are the lengths of YYYY, YYYY-MM and YYYY-MM-DD.
   if (from === to) return [4, 7, 10].map((length) => `born ${from.slice(0, length)}`)
   const length = clampedYear(to) - clampedYear(from) + 1
   return Array.from({ length }, (_, i) => `year ${clampedYear(from) + i}`)
@@ -65,6 +67,7 @@ const requiredTerms = ({ words, isInside }: NameTerm): string[] =>
 export function choicesFor({ names, born }: NameQuery): string[][] {
   const byName = names.flatMap((alternatives) => {
     const required = alternatives.map(requiredTerms)
+    // If one alternative requires no term, this name cannot narrow the search, and gives no list.
     if (required.some(({ length }) => length === 0)) return []
     const length = required.reduce((most, terms) => Math.max(most, terms.length), 1)
     // Each list has one required term of every alternative.

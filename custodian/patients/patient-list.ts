@@ -38,6 +38,7 @@ export interface PatientNote extends Searchable {
 const numberTerm = (number: string): string => `number ${number}`
 const idTerm = (hex: string): string => `account ${hex.slice(0, ID_DIGITS_MIN)}`
 
+/** Says under which terms each patient file is indexed, and what the lookup keeps of it. */
 export const PATIENT_FILES: StoreLayout<PatientNote> = {
   name: 'patients',
   valueBytesMax: PATIENT_FILE_BYTES_MAX,
@@ -125,6 +126,7 @@ export class PatientList {
         const holders = await this.#files.first(numberTerm(number), HOLDERS_MAX + 1)
         if (holders.length < 2) continue
         reportedNumbers.add(number)
+        // A number that more accounts have than a lookup returns is left out.
         if (holders.length <= HOLDERS_MAX) yield holders.sort(Buffer.compare)
       }
     }

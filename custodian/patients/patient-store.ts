@@ -146,7 +146,7 @@ export class PatientStore {
    * resource ids. A value that several accounts share counts only if none is unique.
    */
   async find(claim: PatientIdentity): Promise<Uint8Array[]> {
-    await this.#restoreListed(claim)
+    await this.#awaitAndRestoreFiles(claim)
     const byIdentifier = identifierKeys(claim)
     const linkedIdKeys = idKeys({ ...NO_IDENTITY, linkedIds: claim.linkedIds })
     const keys = byIdentifier.length > 0 ? byIdentifier : idKeys(claim)
@@ -159,13 +159,13 @@ export class PatientStore {
 
   /** The accounts that have a claim's numbers, or to which staff have assigned its details. */
   async match(claim: PatientIdentity): Promise<Candidate[]> {
-    await this.#restoreListed(claim)
+    await this.#awaitAndRestoreFiles(claim)
     return this.#match(claim)
   }
 
   /** Awaits pending enrolments and restores lost files, so that no patient is enrolled twice. */
-  async #restoreListed(claim: PatientIdentity, claimant?: Uint8Array): Promise<void> {
-    await Promise.all(this.#reservations(claim))
+  async #awaitAndRestoreFiles(claim: PatientIdentity, claimant?: Uint8Array): Promise<void> {
+    await Promise.all(this.#pendingEnrolments(claim))
     if (this.restoreFile === undefined) return
     const listed = await Promise.all(indexKeys(claim).map((key) => readIndex(this.#index, key)))
     for (const account of distinctAccounts(listed.flat())) {
@@ -227,7 +227,7 @@ export class PatientStore {
 
   /** Compares a claim with what is known and, as `mode` says, remembers it in the same step. */
   async claim(account: Uint8Array, claim: PatientIdentity, mode: ClaimMode): Promise<ClaimResult> {
-    await this.#restoreListed(claim, account)
+    await this.#awaitAndRestoreFiles(claim, account)
     await this.restoreFile?.(account, false).catch((error: unknown) => {
       // With `replace`, the operator says who she is, so a backup that does not open is no
       // obstacle.
@@ -271,7 +271,7 @@ export class PatientStore {
     sent: PatientIdentity,
     enrol: (identity: PatientIdentity) => Promise<T>,
   ): Promise<T | undefined> {
-    await this.#restoreListed(sent, account)
+    await this.#awaitAndRestoreFiles(sent, account)
     const { promise: ended, resolve: end } = Promise.withResolvers<void>()
     let keys: readonly string[] = []
     try {
@@ -291,7 +291,7 @@ export class PatientStore {
     }
   }
 
-  #reservations(claim: PatientIdentity): Promise<void>[] {
+  #pendingEnrolments(claim: PatientIdentity): Promise<void>[] {
     return indexKeys(claim).flatMap((key) => this.#reserved.get(key) ?? [])
   }
 
@@ -307,11 +307,12 @@ export class PatientStore {
   ): Promise<T> {
     for (;;) {
       const done = await this.#locks.run('claims', async () => {
-        if (this.#reservations(sent).length > 0) return undefined
+        if (this.#pendingEnrolments(sent).length > 0) return undefined
         return { value: await this.#locks.run(toHex(account), work) }
       })
+      // Undefined means that a key was reserved, and `work` has not run.
       if (done !== undefined) return done.value
-      await this.#restoreListed(sent, account)
+      await this.#awaitAndRestoreFiles(sent, account)
     }
   }
 

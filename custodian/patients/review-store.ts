@@ -89,6 +89,7 @@ export class ReviewStore {
     return all.sort((a, b) => Number(a.openedMs - b.openedMs))
   }
 
+  /** Finds a review by its id, which is random and is not its storage key. */
   async find(id: Uint8Array): Promise<Review | undefined> {
     const [key] = await this.#reviews.first(toHex(id), 1)
     if (key === undefined) return undefined
@@ -126,6 +127,7 @@ export class ReviewStore {
       : decode(identityCheck, storedBytes)
   }
 
+  /** Replaces what `check` returns for this account. */
   keepCheck(account: Uint8Array, check: IdentityCheck): Promise<void> {
     return this.#checks.put(account, encode(identityCheck, check))
   }

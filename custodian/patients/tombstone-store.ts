@@ -73,7 +73,10 @@ export class TombstoneStore {
     this.added.add(toHex(account))
   }
 
-  /** Replaces a file by what `next` returns, or deletes it. A damaged file counts as empty. */
+  /**
+   * Replaces the account's file by what `next` returns. If that is undefined, it deletes the file.
+   * A missing or damaged file counts as empty.
+   */
   change<Next extends TombstoneFile | undefined>(
     account: Uint8Array,
     next: (file: TombstoneFile) => Promise<Next>,

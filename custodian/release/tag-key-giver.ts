@@ -19,7 +19,7 @@ export interface GiverParts {
   readonly keys: Pick<CustodianKeys, 'tagKey'>
   /** Resolves once the folder, which may be an old copy, has caught up with erasures. */
   readonly erasuresApplied: () => Promise<void>
-  /** Whether an inherited chart is not whole yet. */
+  /** Whether this is an inherited chart that is still being restored. */
   readonly isPending?: (subject: Uint8Array) => Promise<boolean>
   readonly logger: Logger
   /** Notified when the node may have something new. Without it, the node is polled. */
@@ -27,9 +27,13 @@ export interface GiverParts {
   readonly signal: AbortSignal
 }
 
+/** Returns the task that answers the requests for tag keys that wait at the member's node. */
 export function tagKeysTask({ member }: { readonly member: number }, parts: GiverParts): Task {
   const { client, keys, erasuresApplied, logger, changes, signal } = parts
-  /** The node lists one batch at a time, and a request may not be provable yet. */
+  /**
+   * Whether the last pass found requests. If so, the task polls again, because the node lists one
+   * batch at a time, and a request may not have been provable yet.
+   */
   let hadRequests = false
 
   /**
@@ -38,7 +42,6 @@ export function tagKeysTask({ member }: { readonly member: number }, parts: Give
    */
   async function answerRequests(): Promise<void> {
     const { items } = await client.callSigned('family_tagKeyRequests', {}, { signal, retries: 0 })
-    /** Whether to poll again. */
     hadRequests = items.length > 0
     for (const item of items) {
       const request = decode(tagKeyRequest, bytesOf('items', item))
@@ -46,6 +49,7 @@ export function tagKeysTask({ member }: { readonly member: number }, parts: Give
       const giver = await state.read((reader) =>
         tagKeyGiver(reader, request, state.notBefore(client.nowMs())),
       )
+      // The ledger must name this member to answer, and an inherited chart must be restored first.
       if (giver !== member || (await parts.isPending?.(request.subject))) continue
       await erasuresApplied()
       const tagKey = await keys.tagKey(request.subject)

@@ -27,7 +27,7 @@ import {
 /** The kinds of label that a resource gets. Format 1 does not keep the name of the source system. */
 const FHIR_KINDS = LABEL_KINDS.filter((kind) => kind !== 'source')
 /** A resource that was labelled on its own may lack the topic of something that it cites. */
-const LONE_KINDS = FHIR_KINDS.filter((kind) => kind !== 'topic')
+const KINDS_WITHOUT_TOPIC = FHIR_KINDS.filter((kind) => kind !== 'topic')
 const FILE_KINDS: readonly LabelKind[] = ['type', 'code']
 
 /** A record with one content section. Its labels are those on the ledger, padding included. */
@@ -68,6 +68,7 @@ export function labelRecords(
     const unpaddedTags = oldRecord.tags.filter((tag) => !padding.has(toHex(tag)))
     const { resourceType, codes } = parseDescriptor(oldRecord.descriptor)
     const labelled = labelledByRecord.get(oldRecord)
+    // Content that is no readable FHIR resource gets only the type and codes of its descriptor.
     if (labelled === undefined) {
       const { record: _record, ...rest } = oldRecord
       const typeAndCodeLabels = resourceType === undefined ? [] : typeAndCodes(resourceType, codes)
@@ -124,6 +125,7 @@ function readResources(
   texts: ReadonlyMap<OpenedRecord, string>,
   labeller: Labeller,
 ): Map<OpenedRecord, LabelledResource> {
+  /** Labels these records together. Undefined if the FHIR reader refuses the Bundle. */
   const labelAsBundle = (
     records: readonly OpenedRecord[],
     kinds: readonly LabelKind[],
@@ -145,7 +147,7 @@ function readResources(
   const together = labelAsBundle(allRecords, FHIR_KINDS)
   if (together !== undefined) return new Map(together)
   const readableAlone = new Map(
-    allRecords.flatMap((each) => labelAsBundle([each], LONE_KINDS) ?? []),
+    allRecords.flatMap((each) => labelAsBundle([each], KINDS_WITHOUT_TOPIC) ?? []),
   )
   // If even the readable ones fail together, each keeps the labels that it got alone.
   const readableTogether = labelAsBundle([...readableAlone.keys()], FHIR_KINDS)

@@ -32,6 +32,7 @@ export interface ForeignDealingsParts {
   readonly signal: AbortSignal
 }
 
+/** Returns the task that checks each `deal` call that the ledger has in this member's name. */
 export function foreignDealingsTask(
   { directory, member }: { readonly directory: string; readonly member: number },
   { client, repair, logger, changes, signal }: ForeignDealingsParts,
@@ -44,10 +45,10 @@ export function foreignDealingsTask(
   async function pass(): Promise<void> {
     const count = await finalState().read((reader) => reader.get(redealCounts, member) ?? 0)
     const checkedCount = await loadCheckedCount()
-    // A new folder got its keys from the present dealings, so those are sound.
+    // A new folder got its keys from the present dealings, so those count as checked.
     if (checkedCount === undefined) return saveCheckedCount(count)
     for (let position = checkedCount; position < count; position++) {
-      isBehind = !(await check(position))
+      isBehind = !(await replaceForeignInCall(position))
       if (isBehind) return
       await saveCheckedCount(position + 1)
     }
@@ -57,7 +58,7 @@ export function foreignDealingsTask(
    * Checks one `deal` call, and replaces its foreign dealings. False if a pack of this call has to
    * be tried again.
    */
-  async function check(position: number): Promise<boolean> {
+  async function replaceForeignInCall(position: number): Promise<boolean> {
     const state = finalState()
     const dealingsOfCall = await state.read((reader) => reader.get(redeals, member, position))
     // Another node, which is behind, may have answered this time, so the call is checked again

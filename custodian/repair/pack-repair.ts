@@ -48,10 +48,10 @@ const RETRY_MS = { first: 4_000, max: 300_000 } as const
 /** A holder that always claims to have lost its shares must not fill the ledger with dealings. */
 const DEALINGS_PER_HOUR_MAX = 10
 /** Packs whose dealings are counted. Beyond so many, the rate is the tighter limit. */
-const COUNTED_MAX = 65_536
+const COUNTED_PACKS_MAX = 65_536
 const AT_ONCE = 4
 /** For the rate limit, a skipped pack counts as this fraction of a dealing. */
-const PASSING_COST = 0.05
+const SKIPPED_PACK_COST = 0.05
 /** After so many seconds' worth of dealings, a pass starts over with all holders and failed packs. */
 const PASS_SECONDS = 300
 /** How often the node is asked how many packs are left; ms. */
@@ -133,7 +133,7 @@ export class PackRepair {
   readonly #recentDealings = {
     since: 0,
     voters: '',
-    counts: new LRUCache<string, number>(entriesUpTo(COUNTED_MAX)),
+    counts: new LRUCache<string, number>(entriesUpTo(COUNTED_PACKS_MAX)),
   }
   /** The node's state after a pass that left packs unrepaired. */
   #stuckPass: { readonly state: string; readonly until: number } | undefined
@@ -165,7 +165,7 @@ export class PackRepair {
 
   /** The hashes, in hex, of the dealings that this custodian has sent. */
   get made(): Set<string> {
-    return this.journal.made
+    return this.journal.sentDealingHashes
   }
 
   get progress(): RepairProgress {
@@ -232,7 +232,7 @@ export class PackRepair {
     let page = firstPage
     // After a change of state the positions in the list mean nothing, so the next pass starts over.
     while (page.items.length > 0 && page.state === firstPage.state && progress.dealt < dealtMax) {
-      await this.#countLeft()
+      await this.#refreshRemainingCount()
       const keylessBefore = this.#countWithoutKeys
       progress = await this.#repairPage(page.items, progress, holders)
       // Inherited packs come first in the list, and are skipped until their keys arrive. If keys
@@ -295,7 +295,7 @@ export class PackRepair {
   }
 
   /** Updates `#remainingPacks` from the node, at most once in `COUNT_MS`. */
-  async #countLeft(): Promise<void> {
+  async #refreshRemainingCount(): Promise<void> {
     if (this.#time.nowMs() < this.#remainingPacks.atMs + COUNT_MS) return
     const { signal } = this.#services
     // First, so that a count that fails does not fail the next pass too.
@@ -412,7 +412,10 @@ export class PackRepair {
   async #repairBatch(batch: readonly Repair[], holders: PassHolders) {
     const { client, signal } = this.#services
     const voters = holders.now.voters.map(({ node }) => node)
-    const gainsBy = (item: Repair, nodes: readonly { readonly node: number }[]): boolean =>
+    const wouldBeRepairedBy = (
+      item: Repair,
+      nodes: readonly { readonly node: number }[],
+    ): boolean =>
       isRepairable(item, {
         voters,
         incoming: holders.now.planned?.incoming?.node,
@@ -421,22 +424,22 @@ export class PackRepair {
       })
     const packsToDeal = batch.filter(
       (item) =>
-        gainsBy(item, holders.now.nodes) &&
+        wouldBeRepairedBy(item, holders.now.nodes) &&
         this.#countRecentDealings(item.pack) < DEALINGS_PER_HOUR_MAX,
     )
     const loadedKeys = await this.#loadKeys(packsToDeal)
     const withoutKeys = packsToDeal.filter((_, i) => loadedKeys[i] === 'missing')
     const readyCount = loadedKeys.filter((keys) => typeof keys !== 'string').length
     const fromMs = await this.#waitForRateLimit(
-      readyCount + (batch.length - readyCount) * PASSING_COST,
+      readyCount + (batch.length - readyCount) * SKIPPED_PACK_COST,
     )
     const dealings: { pack: Uint8Array; dealing: SignedDealing }[] = []
     await forEachBounded([...packsToDeal.entries()], AT_ONCE, async ([i, item]) => {
       const keys = loadedKeys[i]!
-      if (typeof keys === 'string' || !gainsBy(item, holders.now.nodes)) return
+      if (typeof keys === 'string' || !wouldBeRepairedBy(item, holders.now.nodes)) return
       const dealing = await dealKeys(client, keys, item.number + 1, holders.now, { signal })
       holders.learnFrom(dealing)
-      if (gainsBy(item, signersOf(dealing))) dealings.push({ pack: keys.pack, dealing })
+      if (wouldBeRepairedBy(item, signersOf(dealing))) dealings.push({ pack: keys.pack, dealing })
     })
     if (dealings.length === 0) return { dealt: 0, withoutKeys }
     for (const { dealing } of dealings)
@@ -446,7 +449,11 @@ export class PackRepair {
     await sendAndWait(client, call, { signal, until: 'committed' })
     for (const { pack } of dealings)
       this.#recentDealings.counts.set(toHex(pack), this.#countRecentDealings(toHex(pack)) + 1)
-    this.journal.count(dealings.length, fromMs, Math.max(this.#time.nowMs(), this.#restUntilMs))
+    this.journal.recordBatch(
+      dealings.length,
+      fromMs,
+      Math.max(this.#time.nowMs(), this.#restUntilMs),
+    )
     return { dealt: dealings.length, withoutKeys }
   }
 

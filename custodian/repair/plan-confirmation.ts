@@ -43,10 +43,12 @@ export interface ConfirmationParts {
 function isConfirmationDue({ plan, open, underWay }: RpcMembership, member: number): boolean {
   if (plan === undefined) return false
   if (plan.awaited.length > 0) return plan.awaited.includes(member)
+  // `open` and `underWay` are null when no other vote or change of members is in progress.
   const isDeparture = plan.incoming === null
   return isDeparture && open === null && underWay === null
 }
 
+/** Says why the packs are not ready for the change, or returns undefined if they are. */
 function findPackObstacle({
   height,
   undealt,
@@ -78,6 +80,7 @@ export class PlanConfirmation {
     ]
   }
 
+  /** Tries to confirm a waiting plan, and sets `obstacle`. It logs each new obstacle once. */
   async pass(): Promise<void> {
     const { repair, logger } = this.#services
     const obstacle = repair.hasPlan ? await this.#tryToConfirm() : undefined

@@ -39,7 +39,7 @@ export class ChangeFinder {
 
   /** Marks every chart that changed before this call, or starts a scan if the node cannot tell. */
   follow(): Promise<void> {
-    return this.#readChanges().catch((error: unknown) => {
+    return this.#queueChangedCharts().catch((error: unknown) => {
       if (errorCode(error) !== 'RPC_METHOD_UNKNOWN') throw error
       // A node of release 0.2.0 lists no changes, so scan after a start and every hour.
       const { progress } = this.#services.writer
@@ -53,7 +53,8 @@ export class ChangeFinder {
     })
   }
 
-  #readChanges(): Promise<void> {
+  /** Queues the charts in the node's list of changes, page by page, up to the newest block. */
+  #queueChangedCharts(): Promise<void> {
     const { client, writer, signal } = this.#services
     const { progress } = writer
     return this.#lock.run('', async () => {
@@ -83,11 +84,12 @@ export class ChangeFinder {
     const { progress } = writer
     const scan = progress.noted('scan')!
     const { kind, from } = scan
-    // The last page is done, so the scan ends.
+    // `from` is null after the last page, so the scan ends. It is undefined before the first.
     if (from === null) return progress.note('scan', { kind: 'sweep', sinceMs: Date.now() })
     const page = await client.callSigned('custody_subjects', from ? { from } : {}, { signal })
     for (const [name, state] of await writer.ledger.charts(page.items)) {
       signal.throwIfAborted()
+      // Null means that the account is not to be indexed.
       if (state === null) continue
       if (!writer.isIndexedAt(name, state.revision) || (await writer.changedIdentity(name)))
         progress.mark([name], QUEUE.background)
@@ -95,14 +97,14 @@ export class ChangeFinder {
       if (state.originals > 0)
         progress.setGap(name, 'formatOne', await countFormatOne(client, name, signal))
     }
-    if (page.next === null && kind !== 'sweep') await this.#markWithoutChart(page.items)
+    if (page.next === null && kind !== 'sweep') await this.#queueAccountsWithoutChart(page.items)
     // The scan may have been started again meanwhile, and then keeps its new position.
     if (isDeepStrictEqual(progress.noted('scan'), scan))
       progress.note('scan', { ...scan, from: page.next })
   }
 
   /** Queues the accounts that have a tag key, but no indexed chart yet. */
-  async #markWithoutChart(lastPage: readonly string[]): Promise<void> {
+  async #queueAccountsWithoutChart(lastPage: readonly string[]): Promise<void> {
     const { keys, writer, logger, signal } = this.#services
     const lastPageNames = new Set(lastPage)
     const onDamaged = (error: unknown): void => logger.error({ error }, 'a tag key is damaged')

@@ -43,13 +43,16 @@ export class FreshEntries {
   /** As `readEntries`, but it fetches only the entries that are not here. */
   async *read(parts: ReadParts, entries: readonly ChartEntry[]): AsyncGenerator<ReadEntry> {
     const pause = gently(parts.signal, FULL_SPEED)
-    // All at once, because another reader may take them during a pause.
-    const held = entries.map(({ pack, slot }) => this.#packs.get(toHex(pack.pack))?.get(slot))
+    // All are looked up now, because another reader may take them during a pause.
+    const cachedPlaintexts = entries.map(({ pack, slot }) =>
+      this.#packs.get(toHex(pack.pack))?.get(slot),
+    )
     const clearings = this.#clearings
-    for (const [at, plain] of held.entries()) {
-      // After an erasure, only what still has its key may be read.
-      if (clearings !== this.#clearings) held[at] = undefined
-      if (plain === undefined || held[at] === undefined) continue
+    for (const [at, plain] of cachedPlaintexts.entries()) {
+      // After an erasure, the remaining plaintexts are dropped. Their entries are then fetched
+      // below, which succeeds only if their keys still exist.
+      if (clearings !== this.#clearings) cachedPlaintexts[at] = undefined
+      if (plain === undefined || cachedPlaintexts[at] === undefined) continue
       yield {
         entry: entries[at]!,
         descriptor: parseDescriptor(plain.descriptor),
@@ -57,7 +60,7 @@ export class FreshEntries {
       }
       await pause()
     }
-    const others = entries.filter((_, at) => held[at] === undefined)
+    const others = entries.filter((_, at) => cachedPlaintexts[at] === undefined)
     yield* readEntries(parts, others)
   }
 
@@ -71,6 +74,7 @@ export class FreshEntries {
     return plain
   }
 
+  /** Forgets all plaintexts, including those that a running `read` has yet to yield. */
   clear(): void {
     this.#clearings++
     this.#packs.clear()

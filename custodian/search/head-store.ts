@@ -29,12 +29,14 @@ export class HeadStore {
     this.#files = new EncryptedFiles(options, masterKey)
   }
 
+  /** Opens the store, and loads each head's list of parts. */
   async start(onDamaged: (error: unknown) => void): Promise<void> {
     await this.#files.start()
     for await (const { id, value } of this.#files.entries(onDamaged))
       this.#parts.set(toHex(id), (await parseHead(value)).parts)
   }
 
+  /** Lists a head's parts from memory. Undefined if no head with this blob id is stored. */
   parts(blob: string): readonly PartEntry[] | undefined {
     return this.#parts.get(blob)
   }
@@ -58,6 +60,7 @@ export class HeadStore {
     this.#parts.set(blob, (await parseHead(bytes)).parts)
   }
 
+  /** Deletes all heads but these. */
   async keepOnly(blobs: readonly string[]): Promise<void> {
     for (const blob of this.#parts.keys()) if (!blobs.includes(blob)) await this.#delete(blob)
   }

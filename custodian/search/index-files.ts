@@ -10,7 +10,7 @@ import { decodeScalars, encodeScalars } from '../../privacy/search/key-messages.
 import { EncryptedFiles } from '../../storage/encrypted-files.ts'
 
 const KEYS = utf8Bytes('keys')
-const PROGRESS = utf8Bytes('progress')
+const OLD_PROGRESS_FILE = utf8Bytes('progress')
 
 /**
  * Reads a file of the index. Everything in the index's folder can be made again, so a damaged file
@@ -26,7 +26,10 @@ export function readIfIntact(
   })
 }
 
-/** Appends the key of names. It is a hash of the others, so their shares tell nothing about it. */
+/**
+ * Appends the key for searches by name. It is a hash of the other keys, so their shares tell
+ * nothing about it.
+ */
 function withKeyOfNames(keys: readonly bigint[]): bigint[] {
   const bytes = (length: number): Uint8Array =>
     new Uint8Array(hkdfSync('sha512', encodeScalars(keys), '', 'stele/search-name-key/v1', length))
@@ -43,8 +46,8 @@ export class IndexFiles {
 
   async start(): Promise<void> {
     await this.#files.start()
-    // Release 0.2.0 listed every account here, where no erasure would reach it now.
-    await this.#files.delete(PROGRESS)
+    // Release 0.2.0 listed every account in this file. No erasure would reach it, so it is deleted.
+    await this.#files.delete(OLD_PROGRESS_FILE)
   }
 
   /** Reads the keys, one for each of `INDEX_FIELDS`. Undefined if they were never made, or are lost. */
@@ -53,6 +56,7 @@ export class IndexFiles {
     return value && withKeyOfNames(decodeScalars(value))
   }
 
+  /** Draws new keys, stores them over any old ones, and returns them as `keys` does. */
   async newKeys(random: Pick<Random, 'bytes'>): Promise<bigint[]> {
     const keys = SEARCH_FIELDS.map(() => randomScalar(random))
     await this.#files.put(KEYS, encodeScalars(keys))

@@ -77,6 +77,7 @@ export class IndexLedger {
     this.#callOptions = { signal }
   }
 
+  /** Reads the index's row and details. `row` is undefined before the first dealing. */
   async state(): Promise<LedgerIndex> {
     const params = { consistency: 'linearizable' } as const
     const options = { ...this.#callOptions, retries: 1 }
@@ -164,6 +165,7 @@ export class IndexLedger {
       )
       if (keepers.length < needed) throw tooFew(keepers.length, needed, refusals)
     } catch (error) {
+      // A network that cannot keep boxes yet goes without them.
       if (!isBeforeHandoff(error)) throw error
     }
   }

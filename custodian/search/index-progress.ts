@@ -138,12 +138,14 @@ export class IndexProgress {
     return this.#db.get<{ revision: number }>(sql, this.#hashAccount(name))?.revision
   }
 
+  /** Notes the revision up to which the chart is indexed. With undefined, it is indexed anew. */
   setRevision(name: string, revision: number | undefined): void {
     if (revision === undefined)
       this.#db.run('DELETE FROM charts WHERE patient = ?', this.#hashAccount(name))
     else this.#db.run('REPLACE INTO charts VALUES (?, ?)', this.#hashAccount(name), revision)
   }
 
+  /** Notes how many items of the account the index lacks for this reason. 0 removes the gap. */
   setGap(name: string, kind: GapKind, count: number): void {
     const patient = this.#hashAccount(name)
     if (count === 0) this.#db.run('DELETE FROM gaps WHERE patient = ? AND kind = ?', patient, kind)
@@ -170,6 +172,7 @@ export class IndexProgress {
     return this.#db.get("SELECT 1 FROM gaps WHERE kind = 'identity'") !== undefined
   }
 
+  /** Counts the records of all accounts that the index lacks for this reason. */
   recordsMissing(kind: GapKind): number {
     return this.#db.get<{ n: number }>('SELECT total(count) AS n FROM gaps WHERE kind = ?', kind)!.n
   }
@@ -239,6 +242,7 @@ export class IndexProgress {
     return this.#db.get<{ n: number }>('SELECT count(*) AS n FROM due')!.n
   }
 
+  /** When the longest waiting account was queued. Undefined if both queues are empty. */
   get waitingSinceMs(): number | undefined {
     return this.#db.get<{ sinceMs: number }>('SELECT sinceMs FROM due ORDER BY turn')?.sinceMs
   }

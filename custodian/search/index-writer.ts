@@ -158,7 +158,7 @@ export class IndexWriter {
 
   /**
    * Computes the tokens that the holders of the dealing would give a searcher. It may run during a
-   * step.
+   * step. Undefined if the request names a retired segment, or other keys than those here.
    */
   async tokens(request: TokensRequest): Promise<Uint8Array[][] | undefined> {
     const keys = this.#keys
@@ -316,7 +316,8 @@ export class IndexWriter {
         unfinished.push(name)
         return
       }
-      await this.#countFormatOne(name, state)
+      await this.#recordFormatOneGap(name, state)
+      // An account without a state is not to be indexed, so nothing of it counts as missing.
       if (!state) {
         this.progress.setGap(name, 'identity', 0)
         this.progress.setGap(name, 'unreadable', 0)
@@ -377,8 +378,11 @@ export class IndexWriter {
     const ifUnknown = isIndexed || !this.progress.revisionOf(name)
     const isInDoubt = this.progress.hasGap(name, 'identity')
     if (isInDoubt || (await mayHaveLostFile(this.#services.keys, subject, ifUnknown))) {
-      const isWhole = await restoreLostFile({ ...this.#services, member: this.#member }, subject)
-      this.progress.setGap(name, 'identity', isWhole ? 0 : 1)
+      const hasNoUnreadBackup = await restoreLostFile(
+        { ...this.#services, member: this.#member },
+        subject,
+      )
+      this.progress.setGap(name, 'identity', hasNoUnreadBackup ? 0 : 1)
     }
     return (await patients.hasFile(subject)) ? patients.identity(subject) : undefined
   }
@@ -405,7 +409,7 @@ export class IndexWriter {
     const { chart, head } = log
     const onRead = this.#services.onChart?.(log)
     const examined = { chart, entries: chart.entries.length }
-    const entries = await this.#unindexed(name, chart)
+    const entries = await this.#takeUnindexedEntries(name, chart)
     const readServices = { client, packs: keys.packs, fresh: this.fresh, onRead, signal }
     const items = await readItems(readServices, subject, entries, RECORDS_PER_STEP)
     const isPartial = items.length === RECORDS_PER_STEP
@@ -423,7 +427,7 @@ export class IndexWriter {
    * Lists the chart's current entries that the index lacks: from the cursor on, if there is one.
    * It takes the cursor away, and `index` sets the next one after a success.
    */
-  async #unindexed(name: string, chart: Chart): Promise<ChartEntry[]> {
+  async #takeUnindexedEntries(name: string, chart: Chart): Promise<ChartEntry[]> {
     const cursor = this.progress.revisionOf(name) ? this.#cursors.get(chart) : undefined
     // A step that fails may still have published, so the next one compares with the segments.
     this.#cursors.delete(chart)
@@ -435,7 +439,7 @@ export class IndexWriter {
   }
 
   /** Notes how many format 1 records the index lacks. A repack or an erasure lowers the count. */
-  async #countFormatOne(name: string, state: ChartState | undefined): Promise<void> {
+  async #recordFormatOneGap(name: string, state: ChartState | undefined): Promise<void> {
     const { client, signal } = this.#services
     const wasIndexed = Boolean(this.progress.revisionOf(name))
     const isKnownEmpty = wasIndexed && !this.progress.hasGap(name, 'formatOne')

@@ -106,7 +106,7 @@ export class Indexer {
   #failure: string | null = null
 
   constructor(options: WriterOptions, services: IndexerParts) {
-    const onReset = (): Promise<void> => this.#report('backlog')
+    const onReset = (): Promise<void> => this.#reportGap('backlog')
     const writer = new IndexWriter(options, { ...services, onReset })
     this.#services = services
     this.#writer = writer
@@ -269,17 +269,19 @@ export class Indexer {
   /** Indexes the writes that came before a search. Throws if the index is too far behind. */
   async #catchUp(): Promise<void> {
     const deadline = performance.now() + TIMES.searchWaitMs
-    const pending = (): Error => new SteleError({ code: PENDING, message: 'the index is behind' })
-    if (this.#isFarBehind) throw pending()
+    const indexBehindError = (): Error =>
+      new SteleError({ code: PENDING, message: 'the index is behind' })
+    if (this.#isFarBehind) throw indexBehindError()
     await this.#queueChanges()
     // With nothing new, a search does not wait for a merge.
     await this.#indexUrgent()
     while (!this.#isSynced || this.#progress.noted('scan')!.kind === 'needed') {
-      if (performance.now() >= deadline) throw pending()
+      if (performance.now() >= deadline) throw indexBehindError()
       await sleep(TIMES.pollMs / 10, undefined, { signal: this.#services.signal })
     }
   }
 
+  /** Indexes every change that came before this call, and updates the reported gap. */
   async #flush(): Promise<void> {
     const startMs = Date.now()
     await this.#queueChanges()
@@ -326,6 +328,7 @@ export class Indexer {
     return this.#progress.noted('scan')!.kind !== 'sweep'
   }
 
+  /** Does background work until none is left. */
   async #pass(): Promise<void> {
     while (performance.now() >= this.#restUntilMs) {
       const work = this.#nextWork()
@@ -412,11 +415,11 @@ export class Indexer {
   }
 
   async #reportIfChanged(): Promise<void> {
-    if (this.#isReportDue && performance.now() >= this.#restUntilMs) await this.#report()
+    if (this.#isReportDue && performance.now() >= this.#restUntilMs) await this.#reportGap()
   }
 
   /** Puts on the ledger what the index lacks, where every searcher sees it. */
-  #report(given?: IndexGap): Promise<void> {
+  #reportGap(given?: IndexGap): Promise<void> {
     const { ledger } = this.#writer
     return this.#lock.run('report', async () => {
       const { details } = await ledger.state()

@@ -36,17 +36,21 @@ export type PatientBlock = Infer<typeof patientBlock>
 /** An item as it is stored. Each term is the digit of its field, then its value. */
 type StoredItem = [key: string, version: number, date: string | null, flag: 0 | 1, terms: string[]]
 
+/** Whether the item stands for the patient herself, and not for one of her records. */
 export const isPatientItem = ({ key }: Pick<Item, 'key'>): boolean => equalBytes(key, PATIENT_KEY)
 
+/** Hashes the patient item's terms and flag, so that a change of them can be detected. */
 export const identityDigest = ({ terms, flagged }: ItemTerms): Uint8Array =>
   sha256(utf8Bytes(JSON.stringify([terms.map(({ value }) => value), flagged === true])))
 
+/** Names a version of a record, for use as a key in a set. */
 export const versionName = ({ key, version }: Omit<Item, 'subject'>): string =>
   `${bytesToText(key)}${version}`
 
 export const countRecords = ({ versions }: Pick<PatientBlock, 'versions'>): number =>
   versions.length / VERSION_BYTES
 
+/** Lists the `versionName` of each record in the block. */
 export function versionNames({ versions }: Pick<PatientBlock, 'versions'>): string[] {
   const view = new DataView(versions.buffer, versions.byteOffset, versions.length)
   return Array.from({ length: countRecords({ versions }) }, (_, i) => {
@@ -55,6 +59,7 @@ export function versionNames({ versions }: Pick<PatientBlock, 'versions'>): stri
   })
 }
 
+/** Encodes a patient's items, which were read at this revision of her chart. */
 export function encodeBlock(
   subject: Uint8Array,
   revision: number,
@@ -85,6 +90,7 @@ export function encodeBlock(
   }
 }
 
+/** Returns the items that `encodeBlock` was given. */
 export function decodeItems({ subject, items }: PatientBlock): IndexedItem[] {
   const stored = JSON.parse(new TextDecoder().decode(items)) as StoredItem[]
   return stored.map(([key, version, date, flag, terms]) => ({

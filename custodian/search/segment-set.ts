@@ -51,6 +51,7 @@ export class SegmentSet {
     this.#listed = (row?.segments ?? []).map((id, i) => {
       const blob = details?.blobs[i]
       const parts = blob === undefined ? undefined : this.heads.parts(blob)
+      // Without a stored head, the segment counts as one file, which has its id.
       if (parts === undefined) return { id, head: undefined, files: [{ id }] }
       return { id, head: blob, files: parts }
     })

@@ -78,7 +78,7 @@ function hasMergedAccount(draft: Draft | undefined, subject: Uint8Array): boolea
   return compareBytes(subject, draft.lastMergedAccount) <= 0
 }
 
-const fileLost = (): Error =>
+const fileLostError = (): Error =>
   new SteleError({ code: 'KEY_STORE_DAMAGED', message: 'a file of the search index is lost' })
 
 export class SegmentWriter {
@@ -183,15 +183,18 @@ export class SegmentWriter {
     const smallMerge = planMerge(mergeableSegments, this.blobWeight)
     const [firstInput] = smallMerge
     // A stale segment that has a head, and so parts, is rewritten one part at a time.
-    if (firstInput?.stale && firstInput.head !== undefined) return () => this.#amend(firstInput)
+    if (firstInput?.stale && firstInput.head !== undefined)
+      return () => this.#rewriteStalePart(firstInput)
     if (smallMerge.length > 0) return () => this.#rewrite(smallMerge)
-    if (draft !== undefined) return () => this.#extend(draft)
+    if (draft !== undefined) return () => this.#extendDraft(draft)
     if (state.details === undefined) return undefined
     const largeMerge = planMerge(
       publishedSegments.filter(({ weight }) => weight >= this.blobWeight / 2),
       this.#sizes.segment,
     )
-    return largeMerge.length === 0 ? undefined : () => this.#extend(this.#beginDraft(largeMerge))
+    return largeMerge.length === 0
+      ? undefined
+      : () => this.#extendDraft(this.#beginDraft(largeMerge))
   }
 
   async #abandonDraft(draft: Uint8Array): Promise<void> {
@@ -204,7 +207,7 @@ export class SegmentWriter {
   async #rewrite(inputSegments: readonly KeptSegment[]): Promise<void> {
     const ids = inputSegments.map(({ id }) => id)
     const draft = this.#intactDraft()
-    const patients = await this.#stillCurrent(await this.#readBlocks(inputSegments))
+    const patients = await this.#selectCurrentItems(await this.#readBlocks(inputSegments))
     const added = await this.replace(ids, patients)
     if (!draft?.inputs.has(toHex(ids[0]!))) return
     // An erasure has met an input of the running merge, which goes on with what is left of it.
@@ -213,15 +216,17 @@ export class SegmentWriter {
   }
 
   /** Rewrites one part after an erasure. It only removes items, so old tokens open nothing new. */
-  async #amend(segment: KeptSegment): Promise<void> {
+  async #rewriteStalePart(segment: KeptSegment): Promise<void> {
     const { set, ledger, random, outputOf } = this.#services
     if (segment.files.length === 1) return this.#rewrite([segment])
     const parts = await set.heads.withFilters(segment.head!)
-    if (parts === undefined) throw fileLost()
+    if (parts === undefined) throw fileLostError()
     const staleAt = parts.findIndex(({ id }) => set.terms.get(id)?.stale)
-    if (staleAt < 0) throw fileLost()
+    if (staleAt < 0) throw fileLostError()
     const stalePart = parts[staleAt]!
-    const patients = await this.#stillCurrent(await this.#readBlocks([{ files: [stalePart] }]))
+    const patients = await this.#selectCurrentItems(
+      await this.#readBlocks([{ files: [stalePart] }]),
+    )
     // A part with nothing left is dropped without a replacement.
     const replacement =
       patients.length > 0
@@ -262,15 +267,15 @@ export class SegmentWriter {
   }
 
   /** Stages the next patients and advances `draft` past them, or publishes it after the last. */
-  async #extend(draft: Draft): Promise<void> {
+  async #extendDraft(draft: Draft): Promise<void> {
     const { set, ledger } = this.#services
     const inputs = set.kept.filter(({ id }) => draft.inputs.has(toHex(id)))
-    if (inputs.length < draft.inputs.size) throw fileLost()
+    if (inputs.length < draft.inputs.size) throw fileLostError()
     const nextPatients = await this.#readBlocks(inputs, draft)
-    if (nextPatients.length === 0) return this.#assemble(draft)
+    if (nextPatients.length === 0) return this.#publishDraft(draft)
     const parts: Part[] = []
     for (const patients of divideIntoParts(
-      await this.#stillCurrent(nextPatients),
+      await this.#selectCurrentItems(nextPatients),
       this.#sizes.part,
     )) {
       const { part, stored } = await this.#storePart(draft, patients)
@@ -284,7 +289,7 @@ export class SegmentWriter {
   }
 
   /** Publishes a finished draft in place of its inputs. */
-  async #assemble({ id, asOf, inputs, parts }: Draft): Promise<void> {
+  async #publishDraft({ id, asOf, inputs, parts }: Draft): Promise<void> {
     const { set, ledger } = this.#services
     if (parts.some((part) => set.terms.get(part.id) === undefined)) return this.#abandonDraft(id)
     const change = { revision: this.#revision, retires: [...inputs].map(fromHex) }
@@ -311,7 +316,7 @@ export class SegmentWriter {
       const unmergedFiles = files.filter(({ last }) => !last || !hasMergedAccount(draft, last))
       for (const { id } of unmergedFiles) {
         const blocks = await terms.blocks(id)
-        if (blocks === undefined) throw fileLost()
+        if (blocks === undefined) throw fileLostError()
         for (const block of blocks)
           if (!hasMergedAccount(draft, block.subject)) yield { ...block, file: id }
       }
@@ -331,7 +336,7 @@ export class SegmentWriter {
    * Selects the items that a search may still find: the newest identity, and the current versions
    * of records. It reads a chart only if that has changed since its blocks were written.
    */
-  async #stillCurrent(patients: readonly FiledBlock[][]): Promise<PatientItems[]> {
+  async #selectCurrentItems(patients: readonly FiledBlock[][]): Promise<PatientItems[]> {
     const { set, ledger, chartOf, pause } = this.#services
     const nameOf = (patientBlocks: readonly FiledBlock[]): string =>
       toHex(patientBlocks[0]!.subject)
@@ -349,6 +354,7 @@ export class SegmentWriter {
     for (const patientBlocks of patients) {
       const { subject } = patientBlocks[0]!
       const state = states.get(toHex(subject))
+      // An account without a state is no longer to be indexed, so all its items are dropped.
       if (!state) continue
       const chart = isChanged(patientBlocks) ? await readChart(nameOf(patientBlocks)) : undefined
       // The new segment ranks above the old ones, so it must not bring back an older identity.

@@ -111,7 +111,7 @@ export class TermStore {
 
   /** Reads a file's blocks. Undefined if the file is lost, in which case the segment is forgotten. */
   blocks(id: Uint8Array): Promise<PatientBlock[] | undefined> {
-    return this.#locked(async () => (await this.#read(id))?.blocks)
+    return this.#locked(async () => (await this.#readOrDestroy(id))?.blocks)
   }
 
   /** Writes a new file, without the terms that were erased since `reading` began. */
@@ -137,7 +137,7 @@ export class TermStore {
       for (const ofOneFile of groupBy(affected, ({ id }) => toHex(id)).values()) {
         const { id } = ofOneFile[0]!
         const fileErasures = ofOneFile.map(({ erasure }) => erasure)
-        const file = await this.#read(id)
+        const file = await this.#readOrDestroy(id)
         if (file !== undefined) await this.#write(id, withoutErased(file, fileErasures))
       }
       this.#catalog!.db.sync()
@@ -165,10 +165,10 @@ export class TermStore {
     for (const bucket of await namesIn(root)) {
       for (const name of await namesIn(join(root, bucket))) {
         const catalogRow = rowsWithoutFile.get(name)
-        if (catalogRow?.stamp === (await this.#readStamp(name))) this.#remember(catalogRow)
+        if (catalogRow?.stamp === (await this.#readSalt(name))) this.#cacheSummary(catalogRow)
         else {
-          const isAdopted = await this.#adopt(name)
-          if (!isAdopted) continue
+          const isCatalogued = await this.#catalogOrDelete(name)
+          if (!isCatalogued) continue
         }
         rowsWithoutFile.delete(name)
       }
@@ -178,7 +178,7 @@ export class TermStore {
   }
 
   /** Enters a file in the catalog. If it is damaged, this deletes it and returns false. */
-  async #adopt(name: string): Promise<boolean> {
+  async #catalogOrDelete(name: string): Promise<boolean> {
     try {
       const { id, value } = this.#cipher.decrypt(name, await readFile(this.#pathOf(name)))
       await this.#addToCatalog(id, decode(termsFile, value, LIMITS))
@@ -200,7 +200,7 @@ export class TermStore {
   }
 
   /** Reads the salt at the start of a file, which every write draws anew. */
-  #readStamp(name: string): Promise<string> {
+  #readSalt(name: string): Promise<string> {
     return withFile(this.#pathOf(name), 'r', async (file) =>
       toHex((await file.read(new Uint8Array(SALT_BYTES))).buffer),
     )
@@ -209,7 +209,7 @@ export class TermStore {
   /**
    * Reads a file. If it is missing or damaged, this destroys what is left, and returns undefined.
    */
-  async #read(id: Uint8Array): Promise<TermsFile | undefined> {
+  async #readOrDestroy(id: Uint8Array): Promise<TermsFile | undefined> {
     const value = await readIfIntact(this.#files, id)
     if (value !== undefined) return decode(termsFile, value, LIMITS)
     await this.#destroy(id)
@@ -229,10 +229,12 @@ export class TermStore {
 
   async #addToCatalog(id: Uint8Array, file: TermsFile): Promise<void> {
     const name = this.#nameOf(id)
-    this.#remember(await this.#catalog!.put({ name, id, stamp: await this.#readStamp(name) }, file))
+    this.#cacheSummary(
+      await this.#catalog!.put({ name, id, stamp: await this.#readSalt(name) }, file),
+    )
   }
 
-  #remember({ id, weight, records, stale }: FileRow): void {
+  #cacheSummary({ id, weight, records, stale }: FileRow): void {
     this.#filesById.set(toHex(id), { id: Uint8Array.from(id), weight, records, stale: stale === 1 })
   }
 }

@@ -53,6 +53,7 @@ export interface AddOnService {
 
 export type CustodianAddOn = (parts: AddOnParts) => AddOnService
 
+/** Creates each add-on's service. Questions about variants go to the one that keeps genomes. */
 export function createAddOnServices(
   addOns: readonly CustodianAddOn[],
   parts: Omit<AddOnParts, 'carriesVariants'>,

@@ -1,4 +1,7 @@
-/** Keeps the member's address record on the ledger equal to its configuration. */
+/**
+ * Publishes the addresses of the member's node and portal on the ledger, and keeps that record
+ * equal to the configuration's `announce`. A record of null means that no address is published.
+ */
 import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
 import type { Client } from '../../client/create-client.ts'
 import { protocolAt } from '../../contracts/membership/protocol.ts'
@@ -12,10 +15,10 @@ import { encode } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import type { CustodianConfig } from '../../custodian-api/config/config.ts'
-import { recordOf } from '../../custodian-api/config/announce-config.ts'
+import { recordOf as buildAddressRecord } from '../../custodian-api/config/announce-config.ts'
 
 const SCHEDULE = { firstMs: 0, intervalMs: 30_000, retryMs: 2_000 }
-/** Without `announce`, there is at most an old record to withdraw. */
+/** Without `announce`, the task runs rarely, because it has at most an old record to withdraw. */
 const IDLE_SCHEDULE = { firstMs: 60_000, intervalMs: 600_000, retryMs: 600_000 }
 
 const encodeRecord = (record: AddressRecord | null = null): Uint8Array =>
@@ -26,32 +29,36 @@ export function announceTask(
   { member, announce }: Pick<CustodianConfig, 'member' | 'announce'>,
   { client, logger, signal }: { client: Client; logger: Logger; signal: AbortSignal },
 ): Task {
-  let configured = announce === undefined ? null : recordOf(announce)
-  /** What this process last read from the ledger or wrote to it. */
-  let seen: Uint8Array | undefined
+  let configuredRecord = announce === undefined ? null : buildAddressRecord(announce)
+  /** The encoded record that this process last read or wrote. Undefined until it has done so. */
+  let lastSeenBytes: Uint8Array | undefined
   if (announce !== undefined) {
     onReload('announce', () => {
-      configured = recordOf(announce)
-      return { authorities: configured.authorities.length }
+      configuredRecord = buildAddressRecord(announce)
+      return { authorities: configuredRecord.authorities.length }
     })
   }
 
+  /** Sends the configured record, unless the ledger has it. Throws `CUSTODIAN_NOT_ANNOUNCED`. */
   async function pass(): Promise<void> {
-    const record = configured
+    const record = configuredRecord
     const { committed } = await client.call('chain_head', {}, { signal })
-    // Nothing can be proven before the first block, and an idle network makes none.
+    // Before the first block the ledger cannot be read with proofs, and an idle network makes no
+    // block. So a configured record is sent without a comparison.
     if (committed.height === 0) return record === null ? undefined : send(record)
     const state = remoteState(client, 'final', { signal })
-    const held = await state.read((reader) => reader.get(addresses, member))
-    const before = seen
-    const found = encodeRecord(held?.record)
-    seen = found
-    if (equalBytes(found, encodeRecord(record))) return
-    if (before !== undefined && !equalBytes(before, found)) {
-      const { node, portal } = held?.record ?? {}
+    const ledgerRow = await state.read((reader) => reader.get(addresses, member))
+    const previousBytes = lastSeenBytes
+    const ledgerBytes = encodeRecord(ledgerRow?.record)
+    lastSeenBytes = ledgerBytes
+    if (equalBytes(ledgerBytes, encodeRecord(record))) return
+    // If the ledger's record differs from the one last seen, this process did not write it.
+    if (previousBytes !== undefined && !equalBytes(previousBytes, ledgerBytes)) {
+      const { node, portal } = ledgerRow?.record ?? {}
       logger.error({ node, portal }, 'the address record was changed by someone else')
     }
-    // A call that cannot succeed yet would add a block with every attempt.
+    // The record is sent only if the ledger would accept it, because every refused attempt would
+    // add a block. `obstacle` is the reason why it would not, or undefined.
     const obstacle = await state.read((reader) => {
       if (protocolAt(reader, BigInt(committed.height + 1)) < 3)
         return 'the network does not run protocol 3'
@@ -65,10 +72,10 @@ export function announceTask(
   async function send(record: AddressRecord | null): Promise<void> {
     const call = { contract: 'membership', call: 'announce', args: { record } } as const
     await sendAndWait(client, call, { signal })
-    seen = encodeRecord(record)
+    lastSeenBytes = encodeRecord(record)
     logger.info({ node: record?.node, portal: record?.portal }, 'addresses announced')
   }
 
-  const schedule = configured === null ? IDLE_SCHEDULE : SCHEDULE
+  const schedule = configuredRecord === null ? IDLE_SCHEDULE : SCHEDULE
   return { schedule, failure: 'addresses not announced yet', pass }
 }

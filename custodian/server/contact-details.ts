@@ -23,8 +23,8 @@ const joinForDisplay = (values: readonly string[]): string =>
   values.filter(Boolean).join('; ').slice(0, IDENTITY_LIMITS.charactersMax).toWellFormed()
 
 /**
- * Opens the chart's newest Patient. `shown` is what staff may see of it: nothing if it is above the
- * normal level.
+ * Opens the chart's newest Patient. `shown` is what staff may see of it: nothing if its
+ * confidentiality is above normal. Undefined if this custodian can open no Patient of hers.
  */
 async function readPatient(
   client: Client,

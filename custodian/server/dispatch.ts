@@ -4,13 +4,19 @@
  */
 import { BaseError } from '../../client/errors.ts'
 import { awaitsSuccession } from '../../custodian-api/succession.ts'
-import { ROWS, type DoorAnswer, type DoorRequest, type Refusal } from '../../custodian-api/wire.ts'
+import {
+  ROWS as REQUEST_POLICIES,
+  type DoorAnswer,
+  type DoorRequest,
+  type Refusal,
+} from '../../custodian-api/wire.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { AddOnService } from './add-on.ts'
 import type { HandlerParts, Handlers } from './handlers.ts'
 
 export type Dispatch = (request: Exclude<DoorRequest, { kind: 'round' }>) => Promise<DoorAnswer>
 
+/** Returns the function that answers a request, with the core's handlers and the add-ons'. */
 export function dispatcher(core: Handlers, parts: HandlerParts): Dispatch {
   const { backups, keys, addOns } = parts
   const handlers: Handlers & AddOnService['handlers'] = Object.assign(
@@ -24,10 +30,12 @@ export function dispatcher(core: Handlers, parts: HandlerParts): Dispatch {
       const message = 'this custodian was built without the add-on that answers the request'
       throw new SteleError({ code: 'FEATURE_OFF', message })
     }
-    const { answer, admission, needsBackup = true, ...policy } = ROWS[kind]
+    const { answer, admission, needsBackup = true, ...policy } = REQUEST_POLICIES[kind]
     const handle = (): Promise<unknown> => handlers[kind]!(value as never, parts)
     if (admission === 'immediate') return answer.wrap(await handle())
 
+    // `mayAnswer` waits until erasures are applied and the folder is checked, or else throws. A
+    // request that only stores gives nothing out, and need not wait.
     if (admission !== 'storeOnly') await parts.mayAnswer()
     const account = policy.account?.(value) ?? (value as { subject?: Uint8Array }).subject
     await parts.custody.admit(request, account)

@@ -90,7 +90,7 @@ export const HANDLERS: Handlers = {
     return { tagKey: (await keys.tagKey(subject)) ?? null }
   },
   async keepEnrolment({ card, account, transaction, tagKey }, { keys }) {
-    // The tag key first: an enrolment that is remembered has it.
+    // The tag key is stored first, so that no crash leaves a stored enrolment without it.
     if (tagKey !== null) await keys.putTagKey(account, tagKey)
     await keys.enrolments.put(card, transaction)
   },
@@ -108,7 +108,7 @@ export const HANDLERS: Handlers = {
       notes ? { ...identity, notes } : identity,
     )
     if (height === undefined) return undefined
-    await identityChanged(subject, notes !== null, services)
+    await reindexIdentity(subject, notes !== null, services)
     return BigInt(height)
   },
   enrolment: async ({ card }, { keys }) => ({
@@ -132,6 +132,7 @@ export const HANDLERS: Handlers = {
       store.begin({ subject, labels, isPreview: false }),
       this.keepOpenPack(pack, services),
     ])
+    // `isSettled` means that neither a backup nor a rise of other records' levels is due.
     const isSettled = await services.backups.isCurrent(subject, (state) =>
       state.isSettledBy(labels),
     )
@@ -179,8 +180,8 @@ export const HANDLERS: Handlers = {
   numberSystems: async (_, { keys }) =>
     (await import('../patients/number-systems.ts')).sampleNumberSystems(keys.patients),
   findInSystem: ({ system }, { keys }) => keys.patients.everyone.findInSystem(system),
-  claimIdentity: claim,
-  claimNoted: claim,
+  claimIdentity: applyIdentityClaim,
+  claimNoted: applyIdentityClaim,
   reviews: (request, services) => answerReviewRequest(services, request),
   erasureReviews: (_, { mergedErasures }) => mergedErasures.list(),
   decideErasureReview: (request, services) => decideErasureReview(services, request),
@@ -254,7 +255,7 @@ export const HANDLERS: Handlers = {
  * Has an account indexed again. If its claim came with notes, which can mark a number as shared
  * between patients, the accounts that share such a number are updated and indexed too.
  */
-async function identityChanged(
+async function reindexIdentity(
   subject: Uint8Array,
   hasNotes: boolean,
   { keys, backups, indexer }: HandlerParts,
@@ -268,10 +269,10 @@ async function identityChanged(
 }
 
 /**
- * Compares a sender's identity of a patient with her file, and logs a correction or a
- * contradiction.
+ * Compares a sender's identity of a patient with her file, and stores it as far as `mode` allows.
+ * It logs a correction or a contradiction.
  */
-async function claim(
+async function applyIdentityClaim(
   request: RequestValue<'claimIdentity' | 'claimNoted'>,
   services: HandlerParts,
 ): Promise<ClaimResult> {
@@ -280,7 +281,7 @@ async function claim(
   const hasNotes = 'notes' in request
   const identity = hasNotes ? { ...request.identity, notes: request.notes } : request.identity
   const result = await keys.patients.claim(subject, identity, mode)
-  if (mode !== 'check') await identityChanged(subject, hasNotes, services)
+  if (mode !== 'check') await reindexIdentity(subject, hasNotes, services)
   const logFields = { account: toHex(subject), fields: result.differing }
   if (mode === 'correct') logger.info(logFields, 'a patient identity was corrected')
   else if (isContradiction(result)) {

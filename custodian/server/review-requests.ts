@@ -23,6 +23,7 @@ interface ReviewParts {
   readonly mergedErasures: MergedErasures
 }
 
+/** Answers a request of any kind, except that it neither lists nor decides reviews of erasures. */
 export async function answerReviewRequest(
   { keys, logger }: ReviewParts,
   { kind, value }: ReviewRequest,
@@ -34,7 +35,8 @@ export async function answerReviewRequest(
       return { kind, value: await reviews.open(value, Date.now()) }
     }
     case 'list': {
-      // Released programs cannot decode this reason, so `erasureReviews` lists those.
+      // Reviews with the reason `erased-merge` are left out, because released programs cannot
+      // decode it. The request `erasureReviews` lists them.
       const all = await reviews.list()
       return { kind, value: all.filter(({ reason }) => reason !== 'erased-merge') }
     }
@@ -55,10 +57,14 @@ export async function answerReviewRequest(
     case 'claimant':
       return { kind, value: (await reviews.claimant(value.claim)) ?? null }
     case 'unchecked':
-      return { kind, value: await uncheckedAccounts(keys) }
+      return { kind, value: await refreshUncheckedAccounts(keys) }
   }
 }
 
+/**
+ * Applies a decision on the review of an erasure. Throws `CUSTODIAN_NOT_OPERATOR` unless the
+ * custodian's operator key has signed it.
+ */
 export async function decideErasureReview(
   { client, logger, mergedErasures }: ReviewParts,
   { decision, signature }: SignedDecision,
@@ -95,7 +101,8 @@ function unflagIfChecked(
   })
 }
 
-async function uncheckedAccounts(keys: CustodianKeys): Promise<Uint8Array[]> {
+/** Lists the unchecked accounts that still have a tag key, and unflags those that are done. */
+async function refreshUncheckedAccounts(keys: CustodianKeys): Promise<Uint8Array[]> {
   const accounts: Uint8Array[] = []
   for await (const { id } of keys.patients.unchecked.flagged()) {
     const isDone = await unflagIfChecked(keys, id)

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { urlToHttpOptions } from 'node:url'
 import { onReload } from '../../host/reload.ts'
-import { describe, readKeyPair } from '../../host/tls.ts'
+import { describe as describeCertificate, readKeyPair } from '../../host/tls.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import type { CustodianConfig } from '../../custodian-api/config/config.ts'
@@ -40,19 +40,24 @@ export async function requireNoOther({ listen }: CustodianConfig): Promise<void>
   throw new SteleError({ code: 'CUSTODIAN_OTHER_ACTIVE', message, details: { url } })
 }
 
-/** Repeats `start` until the folder is free. An empty mount point must not become a new store. */
+/**
+ * Repeats `start` until no other custodian uses the folder. It also waits until the folder's files
+ * exist, because an empty mount point must not become a new store.
+ */
 export async function standBy<T>(
   { dataDir, keystore, listen }: CustodianConfig,
   logger: Logger,
   start: () => Promise<T>,
 ): Promise<T> {
   if (listen !== undefined) {
-    // A certificate that is broken or expiring must show before the takeover.
-    const check = (): object => describe(readKeyPair(listen.tls.certificate, listen.tls.key))
-    check()
-    onReload('standby', check)
+    // The certificate is read now and at each reload, so that a broken or expiring one shows
+    // before the takeover.
+    const loadCertificate = (): object =>
+      describeCertificate(readKeyPair(listen.tls.certificate, listen.tls.key))
+    loadCertificate()
+    onReload('standby', loadCertificate)
   }
-  let logged = ''
+  let lastLoggedReason = ''
   for (;;) {
     let reason = 'the volume is not mounted'
     try {
@@ -61,8 +66,8 @@ export async function standBy<T>(
       if (!['LEDGER_LOCKED', 'CUSTODIAN_OTHER_ACTIVE'].includes(errorCode(error) ?? '')) throw error
       reason = (error as SteleError).message
     }
-    if (reason !== logged) logger.info({ reason }, 'standing by')
-    logged = reason
+    if (reason !== lastLoggedReason) logger.info({ reason }, 'standing by')
+    lastLoggedReason = reason
     await sleep(POLL_MS)
   }
 }

@@ -33,6 +33,10 @@ export function watchNodeTask(
   let cursor: string | null = null
   let roundsToSkip = 0
 
+  /**
+   * Waits for an event after `cursor`, and returns the node's cursor, which is unchanged if nothing
+   * happened. Null if the node could not be asked. Without a cursor, the call does not wait.
+   */
   async function nextCursor(): Promise<string | null> {
     if (roundsToSkip > 0) {
       roundsToSkip--

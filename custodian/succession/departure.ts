@@ -4,7 +4,7 @@ import type { Client } from '../../client/create-client.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import type { RpcPlannedChange } from '../../primitives/rpc-types.ts'
 import type { Backups } from '../backup/backups.ts'
-import { formatOneOnly } from '../backup/restore-custodian.ts'
+import { listFormatOneRecords } from '../backup/restore-custodian.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
 import type { Tombstones } from '../tombstones/tombstones.ts'
 import type { CustodyWatch } from './custody-watch.ts'
@@ -34,8 +34,9 @@ interface DepartureParts {
 export class Departure {
   readonly #member: number
   readonly #parts: DepartureParts
+  /** The proposal of the departure that is being checked. */
   #proposal: string | undefined
-  #sinceMs = 0
+  #checksBeganMs = 0
   /** The accounts that may still have format 1 records. */
   #unchecked: Uint8Array[] = []
 
@@ -50,6 +51,7 @@ export class Departure {
    */
   async findObstacle(plan: RpcPlannedChange): Promise<string | undefined> {
     const { client, backups, tombstones, signal } = this.#parts
+    // A plan with an incoming member is a replacement, and no departure.
     const isLeaving = plan.member === this.#member && plan.incoming === null
     if (!isLeaving || plan.stage !== 'dealing') return undefined
     if (plan.proposal !== this.#proposal) await this.#begin(plan.proposal)
@@ -59,16 +61,17 @@ export class Departure {
     if (await hasQueuedMessages(client, signal)) return OBSTACLES.queued
     const { chart } = await followChartLog(client, client.signer().id, { signal })
     if (countHeldMessages(chart) > 0) return OBSTACLES.held
-    return (await backups.storeNow(this.#sinceMs)) ? undefined : OBSTACLES.backups
+    return (await backups.storeNow(this.#checksBeganMs)) ? undefined : OBSTACLES.backups
   }
 
+  /** Starts the checks for a new proposal: every account must be looked at again. */
   async #begin(proposal: string): Promise<void> {
     const { custody, keys } = this.#parts
     // From here on the custodian takes no format 1 record, so one look at each account is enough.
     await custody.refresh()
     this.#unchecked = []
     for await (const subject of keys.subjects()) this.#unchecked.push(subject)
-    this.#sinceMs = performance.now()
+    this.#checksBeganMs = performance.now()
     this.#proposal = proposal
   }
 
@@ -81,7 +84,7 @@ export class Departure {
     while (this.#unchecked.length > 0) {
       const found = await remoteState(client, 'linearizable', { signal }).readEach(
         this.#unchecked.slice(-ACCOUNTS_AT_ONCE),
-        (reader, subject) => formatOneOnly(reader, subject, this.#member),
+        (reader, subject) => listFormatOneRecords(reader, subject, this.#member),
       )
       for (const { record, version, commitment } of found.flat())
         if ((await keys.sections.find(record, version, [commitment])) !== undefined) return true

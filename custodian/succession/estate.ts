@@ -14,16 +14,16 @@ const LISTED_AT_ONCE = 1_024
 /** The progress of one open succession. Accounts are named in hex. */
 export class Estate {
   readonly total: number
-  /** The charts that are not whole yet, in the order in which they are tried. */
+  /** The charts that are not fully restored yet, in the order in which they are tried. */
   readonly pending: Set<string>
   /** The pending charts whose patient a lookup would not find yet. */
   readonly unidentified: Set<string>
   /** The pending charts of which something did not open. */
   readonly damaged = new Set<string>()
   succession: Succession
-  /** The ledger has accepted the end, though the last read of it may not show that. */
+  /** The ledger has accepted the succession's end, though the last read may not show that. */
   isEnded = false
-  /** What the last round left is tried again when the situation changes, or else at this time. */
+  /** The charts that the last round left are tried again when `situation` changes, or at `atMs`. */
   retry: { readonly situation: string; readonly atMs: number; readonly waitMs: number } | undefined
 
   constructor(succession: Succession, accounts: readonly string[]) {

@@ -107,10 +107,12 @@ export class Inheritance {
     return estate === undefined ? undefined : this.#waitingError(estate).message
   }
 
+  /** Whether this is an inherited chart that is not fully restored yet. */
   isPending(account: Uint8Array): boolean {
     return this.#estates.some(({ pending }) => pending.has(toHex(account)))
   }
 
+  /** Whether this is a pending chart in which something did not open. */
   isDamaged(account: Uint8Array): boolean {
     return this.#estates.some(({ damaged }) => damaged.has(toHex(account)))
   }
@@ -135,7 +137,7 @@ export class Inheritance {
   /** Builds the error that tells a caller, or the operator, what the succession waits for. */
   #waitingError({ succession, total, pending, damaged }: Estate): SteleError {
     const { departed, key } = succession
-    if (this.#keysIfNamed(succession) === undefined) {
+    if (this.#ownKeysIfOnLedger(succession) === undefined) {
       const fault = key === undefined ? 'no key' : "another key than this custodian's"
       const remedy = `stele custody vote-successor --departed ${departed} --successor ${this.#member}`
       return successionWaits(
@@ -151,11 +153,12 @@ export class Inheritance {
   }
 
   /** This custodian's key pair, if the ledger names it. */
-  #keysIfNamed({ departed, key }: Succession): SealKeyPair | undefined {
+  #ownKeysIfOnLedger({ departed, key }: Succession): SealKeyPair | undefined {
     const ownKeys = this.#services.successionKeys(departed)
     return key !== undefined && equalBytes(key, ownKeys.publicKey) ? ownKeys : undefined
   }
 
+  /** Restores the pending charts, and ends each succession that has none left. */
   async #pass(): Promise<void> {
     for (const estate of this.#estates) {
       if (estate.pending.size > 0) await this.#restoreIfDue(estate)
@@ -207,6 +210,7 @@ export class Inheritance {
   async #isLossAccepted({ departed }: Succession): Promise<boolean> {
     const { client, keys, signal } = this.#services
     const acceptedHeight = await readRecoveryMark(keys.directory)
+    // A height of 0 means that the operator has accepted no loss.
     if (acceptedHeight === 'unfinished' || acceptedHeight === 0n) return false
     const { voters, answering, checking } = await client.callSigned(
       'custody_status',
@@ -216,6 +220,7 @@ export class Inheritance {
     if (answering.length < voters.length || checking.length > 0) return false
     const state = remoteState(client, 'final', { signal })
     const sinceMs = await state.read((reader) => reader.get(openSuccessions, departed))
+    // `sinceMs` is when custody passed. Without that row, the succession is over.
     if (sinceMs === undefined) return false
     const acceptedMs = await blockTimeMs(client, acceptedHeight, signal)
     return acceptedMs >= sinceMs
@@ -257,7 +262,7 @@ export class Inheritance {
    */
   async #restore(estate: Estate, name: string): Promise<void> {
     const subject = fromHex(name)
-    const recoveryKeys = this.#keysIfNamed(estate.succession)
+    const recoveryKeys = this.#ownKeysIfOnLedger(estate.succession)
     if (recoveryKeys !== undefined) await restoreChart({ ...this.#services, recoveryKeys }, subject)
     const { isWhole, hasIdentity } = await inspectChart(this.#services, subject)
     if (hasIdentity) {

@@ -138,6 +138,7 @@ export class TimelineStore {
     this.#db.close()
   }
 
+  /** How far the ledger's changes have been read. Undefined in a new database. */
   feed(): Feed | undefined {
     return this.#db.get('SELECT height, origin FROM feed')
   }
@@ -156,11 +157,13 @@ export class TimelineStore {
     })
   }
 
+  /** Lists the queued charts that are due by `atMs`, the earliest first. */
   due(atMs: number, limit: number): string[] {
     const sql = 'SELECT key, sealed FROM due WHERE atMs <= ? ORDER BY atMs LIMIT ?'
     return this.#db.all<Sealed>(sql, atMs, limit).map((row) => this.#unseal<string>(row))
   }
 
+  /** How far a chart is indexed. Undefined if it is not. */
   chart(subject: string): IndexedChart | undefined {
     const sql = 'SELECT revision, lastRow FROM charts WHERE patient = ?'
     return this.#db.get(sql, this.#hashSubject(subject))

@@ -41,7 +41,7 @@ const RETRY_MS = 300_000
 const AT_ONCE = { due: 256, retried: 16, charts: 8, read: 2_048, stored: 64 } as const
 const LINEARIZABLE = { consistency: 'linearizable' } as const
 /** The facts of an entry whose loss the operator has accepted. No question finds its empty type. */
-const LOST: VersionFacts = { ...UNOPENED, types: [''] }
+const LOST_ENTRY_FACTS: VersionFacts = { ...UNOPENED, types: [''] }
 
 export interface TimelineParts {
   readonly client: Pick<Client, 'callSigned'>
@@ -211,7 +211,7 @@ export class Timeline {
       this.#services.signal.throwIfAborted()
       await this.#services.erasuresApplied()
       const store = this.#store()
-      const height = await this.#markChanged(store)
+      const height = await this.#queueChangedCharts(store)
       for (;;) {
         const dueCharts = store.due(0, AT_ONCE.due)
         if (dueCharts.length === 0) break
@@ -223,7 +223,7 @@ export class Timeline {
   }
 
   /** Queues the charts that have changed on the ledger. Returns the newest height. */
-  async #markChanged(store: TimelineStore): Promise<number> {
+  async #queueChangedCharts(store: TimelineStore): Promise<number> {
     const { client, signal } = this.#services
     for (;;) {
       const feed = store.feed()
@@ -231,14 +231,17 @@ export class Timeline {
       const changes = await client.callSigned('index_changes', params, { signal, retries: 1 })
       const { subjects, height, newest, inherited, epoch = 0 } = changes
       const origin = `${epoch} ${inherited}`
-      if (subjects === null || origin !== feed?.origin) await this.#markAll(store)
+      // All charts are queued if the node cannot list the changes, if the chain was recovered, or
+      // if the inherited charts have changed.
+      if (subjects === null || origin !== feed?.origin) await this.#queueAllCharts(store)
       else store.markDue(subjects)
       if (height !== feed?.height || origin !== feed.origin) store.putFeed({ height, origin })
       if (height === newest) return height
     }
   }
 
-  async #markAll(store: TimelineStore): Promise<void> {
+  /** Queues every chart of the institution. No question is answered until they are indexed. */
+  async #queueAllCharts(store: TimelineStore): Promise<void> {
     const { client, signal } = this.#services
     this.#indexedHeight = -1
     let from: RpcCustodySubjects['next'] = null
@@ -298,7 +301,7 @@ export class Timeline {
       const versions = batch.map((entry): NewVersion => {
         const { version, history } = entry
         const at = version - history[0]!.version
-        const factsIfUnread = isLost(entry) ? LOST : UNOPENED
+        const factsIfUnread = isLost(entry) ? LOST_ENTRY_FACTS : UNOPENED
         return {
           record: recordIdOf(chart, entry),
           version,

@@ -53,6 +53,7 @@ function dateTerms(value: unknown): string[] {
   return [...termsOfDay(firstMs), ...(isShort ? [] : [LONG])]
 }
 
+/** Lists the terms by which a worklist finds one value of this field. */
 function fieldTerms(field: ListField, value: unknown): string[] {
   if (field.searchType === 'date') return dateTerms(value)
   if (field.searchType === 'token')
@@ -86,6 +87,7 @@ function fieldOutline({ searchType, path, hasText }: ListField, json: JsonObject
   return JSON.parse(JSON.stringify({ [steps[0]!]: json[steps[0]!] }, [...steps, ...names]))
 }
 
+/** Extracts the types, terms and outline of an opened version. */
 export function extractVersionFacts(read: Omit<ReadEntry, 'entry'>): VersionFacts {
   try {
     return extractFacts(read)
@@ -123,6 +125,7 @@ function extractFacts({ descriptor, bytes: content }: Omit<ReadEntry, 'entry'>):
   const outline = JSON.stringify(
     Object.assign({}, ...fields.map((field) => fieldOutline(field, json))),
   )
+  // With too many terms the version fits every question, and too long an outline is dropped.
   return {
     ...factsWithoutTerms,
     terms: terms.size > TERMS_MAX ? [ANY] : [...terms],

@@ -53,7 +53,7 @@ export async function carryRefusals(
 ): Promise<boolean> {
   const { client, signal } = services
   const { tags } = await services.remainsOf(patient)
-  // An account without a tag key takes no records.
+  // An account without a tag key takes no records, so it needs no refusals.
   if (tags === undefined) return true
   const state = remoteState(client, 'linearizable')
   const bindingAccounts = await state.read((reader) =>
@@ -172,6 +172,7 @@ export function fitToDirectiveLimit(
   return [{ terms: STAND_IN, carried: 'widened', origin }, ...fittingCopies]
 }
 
+/** Puts one restated refusal on the ledger. It is no error if the ledger already has it. */
 async function sendCopy(client: Client, patient: Uint8Array, copy: RefusalCopy): Promise<void> {
   const args = { ...copy, patient }
   try {

@@ -58,6 +58,7 @@ export const deriveOrigin = (
 ): Uint8Array =>
   hmacSha256(fingerprintKey, concatBytes(utf8Bytes(`stele/origin/v1/${part}\0`), refusal))
 
+/** Lists all of an account's consent directives, including revoked ones. */
 export const allDirectives = (reader: Reader, account: Uint8Array): ListedDirective[] =>
   listDirectives(reader, account, 0, reader.get(directiveCounts, account) ?? 0)
 

@@ -33,8 +33,8 @@ export async function readMeanings(
   const { client, keys, signal } = parts
   const note = await fetchMeanings(client, account, fingerprintKey, { signal })
   const file = await undefinedIfDamaged(parts, keys.meanings.get(account))
-  const filed = file === undefined ? [] : await openMeanings(fingerprintKey, file)
-  return new Map([...(note?.meanings ?? []), ...filed])
+  const meaningsInFile = file === undefined ? [] : await openMeanings(fingerprintKey, file)
+  return new Map([...(note?.meanings ?? []), ...meaningsInFile])
 }
 
 /** Adds what `tags` can tell about the refusals to the account's file, and returns all that it has. */
@@ -64,7 +64,10 @@ export async function remainingTags(
   return tagKey && createTagDictionary(tagKey)
 }
 
-/** Treats a damaged file as missing. Some meanings are then unknown, and their refusals close more. */
+/**
+ * Logs a damaged file, and treats it as missing. Some meanings are then unknown, and their refusals
+ * are restated so that they hide more records.
+ */
 async function undefinedIfDamaged<T>(
   { logger }: MeaningParts,
   reading: Promise<T>,

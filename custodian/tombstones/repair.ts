@@ -41,7 +41,7 @@ export async function rebuildDamaged(
   { client, keys, logger, signal }: RepairParts,
   isOnLedger: (account: Uint8Array) => Promise<boolean>,
 ): Promise<Uint8Array[]> {
-  const left: Uint8Array[] = []
+  const stillDamaged: Uint8Array[] = []
   for await (const { items } of subjectPages(client)) {
     signal.throwIfAborted()
     for (const account of items.map(fromHex)) {
@@ -49,15 +49,15 @@ export async function rebuildDamaged(
       if (await isOnLedger(account)) {
         await keys.tombstones.add(account)
         logger.warn({ account: toHex(account) }, 'rebuilt a damaged tombstone from the ledger')
-      } else left.push(account)
+      } else stillDamaged.push(account)
     }
   }
-  return left
+  return stillDamaged
 }
 
 /**
  * Tells the operator what to do about damaged files, in /readyz and `stele doctor`. It names the
  * first five.
  */
-export const damageText = (paths: readonly string[]): string =>
+export const describeDamagedFiles = (paths: readonly string[]): string =>
   `${paths.length} damaged, so nobody is enrolled and no record is stored; restore from a copy, or delete to keep only what the ledger has: ${paths.slice(0, 5).join(' ')}`

@@ -30,9 +30,9 @@ export interface Restated {
 const READ_ACTIONS = ['query', 'read', 'export', 'reshare', 'decrypt'] as const
 
 /**
- * Returns one exact copy if every tag has a meaning. Otherwise the first copy closes the whole chart
- * to the readers that the refusal names. It never forbids all collection, which would lose her new
- * care for good, so a second copy keeps the known part of a limit on collection.
+ * Returns one exact copy if every tag has a meaning. Otherwise the first copy denies the whole
+ * chart to the readers that the refusal names. It never forbids all collection, which would lose
+ * her new care for good, so a second copy keeps the known part of a limit on collection.
  * `tags` learns the meanings that are used.
  */
 export function restate(
@@ -73,7 +73,7 @@ const isOnlyAboutCollection = ({ actions }: Rule): boolean => String(actions) ==
 const pathTo = (rules: readonly Rule[], at: number): Rule[] =>
   at === 0 ? [rules[0]!] : [...pathTo(rules, rules[at]!.parent), rules[at]!]
 
-/** Drops the unknown conditions of the last rule of `path`, in the way that closes more. */
+/** Drops the unknown conditions of the last rule of `path`, so that it refuses more. */
 function widen(path: readonly Rule[], isKnown: (each: Condition) => boolean): Rule {
   const rule = path.at(-1)!
   const denials = path.slice(0, -1).filter(({ effect }) => effect === 'deny')

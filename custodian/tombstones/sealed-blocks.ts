@@ -28,7 +28,10 @@ import type { LedgerPart } from '../patients/tombstone-store.ts'
 const supplementRecordId = (keeper: Uint8Array, account: Uint8Array): Uint8Array =>
   idInChart(keeper, concatBytes(utf8Bytes('tomb'), account.subarray(0, 12)))
 
-/** When the chart closed. An erasure that waited has an earlier row, which announced it. */
+/**
+ * Finds when the whole chart was erased, or returns null if it was not. A delayed erasure counts
+ * from the earlier row that announced it.
+ */
 function findErasureTimeMs({ head, rows }: ChartLog): bigint | null {
   if (!head.erased) return null
   const { transaction } = rows[head.revision - 1]!
@@ -84,6 +87,7 @@ export async function storeSupplement(
     await storeVersion(parts, account, tags.slice(at, at + TAGS_PER_ENTRY), signal)
 }
 
+/** Stores these tags as the next version of the account's supplement. The entry has no content. */
 async function storeVersion(
   { client, packs, member }: { client: Client; packs: PackKeyStore; member: number },
   account: Uint8Array,

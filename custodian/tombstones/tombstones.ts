@@ -53,7 +53,7 @@ import { readTombstone, storeSupplement } from './sealed-blocks.ts'
 import type { TombstoneAnswer, TombstoneRequest } from '../../custodian-api/messages/tombstones.ts'
 import { carryRefusals } from './carry.ts'
 import type { AccountRemains } from './former-refusals.ts'
-import { damageText, findMissing, rebuildDamaged } from './repair.ts'
+import { describeDamagedFiles, findMissing, rebuildDamaged } from './repair.ts'
 import type { LedgerPart } from '../patients/tombstone-store.ts'
 import { levelsInBlocks } from '../../custodian-api/labels/level-blocks.ts'
 
@@ -133,7 +133,7 @@ export class Tombstones {
     if (this.#isListed || waitMs === 0) return this.#fault
     // The background task logs each failure, and /readyz checks the node, so one is ignored here.
     await Promise.race([
-      Promise.allSettled([this.#catchUp()]),
+      Promise.allSettled([this.#indexNewTombstones()]),
       sleep(waitMs, undefined, { ref: false }),
     ])
     return this.#fault
@@ -149,7 +149,7 @@ export class Tombstones {
     const isBeforeVote = this.#lastTriedProtocol > 0 && this.#lastTriedProtocol < CARRYING_PROTOCOL
     if (isBeforeVote && this.#byAccount.size === 0) return
     const { protocol = 1 } = await client.call('node_info', {}, { signal })
-    await this.#catchUp()
+    await this.#indexNewTombstones()
     if (protocol > this.#lastTriedProtocol)
       for (const { subject, formerAccounts } of this.#awaitingVote.values())
         await this.#carry(subject, formerAccounts)
@@ -197,7 +197,7 @@ export class Tombstones {
    * accounts.
    */
   async answer({ kind, value }: TombstoneRequest): Promise<TombstoneAnswer> {
-    await this.#catchUp()
+    await this.#indexNewTombstones()
     if (this.#byAccount.size === 0) return []
     const tombstones =
       kind === 'person'
@@ -212,7 +212,7 @@ export class Tombstones {
 
   /** The packed level that an erased account's records pass on under each name, or 0. */
   async levels(account: Uint8Array, names: readonly string[]): Promise<number[]> {
-    await this.#catchUp()
+    await this.#indexNewTombstones()
     const blocks = this.#byAccount.get(toHex(account))?.blocks ?? []
     const key = fingerprintKeyIn(blocks)
     return key === undefined ? names.map(() => 0) : levelsInBlocks(key, blocks, names)
@@ -220,7 +220,7 @@ export class Tombstones {
 
   /** The erased or lost accounts of the patient who has these merged accounts. */
   async findFormerAccounts(group: readonly Uint8Array[]): Promise<Uint8Array[]> {
-    await this.#catchUp()
+    await this.#indexNewTombstones()
     if (this.#byAccount.size === 0) return []
     return (await this.#findFormersAndCarryRefusals(group)).map(({ account }) => account)
   }
@@ -291,13 +291,13 @@ export class Tombstones {
   /** Queues every former account for the index. Throws while a file is damaged. */
   async #listAll(): Promise<void> {
     const { keys } = this.#services
-    let accounts = await this.#listFiles()
+    let accounts = await this.#listFilesAndSetFault()
     const needsRebuild = accounts === undefined && this.#beyondRepair === undefined
     if (needsRebuild) {
       this.#beyondRepair = await rebuildDamaged(this.#services, (account) =>
         this.#isOnLedger(account),
       )
-      accounts = await this.#listFiles()
+      accounts = await this.#listFilesAndSetFault()
     }
     if (accounts === undefined) {
       const details = { fault: this.#fault }
@@ -317,13 +317,13 @@ export class Tombstones {
   }
 
   /** The accounts that have files, or undefined if any file is damaged. It keeps `#fault` up to date. */
-  async #listFiles(): Promise<Set<string> | undefined> {
+  async #listFilesAndSetFault(): Promise<Set<string> | undefined> {
     const { tombstones } = this.#services.keys
     const { accounts, damaged } = await tombstones.list().catch((error: unknown) => {
       this.#fault = `${errorCode(error)}: make every file below ${tombstones.directory} readable, or delete it`
       throw error
     })
-    this.#fault = damaged.length > 0 ? damageText(damaged) : undefined
+    this.#fault = damaged.length > 0 ? describeDamagedFiles(damaged) : undefined
     return damaged.length > 0 ? undefined : accounts
   }
 
@@ -337,7 +337,7 @@ export class Tombstones {
   }
 
   /** Indexes the tombstones that were added since the last call, or all of them the first time. */
-  #catchUp(): Promise<void> {
+  #indexNewTombstones(): Promise<void> {
     const { added } = this.#services.keys.tombstones
     return this.#locks.run('index', async () => {
       if (!this.#isListed) await this.#listAll()
@@ -361,6 +361,7 @@ export class Tombstones {
       const ledger = await readTombstone(client, account, { signal: this.#services.signal })
       return ledger === undefined ? undefined : { ...before, ledger }
     })
+    // There is no file if another institution keeps the account's chart, and nothing is indexed.
     if (!file?.ledger) return
     const name = toHex(account)
     const onLedger = new Set(await this.#unsealBlocks(account, file.ledger))
@@ -373,6 +374,7 @@ export class Tombstones {
     if (blocksToStore.length > 0) this.#notOnLedger.set(name, blocksToStore)
   }
 
+  /** Decrypts the ledger's blocks of a tombstone with the tag keys of its keepers that are here. */
   async #unsealBlocks(account: Uint8Array, { keepers, sealed }: LedgerPart): Promise<Block[]> {
     const { client, keys } = this.#services
     const institutionKeys = await Promise.all([
@@ -402,7 +404,7 @@ export class Tombstones {
   /** Makes each tombstone survive the loss of this folder. */
   async #backUpToLedger(): Promise<void> {
     const { client, keys, member, signal } = this.#services
-    await this.#catchUp()
+    await this.#indexNewTombstones()
     if (this.#notOnLedger.size === 0) return
     // A fingerprint key alone waits until something else has begun the institution's own chart.
     const hasOnlyKeys = [...this.#notOnLedger.values()].flat().every(isKeyBlock)

@@ -7,7 +7,7 @@ import {
   encodeCopy,
   newCopyId,
 } from '../../custodian/backup/backup-copy.ts'
-import { formatOneOnly } from '../../custodian/backup/restore-custodian.ts'
+import { listFormatOneRecords } from '../../custodian/backup/restore-custodian.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { ChartWorld } from '../helpers/worlds/chart-world.ts'
 import { sectionOf } from '../helpers/contract-world.ts'
@@ -48,6 +48,6 @@ t.test('only live format 1 records in own custody that were not repacked are lis
   )
   world.call(world.patient, 'charts', 'erase', { subject, records: [erased] })
   const listed = (member) =>
-    formatOneOnly(world.reader, subject, member).map(({ record }) => record)
+    listFormatOneRecords(world.reader, subject, member).map(({ record }) => record)
   t.same([listed(1), listed(4)], [[plain], []])
 })

@@ -4,7 +4,7 @@ import { signDecision } from '../../custodian-api/messages/reviews.ts'
 import { doorAnswer, ROWS } from '../../custodian-api/wire.ts'
 import { findMoves } from '../../custodian/erasure/first-copies.ts'
 import { readLeftVisit } from '../../custodian/erasure/left-visits.ts'
-import { splitCare } from '../../custodian/erasure/older-care.ts'
+import { splitCareAtErasure } from '../../custodian/erasure/older-care.ts'
 import { gapsOfVersions } from '../../custodian/links/lost-levels.ts'
 import { answerReviewRequest, decideErasureReview } from '../../custodian/server/review-requests.ts'
 import { encodeNote, keyedDigest } from '../../institution/charts/entry-note.ts'
@@ -54,7 +54,7 @@ t.test("a sender's later version keeps a record, and the custodian's does not", 
         client: { callSigned: async () => ({ items: [{ registeredAt }], nextCursor: null }) },
       },
     }
-    return (await splitCare(stored, tagKey, 10)).older.length === 0
+    return (await splitCareAtErasure(stored, tagKey, 10)).older.length === 0
   }
   const digest = (value) => ({ kind: 'digest', value })
   const first = digest(bytes(4))

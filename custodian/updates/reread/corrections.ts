@@ -45,6 +45,7 @@ const VERIFICATIONS = new Map([
   ['Condition', 'condition-ver-status'],
 ])
 
+/** Reads a resource's status from whichever element its type uses for that. */
 export const statusOf = (resource: Resource | undefined): string =>
   textAt(
     resource,
@@ -93,7 +94,7 @@ export function findCorrections(
   const unsafeRecords = holdUnsafeRecords(listChanges, replayed, stored, alreadyHeld)
   const heldRecords = holdDependentRecords(listChanges, unsafeRecords)
   const corrections = correctRecords(listChanges, replayed, stored, heldRecords)
-  // An original must be closed whenever one of its records is, so it has to list the new ones too.
+  // An original must be hidden whenever one of its records is, so it has to list the new ones too.
   const willExist = (id: string): boolean => stored.has(id) || corrections.has(id)
   for (const { original, added } of listChanges) {
     const idsToLink = added.filter((id) => !heldRecords.has(id) && willExist(id))

@@ -34,7 +34,7 @@ export function convertAgain(
   if (isExcerpt || original['status'] !== 'current') return 'incomplete'
   const bytes = Buffer.from(textAt(original, 'content.attachment.data'), 'base64')
   const asDocument = isDocumentOnly(original)
-  // It was accepted once, whatever its processing id.
+  // With `isCheck`, a message converts whatever its processing id, since it was accepted once.
   const convert = (client: string | undefined): Conversion =>
     originOf(original) === 'document'
       ? convertCcda(bytes, senders, { client })
@@ -43,9 +43,9 @@ export function convertAgain(
     const conversion = convert(clients.get(writer))
     // If the delivering client is unknown, every client's settings must agree. A file has no
     // client.
-    const possible =
+    const possibleClients =
       writerAccount && !clients.has(writer) ? senders.map(({ client }) => client) : []
-    for (const client of new Set(possible.filter(Boolean)))
+    for (const client of new Set(possibleClients.filter(Boolean)))
       if (!isEqual(effectOf(convert(client)), effectOf(conversion))) return 'client'
 
     // Another date shows a changed time zone, and a missing code a changed table of the sender.

@@ -36,6 +36,7 @@ export async function confirmMove(
     isRegistration(parts.senders, conversion) &&
     named.some((each) => accounts.includes(toHex(each)))
   const moves = await findSources(parts, conversion.moves!, mayMove)
+  // A string is the reason why staff would have to review the message.
   if (typeof moves === 'string') return undefined
   return {
     ...conversion,
@@ -61,7 +62,8 @@ export async function finishMoves(job: Rereading, conversion: Conversion) {
     const isDone =
       isBegun && (members.size === 0 || !(await findVisitDestination(parts, from, name)))
     if (isDone) continue
-    // Staff used to cancel such a visit and send it again. Moving would bring the cancellation along.
+    // A cancelled visit is reported, but not moved. Staff used to cancel a misfiled visit and send
+    // it again, and a move would bring the cancellation along.
     const isCancelled = [...members].some(
       ({ resource }) =>
         typeOf(resource) === 'Encounter' && /cancelled|error/.test(statusOf(resource)),

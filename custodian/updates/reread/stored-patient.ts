@@ -130,6 +130,7 @@ async function openRecords(
       const original = originalsByArrival.get(entry)!
       const { resource } = original
       const conversion = isEdited(original) ? 'edited' : convertAgain(resource, by, services)
+      // A string says why the original cannot be replayed. It and all its records are then held.
       if (typeof conversion === 'string')
         for (const id of [idOf(resource), ...listedRecordIds(resource)]) held.set(id, conversion)
       else originals.push({ ...original, by, conversion, accounts: [accountOf(original)] })

@@ -8,7 +8,7 @@ import { heads } from '../../../contracts/charts/tables.ts'
 import { allowsCurrent, answers } from '../../../contracts/emergency/answers.ts'
 import { sourcesAt } from '../../../contracts/index.ts'
 import { writerOf } from '../../../contracts/runtime/table.ts'
-import { hadWholeDefault } from '../../../custodian/links/former-default.ts'
+import { hadFullEmergencyDefault } from '../../../custodian/links/former-default.ts'
 import { ALLERGY_MARK } from '../../../primitives/calls/charts/allergy-mark.ts'
 import { answerKey, CURRENT_MARK } from '../../../primitives/calls/charts/current-mark.ts'
 import { changeId, yesBallot } from '../../../primitives/calls/features.ts'
@@ -214,9 +214,9 @@ t.test('a patient who returns is asked first, unless she had the whole default',
   const permitR = (s) => s.direct(s.own, [forGlass('permit', 'R')])
   for (const [name, narrow] of Object.entries({ ...NARROWINGS, permitR })) {
     const s = scene()
-    const before = hadWholeDefault(s.world.reader, s.own.account)
+    const before = hadFullEmergencyDefault(s.world.reader, s.own.account)
     narrow(s)
-    t.same([before, hadWholeDefault(s.world.reader, s.own.account)], [true, false], name)
+    t.same([before, hadFullEmergencyDefault(s.world.reader, s.own.account)], [true, false], name)
   }
   const { other, askFirst, claim, say, glass } = scene()
   askFirst(other)
