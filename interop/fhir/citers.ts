@@ -38,6 +38,7 @@ export class Citers {
     const keys = hasNoPatient ? ['local'] : this.#scopesOf(from)
     for (const key of ['anywhere', ...keys]) {
       const group = groups.get(key)
+      // A level is a set of bits. A group that already has them all needs no second pass.
       if (group === undefined || (group.level | level) === group.level) continue
       group.level |= level
       for (const row of group.rows) this.#graph.raise(row, level, from)
@@ -49,8 +50,8 @@ export class Citers {
     const groups = new Map<string, Group>()
     let count = 0
     for (const { row, isLocal } of this.#graph.citersOf(name)) {
-      const isBound = isLocal && this.#owners[row]! >= 0
-      for (const key of isBound ? ['local', ...this.#scopesOf(row)] : ['anywhere']) {
+      const isLimitedToOwnChart = isLocal && this.#owners[row]! >= 0
+      for (const key of isLimitedToOwnChart ? ['local', ...this.#scopesOf(row)] : ['anywhere']) {
         if (!groups.has(key)) groups.set(key, { rows: [], level: 0 })
         groups.get(key)!.rows.push(row)
       }
@@ -60,6 +61,7 @@ export class Citers {
     return groups
   }
 
+  /** The keys of the groups for a row's chart and for its bundle. */
   #scopesOf(row: number): string[] {
     return [`chart ${this.#owners[row]}`, `bundle ${this.#bundleOf(row)}`]
   }

@@ -48,6 +48,7 @@ function mayNameClinicalRecord(
   member: string,
   type: string | undefined,
 ): boolean {
+  // A reference that states no type may be to anything, so only its element can rule it out.
   if (type !== undefined && !hasPrivateName(type)) return false
   const isParty = PARTY_ELEMENTS.has(member) && (type === undefined || PARTY_TYPES.includes(type))
   if (isParty) return false
@@ -73,8 +74,8 @@ export function findNamedReferences(
       asText(holder['type'])?.split('/').at(-1)
     if (!mayNameClinicalRecord(resource, member, type)) return []
     const identifier = search?.identifiers[0] ?? identifiersOf(holder['identifier'])[0]
-    const plain = search?.id === undefined ? reference : `${type}/${search.id}`
-    return [{ holder, display, reference: plain, identifier, type }]
+    const literalReference = search?.id === undefined ? reference : `${type}/${search.id}`
+    return [{ holder, display, reference: literalReference, identifier, type }]
   })
 }
 

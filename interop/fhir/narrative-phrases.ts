@@ -7,8 +7,8 @@ interface Word {
 }
 
 /** A node in the trie of phrases, with one edge for each next word. `last` is set where a phrase ends. */
-interface Branch {
-  readonly next: Map<string, Branch>
+interface TrieNode {
+  readonly next: Map<string, TrieNode>
   last?: { readonly phrase: string; readonly replacement: string }
 }
 
@@ -51,17 +51,17 @@ const foldedWords = (text: string): string[] =>
 export const hasPhrase = (text: string, phrase: string): boolean =>
   ` ${foldedWords(text).join(' ')} `.includes(` ${foldedWords(phrase).join(' ')} `)
 
-function buildTree(replacements: ReadonlyMap<string, string>): Branch {
-  const root: Branch = { next: new Map() }
+function buildTrie(replacements: ReadonlyMap<string, string>): TrieNode {
+  const root: TrieNode = { next: new Map() }
   for (const [phrase, replacement] of replacements) {
     // A bare number or letter names nothing, and in a narrative it may be a dose.
     if (!/\p{L}/u.test(phrase) || /^\w$/.test(phrase)) continue
-    let branch = root
+    let node = root
     for (const word of foldedWords(phrase).slice(0, PHRASE_WORDS_MAX)) {
-      if (!branch.next.has(word)) branch.next.set(word, { next: new Map() })
-      branch = branch.next.get(word)!
+      if (!node.next.has(word)) node.next.set(word, { next: new Map() })
+      node = node.next.get(word)!
     }
-    branch.last = { phrase, replacement }
+    node.last = { phrase, replacement }
   }
   return root
 }
@@ -70,19 +70,19 @@ function buildTree(replacements: ReadonlyMap<string, string>): Branch {
 function longestPhraseAt(
   words: readonly Word[],
   first: number,
-  root: Branch,
-): (Branch['last'] & { readonly end: number }) | undefined {
+  root: TrieNode,
+): (TrieNode['last'] & { readonly end: number }) | undefined {
   let longest: ReturnType<typeof longestPhraseAt>
-  let branch: Branch | undefined = root
-  for (let at = first; branch !== undefined && at < words.length; at++) {
-    branch = branch.next.get(words[at]!.folded)
-    if (branch?.last !== undefined) longest = { ...branch.last, end: words[at]!.end }
+  let node: TrieNode | undefined = root
+  for (let at = first; node !== undefined && at < words.length; at++) {
+    node = node.next.get(words[at]!.folded)
+    if (node?.last !== undefined) longest = { ...node.last, end: words[at]!.end }
   }
   return longest
 }
 
 /** Replaces the phrases outside tags, from left to right and without overlap. */
-function replaceInText(html: string, root: Branch): string {
+function replaceInText(html: string, root: TrieNode): string {
   const words = splitWords(html)
   let result = ''
   let copiedUntil = 0
@@ -94,6 +94,7 @@ function replaceInText(html: string, root: Branch): string {
     // The tags within the phrase stay, so that the XHTML stays well formed.
     const tags = html.slice(start, end).match(TAG) ?? []
     result += html.slice(copiedUntil, start) + replacement + tags.join('')
+    // A match ends with its last word, so the phrase's closing bracket is skipped here.
     const endsInBracket = phrase.endsWith(')') && html[end] === ')'
     copiedUntil = endsInBracket ? end + 1 : end
   }
@@ -104,7 +105,7 @@ function replaceInText(html: string, root: Branch): string {
 export function phraseReplacer(
   replacements: ReadonlyMap<string, string>,
 ): (html: string) => string {
-  const root = buildTree(replacements)
+  const root = buildTrie(replacements)
   const inAttribute = (_: string, name: string, double?: string, single = ''): string => {
     const quote = double === undefined ? "'" : '"'
     return name + quote + replaceInText(double ?? single, root) + quote

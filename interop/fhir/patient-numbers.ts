@@ -27,6 +27,7 @@ export function isPlaceholder(identifier: Identifier): boolean {
   return isFiller || (isZeroOrOneDigitNineTimes && isSsn(identifier))
 }
 
+/** Gives the role for an identifier's type code. One that is not listed here is `secondary`. */
 export function roleOfType(type: string): keyof NumberRoles | 'record' {
   if (SHARED_TYPE.test(type)) return 'shared'
   return RECORD_TYPE.test(type) ? 'record' : 'secondary'
@@ -42,23 +43,26 @@ export interface TypedNumber {
 
 /** Picks the record numbers by the first rule that finds any, and gives the other numbers their roles. */
 export function rolesOf(numbers: readonly TypedNumber[]): NumberRoles {
-  const real = numbers.filter(({ identifier }) => !isPlaceholder(identifier))
+  const nonPlaceholders = numbers.filter(({ identifier }) => !isPlaceholder(identifier))
   // One authority may issue both record numbers and account numbers, so the type is asked first.
-  const choices = [
-    real.filter(({ isListed, role }) => isListed && role !== 'shared'),
-    real.filter(({ isListed }) => isListed),
-    real.filter(({ role }) => role === 'record'),
-    real.filter(({ role }) => role === undefined),
+  const candidatesByRule = [
+    nonPlaceholders.filter(({ isListed, role }) => isListed && role !== 'shared'),
+    nonPlaceholders.filter(({ isListed }) => isListed),
+    nonPlaceholders.filter(({ role }) => role === 'record'),
+    nonPlaceholders.filter(({ role }) => role === undefined),
   ]
   const keyOf = ({ identifier }: TypedNumber): string => `${identifier.system}|${identifier.value}`
-  const records = new Set(choices.find((each) => each.length > 0)?.map(keyOf))
-  const rest = real.filter((each) => !records.has(keyOf(each)))
+  const recordNumberKeys = new Set(candidatesByRule.find((each) => each.length > 0)?.map(keyOf))
+  const otherNumbers = nonPlaceholders.filter((each) => !recordNumberKeys.has(keyOf(each)))
   return {
-    shared: rest.flatMap(({ identifier, role }) => (role === 'shared' ? identifier : [])),
-    secondary: rest.flatMap(({ identifier, role }) => (role === 'shared' ? [] : identifier)),
+    shared: otherNumbers.flatMap(({ identifier, role }) => (role === 'shared' ? identifier : [])),
+    secondary: otherNumbers.flatMap(({ identifier, role }) =>
+      role === 'shared' ? [] : identifier,
+    ),
   }
 }
 
+/** Whether one of these names or systems is among the assigning authorities. */
 export const isListedIn = (authorities: readonly string[], ...names: string[]): boolean =>
   authorities.some((each) => names.some((name) => systemKey(name) === systemKey(each)))
 

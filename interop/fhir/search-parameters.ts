@@ -29,7 +29,8 @@ const CHOICES: Readonly<Record<SearchParameter['type'], readonly string[]>> = {
 /** One step of FHIRPath: `.where(key='value')`, `.where(resolve() is Type)` or `.name.ofType(Type)`. */
 const STEP =
   /\.(?:where\((\w+) ?= ?'([^']+)'\)|where\(resolve\(\) is (\w+)\)|(\w+)(?:\.ofType\((\w+)\))?)\)?/g
-const DECEASED = '.deceased.exists() and Patient.deceased != false'
+/** The expression of Patient's `deceased` after the type's name. It is compiled by hand. */
+const DECEASED_EXPRESSION = '.deceased.exists() and Patient.deceased != false'
 
 const HL7 = 'http://hl7.org/fhir'
 const MHD = 'https://profiles.ihe.net/ITI/MHD'
@@ -37,7 +38,7 @@ const extension = (guide: string, name: string): string =>
   `extension.where(url='${guide}/StructureDefinition/${name}').value`
 
 /** What IHE's MHD and PDQm add, and the package lacks. */
-const IHE = (
+const IHE_PARAMETERS = (
   [
     {
       resourceType: 'DocumentReference',
@@ -78,7 +79,7 @@ export function readSearchParameters(): Map<string, Map<string, SearchParameter>
     (file) => (readJson(`fhir/r4/${file}.json`) as { entry: { resource: Definition }[] }).entry,
   )
   const byType = new Map<string, Map<string, SearchParameter>>()
-  for (const resource of [...entries.map((each) => each.resource), ...IHE]) {
+  for (const resource of [...entries.map((each) => each.resource), ...IHE_PARAMETERS]) {
     const { code: name, type, url: definition, base, expression = '', target = [] } = resource
     if (type === 'composite' || type === 'special' || name === 'phonetic') continue
     const parts = expression.split('|').map((part) => part.trim().replace(/^\(/, ''))
@@ -111,13 +112,14 @@ function compilePathsOf(
 
 /** Compiles a FHIRPath expression to steps. Returns undefined if it uses anything but `STEP`. */
 function compilePath(expression: string): Step[] | undefined {
-  if (expression === DECEASED)
+  if (expression === DECEASED_EXPRESSION)
     return [({ deceasedBoolean, deceasedDateTime }) => Boolean(deceasedBoolean ?? deceasedDateTime)]
   // US Core's paths end at the bare code, which has neither a system nor a display, so stop above it.
   const steps = expression.replace(/\.value(?:\.coding)?\.code$/, '.value')
   if (steps.replaceAll(STEP, '') !== '') return undefined
   return [...steps.matchAll(STEP)].map(([, key, wanted, target, name, choice = '']): Step => {
     if (key) return (value) => (value[key] === wanted ? value : undefined)
+    // A reference that states no type may be of the wanted one, so it passes.
     if (target) return (value) => ((statedType(value) ?? target) === target ? value : undefined)
     return `${name}${choice.charAt(0).toUpperCase()}${choice.slice(1)}`
   })

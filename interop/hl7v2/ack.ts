@@ -35,7 +35,7 @@ export interface AckOptions {
 
 const HEADER_BYTES_MAX = 8192
 /** The error conditions of HL7 table 0357, as the components of a coded value. */
-const CONDITIONS: ReadonlyMap<string, readonly [string, string]> = new Map([
+const ERROR_CONDITIONS: ReadonlyMap<string, readonly [string, string]> = new Map([
   ['HL7_MALFORMED', ['100', 'Segment sequence error']],
   ['HL7_NO_PATIENT', ['101', 'Required field missing']],
   ['HL7_PROCESSING_ID', ['202', 'Unsupported processing id']],
@@ -93,8 +93,10 @@ export function buildAck(header: Header | undefined, options: AckOptions): Uint8
   const error = options.error ?? options.warning
   if (error !== undefined) {
     const severity = options.error ? 'E' : 'W'
-    const usual = options.error ? ['207', 'Application error'] : ['0', 'Message accepted']
-    const condition = [...(CONDITIONS.get(error.code) ?? usual), 'HL70357']
+    const defaultCondition = options.error
+      ? ['207', 'Application error']
+      : ['0', 'Message accepted']
+    const condition = [...(ERROR_CONDITIONS.get(error.code) ?? defaultCondition), 'HL70357']
     const text = escapeText(error.message.slice(0, 250))
     // Before version 2.5, ERR has one field and the text is in MSA-3.
     if (/^2\.[1-4](?!\d)/.test(version)) {

@@ -19,7 +19,7 @@ export const STANDARD_DELIMITERS: Delimiters = {
   subcomponent: '&',
 }
 
-const ESCAPED = {
+const DELIMITER_BY_ESCAPE = {
   F: 'field',
   S: 'component',
   R: 'repetition',
@@ -55,10 +55,12 @@ export function detectCharset(
   declared: string,
 ): { readonly charset: string; readonly isGuess: boolean } {
   const name = declared.toUpperCase()
+  // ISO-2022-JP has only 7-bit bytes and would pass for UTF-8, so its escape byte is tested first.
   if (name.includes('ISO IR87') && bytes.includes(0x1b)) {
     return { charset: 'iso-2022-jp', isGuess: false }
   }
   if (isUtf8(bytes)) return { charset: 'utf-8', isGuess: false }
+  // The bytes are not the ASCII or Unicode that MSH-18 states or implies, so guess.
   if (/^$|ASCII|UNICODE|UTF/.test(name)) return { charset: 'windows-1252', isGuess: true }
   const label = CHARSETS.get(name) ?? name.replace(/^8859\//, 'iso-8859-')
   try {
@@ -80,7 +82,8 @@ export function createUnescape(delimiters: Delimiters, charset: string): (text: 
   const pattern = new RegExp(`\\${escape}(${body})\\${escape}`, 'g')
   const decoder = new TextDecoder(charset)
   const replace = (code: string): string => {
-    if (Object.hasOwn(ESCAPED, code)) return delimiters[ESCAPED[code as keyof typeof ESCAPED]]
+    if (Object.hasOwn(DELIMITER_BY_ESCAPE, code))
+      return delimiters[DELIMITER_BY_ESCAPE[code as keyof typeof DELIMITER_BY_ESCAPE]]
     if (code.startsWith('X')) {
       const bytes = Buffer.from(code.slice(1), 'hex')
       return charset === 'utf-8' && !isUtf8(bytes)
@@ -110,7 +113,9 @@ export function createUnescape(delimiters: Delimiters, charset: string): (text: 
 /** Escapes text for a message with the standard delimiters. */
 export function escapeText(text: string): string {
   return text.replace(/[|^~\\&\p{Cc}]/gu, (character) => {
-    const name = Object.entries(ESCAPED).find(([, key]) => STANDARD_DELIMITERS[key] === character)
+    const name = Object.entries(DELIMITER_BY_ESCAPE).find(
+      ([, key]) => STANDARD_DELIMITERS[key] === character,
+    )
     const code = name?.[0] ?? `X${Buffer.from(character).toString('hex').toUpperCase()}`
     return `\\${code}\\`
   })

@@ -19,6 +19,7 @@ const LINE_END = /\r\n?|\n|\x1c|(?=(?:\x0b|\xef\xbb\xbf)?MSH\|\^~\\&#?\|)|$/g
 
 const MESSAGE_COUNT_MAX = 1_000_000
 
+/** Whether input begins with the header of a message, a batch or a file. */
 export function looksLikeHl7v2(head: Uint8Array): boolean {
   return HEADER.test(toBytes(head.subarray(0, 4096)).toString('latin1').replace(PADDING, ''))
 }
@@ -29,38 +30,43 @@ export function looksLikeHl7v2(head: Uint8Array): boolean {
  */
 export function splitMessages(input: Uint8Array): SourceMessage[] {
   const bytes = toBytes(input)
-  const found: { start: number; end: number; line: number }[] = []
-  let isOpen = false
+  const messageSpans: { start: number; end: number; line: number }[] = []
+  let isInMessage = false
   let batchStart = 0
   for (const { text, start, line } of linesOf(bytes.toString('latin1'))) {
     const end = start + text.length
     if (/^MSH[^\w\s]/.test(text)) {
-      found.push({ start, end, line })
-      if (found.length > MESSAGE_COUNT_MAX) {
+      messageSpans.push({ start, end, line })
+      if (messageSpans.length > MESSAGE_COUNT_MAX) {
         const message = 'the input has more HL7 v2 messages than the limit; split it'
         const details = { messageCountMax: MESSAGE_COUNT_MAX }
         throw new SteleError({ code: 'HL7_TOO_LARGE', message, details })
       }
-      isOpen = true
+      isInMessage = true
     } else if (/^(?:FHS|BHS|BTS|FTS)(?:[^\w\s]|$)/.test(text)) {
       const count = /^BTS\W(\d+)/.exec(text)?.[1]
-      const read = found.length - batchStart
-      if (count !== undefined && Number(count) !== read) {
-        throw malformed(`BTS-1 counts ${Number(count)} messages, but the batch has ${read}`, line)
+      const countInBatch = messageSpans.length - batchStart
+      if (count !== undefined && Number(count) !== countInBatch) {
+        throw malformed(
+          `BTS-1 counts ${Number(count)} messages, but the batch has ${countInBatch}`,
+          line,
+        )
       }
-      batchStart = found.length
-      isOpen = false
-    } else if (isOpen) found.at(-1)!.end = end
+      batchStart = messageSpans.length
+      isInMessage = false
+    } else if (isInMessage) messageSpans.at(-1)!.end = end
     else throw malformed('a message must start with an MSH segment', line)
   }
-  return found.map(({ start, end, line }) => ({ bytes: bytes.subarray(start, end), line }))
+  return messageSpans.map(({ start, end, line }) => ({ bytes: bytes.subarray(start, end), line }))
 }
 
+/** Builds the error `HL7_MALFORMED`, for the caller to throw. */
 export function malformed(rule: string, line?: number): SteleError {
   const message = `the HL7 v2 message cannot be read: ${rule}`
   return new SteleError({ code: 'HL7_MALFORMED', message, details: { ...(line && { line }) } })
 }
 
+/** Yields the lines that are not empty, each without its leading padding. */
 function* linesOf(all: string): Generator<{ text: string; start: number; line: number }> {
   let from = 0
   let line = 1

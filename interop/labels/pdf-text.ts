@@ -7,22 +7,26 @@ import type { DecodedText } from './decoded-text.ts'
 
 export const PDF_BYTES_MAX = 32_000_000
 const LIMITS = { startMs: 30_000, readMs: 5000, growthBytes: 400_000_000, idleMs: 60_000 }
-const UNREAD: DecodedText = { text: '', complete: false }
+/** The result for a file that was not read: no text, and marked as incomplete. */
+const UNREADABLE: DecodedText = { text: '', complete: false }
 
 /** Recent results by the file's hash, since an import judges a resource more than once. */
-const recent = new LRUCache<string, DecodedText>({
+const recentResults = new LRUCache<string, DecodedText>({
   maxSize: 4_000_000,
   sizeCalculation: ({ text }) => text.length + 1000,
 })
-let thread: ReturnType<typeof start> | undefined
-/** When the last two files broke a limit. Two in a minute pause reading, or they could stall a server. */
-let overruns = [-Infinity, -Infinity]
+let thread: ReturnType<typeof startThread> | undefined
+/**
+ * When the last two files broke a limit, the earlier first. After two within a minute, no file is
+ * read until the first is a minute old, so that such files cannot stall a server.
+ */
+let lastOverrunsMs = [-Infinity, -Infinity]
 
 /** Whether `%PDF-` stands near the start, with no XML or JSON before it. */
 export const isPdf = (bytes: Uint8Array): boolean =>
   /^[^<{]{0,200}%PDF-\d/.test(String.fromCharCode(...bytes.subarray(0, 206)))
 
-function start() {
+function startThread() {
   const { port1: port, port2 } = new MessageChannel()
   const signal = new Int32Array(new SharedArrayBuffer(4))
   const worker = new Worker(
@@ -38,24 +42,24 @@ function start() {
   worker.on('error', ({ name }: Error) => process.emitWarning(`the PDF reader failed: ${name}`))
   // The next file starts another thread.
   worker.once('exit', (): void => {
-    if (thread?.worker === worker) stop()
+    if (thread?.worker === worker) stopThread()
   })
   worker.unref()
-  return { worker, port, signal, idle: setTimeout(stop, LIMITS.idleMs).unref() }
+  return { worker, port, signal, idle: setTimeout(stopThread, LIMITS.idleMs).unref() }
 }
 
-function stop(): void {
+function stopThread(): void {
   clearTimeout(thread?.idle)
   void thread?.worker.terminate()
   thread = undefined
-  recent.clear()
+  recentResults.clear()
 }
 
 /**
  * Blocks until the thread answers. If time or memory runs out, it stops the thread and returns
  * undefined. It watches the whole process, because a heap limit does not cover unpacked streams.
  */
-function receive(waitMs: number): unknown {
+function awaitAnswerOrStop(waitMs: number): unknown {
   const { port, signal } = thread!
   const untilMs = performance.now() + waitMs
   const bytesMax = process.memoryUsage.rss() + LIMITS.growthBytes
@@ -66,8 +70,8 @@ function receive(waitMs: number): unknown {
     if (performance.now() > untilMs || process.memoryUsage.rss() > bytesMax) break
     Atomics.wait(signal, 0, seen, 10)
   }
-  overruns = [overruns[1]!, performance.now()]
-  stop()
+  lastOverrunsMs = [lastOverrunsMs[1]!, performance.now()]
+  stopThread()
   return undefined
 }
 
@@ -75,18 +79,18 @@ function receive(waitMs: number): unknown {
  * Returns a PDF's text. A file that is too large, or breaks a limit, gives none and is incomplete.
  */
 export function readPdf(bytes: Uint8Array): DecodedText {
-  const isPaused = performance.now() - overruns[0]! < LIMITS.idleMs
-  if (bytes.length > PDF_BYTES_MAX || isPaused) return UNREAD
+  const isPaused = performance.now() - lastOverrunsMs[0]! < LIMITS.idleMs
+  if (bytes.length > PDF_BYTES_MAX || isPaused) return UNREADABLE
   const key = createHash('sha256').update(bytes).digest('base64')
-  if (recent.has(key)) return recent.get(key)!
+  if (recentResults.has(key)) return recentResults.get(key)!
   if (thread === undefined) {
-    thread = start()
-    if (!receive(LIMITS.startMs)) return UNREAD
+    thread = startThread()
+    if (!awaitAnswerOrStop(LIMITS.startMs)) return UNREADABLE
   }
   const copy = new Uint8Array(bytes)
   thread.idle.refresh()
   thread.port.postMessage(copy, [copy.buffer])
-  const result = (receive(LIMITS.readMs) as DecodedText | undefined) ?? UNREAD
-  recent.set(key, result)
+  const result = (awaitAnswerOrStop(LIMITS.readMs) as DecodedText | undefined) ?? UNREADABLE
+  recentResults.set(key, result)
   return result
 }

@@ -69,7 +69,10 @@ export function allergyClaims(allergy: Resource): Stated {
   }
 }
 
-/** Returns the status and the reactions that follow from all senders' claims. */
+/**
+ * Returns the status and the reactions that follow from all senders' claims. The result is spread
+ * over `merged`, so an undefined member removes that element.
+ */
 export function deriveAllergy(merged: Resource, claims: Claim[], versions: Resource[]): Resource {
   const status = decideStatus(claims) || 'active'
   const reaction = combineReactions(merged, claims, versions)
@@ -87,6 +90,7 @@ export function deriveAllergy(merged: Resource, claims: Claim[], versions: Resou
 function combineReactions(merged: Resource, claims: Claim[], versions: Resource[]): unknown {
   const keys = new Set(upheldValues(claims, 'reaction'))
   const severity = WORST_FIRST.find((each) => upheldValues(claims, 'severity').includes(each))
+  // If no claim holds, the merged reactions stay as they are.
   if (keys.size === 0 && !severity) return merged['reaction']
   // A claim has only a digest, so the words come from the versions.
   const byKey = groupBy(valuesAt([merged, ...versions], 'reaction.manifestation'), reactionKey)
@@ -107,8 +111,9 @@ export function diagnosisClaims(entry: Resource): Stated {
 }
 
 /**
- * Returns the status of a Condition or a Procedure that follows from all senders' claims. If the
- * merged version is deleted or refuted and the claims do not bear that out, the entry is restored.
+ * Returns the status of a Condition or a Procedure that follows from all senders' claims, or `{}`
+ * to leave it as it is. If the merged version is deleted or refuted and the claims do not bear that
+ * out, the entry is restored.
  */
 export function deriveDiagnosis(merged: Resource, claims: Claim[]): Resource {
   const status = decideStatus(claims) ?? 'active'

@@ -1,7 +1,10 @@
 // Checks the values of FHIR's primitive types.
 import { narrativeFault } from './narrative.ts'
 
-/** Returns the rule that a value breaks, as the end of a sentence about its element. */
+/**
+ * Returns the rule that a value breaks, as the end of a sentence about its element. Undefined means
+ * that the value is valid.
+ */
 type Check = (value: unknown) => string | undefined
 
 const STRING_LENGTH_MAX = 1024 * 1024
@@ -29,6 +32,7 @@ function matching(pattern: RegExp, form: string): Check {
   return text((value) => (pattern.test(value) ? undefined : `must be ${form}`))
 }
 
+/** Builds the check of a date type: it must match the pattern, and its day must exist. */
 function calendar(pattern: string, form: string): Check {
   const whole = new RegExp(`^${pattern}$`)
   return text((value) => {
@@ -49,10 +53,10 @@ function integer(min: number): Check {
 }
 
 function base64Fault(value: string): string | undefined {
-  const packed = value.replace(/\s+/g, '')
-  const padding = /=*$/.exec(packed.slice(-2))![0]
-  const data = packed.slice(0, packed.length - padding.length)
-  const isValid = data !== '' && packed.length % 4 === 0 && !/[^A-Za-z0-9+/]/.test(data)
+  const withoutSpaces = value.replace(/\s+/g, '')
+  const padding = /=*$/.exec(withoutSpaces.slice(-2))![0]
+  const data = withoutSpaces.slice(0, withoutSpaces.length - padding.length)
+  const isValid = data !== '' && withoutSpaces.length % 4 === 0 && !/[^A-Za-z0-9+/]/.test(data)
   return isValid ? undefined : 'must be base64 with padding'
 }
 
@@ -61,6 +65,7 @@ const uri = text(
   Infinity,
 )
 
+/** The check of each primitive type, by the type's name. */
 export const PRIMITIVES: ReadonlyMap<string, Check> = new Map<string, Check>(
   Object.entries({
     boolean: (value: unknown) => (typeof value === 'boolean' ? undefined : 'must be true or false'),

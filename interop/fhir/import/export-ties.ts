@@ -48,6 +48,7 @@ export function tiesOf(raw: RawResource): Ties {
   const item = toItem({ ...raw, resourceType })
   const mentions = new MentionList()
   const scope = createScope([item], () => undefined, mentions)
+  // The first patient that the resource names, or undefined if it names none.
   const subject = mentions.all[findMentions(item, scope)[0] ?? -1]
   const citations = findCitations({ ...item, key: item.reference }, () => undefined)
   const needs = withoutLabelPrefix(citations.cites.keys())
@@ -55,6 +56,7 @@ export function tiesOf(raw: RawResource): Ties {
   if (resourceType === 'Patient') {
     const linked = (subject!.links ?? []).map(({ other }) => mentions.all[other]!)
     const people = [subject!, ...linked].flatMap(patientKeys)
+    // A Patient with neither an id nor an identifier is known by a hash of its bytes.
     if (people.length === 0) people.push(sha256Hex(raw.bytes))
     const nicknames = subject!.person.identifiers.map(({ value }) =>
       identifierKey({ system: '', value }),

@@ -4,9 +4,9 @@ type Numbers = Int32Array | Float64Array
 
 /** A growing list of numbers, kept in blocks so that growing copies little. */
 export class Column {
-  static readonly #BLOCK = 4096
+  static readonly #BLOCK_LENGTH = 4096
   /** Most inputs are one resource, so the first block starts this small, and grows in steps. */
-  static readonly #FIRST = 8
+  static readonly #FIRST_LENGTH = 8
   readonly #kind: new (length: number) => Numbers
   readonly #blocks: Numbers[] = []
   length = 0
@@ -16,13 +16,15 @@ export class Column {
   }
 
   push(value: number): void {
-    const needsBlock = this.length % Column.#BLOCK === 0
+    const needsBlock = this.length % Column.#BLOCK_LENGTH === 0
     if (needsBlock)
-      this.#blocks.push(new this.#kind(this.length === 0 ? Column.#FIRST : Column.#BLOCK))
+      this.#blocks.push(
+        new this.#kind(this.length === 0 ? Column.#FIRST_LENGTH : Column.#BLOCK_LENGTH),
+      )
     const outgrowsFirstBlock =
-      this.length < Column.#BLOCK && this.length === this.#blocks[0]!.length
+      this.length < Column.#BLOCK_LENGTH && this.length === this.#blocks[0]!.length
     if (outgrowsFirstBlock) {
-      const grown = new this.#kind(Math.min(8 * this.length, Column.#BLOCK))
+      const grown = new this.#kind(Math.min(8 * this.length, Column.#BLOCK_LENGTH))
       grown.set(this.#blocks[0]!)
       this.#blocks[0] = grown
     }
@@ -31,11 +33,11 @@ export class Column {
   }
 
   get(row: number): number {
-    return this.#blocks[Math.floor(row / Column.#BLOCK)]![row % Column.#BLOCK]!
+    return this.#blocks[Math.floor(row / Column.#BLOCK_LENGTH)]![row % Column.#BLOCK_LENGTH]!
   }
 
   set(row: number, value: number): void {
-    this.#blocks[Math.floor(row / Column.#BLOCK)]![row % Column.#BLOCK] = value
+    this.#blocks[Math.floor(row / Column.#BLOCK_LENGTH)]![row % Column.#BLOCK_LENGTH] = value
   }
 }
 
@@ -70,10 +72,12 @@ export class HashIndex {
     }
   }
 
+  /** The value that was last added under a hash, if any. */
   newest(hash: number): number | undefined {
     return this.values(hash).next().value
   }
 
+  /** Makes a row the newest of its bucket. */
   #link(row: number): void {
     const bucket = this.#hashes.get(row) & (this.#buckets.length - 1)
     this.#previous.set(row, this.#buckets[bucket]!)
