@@ -310,7 +310,6 @@ export class PatientStore {
         if (this.#pendingEnrolments(sent).length > 0) return undefined
         return { value: await this.#locks.run(toHex(account), work) }
       })
-      // Undefined means that a key was reserved, and `work` has not run.
       if (done !== undefined) return done.value
       await this.#awaitAndRestoreFiles(sent, account)
     }
