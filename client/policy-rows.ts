@@ -11,7 +11,7 @@ import type { Genesis } from '../primitives/genesis.ts'
 import { policyKeys } from '../primitives/policy/policy-keys.ts'
 import { POLICY_PROTOCOL } from '../primitives/protocol.ts'
 import type { Client, SignedOptions } from './create-client.ts'
-import { clientError } from './errors.ts'
+import { invalidCall } from './invalid.ts'
 import { provenValues } from './proven-rows.ts'
 
 export type RowReader = <T>(schema: Schema<T>, key: Uint8Array) => T | undefined
@@ -69,7 +69,7 @@ export async function findDeclared(
   const attribute = names.indexOf(name)
   if (inForce === undefined || attribute < 0) {
     const rule = `must be one of ${[...ATTRIBUTES, ...names].join(', ')}`
-    throw clientError('CLIENT_CALL_INVALID', { details: { path: 'attribute', rule } })
+    throw invalidCall('attribute', rule)
   }
   const { values } = inForce.policy.attributes[attribute]!
   return { version: inForce.version, attribute, values }

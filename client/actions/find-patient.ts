@@ -8,7 +8,7 @@ import { detailsHash } from '../../privacy/audit-details.ts'
 import { OWN_NUMBER_SYSTEM } from '../../privacy/search/terms.ts'
 import type { ChartSource } from '../charts/types.ts'
 import type { Client } from '../create-client.ts'
-import { clientError } from '../errors.ts'
+import { invalidCall } from '../invalid.ts'
 import { allHandles } from '../search/all-handles.ts'
 import { discloseHandle } from '../search/disclose.ts'
 import { openSearch } from '../search/open-search.ts'
@@ -58,11 +58,14 @@ export async function findPatient(
   const purpose = input.purpose ?? (emergency ? 'BTG' : 'TREAT')
   // Bad input must not cost budget.
   if (person && (!emergency || identifier !== undefined))
-    throw invalid('person', 'needs an emergency, and no identifier')
+    throw invalidCall('person', 'needs an emergency, and no identifier')
   if (!person && typeof identifier !== 'string')
-    throw invalid('identifier', 'must be one system|value')
+    throw invalidCall('identifier', 'must be one system|value')
   if (emergency ? purpose !== 'BTG' : !purposeCovers('TREAT', purpose))
-    throw invalid('purpose', emergency ? 'must be BTG in an emergency' : 'must be for treatment')
+    throw invalidCall(
+      'purpose',
+      emergency ? 'must be BTG in an emergency' : 'must be for treatment',
+    )
   checkAuditors(input)
   detailsHash(new Uint8Array(32), input.details)
 
@@ -96,9 +99,6 @@ export async function findPatient(
   ]
   return { search, accounts, remaining, complete, unindexed, failed, faults }
 }
-
-const invalid = (path: string, rule: string): Error =>
-  clientError('CLIENT_CALL_INVALID', { details: { path, rule } })
 
 export interface ClaimAnswer {
   /** From a notice of the kind `search.claimed`. */

@@ -12,6 +12,7 @@ import { provenAccount, provenCustodian, signedOf, sourceFinder } from '../chart
 import type { ChartSource } from '../charts/types.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
+import { invalidResponse } from '../invalid.ts'
 import { bytesOf } from '../hex.ts'
 import { provenMembers } from '../proven-rows.ts'
 import type { Account } from '../../primitives/calls/identity.ts'
@@ -121,9 +122,7 @@ async function openNotes(
     }
     if (next === null) return { opened, total }
     if (items.length === 0 || total > NOTES_MAX) {
-      throw clientError('CLIENT_RESPONSE_INVALID', {
-        details: { field: 'next', rule: `must end within ${NOTES_MAX} notes` },
-      })
+      throw invalidResponse('next', `must end within ${NOTES_MAX} notes`)
     }
     after = next
   }

@@ -8,7 +8,7 @@ import { fillNames, hasPlaceholders } from '../charts/record-names.ts'
 import type { ChartContents, ChartInput, ChartOptions } from '../charts/types.ts'
 import type { ChartResource, WholeChartOptions } from '../charts/types.ts'
 import type { Client } from '../create-client.ts'
-import { clientError } from '../errors.ts'
+import { invalidCall } from '../invalid.ts'
 import { mergedAccounts } from './on-demand.ts'
 
 /**
@@ -112,9 +112,7 @@ export async function readMergedChart(
   options: WholeChartOptions = {},
 ): Promise<MergedChart> {
   if (accounts.length === 0) {
-    throw clientError('CLIENT_CALL_INVALID', {
-      details: { path: 'accounts', rule: 'must not be empty' },
-    })
+    throw invalidCall('accounts', 'must not be empty')
   }
   const failed: MergedChart['failed'][number][] = []
   const added: AddedAccount[] = []

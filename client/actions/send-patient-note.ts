@@ -5,6 +5,7 @@ import { NOTE_LIMITS, patientNote, sealNote } from '../../privacy/patient-note.t
 import { provenAccount, signedOf } from '../charts/sources.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
+import { invalidCall } from '../invalid.ts'
 import { checkHolder } from '../wallet-holder.ts'
 import type { Holder } from '../wallet-holder.ts'
 
@@ -32,9 +33,7 @@ export async function sendPatientNote(
   options: SignedOptions = {},
 ): Promise<void> {
   if (accounts.length > NOTE_LIMITS.accountsMax) {
-    throw clientError('CLIENT_CALL_INVALID', {
-      details: { path: 'accounts', rule: `must be at most ${NOTE_LIMITS.accountsMax}` },
-    })
+    throw invalidCall('accounts', `must be at most ${NOTE_LIMITS.accountsMax}`)
   }
   const { name = '', birthDate = '' } = holder === undefined ? {} : checkHolder(holder)
   const content = { name, birthDate, accounts: [...accounts] }

@@ -1,7 +1,7 @@
 /** Writes a chart as a FHIR R4 Bundle. The resources are spliced in, so their bytes do not change. */
 import { joinBytes, toHex, u32Bytes, utf8Bytes } from '../../primitives/bytes.ts'
 import { sha256 } from '../../primitives/hash.ts'
-import { invalidCall } from '../packs/invalid.ts'
+import { invalidCall } from '../invalid.ts'
 import { documentOf } from './document.ts'
 import type { ChartResource } from './types.ts'
 

@@ -1,6 +1,6 @@
 /** Narrows a chart by what its descriptors say. This runs at the reader: nodes cannot read them. */
 import { codeSystemUri } from '../../primitives/terminology/code-systems.ts'
-import { invalidCall } from '../packs/invalid.ts'
+import { invalidCall } from '../invalid.ts'
 import type { Descriptor, DescriptorCode } from '../packs/descriptor.ts'
 
 /** Every field that is given must hold. */

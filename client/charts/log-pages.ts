@@ -6,7 +6,7 @@ import { decode } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { RpcResult } from '../../primitives/rpc-types.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
-import { invalidResponse } from '../packs/invalid.ts'
+import { invalidResponse } from '../invalid.ts'
 import { bytesOf } from '../hex.ts'
 
 const EMPTY: ChartHead = { revision: 0, bytes: 0, pending: null, erased: false }

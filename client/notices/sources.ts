@@ -8,6 +8,7 @@ import type { Account } from '../account.ts'
 import { withTransport } from '../create-client.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
+import { invalidCall } from '../invalid.ts'
 import { LIST_ITEMS_MAX } from '../pages.ts'
 import type { Wallet } from '../wallet.ts'
 import { noticeOf } from './notice.ts'
@@ -83,7 +84,7 @@ export async function allOf(
   for (let pages = 1; page.more; pages++) {
     if (pages * PAGE_NOTICES >= LIST_ITEMS_MAX) {
       const rule = `covers more than ${LIST_ITEMS_MAX} notices; choose a later start`
-      throw clientError('CLIENT_CALL_INVALID', { details: { path: 'sinceMs', rule } })
+      throw invalidCall('sinceMs', rule)
     }
     page = await pageOf(source, { after: page.next }, signal)
     notices.push(...page.notices)

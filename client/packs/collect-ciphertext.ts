@@ -4,7 +4,7 @@ import { errorCode, SteleError } from '../../primitives/error.ts'
 import { isPackFault } from '../../primitives/custody/pack-fault.ts'
 import { verifyServedPack, type ServedEntry } from '../../privacy/packs/pack-format.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
-import { invalidResponse } from './invalid.ts'
+import { invalidResponse } from '../invalid.ts'
 import { bytesOf } from '../hex.ts'
 import type { Permit } from './collect-keys.ts'
 

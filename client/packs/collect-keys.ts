@@ -35,7 +35,7 @@ import type { ShareAnswer } from '../../privacy/packs/share-messages.ts'
 import type { SealKeyPair } from '../../privacy/seal.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
-import { invalidResponse } from './invalid.ts'
+import { invalidResponse } from '../invalid.ts'
 import { bytesOf } from '../hex.ts'
 
 /** A holder whose shares were wrong or missing. */

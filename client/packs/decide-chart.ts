@@ -17,7 +17,7 @@ import type { WaitOptions } from '../actions/wait-for-receipt.ts'
 import { signedOf } from '../charts/sources.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
-import { invalidCall } from './invalid.ts'
+import { invalidCall } from '../invalid.ts'
 import { explainMissingVote, resultOf } from '../failed-call.ts'
 import { nextVolume, type OnAccounts } from './next-volume.ts'
 

@@ -4,6 +4,7 @@ import { sha256 } from '@noble/hashes/sha2.js'
 import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import type { Client } from '../create-client.ts'
 import { clientError } from '../errors.ts'
+import { invalidResponse } from '../invalid.ts'
 import { exportBackup, importWallet, type WalletFile } from '../wallet-file.ts'
 import { lockBox, openBox } from './box.ts'
 import { callPortal, callPortalSigned, type PortalAddress } from '../gateway/call.ts'
@@ -75,7 +76,7 @@ async function open(
 ): Promise<WalletCopy> {
   const json = await openBox(derive(client, at, utf8Bytes(secret), 'key'), copy)
   if (json !== undefined) return JSON.parse(new TextDecoder().decode(json)) as WalletCopy
-  throw clientError('CLIENT_RESPONSE_INVALID', { details: { field: 'copy', rule: 'must decrypt' } })
+  throw invalidResponse('copy', 'must decrypt')
 }
 
 /** Replaces the account's copy, if it still has `version`. Throws `WALLET_COPY_CHANGED`. */

@@ -13,7 +13,7 @@ import {
 import { stateKeyOf } from '../../primitives/state-key.ts'
 import type { ChartSource } from '../charts/types.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
-import { clientError } from '../errors.ts'
+import { invalidCall } from '../invalid.ts'
 import { provenPolicyRows, type RowReader } from '../policy-rows.ts'
 import { proveEach, type OnProven } from '../proven-rows.ts'
 
@@ -67,8 +67,7 @@ export async function provenHospitals(
   isByName = false,
   minHeight = Infinity,
 ): Promise<Hospital[]> {
-  const refuse = (rule: string): Error =>
-    clientError('CLIENT_CALL_INVALID', { details: { path: 'hospitals', rule } })
+  const refuse = (rule: string): Error => invalidCall('hospitals', rule)
   if (wanted?.length === 0 || wanted?.some((id) => id !== id >>> 0))
     throw refuse('must be one or more member numbers')
   const { chain } = client

@@ -7,6 +7,7 @@ import { QUESTION_LIMITS } from '../../privacy/search/messages.ts'
 import type { HitPage, LookUpQuestion, PageCursor } from '../../privacy/search/messages.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
+import { invalidCall } from '../invalid.ts'
 import { Agreement, ROUNDS_TO_BLAME } from './agreement.ts'
 import { Answers } from './answers.ts'
 import type { PageInput, SearchFault } from './types.ts'
@@ -24,7 +25,7 @@ export function parsePage({
 }: PageInput): Pick<LookUpQuestion, 'limit' | 'after'> {
   if (!Number.isInteger(limit) || limit < 1 || limit > QUESTION_LIMITS.pageMax) {
     const rule = `must be an integer from 1 to ${QUESTION_LIMITS.pageMax}`
-    throw clientError('CLIENT_CALL_INVALID', { details: { path: 'limit', rule } })
+    throw invalidCall('limit', rule)
   }
   if (after === undefined) return { limit, after: null }
   try {

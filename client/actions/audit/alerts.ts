@@ -9,6 +9,7 @@ import type { Requester } from '../../audit/requesters.ts'
 import { withTransport } from '../../create-client.ts'
 import type { Client, SignedOptions } from '../../create-client.ts'
 import { clientError, isRetryable } from '../../errors.ts'
+import { invalidCall } from '../../invalid.ts'
 import { bytesOf } from '../../hex.ts'
 import { LIST_ITEMS_MAX } from '../../pages.ts'
 import { sleep } from '../../platform.ts'
@@ -59,7 +60,7 @@ export async function listAlerts(
     if (!page.more) return { alerts, cursor: String(afterHeight), stale: page.asOf.stale === true }
     if (alerts.length > LIST_ITEMS_MAX) {
       const rule = `covers more than ${LIST_ITEMS_MAX} alerts; choose a shorter range`
-      throw clientError('CLIENT_CALL_INVALID', { details: { path: 'sinceMs', rule } })
+      throw invalidCall('sinceMs', rule)
     }
     page = await client.callSigned('alert_list', { afterHeight }, options)
     if (page.more && page.height <= afterHeight)

@@ -18,7 +18,7 @@ import { catchUp, firstStep, secondStep } from '../../emergency/declaration.ts'
 import type { Declaration } from '../../emergency/declaration.ts'
 import { identityConflictOf } from '../../emergency/identity-conflict.ts'
 import type { IdentityConflict } from '../../emergency/identity-conflict.ts'
-import { clientError } from '../../errors.ts'
+import { invalidCall } from '../../invalid.ts'
 import { mergedAccounts } from '../on-demand.ts'
 import { readMergedChart } from '../read-chart.ts'
 import type { AddedAccount, MergedChart } from '../read-chart.ts'
@@ -71,19 +71,17 @@ export function extendBreakGlass(
 /** A declaration cannot be taken back, so all input is checked before it. */
 function checkInput(input: BreakGlassInput): void {
   const { subjects, details } = input
-  const refuse = (path: string, rule: string): Error =>
-    clientError('CLIENT_CALL_INVALID', { details: { path, rule } })
   const fits = subjects.length > 0 && subjects.length <= CARD_ACCOUNTS_MAX
   if (!fits || subjects.some(({ length }) => length !== 32))
-    throw refuse('subjects', `must be 1 to ${CARD_ACCOUNTS_MAX} account ids`)
+    throw invalidCall('subjects', `must be 1 to ${CARD_ACCOUNTS_MAX} account ids`)
   for (const field of ['who', 'device', 'reason'] as const) {
     const text = details[field]
     const max = DETAILS_LIMITS[`${field}Max`]
     if (typeof text !== 'string' || text.length > max || /\p{Cs}/u.test(text))
-      throw refuse(`details.${field}`, `must be text of at most ${max} characters`)
+      throw invalidCall(`details.${field}`, `must be text of at most ${max} characters`)
   }
   if (!/[\p{L}\p{N}]/u.test(details.reason))
-    throw refuse('details.reason', 'must state why this is an emergency')
+    throw invalidCall('details.reason', 'must state why this is an emergency')
   checkFilter(input)
   checkAuditors(input)
 }

@@ -11,7 +11,7 @@ import { poll } from '../../../primitives/async/retry.ts'
 import { followChartLog } from '../../charts/log-cache.ts'
 import { fetchRows } from '../../charts/log-pages.ts'
 import type { Client, SignedOptions } from '../../create-client.ts'
-import { clientError } from '../../errors.ts'
+import { invalidCall } from '../../invalid.ts'
 import { resultOf } from '../../failed-call.ts'
 import { proveAnnounced } from '../../packs/announced-erasures.ts'
 import { withRoom } from '../../packs/chart-index.ts'
@@ -104,7 +104,7 @@ export async function eraseRecords(
   const records = [...new Map(named.map((record) => [toHex(record), record])).values()]
   if (records.length === 0 || records.length > CHART_LIMITS.recordsPerCallMax) {
     const rule = `must have 1 to ${CHART_LIMITS.recordsPerCallMax} records`
-    throw clientError('CLIENT_CALL_INVALID', { details: { path: 'records', rule } })
+    throw invalidCall('records', rule)
   }
   const call = { contract: 'charts', call: 'erase', args: { subject, records } } as const
   const { isNew, erasures } = await erase(client, subject, options, () =>

@@ -3,7 +3,7 @@ import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { CHART_LIMITS, type WithdrawalReason } from '../../../primitives/calls/charts/charts.ts'
 import { fetchRows } from '../../charts/log-pages.ts'
 import type { Client, SignedOptions } from '../../create-client.ts'
-import { clientError } from '../../errors.ts'
+import { invalidCall } from '../../invalid.ts'
 import { resultOf } from '../../failed-call.ts'
 import { withRoom } from '../../packs/chart-index.ts'
 import { sendAndWait, type ConfirmedReceipt, type WaitOptions } from '../wait-for-receipt.ts'
@@ -27,7 +27,7 @@ export async function withdrawRecords(
 ): Promise<ConfirmedReceipt | undefined> {
   if (records.length === 0 || records.length > CHART_LIMITS.recordsPerCallMax) {
     const rule = `must have 1 to ${CHART_LIMITS.recordsPerCallMax} records`
-    throw clientError('CLIENT_CALL_INVALID', { details: { path: 'records', rule } })
+    throw invalidCall('records', rule)
   }
   // It names a missing upgrade vote, or another institution's patient, before anything is sent.
   // No log reaches this position, so no row comes.

@@ -8,7 +8,7 @@ import { encode } from '../../../primitives/codec.ts'
 import { HOUR_MS } from '../../../primitives/time.ts'
 import { sendUnlessWithdrawn, sendUntilAccepted } from '../../consent-sequence.ts'
 import type { Client } from '../../create-client.ts'
-import { clientError } from '../../errors.ts'
+import { invalidCall } from '../../invalid.ts'
 import { runsFamilyProtocol, sendFamilyCall } from '../../family/send.ts'
 import type { FamilyOptions } from '../../family/send.ts'
 import { getFamily } from './get-family.ts'
@@ -69,14 +69,12 @@ export async function nameGuardians(
 function circleOf({ guardians, ...choices }: GuardianChoices): Circle {
   const { threshold = Math.floor(guardians.length / 2) + 1, confidentialityMax = 'N' } = choices
   const { accessDelayMs = HOUR_MS, recoveryDelayMs = 72 * HOUR_MS } = choices
-  const refuse = (path: string, rule: string): Error =>
-    clientError('CLIENT_CALL_INVALID', { details: { path, rule } })
   if (guardians.length < 1 || guardians.length > GUARDIANS_MAX)
-    throw refuse('guardians', `must be 1 to ${GUARDIANS_MAX} accounts`)
+    throw invalidCall('guardians', `must be 1 to ${GUARDIANS_MAX} accounts`)
   if (!Number.isInteger(threshold) || threshold < 1 || threshold > guardians.length)
-    throw refuse('threshold', `must be from 1 to ${guardians.length}`)
+    throw invalidCall('threshold', `must be from 1 to ${guardians.length}`)
   for (const [path, ms] of Object.entries({ accessDelayMs, recoveryDelayMs }))
-    if (!Number.isSafeInteger(ms) || ms < 1) throw refuse(path, 'must be a positive integer')
+    if (!Number.isSafeInteger(ms) || ms < 1) throw invalidCall(path, 'must be a positive integer')
   return {
     guardians: [...guardians],
     threshold,

@@ -7,6 +7,7 @@ import { displayText } from '../../../primitives/staff-directory/staff-directory
 import { attempt } from '../../charts/own-accounts.ts'
 import type { Client } from '../../create-client.ts'
 import { clientError } from '../../errors.ts'
+import { invalidCall, invalidResponse } from '../../invalid.ts'
 import { callPortalSigned } from '../../gateway/call.ts'
 import { lockBox, openBox } from '../box.ts'
 import { newLinkToken, type PortalLink } from '../links.ts'
@@ -50,10 +51,7 @@ export async function inviteHelper(
   asked: HelperTerms,
 ): Promise<PortalLink> {
   const terms = narrowTerms(asked, hospitals)
-  if (!isHelperName(terms.name))
-    throw clientError('CLIENT_CALL_INVALID', {
-      details: { path: 'name', rule: 'must be one line' },
-    })
+  if (!isHelperName(terms.name)) throw invalidCall('name', 'must be one line')
   const reached = hospitals.filter(takesInvitations)
   const [member, ...others] = reached.map((each) => each.at.member)
   if (member === undefined) throw clientError('CLIENT_UNREACHABLE', { retryable: true })
@@ -118,9 +116,7 @@ async function admit({
   const keys = keysInAnswer(answer!)
   if (keys === undefined) return fromHex(answer!)
   if (await hasOnlyKeys(client, fromHex(account), keys)) return fromHex(account)
-  throw clientError('CLIENT_RESPONSE_INVALID', {
-    details: { field: 'account', rule: "must have only the helper's keys" },
-  })
+  throw invalidResponse('account', "must have only the helper's keys")
 }
 
 export type Confirmation =
