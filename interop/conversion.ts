@@ -3,7 +3,7 @@ import { SteleError } from '../primitives/error.ts'
 import type { NumberRoles } from './fhir/patient-numbers.ts'
 import type { Identifier } from './fhir/search.ts'
 import type { Sender } from './senders.ts'
-import type { PatientSource } from './updates/patient.ts'
+import type { PatientSource } from './updates/patient-source.ts'
 import type { Role, Stated } from './updates/state.ts'
 
 export interface PatientNumbers {

@@ -34,8 +34,7 @@ import {
 import { nameOf, type KnownRecord, type WorkingView } from './working-view.ts'
 import type { ResourceDraft } from '../writes/pack-import.ts'
 import { levelOfRemovedPredecessors, withPredecessors } from './predecessors.ts'
-
-export type ChangedRecord = KnownRecord & { readonly draft: ResourceDraft }
+import type { ChangedRecord } from './changed-record.ts'
 
 export interface Drafted {
   readonly changed: readonly ChangedRecord[]

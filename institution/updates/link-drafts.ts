@@ -10,7 +10,7 @@ import { citedIds } from '../../interop/updates/elements.ts'
 import { originOf } from '../../interop/updates/keys.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { InputLinks } from '../links/input-links.ts'
-import type { ChangedRecord } from './drafts.ts'
+import type { ChangedRecord } from './changed-record.ts'
 import type { KnownRecord, WorkingView } from './working-view.ts'
 
 /**

@@ -5,7 +5,7 @@
 import { isDeepStrictEqual as isEqual } from 'node:util'
 import { asObject, valuesAt, type JsonObject } from '../fhir/json.ts'
 import { personOf } from '../fhir/person.ts'
-import type { PatientSource } from './patient.ts'
+import type { PatientSource } from './patient-source.ts'
 import { digestOf } from './state.ts'
 
 /** Who last set a field, and when. The stored Patient keeps these in `meta.extension`. */

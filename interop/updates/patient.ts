@@ -32,29 +32,7 @@ import {
   type FieldStamps,
 } from './patient-stamps.ts'
 import { digestOf } from './state.ts'
-
-export interface PatientSource {
-  /** The source speaks for registration: it is an ADT message, or its sender's settings say so. */
-  readonly leads?: boolean
-  /** When the source recorded these details. The default is `meta.lastUpdated`. */
-  readonly time?: string | undefined
-  /**
-   * The message is sent to update the person. If it changes nothing, it may have overtaken what it
-   * undoes.
-   */
-  readonly announcesChange?: boolean
-  /** Tells the senders of ADT apart. */
-  readonly sender?: string
-  /** If the source has authority, its sender becomes a registrar. False for an ordinary A08. */
-  readonly makesRegistrar?: boolean
-  /** The number of the visit that it ends, and of the one whose discharge it cancels. */
-  readonly discharges?: string | undefined
-  readonly readmits?: string | undefined
-  /** The fields that were sent as `""`. */
-  readonly cleared?: readonly string[]
-  /** Set for a FHIR write. An update drops what it omits, unless a message or document set it. */
-  readonly fhir?: 'create' | 'update'
-}
+import type { PatientSource } from './patient-source.ts'
 
 /** What the merge of each field needs to know. */
 interface Merge {

@@ -8,9 +8,7 @@ import { findOutdatedResults } from '../../../../institution/ingest/store-fhir.t
 import { forEachBounded } from '../../../../primitives/bounded.ts'
 import { toHex } from '../../../../primitives/bytes.ts'
 import { groupBy } from '../../../../primitives/collections/group-by.ts'
-import type { Patients } from '../patients/find-patient.ts'
-import type { AdmittedRequest } from '../rules/admit.ts'
-import type { OpenChart, OpenCharts } from '../shared/chart.ts'
+import type { OpenChart } from '../shared/chart.ts'
 import { deduplicationNames } from '../shared/lasting-names.ts'
 import {
   checkEach,
@@ -25,7 +23,6 @@ import {
   allTargets,
   resourceToStore,
   type PlacedWrite,
-  type UnfiledPlaces,
   type WriteTarget,
   type WriteTargets,
 } from '../shared/targets.ts'
@@ -36,23 +33,10 @@ import { keepLevels } from './left-out.ts'
 import { resolveReferences } from './references.ts'
 import { resolveRepeats } from './repeats.ts'
 import { findTarget } from './targets.ts'
+import type { CheckParts, DraftedWrites } from './draft-types.ts'
 
 /** How many writes or charts of one request are checked at a time. */
 export const CHECKS_AT_ONCE = 8
-
-export interface CheckParts {
-  readonly request: AdmittedRequest
-  readonly patients: Patients
-  readonly charts: OpenCharts
-  readonly unfiledPlaces: UnfiledPlaces
-}
-
-export interface DraftedWrites {
-  readonly targets: WriteTargets
-  /** A target that keeps its stored version has no draft. */
-  readonly drafts: ReadonlyMap<WriteTarget, WriteDraft>
-  readonly warnings: readonly Warning[]
-}
 
 /** Opens the charts, and finds the record of each write in each of its charts. */
 export async function findTargets(

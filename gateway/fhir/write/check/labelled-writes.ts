@@ -15,7 +15,7 @@ import { RefusedStep } from '../shared/outcome.ts'
 import { allTargets, resourceToStore, type WriteTarget } from '../shared/targets.ts'
 import type { Write } from '../shared/write.ts'
 import type { CheckedResource } from '../store/overtaken.ts'
-import type { DraftedWrites } from './drafts.ts'
+import type { DraftedWrites } from './draft-types.ts'
 import { labelDrafts } from './labels.ts'
 import { conditionTagsOf } from './targets.ts'
 

@@ -10,7 +10,7 @@ import { groupBy } from '../../../../primitives/collections/group-by.ts'
 import { provisionalAccounts } from '../patients/find-patient.ts'
 import { isOwn } from '../shared/app-marks.ts'
 import type { RefusalsByWrite } from '../shared/outcome.ts'
-import type { CheckParts } from './drafts.ts'
+import type { CheckParts } from './draft-types.ts'
 import type { LabelledWrite } from './labelled-writes.ts'
 
 const REFUSAL_CODES: readonly unknown[] = ['COLLECTION_REFUSED', 'GATEWAY_RECORD_CLOSED']

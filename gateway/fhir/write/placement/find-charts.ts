@@ -11,38 +11,12 @@ import { identifiersOf } from '../../../../interop/fhir/search.ts'
 import { RELATIVE_ROLES } from '../../../../interop/fhir/subjects.ts'
 import { PROVIDER_TYPES } from '../../../../interop/labels/elements.ts'
 import { Refusal } from '../../../core/refusal.ts'
-import type { BundleReferences } from '../shared/bundle-references.ts'
-import type { Lookups } from '../shared/lookups.ts'
 import { catchRefusal, type RefusalsByWrite } from '../shared/outcome.ts'
 import { noPatient, unknownPatient } from '../shared/refusals.ts'
-import type { UnfiledPlaces, PlacedWrite } from '../shared/targets.ts'
+import type { PlacedWrite } from '../shared/targets.ts'
 import { linksIn, type Write } from '../shared/write.ts'
 import { placeByLinks, subjectsOf } from './linked-charts.ts'
-
-export interface ChartFinderParts {
-  readonly bundle: BundleReferences
-  readonly lookups: Pick<Lookups, 'patient' | 'match' | 'chartOf' | 'checkIdentifier'>
-  /** The account of each Patient resource. */
-  readonly accounts: ReadonlyMap<Write, string>
-  /** The institution's own account. */
-  readonly institutionChart: string
-  /** Whether a practitioner or the like is at level U. A labelled one stays with its patient. */
-  readonly isUnlabelled: (write: Write) => boolean
-  /** Whether a write without a chart may go to the catalogue or the uploads. */
-  readonly mayStandAlone: (write: Write, refusals: RefusalsByWrite) => boolean
-  /** Returns the write in the right one of its patient's merged accounts. */
-  readonly moveAfterMerge: (placed: PlacedWrite) => Promise<PlacedWrite>
-  /** The writes of the request that have been refused so far. */
-  readonly refusals: RefusalsByWrite
-  readonly unfiledPlaces: UnfiledPlaces
-}
-
-export interface FoundCharts {
-  /** One for each write, in order. */
-  readonly placed: readonly PlacedWrite[]
-  /** The earlier refusals, and those of the writes that fit no chart. */
-  readonly refusals: RefusalsByWrite
-}
+import type { ChartFinderParts, FoundCharts } from './finder-types.ts'
 
 /** Places each write by the patient whom it names, or else by the writes that it is linked with. */
 export async function findCharts(

@@ -12,7 +12,7 @@ import type { RefusalsByWrite } from '../shared/outcome.ts'
 import { noPatient } from '../shared/refusals.ts'
 import type { PlacedWrite } from '../shared/targets.ts'
 import type { Write } from '../shared/write.ts'
-import type { ChartFinderParts, FoundCharts } from './find-charts.ts'
+import type { ChartFinderParts, FoundCharts } from './finder-types.ts'
 
 /** Whether several patients' records can cite one resource of this type. */
 export const isShared = (type: string): boolean =>

@@ -18,7 +18,8 @@ import { mergeRefusals, RefusedStep, type RefusalsByWrite } from '../shared/outc
 import { noPatient } from '../shared/refusals.ts'
 import type { PlacedWrite, UnfiledPlaces } from '../shared/targets.ts'
 import { linksIn, type Write } from '../shared/write.ts'
-import { findCharts, type ChartFinderParts } from './find-charts.ts'
+import { findCharts } from './find-charts.ts'
+import type { ChartFinderParts } from './finder-types.ts'
 import { followMerge } from './merged.ts'
 
 /** Where the writes of a request go. */

@@ -12,7 +12,8 @@ import type { UnfiledPlaces } from '../shared/targets.ts'
 import type { ParsedWrite, Write } from '../shared/write.ts'
 import { findPersonalDevices } from './devices.ts'
 import { findUnfiled } from './find-unfiled.ts'
-import { rulesFor, type WriteRules } from './write-rules.ts'
+import { rulesFor } from './write-rules.ts'
+import type { WriteRules } from './rule-types.ts'
 
 export interface TransactOptions {
   /** One refusal stops all writes. Otherwise the others are stored. */

@@ -49,7 +49,7 @@ import {
 } from './app-content.ts'
 import { APPLICATION_LIMITS, ApplicationLimits, checkPatientsResource } from './app-limits.ts'
 import { attributeToWriter, withoutAttribution, type Writer } from './orders.ts'
-import type { NewVersion, RuleParts, WriteRules } from './write-rules.ts'
+import type { NewVersion, RuleParts, WriteRules } from './rule-types.ts'
 
 const TRAIL_REASON = 'To add, change or withdraw records with this application.'
 

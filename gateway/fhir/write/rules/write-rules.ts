@@ -7,13 +7,9 @@ import { latestVersion } from '../../../../institution/charts/stored-chart.ts'
 import type { JsonObject } from '../../../../interop/fhir/json.ts'
 import { toHex } from '../../../../primitives/bytes.ts'
 import { memoize } from '../../../../primitives/collections/memoize.ts'
-import type { Caller } from '../../../auth/caller.ts'
-import type { GatewayContext } from '../../../core/context.ts'
 import { forbidden, Refusal } from '../../../core/refusal.ts'
 import { readVersion } from '../../interactions/instance.ts'
 import { dropsOrderMark, isAddedByPatient, markAsRelayed } from '../shared/app-marks.ts'
-import type { BundleReferences } from '../shared/bundle-references.ts'
-import type { Lookups } from '../shared/lookups.ts'
 import { catchRefusal, checkEach, RefusedStep } from '../shared/outcome.ts'
 import type { WriteTarget, WriteTargets } from '../shared/targets.ts'
 import type { ParsedWrite, Write } from '../shared/write.ts'
@@ -27,36 +23,7 @@ import {
   type Writer,
 } from './orders.ts'
 import { readReplaced } from './replaced.ts'
-
-/** A version that is about to be stored in a chart. */
-export interface NewVersion {
-  readonly target: WriteTarget
-  readonly resource: { readonly bytes: Uint8Array }
-}
-
-/** The checks of one kind of writer, in the order in which they run. */
-export interface WriteRules {
-  /** Checks the writes as sent. Returns each, in order, with its writer's marks or with a refusal. */
-  admit(sent: readonly ParsedWrite[]): Promise<readonly ParsedWrite[]>
-  /**
-   * Checks a write against the order that it replaces, and throws its refusal. Returns the marked
-   * resource to store, or undefined if no order is involved.
-   */
-  checkReplaced?(write: Write, targets: readonly WriteTarget[]): Promise<JsonObject | undefined>
-  /** Checks under the charts' locks that the writer may change the records that were found. */
-  checkTargets(targets: WriteTargets): Promise<RefusedStep | undefined>
-  /** Counts the versions that are about to be stored against the writer's quota. */
-  chargeQuota?(changed: readonly NewVersion[]): Promise<RefusedStep | undefined>
-}
-
-export interface RuleParts {
-  readonly context: GatewayContext
-  readonly caller: Caller
-  readonly lookups: Lookups
-  readonly bundle: BundleReferences
-  /** The writes are a bulk import or a document, which pass on what others wrote. */
-  readonly isRelay: boolean
-}
+import type { WriteRules, RuleParts } from './rule-types.ts'
 
 /** Chooses the caller's rules. An application without an `author` cannot write, and is refused already. */
 export function rulesFor(parts: RuleParts): WriteRules {
