@@ -12,6 +12,7 @@ const PAUSE_MS = 5_000
 export class OwnNode {
   readonly #context: GatewayContext
   readonly client: Client | undefined
+  /** Reads charts' logs and other ledger rows, with one call for all concurrent requests. */
   readonly rows: RowRounds
   /**
    * Until when the node is skipped: 0 while it answers, and infinite while one call tries it again.
@@ -24,7 +25,8 @@ export class OwnNode {
     const own = client.transport.nodes().find(({ name }) => name === url)
     this.#context = context
     this.client = own && withTransport(client, own)
-    // A write that is under way when the gateway stops still reads its chart, by itself.
+    // Once the gateway is stopping, the shared call gives no answer instead of an error. A write
+    // that is under way then reads its chart by itself.
     this.rows = shareRows(client, (call) =>
       this.ask(call).catch((error: unknown) => {
         if (!context.signal.aborted) throw error

@@ -39,8 +39,9 @@ import { compareStamps } from './versions.ts'
 import type { ChartView, Resource, Update } from './view.ts'
 
 /**
- * Runs the update rules. Items never change: a step that learns something returns new ones. The
- * draft collects the record versions. The Patient is merged into the last one that the view lists.
+ * Runs the update rules. A step that learns something about an item returns a new item. Only the
+ * references in its resource are changed in place. The draft collects the record versions. The
+ * Patient is merged into the last one that the view lists.
  */
 export async function applyUpdate(conversion: Conversion, view: ChartView): Promise<Update> {
   const bundle = parseWithDecimals(new TextDecoder().decode(conversion.bundle))

@@ -1,4 +1,9 @@
-/** One create, update or deletion, whether it came alone, in a bundle or in a bulk import. */
+/**
+ * One create, update or deletion, whether it came alone, in a bundle or in a bulk import.
+ *
+ * A write is admitted once it has passed the caller's rules in `rules/admit.ts`. The catalogue holds
+ * resources that belong to no patient, such as Medications.
+ */
 import { UUID_URN } from '../../../../interop/fhir/import/names.ts'
 import type { JsonObject } from '../../../../interop/fhir/json.ts'
 import { linksOf, type Link } from '../../../../interop/fhir/links.ts'
@@ -18,7 +23,7 @@ export interface ExportLineFindings {
   readonly floor: number
   /** The export holds each Binary that it attaches, so `floor` covers their content. */
   readonly hasItsFiles: boolean
-  /** It is a stay, and nothing in the export rules out its copy for studies. */
+  /** It is an Encounter, and nothing in the export rules out the copy of it that studies read. */
   readonly hasStayCopy: boolean
 }
 
@@ -59,7 +64,7 @@ export interface Write {
   readonly isCopy?: boolean
   /** For an application's admitted write: the accounts, in hex, to whose charts it may go. */
   readonly allowedAccounts?: readonly string[]
-  /** For a clinician's admitted write that may replace an order: the resource before any marks. */
+  /** For a clinician's admitted write that may replace an order: the resource without its writer. */
   readonly unattributed?: JsonObject
   /** Admission has checked the orders in it, and named their writer. */
   readonly hasCheckedOrders?: boolean

@@ -26,21 +26,25 @@ export async function rebase(
 ): Promise<CheckedResource[]> {
   const kept: CheckedResource[] = []
   const overtaken = []
-  const known = recognise(resources)
-  const barred = await findBlockedByTombstones(stored, scope, known)
-  for (const each of resources.filter((_, at) => !barred.has(known[at]!))) {
-    const place = stored.find(scope, each)
-    const { onlyAfter = latestVersion(place), ...unguarded } = each
-    const state = stateOfRecord(place)
-    // The importer decides whether a closed record takes another version.
+  const recognised = recognise(resources)
+  const barred = await findBlockedByTombstones(stored, scope, recognised)
+  for (const each of resources.filter((_, at) => !barred.has(recognised[at]!))) {
+    const chartRecord = stored.find(scope, each)
+    // `onlyAfter` is the version that was checked. A resource without one takes any version.
+    const { onlyAfter = latestVersion(chartRecord), ...unguarded } = each
+    const state = stateOfRecord(chartRecord)
+    // The importer decides whether a withdrawn or erased record takes another version.
     if (state !== 'live') kept.push(unguarded)
-    else if (onlyAfter === latestVersion(place)) kept.push(each)
+    // Nobody has changed the record.
+    else if (onlyAfter === latestVersion(chartRecord)) kept.push(each)
+    // The change was an earlier attempt's, so the importer will find this resource stored.
     else if (await isStored(stored, scope, each, onlyAfter + 1)) kept.push(each)
-    else if (mayFollow(each)) overtaken.push({ each, place, resource: jsonOf(each) })
+    // Another writer changed the record. A resource that may not follow that change is dropped.
+    else if (mayFollow(each)) overtaken.push({ each, place: chartRecord, resource: jsonOf(each) })
   }
-  const late = new Set(await findOutdatedResults(institution, scope, overtaken))
+  const outdated = new Set(await findOutdatedResults(institution, scope, overtaken))
   const changedMs = institution.client.nowMs()
-  for (const { each, place } of overtaken.filter((one) => !late.has(one)))
+  for (const { each, place } of overtaken.filter((one) => !outdated.has(one)))
     kept.push({ ...each, changedMs, onlyAfter: latestVersion(place) })
   return kept
 }
