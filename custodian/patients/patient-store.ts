@@ -272,11 +272,8 @@ export class PatientStore {
     enrol: (identity: PatientIdentity) => Promise<T>,
   ): Promise<T | undefined> {
     await this.#awaitAndRestoreFiles(sent, account)
-    // Programs load this file on Node 20 too, which cannot hand out a promise's resolver.
     let end = (): void => {}
-    const ended = new Promise<void>((resolve) => {
-      end = resolve
-    })
+    const ended = new Promise<void>((resolve) => (end = resolve))
     let keys: readonly string[] = []
     try {
       const identity = await this.#withClaimLock(account, sent, async () => {
