@@ -82,7 +82,8 @@ const GROUPS = [
   ['gateway/studies.long.test', 'portal/patient.browser', 'portal/records.browser'].map(
     (name) => `test/${name}.ts`,
   ),
-  ['research', 'features', 'staff'].map((name) => `test/portal/${name}.browser.ts`),
+  // research.browser.ts stays apart: after its model, a site would refuse the rewarded table here.
+  ['features', 'staff'].map((name) => `test/portal/${name}.browser.ts`),
   [
     'gateway/payments',
     'e2e/drugs-demo',

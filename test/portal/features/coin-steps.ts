@@ -11,9 +11,6 @@ const STUDY = {
   title: 'Ages of <b>our</b> patients',
   description: 'We count patients by sex.',
   sites: [1],
-  // Another file has fitted a model of the volunteers with diabetes. The site would refuse a table
-  // that adds only two patients to them.
-  cohort: { lacks: [{ codes: ['http://snomed.info/sct|44054006'] }] },
   columns: [{ name: 'sex', kind: 'sex' }],
   privacy: { k: 2 },
   reward: { coins: 1000 },
@@ -21,13 +18,13 @@ const STUDY = {
 
 const press = (page, name) => page.getByRole('button', { name, exact: true }).click()
 
-/** The table holds Ben and the one volunteer without diabetes, so each gets the cap of 100 coins. */
+/** The table holds Ben and at most four volunteers, so each gets the cap of 100 coins. */
 async function runStudy(network) {
   const at = (member) => ({ member, portal: network.gateway(member).portal })
   const people = ['ben', 'lindqvist', 'weber'].map((name) => network.person(name))
   const [ben, { client: researcher }, { client: steward }] = await Promise.all(people)
   const use = { purposes: ['HRESCH'], actions: ['export'], classes: ['research'], days: 30 }
-  await addVolunteers(network.network.directory, 9)
+  await addVolunteers(network.network.directory, 1)
   await grantConsent(ben.client, { grantee: { member: 1 }, ...use }, ben.wallet.tags(0))
   const purchase = { buyer: 4, amount: 1000, reference: 'grant for thanks' }
   await api.confirmPurchase(network.institution(1).client, purchase)
