@@ -14,10 +14,9 @@ import { savedProofKey } from '../../../node/chain/saved-proofs.ts'
 import { pruneBlocks } from '../../../node/snapshot/pruner.ts'
 import type { VaultService } from '../../../node/records/vault-service.ts'
 import { Clinic } from '../../helpers/clinic.ts'
-import { until } from '../../helpers/cluster.ts'
 import { testDirectory } from '../../helpers/directory.ts'
 import { liveTrail } from '../../helpers/worlds/live-trail.ts'
-import { archiveOnNodes } from '../trail/on-nodes.ts'
+import { archiveOnNodes, growWithSnapshots } from '../trail/on-nodes.ts'
 
 t.setTimeout(290_000)
 
@@ -33,12 +32,11 @@ t.test('lists reach below what was pruned, without what only the blocks told', a
   await clinic.run(clinic.grant(patient!), early)
   const node = clinic.nodes[0]!
   const { parts } = node
-  const grow = async (height: number): Promise<void> => { while (parts.store.height < height) await clinic.enrol(1, 'clinician', 1) }
+  const grow = (height: number): Promise<void> => growWithSnapshots(clinic, height)
   await grow(17)
   const late = clinic.request(reader, patient!)
   await clinic.run(late)
   await grow(20)
-  await until(() => parts.maker.newestHeight === 16)
 
   const head = new Head(node)
   const caller = { account: toHex(patient!.account), kind: 'patient', member: 1 } as const

@@ -15,6 +15,20 @@ import { rowsIn } from './scene.ts'
 
 const PAGE = { atHeight: null, after: null, limit: 10, order: 'oldest' }
 
+/**
+ * Adds blocks up to `height`, and waits for the snapshot of every eighth. A node leaves a snapshot
+ * out while it writes the one before, and a busy machine may cut eight blocks in that time.
+ */
+export async function growWithSnapshots(clinic, height) {
+  const { store } = clinic.nodes[0].parts
+  for (;;) {
+    const due = 8 * Math.floor(store.height / 8)
+    await until(() => clinic.nodes.every(({ parts }) => parts.maker.newestHeight === due))
+    if (store.height >= height) return
+    await clinic.enrol(1, 'clinician', 1)
+  }
+}
+
 export async function archiveOnNodes(t, clinic, caller, [early, late]) {
   const { cluster } = clinic
   const vaults = []
@@ -68,8 +82,7 @@ export async function archiveOnNodes(t, clinic, caller, [early, late]) {
   await block()
   for (const i of [1, 0]) await vaults[i].trail.archiver.run()
   const height = 8 * Math.floor(clinic.nodes[0].parts.store.height / 8 + 1)
-  while (clinic.nodes[0].parts.store.height < height) await block()
-  await until(() => clinic.nodes.every(({ parts }) => parts.maker.newestHeight === height))
+  await growWithSnapshots(clinic, height)
   const each = (read) => Promise.all(clinic.nodes.map(({ parts }) => read(parts)))
   t.same(
     await each(async ({ world }) => (await rowsIn(world.rows(), 'auditBySubject')).length),
@@ -113,8 +126,7 @@ export async function archiveOnNodes(t, clinic, caller, [early, late]) {
   await cluster.leader()
   const [patient] = await clinic.patients(1)
   await clinic.run(clinic.grant(patient))
-  while (clinic.nodes[0].parts.store.height < height + 8) await block()
-  await until(() => clinic.nodes.every(({ parts }) => parts.maker.newestHeight === height + 8))
+  await growWithSnapshots(clinic, height + 8)
   for (const name of ['vault', 'mailbox', 'trail', 'indexes'])
     rmSync(join(folders[2], name), { recursive: true })
   t.equal((await cluster.startNode(2, 'behind')).parts.store.floor, height + 8)
