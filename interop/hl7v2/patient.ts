@@ -107,7 +107,7 @@ function readFacts(
   const deniesDeath = hasDied === false || (hasDied === undefined && cleared.includes('deceased'))
   return {
     sender: [sendingApplication, sendingFacility].join(),
-    makesRegistrar: chart.event !== 'A08' || message.sender.registration === true,
+    registers: chart.event !== 'A08' || message.sender.registration === true,
     discharges: chart.event === 'A03' ? visitNumber : undefined,
     readmits: chart.event === 'A13' && omitsDeath ? visitNumber : undefined,
     // `leads` says that the message speaks for patient registration.

@@ -1,4 +1,7 @@
-/** Describes the message or FHIR write from which a patient's details come. */
+/**
+ * Describes the message or FHIR write from which a patient's details come. The gateway sends this to
+ * the custodian as JSON. They may run different releases, so no field can be renamed.
+ */
 
 export interface PatientSource {
   /** The source speaks for registration: it is an ADT message, or its sender's settings say so. */
@@ -13,7 +16,7 @@ export interface PatientSource {
   /** Tells the senders of ADT apart. */
   readonly sender?: string
   /** If the source has authority, its sender becomes a registrar. False for an ordinary A08. */
-  readonly makesRegistrar?: boolean
+  readonly registers?: boolean
   /** The number of the visit that it ends, and of the one whose discharge it cancels. */
   readonly discharges?: string | undefined
   readonly readmits?: string | undefined

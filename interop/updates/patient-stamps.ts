@@ -64,9 +64,9 @@ export function writeStamps(stamps: FieldStamps): JsonObject[] {
  */
 export function isFromNonRegistrar(
   patient: JsonObject | undefined,
-  { sender, makesRegistrar }: PatientSource,
+  { sender, registers }: PatientSource,
 ): boolean {
-  if (sender === undefined || makesRegistrar) return false
+  if (sender === undefined || registers) return false
   const registrars = [...readStamps(patient).keys()].filter((name) =>
     name.startsWith(REGISTRAR_PREFIX),
   )

@@ -147,7 +147,7 @@ function mergeFields(merge: Merge): { fields: Fields; stamps: FieldStamps; isCha
   const { source, hasAuthority, by, before, sent, cleared } = merge
   const oldStamps = inferStamps(merge)
   const isNewRegistrar =
-    hasAuthority && source.makesRegistrar === true && !isRegistrar(oldStamps, by)
+    hasAuthority && source.registers === true && !isRegistrar(oldStamps, by)
   const stamps = isNewRegistrar ? withRegistrar(oldStamps, by) : oldStamps
   const fields = new Map(before)
   let isChanged = isNewRegistrar

@@ -91,3 +91,19 @@ t.test('the order of arrival does not decide a field, and a resend changes nothi
     fc.assert(fc.property(fc.shuffledSubarray(messages, { minLength: 1 }), holds), { seed: 63 }),
   )
 })
+
+t.test('a gateway and a custodian of release 0.4.0 read the same source', async (t) => {
+  const released = (sender, minute, registers) => ({
+    sender,
+    registers,
+    leads: true,
+    time: `2024-05-01T10:${minute}:00Z`,
+  })
+  const named = (family) => ({ resourceType: 'Patient', name: [{ family }] })
+  const registered = mergePatient(undefined, named('Marlow'), released('DESK,', 10, true))
+  const copied = mergePatient(registered, named('Stale'), released('LAB,', 20, false))
+  t.equal(copied.name[0].family, 'Marlow', "a department's copy does not replace registration's")
+
+  const [{ patient }] = convertMessage(patientMessage('A04', 10, '1^^^OAK^MR')).conversions
+  t.match(patient, { registers: true, leads: true, announcesChange: false, cleared: [] })
+})
