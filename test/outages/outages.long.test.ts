@@ -27,6 +27,15 @@ const { names, messages, lives } = bySize({
   full: { names: ALL.map(({ name }) => name), messages: 20, lives: 'life' },
 })
 
+/** Names the case, its last step and the error in one line, since a summary shows no more. */
+function describeFailure(log) {
+  const lines = log.split('\n')
+  const begun = lines.findLastIndex((line) => /^\S+ \(\d+ of|^life-|^Comparing/.test(line))
+  const reached = lines.findLastIndex((line) => /^ {2}[\d.]+ s: /.test(line))
+  const rest = lines.slice(Math.max(begun + 1, reached))
+  return [lines[begun], ...rest.filter((line) => !/^\s+at /.test(line))].join(' | ')
+}
+
 t.setTimeout(0)
 const skip = whyNoNamespace()
 if (skip) t.test('dropped packets and full disks', { skip })
@@ -41,6 +50,6 @@ const { error, stdout, stderr } = await new Promise((resolve) => {
   )
 })
 t.comment(stderr)
-t.error(error)
+t.equal(error, null, error ? describeFailure(stderr) : 'every promise holds')
 t.match(stdout, new RegExp(`^${chosen.length} outages, \\d+ messages and [1-9]\\d* true charts`))
 t.match(stdout, /; \d+ lives, and [1-9]\d* acknowledged writes read at another hospital/)

@@ -11,6 +11,8 @@ import { readAll } from '../../hospital/compare.ts'
 import { Connection, PATIENCE_MS, persist } from '../../hospital/engine.ts'
 
 const APPLICATION = 'QUEUED'
+/** The pause is longer than the gateway's, which tries to reach the members every two seconds. */
+const FIRST_MESSAGE = { attempts: 5, pauseMs: 2_500 }
 
 /** Lies outside the member's folder, which may be destroyed. */
 const stopsFolder = (net, member) => `${net.folderOf(member)}-stops`
@@ -83,6 +85,22 @@ export class Queue {
   }
 
   /**
+   * Queues one result. A gateway charts a message at once if the members do not store it in time, so
+   * another is then sent. Her later messages cannot overtake a queued one.
+   */
+  async #queueFirstMessage(patient) {
+    const countQueued = async () => (await persist(this.status)).queued
+    const before = await countQueued()
+    for (let attempt = 1; attempt <= FIRST_MESSAGE.attempts; attempt++) {
+      await this.#send(patient)
+      if ((await countQueued()) > before) return
+      this.#sent.pop()
+      await sleep(FIRST_MESSAGE.pauseMs)
+    }
+    assert.fail('the gateway charts every message at once, and queues none')
+  }
+
+  /**
    * Has messages acknowledged for a new patient and for the one before her, while none is applied.
    * Returns their number.
    */
@@ -91,8 +109,10 @@ export class Queue {
     this.#sent = []
     const name = `Queue${this.#patients.length}^Bed${this.#member}`
     this.#patients.push({ number: newNumber('Queue'), name, values: [], messages: 0 })
-    for (const isCorrection of [false, true, false])
-      for (const patient of this.#patients.slice(-2)) await this.#send(patient, { isCorrection })
+    const patients = this.#patients.slice(-2)
+    for (const patient of patients) await this.#queueFirstMessage(patient)
+    for (const isCorrection of [true, false])
+      for (const patient of patients) await this.#send(patient, { isCorrection })
     await this.#untilReached('waiting')
     const { queued } = await persist(this.status)
     assert.ok(queued >= this.#sent.length, `only ${queued} of the messages are really queued`)
