@@ -146,8 +146,7 @@ function prepareMerge(
 function mergeFields(merge: Merge): { fields: Fields; stamps: FieldStamps; isChanged: boolean } {
   const { source, hasAuthority, by, before, sent, cleared } = merge
   const oldStamps = inferStamps(merge)
-  const isNewRegistrar =
-    hasAuthority && source.registers === true && !isRegistrar(oldStamps, by)
+  const isNewRegistrar = hasAuthority && source.registers === true && !isRegistrar(oldStamps, by)
   const stamps = isNewRegistrar ? withRegistrar(oldStamps, by) : oldStamps
   const fields = new Map(before)
   let isChanged = isNewRegistrar
