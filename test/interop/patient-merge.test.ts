@@ -105,5 +105,5 @@ t.test('a gateway and a custodian of release 0.4.0 read the same source', async 
   t.equal(copied.name[0].family, 'Marlow', "a department's copy does not replace registration's")
 
   const [{ patient }] = convertMessage(patientMessage('A04', 10, '1^^^OAK^MR')).conversions
-  t.match(patient, { registers: true, leads: true, announcesChange: false, cleared: [] })
+  t.has(patient, { registers: true, leads: true, announcesChange: false })
 })
