@@ -1,14 +1,15 @@
 // Runs a tier of tests in two lanes, the longest files first, and reports the slowest. A spare lane
 // runs the slower files that start no node. The runner starts plain `node`, because the hooks that
 // tap loads for coverage and mocks cost half a second per process.
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { appendFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { findProgram } from '../main/find-program.js'
 import { librariesBundle } from './helpers/bundles/bundle.ts'
+import { filesToRun, PASSED_LIST } from './helpers/runner/gate.ts'
 import { MALLOC_SETTINGS, TEST_FILE_FLAGS } from './helpers/runner/heap.ts'
-import { filesOf, fitsMemory, fitsSpareLane, jobsOf } from './helpers/runner/jobs.ts'
+import { fitsMemory, fitsSpareLane, jobsOf } from './helpers/runner/jobs.ts'
 import { fitsLowPriority, ROOT, strayFiles } from './helpers/runner/jobs.ts'
 import { reservePorts } from './helpers/runner/ports.ts'
 import { newScratchFolder } from './helpers/runner/scratch.ts'
@@ -57,14 +58,18 @@ async function run(files: readonly string[], index: number, ports: string): Prom
   // `env -u`: tap adds its hooks to the environment of every process it starts.
   const args = ['-u', 'NODE_OPTIONS', ...node, 'test/helpers/several.ts', TIER + index, ...files]
   const options = { cwd: ROOT, env, buffered: true, timeout: limits[0], at: null, stack: '' }
-  await t.spawn('env', args, options, name)
+  const { ok } = await t.spawn('env', args, options, name)
+  if (PASSED_LIST !== undefined && ok && readTimes(TIMES).has(files.at(-1)))
+    appendFileSync(PASSED_LIST, `${files.join('\n')}\n`)
   if (scratches.delete(scratch)) remove(scratch)
 }
 
 t.jobs = LANES + 1
 t.setTimeout(0)
-const files = filesOf(TIER).filter((file) => ONLY.test(file))
-if (files.length === 0) throw new Error(`no test file of the tier "${TIER}" matches ${ONLY}`)
+const files = filesToRun(TIER).filter((file) => ONLY.test(file))
+// A full run may be resumed when only a static check or the short tier has failed.
+if (files.length === 0 && TIER !== 'unpassed')
+  throw new Error(`no test file of the tier "${TIER}" matches ${ONLY}`)
 mkdirSync(join(ROOT, '.tap'), { recursive: true })
 writeFileSync(TIMES, '')
 // Both are built here, so that the lanes do not build them at the same time.

@@ -33,6 +33,10 @@ export function secondsOf(file) {
   return Math.max(...known.get(file).split('\t', 2).map(Number))
 }
 
+/** The processor time, of which the gate has a budget. */
+export const processorSecondsOf = (file) =>
+  known.has(file) ? Number(known.get(file).split('\t')[1]) : UNKNOWN_SECONDS
+
 /** Only there to end a hang, so it leaves room for a much slower machine. */
 export const hangLimitMsOf = (file) =>
   1000 * Math.ceil(HANG_SECONDS_MIN + HANG_FACTOR * secondsOf(file))
