@@ -213,11 +213,11 @@ export function createServices(
     updates.requireRunning()
     return respond(request)
   })
-  const identity = new IdentityChecker({ ...parts, member, door: custodian }, keys.reviews)
-  const updates = new Updates({ client, door: custodian, member, packs }, signal)
+  const identity = new IdentityChecker({ ...parts, member, custodian }, keys.reviews)
+  const updates = new Updates({ client, custodian, member, packs }, signal)
   const repair = new PackRepair({ ...options, packsPerSecond: config.repairPacksPerSecond }, parts)
   const compactor = new Compactor({ ...options, masterKey }, parts)
-  const mergedErasures = new MergedErasures({ ...parts, member, door: custodian })
+  const mergedErasures = new MergedErasures({ ...parts, member, custodian })
   // Loaded on first use, because it imports the update rules, which a start does not need.
   const loadMoves = () => import('./erasure/first-copies.ts')
   const followUps = {
@@ -232,13 +232,13 @@ export function createServices(
     {
       ...parts,
       member,
-      door: custodian,
+      custodian,
       isInheriting,
       followUps,
       findFormerAccounts: (group) => tombstones.findFormerAccounts(group),
       async restoreLevels(logs) {
         const { restoreLevels } = await import('./links/restore-levels.ts')
-        await restoreLevels({ client, door: custodian, member, keys, packs }, logs)
+        await restoreLevels({ client, custodian, member, keys, packs }, logs)
       },
     },
   )

@@ -27,7 +27,7 @@ async function checkWrites(context: GatewayContext): Promise<HealthCheck> {
   return writes.ok && text !== undefined ? { ...writes, ok: false, text } : writes
 }
 
-async function checkCustodian({ door: custodian }: Institution): Promise<HealthCheck> {
+async function checkCustodian({ custodian }: Institution): Promise<HealthCheck> {
   // No account has this id, so the custodian gives nothing out.
   const asked = custodian.tagKey(new Uint8Array(32)).then(
     () => undefined,

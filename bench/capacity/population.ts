@@ -68,11 +68,11 @@ export class Population {
   async clientOf(patient: number): Promise<stele.Client> {
     if (this.#clients.has(patient)) return this.#clients.get(patient)!
     const {
-      hospital: { client, door },
+      hospital: { client, custodian },
       physician,
     } = this.#site
     const identifiers = this.#chartOf(patient)[0]!.identifier!
-    const accounts = await door.findAccounts(toIdentity({ identifiers }))
+    const accounts = await custodian.findAccounts(toIdentity({ identifiers }))
     assert.equal(accounts.length, 1, `the accounts of patient ${patient}`)
     const account = accounts[0]!
     const keys = stele.keysFromSeeds(randomBytes(32), randomBytes(32))
@@ -85,7 +85,11 @@ export class Population {
       purposes: ['TREAT'],
       days: 30,
     } as const
-    await stele.grantConsent(own, terms, stele.createTagDictionary((await door.tagKey(account))!))
+    await stele.grantConsent(
+      own,
+      terms,
+      stele.createTagDictionary((await custodian.tagKey(account))!),
+    )
     this.#clients.set(patient, own)
     return own
   }

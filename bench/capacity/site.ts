@@ -61,7 +61,7 @@ export async function openSite(cleanup: Cleanup) {
   }
 
   async function flush(): Promise<void> {
-    const [warning] = await flushIndex(hospital.door)
+    const [warning] = await flushIndex(hospital.custodian)
     // The custodian stops waiting after 45 s, which a busy machine can need.
     if (warning?.includes('CUSTODIAN_INDEX_PENDING')) return flush()
     if (warning !== undefined) throw new Error(warning)
@@ -82,7 +82,7 @@ export async function openSite(cleanup: Cleanup) {
       stop: () => custodian.stop(),
       async start(): Promise<void> {
         custodian = await startCustodian()
-        await retry(hospital.client, () => hospital.door.tagKey(grantee.account))
+        await retry(hospital.client, () => hospital.custodian.tagKey(grantee.account))
       },
     },
 

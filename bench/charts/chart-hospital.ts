@@ -69,8 +69,8 @@ export class ChartHospital {
     return new ChartHospital(hospital, physician, network.directory)
   }
 
-  get custodian(): Institution['door'] {
-    return this.#hospital.door
+  get custodian(): Institution['custodian'] {
+    return this.#hospital.custodian
   }
 
   get physician(): stele.Client {
@@ -126,13 +126,16 @@ export class ChartHospital {
   }
 }
 
-export async function enrol({ client, door, member }: Institution, kind: 'patient' | 'clinician') {
+export async function enrol(
+  { client, custodian, member }: Institution,
+  kind: 'patient' | 'clinician',
+) {
   const { chain, transport } = client
   const wallet = stele.createWallet({ chain: chain.id })
   const { tagKey } = wallet.addRelation(member)
   const { account } = await stele.enrolAccount(client, { kind, keys: wallet.keys(0) })
   wallet.setAccount(0, account)
-  if (kind === 'patient') await door.keepRelation(account, tagKey!)
+  if (kind === 'patient') await custodian.keepRelation(account, tagKey!)
   return {
     client: stele.createClient({ chain, transport, account: wallet.account(0) }),
     tags: wallet.tags(0),

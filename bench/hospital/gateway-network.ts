@@ -77,7 +77,7 @@ export async function startGatewayNetwork(
       const sealKey = keys.sealKeys.publicKey
       await claimAccount(hospital.client, { account, signKey, sealKey })
       const patient = stele.createClient({ chain, transport, account: { id: account, ...keys } })
-      const tags = stele.createTagDictionary((await hospital.door.tagKey(account))!)
+      const tags = stele.createTagDictionary((await hospital.custodian.tagKey(account))!)
       const terms = { grantee: { member: 2 }, purposes: ['TREAT'], days: 2 } as const
       await stele.grantConsent(patient, terms, tags)
       return patient

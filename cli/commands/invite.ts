@@ -86,10 +86,7 @@ async function run(options: InviteOptions): Promise<void> {
   }
 }
 
-async function inviteeOf(
-  options: InviteOptions,
-  { door: custodian }: Institution,
-): Promise<Invitee> {
+async function inviteeOf(options: InviteOptions, { custodian }: Institution): Promise<Invitee> {
   const { role, specialty, licensed = false, identifier, subject, sameAs } = options
   const known = subject && (await custodian.patient(subject)).identity
   const name = options.name ?? known?.names[0]

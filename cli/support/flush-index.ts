@@ -3,6 +3,6 @@ import { flushIndex } from '../../institution/ingest/flush-index.ts'
 import type { Institution } from '../../institution/core/institution.ts'
 import { say } from './output.ts'
 
-export async function flushOrWarn({ door: custodian }: Pick<Institution, 'door'>): Promise<void> {
+export async function flushOrWarn({ custodian }: Pick<Institution, 'custodian'>): Promise<void> {
   for (const warning of await flushIndex(custodian)) say(`warning: ${warning}`)
 }

@@ -19,7 +19,7 @@ import { BACKUP_TIMES } from '../backup/backups.ts'
 
 /** What it takes to store a new version. */
 export interface NameParts extends PackParts {
-  readonly door: Institution['door']
+  readonly custodian: Institution['custodian']
   readonly signal: AbortSignal
 }
 

@@ -52,7 +52,7 @@ export const LEFT_REASONS = {
 } as const
 export type LeftReason = keyof typeof LEFT_REASONS
 
-export interface RepackParts extends Pick<Institution, 'client' | 'door' | 'member'> {
+export interface RepackParts extends Pick<Institution, 'client' | 'custodian' | 'member'> {
   readonly keys: KeyReader
   readonly labeller: Labeller
 }
@@ -89,7 +89,7 @@ export async function repackChart(
   subject: Uint8Array,
   options: RepackOptions = {},
 ): Promise<RepackResult> {
-  const { door: custodian } = services
+  const { custodian } = services
   const before = await readStoredChart(services, subject)
   const originalsToRepack = [...before.originals.values()].filter(({ record }) =>
     needsRepack(before, fromHex(record)),

@@ -8,7 +8,7 @@ import type { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
 
 export interface UpdateParts extends Pick<ReadParts, 'packs'> {
   readonly client: Client
-  readonly door: CustodianDoorClient
+  readonly custodian: CustodianDoorClient
   readonly member: number
 }
 

@@ -32,7 +32,7 @@ export async function addRecentResult({
   writeFileSync(file, JSON.stringify(result))
   const hospital = await openSampleInstitution(directory, 1)
   try {
-    const [ben] = await hospital.door.searchPatients('Okafor')
+    const [ben] = await hospital.custodian.searchPatients('Okafor')
     const options = {
       subject: ben!.account,
       source: { system: 'urn:stele:importer', value: 'lab' },

@@ -128,7 +128,7 @@ async function stopDuplicate({ stage, members, carla }: Scene, say: Say): Promis
 
   say("the custodian is back, and a stranger gives Carla's number, spelled with a space")
   await assert.rejects(enrolWith(value.replace('-', ' ')), { code: 'PATIENT_MISMATCH' })
-  const reviews = await institution.door.reviews('list', {})
+  const reviews = await institution.custodian.reviews('list', {})
   assert.deepEqual(
     reviews.map(({ reason, account, others }) => [reason, account, others.map(toHex)]),
     [['duplicate', null, [toHex(carla.id)]]],

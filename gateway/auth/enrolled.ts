@@ -76,7 +76,7 @@ const enrolmentMark = (id: string): string => `caller ${id}`
 /** Whether the caller was ever enrolled. It works even after the gateway has lost its store. */
 export async function wasEnrolled(context: GatewayContext, id: string): Promise<boolean> {
   const { card } = callerKeys((label) => context.secret(label), id)
-  const { door: custodian } = context.institution
+  const { custodian } = context.institution
   if ((await custodian.enrolment(cardId(card))) !== undefined) return true
   return context.service(NetworkMarks).has(enrolmentMark(id))
 }
@@ -90,7 +90,7 @@ export async function enrolCaller(
   const { card } = callerKeys((label) => context.secret(label), id)
   // A recovered custodian has forgotten all enrolments, so we look for the account on the network
   // before we enrol another.
-  if ((await institution.door.enrolment(cardId(card))) === undefined) {
+  if ((await institution.custodian.enrolment(cardId(card))) === undefined) {
     let account = await context.service(NetworkMarks).read<string>(enrolmentMark(id))
     if (account === undefined && readBack) account = await findReadBackAccount(context, card)
     if (account !== undefined) return { account: fromHex(account), isNew: false }

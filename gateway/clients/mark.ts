@@ -179,7 +179,7 @@ export class GatewayMark {
   #syncWithCustodian(): Promise<void> {
     const context = this.#context
     const clients = context.service(Clients)
-    const { door: custodian } = context.institution
+    const { custodian } = context.institution
     const gateway = context.secret('mark')
     return context.locks.run('mark', async () => {
       this.#syncedAtMs = -Infinity

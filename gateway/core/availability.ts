@@ -160,7 +160,7 @@ export class Availability {
     // Only health probes test the custodian's link: that costs a signed read, and only updates need
     // it.
     const link = new DependencyWatch(async () => {
-      const { door: custodian } = this.#context.institution
+      const { custodian } = this.#context.institution
       const isLinked = await custodian.reachesNode().catch(unlessCustodianDown)
       return isLinked === false ? { text: 'the custodian cannot read from its node' } : undefined
     })
@@ -194,7 +194,7 @@ function unlessCustodianDown(error: unknown): undefined {
 
 async function custodianFault({ institution }: GatewayContext): Promise<Fault | undefined> {
   try {
-    const freeBytes = await institution.door.freeBytes()
+    const freeBytes = await institution.custodian.freeBytes()
     return freeBytes === undefined ? undefined : diskFault('custodian', judgeStorage(freeBytes))
   } catch (error) {
     return isCustodianLeaving(error)

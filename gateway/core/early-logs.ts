@@ -34,7 +34,7 @@ export class EarlyLogs {
 
   /** Asks the node and the custodian side by side, for a chart that the request is likely to need. */
   expect(account: string): void {
-    const { door: custodian } = this.#context.institution
+    const { custodian } = this.#context.institution
     const subject = fromHex(account)
     const read = this.#begin(account)
     read.tombstones = this.#optional(custodian.tombstones({ kind: 'accounts', value: [subject] }))

@@ -11,7 +11,7 @@ export async function findErasureMs(
   const subject = fromHex(account)
   // An erasure destroys the tag key, so a patient who still has one is not erased. A restore can
   // lose the key too, so without one we ask the ledger.
-  if ((await institution.door.tagKey(subject)) !== undefined) return undefined
+  if ((await institution.custodian.tagKey(subject)) !== undefined) return undefined
   const erasures = await listErasures(institution.client, { subject })
   return erasures.find(({ all, waiting }) => all && !waiting)?.timeMs
 }

@@ -7,6 +7,7 @@
 import { withTransport } from '../../client/create-client.ts'
 import type { Transport } from '../../client/transports/transport.ts'
 import type { Institution } from '../../institution/core/institution.ts'
+import { withCustodian } from '../../institution/core/with-custodian.ts'
 import type { Term } from '../database/lease.ts'
 
 export function fencedInstitution(institution: Institution, term: Term): Institution {
@@ -32,7 +33,7 @@ export function fencedInstitution(institution: Institution, term: Term): Institu
     known.set(transport, made)
     return made
   }
-  const custodian = new Proxy(institution.door, {
+  const custodian = new Proxy(institution.custodian, {
     get(target, name) {
       const member: unknown = Reflect.get(target, name)
       if (typeof member !== 'function') return member
@@ -43,5 +44,5 @@ export function fencedInstitution(institution: Institution, term: Term): Institu
     },
   })
   const client = withTransport(institution.client, fenced(institution.client.transport))
-  return { ...institution, client, door: custodian }
+  return withCustodian({ ...institution, client }, custodian)
 }

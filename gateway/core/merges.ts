@@ -103,7 +103,7 @@ export async function patientDetails(
   const isClosed = (await closedAmong(context, [account])).has(account)
   const identity = isClosed
     ? NO_IDENTITY
-    : await readShownIdentity(context.institution.door, fromHex(account))
+    : await readShownIdentity(context.institution.custodian, fromHex(account))
   const { names, birthDates, identifiers, deceased } = identity
   return { account, names, birthDates, identifiers, deceased }
 }

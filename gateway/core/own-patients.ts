@@ -26,7 +26,7 @@ export async function findOwnPatients(
   institution: Institution,
   text: string,
 ): Promise<OwnPatient[]> {
-  const { client, door: custodian } = institution
+  const { client, custodian } = institution
   const matches = await custodian.searchPatients(text.trim().slice(0, 200).toWellFormed())
   return Promise.all(
     (await withoutErased(institution, matches)).map(async ({ account, name, birthDate }) => ({
@@ -39,7 +39,7 @@ export async function findOwnPatients(
 }
 
 async function findByIdentifier(
-  custodian: Institution['door'],
+  custodian: Institution['custodian'],
   text: string,
 ): Promise<Uint8Array[]> {
   const accounts: Uint8Array[] = []
@@ -53,7 +53,7 @@ async function findByIdentifier(
 
 /** Finds a patient here by her account in hex, record number or SYSTEM|VALUE, if just one fits. */
 export async function findPatientAccount(
-  { client, door: custodian, member }: Institution,
+  { client, custodian, member }: Institution,
   text: string,
 ): Promise<{ patient: string; hasWallet: boolean } | undefined> {
   const isAccount = /^[0-9a-f]{64}$/.test(text)

@@ -32,7 +32,7 @@ export class Faults {
   }
 
   async #isAvailable(): Promise<boolean> {
-    const { client, door: custodian } = this.#context.institution
+    const { client, custodian } = this.#context.institution
     const availability = this.#context.service(Availability)
     try {
       await availability.require('writes')

@@ -73,7 +73,7 @@ export class HeldStore {
     const unreadRecords = ids.map((id) => this.#recordOf(prefix, id))
     while (unreadRecords.length > 0) {
       const request = { records: unreadRecords.splice(0, HELD_LIMITS.perRequest), isContent: false }
-      for (const { record, bytes } of await this.#institution.door.readHeld(request))
+      for (const { record, bytes } of await this.#institution.custodian.readHeld(request))
         found.set(idIn(record), JSON.parse(new TextDecoder().decode(bytes)) as T)
     }
     return found
@@ -82,7 +82,7 @@ export class HeldStore {
   /** Reads the bytes of a held message. Throws a 503 if the custodian cannot open it. */
   async message(id: string): Promise<Uint8Array> {
     const request = { records: [this.#recordOf('held', id)], isContent: true }
-    const [found] = await this.#institution.door.readHeld(request)
+    const [found] = await this.#institution.custodian.readHeld(request)
     if (found === undefined) throw unreadable()
     return found.bytes
   }

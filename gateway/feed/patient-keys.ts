@@ -16,7 +16,7 @@ export const numberKeys = (identity: PatientIdentity): string[] =>
 
 /** Finds the accounts that have these numbers. `merged` also has the accounts merged with them. */
 export async function findOwners(
-  { institution: { client, door: custodian } }: GatewayContext,
+  { institution: { client, custodian } }: GatewayContext,
   identity: PatientIdentity,
 ): Promise<{ owners: string[]; merged: string[] }> {
   const owners = await custodian.findAccounts(identity)
@@ -29,7 +29,7 @@ export async function findOwners(
 
 /** Finds the keys under which messages of these patients may be queued. It asks no node. */
 export async function findKeys(
-  { institution: { door: custodian } }: GatewayContext,
+  { institution: { custodian } }: GatewayContext,
   { identities = [], accounts = [] }: NamedPatients,
 ): Promise<string[]> {
   const keys = identities.flatMap(numberKeys)

@@ -95,7 +95,7 @@ export async function hasEarlierHeldMessage(
 ): Promise<boolean> {
   const queue = context.service(ReviewQueue)
   if ((await queue.order()).all.size === 0) return false
-  const owners = await context.institution.door.findAccounts(identity)
+  const owners = await context.institution.custodian.findAccounts(identity)
   return (await queue.order()).blocks([...numberKeys(identity), ...owners.map(toHex)])
 }
 

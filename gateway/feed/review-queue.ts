@@ -364,7 +364,7 @@ export class ReviewQueue {
    */
   async #requirePatientKeys({ accounts }: Held): Promise<void> {
     for (const account of accounts) {
-      if (await this.#context.institution.door.tagKey(fromHex(account))) continue
+      if (await this.#context.institution.custodian.tagKey(fromHex(account))) continue
       if (await isErased(this.#context, account)) continue
       throw new Refusal(409, 'CUSTODIAN_KEYS_MISSING', "the custodian lacks its patient's keys")
     }

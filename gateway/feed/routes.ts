@@ -60,7 +60,7 @@ export function serveFeed(api: PortalApi, context: GatewayContext): void {
    */
   async function requireMatch(held: Held, account: string): Promise<void> {
     if (held.accounts.includes(account) || held.doubt?.candidates.includes(account)) return
-    const accountIdentity = await context.institution.door.identity(fromHex(account))
+    const accountIdentity = await context.institution.custodian.identity(fromHex(account))
     if (isSamePerson(accountIdentity, (await open(held)).claim)) return
     throw new Refusal(
       403,
@@ -85,7 +85,7 @@ export function serveFeed(api: PortalApi, context: GatewayContext): void {
   })
 
   method('feed.message', MESSAGE, async ({ id, search = '' }): Promise<HeldDetails> => {
-    const { door: custodian } = context.institution
+    const { custodian } = context.institution
     const held = await queue().first(id)
     const { message, claim } = await open(held)
     const query = search.trim().toWellFormed()

@@ -146,7 +146,7 @@ export class AliasRecovery {
    */
   async #restoreChart(account: string, height: number): Promise<boolean> {
     const { institution, signal } = this.#context
-    const { door: custodian } = institution
+    const { custodian } = institution
     const aliases = this.#context.service(Aliases)
     const key = await aliases.memoKey()
     const subject = fromHex(account)
@@ -193,7 +193,7 @@ export class AliasRecovery {
    * tag key is erased or lost. A patient's card may have brought a lost key back since.
    */
   async #haveMoved(fromPrefix: string, to: Uint8Array): Promise<boolean> {
-    const { client, door: custodian } = this.#context.institution
+    const { client, custodian } = this.#context.institution
     const from = await subjectOfPrefix(this.#context, fromHex(fromPrefix))
     if (from === undefined) return false
     if ((await custodian.tagKey(from)) === undefined) return true

@@ -52,7 +52,7 @@ export async function listMarks({ client }: Institution, signal: AbortSignal): P
 
 /** Whether the custodian has the key of a live mark, so that a failed read may succeed later. */
 export async function mayOpen(
-  { client, door: custodian }: Institution,
+  { client, custodian }: Institution,
   record: Uint8Array,
 ): Promise<boolean> {
   const entry = historyOf((await followChartLog(client, client.signer().id)).chart, record).at(-1)
@@ -63,7 +63,7 @@ export async function mayOpen(
  * Stores marks in one attempt, which is safe to repeat. False if the protocol has no room for them.
  */
 export async function storeMarks(
-  { client, door: custodian, member }: Institution,
+  { client, custodian, member }: Institution,
   marks: readonly (readonly [record: string, sealed: string])[],
   signal: AbortSignal,
 ): Promise<boolean> {

@@ -88,7 +88,7 @@ export class NetworkMarks {
   async #fetchSealed(record: Uint8Array): Promise<string> {
     const { institution } = this.#context
     const id = toHex(record)
-    const { door: custodian } = institution
+    const { custodian } = institution
     const [found] = await custodian.readHeld({ records: [record], isContent: true })
     const mayBecomeReadable =
       found === undefined && (await this.#chart.mayOpen(institution, record))

@@ -195,7 +195,7 @@ export class Position {
   async #reportCount(count: number): Promise<number> {
     const gateway = this.#context.secret('position')
     const keep = [{ name: gateway, revision: count, value: new Uint8Array(0) }]
-    const { door: custodian } = this.#context.institution
+    const { custodian } = this.#context.institution
     // `newer` has the custodian's entry only if its revision is higher than the one that we sent.
     const { newer } = await custodian.gatewayMark({ gateway, keep })
     return newer[0]?.revision ?? count

@@ -48,7 +48,7 @@ export const NO_PACKS = ['UPGRADE_VOTE_MISSING', 'RPC_METHOD_UNKNOWN', 'RPC_NOT_
 export interface PackParts extends SharedAnswers {
   readonly client: Client
   /** A program's own key store may lack the optional ones. Only the chart's own tombstones hold then. */
-  readonly door: Pick<CustodianDoorClient, 'findKeys' | 'keepPack' | 'packNotes'> &
+  readonly custodian: Pick<CustodianDoorClient, 'findKeys' | 'keepPack' | 'packNotes'> &
     Partial<Pick<CustodianDoorClient, 'tagKey' | 'tombstones' | 'erasedLevels' | 'titledRecords'>>
   readonly member: number
 }
@@ -234,7 +234,7 @@ export class StoredChart {
     { digest, former }: Naming,
     isCurrent = false,
   ): { readonly live: StoredVersion[]; readonly closed: RemovedVersion[] } {
-    const { client, door: custodian } = this.parts
+    const { client, custodian } = this.parts
     const digests = former === undefined ? [digest] : [digest, former.digest]
     const versions: { readonly state: ChartEntry['state']; readonly version: StoredVersion }[] = []
     original?.versions.forEach(({ registrar, confidentiality, commitments }, i) => {
@@ -315,7 +315,7 @@ export class StoredChart {
 
   /** Asks the custodian for a pack's notes, by slot. It has them for the entries whose keys it has. */
   notesOf(pack: Uint8Array): Promise<Map<number, Uint8Array>> {
-    const { client, door: custodian } = this.parts
+    const { client, custodian } = this.parts
     const name = bytesToText(pack)
     if (!this.#notes.has(name)) {
       const notes = retry(client, () => custodian.packNotes(pack))

@@ -16,6 +16,9 @@ import { readKeys } from '../../keystore/keys.ts'
 export interface Institution {
   readonly member: number
   readonly client: Client
+  /** The client of the institution's custodian. */
+  readonly custodian: CustodianDoorClient
+  /** The same client as `custodian`. The SDK's functions read this field, so replace it in a copy that you pass to them. */
   readonly door: CustodianDoorClient
   readonly senders: Senders
   /** Once it is loaded or refreshed, `client` also falls back to the nodes that members have announced. */
@@ -35,7 +38,7 @@ export async function openInstitution(config: CustodianConfig, passphrase: strin
   const client = createClient({ transport, chain, account: institutionAccount(chain.id, config.member, operator.sign, operator.seal) })
   const door = new CustodianDoorClient({ socket: config.socket, remote: config.remote, silenceMs })
   return {
-    member: config.member, client, door, addresses, senders: config.senders ?? [],
+    member: config.member, client, custodian: door, door, addresses, senders: config.senders ?? [],
     async close() {
       door.close()
       await transport.close()

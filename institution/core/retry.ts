@@ -55,7 +55,7 @@ export async function retryUnawaited<T>(client: Client, attempt: () => Promise<T
  * Wraps a custodian's client so that a request which times out is sent again. An import thus
  * outlasts a busy custodian. Every request is safe to repeat.
  */
-export function waitingCustodian(custodian: Institution['door']): Institution['door'] {
+export function waitingCustodian(custodian: Institution['custodian']): Institution['custodian'] {
   return new Proxy(custodian, {
     get(target, name) {
       const member: unknown = Reflect.get(target, name)

@@ -1,4 +1,5 @@
 /** Enrols an account with which a person only acts for patients. */
+import type { Institution } from '../core/institution.ts'
 import type { Card } from './card-file.ts'
 import { enrol, type EnrolDesk } from './enrolment.ts'
 
@@ -8,7 +9,7 @@ import { enrol, type EnrolDesk } from './enrolment.ts'
  * to repeat.
  */
 export async function enrolActing(
-  { member, client, door: custodian }: EnrolDesk,
+  { member, client, custodian }: Pick<Institution, 'client' | 'custodian' | 'member'>,
   keys: Pick<Card, 'signKey' | 'sealKey'>,
 ): Promise<Uint8Array> {
   const withoutTagKey: EnrolDesk['door'] = {

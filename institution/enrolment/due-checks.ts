@@ -32,7 +32,7 @@ export async function checkDueAccounts(
   parts: Parameters<typeof checkElsewhere>[0],
   { reservedLookups = 0, onProgress }: DueOptions,
 ): Promise<DueChecks> {
-  const due = await parts.door.reviews('unchecked', {})
+  const due = await parts.custodian.reviews('unchecked', {})
   const causes = new Set<string>()
   let checked = 0
   let claimsSent = 0

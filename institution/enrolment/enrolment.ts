@@ -92,6 +92,7 @@ export async function enrolPatient(
   stage?: (enrolment: Transaction) => Promise<void>,
 ): Promise<Enrolled & { readonly elsewhere: CheckResult }> {
   const { client, door } = desk
+  const checkParts = { ...desk, custodian: door }
   const about = cardId(card)
   const earlier = await door.enrolment(about)
   // A new card has no account yet, so its id stands in for one that nothing is known about.
@@ -102,7 +103,7 @@ export async function enrolPatient(
   for (const doubt of doubts) await requireApproval(door, doubt)
   const isPlainNewcomer = account === about && doubts.length === 0 && !samePerson
   const built = stage && isPlainNewcomer ? buildEnrolment(client, 'patient', card) : undefined
-  const [lookup] = await Promise.all([lookElsewhere(desk, account === about ? undefined : account, identity), built && stage?.(built)])
+  const [lookup] = await Promise.all([lookElsewhere(checkParts, account === about ? undefined : account, identity), built && stage?.(built)])
   // An outage must not let through what an earlier attempt has stopped.
   const wasStopped = (review: Review): boolean =>
     review.reason === 'deceased-elsewhere' && identityTerms(review.identity).some((term) => lookup.terms.includes(term))
@@ -114,7 +115,7 @@ export async function enrolPatient(
   const begun = await begin(desk, 'patient', card, undefined, built)
   if ('body' in begun && doubts.length === 0 && !samePerson) {
     const height = await inRound?.(begun)
-    if (height !== undefined) return { account: begun.id, height, isNew: true, elsewhere: await tellPatients(desk, begun.id, lookup) }
+    if (height !== undefined) return { account: begun.id, height, isNew: true, elsewhere: await tellPatients(checkParts, begun.id, lookup) }
   }
   const enrolled = await complete(client, begun)
   // An erasure finds a review by its account.
@@ -123,7 +124,7 @@ export async function enrolPatient(
   if (isApproved) await door.claimIdentity(enrolled.account, identity, 'confirm')
   else await claimIdentity(door, enrolled.account, identity, samePerson ? 'confirm' : 'add')
   if (samePerson) await closeDuplicateReview(door, { about, account: enrolled.account, identity })
-  return { ...enrolled, elsewhere: await tellPatients(desk, enrolled.account, lookup) }
+  return { ...enrolled, elsewhere: await tellPatients(checkParts, enrolled.account, lookup) }
 }
 
 /** The account that a card says it became, if the ledger proves it and the account has signed the tag key: whoever writes another one's account on a card would get records under an own tag key. */

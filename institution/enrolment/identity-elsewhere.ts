@@ -28,7 +28,7 @@ export interface CheckParts {
   readonly member: number
   readonly client: Client
   /** The connection to the institution's custodian. */
-  readonly door: Pick<CustodianDoorClient, 'reviews' | 'identity'>
+  readonly custodian: Pick<CustodianDoorClient, 'reviews' | 'identity'>
   /** A height that a quorum confirmed after the request arrived. It spares the search that wait. */
   readonly minHeight?: number | undefined
   /** Ends the work early, which leaves the check due. */
@@ -57,7 +57,7 @@ const searches = new WeakMap<Client, SharedSearch>()
 
 /** Searches for the identifiers that were not checked for her account, if she has one. A failure only defers. */
 export async function lookElsewhere(
-  { member: ownMember, client, door: custodian, signal, minHeight }: CheckParts,
+  { member: ownMember, client, custodian, signal, minHeight }: CheckParts,
   account: Uint8Array | undefined,
   identity: PatientIdentity,
 ): Promise<Lookup> {
@@ -241,7 +241,7 @@ async function sendClaim(
  * staff may check one account at once.
  */
 async function updateCheck(
-  { door: custodian }: CheckParts,
+  { custodian }: CheckParts,
   account: Uint8Array,
   change: (stored: IdentityCheck) => IdentityCheck,
 ): Promise<IdentityCheck> {
@@ -259,10 +259,10 @@ export const deathElsewhere = (
 
 /** Checks an account that exists already. A dead match cannot stop it, and opens a review. */
 export async function checkElsewhere(
-  parts: CheckParts & { readonly door: Pick<CustodianDoorClient, 'patient'> },
+  parts: CheckParts & { readonly custodian: Pick<CustodianDoorClient, 'patient'> },
   account: Uint8Array,
 ): Promise<CheckResult & Pick<Matches, 'lookupsLeft'> & { readonly review: Review | undefined }> {
-  const { door: custodian } = parts
+  const { custodian } = parts
   const { identity } = await custodian.patient(account)
   const lookup = await lookElsewhere(parts, account, identity)
   const isAboutThisDeath = (review: Review): boolean =>
@@ -287,7 +287,7 @@ export async function checkElsewhere(
 export async function collectDisputes({
   member,
   client,
-  door: custodian,
+  custodian,
   signal,
 }: CheckParts): Promise<Uint8Array[]> {
   const answers = (await listNotices(client, signal && { signal })).notices.flatMap(

@@ -18,8 +18,9 @@ import { enrolPatient } from './enrolment.ts'
 import type { CheckParts } from './identity-elsewhere.ts'
 import type { Institution } from '../core/institution.ts'
 import { retry } from '../core/retry.ts'
+import { withCustodian } from '../core/with-custodian.ts'
 
-type Parts = Pick<Institution, 'client' | 'door' | 'member'> & Pick<CheckParts, 'minHeight'>
+type Parts = Pick<Institution, 'client' | 'custodian' | 'member'> & Pick<CheckParts, 'minHeight'>
 
 /** How many enrolments each client has under way. */
 const enrolmentsRunning = new WeakMap<Client, number>()
@@ -62,7 +63,7 @@ export async function enrolUnclaimed(
       ? undefined
       : (enrolment: Transaction) => stageEarly(institution, enrolment, card.tagKey, identity)
   const { account } = await enrolPatient(
-    institution,
+    withCustodian(institution, institution.custodian),
     card,
     identity,
     allowsTakenNumbers,
@@ -74,13 +75,13 @@ export async function enrolUnclaimed(
   await carryRefusals(institution, account)
   // Records that came before the patient file would be nobody's after the loss of the custodian. So
   // if no round has backed the file up, that is done before the caller can store any.
-  if (height === undefined) await retry(client, () => institution.door.backUp(account))
+  if (height === undefined) await retry(client, () => institution.custodian.backUp(account))
   return account
 }
 
 /** Has the custodian stage her first backup. After a passing fault, `enrolInRound` does that too. */
 async function stageEarly(
-  { door: custodian }: Parts,
+  { custodian }: Parts,
   { bytes: transaction }: Transaction,
   tagKey: Uint8Array,
   { notes, ...identity }: PatientIdentity,
@@ -94,7 +95,7 @@ async function stageEarly(
 
 /** Has the custodian enrol her, keep her identity and back it up. Undefined if it has not done all. */
 async function enrolInRound(
-  { client, door: custodian }: Parts,
+  { client, custodian }: Parts,
   { id: subject, bytes: transaction }: Transaction,
   { notes, ...identity }: PatientIdentity,
 ): Promise<number | undefined> {
@@ -108,7 +109,7 @@ async function enrolInRound(
  * asked for an account's tombstones.
  */
 export async function carryRefusals(
-  { client, door: custodian }: Parts,
+  { client, custodian }: Parts,
   account: Uint8Array,
 ): Promise<void> {
   await retry(client, () => custodian.tombstones({ kind: 'accounts', value: [account] }))

@@ -16,7 +16,7 @@ import type { CheckParts } from '../enrolment/identity-elsewhere.ts'
 import { carryRefusals, enrolUnclaimed } from '../enrolment/unclaimed.ts'
 import { ERASED_PERSON, isErasedPerson } from '../tombstones/consult.ts'
 
-type Parts = Pick<Institution, 'client' | 'door' | 'member'> & Pick<CheckParts, 'minHeight'>
+type Parts = Pick<Institution, 'client' | 'custodian' | 'member'> & Pick<CheckParts, 'minHeight'>
 
 const NO_ACCOUNT = {
   none: 'the patient has no account',
@@ -68,7 +68,7 @@ export async function findOrEnrol(
   const found = await lookUpAccount(parts, identity)
   if ('account' in found) {
     const { account } = found
-    await claimIdentity(parts.door, account, withoutAccountId(identity, account), 'check')
+    await claimIdentity(parts.custodian, account, withoutAccountId(identity, account), 'check')
     // An earlier attempt may have ended just after the enrolment, so its last step is repeated:
     // copying her refusals from any account of hers that was erased.
     if (options.enrols) await carryRefusals(parts, account)
@@ -86,7 +86,7 @@ export async function findOrEnrol(
 
 /** The first step of `findOrEnrol`. The caller must compare the details before it stores anything. */
 export async function lookUpAccount(
-  { door: custodian }: Pick<Parts, 'door'>,
+  { custodian }: Pick<Parts, 'custodian'>,
   identity: PatientIdentity,
 ): Promise<PatientAccount | NoAccount<'none' | 'several' | 'unidentified'>> {
   const accounts = await custodian.findAccounts(identity)

@@ -17,7 +17,7 @@ import { isUnclaimed } from '../enrolment/unclaimed.ts'
  *   account id or by an agreeing identifier.
  */
 export async function correctedFields(
-  { client, door: custodian }: Pick<Institution, 'client' | 'door'>,
+  { client, custodian }: Pick<Institution, 'client' | 'custodian'>,
   account: Uint8Array,
   claim: PatientIdentity,
   isByAccountId: boolean,

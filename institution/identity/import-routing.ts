@@ -24,7 +24,7 @@ import { retry } from '../core/retry.ts'
 import { parseResource } from '../tombstones/fingerprints.ts'
 import { findOrEnrol, withoutAccountId, type FileEnrolment, type NoAccount } from './account.ts'
 
-type Parts = Pick<Institution, 'client' | 'door' | 'member'>
+type Parts = Pick<Institution, 'client' | 'custodian' | 'member'>
 
 export interface RoutingOptions extends Pick<FileEnrolment, 'receivedMs'> {
   /** The account for everything. Without it, each patient's account is found by identifier. */
@@ -70,7 +70,7 @@ export async function findRoutes(
   plan: Pick<ImportPlan, 'patients' | 'requireOnePatient'>,
   { subject: namedAccount, source }: RoutingOptions,
 ): Promise<Omit<Routing, 'warnings'>> {
-  const { client, door: custodian } = parts
+  const { client, custodian } = parts
   const routes: Route[] = []
   const unrouted: (UnroutedPatient & NoAccount)[] = []
   const addRoute = async (subject: Uint8Array, patient?: PlannedPatient): Promise<void> => {
@@ -103,7 +103,7 @@ export async function routePatients(
   options: RoutingOptions,
   enrolment?: Enrolment,
 ): Promise<Routing> {
-  const { client, door: custodian } = parts
+  const { client, custodian } = parts
   const { subject: namedAccount, samePerson, source, receivedMs } = options
   // A refused export teaches no account anything and enrols nobody, so all are checked first.
   const existing = await findRoutes(parts, plan, options)

@@ -32,7 +32,7 @@ export interface MergeDone {
  * already as it asks.
  */
 export async function mergeOrUnmerge(
-  { client, door: custodian }: Pick<Institution, 'client' | 'door'>,
+  { client, custodian }: Pick<Institution, 'client' | 'custodian'>,
   { claim, event, atMs }: Statement,
   own: Candidate,
   other: Candidate,

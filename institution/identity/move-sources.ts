@@ -8,7 +8,7 @@ import type { PatientDoubt } from './doubt.ts'
 
 /** The moves with their accounts, or why none of them may be made. */
 export async function findSources(
-  { client, door: custodian }: Pick<Institution, 'client' | 'door'>,
+  { client, custodian }: Pick<Institution, 'client' | 'custodian'>,
   moves: readonly VisitMove[],
   mayMove: boolean,
 ): Promise<VisitMove[] | PatientDoubt['reason']> {

@@ -21,7 +21,7 @@ export function listUnusedNames(patient: unknown, nowMs: number): string[] {
 
 /** The account's identity with the name in use first. Do not match or store it. */
 export async function readShownIdentity(
-  custodian: Institution['door'],
+  custodian: Institution['custodian'],
   account: Uint8Array,
 ): Promise<PatientIdentity> {
   const known = await custodian.identity(account)

@@ -25,7 +25,7 @@ import { canPack } from '../charts/stored-chart.ts'
 import { inCustodian } from '../updates/in-custodian.ts'
 import { hasOtherBirthDate, isLate, isResend, type Statement } from './identify.ts'
 
-type Parts = Pick<Institution, 'client' | 'door' | 'member'>
+type Parts = Pick<Institution, 'client' | 'custodian' | 'member'>
 
 /** Which of a message's differences from the known details take effect. */
 interface IdentityChanges {
@@ -47,7 +47,7 @@ export async function rememberIdentity(
   flush?: () => Promise<void>,
 ): Promise<void> {
   const { account, identity: known } = patient
-  const { door: custodian } = parts
+  const { custodian } = parts
   const changes = await findChanges(parts, patient, statement, facts, flush)
   const learnt = buildLearntIdentity(known, statement, changes)
   // The custodian's mode `alive` takes back a death, `correct` makes the name and birth date the

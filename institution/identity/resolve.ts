@@ -4,7 +4,7 @@
  * The claim is the identity that a message states for its patient, and a holder is an account that
  * has one of its record numbers. A message `leads` if its sender is the registration system, which
  * alone may correct and merge patients. A doubt holds the message until staff make a decision: they
- * name the account, or say that the patient is new. `parts.door` is the institution's custodian.
+ * name the account, or say that the patient is new.
  */
 import { getMergeStatus, mergedAccounts } from '../../client/actions/merges.ts'
 import {
@@ -40,7 +40,7 @@ import { findSources } from './move-sources.ts'
 import { rememberIdentity } from './remember.ts'
 import { withFullName } from './short-name.ts'
 
-type Parts = Pick<Institution, 'client' | 'door' | 'member' | 'senders'>
+type Parts = Pick<Institution, 'client' | 'custodian' | 'member' | 'senders'>
 
 /** The ADT event that undoes a merge. */
 const UNMERGE_EVENT = 'A37'
@@ -158,7 +158,7 @@ export async function resolvePatient(
 async function gatherEvidence(parts: Parts, conversion: Conversion): Promise<Evidence> {
   const { event, patient: facts } = conversion
   const sent = claimOf(conversion)
-  const candidates = await parts.door.matchPatients(sent)
+  const candidates = await parts.custodian.matchPatients(sent)
   const leads = isRegistration(parts.senders, conversion)
   const asSent = { claim: sent, conversion }
   // A name that was cut short is completed, unless registration announces a change of the person:
@@ -219,8 +219,8 @@ async function applyDecision(
 ): Promise<{ readonly match: Match; readonly isTrusted: boolean }> {
   if (typeof decision === 'object') {
     requirePatient(parts.client, decision.account)
-    await requireTagKey(parts.door, decision.account)
-    const chosen = await parts.door.patient(decision.account)
+    await requireTagKey(parts.custodian, decision.account)
+    const chosen = await parts.custodian.patient(decision.account)
     // Registration is trusted if it matched nobody, or the chosen account has its main number.
     const fitsChoice = likely.length === 0 || holds(chosen.identity, mainNumber(claim))
     return { match: chosen, isTrusted: leads && fitsChoice }
@@ -343,10 +343,7 @@ export function isRegistration(senders: Senders, { sender, type }: Conversion): 
 }
 
 /** The accounts that MRG, or the other PID of an unmerge, names. */
-async function findOthers(
-  { door: custodian }: Parts,
-  conversion: Conversion,
-): Promise<OtherPatient[]> {
+async function findOthers({ custodian }: Parts, conversion: Conversion): Promise<OtherPatient[]> {
   const found = []
   for (const numbers of readOtherPatients(conversion)) {
     const wantedNumbers = [mainNumber(numbers), ...recordNumbers(numbers)]
@@ -371,7 +368,7 @@ async function chooseAccount(
   likely: readonly Candidate[],
   others: readonly Candidate[],
 ): Promise<Match> {
-  const { client, door: custodian } = parts
+  const { client, custodian } = parts
   const { claim, event } = statement
   const main = mainNumber(claim)
   const holders = likely.filter(({ identity }) => holds(identity, main))
@@ -436,7 +433,7 @@ async function enrol(
     // Numbers that other accounts have are allowed if those accounts were compared, or staff have
     // decided.
     const isConfirmed = likely.length > 0 || notesOf(identity).decided.length > 0
-    return await parts.door.patient(await enrolUnclaimed(parts, identity, isConfirmed))
+    return await parts.custodian.patient(await enrolUnclaimed(parts, identity, isConfirmed))
   } catch (error) {
     if (errorCode(error) !== 'PATIENT_MISMATCH') throw error
     return doubted('review', likely)

@@ -20,7 +20,7 @@ import { toHex } from '../../primitives/bytes.ts'
 import type { Institution } from '../core/institution.ts'
 import { patientOf, withPatient } from '../enrolment/claim.ts'
 
-type Parts = Pick<Institution, 'client' | 'door'>
+type Parts = Pick<Institution, 'client' | 'custodian'>
 
 interface Sent {
   readonly claim: PatientIdentity
@@ -78,7 +78,7 @@ export async function withFullName(
   const mayReplace = fullerStoredName !== undefined && conversion.type === 'ADT'
   if (!differsAt(FIRST_WORD) && !differsAt(LAST_WORD) && !mayReplace) return sent
 
-  const details = await parts.door.contactDetails(holder.account)
+  const details = await parts.custodian.contactDetails(holder.account)
   // A given name that was cut may be another person's: one of the other sex, or a twin.
   if (differsAt(FIRST_WORD)) {
     const sexes = [details?.sex, patientOf(conversion)['gender']]
@@ -98,7 +98,7 @@ export async function withFullName(
 
 /** Whether another patient who was born that day, such as her twin, has a name that begins so. */
 async function matchesAnotherPatient(
-  { client, door: custodian }: Parts,
+  { client, custodian }: Parts,
   { account, identity }: Candidate,
   short: string,
   dates: readonly string[],

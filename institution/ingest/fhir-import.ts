@@ -25,6 +25,7 @@ import type { EnrolmentLock, RoutingOptions, UnroutedPatient } from '../identity
 import { ImportRun, PATIENTS_AT_ONCE } from '../writes/import-run.ts'
 import type { ImportCounts, RunCallbacks } from '../writes/run-options.ts'
 import type { Institution } from '../core/institution.ts'
+import { withCustodian } from '../core/with-custodian.ts'
 import { canPack } from '../charts/stored-chart.ts'
 import { ERASED_PERSON, isErasedPerson } from '../tombstones/consult.ts'
 import { parseResource } from '../tombstones/fingerprints.ts'
@@ -79,18 +80,18 @@ export async function importFhir(
   plan: ImportPlan,
   options: FhirImportOptions,
 ): Promise<FhirImportResult> {
+  const parts = withCustodian(institution, institution.door)
   // If format 2 was asked for, `canPack` throws in place of returning false.
   const isPacked =
-    options.format !== 1 &&
-    (await canPack(institution.client, { isRequired: options.format === 2 }))
+    options.format !== 1 && (await canPack(parts.client, { isRequired: options.format === 2 }))
   const shared = plan.shared()
   // The update rules need packs. Without them, each message replaces what it names.
   const hasUpdates = isPacked && plan.conversions.length > 0
   // A gateway, which names its callers in `by`, never flushes the index, so the custodian must
   // update it unasked. A program flushes at its end.
   const indexSoon = options.flush === false && options.by !== undefined
-  const run = new ImportRun(institution, { ...options, indexSoon }, resolverOf(shared))
-  const job: ImportJob = { institution, run, plan, options, shared, isPacked, hasUpdates }
+  const run = new ImportRun(parts, { ...options, indexSoon }, resolverOf(shared))
+  const job: ImportJob = { institution: parts, run, plan, options, shared, isPacked, hasUpdates }
 
   const routing = await routeFhirPatients(job)
   await storeFhirPatients(job, routing.routes)
@@ -106,7 +107,7 @@ export async function importFhir(
   // An input whose patients all lack an account is refused, and changes nothing.
   const isRefused = unrouted.length > 0 && unrouted.length >= plan.patients.length
   if (!isRefused) warnings.push(...(await storeShared(job)))
-  if (isPacked && options.flush !== false) warnings.push(...(await flushIndex(institution.door)))
+  if (isPacked && options.flush !== false) warnings.push(...(await flushIndex(parts.custodian)))
   if (run.deferred.length > 0) throw run.deferred[0]
   const { counts, stillOpen, relabelled, skipped, refused } = run
   return {
@@ -121,7 +122,7 @@ export async function importFhir(
 }
 
 interface ImportJob {
-  readonly institution: Parts
+  readonly institution: ImportRun['parts']
   readonly run: ImportRun
   readonly plan: ImportPlan
   readonly options: FhirImportOptions
@@ -211,8 +212,9 @@ export async function previewRefusals(
   plan: ImportPlan,
   options: RoutingOptions,
 ): Promise<{ readonly refused: number; readonly unrouted: number }> {
-  const { client } = institution
-  const { routes, unrouted } = await findRoutes(institution, plan, options)
+  const parts = withCustodian(institution, institution.door)
+  const { client } = parts
+  const { routes, unrouted } = await findRoutes(parts, plan, options)
   const isPacked = await canPack(client)
   const select = resourceSelector(plan, isPacked)
   const resolve = resolverOf(plan.shared())
@@ -222,7 +224,7 @@ export async function previewRefusals(
     const format = isPacked && (await canPack(client, { subject })) ? 2 : 1
     const offered = select(route).filter((each) => format === 1 || !isForInstitutionChart(each))
     const scope = { subject, tags: createTagDictionary(tagKey), source: options.source }
-    const allowed = await collectable(institution, scope, offered, { format, resolve })
+    const allowed = await collectable(parts, scope, offered, { format, resolve })
     refused += offered.length - allowed.length
   }
   return { refused, unrouted: unrouted.length }

@@ -32,7 +32,7 @@ export interface FileInput extends Pick<EntryInput, 'class' | 'confidentiality'>
  * before.
  */
 export async function importFile(
-  parts: PackParts & { readonly door: Pick<CustodianDoorClient, 'backUp'> },
+  parts: PackParts & { readonly custodian: Pick<CustodianDoorClient, 'backUp'> },
   scope: RecordScope,
   { resourceType, codes, topics, ...rest }: FileInput,
 ): Promise<StoredRecord> {
@@ -67,7 +67,7 @@ export async function importFile(
   await requireCollectable(parts, subject, entry, kinds)
   // The keys are backed up first. If that failed afterwards, a second run would store the file
   // twice.
-  await retry(parts.client, () => parts.door.backUp(subject))
+  await retry(parts.client, () => parts.custodian.backUp(subject))
   return changeChart(parts, subject, async (chart) => {
     const [earlier] = chart.byId(entry.record).packed
     if (earlier !== undefined) {

@@ -19,6 +19,7 @@ import { KeyedLock } from '../../storage/keyed-lock.ts'
 import { IMPORTER } from '../charts/record-lookup.ts'
 import type { Institution } from '../core/institution.ts'
 import { retry } from '../core/retry.ts'
+import { withCustodian } from '../core/with-custodian.ts'
 import { cardBytes, type Card } from '../enrolment/card-file.ts'
 import { enrolPatient as enrolCard } from '../enrolment/enrolment.ts'
 import { carryRefusals } from '../enrolment/unclaimed.ts'
@@ -39,10 +40,13 @@ export interface EnrolledPatient {
   readonly account: Uint8Array
 }
 
+/** An institution as a program passes it. One that the program has built may have only `door`. */
+type GivenInstitution = Omit<Institution, 'custodian'>
+
 const enrolments = new KeyedLock()
 
 /** Runs an institution's enrolments one by one, so that simultaneous calls enrol nobody twice. */
-const withEnrolmentLock = <T>({ member }: Institution, enrol: () => Promise<T>): Promise<T> =>
+const withEnrolmentLock = <T>({ member }: GivenInstitution, enrol: () => Promise<T>): Promise<T> =>
   enrolments.run(String(member), enrol)
 
 /**
@@ -90,7 +94,7 @@ async function withPlan<T>(
  * exactly one account, it stores the other patients and throws `PATIENT_NO_ACCOUNT`.
  */
 export function storeFhir(
-  institution: Institution,
+  institution: GivenInstitution,
   fhir: object,
   { source = IMPORTER.value, labelLists = [] }: StoreFhirOptions = {},
 ): Promise<Omit<FhirImportResult, 'unrouted'>> {
@@ -136,12 +140,13 @@ function makeCard(wallet: Wallet, { index, tagKey, account }: Relation): Card {
  * identifiers, it opens a review for the hospital's staff and throws `PATIENT_MISMATCH`.
  */
 export async function enrolPatient(
-  institution: Institution,
+  institution: GivenInstitution,
   wallet: Wallet,
   patient: object,
   { source = IMPORTER.value }: Pick<StoreFhirOptions, 'source'> = {},
 ): Promise<EnrolledPatient> {
-  const { member, door: custodian } = institution
+  const parts = withCustodian(institution, institution.door)
+  const { member, custodian } = parts
   const { chain, transport } = institution.client
   if (!equalBytes(wallet.chain, chain.id)) throw clientError('CLIENT_CHAIN_MISMATCH')
   const identity = await readIdentity(patient, source)
@@ -156,7 +161,7 @@ export async function enrolPatient(
     enrolCard(institution, card, identity, allowsTakenNumbers),
   )
   wallet.setAccount(index, account)
-  await carryRefusals(institution, account)
+  await carryRefusals(parts, account)
   await retry(institution.client, () => custodian.backUp(account))
 
   const client = createClient({ chain, transport, account: wallet.account(index) })

@@ -138,7 +138,7 @@ async function acceptPatientForSubject(
   // To the planner, a patient whose name is corrected is a second one with the same id. So only
   // another id counts as another patient.
   if (plan.patients.some(({ reference }) => reference !== first.reference)) plan.requireOnePatient()
-  const owners = await parts.door.findAccounts(recordNumbersOf(plan.conversions[0]!.read()))
+  const owners = await parts.custodian.findAccounts(recordNumbersOf(plan.conversions[0]!.read()))
   if (samePerson !== true && owners.some((each) => equalBytes(each, subject))) return undefined
   const onlyPatient = { patients: [first], requireOnePatient: () => first }
   for (const warning of (await routePatients(parts, onlyPatient, options)).warnings) warn(warning)
@@ -260,7 +260,7 @@ class Batches {
       async ([patient, result]) => {
         const subject = result.account
         const changedNames = new Set(result.names)
-        const route = { subject, tagKey: await requireTagKey(run.parts.door, subject) }
+        const route = { subject, tagKey: await requireTagKey(run.parts.custodian, subject) }
         const sent = this.#plan.resourcesOf(patient).filter(({ isConverted }) => isConverted)
         if (!(await canPack(run.parts.client, { subject }))) return run.storeFormatOne(route, sent)
         const unchanged = sent.filter(({ name }) => !changedNames.has(name))

@@ -28,7 +28,7 @@ export interface ChartPreview extends VersionPlan {
   readonly mayBeSplit: boolean
 }
 
-type Parts = Pick<Institution, 'client' | 'door' | 'member'> & SharedAnswers
+type Parts = Pick<Institution, 'client' | 'custodian' | 'member'> & SharedAnswers
 
 /** Gives the resources the labels that they would inherit from stored and erased records. */
 async function withInheritedLabels(

@@ -168,7 +168,7 @@ function planLabels(
  * repeat.
  */
 export async function relabelChart(
-  parts: Pick<Institution, 'client' | 'door' | 'member'>,
+  parts: Pick<Institution, 'client' | 'custodian' | 'member'>,
   scope: RecordScope,
   resources: readonly PlannedResource[],
   { isPreview, withoutTopic }: RelabelOptions,
@@ -192,12 +192,12 @@ export async function relabelChart(
   if (isPreview || resources.length === 0) return outcome
   if (staysLackingCopy.length > 0) {
     const { subject, source } = scope
-    const tagKey = await requireTagKey(parts.door, subject)
+    const tagKey = await requireTagKey(parts.custodian, subject)
     const run = new ImportRun(parts, { source, indexSoon: true }, resolverOf(resources))
     await run.storePacks({ subject, tagKey }, staysLackingCopy)
   }
   // What cites a record whose level has risen follows it.
   await raiseEntryLevels(parts, scope, await labels.listRequiredLevels(), () => {})
-  await retry(parts.client, () => parts.door.backUp(scope.subject))
+  await retry(parts.client, () => parts.custodian.backUp(scope.subject))
   return outcome
 }

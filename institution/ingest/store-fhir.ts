@@ -12,6 +12,8 @@ import type { Resource } from '../../interop/updates/view.ts'
 import { AFFECTING_TYPES, mayAffectOthers } from '../../interop/updates/written.ts'
 import { groupBy } from '../../primitives/collections/group-by.ts'
 import { withAnswers } from '../core/answers.ts'
+import type { Institution } from '../core/institution.ts'
+import { withCustodian } from '../core/with-custodian.ts'
 import type { Route } from '../identity/import-routing.ts'
 import { ImportRun } from '../writes/import-run.ts'
 import type { RunOptions } from '../writes/run-options.ts'
@@ -68,12 +70,13 @@ type ChartOptions = Pick<RunOptions, 'source' | 'by' | 'onStored' | 'onLateFailu
 
 /** Stores resources in a chart that the caller has chosen and checked, as packs. It does not flush. */
 export async function importChart(
-  institution: ImportRun['parts'],
+  institution: Omit<ImportRun['parts'], 'custodian'> & Pick<Institution, 'door'>,
   route: Omit<Route, 'patient'>,
   resources: readonly ResourceDraft[],
   { atRevision, ...options }: ChartOptions,
 ): Promise<{ readonly stillOpen: readonly UnderLabelledRecord[] }> {
-  const run = new ImportRun(institution, { ...options, indexSoon: true })
+  const parts = withCustodian(institution, institution.door)
+  const run = new ImportRun(parts, { ...options, indexSoon: true })
   if (resources.every(({ joins }) => joins === undefined)) {
     await run.storePacks(route, resources, { atRevision })
   } else {

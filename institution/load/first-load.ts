@@ -54,7 +54,7 @@ export async function firstLoad(
     ...settings
   }: LoadOptions,
 ): Promise<{ readonly counts: Counts; readonly warningGroups: WarningGroup[] }> {
-  const { client, door: custodian, member } = institution
+  const { client, custodian, member } = institution
   // Reading the files may take an hour, so check first that the node and the custodian are ready.
   // Each call throws if not: `canPack` does so because of `isRequired`. Their results are not
   // needed.

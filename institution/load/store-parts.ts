@@ -50,7 +50,7 @@ export interface LoadJob {
   readonly tickMs?: number
 }
 
-type Parts = Pick<Institution, 'client' | 'door'>
+type Parts = Pick<Institution, 'client' | 'custodian'>
 
 type Totals = Omit<Checkpoint, 'block'>
 
@@ -157,7 +157,7 @@ class Load {
 
   /** Times a request to the node and the custodian, and saves a checkpoint with the node's block. */
   async #probeAndSave(): Promise<void> {
-    const { client, door: custodian } = this.#parts
+    const { client, custodian } = this.#parts
     const totalsAtProbe = this.#totals
     const askedMs = performance.now()
     try {

@@ -62,7 +62,7 @@ async function readErasedCharts(
   asked: TombstoneRequest,
   sinceMs = Infinity,
 ): Promise<ErasedChart[]> {
-  const { client, door: custodian } = parts
+  const { client, custodian } = parts
   const found = await retry(client, async () => custodian.tombstones?.(asked) ?? [])
   return Promise.all(
     found.map(async ({ account, fingerprintKey, erasedMs }) => {
@@ -102,7 +102,7 @@ async function readTombstones(
   { log, parts }: StoredChart,
   { subject, tags }: RecordScope,
 ): Promise<Tombstones[]> {
-  const { client, door: custodian } = parts
+  const { client, custodian } = parts
   const all: Tombstones[] = mayHaveRemovedRecords(log) ? [new RemovedRecords(log, tags)] : []
   const others = (log.merged ?? []).filter((id) => id !== toHex(subject)).map(fromHex)
   for (const account of others) {
@@ -135,7 +135,7 @@ export async function findErasedLevels(
   scope: RecordScope,
   listNames: () => readonly string[],
 ): Promise<Map<string, number>> {
-  const { client, door: custodian } = chart.parts
+  const { client, custodian } = chart.parts
   const found = new Map<string, number>()
   const tombstones = await readTombstones(chart, scope)
   if (tombstones.length === 0) return found
@@ -175,7 +175,7 @@ async function formerTombstones(
   { movedFrom }: Moved,
 ): Promise<Tombstones | undefined> {
   if (!movedFrom) return undefined
-  const tagKey = await retry(parts.client, async () => parts.door.tagKey?.(movedFrom))
+  const tagKey = await retry(parts.client, async () => parts.custodian.tagKey?.(movedFrom))
   if (!tagKey) return undefined
   const chart = await readStoredChart(parts, movedFrom)
   return new RemovedRecords(chart.log, createTagDictionary(tagKey))

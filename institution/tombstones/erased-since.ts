@@ -10,7 +10,7 @@ import type { Institution } from '../core/institution.ts'
  * staff have picked for the data, if they have.
  */
 export async function wasErasedSince(
-  { client, door: custodian }: Pick<Institution, 'client' | 'door'>,
+  { client, custodian }: Pick<Institution, 'client' | 'custodian'>,
   identity: PatientIdentity,
   receivedMs: number,
   chosen?: Uint8Array,

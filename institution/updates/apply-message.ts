@@ -49,7 +49,7 @@ export async function applyMessages(
     if (!needsFormatOne) throw error
     // The update rules need packs. Without them, the message replaces the records that it names.
     const { conversion } = messages[0]!
-    const route = { subject, tagKey: await requireTagKey(parts.door, subject) }
+    const route = { subject, tagKey: await requireTagKey(parts.custodian, subject) }
     await run.storeFormatOne(route, (await planAsSent(update, conversion)).allResources())
     return [{ stored: run.counts.stored, warnings: listWarnings(run, conversion) }]
   }

@@ -246,7 +246,7 @@ export async function openChart(
   const stored = await readStoredChart(parts, subject)
   const route = {
     subject,
-    tagKey: await retry(parts.client, () => requireTagKey(parts.door, subject)),
+    tagKey: await retry(parts.client, () => requireTagKey(parts.custodian, subject)),
   }
   const scope = run.scopeOf(route)
   // The rules look for the same tags that storing then gives.

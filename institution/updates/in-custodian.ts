@@ -48,7 +48,7 @@ export async function inCustodian<Name extends keyof Operations>(
   const pass = parts.client.signer().signer.sign(updateAuthorizationBytes(subject))
   const ask = async (labeller: UpdateRequest['labeller']): Promise<unknown> => {
     const request = encodeMessage({ pass, operation, input, source, by, indexSoon, labeller })
-    const response = await retry(parts.client, () => parts.door.update(subject, request))
+    const response = await retry(parts.client, () => parts.custodian.update(subject, request))
     if (response) return decodeMessage(response)
     // No response means a custodian of an earlier release. The operation then runs here, where no
     // stored record can be opened.

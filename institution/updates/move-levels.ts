@@ -32,7 +32,7 @@ export async function moveVisitLevel(
   to: Uint8Array,
   { visit, newNumber = visit }: { readonly visit: unknown; readonly newNumber: unknown },
 ): Promise<void> {
-  const { client, door: custodian } = run.parts
+  const { client, custodian } = run.parts
   const names = namesFor(visit)
   const newNames = namesFor(newNumber)
   // A preview tells what a resource would inherit. So one probe for each name, which cites only

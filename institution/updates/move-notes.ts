@@ -57,10 +57,10 @@ export const isSameVisit = (a: string, b: string): boolean => a.startsWith(b) ||
  * arrival is first.
  */
 export async function readMoves(
-  { door }: Parts,
+  { custodian }: Parts,
   accounts: readonly Uint8Array[],
 ): Promise<MoveNote[]> {
-  const patients = await Promise.all(accounts.map((account) => door.patient(account)))
+  const patients = await Promise.all(accounts.map((account) => custodian.patient(account)))
   return movesNotedIn(patients.map(({ identity }) => identity))
 }
 
@@ -79,11 +79,11 @@ export function movesNotedIn(identities: readonly PatientIdentity[]): MoveNote[]
  * Adds notes to a patient's file, and backs it up to the network. Returns whether any note is new.
  */
 export async function noteMoves(
-  { door }: Parts,
+  { custodian }: Parts,
   account: Uint8Array,
   notes: readonly MoveNote[],
 ): Promise<boolean> {
-  const storedLinks = notesOf((await door.patient(account)).identity).links
+  const storedLinks = notesOf((await custodian.patient(account)).identity).links
   const links = notes
     .map(({ visit, to, message, atMs }) => ({
       other: `visit ${visit} ${to} ${message}`,
@@ -91,8 +91,8 @@ export async function noteMoves(
       isMerge: false,
     }))
     .filter(({ other }) => !storedLinks.some((each) => each.other === other))
-  await door.claimIdentity(account, withNotes(NO_IDENTITY, { links }), 'add')
-  await door.backUp(account)
+  await custodian.claimIdentity(account, withNotes(NO_IDENTITY, { links }), 'add')
+  await custodian.backUp(account)
   return links.length > 0
 }
 

@@ -192,7 +192,7 @@ export interface Appended<Entry extends EntryInput> extends Pick<
 
 /** Stores entries as one import, or as several if they are too many for one. */
 export async function appendEntries<Entry extends EntryInput>(
-  { client, door: keyStore, member: custodian }: PackParts,
+  { client, custodian, member }: PackParts,
   chart: StoredChart,
   { kinds, entries: all, importId, onStored, onProgress, spool, keepPack }: Appended<Entry>,
 ): Promise<void> {
@@ -215,8 +215,8 @@ export async function appendEntries<Entry extends EntryInput>(
     const pending = entriesStored === 0 ? await pendingPacks(chart, id) : 0
     const sent = await storeEntries(
       client,
-      { subject, custodian, revision, kinds, entries, id, pending },
-      { keepPack: keepPack ?? ((...pack) => keyStore.keepPack(...pack)), isConcurrent: true },
+      { subject, custodian: member, revision, kinds, entries, id, pending },
+      { keepPack: keepPack ?? ((...pack) => custodian.keepPack(...pack)), isConcurrent: true },
       {
         attempt,
         onProgress: (count) => onProgress?.(entriesStored + count, all.length),

@@ -144,7 +144,7 @@ export const collectionRule = (
  * too, and so is a file that only such records cite. It changes nothing at the custodian.
  */
 export async function collectable(
-  parts: Pick<Institution, 'client' | 'door' | 'member'> & SharedAnswers,
+  parts: Pick<Institution, 'client' | 'custodian' | 'member'> & SharedAnswers,
   scope: RecordScope,
   resources: readonly PlannedResource[],
   { format, resolve: outer }: { readonly format: 1 | 2; readonly resolve: Resolver },
@@ -181,11 +181,13 @@ export async function collectable(
  * its tags matches.
  */
 export async function taggerFor(
-  { client, door }: Pick<Institution, 'client' | 'door'>,
+  { client, custodian }: Pick<Institution, 'client' | 'custodian'>,
   { subject, tags }: Pick<RecordScope, 'subject' | 'tags'>,
   owner: Uint8Array,
 ): Promise<Tagger> {
-  const key = equalBytes(owner, subject) ? undefined : await retry(client, () => door.tagKey(owner))
+  const key = equalBytes(owner, subject)
+    ? undefined
+    : await retry(client, () => custodian.tagKey(owner))
   return taggerOf(key ? createTagDictionary(key) : tags)
 }
 

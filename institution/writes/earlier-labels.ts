@@ -96,7 +96,7 @@ const NO_LEVEL = 0
 /** With `others` null, the custodian answers for the resources of all imports of the account. */
 const EVERY_RESOURCE = { packed: NO_LABELS, others: null, indexSoon: false }
 
-type Parts = Pick<Institution, 'client' | 'door'>
+type Parts = Pick<Institution, 'client' | 'custodian'>
 
 /** The labels of one account during one import. Call `apply`, store, and then finish. */
 export class EarlierLabels {
@@ -160,7 +160,7 @@ export class EarlierLabels {
     keys: PackKeys,
     entries: readonly EntryInput[],
   ): Promise<void> => {
-    const { door: custodian } = this.#parts
+    const { custodian } = this.#parts
     if (!this.#assumesNothingInherited) return custodian.keepPack(keys, entries)
     const { added, isSettled: needsNoFollowUp } = await custodian.keepWrite(
       keys,
@@ -241,7 +241,7 @@ export class EarlierLabels {
     resources: readonly PlannedResource[],
     isPreview: boolean,
   ): Promise<PlannedResource[]> {
-    const { client, door: custodian } = this.#parts
+    const { client, custodian } = this.#parts
     const labels = labelsOf(resources.flatMap((each) => itemsOf(this.#toLabels(each))))
     const asked = { subject: this.#scope.subject, labels, isPreview }
     return this.#withInheritedLevels(
@@ -274,7 +274,7 @@ export class EarlierLabels {
     { indexSoon }: Pick<FinishLabels, 'indexSoon'>,
     raiseRecords: (required: RequiredLevel[]) => Promise<UnderLabelledRecord[]>,
   ): Promise<{ readonly open: UnderLabelledRecord[]; readonly isBackedUp: boolean }> {
-    const { client, door: custodian } = this.#parts
+    const { client, custodian } = this.#parts
     // Assumed labels go along with a pack's keys. If there was no pack, they are sent now.
     const areLabelsUnsent =
       this.#assumesNothingInherited && this.#lastPackNeededNoFollowUp === undefined
@@ -415,7 +415,7 @@ export class EarlierLabels {
    * Sends labels to the custodian, and returns what they inherit in this and the merged accounts.
    */
   async #sendLabels(items: readonly Item[], { isPreview = false } = {}): Promise<LabelsAdded> {
-    const { client, door: custodian } = this.#parts
+    const { client, custodian } = this.#parts
     const asked = { subject: this.#scope.subject, labels: labelsOf(items), isPreview }
     const all = [
       asked,
@@ -431,7 +431,7 @@ export class EarlierLabels {
   }
 
   #requestFinish(asked: Omit<FinishLabels, 'subject'>): Promise<LabelsFinished> {
-    const { client, door: custodian } = this.#parts
+    const { client, custodian } = this.#parts
     const finish = () => custodian.finishLabels({ ...asked, subject: this.#scope.subject })
     return this.mayFinishInBackground ? retryUnawaited(client, finish) : retry(client, finish)
   }

@@ -4,7 +4,7 @@
  *
  * A record's level is its confidentiality and topics, and it inherits the level of what it cites.
  * A resource that is left out still passes its level on, through a remnant that the custodian
- * keeps. `parts` are the institution's connections, and `parts.door` is the one to its custodian.
+ * keeps. `parts` are the institution's connections.
  */
 import type { Resolver } from '../../interop/fhir/facets.ts'
 import type { PlannedResource } from '../../interop/fhir/import/plan.ts'
@@ -52,7 +52,8 @@ const OF_ONE_ACCOUNT: ReadonlySet<string | undefined> = new Set([
   'IMPORT_RESOURCE_TOO_LARGE',
 ])
 
-type Parts = Pick<Institution, 'client' | 'door' | 'member'> & Partial<Pick<Institution, 'senders'>>
+type Parts = Pick<Institution, 'client' | 'custodian' | 'member'> &
+  Partial<Pick<Institution, 'senders'>>
 type ChartKeys = Readonly<Record<'subject' | 'tagKey', Uint8Array>>
 
 /**
@@ -174,7 +175,7 @@ export class ImportRun {
 
   /** Stores one account's resources as single records, in the older format 1. */
   async storeFormatOne(route: ChartKeys, selected: readonly PlannedResource[]): Promise<void> {
-    const { client, door: custodian, member } = this.parts
+    const { client, custodian, member } = this.parts
     const scope = this.scopeOf(route)
     const labels = new EarlierLabels(scope, this.parts)
     const allowed = await this.#selectCollectable(scope, selected, 1)
@@ -273,7 +274,7 @@ export class ImportRun {
 
     // 6. Take the displays of new and refused records out of those that came before them.
     if (hasDisplaysToRemove)
-      await retry(parts.client, () => this.parts.door.removeNames({ subject }))
+      await retry(parts.client, () => this.parts.custodian.removeNames({ subject }))
   }
 
   /**
@@ -310,7 +311,9 @@ export class ImportRun {
       await this.raiseCitingRecords(route)
     }
     if (refused.length > 0 && mayHoldDisplays(chart, scope, others))
-      await retry(this.parts.client, () => this.parts.door.removeNames({ subject: scope.subject }))
+      await retry(this.parts.client, () =>
+        this.parts.custodian.removeNames({ subject: scope.subject }),
+      )
   }
 
   /** Raises the records of an account, and of those merged with it, to what the custodian knows. */
@@ -346,7 +349,7 @@ export class ImportRun {
   /** Raises the records that cite something restricted in another of these merged accounts. */
   async shareLabels(accounts: Uint8Array[]): Promise<void> {
     if (accounts.length === 1) return
-    const { client, door: custodian } = this.parts
+    const { client, custodian } = this.parts
     await retry(client, () => custodian.shareLabels(accounts))
     for (const subject of accounts) {
       const tagKey = await retry(client, () => requireTagKey(custodian, subject))
@@ -368,7 +371,8 @@ export class ImportRun {
   ): Promise<UnderLabelledRecord[]> {
     const { open: tooLow, isBackedUp } = await this.#raiseEarlierRecords(scope, labels)
     if (erased.length > 0) await this.#forgetErased(scope, erased)
-    if (!isBackedUp) await retry(this.parts.client, () => this.parts.door.backUp(scope.subject))
+    if (!isBackedUp)
+      await retry(this.parts.client, () => this.parts.custodian.backUp(scope.subject))
     return tooLow
   }
 
@@ -390,7 +394,7 @@ export class ImportRun {
    * too.
    */
   async #forgetErased(scope: RecordScope, resources: readonly PlannedResource[]): Promise<void> {
-    const { client, door: custodian } = this.parts
+    const { client, custodian } = this.parts
     const { subject } = scope
     const stored = await readStoredChart(this.parts, subject)
     const { chart, rows } = stored.log

@@ -185,7 +185,7 @@ async function openAccounts({ chart, scope }: NamingInput): Promise<NamedTargets
   const accounts = [new NamedTargets(log, scope.tags)]
   for (const subject of (log.merged ?? []).map(fromHex)) {
     if (equalBytes(subject, scope.subject)) continue
-    const tagKey = await retry(parts.client, async () => parts.door.tagKey?.(subject))
+    const tagKey = await retry(parts.client, async () => parts.custodian.tagKey?.(subject))
     // An erased account has no tag key, and its records are then found by their ids alone.
     const tags = tagKey ? createTagDictionary(tagKey) : scope.tags
     accounts.push(new NamedTargets((await readStoredChart(parts, subject)).log, tags))
@@ -261,7 +261,7 @@ function inputFinder(
 
 /** Returns the ids, in hex, of those that have a name of their own. Only the custodian can tell. */
 async function findTitled(
-  { parts: { client, door: custodian } }: StoredChart,
+  { parts: { client, custodian } }: StoredChart,
   targets: readonly StoredTarget[],
 ): Promise<Set<string>> {
   const titledIds = new Set<string>()

@@ -13,7 +13,7 @@ import type { RecordScope } from '../charts/record-lookup.ts'
 import { retry } from '../core/retry.ts'
 import { readStoredChart } from '../charts/stored-chart.ts'
 
-type Parts = Pick<Institution, 'client' | 'door' | 'member'>
+type Parts = Pick<Institution, 'client' | 'custodian' | 'member'>
 
 /**
  * Whether a resource is an unlabelled provider. A labelled practitioner says something about a
@@ -62,7 +62,7 @@ export async function keptInstitutionTagKey(
   parts: Parts,
   subject: Uint8Array,
 ): Promise<Uint8Array | undefined> {
-  const { client, door: custodian } = parts
+  const { client, custodian } = parts
   const readTagKey = (): Promise<Uint8Array | undefined> =>
     retry(client, () => custodian.tagKey(subject))
   const existingKey = await readTagKey()

@@ -76,7 +76,7 @@ export async function importResources(parts: ResourceImportParts, given: Resourc
   const keepsPacks = (store: typeof keyStore): store is Required<typeof keyStore> => store.keepPack !== undefined && store.packNotes !== undefined
   const resources = recognise(given.resources)
   if (keepsPacks(keyStore) && await canPack(client, { subject: given.subject, isRequired: given.format === 2 })) {
-    const institution = { client, door: keyStore, member: given.custodian }
+    const institution = { client, custodian: keyStore, member: given.custodian }
     if (given.format !== 1) return importPacked(institution, given, resources, { onStored })
     await requireUnpacked(institution, given, resources)
   }

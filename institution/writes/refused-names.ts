@@ -24,7 +24,7 @@ import { retry } from '../core/retry.ts'
 import { citableNames } from '../links/input-links.ts'
 import { taggerFor, type Rules } from './collection.ts'
 
-type Parts = Pick<Institution, 'client' | 'door'>
+type Parts = Pick<Institution, 'client' | 'custodian'>
 
 interface LimitedChart extends Pick<RecordScope, 'subject' | 'tags'> {
   readonly rules: Rules
@@ -52,7 +52,7 @@ const hashAsRefusedNames = (names: readonly string[]): string[] =>
 
 /** Has the custodian remember, as hashes, the names of resources that were not collected. */
 export async function noteRefused(
-  { client, door }: Parts,
+  { client, custodian }: Parts,
   subject: Uint8Array,
   resources: readonly PlannedResource[],
 ): Promise<void> {
@@ -69,7 +69,7 @@ export async function noteRefused(
     sensitivities: [],
   }))
   const labels = { verdicts, resources: [] }
-  await retry(client, () => door.addLabels({ subject, labels, isPreview: false }))
+  await retry(client, () => custodian.addLabels({ subject, labels, isPreview: false }))
 }
 
 /**
@@ -77,7 +77,7 @@ export async function noteRefused(
  * would inherit if it cited those verdicts.
  */
 async function findRecordedRefusals(
-  { client, door }: Parts,
+  { client, custodian }: Parts,
   subject: Uint8Array,
   missing: readonly NamedReference[],
 ): Promise<NamedReference[]> {
@@ -92,7 +92,7 @@ async function findRecordedRefusals(
     return { source: '', name: `${at}`, citedAs: [], cites, storedAt: null, keys: [] }
   })
   const asked = { subject, labels: { verdicts: [], resources }, isPreview: true }
-  const { inherited } = await retry(client, () => door.addLabels(asked))
+  const { inherited } = await retry(client, () => custodian.addLabels(asked))
   return inherited.map(({ resource }) => missing[Number(resource.name)]!)
 }
 

@@ -78,7 +78,7 @@ class Released extends ConsentWorld {
   /** The types of the resources that the tombstones keep out, if all of them are new. */
   async barredOf(resources) {
     const client = { nowMs: () => 0, signer: () => ({ id: new Uint8Array(32) }) }
-    const chart = { log: this.log, parts: { client, door: {} }, find: () => ({ packed: [] }) }
+    const chart = { log: this.log, parts: { client, custodian: {} }, find: () => ({ packed: [] }) }
     const patient = resources.find(({ resourceType }) => resourceType === 'Patient')
     const sent = planResources(resources, urnOf, urnOf(patient), labeller).map((resource) => ({
       resource,

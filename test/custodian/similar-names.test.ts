@@ -92,12 +92,12 @@ t.test('a cut name is accepted beside a duplicate, but never beside a twin', asy
   const client = { callSigned: async () => ({}) }
   async function isAcceptedBeside(...names) {
     const other = { account: bytes32('other'), identity: identityOf('2', ...names) }
-    const door = {
+    const custodian = {
       contactDetails: async () => undefined,
       findByName: async () => [holder.account, other.account],
       patient: async (account) => (account === holder.account ? holder : other),
     }
-    return (await withFullName({ client, door }, sent, [holder])) !== sent
+    return (await withFullName({ client, custodian }, sent, [holder])) !== sent
   }
   t.ok(await isAcceptedBeside('Christiane Stone'))
   t.notOk(await isAcceptedBeside('Christiana Stone'))
@@ -107,11 +107,11 @@ t.test('a cut name is accepted beside a duplicate, but never beside a twin', asy
 t.test('staff see the name in use first, wherever the sender lists it', async (t) => {
   const nora = (family, rest) => ({ given: ['Nora'], family, ...rest })
   async function shown(...name) {
-    const door = {
+    const custodian = {
       identity: async () => ({ names: ['Nora Hask', 'Nora Vale'] }),
       unusedNames: async () => listUnusedNames({ name }, Date.UTC(2026, 0)),
     }
-    return (await readShownIdentity(door, bytes32('nora'))).names[0]
+    return (await readShownIdentity(custodian, bytes32('nora'))).names[0]
   }
   for (const former of [{ period: { end: '2018-06-01' } }, { use: 'maiden' }, { use: 'old' }])
     t.equal(await shown(nora('Hask', former), nora('Vale')), 'Nora Vale')

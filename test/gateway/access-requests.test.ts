@@ -34,7 +34,7 @@ async function setUp(t) {
     identity: async (account) => (await patients.read(account)).identity,
   }
   const config = { dataDir: directory, file: (path) => path }
-  const institution = { door: custodian, client: { nowMs: () => clock.ms } }
+  const institution = { custodian, client: { nowMs: () => clock.ms } }
   const start = () => new GatewayContext(config, { institution, masterKey })
   const context = start()
   const store = new AccessRequestStore(context)

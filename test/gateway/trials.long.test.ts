@@ -58,7 +58,7 @@ async function startGateways(t) {
       portal,
       clients: [],
     }
-    const institution = { member, client: network.institutions[at], door }
+    const institution = { member, client: network.institutions[at], custodian: door, door }
     const parts = { institution, rpc: node, masterKey: bytes32(url), logger }
     const start = async () => {
       const context = new GatewayContext(config, parts)

@@ -30,7 +30,7 @@ const about = (resourceType, id, more = {}, patient = '1') => ({
 const label = (code, lastUpdated) => ({ meta: { security: [{ code }], lastUpdated } })
 const citing = (reference) => ({ supportingInfo: [{ reference }] })
 
-async function open(t) {
+async function open(t, otherParts = {}) {
   const { client: door, folder } = await openDoor(t)
   for (const account of [A, B]) await door.keepRelation(account, TAG_KEY)
   const node = new FakeNode()
@@ -57,7 +57,7 @@ async function open(t) {
       )
     const given = { subject: A, source: SOURCE, onStored, ...options }
     const result = await plan(values, (each) =>
-      importFhir({ client, door, member: 1 }, each, given),
+      importFhir({ ...otherParts, client, door, member: 1 }, each, given),
     )
     const open = result.stillOpen.map(({ resource, needed }) => `${resource} ${needed}`)
     return { ...result, stored: stored.sort(), open }
@@ -72,6 +72,12 @@ async function open(t) {
     })
   return { door, node, run, runAsRelease }
 }
+
+t.test('an import uses `door`, which a program may have replaced in a copy', async (t) => {
+  const { run } = await open(t, { custodian: {} })
+  const { stored } = await run([about('Condition', 'dx')])
+  t.same(stored, ['dx 1N'])
+})
 
 t.test('a label passes through a record of an earlier import, and across sources', async (t) => {
   const { run } = await open(t)

@@ -217,7 +217,7 @@ t.test('a resume stores what is missing, and all again after a rollback', async 
   const call = async () => ({ committed: { height: 1, hash }, summary: { hash } })
   const institution = {
     client: { call, signer: () => ({}), nowMs: Date.now },
-    door: { tagKey: async () => {} },
+    custodian: { tagKey: async () => {} },
   }
   const part = async (number) => ({
     number,

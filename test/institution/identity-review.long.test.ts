@@ -35,7 +35,7 @@ async function open(t) {
   const node = new FakeNode()
   const account = institutionAccount(node.chain, 1, seed(1), seed(1))
   const client = createClient({ transport: node, chain: chainFromGenesis(node.genesis), account })
-  const desk = { member: 1, client, door }
+  const desk = { member: 1, client, custodian: door, door }
   const source = { system: 'urn:test', value: 'ehr' }
   return {
     keys,

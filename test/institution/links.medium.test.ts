@@ -69,7 +69,11 @@ class ImportWorld extends ChartWorld {
     const input = await planImport([{ name: 'input', open }], { labeller, spool: memorySpool() })
     const subject = this.patient.account
     const client = { signer: () => ({ id: this.hospital.account }), nowMs: () => Date.now() }
-    const chart = new StoredChart({ client, door: { packNotes: async () => [] } }, this.log, [])
+    const chart = new StoredChart(
+      { client, custodian: { packNotes: async () => [] } },
+      this.log,
+      [],
+    )
     const resources = recognise(input.allResources().filter(isStored))
     const plan = await planVersions(chart, { subject, tags, source }, resources, Date.now())
     const entries = plan.versions.map(({ known: { resource }, record, version }) => {

@@ -53,7 +53,7 @@ class MemoryChart {
   protocol = 2
 
   get stored() {
-    const door = {
+    const custodian = {
       packNotes: async (pack) => this.notes.get(toHex(pack)) ?? [],
       findKeys: async () => ({}),
     }
@@ -63,7 +63,7 @@ class MemoryChart {
       random: webRandom,
       call: async () => ({ protocol: this.protocol }),
     }
-    this.parts = { client, door, member: 1 }
+    this.parts = { client, custodian, member: 1 }
     const head = { revision: this.rows.length, bytes: this.bytes, pending: null, erased: false }
     const log = {
       head,

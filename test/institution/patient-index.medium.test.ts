@@ -45,7 +45,7 @@ async function open(t, senders = []) {
       patientMessage(event, minute, `${numbers}||${person}`, ...more),
       senders,
     ).conversions
-    return resolvePatient({ member: 1, client, door, senders }, conversion, options)
+    return resolvePatient({ member: 1, client, custodian: door, senders }, conversion, options)
   }
   const who = async (...args) => {
     const { account, doubt } = await send(...args)

@@ -102,7 +102,7 @@ t.test('a limit on collection takes only the names of what it refuses', async (t
   const tags = createTagDictionary(record)
   const client = { signer: () => ({ id: record }), nowMs: () => 1 }
   let graph = new LabelGraph()
-  const door = {
+  const custodian = {
     async addLabels({ labels, isPreview }) {
       const next = LabelGraph.of(labels, graph)
       if (!isPreview) graph = next
@@ -123,7 +123,7 @@ t.test('a limit on collection takes only the names of what it refuses', async (t
   async function dropped(limit, kinds) {
     const terms = compileDirective({ effect: 'deny', actions: ['collect'], ...limit }, tags, 0)
     const rules = [{ owner: record, isRefused: refusalOf({ client, member: 1 }, [terms]) }]
-    const find = refusedFinder({ client, door }, { subject: record, tags, rules, others: [] })
+    const find = refusedFinder({ client, custodian }, { subject: record, tags, rules, others: [] })
     return [...(await find(missing, kinds))].map((each) => missing.indexOf(each))
   }
   const gout = { codes: [{ system: 'http://snomed.info/sct', code: '90560007' }] }
@@ -142,7 +142,7 @@ t.test('a limit on collection takes only the names of what it refuses', async (t
     labeller: createLabeller(),
     spool: memorySpool(),
   })
-  await noteRefused({ client, door }, record, plan.allResources())
+  await noteRefused({ client, custodian }, record, plan.allResources())
   t.same(await dropped(gout), [2, 3, 4], 'a refused record at level N, by each of its names')
   t.equal(graph.levelUnder(['Condition/3']), 0)
   t.notMatch(JSON.stringify([...graph.items()]), /Condition|urn:/)

@@ -58,12 +58,12 @@ function newWorld() {
       return { head: toHex(encode(chartHead, head)), rows: rows.slice(from), originals: 0, merged }
     },
   }
-  const door = {
+  const custodian = {
     packNotes: async () => [],
     tagKey: async (subject) => charts.get(toHex(subject)).tagKey,
     tombstones: async () => erased,
   }
-  const parts = { client, door, member: 1 }
+  const parts = { client, custodian, member: 1 }
 
   function newChart() {
     const chart = { subject: fresh(), tagKey: fresh(), rows: [], isErased: false }

@@ -60,7 +60,7 @@ t.test('a family name finds every namesake, and a birth date one of them', async
     })
     await store.claim(idOf(n), identity, 'add')
   }
-  const door = {
+  const custodian = {
     searchPatients: (text) => store.search(text),
     findByName: (query) => store.everyone.findByName(query),
   }
@@ -72,6 +72,6 @@ t.test('a family name finds every namesake, and a birth date one of them', async
     '*': 0,
   }
   for (const [text, count] of Object.entries(counts))
-    t.equal((await matchingAccounts({ door }, text)).length, count, text)
+    t.equal((await matchingAccounts({ custodian }, text)).length, count, text)
   for (const each of store.stores) each.stop()
 })

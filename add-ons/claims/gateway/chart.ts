@@ -30,7 +30,7 @@ export async function chartOf(
 ): Promise<OpenChart> {
   const { institution } = context
   const { patient } = claim
-  const { door: custodian } = institution
+  const { custodian } = institution
   const name = `${patient.given} ${patient.family}`.trim()
   const identity = toIdentity({ names: [name], birthDates: [patient.birthDate] })
   const [account] = /(?<=^|Patient\/)[0-9a-f]{64}$/.exec(given ?? patient.reference) ?? []
@@ -97,7 +97,7 @@ export async function citeServices(
 ): ReturnType<typeof withServices> {
   const cited = await servicesIn(chart, claim)
   async function visitsOn(lines: readonly ClaimLine[]): Promise<(string | undefined)[]> {
-    const { client, door: custodian } = chart.institution
+    const { client, custodian } = chart.institution
     const asked = {
       subject: chart.scope.subject,
       tag: chart.scope.tags.tagOf(typeAndCodes('Encounter', [])[0]!),
@@ -119,7 +119,7 @@ export async function recordsOfClaim(
   account: string,
   claim: string,
 ): Promise<string[]> {
-  const tagKey = await institution.door.tagKey(fromHex(account))
+  const tagKey = await institution.custodian.tagKey(fromHex(account))
   if (tagKey === undefined) return []
   const tags = createTagDictionary(tagKey)
   const { log } = await readStoredChart(institution, fromHex(account))

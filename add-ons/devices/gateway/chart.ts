@@ -40,7 +40,7 @@ export async function headOf(
   return head === null ? { erased: false, bytes: 0 } : decode(chartHead, fromHex(head))
 }
 
-async function scopeOf({ door: custodian }: Institution, patient: string): Promise<RecordScope> {
+async function scopeOf({ custodian }: Institution, patient: string): Promise<RecordScope> {
   const subject = fromHex(patient)
   const tagKey = await custodian.tagKey(subject)
   if (tagKey === undefined) throw forbidden('this institution keeps no chart for the patient')

@@ -115,7 +115,7 @@ async function contactOf(
   { institution }: GatewayContext,
   account: string,
 ): Promise<NonNullable<Recall['patients']>[number]> {
-  const identity = await institution.door.identity(fromHex(account))
+  const identity = await institution.custodian.identity(fromHex(account))
   const identifiers = identity.identifiers.map(({ value }) => value)
   return { account, name: identity.names[0] ?? null, identifiers }
 }

@@ -21,7 +21,7 @@ export function serveGenomeChoices(api: PortalApi, context: GatewayContext): voi
   api.signed('genome_use', Type.Object({}), async (_params, signer): Promise<GenomeUse> => {
     const account = patientOf(signer)
     const questions = await context.service(BeaconBudget).questionsAbout(account)
-    return { ...(await institution.door.genomeStatus(account).catch(asPassing)), questions }
+    return { ...(await institution.custodian.genomeStatus(account).catch(asPassing)), questions }
   })
   api.signed('genome_setLimits', setParams, async (params, signer) => {
     const account = patientOf(signer)

@@ -33,7 +33,7 @@ export async function serveBeacon(app: FastifyInstance, context: GatewayContext)
     const question = questionOf(asked)
     const { query, count, purpose, disease } = question
     const use = { ...client, purpose, disease }
-    const found = await context.institution.door.countGenomes({ query, use }).catch(asPassing)
+    const found = await context.institution.custodian.countGenomes({ query, use }).catch(asPassing)
     const { value, privacy } = await budget.release(client.client, {
       value: found[count],
       sensitivity: count === 'alleles' ? 2 : 1,

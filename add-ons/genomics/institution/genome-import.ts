@@ -143,7 +143,7 @@ async function scopesOf(
     const identity = identityOf(sample)
     if (/^[0-9a-f]{64}$/.test(sample.patient)) found.set(sample, [fromHex(sample.patient)])
     else if (identity !== undefined)
-      found.set(sample, await institution.door.findAccounts(identity))
+      found.set(sample, await institution.custodian.findAccounts(identity))
     else found.set(sample, await holdersOf(institution, sample.patient))
   })
   const refuse = (isWrong: (sample: Sample) => boolean, problem: string): void => {
@@ -186,7 +186,7 @@ async function scopesOf(
 }
 
 /** The custodian's search also matches names and prefixes of account ids, which must not count. */
-async function holdersOf({ door: custodian }: Institution, value: string): Promise<Uint8Array[]> {
+async function holdersOf({ custodian }: Institution, value: string): Promise<Uint8Array[]> {
   const holders: Uint8Array[] = []
   for (const { account } of await custodian.searchPatients(value.slice(0, 200).toWellFormed())) {
     const { identifiers } = await custodian.identity(account)

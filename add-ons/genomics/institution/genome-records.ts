@@ -39,7 +39,7 @@ export interface GenomeOutcome {
 }
 
 export async function genomeScope(
-  { client, door: custodian }: Institution,
+  { client, custodian }: Institution,
   subject: Uint8Array,
 ): Promise<RecordScope> {
   requirePatient(client, subject)
@@ -79,7 +79,7 @@ export async function storeGenome(
   formLimits: readonly string[] | undefined,
 ): Promise<GenomeOutcome> {
   const labels = labelsOf(scope, 'vcf', `genome ${toHex(digest)}`)
-  await retry(parts.client, () => parts.door.backUp(scope.subject))
+  await retry(parts.client, () => parts.custodian.backUp(scope.subject))
   return changeChart(parts, scope.subject, async (chart) => {
     const state = historyOf(chart.log.chart, labels.record).at(-1)?.state
     const note = encodeGenomicNote({ kind: 'genome', digest })

@@ -41,7 +41,7 @@ export class Attester {
   }
 
   async attest(subject: Uint8Array, params: Params): Promise<AttestAnswer> {
-    const { client, door: custodian, member } = this.#context.institution
+    const { client, custodian, member } = this.#context.institution
     const keys = await this.#context.service(Issuer).keys()
     const topic = topicIn(params.topic)
     const request = { commitment: fromHex(params.commitment), proof: fromHex(params.proof) }

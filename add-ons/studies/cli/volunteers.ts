@@ -149,7 +149,7 @@ export async function addVolunteers(directory: string, count: number): Promise<v
     try {
       while (waiting.length > 0)
         await Promise.all(waiting.splice(0, AT_ONCE).map((each) => add(institution, each, folder)))
-      await flushIndex(institution.door)
+      await flushIndex(institution.custodian)
     } finally {
       await institution.close()
     }

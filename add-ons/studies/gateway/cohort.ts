@@ -72,7 +72,7 @@ export async function buildCohort(
   await forEachBounded(batches, REQUESTS_AT_ONCE, async (at) => {
     context.signal.throwIfAborted()
     const accounts = patients.slice(at * ACCOUNTS_AT_ONCE, (at + 1) * ACCOUNTS_AT_ONCE).map(fromHex)
-    const part = await context.institution.door.studyRows({ ...asked, accounts }).catch(unwrap)
+    const part = await context.institution.custodian.studyRows({ ...asked, accounts }).catch(unwrap)
     if (part.unreadable > 0)
       throw studyError('STUDY_RECORDS_UNREADABLE', "a consenting patient's records cannot be read")
     parts[at] = part

@@ -132,7 +132,7 @@ export class Participants {
       const state = stateOf(trial, link, row)
       if (state === 'invited' && trial.lockedMs === null) invited++
       if (row === undefined) continue
-      const { door: custodian } = this.#context.institution
+      const { custodian } = this.#context.institution
       const known = link.invitedBy.includes(reader)
         ? await custodian.identity(fromHex(patient))
         : null

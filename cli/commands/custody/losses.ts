@@ -90,7 +90,7 @@ async function scan({ institution }: Site): Promise<DamagedPack[]> {
 
 /** Compares damaged packs with the running custodian or, as during a restore, with its folder. */
 async function withLosses<T>(
-  { config, passphrase, institution: { client, door } }: Site,
+  { config, passphrase, institution: { client, custodian } }: Site,
   damaged: readonly DamagedPack[],
   task: (losses: readonly Loss[], custodian: CustodianFiles) => Promise<T>,
 ): Promise<T> {
@@ -103,7 +103,7 @@ async function withLosses<T>(
     return task(losses, custodian)
   }
   try {
-    return await retry(() => run(door), UNTIL_IT_ANSWERS)
+    return await retry(() => run(custodian), UNTIL_IT_ANSWERS)
   } catch (error) {
     if (errorCode(error) !== 'CUSTODIAN_UNREACHABLE' || config.remote !== undefined) throw error
   }

@@ -8,7 +8,7 @@ type Repair = Awaited<ReturnType<typeof readStatus>>['repair']
 
 export async function readStatus({
   client,
-  door: custodian,
+  custodian,
   member,
 }: Awaited<ReturnType<typeof openDesk>>) {
   const whole = await client.callSigned('custody_status', { consistency: 'local' })
@@ -26,7 +26,7 @@ export async function readStatus({
 /** The members' state, and why a planned change waits for this member, if it does. */
 export async function readPlan({
   client,
-  door: custodian,
+  custodian,
   member,
 }: Awaited<ReturnType<typeof openDesk>>) {
   const membership = await client.call('cluster_membership', {})

@@ -50,7 +50,7 @@ function findMistake(
 
 /** Puts the custodian's recovery key on the ledger. A vote counts without it, so a stopped custodian only warns. */
 async function nameKey(
-  { client, door: custodian, member }: Institution,
+  { client, custodian, member }: Institution,
   governance: Signer,
   departed: number,
 ): Promise<void> {

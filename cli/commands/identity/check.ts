@@ -43,8 +43,8 @@ async function run(institution: Institution, { json }: Options): Promise<void> {
   })
   const hasDisputes = await collectDisputesOrWarn(institution)
   const all = [
-    ...(await institution.door.reviews('list', {})),
-    ...(await institution.door.erasureReviews({})),
+    ...(await institution.custodian.reviews('list', {})),
+    ...(await institution.custodian.erasureReviews({})),
   ]
   const reviews = all.filter(({ status }) => status === 'pending').length
   if (json === true) printJson({ checked, left, claims, reviews, causes })

@@ -71,8 +71,8 @@ async function list(options: Options & { readonly all?: boolean }): Promise<void
   try {
     if (!(await collectDisputesOrWarn(institution))) process.exitCode = EXIT.incomplete
     const all = [
-      ...(await institution.door.reviews('list', {})),
-      ...(await institution.door.erasureReviews({})),
+      ...(await institution.custodian.reviews('list', {})),
+      ...(await institution.custodian.erasureReviews({})),
     ]
     const reviews = all.filter(({ status }) => options.all === true || status === 'pending')
     if (options.json === true) printJson({ reviews: reviews.map(reviewJson) })
@@ -83,14 +83,14 @@ async function list(options: Options & { readonly all?: boolean }): Promise<void
 }
 
 async function sendDecision(
-  { client, door }: Institution,
+  { client, custodian }: Institution,
   id: Uint8Array,
   status: ReviewDecision,
 ): Promise<Review | null> {
-  const isOfErasure = (await door.erasureReviews({})).some((each) => equalBytes(each.id, id))
+  const isOfErasure = (await custodian.erasureReviews({})).some((each) => equalBytes(each.id, id))
   return isOfErasure
-    ? door.decideErasureReview(signDecision(client.signer().signer, { id, status }))
-    : door.reviews('decide', { id, status })
+    ? custodian.decideErasureReview(signDecision(client.signer().signer, { id, status }))
+    : custodian.reviews('decide', { id, status })
 }
 
 async function decide(id: Uint8Array, status: ReviewDecision, options: Options): Promise<void> {

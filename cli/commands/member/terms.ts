@@ -111,7 +111,7 @@ export function describeTerms(
 
 /** The key that the successor's yes ballot must hold. Undefined for any other voter. */
 export async function successorBallotText(
-  { member, door: custodian }: Institution,
+  { member, custodian }: Institution,
   change: MembershipChange,
   { successor }: ChangeTerms,
   textHash?: Uint8Array,

@@ -68,7 +68,7 @@ async function relabel(options: Options): Promise<void> {
   const source = { ...IMPORTER, value: options.source ?? IMPORTER.value }
   let count = 0
   const run = async (account: Uint8Array, resources: PlannedResource[] = []): Promise<void> => {
-    const tags = createTagDictionary(await requireTagKey(desk.door, account))
+    const tags = createTagDictionary(await requireTagKey(desk.custodian, account))
     try {
       const scope = { subject: account, tags, source }
       const result = await relabelChart(desk, scope, resources, { isPreview: !yes, withoutTopic })

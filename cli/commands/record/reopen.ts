@@ -110,7 +110,7 @@ async function reopen(options: ReopenOptions): Promise<void> {
     // The custodian may not have followed a recent erasure to these charts yet.
     const misfiled = withdrawals.filter(({ reason }) => reason === 'wrong-patient')
     for (const account of new Set(misfiled.map((each) => toHex(each.subject))))
-      await desk.door.eraseFirstCopies({ subject: fromHex(account) })
+      await desk.custodian.eraseFirstCopies({ subject: fromHex(account) })
     const outcome = await reopenRecords(desk.client, withdrawals, { governanceKey })
     if (outcome.skipped.length > 0) process.exitCode = EXIT.incomplete
     if (json) printJson(outcome)

@@ -86,7 +86,7 @@ async function repack(options: RepackOptions): Promise<void> {
     const keys = await openKeyReader(config, passphrase)
     if (subject !== undefined) {
       requirePatient(institution.client, subject)
-      await requireTagKey(institution.door, subject)
+      await requireTagKey(institution.custodian, subject)
     }
     const subjects: Uint8Array[] = []
     for await (const each of subject === undefined ? keys.subjects() : [subject])
@@ -135,7 +135,7 @@ async function repackOne(
       if (json) printJson({ subject, record, version, height, confidentiality })
     },
   })
-  if (repacked > 0) await retry(parts.client, () => parts.door.backUp(subject))
+  if (repacked > 0) await retry(parts.client, () => parts.custodian.backUp(subject))
   summary.raised += raised
   for (const each of left) summary.left.push({ subject: toHex(subject), ...each })
   if (!json && place !== '' && repacked > 0) say(`${place}${countOf(repacked, 'record')} repacked`)

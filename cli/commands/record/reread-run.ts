@@ -50,7 +50,7 @@ export async function reread(options: RereadOptions): Promise<void> {
     await canPack(desk.client, { isRequired: true })
     if (subject) {
       requirePatient(desk.client, subject)
-      await requireTagKey(desk.door, subject)
+      await requireTagKey(desk.custodian, subject)
     }
     const subjects: Uint8Array[] = []
     for await (const each of subject ? [subject] : keys.subjects()) subjects.push(each)

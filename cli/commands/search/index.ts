@@ -51,7 +51,7 @@ async function index(options: IndexOptions): Promise<void> {
   const institution = await openInstitution(config, passphrase, options.rpc)
   try {
     const status = await (options.status === true
-      ? institution.door.index('status')
+      ? institution.custodian.index('status')
       : follow(institution, options))
     if (options.json === true) printJson(status)
     else print(describe(status))
@@ -61,7 +61,7 @@ async function index(options: IndexOptions): Promise<void> {
 }
 
 async function follow(
-  { client, door: custodian }: Institution,
+  { client, custodian }: Institution,
   options: IndexOptions,
 ): Promise<IndexStatus> {
   await canPack(client, { isRequired: true })

@@ -157,7 +157,7 @@ async function atPortal(text: string, lookup: Lookup): Promise<Known[]> {
 async function atCustodian(text: string, lookup: Lookup): Promise<Known[]> {
   const institution = await lookup.institution()
   if (institution === undefined) return []
-  const patients = await institution.door.searchPatients(prefixOf(text) ?? text)
+  const patients = await institution.custodian.searchPatients(prefixOf(text) ?? text)
   return patients.map(({ account, name, birthDate }) => ({
     account,
     member: institution.member,

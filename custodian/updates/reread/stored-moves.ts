@@ -31,7 +31,7 @@ export async function confirmMove(
   conversion: Conversion,
 ): Promise<Conversion | undefined> {
   const accounts = [subject, ...(await otherAccounts(parts, subject))].map(toHex)
-  const named = await parts.door.findAccounts(recordNumbersOf(conversion))
+  const named = await parts.custodian.findAccounts(recordNumbersOf(conversion))
   const mayMove =
     isRegistration(parts.senders, conversion) &&
     named.some((each) => accounts.includes(toHex(each)))

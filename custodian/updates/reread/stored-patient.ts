@@ -43,7 +43,9 @@ const ONCE_UNCHARTED = new Map([
   ['PPR', 'PC1 PC2 PC3'],
 ])
 
-export type RereadParts = Pick<Institution, 'client' | 'door' | 'member'> & ReadParts & Settings
+export type RereadParts = Pick<Institution, 'client' | 'custodian' | 'member'> &
+  ReadParts &
+  Settings
 /** A stored original, with its author and today's conversion. */
 export type ArrivedOriginal = Original & RecordInChart & { readonly by: Authorship }
 

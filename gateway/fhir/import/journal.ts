@@ -119,7 +119,7 @@ async function screenPatients(
   sent: readonly ParsedWrite[],
   receivedMs: number,
 ): Promise<{ readonly writes: ParsedWrite[]; readonly accounts: string[] }> {
-  const { client, door: custodian } = context.institution
+  const { client, custodian } = context.institution
   const lookups = new Lookups(context, caller)
   const accounts: Uint8Array[] = []
   const patients = sent.map(({ write }) => write).filter(({ type }) => type === 'Patient')

@@ -105,7 +105,7 @@ export class BulkImport {
       onProgress: (progress) => control.onProgress(progressText(progress)),
     })
     this.#context.logger.info({ lines: size.lines }, 'a bulk import is stored')
-    const warnings = await flushIndex(institution.door)
+    const warnings = await flushIndex(institution.custodian)
     if (saved)
       warnings.push(
         'this continued an earlier import, whose issues are not listed; send the body again to list all',

@@ -87,7 +87,7 @@ export async function namesakes(
   const allowance = context.service(SearchAllowance)
   // Throws if this caller has lately read too many patients.
   allowance.admit(caller.grant.profile.id)
-  const { door: custodian } = context.institution
+  const { custodian } = context.institution
   const proposedAccounts = await custodian.findByName(query)
   if (proposedAccounts === undefined)
     reading.warn('incomplete', 'to search by name, upgrade the custodian')

@@ -46,7 +46,7 @@ export async function readConsents(
   patient: Uint8Array,
 ): Promise<Served[]> {
   const { context, caller } = reading
-  const { client, door: custodian, member } = context.institution
+  const { client, custodian, member } = context.institution
   if (!(await requestConsentOrAuditAccess(reading, patient, 'Consent'))) return []
   const at = { patient, member, account: client.signer(), tags: undefined }
   const { readBack } = caller.grant.profile

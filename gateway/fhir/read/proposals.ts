@@ -177,9 +177,9 @@ export function draftFrom(
  */
 export async function askCustodian<T>(
   { context, subject }: ProposalParts,
-  ask: (custodian: GatewayContext['institution']['door']) => Promise<T>,
+  ask: (custodian: GatewayContext['institution']['custodian']) => Promise<T>,
 ): Promise<T | null> {
-  const { client, door: custodian, member } = context.institution
+  const { client, custodian, member } = context.institution
   if (equalBytes(subject, client.signer().id)) return null
   const enroller = await enrollerOf(context, subject)
   if (context.service(Successors).custodianOf(enroller) !== member) return null

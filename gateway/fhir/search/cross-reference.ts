@@ -44,7 +44,7 @@ async function isKnownSystem(
   if (tokensPatient !== undefined) return hasSystem(tokensPatient)
   // The custodian, which indexes this institution's patients, accepts no system this long.
   if (system.length > IDENTITY_LIMITS.charactersMax) return false
-  const { door: custodian } = reading.context.institution
+  const { custodian } = reading.context.institution
   const accountsInSystem = await custodian.findInSystem(system)
   // The custodian lists at most `HOLDERS_MAX` accounts. A full list means that the system is common
   // and gives nobody away, so it is known. Undefined comes from a custodian that is too old for

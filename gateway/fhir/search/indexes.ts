@@ -53,7 +53,7 @@ async function ownAccounts(
   { context }: RequestReading,
   { system, code }: Token,
 ): Promise<Uint8Array[]> {
-  const { door: custodian } = context.institution
+  const { custodian } = context.institution
   if (system) return custodian.findAccounts(toIdentity({ identifiers: [{ system, value: code! }] }))
   return (await custodian.searchPatients(code!)).map(({ account }) => account)
 }
@@ -126,7 +126,7 @@ export async function findPatientsByIdentifier(
  */
 function createTokenSource({ context }: RequestReading): NonNullable<SearchOptions['ownTokens']> {
   const { institution, logger } = context
-  const { door: custodian } = institution
+  const { custodian } = institution
   return async ({ member, dealing, segments }, asked) => {
     const terms = asked.flatMap(({ field, value }) =>
       field === 'type' || field === 'code' ? [{ field, value }] : [],
@@ -165,7 +165,7 @@ export async function* searchIndexByCode(
   const { client, purpose, details } = asLedgerRequester(reading.caller)
   const code = codes.map(toCodeTerm)
   const { institution, signal } = reading.context
-  const { door: custodian } = institution
+  const { custodian } = institution
   const isFirstPage = position.after === undefined
   if (isFirstPage && !(await awaitIndex(custodian)))
     reading.warn('incomplete', "this institution's latest writes may not be indexed yet")

@@ -51,7 +51,7 @@ export const UNLISTED_MESSAGE = 'records of release 0.1.0 are not listed until t
 
 /** Whether the institution has records that the timeline does not cover. */
 export async function hasUnlistedRecords({ context }: RequestReading): Promise<boolean> {
-  const { door: custodian } = context.institution
+  const { custodian } = context.institution
   const status = await custodian.index('status')
   return Boolean(status?.formatOne)
 }
@@ -78,7 +78,7 @@ async function* proposals(
       parameter,
       test: valuesTest(parameter, modifier, values),
     }))
-  const { door: custodian } = reading.context.institution
+  const { custodian } = reading.context.institution
   for (let question = firstQuestion; ;) {
     checkDeadline()
     const page = await custodian.proposeVersions(question)

@@ -44,7 +44,7 @@ function rethrowAsRefusal(error: unknown): never {
 /** Loads the log and tags of a patient's chart. Undefined if it is erased, or not kept here. */
 async function openChart({ institution }: GatewayContext, account: string) {
   const subject = fromHex(account)
-  const { door: custodian } = institution
+  const { custodian } = institution
   const tagKey = await custodian.tagKey(subject)
   // The institution's own chart is open to every reader, so no document may go there.
   if (tagKey === undefined || equalBytes(subject, institution.client.signer().id)) return undefined
@@ -99,7 +99,7 @@ async function findStored(
     if (entry.state !== 'live')
       throw new Refusal(410, 'DOCUMENT_REMOVED', 'this document was withdrawn or erased')
     // The attempt that stored it may have ended before the backup, so we repeat that.
-    await context.institution.door.backUp(chart.subject)
+    await context.institution.custodian.backUp(chart.subject)
     return { subject, record: toHex(recordIdOf(log.chart, entry)) }
   }
   return undefined

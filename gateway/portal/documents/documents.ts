@@ -108,7 +108,7 @@ async function findPatients(
   { text, birthDate }: Readonly<Record<'text' | 'birthDate', string>>,
   isOffice: boolean,
 ): Promise<NamedPatient[]> {
-  const { door: custodian } = context.institution
+  const { custodian } = context.institution
   const searchText = text.trim().toWellFormed()
   const found: NamedPatient[] = []
   // A search gives only its first few matches, so a common name needs the date with it.

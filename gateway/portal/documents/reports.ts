@@ -80,7 +80,7 @@ async function describePatient(
   { institution }: GatewayContext,
   account: string,
 ): Promise<NamedPatient> {
-  const { door: custodian } = institution
+  const { custodian } = institution
   const { names, birthDates, identifiers } = await custodian.identity(fromHex(account))
   const numbers = identifiers.map(({ value }) => value)
   return { account, name: names[0] ?? '', birthDate: birthDates[0] ?? '', numbers }

@@ -41,7 +41,7 @@ export async function requireOwnChart(context: GatewayContext, signer: Signer): 
   const hasChart =
     signer.isOwn &&
     signer.kind === 'patient' &&
-    (await context.institution.door.tagKey(signer.account)) !== undefined &&
+    (await context.institution.custodian.tagKey(signer.account)) !== undefined &&
     (await closedAmong(context, [patient])).size === 0
   if (!hasChart) throw forbidden('only a patient with a chart at this institution may do that')
   return patient

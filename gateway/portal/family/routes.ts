@@ -72,7 +72,10 @@ async function listNames(
   const helperDetails = { helpers, ...(handedOverBy.length > 0 && { handedOverBy }) }
   // Her own screens need only the helpers, and so keep working while the custodian is down.
   if (relation === 'patient') return helperDetails
-  const { names, birthDates } = await readShownIdentity(context.institution.door, fromHex(subject))
+  const { names, birthDates } = await readShownIdentity(
+    context.institution.custodian,
+    fromHex(subject),
+  )
   const [name] = names
   const [birthDate] = birthDates
   if (name === undefined) return helperDetails

@@ -81,7 +81,7 @@ export interface Matched {
 
 /** Looks up the account of each patient in the file, without enrolling or changing anyone. */
 export async function matchPatients(
-  { door: custodian }: Institution,
+  { custodian }: Institution,
   plan: ImportPlan,
 ): Promise<Matched[]> {
   // An ADT message may correct a patient's details, so for its patient a difference is no mismatch
@@ -91,7 +91,7 @@ export async function matchPatients(
   const matched: Matched[] = []
   await forEachBounded(plan.patients, PATIENTS_AT_ONCE, async (patient) => {
     const identity = identityOf(patient, IMPORTER.value)
-    const found = await lookUpAccount({ door: custodian }, identity)
+    const found = await lookUpAccount({ custodian }, identity)
     if ('reason' in found) matched[patient.index] = { patient, identity, match: found.reason }
     else {
       const { account } = found

@@ -13,6 +13,7 @@ import { recordNumbersOf } from '../../../institution/enrolment/claim.ts'
 import { resolvePatient } from '../../../institution/identity/resolve.ts'
 import { IMPORTER } from '../../../institution/charts/record-lookup.ts'
 import { waitingCustodian } from '../../../institution/core/retry.ts'
+import { withCustodian } from '../../../institution/core/with-custodian.ts'
 import { ERASED_PERSON } from '../../../institution/tombstones/consult.ts'
 import type { ImportProgress } from '../../../institution/writes/import-run.ts'
 import type { ImportPlan } from '../../../interop/fhir/import/plan.ts'
@@ -73,8 +74,7 @@ async function storePlan(
   { enrol = false, account, writer, receivedMs }: ImportOptions,
   { report, signal }: ImportControl,
 ): Promise<ImportResult> {
-  // `door` is the client of the custodian.
-  const institution = { ...ownInstitution, door: waitingCustodian(ownInstitution.door) }
+  const institution = withCustodian(ownInstitution, waitingCustodian(ownInstitution.custodian))
   report({ records: plan.count })
   const matched = account === undefined ? await matchPatients(institution, plan) : []
   // This check comes first, so that no account is made for a file that is then refused.

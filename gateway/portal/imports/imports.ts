@@ -176,7 +176,7 @@ export async function serveImports(api: PortalApi, context: GatewayContext): Pro
   })
 
   methodsFor(RECORDS_OFFICE, api)('numberSystems', Type.Object({}, CLOSED), async () => ({
-    items: await context.institution.door.numberSystems({}),
+    items: await context.institution.custodian.numberSystems({}),
   }))
 
   const search = Type.Object({ text: Type.String({ minLength: 1, maxLength: 200 }) }, CLOSED)

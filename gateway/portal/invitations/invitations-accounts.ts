@@ -52,7 +52,7 @@ export async function findOrEnrolInvitedPatient(
   { mayBeDead = false }: { readonly mayBeDead?: boolean } = {},
 ): Promise<Uint8Array> {
   const { institution, locks } = context
-  const { door: custodian } = institution
+  const { custodian } = institution
   const identifiers = identifier === undefined ? [] : [identifier]
   const identity = toIdentity({ names: [name], birthDates: [birthDate], identifiers })
   const findOrRegister = async (): Promise<Uint8Array> => {
@@ -86,7 +86,7 @@ export async function findOrEnrolInvitedPatient(
  * date that is the invitation's second factor.
  */
 async function nextToClaim(
-  { client, door: custodian }: Institution,
+  { client, custodian }: Institution,
   account: Uint8Array,
   invitee: PatientIdentity,
 ): Promise<Uint8Array> {
@@ -106,7 +106,7 @@ async function nextToClaim(
  * until erasure, and one for the institution.
  */
 async function requireOwnPatient(
-  { client, door: custodian }: Institution,
+  { client, custodian }: Institution,
   account: Uint8Array,
 ): Promise<void> {
   const isInstitution = equalBytes(account, client.signer().id)

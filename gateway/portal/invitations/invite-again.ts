@@ -19,7 +19,7 @@ export const recoveryInvitation: InvitationKind<Extract<Invitee, { kind: 'recove
   inviters: RECORDS_OFFICE,
   async prepare(context, { account, name, birthDate }) {
     await requireJoined(context, account)
-    const known = await context.institution.door.identity(fromHex(account))
+    const known = await context.institution.custodian.identity(fromHex(account))
     if (known.deceased) throw new Refusal(404, 'INVITATION_NOT_PATIENT', 'this patient has died')
     const typed = toIdentity({ names: [name], birthDates: [birthDate] })
     const { differing: fields } = compareIdentities(known, typed)

@@ -159,7 +159,7 @@ export class WalletCopyStore {
    */
   async #sealingKey(account: string, { isPatient }: Copy): Promise<Uint8Array | undefined> {
     const secret = this.#context.secret('wallet copies in marks')
-    const { door: custodian } = this.#context.institution
+    const { custodian } = this.#context.institution
     const tagKey = await custodian.tagKey(fromHex(account))
     if (!isPatient) return secret
     return tagKey === undefined ? undefined : hmacSha256(secret, tagKey)

@@ -114,7 +114,7 @@ async function loadTags(
   { context }: OfficerRequest,
   accounts: readonly Uint8Array[],
 ): Promise<AccountTags> {
-  const { client, door: custodian } = context.institution
+  const { client, custodian } = context.institution
   async function load(account: Uint8Array): Promise<TagDictionary | undefined> {
     const key = await custodian.tagKey(account)
     if (key === undefined) return undefined

@@ -143,7 +143,7 @@ export class OnwardRecoveries {
   async #sendUnsentKeys({ id, patient, terms }: StoredRequest): Promise<void> {
     const context = this.#context
     const { unsent = [] } = (await this.#outgoing.get(id)) ?? {}
-    const { door: custodian } = context.institution
+    const { custodian } = context.institution
     const { names } = await custodian.identity(fromHex(patient))
     const { suspended } = (await currentStanding(context, fromHex(patient)))!
     const patientDetails = {

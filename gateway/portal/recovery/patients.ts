@@ -30,7 +30,7 @@ export async function findNamesakes(
   names: readonly string[],
   birthDate: string,
 ): Promise<string[]> {
-  const custodian = context.institution.door
+  const { custodian } = context.institution
   const born = await custodian.findByName({
     names: [],
     born: [[{ from: birthDate, to: birthDate }]],
@@ -55,7 +55,7 @@ export async function requestRecovery(
   request: Pick<NewRequest, 'patient' | 'keys' | 'sentBy'>,
   given: Omit<RecoveryTerms, 'numbers'>,
 ): Promise<void> {
-  const known = await readShownIdentity(context.institution.door, fromHex(request.patient))
+  const known = await readShownIdentity(context.institution.custodian, fromHex(request.patient))
   const numbers = recordNumbers(known)
     .slice(0, NUMBERS_SHOWN)
     .map(({ value }) => value)

@@ -28,7 +28,7 @@ export async function findAgeLimits(
   patient: string,
   terms: { readonly patient: NamedPerson; readonly grounds: CheckedGrounds },
 ): Promise<AgeLimits> {
-  const { client, door: custodian } = context.institution
+  const { client, custodian } = context.institution
   const { survivor } = await mergedAccounts(client, fromHex(patient), { signal: context.signal })
   const birthDatesOnFile = (await custodian.identity(survivor)).birthDates
   const birthDates = birthDatesOnFile.length > 0 ? birthDatesOnFile : [terms.patient.birthDate]

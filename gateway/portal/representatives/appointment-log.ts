@@ -118,7 +118,7 @@ export class AppointmentLog {
 
   /** Derives the key for a patient's entries in marks. Returns undefined once she is erased. */
   async #sealingKey(patient: string): Promise<Uint8Array | undefined> {
-    const { door: custodian } = this.#context.institution
+    const { custodian } = this.#context.institution
     const tagKey = await custodian.tagKey(fromHex(patient))
     if (tagKey === undefined) return undefined
     return hmacSha256(this.#context.secret('appointments in marks'), tagKey)

@@ -35,7 +35,7 @@ async function nameOnFile(
   patient: string,
   typed: NamedPerson,
 ): Promise<NamedPerson> {
-  const { door: custodian } = institution
+  const { custodian } = institution
   const { names, birthDates } = await readShownIdentity(custodian, fromHex(patient))
   return { name: names[0] ?? typed.name, birthDate: birthDates[0] ?? typed.birthDate }
 }

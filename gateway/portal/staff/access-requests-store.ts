@@ -104,7 +104,7 @@ export class AccessRequestStore {
     system,
     value,
   }: AccessRequestTerms['identifier']): Promise<string | undefined> {
-    const { door: custodian } = this.#context.institution
+    const { custodian } = this.#context.institution
     const wanted = toIdentity({ identifiers: [{ system: system ?? '', value }] })
     const accounts =
       system === undefined
@@ -115,7 +115,7 @@ export class AccessRequestStore {
 
   /** Finds the accounts that have an identifier with this value, in whatever case. */
   async #findInAnySystem(value: string): Promise<Uint8Array[]> {
-    const { door: custodian } = this.#context.institution
+    const { custodian } = this.#context.institution
     const text = value.toLowerCase()
     const accounts: Uint8Array[] = []
     // The search also matches names and account ids, which must not reach anybody, so each match

@@ -28,7 +28,7 @@ export async function listDuplicates(
   context: GatewayContext,
   skip: number,
 ): Promise<DuplicatePage> {
-  const { door: custodian } = context.institution
+  const { custodian } = context.institution
   const pairs = await custodian.duplicates()
   const found = await Promise.all(
     pairs.slice(skip, skip + PAGE_SIZE).map((pair) => describePair(context, pair)),
@@ -46,7 +46,7 @@ export async function suggestDuplicates(
   context: GatewayContext,
   { year, skip }: SuggestionPlace,
 ): Promise<SuggestionPage> {
-  const { client, door: custodian } = context.institution
+  const { client, custodian } = context.institution
   const { pairs, next } = await custodian.likelyDuplicates({ year })
   const items: DuplicatePatients[] = []
   let at = skip
@@ -75,7 +75,7 @@ async function describePair(
   context: GatewayContext,
   pair: Uint8Array[],
 ): Promise<DuplicatePatients> {
-  const { client, door: custodian } = context.institution
+  const { client, custodian } = context.institution
   const rows = await provenAccounts(client, pair, {})
   const createdHeight = (account: Uint8Array): number =>
     Number(rows.get(toHex(account))?.createdHeight)

@@ -27,7 +27,7 @@ const decisionParams = Type.Object(
 export function serveMerges(api: PortalApi, context: GatewayContext): void {
   const define = methodsFor(RECORDS_OFFICE, api)
   const { institution } = context
-  const { door: custodian } = institution
+  const { custodian } = institution
 
   async function requireOneAccount(text: string): Promise<string> {
     const found = await findPatientAccount(institution, text.toWellFormed())

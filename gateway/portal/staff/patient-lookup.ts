@@ -35,7 +35,7 @@ export async function lookUpPatients(
  * first. The custodian gives only a few of those, so a search by name follows.
  */
 export async function matchingAccounts(
-  { door: custodian }: Pick<Institution, 'door'>,
+  { custodian }: Pick<Institution, 'custodian'>,
   text: string,
 ): Promise<{ readonly account: Uint8Array }[]> {
   const [, name = text, day] = /^(.+) born (\d{4}-\d\d-\d\d)$/.exec(text) ?? []
@@ -55,7 +55,7 @@ export async function matchingAccounts(
 
 /** Describes an account and those merged with it as one person, under the surviving account. */
 async function describePerson(
-  { client, door: custodian }: Institution,
+  { client, custodian }: Institution,
   account: Uint8Array,
 ): Promise<DeskPatient> {
   const merged = await mergedAccounts(client, account)

@@ -103,7 +103,7 @@ const decodeChange = ({ change }: RpcProposal): MembershipChange =>
  * institution the successor of a removed member, and otherwise null.
  */
 async function yesBallotText(
-  { member, door: custodian }: Institution,
+  { member, custodian }: Institution,
   proposal: RpcProposal,
 ): Promise<Uint8Array | null> {
   const { kind, value } = decodeChange(proposal)

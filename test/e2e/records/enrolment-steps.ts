@@ -41,7 +41,7 @@ export async function enrolInRounds(t, clientWith) {
   parts.keys = keys
   keys.patients.restoreFile = (...args) => backups.restoreFile(...args)
   keys.patients.settleEnrolment = (account) => backups.settleEnrolment(account)
-  const desk = { client, door, member: 1 }
+  const desk = { client, custodian: door, member: 1 }
 
   async function transactionsOf(name) {
     sent.clear()

@@ -116,7 +116,7 @@ export async function startErasureScene(t) {
   wallet.addRelation(1)
   writeFileSync(join(folder, 'ana.card'), cardOf(wallet, 0))
   const ana = toIdentity({ identifiers: [{ system: 'urn:mrn', value: '17' }], names: ['Ana Lima'] })
-  const desk = { member: 1, client: hospital, door: own.door }
+  const desk = { member: 1, client: hospital, custodian: own.door, door: own.door }
   const card = await readCard(join(folder, 'ana.card'))
   const { account: subject } = await enrolPatient(desk, card, ana, false)
   wallet.setAccount(0, subject, { checked: true })

@@ -54,10 +54,10 @@ async function startHospital({ folder }) {
       () => institution.door.index('flush'),
       ({ failure, waiting }) => failure === null && waiting === 0,
     )
-  return { ...institution, custodian, identity, reviews, indexed }
+  return { ...institution, service: custodian, identity, reviews, indexed }
 }
 const [city, lake] = await Promise.all(network.nodes.slice(0, 2).map(startHospital))
-t.teardown(() => lake.custodian.stop())
+t.teardown(() => lake.service.stop())
 const { chain, transport } = city.client
 
 /** Somebody with a card for this hospital. */
@@ -300,8 +300,8 @@ t.test('the custodian checks by itself, and the doctor shows what it finds', asy
   const [port] = await freePorts(1)
   writeFileSync(config, readFileSync(config, 'utf8').replace('port: 0', `port: ${port}`))
   async function restartCustodian() {
-    await lake.custodian.stop()
-    lake.custodian = await startCustodianHere(folder)
+    await lake.service.stop()
+    lake.service = await startCustodianHere(folder)
   }
   const identityOf = (value, deceased) =>
     toIdentity({ identifiers: [{ system: SSN, value }], deceased })
@@ -373,7 +373,7 @@ t.test('among newcomers who arrive together, a death stops only its own', async 
   t.match(outcomes, [/^enrolled$/, /another institution records as dead/, /^enrolled$/])
 
   // The indexer would take this report back.
-  await city.custodian.stop()
+  await city.service.stop()
   const report = { contract: 'search', call: 'report', args: { gap: 'backlog' } }
   await stele.sendAndWait(city.client, report)
   // A new client has seen no match yet, and so tries to share its searches.

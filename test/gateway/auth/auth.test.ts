@@ -287,7 +287,7 @@ t.test('the recipes for Entra ID and Okta take such tokens, and name an overage'
     const openId = { ...recipe, keys: 'provider.json', ...changes }
     const gateway = await gatewayIn(t, testDirectory(t), { openId })
     // With `idClaim`, the gateway asks whether the network knows her by her `sub`.
-    gateway.context.institution.door = { enrolment: async () => undefined }
+    gateway.context.institution.custodian = { enrolment: async () => undefined }
     gateway.context.service(NetworkMarks).has = async () => false
     return gateway.verify(await staffToken({ iss: openId.issuer, aud: openId.audience, ...claims }))
   }

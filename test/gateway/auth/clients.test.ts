@@ -49,7 +49,7 @@ async function gatewayIn(t, folder = testDirectory(t), clients = [EHR]) {
   writeFileSync(path, JSON.stringify({ version: 1, custodian: 'c', dataDir: '.', fhir, clients }))
   const institution = {
     client: { chain: { id: new Uint8Array(32), genesis: { kind: 'production', members: [] } } },
-    door: { enrolment: async () => undefined },
+    custodian: { enrolment: async () => undefined },
     senders: [{ client: 'admissions', registration: true }],
   }
   const parts = { institution, masterKey: new Uint8Array(32), logger: createLogger('error') }
@@ -141,7 +141,8 @@ t.test("no client takes another's id or id space", async (t) => {
   await t.rejects(remove('ehr'), CONFLICT)
   for (const profile of ['client app', 'application app']) {
     const known = String(cardId(callerKeys((label) => context.secret(label), profile).card))
-    context.institution.door.enrolment = async (card) => (String(card) === known ? {} : undefined)
+    context.institution.custodian.enrolment = async (card) =>
+      String(card) === known ? {} : undefined
     await t.rejects(save(APP), CONFLICT, `only the custodian remembers ${profile}`)
   }
   for (const id of ['lab', 'shared'])

@@ -220,13 +220,17 @@ t.test('the end of a term interrupts its running and queued queries', async (t) 
 t.test('after its deadline, a term reaches neither a node nor the custodian', async (t) => {
   const deadline = BigInt64Array.of(2n ** 62n)
   const transport = { request: async (_method, params) => params, nodes: () => [transport] }
-  const institution = { client: createClient({ transport }), door: { tagKey: async () => 'key' } }
-  const { client, door } = fencedInstitution(institution, new Term('', deadline))
+  const institution = {
+    client: createClient({ transport }),
+    custodian: { tagKey: async () => 'key' },
+  }
+  const { client, custodian, door } = fencedInstitution(institution, new Term('', deadline))
   const nextAttempt = await client.call('tx_send', {})
-  t.same([nextAttempt(), await door.tagKey()], [{}, 'key'])
+  t.same([nextAttempt(), await custodian.tagKey()], [{}, 'key'])
   deadline[0] = process.hrtime.bigint()
   t.throws(nextAttempt, FENCED)
   await t.rejects(client.transport.nodes()[0].request('tx_send', {}), FENCED)
+  await t.rejects(custodian.tagKey(), FENCED)
   await t.rejects(door.tagKey(), FENCED)
 })
 

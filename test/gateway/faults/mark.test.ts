@@ -32,7 +32,7 @@ async function gatewayIn(t, dataDir, masterKey = randomBytes(32)) {
   const door = new CustodianDoorClient({ socket: file('s') })
   const context = new GatewayContext(
     { dataDir, file, clients: [] },
-    { institution: { door }, masterKey, logger },
+    { institution: { custodian: door }, masterKey, logger },
   )
   t.teardown(() => context.stop().then(() => door.close()))
   const clients = context.service(Clients)

@@ -31,7 +31,7 @@ class Hospital {
   gateway(original) {
     const dataDir = mkdtempSync(join(root, 'gateway'))
     if (original) cpSync(original.context.config.dataDir, dataDir, { recursive: true })
-    const door = {
+    const custodian = {
       tagKey: async () => {
         if (this.down === 'custodian') throw new Error('the custodian is down')
         return this.tagKey
@@ -40,7 +40,7 @@ class Hospital {
         this.down ? [] : [{ bytes: utf8Bytes(this.stored.get(toHex(record))) }],
     }
     const institution = {
-      door,
+      custodian,
       client: { signer: () => ({ id: OWN, signer: { publicKey: OWN } }) },
     }
     const parts = { institution, masterKey: this.masterKey, logger }

@@ -12,6 +12,7 @@ import { historyOf } from '../../../primitives/calls/charts/chart-log.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { createSigner } from '../../../primitives/signature.ts'
 import { message, newNumber, result } from './updates-scene.ts'
+import { withCustodian } from '../../../institution/core/with-custodian.ts'
 
 /** tap writes into the options of a case, so cases that run at once cannot share them. */
 const long = () => ({ timeout: 300_000 })
@@ -136,7 +137,7 @@ export function custodianUpdateSteps(t, scene) {
         if (++requests > 1) return response
         throw new SteleError({ code: 'CUSTODIAN_UNREACHABLE', message: 'killed', retryable: true })
       }
-      await send(result(number, 'F', '2'), { ...hospital, door: { update } })
+      await send(result(number, 'F', '2'), withCustodian(hospital, { update }))
       t.equal(requests, 2)
       t.match(await search(account, 'Observation'), [{ status: 'final', meta: { versionId: '2' } }])
     },

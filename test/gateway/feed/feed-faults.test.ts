@@ -21,14 +21,14 @@ const failWith = (status) => () => Promise.reject(new Refusal(status, 'GATEWAY_U
 
 /** A gateway whose sender has been shut out since its messages were acknowledged. */
 function startGateway(t) {
-  const door = {
+  const custodian = {
     findAccounts: async () => [],
     tombstones: async () => [],
     tagKey: async () => undefined,
     reachesNode: async () => true,
   }
   const client = { signer: () => ({ id: new Uint8Array(32) }), nowMs: () => 1_000 }
-  const institution = { door, client, senders: [] }
+  const institution = { custodian, client, senders: [] }
   const context = new GatewayContext({}, { institution, logger: silentLogger })
   t.teardown(() => context.stop())
   const service = context.service.bind(context)
@@ -58,29 +58,29 @@ function startGateway(t) {
       async () => review.held,
       (all) => all.every(({ failure, isRunning }) => failure && !isRunning),
     )
-  return { context, door, stored, caller, review, messageOf, settled }
+  return { context, custodian, stored, caller, review, messageOf, settled }
 }
 
 t.test('a message whose lookup fails for good is held by its numbers', async (t) => {
-  const { context, door, review, messageOf } = startGateway(t)
-  door.findAccounts = failWith(500)
+  const { context, custodian, review, messageOf } = startGateway(t)
+  custodian.findAccounts = failWith(500)
   const message = await messageOf(11)
   t.match(await applyBatch(context, [message]), [{ code: 'MESSAGE_HELD' }])
   t.same(review.held[0].keys, numberKeys(toIdentity(message.envelope.patients[0].record)))
 })
 
 t.test('a message that keeps failing is held, but an outage is waited out', async (t) => {
-  const { context, door, stored, messageOf } = startGateway(t)
+  const { context, custodian, stored, messageOf } = startGateway(t)
   let nowMs = 0
   t.capture(performance, 'now', () => nowMs)
   const batch = [await messageOf(11)]
   const applyAt = (seconds) => ((nowMs = seconds * 1_000), applyBatch(context, batch))
-  const { tagKey } = door
-  door.findAccounts = failWith(503)
+  const { tagKey } = custodian
+  custodian.findAccounts = failWith(503)
   await t.rejects(applyAt(0), { status: 503 })
-  door.tagKey = failWith(503)
+  custodian.tagKey = failWith(503)
   for (const seconds of [100, 900]) await t.rejects(applyAt(seconds), { status: 503 })
-  door.tagKey = tagKey
+  custodian.tagKey = tagKey
   for (const seconds of [1_000, 1_059]) await t.rejects(applyAt(seconds), { status: 503 })
   t.match(await applyAt(1_060), [{ code: 'MESSAGE_HELD' }])
   await applyBatch(context, [await messageOf(12)])
@@ -92,7 +92,7 @@ for (const [name, act] of [
   ['a retry', (review) => review.decide(review.held[0].id, { choice: 'retry' })],
 ]) {
   t.test(`${name} drops a message that was held before an enrolment and an erasure`, async (t) => {
-    const { context, door, stored, review, messageOf, settled } = startGateway(t)
+    const { context, custodian, stored, review, messageOf, settled } = startGateway(t)
     await applyBatch(context, [await messageOf(11)])
     t.match(await settled(), [{ failure: { status: 403 } }])
     for (const [tombstones, left] of [
@@ -100,7 +100,7 @@ for (const [name, act] of [
       [async () => [{ erasedMs: 999n }], 1],
       [async () => [{ erasedMs: 1_001n }], 0],
     ]) {
-      door.tombstones = tombstones
+      custodian.tombstones = tombstones
       await act(review)
       await settled()
       t.equal(stored.size, left)

@@ -40,14 +40,17 @@ class Merges {
 /** The real queue, around which `delay` makes every answer late, and so possibly out of date. */
 function startQueue({ apply, copies = new Map(), merges = new Merges(), delay = async (x) => x }) {
   const numberOf = ({ value }) => Number(value.slice(3))
-  const door = {
+  const custodian = {
     findAccounts: ({ identifiers }) => delay(identifiers.map(numberOf).map(accountOf)),
     tagKey: async () => undefined,
   }
   const client = {
     callSigned: (_method, { subject }) => delay({ merged: merges.of(fromHex(subject)) }),
   }
-  const context = new GatewayContext({}, { institution: { door, client }, logger: silentLogger })
+  const context = new GatewayContext(
+    {},
+    { institution: { custodian, client }, logger: silentLogger },
+  )
   const members = {
     isOpen: true,
     async put(content) {
@@ -175,13 +178,13 @@ t.test('a failing lookup is waited out in an outage, and otherwise stops nobody'
   t.teardown(() => context.stop())
   let nowMs = 0
   t.capture(performance, 'now', () => (nowMs += 10_000))
-  const { door, client } = context.institution
-  const { findAccounts } = door
+  const { custodian, client } = context.institution
+  const { findAccounts } = custodian
   const refuse = () => Promise.reject(new Refusal(503, 'GATEWAY_UNAVAILABLE', 'it is down'))
   let tries = 0
   client.signer = () => ({})
-  door.reachesNode = async () => tries > 2
-  door.findAccounts = (who) =>
+  custodian.reachesNode = async () => tries > 2
+  custodian.findAccounts = (who) =>
     who.identifiers[0].value === 'M470' ? (tries++, refuse()) : findAccounts(who)
   for (const number of [0, 2]) await queue.add(messageOf(number, [number]))
   await awaitQueued(2)

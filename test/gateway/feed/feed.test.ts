@@ -67,7 +67,9 @@ t.test('a stuck message and a long backlog delay no other patient', async (t) =>
   }
   let asked = 0
   // The first question is the sweep's own.
-  institution.door = { tagKey: async () => (asked++ === 0 ? new Uint8Array(32) : stuck.promise) }
+  institution.custodian = {
+    tagKey: async () => (asked++ === 0 ? new Uint8Array(32) : stuck.promise),
+  }
   Object.assign(context.service(HeldStore), {
     list: async () => ids.map((id) => ({ id })),
     describe: async (prefix, some) => new Map(some.map((id) => [id, stored[prefix](id)])),

@@ -33,7 +33,10 @@ async function leaveQueued(net, contents) {
 async function begin(t, backlog = []) {
   const context = new GatewayContext(
     {},
-    { institution: { senders: [], door: { findAccounts: async () => [] } }, logger: silentLogger },
+    {
+      institution: { senders: [], custodian: { findAccounts: async () => [] } },
+      logger: silentLogger,
+    },
   )
   t.teardown(() => context.stop())
   const net = await startHolders(t)

@@ -82,6 +82,7 @@ function reread(subject, beforePack = () => {}, client = hospital.client) {
   const parts = {
     ...hospital,
     client,
+    custodian: door,
     door,
     packs,
     clients: new Map(),

@@ -11,6 +11,7 @@ import { fromHex } from '../../../primitives/bytes.ts'
 import { at, order, oru, result } from '../../helpers/inputs/feed-messages.ts'
 import { startSampleNetwork } from '../../helpers/networks/sample-network.ts'
 import { testDirectory } from '../../helpers/directory.ts'
+import { withCustodian } from '../../../institution/core/with-custodian.ts'
 
 t.setTimeout(0)
 t.jobs = 8
@@ -127,7 +128,7 @@ t.test('an overtaken transaction is stored whole or not at all', long(), async (
       if (name === 'keepPack' || name === 'keepWrite') await rival()
       return door[name](...args)
     }
-  const institution = { ...hospital, door: new Proxy(hospital.door, { get }) }
+  const institution = withCustodian(hospital, new Proxy(hospital.door, { get }))
   const context = new GatewayContext(
     { ...loadGatewayConfig(net.gateway(1).config), dataDir: testDirectory(t) },
     { institution, masterKey: new Uint8Array(32), logger: console },

@@ -13,6 +13,7 @@ import { createLabeller } from '../../../interop/labels/labeller.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { msh, obr, obx } from '../../helpers/inputs/hl7v2.ts'
 import { startSampleNetwork } from '../../helpers/networks/sample-network.ts'
+import { withCustodian } from '../../../institution/core/with-custodian.ts'
 
 export const labeller = createLabeller()
 export const SODIUM = { 3: '2951-2^Sodium^LN' }
@@ -66,7 +67,7 @@ export async function startUpdatesScene(t) {
   /** The institution, with some requests to its custodian replaced. */
   function withDoor(methods) {
     const get = (door, name) => methods[name] ?? door[name].bind(door)
-    return { ...hospital, door: new Proxy(hospital.door, { get }) }
+    return withCustodian(hospital, new Proxy(hospital.door, { get }))
   }
 
   /** The rules run in this process, which knows only what it wrote. `before` runs ahead of each pack. */

@@ -94,7 +94,12 @@ export async function candidatesScene(t, net) {
       get: (target, name) =>
         typeof target[name] === 'function' ? (...args) => ask(name, args) : target[name],
     })
-    const institution = { ...hospital, door, client: withTransport(hospital.client, transport) }
+    const institution = {
+      ...hospital,
+      custodian: door,
+      door,
+      client: withTransport(hospital.client, transport),
+    }
     const rpc = fault === 'no own node' ? 'another' : 'own'
     const context = new GatewayContext(config, { institution, rpc, masterKey, logger })
     const caller = () => callerOf(context, { profile, scope: 'system/*.cruds' })

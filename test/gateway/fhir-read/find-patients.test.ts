@@ -91,10 +91,13 @@ function register(people, isOldNode = false) {
     const readable = subjects.filter((id) => kinds.get(id) !== 'chart')
     return { items: readable.map((id) => ({ subject: id })), next: null }
   }
-  const door = { findByName: async () => [...kinds.keys()].map(fromHex) }
+  const custodian = { findByName: async () => [...kinds.keys()].map(fromHex) }
   const client = { signer: () => ({ id: new Uint8Array(32) }) }
   const reading = {
-    context: { service: (Service) => new Service(), institution: { door, client: { callSigned } } },
+    context: {
+      service: (Service) => new Service(),
+      institution: { custodian, client: { callSigned } },
+    },
     caller: { grant: { profile: { id: 'desk' } }, client, recheck() {} },
     chartsOf: async (subject) => [{ hex: toHex(subject) }],
     async patient(subject) {

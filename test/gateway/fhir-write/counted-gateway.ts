@@ -57,7 +57,7 @@ export function createCountedGateway(t, { net, hospital }) {
   const context = new GatewayContext(
     { ...loadGatewayConfig(net.gateway(1).config), dataDir: testDirectory(t) },
     {
-      institution: { ...hospital, client, door },
+      institution: { ...hospital, client, custodian: door, door },
       rpc,
       masterKey: new Uint8Array(32),
       logger: console,
@@ -105,7 +105,12 @@ export function createCountedGateway(t, { net, hospital }) {
       config,
       readText(join(net.folderOf(1), 'passphrase')).trim(),
     )
-    const institution = { ...hospital, door, client: withTransport(client, client.transport) }
+    const institution = {
+      ...hospital,
+      custodian: door,
+      door,
+      client: withTransport(client, client.transport),
+    }
     const own = new GatewayContext(config, { institution, rpc, masterKey, logger: console })
     own.every = () => {}
     const app = createListener(config, config.fhir)

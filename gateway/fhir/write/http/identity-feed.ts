@@ -28,7 +28,7 @@ async function findOnlyAccount(
   { institution }: GatewayContext,
   identifiers: readonly Identifier[],
 ): Promise<string | undefined> {
-  const [account, other] = await institution.door.findAccounts(toIdentity({ identifiers }))
+  const [account, other] = await institution.custodian.findAccounts(toIdentity({ identifiers }))
   return account && !other ? toHex(account) : undefined
 }
 
@@ -46,7 +46,7 @@ async function asRevision(context: GatewayContext, caller: Caller, write: Write)
   const id = mayMerge(context, caller) ? await findByCondition(context, write) : undefined
   if (id === undefined) return write
   const claim = await extractIdentity(new Lookups(context, caller), write)
-  const compared = await context.institution.door.claimIdentity(fromHex(id), claim, 'check')
+  const compared = await context.institution.custodian.claimIdentity(fromHex(id), claim, 'check')
   const other = compared.differing[0] === 'name' ? 'birthDate' : 'name'
   const isRevised = compared.differing.length === 1 && compared.agreeing.includes(other)
   return isRevised ? { ...write, id } : write
@@ -57,7 +57,7 @@ async function asRevision(context: GatewayContext, caller: Caller, write: Write)
  * feed repeats itself after staff have undone its mistake.
  */
 async function findReasonNotToMerge(
-  { institution: { client, door: custodian } }: GatewayContext,
+  { institution: { client, custodian } }: GatewayContext,
   from: string,
   into: string,
 ): Promise<string | undefined> {

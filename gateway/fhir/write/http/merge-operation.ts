@@ -51,7 +51,7 @@ async function resolveAccount(
       throw badRequest(`${side} must be Patient/ID, or an identifier with its system and value`)
     const identity = toIdentity({ identifiers })
     await context.service(FeedOrder).awaitQueued(() => ({ identities: [identity] }))
-    const found = await context.institution.door.findAccounts(identity)
+    const found = await context.institution.custodian.findAccounts(identity)
     return found.map((each) => toHex(each))
   }
   const given = parameters.filter(({ name }) => (name as string).startsWith(side))

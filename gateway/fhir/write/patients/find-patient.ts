@@ -132,7 +132,7 @@ export async function isAliasOfAnother(
   { context, lookups }: AdmittedRequest,
   write: Write,
 ): Promise<boolean> {
-  const { client, door: custodian } = context.institution
+  const { client, custodian } = context.institution
   if (write.id === undefined || !(await lookups.isShared('Patient', write.id))) return false
   const account = await lookups.patient(write.id)
   const identity = await extractIdentity(lookups, write)

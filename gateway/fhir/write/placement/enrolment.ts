@@ -1,5 +1,6 @@
 /** Enrols the new patients of a request, and records each Patient's identity with the custodian. */
 import { retry, waitingCustodian } from '../../../../institution/core/retry.ts'
+import { withCustodian } from '../../../../institution/core/with-custodian.ts'
 import { claimIdentity } from '../../../../institution/enrolment/identity-check.ts'
 import { registerPatient } from '../../../../institution/identity/account.ts'
 import {
@@ -59,9 +60,9 @@ export async function enrol(
   // A bulk import runs long after its admission, so the admission's height is too old to use.
   const minHeight = options.isImport ? undefined : caller.admittedAt
   const identity = await extractIdentity(lookups, write, hidesSharedAlias)
-  const custodian = waitingCustodian(context.institution.door)
+  const custodian = waitingCustodian(context.institution.custodian)
   const { account, isNew } = await withLocks(context.locks, enrolmentLocks(identity), () =>
-    registerPatient({ ...context.institution, door: custodian, minHeight }, identity),
+    registerPatient(withCustodian({ ...context.institution, minHeight }, custodian), identity),
   )
   return { account: toHex(account), isNew }
 }
@@ -72,7 +73,7 @@ export async function recordIdentities(
   { pending, patients }: Placement,
   targets: WriteTargets,
 ): Promise<RefusedStep | undefined> {
-  const { client, door: custodian } = context.institution
+  const { client, custodian } = context.institution
   const refusals = new Map<Write, Refusal>()
   for (const write of pending.filter((each) => patients.has(each))) {
     const { chart, keepsStored } = targets.get(write)![0]!

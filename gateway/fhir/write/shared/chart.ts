@@ -65,7 +65,7 @@ export class OpenChart {
     knownKey?: Uint8Array,
     early?: EarlyLogs,
   ): Promise<OpenChart> {
-    const { client, door: custodian } = institution
+    const { client, custodian } = institution
     const subject = fromHex(account)
     const isInstitutionChart = equalBytes(subject, client.signer().id)
     const tagKey = await (isInstitutionChart

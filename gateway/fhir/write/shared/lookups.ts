@@ -145,7 +145,7 @@ export class Lookups {
   /** The account, if the id or alias names a patient of this institution. Fills `tagKeys`. */
   patient(name: string): Promise<string | undefined> {
     return this.#once(`patient ${name}`, async () => {
-      const { client, door: custodian } = this.#context.institution
+      const { client, custodian } = this.#context.institution
       const id = (await this.alias('Patient', name)) ?? name
       if (!isLedgerId(id) || id === toHex(client.signer().id)) return undefined
       // The write will need the merged accounts, so their lookup starts now too.

@@ -62,7 +62,7 @@ export async function checkIdentity(
   account: Uint8Array,
   identity: PatientIdentity,
 ): Promise<void> {
-  const { client, door: custodian } = context.institution
+  const { client, custodian } = context.institution
   await compareAndCountMismatch(context, caller, account, identity, async () => {
     await retry(client, () => claimIdentity(custodian, account, identity, 'check'))
     // The custodian throws for a contradiction, so the details agree if it has returned.

@@ -200,5 +200,5 @@ export async function replay(context: GatewayContext, change: ChartChange): Prom
       // The patient has been erased since, so there is nothing left to finish.
       if (errorCode(error) !== 'GATEWAY_NO_PATIENT') throw error
     })
-  await flushIndex(context.institution.door)
+  await flushIndex(context.institution.custodian)
 }
