@@ -12,5 +12,6 @@ for (const [name, render] of Object.entries(PAGES)) {
     const lines = new Set(page.split('\n'))
     t.strictSame(made.split('\n').filter((line) => !lines.has(line)), [], 'no line is missing')
     t.ok(page === made, 'the page is the same byte for byte')
+    t.notOk(made.includes('[object Object]'), 'every value is printed')
   })
 }

@@ -38,6 +38,7 @@ t.test('the documents show the published values, and every group of values stand
   const shown = new Set<string>()
   for (const { name, text } of documents) {
     t.equal(fillDocument(text, file), text, name)
+    t.notOk(text.includes('[object Object]'), `${name} prints every value`)
     for (const [, path] of text.matchAll(/^```vector (\S+)$/gm)) shown.add(path!.split('.')[0]!)
   }
   t.same(Object.keys(file).filter((group) => !shown.has(group)), [])

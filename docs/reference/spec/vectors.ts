@@ -24,9 +24,14 @@ export function vectorAt(vectors: unknown, path: string): unknown {
 /** How a vector stands in a document: hex in lines of 96 digits; a list of rows as a table of columns; other maps as one `name: value` a line. */
 export function printVector(value: unknown): string {
   if (typeof value === 'string') return /^[0-9a-f]{97,}$/.test(value) ? value.match(/.{1,96}/g)!.join('\n') : value
-  if (Array.isArray(value)) return value.map((item) => (isRow(item) ? Object.values(item).map(String).join('  ') : printVector(item))).join('\n')
+  if (Array.isArray(value)) return value.map((item) => (isRow(item) ? Object.values(item).map(printCell).join('  ') : printVector(item))).join('\n')
   if (typeof value === 'object' && value !== null) return Object.entries(value).map(([name, member]) => `${name}: ${Array.isArray(member) ? member.join(', ') : String(member)}`).join('\n')
   return String(value)
+}
+
+/** Prints one column of a row: a list or a map as JSON, and any other value as it is. */
+function printCell(cell: unknown): string {
+  return typeof cell === 'object' ? JSON.stringify(cell) : String(cell)
 }
 
 function isRow(item: unknown): item is Record<string, unknown> {
