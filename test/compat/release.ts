@@ -4,8 +4,8 @@ import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 
-/** Releases 0.1.0, 0.2.0, 0.3.0 and 0.4.0. */
-export const RELEASES = ['c22edce', '4deff9f4', '0b3c5777', 'bb52f782'] as const
+/** Releases 0.1.0, 0.2.0, 0.3.0, 0.4.0 and 0.5.0. */
+export const RELEASES = ['c22edce', '4deff9f4', '0b3c5777', 'bb52f782', '664b2f58'] as const
 export type Release = (typeof RELEASES)[number]
 
 /** Holds the files that the released code produced. */

@@ -1,7 +1,7 @@
 // Callers and custodians of different releases talk to each other, so no request may change.
 // `requests.json` was recorded from the hand-written client and server that the table replaced.
-// `../compat/bb52f782/requests.json` was recorded from release 0.4.0, for the requests that it added.
-// Never record either again. A new request needs no entry until it is released.
+// The files in `../compat/` were recorded from releases 0.4.0 and 0.5.0, for the requests that each added.
+// Never record any of them again. A new request needs no entry until it is released.
 import { hash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import t from 'tap'
@@ -17,9 +17,11 @@ import { doorAnswer, doorRequest } from '../../custodian-api/wire.ts'
 import { dispatcher } from '../../custodian/server/dispatch.ts'
 import { decode, encode } from '../../primitives/codec.ts'
 
-const PINNED = ['requests.json', '../compat/bb52f782/requests.json'].map((file) =>
-  JSON.parse(readFileSync(new URL(file, import.meta.url), 'utf8')),
-)
+const PINNED = [
+  'requests.json',
+  '../compat/bb52f782/requests.json',
+  '../compat/664b2f58/requests.json',
+].map((file) => JSON.parse(readFileSync(new URL(file, import.meta.url), 'utf8')))
 const SEEDS = [0, 1, 2, 3, 4, 5, 6]
 
 /** Sorts an object's keys, and spells out the values that JSON lacks. */
@@ -54,7 +56,9 @@ function sample(shape, seed, name = '') {
       return new Uint8Array(Buffer.alloc(shape.length ?? 4, name))
     case 'text':
       // These fit the patterns, which a shape does not show.
-      return { code: '718-7', products: '208' }[name] ?? '2026-01-01'.slice(0, shape.max)
+      return (
+        { code: '718-7', products: '208', timeMs: '-1' }[name] ?? '2026-01-01'.slice(0, shape.max)
+      )
     default:
       return { boolean: pick([true, false]), u32: seed + 1, u64: BigInt(seed) }[shape.kind]
   }
@@ -81,7 +85,10 @@ t.test('every request and answer keeps its tag, its bounds and its bytes', async
 
 const TAKE_THE_REQUEST = `keepEnrolment keepPack findByName tombstones addLabels replaceLabels
   finishLabels readHeld aliasMemos readFact findVisits studyRows countGenomes gatewayMark
-  stageNewcomer enrolNewcomer likelyDuplicates proposeVersions searchTokens`.split(/\s+/)
+  stageNewcomer enrolNewcomer likelyDuplicates proposeVersions searchTokens
+  numberSystems erasureReviews erasedLevels decideErasureReview eraseFirstCopies removeNames titledRecords rankRecords successionKey`.split(
+  /\s+/,
+)
 
 /** The arguments of a client's method. Most take the fields of their request, in order. */
 function argumentsOf(method, seed) {
