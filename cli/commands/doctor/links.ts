@@ -1,7 +1,7 @@
 /** Warns while the custodian has charts left to link. */
 import { findingsOf, type Finding } from './finding.ts'
 
-const GUIDE = 'docs/operators/upgrading.md#linking-stored-records'
+const GUIDE = 'docs/operators/older-releases.md#linking-stored-records'
 const GAUGE = /^stele_custodian_unlinked_charts\{.*state="(\w+)".*\} ([1-9]\d*)$/gm
 
 /** `metrics` is the text that the custodian serves. */
