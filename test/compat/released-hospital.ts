@@ -16,6 +16,9 @@ const SOURCE = { system: 'urn:oid:2.999.1', value: 'laboratory' }
 
 const random = (length: number) => new Uint8Array(randomBytes(length))
 const json = (value: object) => new TextEncoder().encode(JSON.stringify(value))
+/** Imports the module's bundle, which only an early release has, or else its source. */
+const importBuilt = (checkout: string, name: string) =>
+  importFrom(checkout, `${name}.js`, `${name}.ts`)
 
 /** `Stele.startNetwork` replaces the ports. */
 export async function createReleasedNetwork(
@@ -23,8 +26,8 @@ export async function createReleasedNetwork(
   directory: string,
   names: string[],
 ): Promise<void> {
-  const { createNetwork } = await importFrom(checkout, 'cli/devnet/create-network.js')
-  const { KEYSTORE_TEST_COST: cost } = await importFrom(checkout, 'keystore/keystore.js')
+  const { createNetwork } = await importBuilt(checkout, 'cli/devnet/create-network')
+  const { KEYSTORE_TEST_COST: cost } = await importBuilt(checkout, 'keystore/keystore')
   const ports = await freePorts(names.length)
   const members = names.map((name, at) => ({
     name,
