@@ -2,13 +2,11 @@
  * The public actions of the SDK. Each value exported here is a function whose first parameter is the
  * client. `stele` exports it, and `steleActions` binds it.
  */
-export * from './audit/auditors.ts'
 export * from './check-account.ts'
 export * from './audit/describe-audit.ts'
 export * from './consent-everywhere.ts'
 export * from './consent-names.ts'
 export * from './directives.ts'
-export * from './audit/explain-access.ts'
 export * from './audit/export-audit.ts'
 export * from './find-institutions.ts'
 export * from './find-patient.ts'
@@ -24,10 +22,8 @@ export * from './read-chart.ts'
 export * from './request-chart.ts'
 export * from './search.ts'
 export * from './send-patient-note.ts'
-export * from './staff/staff-groups.ts'
 export * from './get-chart-log.ts'
 export * from './watch-chart.ts'
-export * from './erasure/withdraw-records.ts'
 
 // These files also export names that are internal to Stele, so their actions are listed.
 export { amendConsent, grantConsent, listConsents, revokeConsent } from './consent.ts'

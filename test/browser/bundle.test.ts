@@ -38,8 +38,8 @@ const verifying = (bundle: ReceiptBundle): string => `stele.verifyReceipt(fromHe
 t.test('the bundle has no Node built-in, no native library and no server code', async (t) => {
   const inputs = Object.entries(result.metafile.inputs)
   const outside = inputs.flatMap(([name, { imports }]) => imports.filter(({ path, external }) => path.startsWith('node:') || external === true).map(({ path, kind }) => ({ from: name, path, kind })))
-  // The HPKE library asks Node for its crypto only where a page has none; a page always has, so the import below is never run.
-  t.same(outside.filter(({ from, path, kind }) => !(from.includes('node_modules/@hpke/') && path === 'crypto' && kind === 'dynamic-import')), [])
+  // esbuild lists its own helper functions as an import, and puts them into the bundle.
+  t.same(outside.filter(({ path }) => path !== '<runtime>'), [])
   t.same(inputs.map(([name]) => name).filter((name) => /-native\.ts$|sodium-native|^(rpc|node|state|p2p|vault|consensus|contracts|interop)\//.test(name)), [])
   t.notMatch(source, /\brequire\(["']/)
 })

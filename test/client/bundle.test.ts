@@ -57,7 +57,8 @@ t.test('an app that wants one action does not carry the others', async (t) => {
 t.test('stele/consent, stele/emergency and stele/family bundle for browsers too', async (t) => {
   const entryPoints = [join(root, 'client/directives/index.ts'), join(root, 'client/emergency/index.ts'), join(root, 'client/family/index.ts')]
   const { metafile } = await build({ entryPoints, outdir: 'out', bundle: true, write: false, metafile: true, platform: 'browser', conditions: ['browser'], logLevel: 'silent' })
-  t.same(Object.keys(metafile.inputs).filter((path) => !/^(client|clinical|primitives|privacy|node_modules)\//.test(path)), [])
+  // The HPKE library's manifest replaces Node's `crypto` with an empty module in browsers.
+  t.same(Object.keys(metafile.inputs).filter((path) => path !== '(disabled):crypto' && !/^(client|clinical|primitives|privacy|node_modules)\//.test(path)), [])
 })
 
 t.test('the group of a search works with a browser\'s globals', async (t) => {
