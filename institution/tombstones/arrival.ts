@@ -6,12 +6,12 @@
  */
 import { textAt } from '../../clinical/json.ts'
 import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
-import { mainCodings, recordDate } from '../../interop/fhir/fields.ts'
+import { recordDate } from '../../interop/fhir/fields.ts'
 import { asObject, type JsonObject } from '../../interop/fhir/json.ts'
 import { linksOf } from '../../interop/fhir/links.ts'
 import { msOf, typeOf } from '../../interop/updates/elements.ts'
 import { withoutEventTime } from '../../interop/updates/event-time.ts'
-import { identityForm } from '../../interop/updates/identity-form.ts'
+import { codesOfForm, distinctForms } from '../../interop/updates/identity-form.ts'
 import { originOf } from '../../interop/updates/keys.ts'
 import { stateOf } from '../../interop/updates/state.ts'
 import { DAY_MS } from '../../primitives/time.ts'
@@ -58,18 +58,15 @@ export function describeArrival(
 }
 
 /**
- * Lists the forms in which to check an arrival. A converted resource is also checked in the form in
- * which an earlier release stored it.
+ * Lists the forms in which to check an arrival. A converted resource is also checked in each other
+ * form in which a release stored it.
  */
-export function withIdentityForm(arrival: Arrival): Arrival[] {
-  if (originOf(arrival.json) === undefined) return [arrival]
-  const json = identityForm(arrival.json)
-  const { type } = arrival
-  // A category stands in for the code of a resource that has none.
-  const codes =
-    json['category'] === arrival.json['category'] ? arrival.codes : mainCodings(type, json)
-  const date = recordDate(type, json)
-  return [arrival, { ...arrival, ...computeFingerprints(json, codes), json, codes, date }]
+export function withReleasedForms(arrival: Arrival): Arrival[] {
+  return distinctForms(arrival.json).map((json) => {
+    if (json === arrival.json) return arrival
+    const codes = codesOfForm(json, arrival.json, arrival.codes)
+    return { ...arrival, ...describeArrival(json, codes, arrival.updated) }
+  })
 }
 
 /**

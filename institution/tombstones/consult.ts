@@ -28,7 +28,7 @@ import {
   type Arrival,
   describeArrival,
   mayBeResent,
-  withIdentityForm,
+  withReleasedForms,
   withUntagged,
 } from './arrival.ts'
 import {
@@ -234,7 +234,7 @@ function listArrivalForms(
 
 /** Lists an arrival and the variants of it that arrival.ts derives, any of which may be barred. */
 const listAllForms = (arrival: Arrival): Arrival[] =>
-  withUntagged(arrival).flatMap(withIdentityForm)
+  withUntagged(arrival).flatMap(withReleasedForms)
 
 /** Says why a plain file stays out, if it does. It has no date, so only its fingerprints count. */
 export async function findFileRemoval(

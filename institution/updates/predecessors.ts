@@ -9,14 +9,16 @@
 import { termOfKey } from '../../custodian-api/labels/names.ts'
 import { FORMER, IDENTITY } from '../../custodian-api/labels/remnants.ts'
 import { dateFacets } from '../../interop/fhir/facets.ts'
-import { mainCodings, recordDate } from '../../interop/fhir/fields.ts'
+import { recordDate } from '../../interop/fhir/fields.ts'
 import type { PlannedResource } from '../../interop/fhir/import/plan.ts'
 import { isClosed as isRestricted } from '../../interop/fhir/import/spread.ts'
 import { codeOf, hasFillerNumber, idOf, timeOf, typeOf } from '../../interop/updates/elements.ts'
-import { identityForm } from '../../interop/updates/identity-form.ts'
+import { withoutEventTime } from '../../interop/updates/event-time.ts'
+import { codesOfForm, distinctForms } from '../../interop/updates/identity-form.ts'
 import { identityKeys, isNeverMerged, numberKeys, originOf } from '../../interop/updates/keys.ts'
 import { stateOf } from '../../interop/updates/state.ts'
 import type { Resource } from '../../interop/updates/view.ts'
+import type { TagMeaning } from '../../privacy/tags.ts'
 import { mayHaveRemovedRecords } from '../charts/log-index.ts'
 import { instanceOf, typeAndCodes } from '../charts/resource-entry.ts'
 import { keyed, type TaggedChart } from '../charts/tagged-chart.ts'
@@ -39,27 +41,15 @@ const orderKeys = (resource: Resource): string[] =>
 const needsCode = (resource: Resource): boolean =>
   !KNOWN_BY_NUMBER.includes(typeOf(resource)) || numberKeys(resource).length === 0
 
-/**
- * Lists the codes that identify a resource. Leaves out a category that stands in for a missing
- * code, if an earlier release gave none.
- */
-function identityCodes(resource: Resource, { codes }: PlannedResource): PlannedResource['codes'] {
-  const earlier = identityForm(resource)
-  return earlier['category'] === resource['category']
-    ? codes
-    : mainCodings(typeOf(resource), earlier)
-}
+type Codes = PlannedResource['codes']
+type Identities = Record<'own' | 'sought', string[]>
 
 const hash = (...parts: string[]): string => termOfKey(JSON.stringify(parts))
 
-/**
- * The code in a resource's name: its own, or else the first that identifies it. It may be empty.
- */
-function codeInName(resource: Resource, planned: PlannedResource): string {
+/** The code in a resource's name: its own, or else the first of `codes`. It may be empty. */
+function codeInName(resource: Resource, codes: Codes): string {
   if (!needsCode(resource)) return ''
-  const ownCode = codeOf(resource)
-  if (ownCode) return ownCode
-  return identityCodes(resource, planned)[0]?.code ?? ''
+  return codeOf(resource) || (codes[0]?.code ?? '')
 }
 
 /** What tells apart records with one key and code: a document's part, or a recurring type's day. */
@@ -74,13 +64,10 @@ function dayOrPartInName(resource: Resource): string {
  * name is made of the type, a match key, the code, and the day or the part of a document. What the
  * type does not need is left empty.
  */
-function hashIdentities(
-  resource: Resource,
-  planned: PlannedResource,
-): Record<'own' | 'sought', string[]> {
+function hashIdentities(resource: Resource, codes: Codes): Identities {
   if (isNeverMerged(resource)) return { own: [], sought: [] }
   const type = typeOf(resource)
-  const code = codeInName(resource, planned)
+  const code = codeInName(resource, codes)
   const part = dayOrPartInName(resource)
   const keys = identityKeys(resource)
   const keysOrId = keys.length > 0 ? keys : [idOf(resource)]
@@ -98,23 +85,46 @@ function hashIdentities(
     : { own: [...own, ...numberOnlyNames], sought }
 }
 
+/**
+ * Hashes the names of the resource, and then those of each released form that has other names. A
+ * remnant has the names of the form in which its record was stored.
+ */
+function hashIdentitiesOfForms(resource: Resource, planned: PlannedResource): Identities[] {
+  const forms = distinctForms(resource)
+  // A category may stand in for a missing code, so the codes come from the oldest form.
+  const codes = codesOfForm(forms.at(-1)!, resource, planned.codes)
+  return distinctBy(forms, (form) => [
+    identityKeys(form),
+    codeInName(form, codes),
+    dayOrPartInName(form),
+  ]).map((form) => hashIdentities(form, codes))
+}
+
+/** Keeps the first of the items that `describe` gives equal JSON. */
+function distinctBy<T>(items: readonly T[], describe: (item: T) => unknown): T[] {
+  const groups = Map.groupBy(items, (item) => JSON.stringify(describe(item)))
+  return [...groups.values()].map(([first]) => first!)
+}
+
 /** Adds the names by which each resource meets its remnant, and a report the remnant of its order. */
 export function withPredecessors(
   planned: readonly PlannedResource[],
   resources: readonly Resource[],
 ): PlannedResource[] {
-  const identities = planned.map((each) => hashIdentities(resources[each.entry]!, each))
+  const identities = planned.map((each) => hashIdentitiesOfForms(resources[each.entry]!, each))
   // Vendors give many entries one id, which then identifies none of them. So only unique names
   // count.
   const occurrences = Map.groupBy(
-    identities.flatMap(({ own }) => [...new Set(own)]),
+    identities.flatMap((forms) => [...new Set(forms.flatMap(({ own }) => own))]),
     (name) => name,
   )
   const isUnique = (name: string): boolean => (occurrences.get(name)?.length ?? 0) <= 1
   return planned.map((each, at) => ({
     ...each,
-    alsoCitedAs: identities[at]!.own.filter(isUnique).map((name) => IDENTITY + name),
-    alsoCites: identities[at]!.sought.filter(isUnique).map((name) => FORMER + name),
+    alsoCitedAs: identities[at]![0]!.own.filter(isUnique).map((name) => IDENTITY + name),
+    alsoCites: identities[at]!.flatMap(({ sought }) => sought)
+      .filter(isUnique)
+      .map((name) => FORMER + name),
   }))
 }
 
@@ -126,21 +136,28 @@ export function levelOfRemovedPredecessors(
 ): number {
   const chartsWithRemovals = charts.filter(({ stored }) => mayHaveRemovedRecords(stored.log))
   if (chartsWithRemovals.length === 0 || isNeverMerged(resource)) return 0
+  const searches = distinctForms(resource).flatMap((form) =>
+    listSearches(form, codesOfForm(form, resource, planned.codes)),
+  )
+  const distinctSearches = distinctBy(searches, (tags) => tags)
+  return chartsWithRemovals
+    .flatMap((chart) => distinctSearches.map((tags) => chart.levelOfRemovedRecords(tags)))
+    .filter(isRestricted)
+    .reduce((all, level) => all | level, 0)
+}
+
+/** Lists the sets of tags that a predecessor has, if it was stored in this form. */
+function listSearches(resource: Resource, codes: Codes): TagMeaning[][] {
   const type = typeOf(resource)
-  const codes = identityCodes(resource, planned)
-  const date = recordDate(type, identityForm(resource))
+  const date = recordDate(type, withoutEventTime(resource))
   // Each of these two is one tag, or none where the type does not need it.
   const code = needsCode(resource) ? typeAndCodes(type, codes).slice(1, 2) : []
   const day = date && KNOWN_BY_DAY.includes(type) ? dateFacets(date).slice(0, 1) : []
   // The ids in a document are too often a template's, so only a message's keys are searched.
   const keys = originOf(resource) === 'message' ? identityKeys(resource) : []
-  const searches = [
+  return [
     [instanceOf(`${type}/${idOf(resource)}`), ...code, ...day],
     ...keys.map((key) => [keyed(`${type} ${key}`), ...code, ...day]),
     ...orderKeys(resource).map((key) => [keyed(`ServiceRequest ${key}`), ...code]),
   ]
-  return chartsWithRemovals
-    .flatMap((chart) => searches.map((tags) => chart.levelOfRemovedRecords(tags)))
-    .filter(isRestricted)
-    .reduce((all, level) => all | level, 0)
 }

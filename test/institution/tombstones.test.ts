@@ -24,7 +24,7 @@ import { isErasedPerson } from '../../institution/tombstones/consult.ts'
 import { readBundle } from '../../interop/fhir/bundle.ts'
 import { recognise } from '../../interop/fhir/record.ts'
 import { convertMessage } from '../../interop/hl7v2/convert.ts'
-import { identityForm } from '../../interop/updates/identity-form.ts'
+import { identityForm, releasedForms } from '../../interop/updates/identity-form.ts'
 import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { announcingChanges, undoingChange } from '../../primitives/calls/charts/announcements.ts'
 import { chartHead } from '../../primitives/calls/charts/chart-log.ts'
@@ -32,9 +32,10 @@ import { chartRow } from '../../primitives/calls/charts/chart-row.ts'
 import { LABEL_KINDS } from '../../primitives/calls/charts/pack-labels.ts'
 import { encode } from '../../primitives/codec.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
-import { weight } from '../helpers/inputs/detailed-sources.ts'
+import { DETAILED_MESSAGES, weight } from '../helpers/inputs/detailed-sources.ts'
 import { adt, at } from '../helpers/inputs/feed-messages.ts'
 import { convert } from '../helpers/inputs/hl7v2.ts'
+import { simulateReduction } from '../helpers/simulated-reduction.ts'
 
 const SEED = Number(process.env['STELE_TEST_SEED'] ?? 1)
 const BEFORE = '2024-03-01T09:00:00Z'
@@ -475,4 +476,24 @@ await t.test('a converted record stays erased, whichever release converted it', 
       t.same((await world.send(chart, [other], { sender: 'clinic' })).closed, [])
     }
   }
+})
+
+await t.test('what release 0.5.0 stored stays erased when a converter maps more', async (t) => {
+  // Release 0.4.0 gave no prescriber, and the resend has another number, so only one form matches.
+  const prescribed = (number) => {
+    const orc = `ORC|NW|${number}|||||||${at(8)}`
+    const source = DETAILED_MESSAGES.prescription.replace('ORC|NW|P1', orc).replace('AB1^', '^')
+    return convert(source).one('MedicationRequest')
+  }
+  const resent = { ...prescribed('P2'), language: 'en' }
+  const resend = async () => {
+    const world = newWorld()
+    const chart = world.newChart()
+    const stored = releasedForms(prescribed('P1')).get('0.5.0')
+    world.close(chart, [erasure((await world.send(chart, [stored])).records)])
+    return (await world.send(chart, [resent])).closed
+  }
+  t.same(await resend(), [], 'it returns without a reduction')
+  simulateReduction(t, 'MedicationRequest', { language: undefined })
+  t.same(await resend(), ['erased'])
 })
