@@ -1,4 +1,5 @@
 // Goal: the converters chart what US Core applications look for, and records keep their identity.
+// released-forms.test.ts checks that identity for every field, and for each release.
 import { hash } from 'node:crypto'
 import fc from 'fast-check'
 import t from 'tap'
@@ -28,6 +29,8 @@ const RELEASED_DIGESTS = {
   prescription: '9eda841d9ec5c949',
   document: '80c6e7aa8357892d',
 }
+const ADVICE =
+  'Never change a digest. Undo the change in TO_0_5_0 of interop/updates/identity-form.ts; released-forms.test.ts names the element.'
 const UNKNOWN = { extension: [{ valueCode: 'unknown' }] }
 const document = convertDocument(DETAILED_DOCUMENT)
 const codesIn = (concept) => concept.coding?.map(({ code }) => code)
@@ -39,7 +42,7 @@ t.test('each resource reduces to what release 0.4.0 made, with the same id', asy
     const forms = resources
       .filter(({ resourceType }) => resourceType !== 'Patient')
       .map((each) => identityForm(each))
-    t.equal(hash('sha256', JSON.stringify(forms)).slice(0, 16), digest, name)
+    t.equal(hash('sha256', JSON.stringify(forms)).slice(0, 16), digest, name, { advice: ADVICE })
   }
 })
 
