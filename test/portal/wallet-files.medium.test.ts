@@ -30,7 +30,7 @@ t.test('the commands open a saved file, with its wards', LONG, async (t) => {
 })
 
 t.test('a file of each release opens whole', LONG, async (t) => {
-  for (const release of ['c22edce', '4deff9f4', '0b3c5777', 'bb52f782']) {
+  for (const release of ['c22edce', '4deff9f4', '0b3c5777', 'bb52f782', '664b2f58']) {
     const archive = join(import.meta.dirname, '../compat', release, 'network.tar.gz')
     const extract = (path) => execFileSync('tar', ['xzOf', archive, path], { encoding: 'utf8' })
     const [file, passphrase] =

@@ -89,7 +89,7 @@ async function portal(f: Fixture): Promise<void> {
   await waitUntil('the request', async () => (await ana.call('accessRequest_list')).items[0])
 }
 
-async function devices(f: Fixture): Promise<void> {
+export async function devices(f: Fixture): Promise<void> {
   const [ben, rao] = await Promise.all([f.person('ben'), f.person('rao')])
   const signer = createSigner(crypto.getRandomValues(new Uint8Array(32)))
   const key = f.sdk.toHex(signer.publicKey)
@@ -111,7 +111,7 @@ async function devices(f: Fixture): Promise<void> {
   await send('2026-03-09', [81, 82])
 }
 
-async function coins(f: Fixture): Promise<void> {
+export async function coins(f: Fixture): Promise<void> {
   const { address } = await f.as('ana', 'coin address')
   await f.as('city-hospital', `coin institution confirm-fee ${address}`)
   await f.as('ana', 'coin hold lakeside-clinic 900 --reference visit-1 --service', 'eye test')
@@ -158,7 +158,7 @@ async function trial(f: Fixture, examples: string): Promise<void> {
 }
 
 /** The first claim is paid. The second waits for the payer. */
-async function claims(f: Fixture, examples: string): Promise<void> {
+export async function claims(f: Fixture, examples: string): Promise<void> {
   const visit = readFileSync(join(examples, 'claims/ana.837'), 'utf8')
   f.notes.claims = []
   for (const [number, service, charge] of [

@@ -13,7 +13,12 @@ import { archiveOf, expectedOf, Fixture, MEMBERS, NOTES, openFixture } from './o
 import { take } from './reading.ts'
 
 /** The folder with each release's `fill.ts` and `readings.ts`. */
-const FOLDERS = { '4deff9f4': '.', '0b3c5777': '../protocol-3', bb52f782: '../protocol-4' }
+const FOLDERS = {
+  '4deff9f4': '.',
+  '0b3c5777': '../protocol-3',
+  bb52f782: '../protocol-4',
+  '664b2f58': '../protocol-5',
+}
 
 const release = process.argv[3]
 if (!Object.hasOwn(FOLDERS, release))

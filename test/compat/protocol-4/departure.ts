@@ -12,13 +12,13 @@ const NODE = `${DEPARTED.folder}/config.yaml`
 const CUSTODIAN = `${DEPARTED.folder}/custodian.yaml`
 
 /** The first of `voters` proposes the change, and the others vote for it. */
-async function decide(f: Fixture, voters: string[], ...change: string[]): Promise<void> {
+export async function decide(f: Fixture, voters: string[], ...change: string[]): Promise<void> {
   const [first, ...others] = voters.map(governanceFlags)
   const { proposal } = await f.stele.json('member', 'propose', ...change, ...first)
   for (const flags of others) await f.stele.json('member', 'vote', proposal, ...flags)
 }
 
-async function waitForVoters(f: Fixture, count: number): Promise<void> {
+export async function waitForVoters(f: Fixture, count: number): Promise<void> {
   await waitUntil(`${count} voters`, async () => (await custodyStatus(f)).voters.length === count)
   await f.stele.json('member', 'wait')
 }

@@ -30,7 +30,7 @@ const drug = (code: string, text: string) =>
 const active = (kind: string) =>
   concept(`http://terminology.hl7.org/CodeSystem/${kind}-clinical`, 'active')
 
-const prescription = (name: string, code: string, text: string) => ({
+export const prescription = (name: string, code: string, text: string) => ({
   resourceType: 'MedicationRequest',
   id: `${name}-${code}`,
   status: 'active',
@@ -40,7 +40,7 @@ const prescription = (name: string, code: string, text: string) => ({
   medicationCodeableConcept: drug(code, text),
 })
 
-const diagnosis = (name: string, code: string, text: string) => ({
+export const diagnosis = (name: string, code: string, text: string) => ({
   resourceType: 'Condition',
   id: `${name}-${code}`,
   clinicalStatus: active('condition'),
@@ -49,7 +49,7 @@ const diagnosis = (name: string, code: string, text: string) => ({
   code: concept('http://snomed.info/sct', code, text),
 })
 
-const allergy = (name: string, code: string, text: string) => ({
+export const allergy = (name: string, code: string, text: string) => ({
   resourceType: 'AllergyIntolerance',
   id: `${name}-${code}`,
   clinicalStatus: active('allergyintolerance'),
@@ -58,8 +58,13 @@ const allergy = (name: string, code: string, text: string) => ({
 })
 
 /** Stores a new patient with her records at the first member, in an unclaimed account. */
-async function register(f: Fixture, name: string, ...resources): Promise<void> {
-  const entry = [patientResource(name), ...resources].map((resource) => ({
+export const register = (f: Fixture, name: string, ...resources): Promise<void> =>
+  registerPatient(f, patientResource(name), ...resources)
+
+/** Does the same for a Patient whose details differ from those of `patientResource`. */
+export async function registerPatient(f: Fixture, patient, ...resources): Promise<void> {
+  const name = patient.id
+  const entry = [patient, ...resources].map((resource) => ({
     resource,
     request: { method: 'PUT', url: `${resource.resourceType}/${resource.id}` },
   }))
@@ -70,7 +75,7 @@ async function register(f: Fixture, name: string, ...resources): Promise<void> {
 }
 
 /** The patient claims her account as the portal does. Her wallet is saved beside the sample people's. */
-async function claim(f: Fixture, name: string): Promise<void> {
+export async function claim(f: Fixture, name: string): Promise<void> {
   const { client, at } = await f.person('adler')
   const holder = { name: `Sam ${name}`, birthDate: BIRTH_DATE }
   const invitee = { kind: 'patient', ...holder, account: f.notes.accounts[name] }
@@ -82,7 +87,10 @@ async function claim(f: Fixture, name: string): Promise<void> {
   await f.family.finishRecovery(f.clientOf(undefined), wallet, { account, member: 1 })
   wallet.setTagKey(0, await f.family.fetchTagKey(f.clientOf(wallet.account(0))))
   wallet.setHolder(holder)
+  await saveWallet(f, name, wallet)
+}
 
+export async function saveWallet(f: Fixture, name: string, wallet): Promise<void> {
   const folder = join(f.folder, 'people', name)
   const passphrase = `made-up passphrase of ${name}`
   mkdirSync(folder, { mode: 0o700 })

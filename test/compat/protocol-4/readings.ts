@@ -12,7 +12,7 @@ import { patientResource, READER, resultMessage, runStudy, SUCCESSOR } from './r
 import { waitForRepair } from './requests.ts'
 
 /** The names of the drugs, allergies and diagnoses, in alphabetical order. */
-const clinicalNames = (resources): string[] =>
+export const clinicalNames = (resources): string[] =>
   resources.flatMap((each) => (each.medicationCodeableConcept ?? each.code)?.text ?? []).sort()
 
 /** Returns the names that Dr Rao sees at each step of break-glass. */
@@ -40,7 +40,7 @@ export async function departedChart(f: Fixture) {
 }
 
 /** The control ids of the HL7 v2 messages among the resources. */
-const messageIds = (resources): string[] =>
+export const messageIds = (resources): string[] =>
   resources
     .filter(({ resourceType }) => resourceType === 'DocumentReference')
     .map(({ content }) => atob(content[0].attachment.data).split('|')[9])
