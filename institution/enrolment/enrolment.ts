@@ -21,6 +21,7 @@ import { identityTerms } from '../../custodian-api/patients/patient-identity.ts'
 import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import type { Doubt, Review } from '../../custodian-api/patients/identity-reviews.ts'
 import type { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
+import { withCustodian } from '../core/with-custodian.ts'
 
 export type EnrolledKind = (typeof ENROLLED_KINDS)[number]
 export interface Enrolled { readonly account: Uint8Array; readonly height: number; /** False when this card had been enrolled before. */ readonly isNew: boolean }
@@ -92,7 +93,7 @@ export async function enrolPatient(
   stage?: (enrolment: Transaction) => Promise<void>,
 ): Promise<Enrolled & { readonly elsewhere: CheckResult }> {
   const { client, door } = desk
-  const checkParts = { ...desk, custodian: door }
+  const checkParts = withCustodian(desk, door)
   const about = cardId(card)
   const earlier = await door.enrolment(about)
   // A new card has no account yet, so its id stands in for one that nothing is known about.

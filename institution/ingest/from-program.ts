@@ -17,9 +17,8 @@ import { SteleError } from '../../primitives/error.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import { IMPORTER } from '../charts/record-lookup.ts'
-import type { Institution } from '../core/institution.ts'
 import { retry } from '../core/retry.ts'
-import { withCustodian } from '../core/with-custodian.ts'
+import { type GivenInstitution, withCustodian } from '../core/with-custodian.ts'
 import { cardBytes, type Card } from '../enrolment/card-file.ts'
 import { enrolPatient as enrolCard } from '../enrolment/enrolment.ts'
 import { carryRefusals } from '../enrolment/unclaimed.ts'
@@ -39,9 +38,6 @@ export interface EnrolledPatient {
   readonly client: Client
   readonly account: Uint8Array
 }
-
-/** An institution as a program passes it. One that the program has built may have only `door`. */
-type GivenInstitution = Omit<Institution, 'custodian'>
 
 const enrolments = new KeyedLock()
 

@@ -57,7 +57,7 @@ async function open(t, otherParts = {}) {
       )
     const given = { subject: A, source: SOURCE, onStored, ...options }
     const result = await plan(values, (each) =>
-      importFhir({ ...otherParts, client, door, member: 1 }, each, given),
+      importFhir(Object.create({ ...otherParts, client, door, member: 1 }), each, given),
     )
     const open = result.stillOpen.map(({ resource, needed }) => `${resource} ${needed}`)
     return { ...result, stored: stored.sort(), open }
