@@ -1,8 +1,8 @@
 // Says which files the gate runs. The committed test/last-full-run chooses the share, so a
 // contributor's run and CI's run the same files, and submitting again cannot avoid a failure.
 //
-// Usage: gate.ts report   names the share, the files that it leaves out and the last full run
-//        gate.ts record   writes this commit and the next share into test/last-full-run
+// Usage: gate.ts report          names the share, the files that it leaves out and the last full run
+//        gate.ts record COMMIT   writes that commit and the next share into test/last-full-run
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -70,18 +70,18 @@ function report() {
   console.log(`The last full run, of commit ${commit.slice(0, 8)}, is ${age}.`)
 }
 
-/** Throws unless every file has passed, and the commit is what was tested. */
-function record() {
+/** Throws unless every file has passed, and the checkout is still at `commit`, where the run began. */
+function record(commit) {
   const unpassed = unpassedFiles()
   if (unpassed.length > 0) throw new Error(`these files have not passed:\n${unpassed.join('\n')}`)
-  const { status, stdout, stderr } = git('status', '--porcelain', '--', '.', ':!test/last-full-run')
-  if (status !== 0) throw new Error(`git cannot name the tested commit: ${stderr}`)
-  if (stdout !== '')
-    throw new Error(`commit these changes, and then run \`.ci/run --resume\`:\n${stdout}`)
-  const commit = git('rev-parse', 'HEAD').stdout.trim()
+  const changes = git('status', '--porcelain', '--', '.', ':!test/last-full-run').stdout
+  if (changes !== '' || git('rev-parse', 'HEAD').stdout.trim() !== commit)
+    throw new Error(
+      `the checkout changed during the run; commit, and run \`.ci/run --resume\`\n${changes}`,
+    )
   writeFileSync(LAST_FULL_RUN, nextFullRun(commit, lastFullRun().share))
   rmSync(PASSED_LIST)
   console.log('Every test file has passed. Commit test/last-full-run, which names the next share.')
 }
 
-if (import.meta.main) ({ report, record })[process.argv[2]]()
+if (import.meta.main) ({ report, record })[process.argv[2]](process.argv[3])
