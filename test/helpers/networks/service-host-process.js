@@ -3,6 +3,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { subscribe } from 'node:diagnostics_channel'
 import { findProgram, importProgram } from '../../../main/find-program.js'
+import { taskWatch } from '../preloads/watch-tasks.js'
 
 const program = importProgram(findProgram().url)
 /** By the path of their configuration. */
@@ -28,6 +29,9 @@ const actions = {
     await services.get(config).stop()
     services.delete(config)
   },
+  hurry: (_config, request) => taskWatch.hurry(request),
+  freeze: (_config, request) => taskWatch.freeze(request),
+  thaw: () => taskWatch.thaw(),
 }
 
 // Each service listens for the signals.

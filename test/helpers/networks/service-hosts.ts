@@ -2,12 +2,18 @@
 // command, with its own files and ports, but a process loads and optimizes their code only once.
 import { fork } from 'node:child_process'
 import { closeSync, openSync, readFileSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { INSTITUTIONS } from '../../../cli/demo/people.ts'
 import '../home.ts'
 
 const LOG_END_LENGTH = 2000
 const presentFlags = () => process.env['STELE_NODE_FLAGS']
+
+/** The hosts whose process has not ended, of all networks. */
+const liveHosts = new Set<Host>()
+
+/** The hosts that can answer now. */
+export const awakeHosts = () => [...liveHosts].filter((host) => host.isAwake)
 
 /** One process. It ends with this one at the latest. */
 class Host {
@@ -28,6 +34,20 @@ class Host {
     closeSync(stderr)
     this.process.on('message', (answer) => this.#waiting.get(answer.id)(answer))
     this.exited = new Promise((done) => this.process.once('exit', (code) => done(code ?? 128)))
+    liveHosts.add(this)
+    this.process.once('exit', () => liveHosts.delete(this))
+  }
+
+  /** The path of its log, from the network's folder. */
+  get name() {
+    return join(basename(dirname(this.#log)), basename(this.#log))
+  }
+
+  /** False if a signal has frozen or ended the process. */
+  get isAwake() {
+    if (!this.process.connected) return false
+    const status = readFileSync(`/proc/${this.process.pid}/status`, 'utf8')
+    return !/^State:\s+[TZ]/m.test(status)
   }
 
   get isRunning() {
@@ -45,6 +65,11 @@ class Host {
     if (error === undefined) return value
     const said = readFileSync(this.#log, 'utf8').slice(-LOG_END_LENGTH)
     throw new Error(`could not ${request.action} ${request.config}: ${error}\n${said}`)
+  }
+
+  /** Runs an action of the process's `TaskWatch`. */
+  askTasks(action, request) {
+    return this.ask({ action, config: 'the background tasks', args: request })
   }
 
   async end() {
