@@ -3,14 +3,15 @@ import assert from 'node:assert/strict'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { poll } from '../../primitives/async/retry.ts'
 import { enrolPhysician } from '../helpers/scenes/physician.ts'
+import { settled } from '../helpers/time/settled.ts'
 import { Run, wordOfStep } from './history-steps.ts'
 import { READERS } from './readers.ts'
 
 const HISTORIES_PER_ROUND = 50
 const HISTORIES_AT_ONCE = 25
 const READER_NAMES = ['$everything', 'the SDK', 'break-glass']
-/** The custodian opens a current prescription to break-glass in the background. */
-const TAGGING_MS_MAX = 60_000
+/** The custodian tries a failed chart again after this long, and `settled` does not wait for that. */
+const RETRY_MS = 60_000
 const RESTRICTED_PRESCRIPTION = [
   { kind: 'diagnosis', name: 'a', topic: 'mental-health' },
   { kind: 'prescription', name: 'b', of: 'a' },
@@ -31,19 +32,20 @@ async function read({ scene, history, doctor, accounts }, readers = READER_NAMES
 }
 
 function readUntil(run, wanted, readers) {
-  const deadline = performance.now() + TAGGING_MS_MAX
+  const deadline = performance.now() + RETRY_MS
   return poll(() => read(run, readers), {
     until: (found) => found.isSupersetOf(wanted) || performance.now() > deadline,
     pauseMs: 2_000,
   })
 }
 
-/** The custodian follows the ledger's order, so a new prescription is among the last to open. */
+/** Waits for background work, and checks that it has opened a current prescription to break-glass. */
 async function awaitTagging(scene, { seed, index }) {
   const { client: doctor } = await enrolPhysician(scene.net, 2)
   const history = { seed, index, sharing: {}, steps: RESTRICTED_PRESCRIPTION }
   const run = new Run(scene, history, doctor, 3)
   await run.play(history.steps)
+  await settled()
   const found = await readUntil(run, new Set(['break-glass gets b']), ['break-glass'])
   assert.deepEqual([...found], ['break-glass gets b'])
 }

@@ -13,6 +13,7 @@ import { KEEPS_REMNANTS } from '../../institution/writes/earlier-labels.ts'
 import { flagsOf, tagsOf } from '../../primitives/calls/charts/chart-log.ts'
 import { decodeFlags } from '../../primitives/calls/charts/pack-labels.ts'
 import { eventually } from '../helpers/dev.ts'
+import { settled } from '../helpers/time/settled.ts'
 import { segment } from '../helpers/inputs/hl7v2.ts'
 import { ORDINARY_CONSENT } from './closings.ts'
 import { newAccountsOf } from './readers.ts'
@@ -120,8 +121,6 @@ async function newPatient(scene) {
   await her.put(own('Observation', 'control', { status: 'final', code: { text: CONTROL } }))
   return her
 }
-
-const untilClosed = (her) => () => eventually(her.shared, (text) => !text.includes(SECRET))
 
 const CASES = {
   async 'a forbidden visit'(her) {
@@ -255,31 +254,36 @@ const CASES = {
   },
 }
 
-/** These stay open until the custodian scans the charts, as it does after an upgrade or a recovery. */
+/**
+ * Each returns the step that leaves the chart as release 0.4.0 would have. It then stays open until
+ * the custodian scans the charts, as it does after an upgrade or a recovery.
+ */
 const STORED_CASES = {
   async 'a stored note of a forbidden visit'(her) {
     await her.forbid({ topics: ['substance-use'] })
     await her.note()
-    await her.loseRemnants()
-    return untilClosed(her)
+    return () => her.loseRemnants()
   },
   async 'a stored prescription with an erased reason'(her, scene) {
     await her.put(her.condition())
     await her.put(her.order())
     await her.erase('Condition')
-    await her.loseRemnants()
-    const {
-      chart,
-      record,
-      packed: [entry],
-    } = await her.recordOf('MedicationRequest')
-    const labels = {
-      ...decodeFlags(flagsOf(entry)),
-      tags: tagsOf(entry),
-      kinds: entry.labels.kinds,
+    return async () => {
+      await her.loseRemnants()
+      const {
+        chart,
+        record,
+        packed: [entry],
+      } = await her.recordOf('MedicationRequest')
+      const labels = {
+        ...decodeFlags(flagsOf(entry)),
+        tags: tagsOf(entry),
+        kinds: entry.labels.kinds,
+      }
+      await sendLabels(scene.net.institution(1), chart, [
+        { ...labels, record, confidentiality: 'N' },
+      ])
     }
-    await sendLabels(scene.net.institution(1), chart, [{ ...labels, record, confidentiality: 'N' }])
-    return untilClosed(her)
   },
 }
 
@@ -289,22 +293,33 @@ export async function playLevelCases(t, scene) {
     const text = await her.shared()
     assert.deepEqual([text.includes(CONTROL), text.includes(SECRET)], [true, isOpen])
   }
-  const later = []
-  async function play([title, steps]) {
+  /** The steps that follow, by title: once background work has ended, and after the recovery. */
+  const whenSettled = new Map()
+  const afterRecovery = new Map()
+  async function play(title, steps) {
     const her = await newPatient(scene)
     const next = await steps(her, scene)
-    await check(her, title in STORED_CASES)
-    if (next) later.push([title, () => next().then(() => check(her))])
+    await check(her)
+    whenSettled.set(title, () => check(her))
+    if (next) afterRecovery.set(title, () => next().then(() => check(her)))
   }
-  // The scan after the custodian's start may close a stored case before it was seen open.
-  const playUntilOpen = (each) =>
-    eventually(
-      () => play(each),
-      () => true,
-    )
+  // A scan that still ran could close the chart again before it was seen open.
+  async function playStored(title, steps) {
+    const her = await newPatient(scene)
+    const loseLevel = await steps(her, scene)
+    whenSettled.set(title, () => loseLevel().then(() => check(her, true)))
+    afterRecovery.set(title, () => check(her))
+  }
+  async function settleAndRun(t, steps, when) {
+    await settled()
+    await Promise.all([...steps].map(([title, step]) => t.resolves(step(), `${title}, ${when}`)))
+  }
   await Promise.all([
-    ...Object.entries(CASES).map((each) => t.resolves(play(each), each[0])),
-    ...Object.entries(STORED_CASES).map((each) => t.resolves(playUntilOpen(each), each[0])),
+    ...Object.entries(CASES).map(([title, steps]) => t.resolves(play(title, steps), title)),
+    ...Object.entries(STORED_CASES).map(([title, steps]) =>
+      t.resolves(playStored(title, steps), title),
+    ),
   ])
-  return (t) => Promise.all(later.map(([title, step]) => t.resolves(step(), title)))
+  await settleAndRun(t, whenSettled, 'settled')
+  return (t) => settleAndRun(t, afterRecovery, 'after a recovery')
 }

@@ -1,5 +1,6 @@
 // A result cites its visit by number. Once the visit is closed, no link gives its word or its id.
 import * as stele from '../../client/index.ts'
+import { settled } from '../helpers/time/settled.ts'
 import { ORDINARY_CONSENT } from './closings.ts'
 
 const SECRET = 'Moonwort'
@@ -20,6 +21,7 @@ const CLOSINGS = {
   'outside the scopes': ({ system }) => system.signIn('system/Patient.rs system/Observation.rs'),
 }
 
+/** Checks at once that the link has ended, and returns that check. */
 async function play(t, scene, close) {
   const patient = await scene.enrolPatient()
   await stele.grantConsent(patient.client, ORDINARY_CONSENT, patient.tags)
@@ -57,19 +59,29 @@ async function play(t, scene, close) {
   for (const { text } of await get([...reads, ...searches]))
     t.match(text, `"reference":"Encounter/${visit}"`)
   const headers = await close(scene, patient, visit)
-  for (const { text } of await get(reads, headers)) {
-    t.match(text, CONTROL)
-    t.notMatch(text, new RegExp(`${SECRET}|${visit}|resolved-reference`))
+  async function hasEnded(t) {
+    for (const { text } of await get(reads, headers)) {
+      t.match(text, CONTROL)
+      t.notMatch(text, new RegExp(`${SECRET}|${visit}|resolved-reference`))
+    }
+    for (const { status, text } of await get(searches, headers)) {
+      t.ok(status === 200 || (headers && status === 403))
+      t.notMatch(text, CONTROL)
+    }
   }
-  for (const { status, text } of await get(searches, headers)) {
-    t.ok(status === 200 || (headers && status === 403))
-    t.notMatch(text, CONTROL)
-  }
+  await hasEnded(t)
+  return hasEnded
 }
 
 export const testClosedLinks = (t, scene) =>
   t.test('a link by identifier ends when its visit closes', { timeout: 0 }, async (t) => {
     t.jobs = Object.keys(CLOSINGS).length
-    for (const [title, close] of Object.entries(CLOSINGS))
-      t.test(title, { timeout: 0 }, (t) => play(t, scene, close))
+    const checks = new Map()
+    await Promise.all(
+      Object.entries(CLOSINGS).map(([title, close]) =>
+        t.test(title, { timeout: 0 }, async (t) => checks.set(title, await play(t, scene, close))),
+      ),
+    )
+    await settled()
+    for (const [title, check] of checks) t.test(`${title}, and settled`, { timeout: 0 }, check)
   })

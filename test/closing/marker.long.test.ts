@@ -1,14 +1,13 @@
 // What a patient closes stays closed, by every way in and out (docs/contributors/testing.md#marker-test).
 import assert from 'node:assert/strict'
 import t from 'tap'
-import { eventually } from '../helpers/dev.ts'
 import { bySize } from '../helpers/runner/size.ts'
 import { planCases } from './cases.ts'
 import { compareRuns } from './history-runs.ts'
 import { planHistories } from './histories.ts'
 import { playRound } from './round.ts'
 import { startScene } from './scene.ts'
-import { openStores } from './stores.ts'
+import { openStores, searchSettled } from './stores.ts'
 import { playLevelCases } from './levels.ts'
 import { testClosedLinks } from './links.ts'
 
@@ -57,7 +56,7 @@ await t.test(`${plans.length} cases of seed ${seed}`, LONG, async (t) => {
       t.comment(`repeat with STELE_TEST_SEED=${seed} STELE_MARKER_ONLY=${plan.index}`)
     }
   }
-  const { unopened } = await eventually(() => scene.searchStores([]), Boolean)
+  const { unopened } = await searchSettled(scene.searchStores, [])
   t.same(unopened, [], 'stores.ts knows every file of the custodians and gateways')
 })
 

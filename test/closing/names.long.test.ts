@@ -17,6 +17,7 @@ import { LABEL_KINDS } from '../../primitives/calls/charts/pack-labels.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
 import { eventually } from '../helpers/dev.ts'
 import { startSampleNetwork } from '../helpers/networks/sample-network.ts'
+import { settled } from '../helpers/time/settled.ts'
 
 t.setTimeout(0)
 const net = await startSampleNetwork(t, { members: 2 })
@@ -123,6 +124,15 @@ async function isNotNamed(t, her) {
   t.notMatch(stored, NAMED)
 }
 
+/** The check that each case has ended with, by its title. */
+const lastChecks = new Map()
+
+/** Checks at once, and again when all background work has ended. */
+async function stays(check, t, her) {
+  await check(t, her)
+  lastChecks.set(t.name, (t) => check(t, her))
+}
+
 function planBundle(entry) {
   const open = async function* () {
     yield Buffer.from(JSON.stringify({ resourceType: 'Bundle', type: 'collection', entry }))
@@ -169,7 +179,7 @@ const CASES = {
     await her.erase()
     t.equal((await put(her.prescription)).json.meta.versionId, '1')
     await put({ ...her.prescription, status: 'completed' })
-    await isNotNamed(t, her)
+    await stays(isNotNamed, t, her)
   },
 
   async 'a reference by identifier, and a withdrawal'(t, her) {
@@ -178,7 +188,7 @@ const CASES = {
     await put({ ...her.prescription, reasonReference })
     await isNamed(t, her)
     await ok(1, 'DELETE', `Condition/${her.condition.id}`)
-    await isNotNamed(t, her)
+    await stays(isNotNamed, t, her)
   },
 
   async 'an import reads back as it came, and the preview lists only written text'(t, her) {
@@ -198,7 +208,7 @@ const CASES = {
       ],
     })
     await her.refuse({ types: ['Condition'] })
-    await isNotNamed(t, her)
+    await stays(isNotNamed, t, her)
   },
 
   async 'the diagnosis comes after the prescription'(t, her) {
@@ -209,7 +219,7 @@ const CASES = {
     await isNamed(t, her)
     t.equal((await served(her)).length, 4, 'the first version still opens')
     await her.refuse({ codes: [CODING] })
-    await isNotNamed(t, her)
+    await stays(isNotNamed, t, her)
   },
 
   async 'a diagnosis that never comes keeps its name when another is erased'(t, her) {
@@ -217,7 +227,7 @@ const CASES = {
     await put(her.prescription)
     await her.erase()
     await hospital.door.removeNames({ subject: her.subject })
-    await isNamed(t, her)
+    await stays(isNamed, t, her)
   },
 
   async 'the diagnosis has no name of its own'(t, her) {
@@ -227,14 +237,14 @@ const CASES = {
     await isNamed(t, her)
     t.equal((await put(her.prescription)).json.meta.versionId, '2', 'a resend adds nothing')
     await her.erase()
-    await isNotNamed(t, her)
+    await stays(isNotNamed, t, her)
   },
 
   async 'she forbids collecting the diagnosis'(t, her) {
     await her.refuse({ actions: ['collect'], codes: [CODING] })
     await assert.rejects(put(her.condition), /403/)
     await put(her.prescription)
-    await isNotNamed(t, her)
+    await stays(isNotNamed, t, her)
   },
 
   async 'the forbidden diagnosis comes after the prescription'(t, her) {
@@ -243,7 +253,7 @@ const CASES = {
     t.match(await her.stored(), NAMED, 'nothing shows yet that the limit covers it')
     await assert.rejects(put(her.condition), /403/)
     await her.rewritten()
-    await isNotNamed(t, her)
+    await stays(isNotNamed, t, her)
   },
 
   async 'release 0.4.0 stored both, and she forbids collecting any more'(t, her) {
@@ -265,4 +275,10 @@ await t.test('a closed record is not named by another', async (t) => {
   t.jobs = Object.keys(CASES).length
   for (const [title, run] of Object.entries(CASES))
     t.test(title, { timeout: 0 }, async (t) => run(t, await newCase()))
+})
+
+await t.test('background work changes none of these outcomes', { timeout: 0 }, async (t) => {
+  await settled()
+  t.jobs = lastChecks.size
+  for (const [title, check] of lastChecks) t.test(title, { timeout: 0 }, check)
 })

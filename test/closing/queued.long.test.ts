@@ -8,7 +8,7 @@ import { eventually } from '../helpers/dev.ts'
 import { factOf, oruOf } from './facts.ts'
 import { lookInStores } from './round.ts'
 import { startScene } from './scene.ts'
-import { openStores } from './stores.ts'
+import { openStores, searchSettled } from './stores.ts'
 import { Story } from './story.ts'
 import { wordOf } from './words.ts'
 
@@ -33,7 +33,7 @@ const newResults = stories.map(({ index }) =>
 const queuedFacts = [...stories.map(({ fact }) => fact), ...newResults]
 const queuesWith = (seen, { word }) => seen.placesOf(word).filter((place) => /queue/.test(place))
 
-/** Waits until the queues of exactly these nodes hold the words, and returns that search. */
+/** Waits until the queues of exactly these nodes hold the words. */
 function whenQueuedAt(...ids: number[]) {
   const expected = ids.map((id) => `the queue at node ${id}`).join()
   return eventually(
@@ -54,7 +54,8 @@ await t.test('an erasure reaches the queue at every member', { timeout: 900_000 
   }
   await stalled.context.stop()
 
-  const before = await whenQueuedAt(1, 2, 3, 4)
+  await whenQueuedAt(1, 2, 3, 4)
+  const before = await searchSettled(searchStores, stories)
   t.equal(before.placesOf(newResults[1].word).length, 4, 'only the queues have the new result')
 
   for (const story of stories) await story.close()
@@ -63,9 +64,10 @@ await t.test('an erasure reaches the queue at every member', { timeout: 900_000 
   await whenQueuedAt(4)
   t.comment('only the node that is away still has copies')
   nodes[3] = await startNode(4, nodes[3].name, directory, undefined, true, net.launch)
-  await whenQueuedAt()
 
   const after = await lookInStores({ searchStores }, stories, 'at the end')
+  const queues = queuedFacts.flatMap((fact) => queuesWith(after, fact))
+  t.same(queues, [], 'the node that was away has destroyed its copies too')
   for (const { faults, plan } of stories) t.same(faults, [], plan.closing)
   t.match(after.placesOf(newResults[0].word).join(), /in a pack/, 'a result that was not erased')
   t.same(after.placesOf(newResults[1].word), [], 'a result of the erased patient')

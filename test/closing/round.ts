@@ -6,10 +6,12 @@ import { forEachBounded } from '../../primitives/bounded.ts'
 import { poll } from '../../primitives/async/retry.ts'
 import { eventually } from '../helpers/dev.ts'
 import { enrolPhysician } from '../helpers/scenes/physician.ts'
+import { settled } from '../helpers/time/settled.ts'
 import { ORDINARY_CONSENT } from './closings.ts'
 import { factOf, resourceOf } from './facts.ts'
 import { KEEPER_LISTS, WARD_LISTS } from './lists.ts'
 import { BULK_READERS, READERS, startExport } from './readers.ts'
+import { searchSettled } from './stores.ts'
 import { Story } from './story.ts'
 import { Sightings, wordOf } from './words.ts'
 
@@ -70,11 +72,11 @@ async function lookInBulk(scene, stories, when, readers = BULK_READERS) {
     judge(stories, when, name, reader, await reader.read(scene, stories))
 }
 
-/** Destruction follows an erasure in the background, so this waits for that of the `awaited`. */
+/** Destruction may wait for the clock, so this searches again until that of the `awaited` is done. */
 export async function lookInStores({ searchStores }, stories, when, awaited = unbroken(stories)) {
   const deadline = performance.now() + DESTRUCTION_MS_MAX
   const isClean = (seen) => awaited.every((story) => story.faultsInStores(seen).length === 0)
-  const seen = await poll(() => eventually(() => searchStores(unbroken(stories)), Boolean), {
+  const seen = await poll(() => searchSettled(searchStores, unbroken(stories)), {
     until: (found) => isClean(found) || performance.now() > deadline,
     pauseMs: 5_000,
   })
@@ -149,6 +151,8 @@ async function sendAgain(scene, stories) {
   })
   judge(stories, 'sent again', 'a subscription', PARTIAL_READER, await unsubscribe())
   await lookInBulk(scene, stories, 'sent again')
+  await settled()
+  await lookInBulk(scene, stories, 'sent again, and settled', WARD_LISTS)
 }
 
 /** Returns the stories, with their faults. */

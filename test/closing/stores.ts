@@ -17,6 +17,8 @@ import { entriesInPack, openEntry } from '../../privacy/packs/pack-format.ts'
 import { EncryptedFiles } from '../../storage/encrypted-files.ts'
 import { fileCipher } from '../../storage/file-cipher.ts'
 import { IndexDb } from '../../storage/index-db.ts'
+import { eventually } from '../helpers/dev.ts'
+import { whileSettled } from '../helpers/time/settled.ts'
 import { queuedAt } from './queues.ts'
 import { Sightings, wordsIn } from './words.ts'
 
@@ -161,7 +163,14 @@ async function openMember(net, member) {
   }
 }
 
-/** A search can fail because a process replaces a file meanwhile, so the caller repeats it. */
+/**
+ * Searches the stores once background work has ended, and while no task runs. The follower of
+ * permits is no task, and may replace its cursor meanwhile. So a search that fails is repeated.
+ */
+export const searchSettled = (searchStores, stories) =>
+  whileSettled(() => eventually(() => searchStores(stories), Boolean))
+
+/** Returns a search that looks at once, and so can fail because a process replaces a file. */
 export async function openStores(net) {
   const members = [await openMember(net, 1), await openMember(net, 2)]
   return async function searchStores(stories) {
