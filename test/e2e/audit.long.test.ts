@@ -23,10 +23,12 @@ import { decode, encode } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { DETAILS } from '../helpers/networks/chart-network.ts'
 import { eventually } from '../helpers/dev.ts'
+import { settled, watchTasksHere } from '../helpers/time/settled.ts'
 import { random, SENTENCE, startAuditScene, typeOf } from './audit-scene.ts'
 import { directorySteps } from './directory-steps.ts'
 
 t.setTimeout(290_000)
+watchTasksHere(t)
 
 const scene = await startAuditScene(t)
 const { folder, cluster, institutions, enrol, hospital, commands, stele, config } = scene
@@ -291,20 +293,16 @@ await t.test('after a rotation of the operator key, one command publishes again'
 })
 
 await t.test('no name is readable in the files of a node', async (t) => {
+  await settled()
+  await cluster.stop()
   const files = cluster.nodes
     .flatMap((node) => readdirSync(node.folder, { recursive: true, withFileTypes: true }))
     .filter((entry) => entry.isFile())
     .map(({ parentPath, name }) => join(parentPath, name))
   t.ok(files.some((path) => path.includes('/directories/files/')))
   function leaks(path) {
-    try {
-      const bytes = readFileSync(path)
-      return ['Dr Rao', 'Lakeside Clinic', 'Pat Lindqvist'].some((name) => bytes.includes(name))
-    } catch (error) {
-      // A running node renames its temporary files.
-      if (error.code === 'ENOENT') return false
-      throw error
-    }
+    const bytes = readFileSync(path)
+    return ['Dr Rao', 'Lakeside Clinic', 'Pat Lindqvist'].some((name) => bytes.includes(name))
   }
   t.same(files.filter(leaks), [])
 })

@@ -20,6 +20,7 @@ import { createTagDictionary } from '../../../privacy/tags.ts'
 import { eventually } from '../../helpers/dev.ts'
 import { startReceiver } from '../../helpers/clients/receiver.ts'
 import { startSampleNetwork } from '../../helpers/networks/sample-network.ts'
+import { whileSettled } from '../../helpers/time/settled.ts'
 import { storedText } from '../../helpers/time/sweeps.ts'
 import { ASYNC, exporterOf } from './exported.ts'
 
@@ -82,18 +83,11 @@ async function observe(patient, mark, { code = WEIGHT, meta } = {}) {
   return json.id
 }
 
-function isOnDisk(member, text) {
-  const folder = join(folderOf(member), 'gateway')
-  try {
-    return readdirSync(folder, { recursive: true, withFileTypes: true })
-      .filter((entry) => entry.isFile())
-      .some(({ parentPath, name }) => readFileSync(join(parentPath, name)).includes(text))
-  } catch (error) {
-    // The running gateway has renamed a file, so only a new listing has it.
-    if (error.code === 'ENOENT' && error.path !== folder) return isOnDisk(member, text)
-    throw error
-  }
-}
+/** The gateway must not write meanwhile. */
+const isOnDisk = (member, text) =>
+  readdirSync(join(folderOf(member), 'gateway'), { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .some(({ parentPath, name }) => readFileSync(join(parentPath, name)).includes(text))
 
 t.test('an export holds what the caller may read when it downloads', LONG, async (t) => {
   const [willing, unwilling] = await Promise.all([newPatient(), newPatient()])
@@ -108,7 +102,7 @@ t.test('an export holds what the caller may read when it downloads', LONG, async
   t.match(job.manifest, { requiresAccessToken: true, request: `${gateway(2).fhir}/$export` })
   t.same(await job.marks(), ['mark erased', 'mark open'])
   t.same(job.manifest.error, [])
-  t.notOk(isOnDisk(2, 'mark open'))
+  t.notOk(await whileSettled(() => isOnDisk(2, 'mark open')))
 
   const parameter = [willing.id, unwilling.id, '0'.repeat(64)].map((id) => ({
     name: 'patient',
@@ -189,17 +183,11 @@ t.test('exports and subscriptions keep nothing of what is erased', LONG, async (
     const text = await readers[member - 1]()
     return words.filter((word) => text.includes(word))
   }
-  t.same([await wordsAt(1), await wordsAt(2)], [words, [ana.id, 'all of ana']])
+  const wordsAtBoth = () => whileSettled(() => Promise.all([wordsAt(1), wordsAt(2)]))
+  t.same(await wordsAtBoth(), [words, [ana.id, 'all of ana']])
 
   await Promise.all([erasePatient(ana.client), eraseRecords(bo.client, [fromHex(record)])])
-  await eventually(
-    () => wordsAt(1),
-    (left) => left.join() === 'second of bo',
-  )
-  await eventually(
-    () => wordsAt(2),
-    (left) => left.length === 0,
-  )
+  t.same(await wordsAtBoth(), [['second of bo'], []])
   t.same(await own.marks(), ['second of bo'])
   t.equal((await fhir(1, 'GET', hers)).status, 404)
   t.equal((await fhir(1, 'GET', both)).json.criteria, `Observation?patient=${bo.id}`)
@@ -347,8 +335,9 @@ t.test('a subscriber hears of each permitted match, in order, and of no other', 
   await observe(willing, 'receiver down')
   const read = async () => (await fhir(2, 'GET', pathOf(all))).json
   t.match(await eventually(read, ({ error }) => error), { status: /^active$/, error: /503/ })
-  t.notOk(isOnDisk(2, 'receiver down'))
   gateway(2).child.process.kill('SIGKILL')
+  await gateway(2).child.exited
+  t.notOk(isOnDisk(2, 'receiver down'))
   await observe(willing, 'gateway down')
   receiver.status = 200
   await restartGateway(2)
