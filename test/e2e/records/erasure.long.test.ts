@@ -30,6 +30,7 @@ import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { decode } from '../../../primitives/codec.ts'
 import { ed25519KeyId } from '../../../primitives/signature.ts'
 import { eventually } from '../../helpers/dev.ts'
+import { settled, watchTasksHere, whileSettled } from '../../helpers/time/settled.ts'
 import { objectsIn } from '../../vault/object-files.ts'
 import { toRemnants } from '../../../custodian-api/labels/remnants.ts'
 import {
@@ -43,6 +44,7 @@ import {
 } from './erasure-scene.ts'
 
 t.setTimeout(590_000)
+watchTasksHere(t)
 
 const scene = await startErasureScene(t)
 const { cluster, hospital, clinic, folder, custodians, own, disks, desk } = scene
@@ -158,6 +160,8 @@ t.test('a custodian started from an older copy serves nothing until it has erase
   await eventually(() => own.door.tagKey(subject), Boolean)
   for (const record of erased) t.same(await search(record), [])
   t.same(await search(kept.record), EVERYWHERE)
+  await settled()
+  for (const record of erased) t.same(await search(record), [], 'no repair brings a key back')
 })
 
 t.test(
@@ -318,17 +322,20 @@ t.test('erasing a patient leaves nothing of them, and all of another patient', a
   // The level of her erased diagnosis is backed up in the institution's own chart, which needs a key.
   const institution = hospital.signer().id
   await eventually(() => own.door.tagKey(institution), Boolean)
-  t.same((await Array.fromAsync(own.keys.subjects())).map(toHex), [toHex(institution)])
-  for (const store of ['patients', 'patient-index', 'enrolments', 'keys']) {
-    const names = readdirSync(join(own.dataDir, store, 'files'), { recursive: true })
-    t.same(
-      names.filter((name) => name.includes('/')),
-      [],
-      store,
-    )
-  }
-  t.same(await objectsIn(join(own.dataDir, 'patient-index')), [])
-  t.same(readdirSync(join(own.dataDir, 'labels', 'files')), [])
+  await whileSettled(async () => {
+    for (const record of [kept.record, oldKept]) t.same(await search(record), [], 'no key is back')
+    t.same((await Array.fromAsync(own.keys.subjects())).map(toHex), [toHex(institution)])
+    for (const store of ['patients', 'patient-index', 'enrolments', 'keys']) {
+      const names = readdirSync(join(own.dataDir, store, 'files'), { recursive: true })
+      t.same(
+        names.filter((name) => name.includes('/')),
+        [],
+        store,
+      )
+    }
+    t.same(await objectsIn(join(own.dataDir, 'patient-index')), [])
+    t.same(readdirSync(join(own.dataDir, 'labels', 'files')), [])
+  })
   await t.rejects(own.door.keepRelation(subject, card.tagKey), {
     details: { code: /^CHART_ERASED$/ },
   })
