@@ -8,7 +8,7 @@ export const RUN_ELSEWHERE = {
   'integrators/integrating.md': 'test/outside/gateway.interop.ts',
   'integrators/any-language.md': 'test/outside/python-steps.ts',
   'operators/installation.md': 'test/package/guide.ts',
-  'researchers/published-definitions.md': 'test/datasets/atlas/import.test.ts',
+  'researchers/published-definitions.md': 'test/datasets/atlas/import.medium.test.ts',
   'researchers/vocabularies.md': 'test/datasets/vocabulary/expand.test.ts',
   // Only the rotation of the operator key.
   'operators/keys.md': 'test/custodian/standby.long.test.ts',
