@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type * as Commander from 'commander'
-import { API } from 'typescript/unstable/sync'
+import { API } from 'typescript/sync'
 import type * as Sdk from '../../client/index.ts'
 import type * as Metrics from '../../docs/generate/metrics.ts'
 import type * as Methods from '../../rpc/methods/index.ts'
@@ -225,7 +225,8 @@ function declaredExportEntries(checkout: string, modules: PublicModule[]): Entry
     const files = modules.map(({ file }) => join(checkout, file))
     const compilerOptions = { module: 'nodenext', noLib: true, types: [] }
     writeFileSync(config, JSON.stringify({ compilerOptions, files }))
-    const { program, checker } = api.updateSnapshot({ openProjects: [config] }).getProject(config)!
+    const snapshot = api.createSnapshot({ openProjects: [config] })
+    const { program, checker } = snapshot.getConfiguredProject(config)!
     return modules.flatMap(({ item, file }) => {
       const symbol = checker.getSymbolAtLocation(program.getSourceFile(join(checkout, file))!)!
       return checker.getExportsOfModule(symbol).map(({ name }) => present(item, name))
