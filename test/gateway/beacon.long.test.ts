@@ -19,6 +19,7 @@ import { withImportPlan } from '../../institution/ingest/fhir-import-plan.ts'
 import { importFhir } from '../../institution/ingest/fhir-import.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 import { bySize } from '../helpers/runner/size.ts'
+import { watchTasksHere, whileSettled } from '../helpers/time/settled.ts'
 import { HMB, startScene } from './beacon-scene.ts'
 
 const corpus = corpusPath('genomics')
@@ -74,6 +75,7 @@ function beaconSchemas() {
 t.setTimeout(0)
 const WAIT = { timeout: 600_000 }
 const WITH_CORPUS = { ...WAIT, skip: !corpus && CORPUS_ABSENT }
+watchTasksHere(t)
 const scene = await startScene(t)
 const { count, hospital } = scene
 const fileWith = (name, content) => {
@@ -410,13 +412,15 @@ t.test('with noise, the budget ends, and a restart changes no answer', WAIT, asy
 
 t.test('no genotype, limit or question is in a file or a log', WAIT, async (t) => {
   const secret = /fileformat|chr2|noProfit|MONDO|\b900000\b|referenceName|HMB NCU/
-  t.notMatch(scene.log.join('\n'), secret)
-  const files = filesIn(scene.folder)
-  t.ok(files.some((path) => path.includes('beacon-questions')))
-  // Four letters can occur in ciphertext by chance.
-  const inFiles = new RegExp(secret.source.replace('chr2|', ''))
-  t.strictSame(
-    files.filter((path) => inFiles.test(readFileSync(path, 'latin1'))),
-    [],
-  )
+  await whileSettled(() => {
+    t.notMatch(scene.log.join('\n'), secret)
+    const files = filesIn(scene.folder)
+    t.ok(files.some((path) => path.includes('beacon-questions')))
+    // Four letters can occur in ciphertext by chance.
+    const inFiles = new RegExp(secret.source.replace('chr2|', ''))
+    t.strictSame(
+      files.filter((path) => inFiles.test(readFileSync(path, 'latin1'))),
+      [],
+    )
+  })
 })

@@ -24,8 +24,10 @@ import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 import { openDoor, shortFolder } from '../helpers/custodian-door.ts'
 import { startServingNodes } from '../helpers/networks/serving-nodes.ts'
 import { gatewayAddOns } from '../helpers/networks/add-ons.ts'
+import { watchTasksHere, whileSettled } from '../helpers/time/settled.ts'
 
 t.setTimeout(0)
+watchTasksHere(t)
 const SLOW = { timeout: 600_000 }
 const DAY_MS = 86_400_000
 const SITE = 1
@@ -239,10 +241,11 @@ t.test('clinical trials', SLOW, async (t) => {
 
   await t.test('no block holds a word of the trial, or names a patient again', SLOW, async (t) => {
     const folder = join(cluster.nodes[0].folder, 'data/ledger')
-    const files = readdirSync(folder, { recursive: true, withFileTypes: true })
-    const ledger = Buffer.concat(
-      files.flatMap((file) =>
-        file.isFile() ? readFileSync(join(file.parentPath, file.name)) : [],
+    const ledger = await whileSettled(() =>
+      Buffer.concat(
+        readdirSync(folder, { recursive: true, withFileTypes: true }).flatMap((file) =>
+          file.isFile() ? readFileSync(join(file.parentPath, file.name)) : [],
+        ),
       ),
     )
     t.ok(ledger.includes(Buffer.from(id, 'hex')), 'the scan sees the trial')

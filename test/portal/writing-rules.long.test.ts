@@ -8,6 +8,7 @@ import * as stele from '../../client/index.ts'
 import * as api from '../../main/sdk/portal.ts'
 import { startSampleNetwork } from '../helpers/networks/sample-network.ts'
 import { bySize } from '../helpers/runner/size.ts'
+import { whileSettled } from '../helpers/time/settled.ts'
 import { newPerson } from './apps/scene.ts'
 
 t.setTimeout(0)
@@ -169,17 +170,19 @@ t.test('the rules on documents and reports', { timeout: 600_000 }, async (t) => 
   t.notOk((await seenBy(adler)).includes('inherited'), "the note took the chart's label")
 
   const folder = network.folderOf(1)
-  const files = globSync(['*.log', '**/{record-reports,patient-uploads}/**'], {
-    cwd: folder,
-    withFileTypes: true,
+  await whileSettled(() => {
+    const files = globSync(['*.log', '**/{record-reports,patient-uploads}/**'], {
+      cwd: folder,
+      withFileTypes: true,
+    })
+      .filter((each) => each.isFile())
+      .map(({ parentPath, name }) => join(parentPath, name))
+    t.ok(files.some((path) => path.includes('record-reports')))
+    t.same(
+      files.filter((path) => readFileSync(path).includes('Quince')),
+      [],
+    )
   })
-    .filter((each) => each.isFile())
-    .map(({ parentPath, name }) => join(parentPath, name))
-  t.ok(files.some((path) => path.includes('record-reports')))
-  t.same(
-    files.filter((path) => readFileSync(path).includes('Quince')),
-    [],
-  )
 
   await stele.erasePatient(eva.client)
   t.same(await seenBy(weber), [])

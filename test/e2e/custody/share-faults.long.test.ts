@@ -18,9 +18,11 @@ import { until } from '../../helpers/cluster.ts'
 import { eventually } from '../../helpers/dev.ts'
 import { releaseRegardless } from '../../helpers/faults/dishonest-holder.ts'
 import { startServingNodes } from '../../helpers/networks/serving-nodes.ts'
+import { watchTasksHere, whileSettled } from '../../helpers/time/settled.ts'
 import { hurryTasks } from '../../helpers/time/short-waits.ts'
 
 t.setTimeout(290_000)
+watchTasksHere(t)
 hurryTasks(t, /^the key shares could not be checked/)
 const { cluster, institutions, enrol, grant } = await startChartNetwork(t, 4, startServingNodes)
 const { nodes } = cluster
@@ -161,12 +163,14 @@ t.test('the disks and keys of two members decrypt nothing, and those of three al
     utf8Bytes('made-up'),
     ...kept.entries.flatMap(({ key }) => [key, descriptorKeyOf(key)]),
   ]
-  for (const { id, folder } of nodes.slice(1)) {
-    const disk = Buffer.concat(filesUnder(folder).map((path) => readFileSync(path)))
-    const holds = (bytes) => disk.includes(Buffer.from(bytes)) || disk.includes(toHex(bytes))
-    t.ok(holds(kept.pack), `the search finds what member ${id} does store`)
-    t.equal(secrets.filter(holds).length, 0, `member ${id} stores no key or plaintext`)
-  }
+  await whileSettled(() => {
+    for (const { id, folder } of nodes.slice(1)) {
+      const disk = Buffer.concat(filesUnder(folder).map((path) => readFileSync(path)))
+      const holds = (bytes) => disk.includes(Buffer.from(bytes)) || disk.includes(toHex(bytes))
+      t.ok(holds(kept.pack), `the search finds what member ${id} does store`)
+      t.equal(secrets.filter(holds).length, 0, `member ${id} stores no key or plaintext`)
+    }
+  })
 })
 
 t.test('a box counts once it is delivered, and a reader does not wait for that', async (t) => {

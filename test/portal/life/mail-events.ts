@@ -6,6 +6,7 @@ import { createClient, createWallet, sendAndWait } from '../../../client/index.t
 import * as sdk from '../../../client/portal/index.ts'
 import { eventually } from '../../helpers/dev.ts'
 import { enrolPatient } from '../../helpers/scenes/gateway-patient.ts'
+import { whileSettled } from '../../helpers/time/settled.ts'
 import { storedText } from '../../helpers/time/sweeps.ts'
 import { codeIn } from '../../outside/smtp.ts'
 
@@ -88,9 +89,11 @@ export async function playMailEvents(t, { net, smtp }) {
 
   const stored = await storedText(net.gateway(2).config, ['mail-addresses', 'mail-queue'])
   t.match(await stored(), contact.address)
-  const inClear = globSync(`${net.network.directory}/*/{*.log,gateway/mail-addresses/**}`).filter(
-    (path) =>
-      statSync(path, { throwIfNoEntry: false })?.isFile() && readFileSync(path).includes(DOMAIN),
+  const inClear = await whileSettled(() =>
+    globSync(`${net.network.directory}/*/{*.log,gateway/mail-addresses/**}`).filter(
+      (path) =>
+        statSync(path, { throwIfNoEntry: false })?.isFile() && readFileSync(path).includes(DOMAIN),
+    ),
   )
   t.strictSame(inClear, [], 'no log and no store shows an address')
   const erasure = { contract: 'charts', call: 'eraseAll', args: { subject: contact.subject } }
