@@ -1,5 +1,6 @@
 /** Puts a medicine's dosage into words, such as "15 mg once a week, oral". */
 import { dosagesOf } from './course.ts'
+import { instructionsOf, kindOfDetail } from './dosage-details.ts'
 import { distinct, joined, lookUp, objectOf, textAt, textOf, textsAt, valuesAt } from './json.ts'
 import type { Json } from './json.ts'
 import { codesOf, conceptOrCode, conceptWords, folded } from './values.ts'
@@ -44,8 +45,11 @@ function codedScheduleWords(concept: unknown): string | undefined {
   return hasLetters ? words.written(written) : undefined
 }
 
-/** Puts a FHIR Timing into words, such as "twice a day with meals for 5 days". */
-function timingWords(timing: Json): string {
+/**
+ * Puts a FHIR Timing into words, such as "twice a day with meals for 5 days". `sentWords` are the
+ * sender's for its pattern, and stand in for a code that has no period.
+ */
+function timingWords(timing: Json, sentWords: string): string {
   const repeat = objectOf(timing['repeat'])
   /** An element with its maximum, such as `frequency` and `frequencyMax`, as "1 to 2". */
   const rangeAt = (key: string): string => {
@@ -65,9 +69,13 @@ function timingWords(timing: Json): string {
   const schedule =
     rangeAt('period') && unit
       ? words.every(rangeAt('frequency'), rangeAt('period'), timeUnit(unit))
-      : codedScheduleWords(timing['code'])
+      : ifPresent(sentWords, words.written) || codedScheduleWords(timing['code'])
+  // The times of a weekly pattern must not read as daily, so a numeric code is shown. Epic's only lists the times.
+  const code = conceptOrCode(timing['code'])
+  const listsTimes = code.replaceAll(/\D/g, '') === clockTimes.replaceAll(/\D/g, '')
+  const unknownSchedule = listsTimes ? '' : ifPresent(code, words.unknownSchedule)
   return joined([
-    schedule ?? ifPresent(rangeAt('frequency'), words.times),
+    schedule ?? joined([ifPresent(rangeAt('frequency'), words.times), unknownSchedule]),
     ifPresent(listAt('dayOfWeek'), words.on),
     joined([length(rangeAt('offset'), 'min'), listAt('when')]),
     ifPresent(clockTimes, words.at),
@@ -90,6 +98,20 @@ export function dosageKey(dosage: string): string {
     .trim()
 }
 
+/** Puts a maximum for a period into words, such as "4 g per day". */
+function periodLimitWords(ratio: Json): string {
+  const { numerator, denominator } = ratio
+  const amount = quantityWords(numerator)
+  const isOneDay = /^1 d(?:ay)?$/.test(quantityWords(denominator))
+  return amount && isOneDay ? `${amount} ${words.every('', '1', timeUnit('d'))}` : valueWords(ratio)
+}
+
+/** Puts an additional instruction into words. The mark of an incomplete dosage has the reader's own. */
+const instructionWords = (instruction: unknown): string =>
+  kindOfDetail(instruction).endsWith('-incomplete')
+    ? words.incomplete
+    : words.written(conceptWords(instruction))
+
 /** Puts one FHIR Dosage into words: its structured parts, and its text if that says more. */
 function stepWords(dosage: Json): string {
   const amounts = [...valuesAt(dosage, 'doseAndRate'), dosage]
@@ -100,9 +122,14 @@ function stepWords(dosage: Json): string {
   const { route, site, asNeededBoolean, asNeededCodeableConcept: reason } = dosage
   const dose = amount('doseQuantity', 'doseRange', 'doseRatio', 'dose')
   const rate = amount('rateQuantity', 'rateRange', 'rateRatio', 'rate')
-  const timing = dosage['timing'] ? timingWords(objectOf(dosage['timing'])) : ''
+  const instructions = instructionsOf(dosage)
+  const scheduleWords = conceptWords(instructions.find((each) => kindOfDetail(each) === 'schedule'))
+  const timing = timingWords(objectOf(dosage['timing']), scheduleWords)
   const routeWords = lookUp(words.routes, codesOf(route)[0] ?? '') ?? lowered(conceptOrCode(route))
-  const limits = ['Period', 'Administration'].map((per) => valueWords(dosage[`maxDosePer${per}`]))
+  const limits = [
+    periodLimitWords(objectOf(dosage['maxDosePerPeriod'])),
+    valueWords(dosage['maxDosePerAdministration']),
+  ]
   const doseWords = /^[\d.,]+$/.test(dose) ? words.bare(dose) : dose
   const doseAndTiming = joined([doseWords, ifPresent(rate, words.at), timing]).replace(/,$/, '')
   const isAsNeeded = Boolean(reason) || asNeededBoolean === true
@@ -112,7 +139,7 @@ function stepWords(dosage: Json): string {
     lowered(conceptWords(site)),
     isAsNeeded ? words.asNeeded(lowered(conceptWords(reason))) : '',
     ...limits.map((limit) => ifPresent(limit, words.limit)),
-    ...valuesAt(dosage, 'additionalInstruction').map(conceptWords).map(words.written),
+    ...instructions.map(instructionWords),
   ]
   // The text may be the whole dosage or only a remark, so neither replaces the other.
   const texts = [textAt(dosage, 'text'), textAt(dosage, 'patientInstruction')]

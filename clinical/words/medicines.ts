@@ -41,6 +41,8 @@ export const dosage = {
   limit: (amount: string): string => `at most ${amount}`,
   next: '; then ',
   noDose: 'no dose recorded',
+  incomplete: 'incomplete: the original message says more',
+  unknownSchedule: (code: string): string => `on an unnamed schedule (code ${code})`,
   none: 'no dosage recorded',
   unnamedPart: 'an unnamed ingredient',
   endedWithStay: (day: string): string => `Ended with the hospital stay${day && ` on ${day}`}`,

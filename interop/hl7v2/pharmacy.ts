@@ -2,6 +2,7 @@
 import type { Chart } from './chart.ts'
 import { concept, conceptKey, UNKNOWN, readWords } from './codes.ts'
 import { clinician, identifierKey, quantity, readUnit, type Identifier } from './datatypes.ts'
+import { clearedDetails, mapPrescriptionDetails, withGivenDetails } from './dosage-details.ts'
 import { table, toJson, type Element } from './json.ts'
 import { cutBefore, named, type Segment } from './message.ts'
 import { textOf } from './observation-value.ts'
@@ -34,12 +35,17 @@ export function mapPrescription(chart: Chart, order: readonly Segment[]): Elemen
   const [rxr] = [...named(currentSegments, 'RXR'), ...named(requestedSegments, 'RXR')]
   const currentSteps = readSchedules(chart, currentSegments)
   const steps = currentSteps.length > 0 ? currentSteps : readSchedules(chart, requestedSegments)
-  const dosageInstruction = mapDosages(chart, rx, fieldNumbers, rxr, steps)
+  const components = named(currentSegments, 'RXC')
+  const dosages = mapDosages(chart, rx, fieldNumbers, rxr, steps)
+  // Details alone make no dosage, since it would replace the stored one.
+  const hasDosage = toJson(dosages) !== undefined
+  const detailsOf = hasDosage ? mapPrescriptionDetails(chart, order, rx, components) : undefined
+  const dosageInstruction = dosages.map((dosage, at) => ({ ...dosage, ...detailsOf?.(steps[at]) }))
   const [rxo] = named(requestedSegments, 'RXO')
   const drug = concept(rx.first(fieldNumbers.drug)) ?? requestedDrug(rxo)
   const refills = rx.get(fieldNumbers.refills)
   return {
-    ...mapMedication(drug, named(currentSegments, 'RXC')),
+    ...mapMedication(drug, components),
     priority: steps[0]?.priority ?? scheduleCleared(currentSegments, 9),
     reasonCode:
       rx.cleared(fieldNumbers.reason) ??
@@ -52,6 +58,7 @@ export function mapPrescription(chart: Chart, order: readonly Segment[]): Elemen
       timing: scheduleCleared(currentSegments, 3),
       dose: rx.cleared(fieldNumbers.drug + 1),
       text: fieldNumbers.instructions.map((field) => rx.cleared(field)).find(Boolean),
+      ...clearedDetails(rx),
     },
     dispenseRequest: {
       numberOfRepeatsAllowed: /^\d{1,4}$/.test(refills)
@@ -224,10 +231,12 @@ export function addAdministrations(
       conceptKey(rxa.first(5)),
       start ? String(Date.parse(start)) : chart.digest,
     ]
+    const components = named(group, 'RXC')
+    const dosage = status === 'not-done' ? undefined : givenDose(rxa, route)
     chart.add('MedicationAdministration', key, {
       status,
       statusReason: isRefusedWithoutReason ? [{ text: 'Refused' }] : reasons,
-      ...mapMedication(concept(rxa.first(5)), named(group, 'RXC')),
+      ...mapMedication(concept(rxa.first(5)), components),
       subject: chart.subject,
       context: chart.encounter,
       ...mapEffective(chart, start, end),
@@ -237,7 +246,7 @@ export function addAdministrations(
       note: [...wordsIn(rxa, 9), ...named(group, 'NTE').map((nte) => textOf(nte, 3))].map(
         (text) => ({ text }),
       ),
-      dosage: status === 'not-done' ? undefined : givenDose(rxa, route),
+      dosage: dosage && withGivenDetails(chart, dosage, rxa, components),
     })
   }
 }

@@ -3,6 +3,7 @@ import type { Chart } from './chart.ts'
 import { quantity, readUnit } from './datatypes.ts'
 import { table, type Element } from './json.ts'
 import { named, type Segment, type Value } from './message.ts'
+import { detailsOfTq, detailsOfTq1, saysMore, type SentDetails } from './schedule-details.ts'
 
 /** One step of an order. A tapering dose has several. */
 export interface Schedule {
@@ -16,11 +17,16 @@ export interface Schedule {
   readonly text: string
   /** The next step starts when this one ends. */
   readonly isFollowed: boolean
+  /** Reads what `timing` lacks. Only a caller that charts it calls this, since it then counts as read. */
+  readonly readDetails: () => SentDetails
 }
 
 /** What TQ1 and TQ have in common, as it was written. */
 interface SentSchedule {
+  /** The segment or field, such as `TQ1` or `ORC-7`. */
+  readonly source: string
   readonly amount: Element | undefined
+  readonly amountText: string
   /** Repeat patterns, such as `BID`. */
   readonly patterns: readonly string[]
   /** Lists of times of day. */
@@ -33,6 +39,7 @@ interface SentSchedule {
   readonly text: string
   readonly conjunction: string
   readonly count: string
+  readonly readDetails: () => SentDetails
 }
 
 export const priority = table({ stat: 'S STAT', asap: 'A ASAP', urgent: 'T', routine: 'R ROUTINE' })
@@ -68,7 +75,7 @@ const TQ_FIELDS = [
 export function readSchedules(chart: Chart, segments: readonly Segment[]): Schedule[] {
   const inTqFields = TQ_FIELDS.map(({ name, field }) => {
     const [segment] = named(segments, name)
-    return segment ? segment.all(field).map(fromTq) : []
+    return segment ? segment.all(field).map((tq) => fromTq(tq, `${name}-${field}`)) : []
   })
   const inTq1 = named(segments, 'TQ1').map(fromTq1)
   const steps = [inTq1, ...inTqFields].find((list) => list.length > 0) ?? []
@@ -106,7 +113,7 @@ export function toRate(amount: Element | undefined, per: string): Element | unde
   return { rateRatio: { numerator: amount, denominator: ucumDuration(length, code) } }
 }
 
-function ucumDuration(value: number, code: string): Element {
+export function ucumDuration(value: number, code: string): Element {
   return { value, unit: code, system: 'http://unitsofmeasure.org', code }
 }
 
@@ -117,7 +124,9 @@ function fromTq1(tq1: Segment): SentSchedule {
   // An interval, such as 6 hours, is rewritten as a pattern, such as Q6H.
   const interval = tq1.get(5) === '' ? '' : `Q${tq1.get(5)}${tq1.get(5, 2)}`
   return {
+    source: 'TQ1',
     amount: quantity(amount(1), readUnit(amount, [amount(2, 1), amount(2, 2), amount(2, 3)])),
+    amountText: amount(1),
     // The standard lets an interval in TQ1-5 override the pattern and its times.
     patterns: interval
       ? [interval, ...codesIn(3).filter((code) => /^PRN$/i.test(code))]
@@ -131,16 +140,19 @@ function fromTq1(tq1: Segment): SentSchedule {
     text: tq1.first(11).text(),
     conjunction: tq1.get(12),
     count: tq1.get(14),
+    readDetails: () => detailsOfTq1(tq1),
   }
 }
 
-function fromTq(tq: Value): SentSchedule {
+function fromTq(tq: Value, source: string): SentSchedule {
   // The duration is a unit and a number, such as D7. With X, the number counts repetitions.
   const [, unit = '', number] = /^([A-Z])(\d+)$/.exec(tq(3)) ?? []
   const countsRepetitions = unit === 'X'
   const length = number ?? tq(3).replace(/^INDEF$/i, '')
   return {
+    source,
     amount: quantity(tq(1), readUnit(tq, [tq(1, 2)])),
+    amountText: tq(1),
     patterns: [tq(2)],
     clock: [tq(2, 2)],
     duration: countsRepetitions ? undefined : { length, unit },
@@ -151,6 +163,7 @@ function fromTq(tq: Value): SentSchedule {
     text: tq.whole(8),
     conjunction: tq(9),
     count: countsRepetitions ? length : tq(12),
+    readDetails: () => detailsOfTq(tq, source),
   }
 }
 
@@ -189,7 +202,34 @@ function mapSchedule({ times }: Chart, step: SentSchedule): Schedule {
     text: [step.text, durationInWords].filter(Boolean).join('; '),
     // With the conjunctions A (asynchronous) and C (actuation), the next step does not wait.
     isFollowed: !/^[AC]$/.test(step.conjunction),
+    readDetails: () => completeDetails(step, period, repeat),
   }
+}
+
+/**
+ * Reads a step's details. It adds the parts that were sent in a form which the Timing cannot hold, and
+ * drops words that only repeat the mapped pattern, `repeat`.
+ */
+function completeDetails(step: SentSchedule, period: Element, repeat: Element): SentDetails {
+  const { words, duration, unread } = step.readDetails()
+  const sentTimes = step.clock.flatMap((list) => list.split(',')).filter((time) => time.trim())
+  // Each row has the part's field in TQ1, its component in TQ, and whether it is lost.
+  const parts = [
+    [2, 1, step.amountText !== '' && step.amount === undefined],
+    [4, 2, sentTimes.flatMap(parseTimesOfDay).length < sentTimes.length],
+    [7, 4, step.start !== '' && !period['start']],
+    [8, 5, step.end !== '' && !period['end']],
+    [14, 12, !/^\d{0,6}$/.test(step.count)],
+  ] as const
+  const lost = parts
+    .filter(([, , isLost]) => isLost)
+    .map(([field, component]) =>
+      step.source === 'TQ1' ? `TQ1-${field}` : `${step.source}.${component}`,
+    )
+  const isOnlyAsNeeded = /^PRN$/i.test(step.patterns.join(''))
+  const isUnderstood = Object.keys(repeat).length > 0 || isOnlyAsNeeded
+  const keepsWords = !isUnderstood || saysMore(words)
+  return { words: keepsWords ? words : '', duration, unread: [...lost, ...unread] }
 }
 
 function parseTimesOfDay(list: string): string[] {

@@ -2,6 +2,7 @@
  * Merges the parts of a prescription's dosage. Dose, timing and route are separate fields in HL7
  * v2, so one that a change omits is unchanged.
  */
+import { DETAIL_KINDS, instructionsOf, kindOfDetail } from '../../clinical/dosage-details.ts'
 import { asList } from '../fhir/json.ts'
 import { codeOf } from './elements.ts'
 import type { Fields, FieldVersions } from './fields.ts'
@@ -11,18 +12,46 @@ import type { Resource } from './view.ts'
 /**
  * The elements of a Dosage that belong together. A version that has any element of a group takes
  * none of that group from the other version. `text` may state a dose or a timing, so it is in both.
+ * Each detail counts as an element of its own, such as `detail:strength`.
  */
 const ELEMENT_GROUPS = {
   'dosage.route': /^(?:route|site|method)$/,
-  'dosage.timing': /^(?:timing|asNeeded\w+|text)$/,
-  'dosage.dose': /^(?:doseAndRate|text)$/,
+  'dosage.timing':
+    /^(?:timing|asNeeded\w+|text|detail:(?:schedule|duration|instruction|timing-incomplete))$/,
+  'dosage.dose': /^(?:doseAndRate|text|detail:(?:instruction|dose-incomplete))$/,
 }
 /** The parts that a sender can clear, each with the elements of a Dosage that it removes. */
 const CLEARABLE_PARTS = Object.entries({
   ...ELEMENT_GROUPS,
   'dosage.site': /^site$/,
   'dosage.text': /^text$/,
+  'dosage.strength': /^detail:strength$/,
+  'dosage.form': /^detail:form$/,
+  'dosage.maximum': /^maxDosePerPeriod$/,
 })
+const DETAIL = 'detail:'
+
+type Elements = [name: string, value: unknown][]
+
+/** Lists the elements of a dosage. Each detail has its own entry, apart from other instructions. */
+function elementsOf(dosage: Resource): Elements {
+  const { additionalInstruction: _all, ...others } = dosage
+  const byKind = Map.groupBy(instructionsOf(dosage), kindOfDetail)
+  return [
+    ...Object.entries(others),
+    ...[...byKind].map(([kind, list]): Elements[0] => [DETAIL + kind, list]),
+  ]
+}
+
+/** The reverse of `elementsOf`. */
+function toDosage(elements: Elements): Resource {
+  const byName = new Map(elements)
+  const additionalInstruction = ['', ...DETAIL_KINDS].flatMap((kind) =>
+    asList(byName.get(DETAIL + kind)),
+  )
+  const dosage = Object.fromEntries(elements.filter(([name]) => !name.startsWith(DETAIL)))
+  return additionalInstruction.length > 0 ? { ...dosage, additionalInstruction } : dosage
+}
 
 /** Lists the dosages. `fields` maps each field's name to an object with that field's elements. */
 const dosagesIn = (fields: Fields): readonly Resource[] =>
@@ -44,9 +73,9 @@ export function withoutClearedDosageParts(
   if (cleared.length === 0) return fields
   const isKept = (name: string): boolean => !cleared.some((pattern) => pattern.test(name))
   const dosages = dosagesIn(fields)
-    .map((dosage) => Object.entries(dosage).filter(([name]) => isKept(name)))
+    .map((dosage) => elementsOf(dosage).filter(([name]) => isKept(name)))
     .filter((elements) => elements.length > 0)
-    .map((elements) => Object.fromEntries(elements))
+    .map(toDosage)
   return withDosages(fields, dosages)
 }
 
@@ -70,14 +99,15 @@ export function fillDosageGaps(versions: FieldVersions): FieldVersions {
  * Adds the elements of the source's dosage, except those of a group that `fields` states itself.
  */
 function completeDosage(fields: Fields, source: Fields): Fields {
-  const incomplete = dosagesIn(fields)[0]!
-  const other = dosagesIn(source)[0]!
+  const incomplete = elementsOf(dosagesIn(fields)[0]!)
+  const other = elementsOf(dosagesIn(source)[0]!)
+  const ownNames = incomplete.map(([name]) => name)
+  // A detail adds to its group, and does not state all of it.
   const statedGroups = Object.values(ELEMENT_GROUPS).filter((group) =>
-    Object.keys(incomplete).some((name) => group.test(name)),
+    ownNames.some((name) => !name.startsWith(DETAIL) && group.test(name)),
   )
-  const missingElements = Object.entries(other).filter(
-    ([name]) => !statedGroups.some((group) => group.test(name)),
+  const missingElements = other.filter(
+    ([name]) => !ownNames.includes(name) && !statedGroups.some((group) => group.test(name)),
   )
-  const dosage = Object.fromEntries([...Object.entries(incomplete), ...missingElements])
-  return withDosages(fields, [dosage])
+  return withDosages(fields, [toDosage([...incomplete, ...missingElements])])
 }

@@ -13,6 +13,7 @@ import { withoutEventTime } from './event-time.ts'
 import { originOf } from './keys.ts'
 import { withSentUnits } from './sent-units.ts'
 import type { Resource } from './view.ts'
+import { withoutGivenDetails, withoutPrescriptionDetails } from './without-dosage-details.ts'
 
 /** The media types of the text in an MDM message. An encapsulated file names no character set. */
 export const NOTE_TYPES = {
@@ -34,7 +35,10 @@ type Reductions = Readonly<Record<Origin, Record<string, Reduction>>>
  * such as `MedicationRequest: () => ({ category: undefined })`.
  */
 export const TO_0_5_0: Reductions = {
-  message: {},
+  message: {
+    MedicationAdministration: withoutGivenDetails,
+    MedicationRequest: withoutPrescriptionDetails,
+  },
   document: {},
 }
 

@@ -47,6 +47,8 @@ export const dosage: typeof en.text.dosage = {
   limit: (amount) => `como máximo ${amount}`,
   next: '; después ',
   noDose: 'no se anotó la dosis',
+  incomplete: 'incompleto: el mensaje original dice más',
+  unknownSchedule: (code) => `con una pauta sin nombre (código ${code})`,
   none: 'no se anotó cómo usarlo',
   unnamedPart: 'un ingrediente sin nombre',
   endedWithStay: (day) => `Terminó al salir del hospital${day && ` el ${day}`}`,
