@@ -8,14 +8,18 @@ export const DOSAGE_DETAIL_URI = 'urn:stele:dosage-detail'
 
 /** In the order in which a dosage lists them. */
 export const DETAIL_KINDS = [
-  // The sender's words for a pattern, if they say more than the Timing does.
+  // The sender's words for a pattern.
   'schedule',
   // How long each dose takes.
   'duration',
-  // The strength of the drug or of its components.
+  // What the doses of a fixed schedule add up to in a day.
+  'total',
+  // A daily maximum that is no number.
+  'maximum',
   'strength',
-  // A form that releases the drug slowly.
   'form',
+  // The strengths of a mixture's components.
+  'components',
   // The prescriber's instructions to the pharmacy, and the day on which the order takes effect.
   'instruction',
   // These name the fields that only the original has.
@@ -24,9 +28,15 @@ export const DETAIL_KINDS = [
 ] as const
 export type DetailKind = (typeof DETAIL_KINDS)[number]
 
-/** Makes the `additionalInstruction` of a dosage. An empty text gives no entry. */
-export const toDetails = (texts: Readonly<Partial<Record<DetailKind, string>>>): Json[] =>
-  DETAIL_KINDS.filter((kind) => texts[kind]).map((kind) => ({
+/**
+ * The words of each detail that was sent. '' stands for one that adds nothing to the drug's name.
+ * It still gets an entry, so that it replaces the detail of an earlier version.
+ */
+export type DetailTexts = Readonly<Partial<Record<DetailKind, string | undefined>>>
+
+/** Makes the `additionalInstruction` of a dosage. */
+export const toDetails = (texts: DetailTexts): Json[] =>
+  DETAIL_KINDS.filter((kind) => texts[kind] !== undefined).map((kind) => ({
     coding: [{ system: DOSAGE_DETAIL_URI, code: kind }],
     text: texts[kind],
   }))

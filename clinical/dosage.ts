@@ -12,6 +12,7 @@ const words = text.dosage
 const ENDS = ['boundsDuration', 'boundsPeriod.end', 'count']
 /** A first word's capital, or a word in capitals. Short ones, such as IV, are abbreviations. */
 const NEEDLESS_CAPITALS = /^\p{Lu}(?=\p{Ll})|\bORAL\b|\p{Lu}{6,}/gu
+const NUMBER_WORDS = { three: '3', four: '4', six: '6', eight: '8', twelve: '12' }
 const SECONDS = /(?<=:\d\d):\d\d/g
 
 /** Lowers the capitals of a name, so that it can stand inside a phrase. */
@@ -106,11 +107,21 @@ function periodLimitWords(ratio: Json): string {
   return amount && isOneDay ? `${amount} ${words.every('', '1', timeUnit('d'))}` : valueWords(ratio)
 }
 
+/** Whether an instruction only spells out a pattern that these parts of the dosage already say. */
+function repeatsSchedule(instruction: unknown, parts: readonly string[]): boolean {
+  if (kindOfDetail(instruction) !== 'schedule') return false
+  const withDigits = (schedule: string): string =>
+    dosageKey(schedule).replaceAll(/\b[a-z]+\b/g, (word) => lookUp(NUMBER_WORDS, word) ?? word)
+  const sentWords =
+    codedScheduleWords({ text: conceptWords(instruction) }) ?? conceptWords(instruction)
+  return containsPhrase(withDigits(parts.join(' ')), withDigits(sentWords))
+}
+
 /** Puts an additional instruction into words. The mark of an incomplete dosage has the reader's own. */
 const instructionWords = (instruction: unknown): string =>
   kindOfDetail(instruction).endsWith('-incomplete')
     ? words.incomplete
-    : words.written(conceptWords(instruction))
+    : ifPresent(conceptWords(instruction), words.written)
 
 /** Puts one FHIR Dosage into words: its structured parts, and its text if that says more. */
 function stepWords(dosage: Json): string {
@@ -139,12 +150,14 @@ function stepWords(dosage: Json): string {
     lowered(conceptWords(site)),
     isAsNeeded ? words.asNeeded(lowered(conceptWords(reason))) : '',
     ...limits.map((limit) => ifPresent(limit, words.limit)),
-    ...instructions.map(instructionWords),
   ]
+  const additions = instructions
+    .filter((each) => !repeatsSchedule(each, parts))
+    .map(instructionWords)
   // The text may be the whole dosage or only a remark, so neither replaces the other.
   const texts = [textAt(dosage, 'text'), textAt(dosage, 'patientInstruction')]
   const written = words.written(withoutRepeats(texts).join('; '))
-  const structured = withoutRepeats(parts).join(', ')
+  const structured = withoutRepeats([...parts, ...additions]).join(', ')
   if (written !== '') return combineWithText(structured, written)
   const lacksDose = structured !== '' && doseAndTiming === ''
   return lacksDose ? `${structured}, ${words.noDose}` : structured

@@ -2,14 +2,31 @@
  * Maps what RXO, RXE, RXA and RXC say about a dose besides its amount: strength, form and daily
  * maximum. A field that can change the dose, and that is not understood, marks it as incomplete.
  */
-import { DOSAGE_DETAIL_URI, toDetails } from '../../clinical/dosage-details.ts'
-import { joined } from '../../clinical/json.ts'
+import { DOSAGE_DETAIL_URI, toDetails, type DetailTexts } from '../../clinical/dosage-details.ts'
+import { joined, valuesAt } from '../../clinical/json.ts'
 import type { Chart } from './chart.ts'
 import { readWords } from './codes.ts'
 import { quantity, readUnit } from './datatypes.ts'
 import { Decimal, type Element } from './json.ts'
 import { named, type Segment } from './message.ts'
-import { ucumDuration, type Schedule } from './schedule.ts'
+import { listOverruled, ucumDuration, type Schedule } from './schedule.ts'
+
+export interface Prescription {
+  /** All segments of the order. */
+  readonly order: readonly Segment[]
+  /** Its RXE, or else its RXO. */
+  readonly rx: Segment
+  /** The RXC segments that go with `rx`. */
+  readonly components: readonly Segment[]
+  /** The segments from which its schedule was read. */
+  readonly scheduleSegments: readonly Segment[]
+}
+
+interface DailyTotal {
+  /** Undefined unless it is one number. */
+  readonly amount: Element | undefined
+  readonly words: string
+}
 
 /** The field numbers in each segment. A unit follows each strength and each volume. */
 const PRODUCT_FIELDS = {
@@ -19,7 +36,7 @@ const PRODUCT_FIELDS = {
   RXC: { drug: 2, strength: 5, volume: 8 },
 } as const
 type Product = keyof typeof PRODUCT_FIELDS
-const DAILY_MAXIMUM_FIELDS = { RXO: 23, RXE: 19 } as const
+const DAILY_TOTAL_FIELDS = { RXO: 23, RXE: 19 } as const
 /** The fields that are charted only as one number, such as a rate. */
 const NUMBER_FIELDS: Readonly<Record<string, number>> = { RXO: 21, RXE: 23, RXC: 3 }
 /** The dose's minimum and maximum, of which only the first repetition is charted. */
@@ -28,8 +45,9 @@ const DOSE_FIELDS: Readonly<Record<string, readonly number[]>> = {
   RXE: [3, 4],
   RXA: [6],
 }
-/** Other forms, such as a tablet or a solution, do not change how much is taken. */
-const SLOW_FORM = /release|depot|(?<![a-z])(?:[CDEMSX]R|XL|LA|EC)(?![a-z])/i
+/** These words of a form do not change how much is taken, unlike "extended release" or an unknown code. */
+const PLAIN_FORM_WORDS =
+  /\b(?:oral|tab|cap|inj|sol|susp|syr|liq|cre|crm|oint|drop|powd|vial|amp|bag|film|coated)(?:lets?|sules?|ection|ectable|n|ution|ension|up|inge|uid|am|ment|s|er|ule)?\b/gi
 
 /** Puts an amount and the unit in the next field into words. Returns '' without an amount. */
 function amountWords(segment: Segment, field: number): string {
@@ -40,35 +58,35 @@ function amountWords(segment: Segment, field: number): string {
 /** Whether a drug's name has these words, whatever their case and spaces. "2.5 mg" lacks "5 mg". */
 function isInName(words: string, name: string): boolean {
   const spaced = (text: string): string =>
-    ` ${text.toLowerCase().replaceAll(/(?<=\d)(?=[a-z%])|[\s^(),]+/g, ' ')} `
+    ` ${text.toLowerCase().replaceAll(/(?<=\d)(?=[a-z%])|(?:[\s^()]|,(?!\d))+/g, ' ')} `
   return spaced(name).includes(spaced(words))
 }
 
-/** Gives a strength such as "250 mg per 5 mL", or '' if the drug's name already says it. */
-function readStrength(segment: Segment): string {
+/** Gives a strength such as "250 mg per 5 mL". It is '' if the drug's name says it, and undefined if none was sent. */
+function readStrength(segment: Segment): string | undefined {
   const { drug, strength, volume } = PRODUCT_FIELDS[segment.name as Product]
   const amount = amountWords(segment, strength)
-  if (amount === '') return ''
+  if (amount === '') return undefined
   const words = joined([amount, amountWords(segment, volume)], ' per ')
-  return isInName(words, readWords(segment.first(drug))) ? '' : words
+  return isInName(words, readWords(segment.first(drug))) ? '' : `strength ${words}`
 }
 
-/** Describes the strengths of a drug and of its components. */
-function describeStrengths(segment: Segment, components: readonly Segment[]): string {
-  const own = readStrength(segment)
-  const ofComponents = components.map((rxc) => {
-    const strength = readStrength(rxc)
-    return strength && `${readWords(rxc.first(2)) || 'a component'} at a strength of ${strength}`
-  })
-  return joined([own && `strength ${own}`, ...ofComponents], ', ')
-}
-
-/** Gives a form that releases the drug slowly, unless the drug's name already says it. */
-function readSlowForm(segment: Segment): string {
+/** Gives the form. It is '' if it is plain or the drug's name says it, and undefined if none was sent. */
+function readForm(segment: Segment): string | undefined {
   const { drug, form } = PRODUCT_FIELDS[segment.name as Exclude<Product, 'RXC'>]
-  if (!SLOW_FORM.test(segment.raw(form))) return ''
   const words = readWords(segment.first(form))
-  return isInName(words, readWords(segment.first(drug))) ? '' : words
+  if (words === '') return undefined
+  const isPlain = !/[\p{L}\d]/u.test(words.replaceAll(PLAIN_FORM_WORDS, ''))
+  return isPlain || isInName(words, readWords(segment.first(drug))) ? '' : `form ${words}`
+}
+
+/** Gives the strengths of a mixture's components. It is undefined without components. */
+function describeComponents(components: readonly Segment[]): string | undefined {
+  const strengths = components.map((rxc) => {
+    const strength = readStrength(rxc)
+    return strength ? `${readWords(rxc.first(2)) || 'a component'} of ${strength}` : ''
+  })
+  return components.length > 0 ? joined(strengths, ', ') : undefined
 }
 
 /** Lists the amounts of these segments that the chart cannot hold, such as `RXE-23`. */
@@ -84,76 +102,126 @@ function listUnusableAmounts(segments: readonly Segment[]): string[] {
 }
 
 /** Tells the sender, and returns the words that tell the reader, that the chart lacks these fields. */
-function markIncomplete(chart: Chart, positions: readonly string[]): string {
+function markIncomplete(chart: Chart, positions: readonly string[]): string | undefined {
   const distinct = [...new Set(positions)]
   for (const position of distinct) chart.omitted.add(position)
-  return distinct.length > 0 ? `incomplete: only the original has ${distinct.join(', ')}` : ''
+  return distinct.length > 0
+    ? `incomplete: only the original has ${distinct.join(', ')}`
+    : undefined
 }
 
 /** Reads the total daily dose. One that was asked for holds, unless the pharmacy gives another. */
-function readDailyMaximum(order: readonly Segment[]): { ratio?: Element; unusable: string[] } {
-  const source = (['RXE', 'RXO'] as const)
-    .map((name) => ({ name, field: DAILY_MAXIMUM_FIELDS[name], segment: named(order, name)[0] }))
-    .find(({ segment, field }) => segment?.all(field).length || segment?.cleared(field))
-  if (source === undefined || source.segment!.cleared(source.field)) return { unusable: [] }
-  const [total, second] = source.segment!.all(source.field)
-  const unit = readUnit(total!, [total!(2, 1), total!(2, 2), total!(2, 3)])
-  const numerator = second ? undefined : quantity(total!(1), unit)
-  if (numerator === undefined) return { unusable: [`${source.name}-${source.field}`] }
-  // Some senders fill each numeric field that they do not use with a zero.
-  if (Number(total!(1)) === 0) return { unusable: [] }
-  return { ratio: { numerator, denominator: ucumDuration(1, 'd') }, unusable: [] }
+function readDailyTotal(order: readonly Segment[]): DailyTotal | undefined {
+  for (const name of ['RXE', 'RXO'] as const) {
+    const [segment] = named(order, name)
+    if (segment?.cleared(DAILY_TOTAL_FIELDS[name])) return undefined
+    // Some senders fill each numeric field that they do not use with a zero.
+    const totals =
+      segment?.all(DAILY_TOTAL_FIELDS[name]).filter((each) => Number(each(1)) !== 0) ?? []
+    if (totals.length === 0) continue
+    const units = totals.map((each) => readUnit(each, [each(2, 1), each(2, 2), each(2, 3)]))
+    return {
+      amount: totals.length === 1 ? quantity(totals[0]!(1), units[0]!) : undefined,
+      words: totals.map((each, at) => joined([each(1), units[at]!.name])).join(' or '),
+    }
+  }
+  return undefined
 }
 
-/** Says when the order takes effect (ORC-15), if that is after the day of its message. */
+/**
+ * Whether a daily total limits this Dosage. On a fixed schedule it is only the sum of the doses, which
+ * may be below a weekly dose.
+ */
+function isLimitedBy(dosage: Element, step: Schedule | undefined): boolean {
+  const ranges = ['doseAndRate.doseRange', 'timing.repeat.periodMax']
+  const hasRange = ranges.some((path) => valuesAt(dosage, path).some(Boolean))
+  return !step?.isRepeated || step.isAsNeeded || hasRange
+}
+
+/** Says when the order takes effect (ORC-15), if that is after the day of its message or is no date. */
 function describeLaterStart({ times }: Chart, order: readonly Segment[]): string {
   const [orc] = named(order, 'ORC')
-  const day = (orc && times.dateTime(orc, 15))?.slice(0, 10)
-  return day && times.sent && day > times.sent.slice(0, 10) ? `takes effect on ${day}` : ''
+  if (!orc?.get(15)) return ''
+  const day = times.dateTime(orc, 15)?.slice(0, 10)
+  if (day === undefined) return `takes effect ${orc.get(15)}`
+  return times.sent && day > times.sent.slice(0, 10) ? `takes effect on ${day}` : ''
+}
+
+/** Reads the prescriber's instructions that the Dosage's text lacks. `rx` is the RXE, or else the RXO. */
+function describeRequest(rxo: Segment | undefined, rx: Segment): string {
+  if (rxo === undefined) return ''
+  // Without RXO-1, the first repetition of RXO-6 is the drug's name.
+  const toPharmacy = rxo.all(6).slice(rxo.all(1).length > 0 ? 0 : 1)
+  if (rx === rxo) return joined(toPharmacy.map(readWords), '; ')
+  if (rx.all(7).length > 0 || rx.cleared(7)) return joined(toPharmacy.map(readWords), '; ')
+  // The pharmacy may have encoded another product, so the reader must know whose words these are.
+  const words = joined([...toPharmacy, ...rxo.all(7)].map(readWords), '; ')
+  return words && `the prescriber wrote: ${words}`
+}
+
+/** Reads the strength of `rx`, or else the one that was asked for, if the drug is the same. */
+function readEitherStrength(rxo: Segment | undefined, rx: Segment): string | undefined {
+  const strength = readStrength(rx)
+  if (strength !== undefined || rxo === undefined || rx === rxo) return strength
+  const isSameDrug = ['', rxo.raw(PRODUCT_FIELDS.RXO.drug)].includes(
+    rx.raw(PRODUCT_FIELDS.RXE.drug),
+  )
+  return isSameDrug && !rx.cleared(PRODUCT_FIELDS.RXE.strength) ? readStrength(rxo) : undefined
 }
 
 /** Says which details of an RXO or RXE were sent as `""`, by their names in the update rules. */
 export function clearedDetails(rx: Segment): Element {
-  const name = rx.name as keyof typeof DAILY_MAXIMUM_FIELDS
+  const name = rx.name as keyof typeof DAILY_TOTAL_FIELDS
   return {
     strength: rx.cleared(PRODUCT_FIELDS[name].strength),
     form: rx.cleared(PRODUCT_FIELDS[name].form),
-    maximum: rx.cleared(DAILY_MAXIMUM_FIELDS[name]),
+    maximum: rx.cleared(DAILY_TOTAL_FIELDS[name]),
+    instruction: name === 'RXO' ? rx.cleared(6) : undefined,
   }
 }
 
-/**
- * Maps the elements that a prescription adds to the Dosage of each step. `rx` is the order's RXE, or
- * else its RXO, and `components` are the RXC segments that go with it.
- */
-export function mapPrescriptionDetails(
+/** Returns a function that adds the order's details to the Dosage of a step. */
+export function readPrescriptionDetails(
   chart: Chart,
-  order: readonly Segment[],
-  rx: Segment,
-  components: readonly Segment[],
-): (step: Schedule | undefined) => Element {
-  const { ratio, unusable } = readDailyMaximum(order)
-  // Without RXO-1, these instructions are the drug's name.
-  const hasInstructions = rx.name === 'RXO' && rx.all(1).length > 0
-  const instructions = hasInstructions ? rx.all(6).map(readWords) : []
-  const furtherDrugs = named(order, rx.name).length > 1 ? [rx.name] : []
-  const unread = [...unusable, ...listUnusableAmounts([rx, ...components]), ...furtherDrugs]
+  { order, rx, components, scheduleSegments }: Prescription,
+): (dosage: Element, step: Schedule | undefined) => Element {
+  const [rxo] = named(order, 'RXO')
+  const total = readDailyTotal(order)
+  const unreadOfDose = [
+    ...listUnusableAmounts([rx, ...components]),
+    ...(named(order, rx.name).length > 1 ? [rx.name] : []),
+    ...(components.length === 0 && named(order, 'RXC').length > 0 ? ['RXC'] : []),
+  ]
+  const unreadOfTiming = [
+    ...listOverruled(order, scheduleSegments),
+    ...(named(order, 'TQ2').length > 0 ? ['TQ2'] : []),
+  ]
+  const instructions = [describeRequest(rxo, rx), describeLaterStart(chart, order)]
   const shared = {
-    strength: describeStrengths(rx, components),
-    form: readSlowForm(rx),
-    instruction: joined([...instructions, describeLaterStart(chart, order)], '; '),
-    'dose-incomplete': markIncomplete(chart, unread),
+    strength: readEitherStrength(rxo, rx),
+    form: readForm(rx),
+    components: describeComponents(components),
+    instruction: joined(instructions, '; ') || undefined,
+    'dose-incomplete': markIncomplete(chart, unreadOfDose),
   }
-  return (step) => {
+  return (dosage, step) => {
     const details = step?.readDetails()
-    const texts = {
+    const limit = isLimitedBy(dosage, step) ? total : undefined
+    const texts: DetailTexts = {
       ...shared,
-      schedule: details?.words ?? '',
-      duration: details?.duration ? `each dose over ${details.duration}` : '',
-      'timing-incomplete': markIncomplete(chart, details?.unread ?? []),
+      schedule: details?.words || undefined,
+      duration: details?.duration ? `each dose over ${details.duration}` : undefined,
+      total: total && !limit ? `daily total ${total.words}` : undefined,
+      maximum: limit && !limit.amount ? `at most ${limit.words} per day` : undefined,
+      'timing-incomplete': markIncomplete(chart, [...(details?.unread ?? []), ...unreadOfTiming]),
     }
     chart.spend(Object.values(texts).join('').length)
-    return { additionalInstruction: toDetails(texts), maxDosePerPeriod: ratio }
+    const numerator = limit?.amount
+    return {
+      ...dosage,
+      additionalInstruction: toDetails(texts),
+      maxDosePerPeriod: numerator && { numerator, denominator: ucumDuration(1, 'd') },
+    }
   }
 }
 
@@ -163,12 +231,19 @@ export function mapPrescriptionDetails(
  */
 export function withGivenDetails(
   chart: Chart,
-  dosage: Element,
+  dosage: Element | undefined,
   rxa: Segment,
   components: readonly Segment[],
-): Element {
+): Element | undefined {
+  if (dosage === undefined) {
+    // FHIR allows no dosage without an amount.
+    const { strength } = PRODUCT_FIELDS.RXA
+    if (readStrength(rxa)) chart.omitted.add(`RXA-${strength}`)
+    return undefined
+  }
   const incomplete = markIncomplete(chart, listUnusableAmounts([rxa, ...components]))
-  const words = joined([describeStrengths(rxa, components), readSlowForm(rxa), incomplete], ', ')
+  const parts = [readStrength(rxa), readForm(rxa), describeComponents(components), incomplete]
+  const words = parts.filter(Boolean).join(', ')
   if (words === '') return dosage
   const { text, ...elements } = dosage
   return {

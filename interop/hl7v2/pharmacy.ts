@@ -2,7 +2,7 @@
 import type { Chart } from './chart.ts'
 import { concept, conceptKey, UNKNOWN, readWords } from './codes.ts'
 import { clinician, identifierKey, quantity, readUnit, type Identifier } from './datatypes.ts'
-import { clearedDetails, mapPrescriptionDetails, withGivenDetails } from './dosage-details.ts'
+import { clearedDetails, readPrescriptionDetails, withGivenDetails } from './dosage-details.ts'
 import { table, toJson, type Element } from './json.ts'
 import { cutBefore, named, type Segment } from './message.ts'
 import { textOf } from './observation-value.ts'
@@ -36,11 +36,10 @@ export function mapPrescription(chart: Chart, order: readonly Segment[]): Elemen
   const currentSteps = readSchedules(chart, currentSegments)
   const steps = currentSteps.length > 0 ? currentSteps : readSchedules(chart, requestedSegments)
   const components = named(currentSegments, 'RXC')
+  const scheduleSegments = currentSteps.length > 0 ? currentSegments : requestedSegments
   const dosages = mapDosages(chart, rx, fieldNumbers, rxr, steps)
-  // Details alone make no dosage, since it would replace the stored one.
-  const hasDosage = toJson(dosages) !== undefined
-  const detailsOf = hasDosage ? mapPrescriptionDetails(chart, order, rx, components) : undefined
-  const dosageInstruction = dosages.map((dosage, at) => ({ ...dosage, ...detailsOf?.(steps[at]) }))
+  const addDetails = readPrescriptionDetails(chart, { order, rx, components, scheduleSegments })
+  const dosageInstruction = dosages.map((dosage, at) => addDetails(dosage, steps[at]))
   const [rxo] = named(requestedSegments, 'RXO')
   const drug = concept(rx.first(fieldNumbers.drug)) ?? requestedDrug(rxo)
   const refills = rx.get(fieldNumbers.refills)
@@ -232,7 +231,6 @@ export function addAdministrations(
       start ? String(Date.parse(start)) : chart.digest,
     ]
     const components = named(group, 'RXC')
-    const dosage = status === 'not-done' ? undefined : givenDose(rxa, route)
     chart.add('MedicationAdministration', key, {
       status,
       statusReason: isRefusedWithoutReason ? [{ text: 'Refused' }] : reasons,
@@ -246,7 +244,10 @@ export function addAdministrations(
       note: [...wordsIn(rxa, 9), ...named(group, 'NTE').map((nte) => textOf(nte, 3))].map(
         (text) => ({ text }),
       ),
-      dosage: dosage && withGivenDetails(chart, dosage, rxa, components),
+      dosage:
+        status === 'not-done'
+          ? undefined
+          : withGivenDetails(chart, givenDose(rxa, route), rxa, components),
     })
   }
 }

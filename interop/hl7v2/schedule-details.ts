@@ -13,34 +13,36 @@ export interface SentDetails {
 
 /** The components of a repeat pattern (RPT) that tie it to the calendar, or to an event such as a meal. */
 const ALIGNING_COMPONENTS = [2, 3, 4, 8, 9, 10, 11]
-/** The words in which senders spell out the patterns that Stele understands. */
-const PLAIN_WORDS = new RegExp(
-  String.raw`\d+|\b(?:once|twice|one|two|three|four|five|six|eight|twelve|times?|x|a|per|each|every|other|to|` +
-    String.raw`at|in|the|as|needed|prn|minutes?|hours?|hrs?|days?|daily|weeks?|weekly|months?|monthly|` +
-    String.raw`morning|evening|bedtime|nightly|before|after|meals?|breakfast|lunch|dinner|` +
-    String.raw`[btq]id|q[a-z]{0,2})\b|(?<=\d)[a-z]\b`,
-  'gi',
-)
+/** HL7 table 0527, for RPT-2. */
+const CALENDAR_ALIGNMENT = /^(?:D[MWY]|HD|MY|NH|SN|WY|)$/i
 
-/** Whether words say more than a plain frequency does, as "Daily except Sunday" does. */
-export const saysMore = (words: string): boolean =>
-  /\p{L}/u.test(words.replaceAll(/\bq(?=\d)/gi, '').replaceAll(PLAIN_WORDS, ''))
+/** Whether a pattern was sent as a plain coded value, with its text in the second component. */
+const isCodedValue = (pattern: Value): boolean => !CALENDAR_ALIGNMENT.test(pattern(2))
 
-/** Gives a repeat pattern's text, or else its period, or else ''. */
+/** Gives a repeat pattern's text and period, or ''. */
 function patternWords(pattern: Value): string {
+  if (isCodedValue(pattern)) return pattern.whole(2)
   const period = pattern(5) && `every ${joined([pattern(5), pattern(6)])}`
-  return pattern(1, 2) || period
+  return joined([pattern(1, 2), period], ', ')
 }
+
+const isAligned = (pattern: Value): boolean =>
+  !isCodedValue(pattern) && ALIGNING_COMPONENTS.some((at) => pattern(at))
 
 export function detailsOfTq1(tq1: Segment): SentDetails {
   const patterns = tq1.all(3)
-  const hasWords = patterns.some(patternWords)
-  const isAligned = patterns.some((pattern) => ALIGNING_COMPONENTS.some((at) => pattern(at)))
-  const repeated = [2, 5, 6, 13].filter((field) => tq1.all(field).length > 1)
+  // An interval takes the pattern's place in the Timing, so even a bare code must be kept here.
+  const hasWords = patterns.some(patternWords) || tq1.get(5) !== ''
+  const repeated = [2, 5, 6, 10, 11, 13].filter((field) => tq1.all(field).length > 1)
   return {
-    words: hasWords ? patterns.map((each) => patternWords(each) || each(1)).join(', ') : '',
+    words: hasWords
+      ? joined(
+          patterns.map((each) => patternWords(each) || each(1)),
+          ', ',
+        )
+      : '',
     duration: tq1.get(13) && joined([tq1.get(13), tq1.get(13, 2)]),
-    unread: [...(isAligned ? [3] : []), ...repeated].map((field) => `TQ1-${field}`),
+    unread: [...(patterns.some(isAligned) ? [3] : []), ...repeated].map((field) => `TQ1-${field}`),
   }
 }
 

@@ -3,7 +3,7 @@ import type { Chart } from './chart.ts'
 import { quantity, readUnit } from './datatypes.ts'
 import { table, type Element } from './json.ts'
 import { named, type Segment, type Value } from './message.ts'
-import { detailsOfTq, detailsOfTq1, saysMore, type SentDetails } from './schedule-details.ts'
+import { detailsOfTq, detailsOfTq1, type SentDetails } from './schedule-details.ts'
 
 /** One step of an order. A tapering dose has several. */
 export interface Schedule {
@@ -73,13 +73,17 @@ const TQ_FIELDS = [
  * filled.
  */
 export function readSchedules(chart: Chart, segments: readonly Segment[]): Schedule[] {
+  const steps = readSent(segments).find((list) => list.length > 0) ?? []
+  return steps.map((step) => mapSchedule(chart, step))
+}
+
+/** Reads the steps in TQ1 and in each TQ field, in the order of their precedence. */
+function readSent(segments: readonly Segment[]): SentSchedule[][] {
   const inTqFields = TQ_FIELDS.map(({ name, field }) => {
     const [segment] = named(segments, name)
     return segment ? segment.all(field).map((tq) => fromTq(tq, `${name}-${field}`)) : []
   })
-  const inTq1 = named(segments, 'TQ1').map(fromTq1)
-  const steps = [inTq1, ...inTqFields].find((list) => list.length > 0) ?? []
-  return steps.map((step) => mapSchedule(chart, step))
+  return [named(segments, 'TQ1').map(fromTq1), ...inTqFields]
 }
 
 /** Returns `CLEARED` if any of these fields of TQ1, or a whole TQ field, was sent as `""`. */
@@ -197,20 +201,17 @@ function mapSchedule({ times }: Chart, step: SentSchedule): Schedule {
     isRepeated: count === undefined ? hasPattern : count !== 1,
     amount: step.amount,
     priority: step.priorities.map(priority).find(Boolean),
-    isAsNeeded: /PRN|as needed/i.test([pattern, step.priorities, step.condition].join()),
+    isAsNeeded: isAsNeeded(step),
     condition: step.condition,
     text: [step.text, durationInWords].filter(Boolean).join('; '),
     // With the conjunctions A (asynchronous) and C (actuation), the next step does not wait.
     isFollowed: !/^[AC]$/.test(step.conjunction),
-    readDetails: () => completeDetails(step, period, repeat),
+    readDetails: () => completeDetails(step, period),
   }
 }
 
-/**
- * Reads a step's details. It adds the parts that were sent in a form which the Timing cannot hold, and
- * drops words that only repeat the mapped pattern, `repeat`.
- */
-function completeDetails(step: SentSchedule, period: Element, repeat: Element): SentDetails {
+/** Reads a step's details, and adds the parts that were sent in a form which the Timing cannot hold. */
+function completeDetails(step: SentSchedule, period: Element): SentDetails {
   const { words, duration, unread } = step.readDetails()
   const sentTimes = step.clock.flatMap((list) => list.split(',')).filter((time) => time.trim())
   // Each row has the part's field in TQ1, its component in TQ, and whether it is lost.
@@ -226,10 +227,29 @@ function completeDetails(step: SentSchedule, period: Element, repeat: Element): 
     .map(([field, component]) =>
       step.source === 'TQ1' ? `TQ1-${field}` : `${step.source}.${component}`,
     )
-  const isOnlyAsNeeded = /^PRN$/i.test(step.patterns.join(''))
-  const isUnderstood = Object.keys(repeat).length > 0 || isOnlyAsNeeded
-  const keepsWords = !isUnderstood || saysMore(words)
-  return { words: keepsWords ? words : '', duration, unread: [...lost, ...unread] }
+  return { words, duration, unread: [...lost, ...unread] }
+}
+
+/** What a schedule may state, and its replacement must not drop unnoticed. */
+const STATEMENTS: readonly ((step: SentSchedule) => boolean)[] = [
+  ({ patterns }) => patterns.some((pattern) => !/^(?:PRN)?$/i.test(pattern)),
+  ({ duration, end, count }) => Boolean(duration?.length || end || count),
+  isAsNeeded,
+]
+
+/**
+ * Lists the schedules of an order that state a pattern, an end or "as needed" which the schedule in
+ * `chosen` lacks. The first TQ1 or TQ field of `chosen` takes precedence over all others.
+ */
+export function listOverruled(order: readonly Segment[], chosen: readonly Segment[]): string[] {
+  const steps = readSent(chosen).find((list) => list.length > 0) ?? []
+  const lacking = STATEMENTS.filter((states) => !steps.some(states))
+  const others = readSent(order).flat()
+  return others.filter((step) => lacking.some((states) => states(step))).map(({ source }) => source)
+}
+
+function isAsNeeded({ patterns, priorities, condition }: SentSchedule): boolean {
+  return /PRN|as needed/i.test([patterns, priorities, condition].join())
 }
 
 function parseTimesOfDay(list: string): string[] {

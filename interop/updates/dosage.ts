@@ -3,6 +3,7 @@
  * v2, so one that a change omits is unchanged.
  */
 import { DETAIL_KINDS, instructionsOf, kindOfDetail } from '../../clinical/dosage-details.ts'
+import { conceptWords } from '../../clinical/values.ts'
 import { asList } from '../fhir/json.ts'
 import { codeOf } from './elements.ts'
 import type { Fields, FieldVersions } from './fields.ts'
@@ -17,9 +18,13 @@ import type { Resource } from './view.ts'
 const ELEMENT_GROUPS = {
   'dosage.route': /^(?:route|site|method)$/,
   'dosage.timing':
-    /^(?:timing|asNeeded\w+|text|detail:(?:schedule|duration|instruction|timing-incomplete))$/,
-  'dosage.dose': /^(?:doseAndRate|text|detail:(?:instruction|dose-incomplete))$/,
+    /^(?:timing|asNeeded\w+|text|detail:(?:schedule|duration|total|instruction|timing-incomplete))$/,
+  'dosage.dose': /^(?:doseAndRate|text|detail:(?:total|instruction|dose-incomplete))$/,
 }
+/** The forms of one field, the total daily dose. A version that has one takes no other. */
+const DAILY_TOTAL = /^(?:maxDosePerPeriod|detail:(?:total|maximum))$/
+/** These describe one product, and do not pass to a drug of another name. */
+const PRODUCT_DETAILS = /^detail:(?:strength|form|components)$/
 /** The parts that a sender can clear, each with the elements of a Dosage that it removes. */
 const CLEARABLE_PARTS = Object.entries({
   ...ELEMENT_GROUPS,
@@ -27,7 +32,8 @@ const CLEARABLE_PARTS = Object.entries({
   'dosage.text': /^text$/,
   'dosage.strength': /^detail:strength$/,
   'dosage.form': /^detail:form$/,
-  'dosage.maximum': /^maxDosePerPeriod$/,
+  'dosage.maximum': DAILY_TOTAL,
+  'dosage.instruction': /^detail:instruction$/,
 })
 const DETAIL = 'detail:'
 
@@ -79,35 +85,51 @@ export function withoutClearedDosageParts(
   return withDosages(fields, dosages)
 }
 
+/** Whether a dosage has only what adds to a dose, such as a strength or a maximum. */
+const hasOnlyDetails = (dosage: Resource): boolean =>
+  elementsOf(dosage).every(([name]) => name.startsWith(DETAIL) || DAILY_TOTAL.test(name))
+
 /**
  * Returns the stored and the incoming version, each with the parts of the dosage that only the
- * other has. They come back unchanged unless each has exactly one dosage, and their drugs do not
- * differ.
+ * other has. They come back unchanged if their drugs differ, or if one has several steps. But details
+ * that come alone apply to every step.
  */
 export function fillDosageGaps(versions: FieldVersions): FieldVersions {
   const { stored, incoming } = versions
-  if (dosagesIn(stored).length !== 1 || dosagesIn(incoming).length !== 1) return versions
+  const lists = [dosagesIn(stored), dosagesIn(incoming)]
+  const areSingle = lists.every((list) => list.length === 1)
+  const addsDetails = lists.some((list) => list.length === 1 && hasOnlyDetails(list[0]!))
+  if (lists.some((list) => list.length === 0) || !(areSingle || addsDetails)) return versions
   const drug = stored.get('medication') ?? {}
   const otherDrug = incoming.get('medication') ?? {}
   const bothHaveCodes = codeOf(drug) !== '' && codeOf(otherDrug) !== ''
   const isRecoded = bothHaveCodes && codeOf(drug) !== codeOf(otherDrug)
   if (isRecoded || differsByName(drug, otherDrug)) return versions
-  return { stored: completeDosage(stored, incoming), incoming: completeDosage(incoming, stored) }
+  const names = [drug, otherDrug].map((each) => conceptWords(each['medicationCodeableConcept']))
+  const isSameProduct = names.includes('') || names[0] === names[1]
+  const complete = (fields: Fields, source: Fields): Fields => {
+    const own = dosagesIn(fields)
+    const others = dosagesIn(source)
+    const steps = Array.from({ length: Math.max(own.length, others.length) }, (_, at) =>
+      completeDosage(own[at] ?? own[0]!, others[at] ?? others[0]!, isSameProduct),
+    )
+    return withDosages(fields, steps)
+  }
+  return { stored: complete(stored, incoming), incoming: complete(incoming, stored) }
 }
 
-/**
- * Adds the elements of the source's dosage, except those of a group that `fields` states itself.
- */
-function completeDosage(fields: Fields, source: Fields): Fields {
-  const incomplete = elementsOf(dosagesIn(fields)[0]!)
-  const other = elementsOf(dosagesIn(source)[0]!)
-  const ownNames = incomplete.map(([name]) => name)
+/** Adds the elements of `other`, except those of a group that `dosage` states itself. */
+function completeDosage(dosage: Resource, other: Resource, isSameProduct: boolean): Resource {
+  const elements = elementsOf(dosage)
+  const names = elements.map(([name]) => name)
   // A detail adds to its group, and does not state all of it.
   const statedGroups = Object.values(ELEMENT_GROUPS).filter((group) =>
-    ownNames.some((name) => !name.startsWith(DETAIL) && group.test(name)),
+    names.some((name) => !name.startsWith(DETAIL) && group.test(name)),
   )
-  const missingElements = other.filter(
-    ([name]) => !ownNames.includes(name) && !statedGroups.some((group) => group.test(name)),
+  if (names.some((name) => DAILY_TOTAL.test(name))) statedGroups.push(DAILY_TOTAL)
+  if (!isSameProduct) statedGroups.push(PRODUCT_DETAILS)
+  const missingElements = elementsOf(other).filter(
+    ([name]) => !names.includes(name) && !statedGroups.some((group) => group.test(name)),
   )
-  return withDosages(fields, [toDosage([...incomplete, ...missingElements])])
+  return toDosage([...elements, ...missingElements])
 }

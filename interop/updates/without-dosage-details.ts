@@ -10,15 +10,16 @@ export function withoutPrescriptionDetails({ dosageInstruction }: Resource): Res
     const others = instructionsOf(objectOf(each)).filter((one) => kindOfDetail(one) === '')
     return others.length > 0 ? { ...dosage, additionalInstruction: others } : dosage
   })
-  return { dosageInstruction: dosages }
+  const stated = dosages.filter((dosage) => Object.keys(dosage).length > 0)
+  return { dosageInstruction: stated.length > 0 ? stated : undefined }
 }
 
 export function withoutGivenDetails({ dosage }: Resource): Resource {
   const { extension, text, ...elements } = objectOf(dosage)
   if (textAt(extension, 'url') !== DOSAGE_DETAIL_URI) return {}
   const words = textAt(extension, 'valueString')
-  const ownText = String(text ?? '')
-    .replace(`; ${words}`, '')
-    .replace(words, '')
-  return { dosage: ownText === '' ? elements : { text: ownText, ...elements } }
+  if (text === words) return { dosage: elements }
+  const suffix = `; ${words}`
+  const hasSuffix = typeof text === 'string' && text.endsWith(suffix)
+  return { dosage: { text: hasSuffix ? text.slice(0, -suffix.length) : text, ...elements } }
 }

@@ -55,6 +55,18 @@ const CASES = [
   ['TQ1', { 3: '200571', 4: '0900' }, /unnamed schedule \(code 200571\) at 09:00/],
   ['TQ1', { 3: 'QD&Daily except Sunday&L' }, /once a day.*Daily except Sunday/],
   ['TQ1', { 3: 'BID~77&on dialysis days&L' }, /BID, on dialysis days/],
+  ['TQ1', { 3: 'BID&Twice a week&L' }, /twice a day.*Twice a week/],
+  ['TQ1', { 3: 'Q6H&Every 6 hours as needed&L' }, /every 6 hours.*as needed/],
+  ['TQ1', { 3: 'PRN&Every 4 hours as needed&L' }, /Every 4 hours as needed/],
+  ['TQ1', { 3: '200571^Once weekly^L' }, /Once weekly/],
+  ['TQ1', { 3: 'Q1J1', 5: '12^h' }, /every 12 hours.*Q1J1/],
+  ['TQ1', { 11: 'with food~skip Sundays' }, INCOMPLETE],
+  ['TQ2', { 2: 'S' }, INCOMPLETE],
+  ['ORC', { 15: 'after surgery' }, /takes effect after surgery/],
+  ['RXE', { 6: 'TBER' }, /form TBER/],
+  ['RXE', { 2: 'W^Warfarin 2,5 mg^L', 25: '5', 26: 'mg' }, /strength 5 mg/],
+  ['RXE', { 4: '3', 19: '1.5^mg' }, /at most 1\.5 mg per day/],
+  ['RXA', { 6: '1/2', 7: 'TAB ER', 8: 'ER' }, /1\/2 TAB ER; form ER/],
   ['TQ1', { 3: '^^^^7^d', 4: '0900' }, /every 7 d at 09:00/],
   ['TQ1', { 3: 'QD^DW^20240304^20240304' }, INCOMPLETE],
   ['TQ1', { 3: 'QD^^^^^^^AC^30^min' }, INCOMPLETE],
@@ -78,14 +90,14 @@ const CASES = [
   ['RXO', { 18: '5', 19: 'mg', 25: '2', 26: 'mL' }, /strength 5 mg per 2 mL/],
   ['RXO', { 21: '10', 22: 'mL/h' }, /at 10 mL\/h/],
   ['RXO', { 21: 'titrate' }, INCOMPLETE],
-  ['RXO', { 23: '1.5^mg' }, /at most 1\.5 mg per day/],
+  ['RXO', { 23: '1.5^mg' }, /daily total 1\.5 mg/],
   ['RXE', { 1: '^Q8H' }, /every 8 hours/],
   ['RXE', { 3: '1~2' }, INCOMPLETE],
   ['RXE', { 4: '2' }, /1 to 2 TAB/],
   ['RXE', { 6: 'XR' }, /XR/],
   ['RXE', { 7: '^with food' }, /with food/],
-  ['RXE', { 19: '1.5^mg' }, /at most 1\.5 mg per day/],
-  ['RXE', { 19: 'three^mg' }, INCOMPLETE],
+  ['RXE', { 19: '1.5^mg' }, /daily total 1\.5 mg/],
+  ['RXE', { 4: '3', 19: 'three^mg' }, /at most three mg per day/],
   ['RXE', { 21: '^one week at a time' }, /one week at a time/],
   ['RXE', { 22: 'H2' }, /per 2 h/],
   ['RXE', { 23: 'titrate' }, INCOMPLETE],
@@ -95,7 +107,7 @@ const CASES = [
   ['RXE', { 25: '250', 26: 'mg', 33: '5', 34: 'mL' }, /strength 250 mg per 5 mL/],
   ['RXC', {}, /Potassium 20 mL/],
   ['RXC', { 3: 'to volume' }, INCOMPLETE],
-  ['RXC', { 5: '2', 6: 'mmol', 8: '1', 9: 'mL' }, /Potassium at a strength of 2 mmol per 1 mL/],
+  ['RXC', { 5: '2', 6: 'mmol', 8: '1', 9: 'mL' }, /Potassium of strength 2 mmol per 1 mL/],
   ['RXA', { 6: '1~2' }, /incomplete/],
   ['RXA', { 8: 'ER' }, /ER/],
   ['RXA', { 12: 'H2', 13: '5', 14: 'mg' }, /per 2 h.*strength 5 mg/],
@@ -118,8 +130,8 @@ t.test('each field reaches the line, or marks it', async (t) => {
 })
 
 t.test('the sender is told which field marked the line', async (t) => {
-  const { uncharted } = convert(messageOf({ ORC: {}, RXE: { 19: 'three' }, TQ1: { 4: '9am' } }))
-  t.strictSame(uncharted, ['RXE-19', 'TQ1-4'])
+  const { uncharted } = convert(messageOf({ ORC: {}, RXE: { 23: 'titrate' }, TQ1: { 4: '9am' } }))
+  t.strictSame(uncharted, ['RXE-23', 'TQ1-4'])
 })
 
 t.test('what adds nothing stays off the line', async (t) => {
@@ -128,6 +140,8 @@ t.test('what adds nothing stays off the line', async (t) => {
     ['TQ1', { 3: 'QD&Once daily&HL70335' }],
     ['RXE', { 2: 'W^Warfarin 5MG tablet^L', 6: 'TAB', 25: '5', 26: 'mg' }],
     ['RXE', { 19: '0' }],
+    ['TQ1', { 3: 'QD&QD&L' }],
+    ['RXE', { 6: 'TAB^Oral tablet^L' }],
   ])
     t.equal(lineOf(withFields(name, fields)), '1 TAB once a day', JSON.stringify(fields))
 })
@@ -138,31 +152,78 @@ t.test('a code that only lists the times of day is no unknown schedule', async (
   t.equal(describeValue(request), 'at 08:00, 18:00')
 })
 
-t.test("the prescriber's maximum holds unless the pharmacy gives one", async (t) => {
-  const order = (rxe) => lineOf({ ORC: {}, RXO: { 23: '3^mg' }, RXE: rxe, TQ1: {} })
-  t.match(order({}), /at most 3 mg/)
-  t.match(order({ 19: '2^mg' }), /at most 2 mg/)
-  t.notMatch(order({ 19: '""' }), /at most/)
+t.test('what the prescriber asked for is not dropped unnoticed when an RXE follows', async (t) => {
+  const asNeeded = { 3: 'Q6H~PRN' }
+  for (const [segments, expected] of [
+    [{ RXO: { 23: '3^mg' }, RXE: {}, TQ1: asNeeded }, /at most 3 mg/],
+    [{ RXO: { 23: '3^mg' }, RXE: { 19: '0' }, TQ1: asNeeded }, /at most 3 mg/],
+    [
+      { RXO: { 23: '3^mg' }, RXE: { 19: '2^mg' }, TQ1: asNeeded },
+      /as needed, at most 2 mg per day$/,
+    ],
+    [{ RXO: { 23: '3^mg' }, RXE: { 19: '""' }, TQ1: asNeeded }, /as needed$/],
+    [{ RXO: { 23: '3^mg' }, RXE: {}, TQ1: { 3: 'Q4-6H' } }, /at most 3 mg/],
+    [{ RXO: { 7: '^Mondays only' }, RXE: {} }, /the prescriber wrote: Mondays only/],
+    [{ RXO: { 18: '2.5', 19: 'mg' }, RXE: {} }, /strength 2\.5 mg/],
+    [{ RXO: { 18: '2.5', 19: 'mg' }, RXE: { 2: 'C^Coumadin^L' } }, /^1 TAB$/],
+    [{ RXO: {}, RXC: {}, RXE: {} }, INCOMPLETE],
+    [{ RXO: {}, TQ1: asNeeded, RXE: { 1: '^Q6H' } }, INCOMPLETE],
+    [{ RXO: {}, TQ1: { 14: '12' }, RXE: { 1: '^QD' } }, INCOMPLETE],
+    [{ RXO: {}, TQ1: {}, RXE: { 1: '^BID' } }, /^1 TAB twice a day$/],
+    [{ RXE: { 1: '^Q1W' }, TQ1: { 3: '', 7: '20240301' } }, INCOMPLETE],
+  ])
+    t.match(lineOf({ ORC: {}, ...segments }), expected, JSON.stringify(segments))
 })
 
-t.test('a change keeps the details that it does not replace, in either order', async (t) => {
-  const weekly = { 3: '77&Weekly on Monday&L', 8: 'discharge' }
-  const placed = messageOf({ ORC: {}, RXE: { 19: '15^mg', 25: '5', 26: 'mg' }, TQ1: weekly })
+/** Checks the line of an order after a change, whichever message arrives first. */
+async function expectAfterChange(t, placed, change, line) {
+  const changed = messageOf({ ORC: { 1: 'XO' }, ...change }, 10)
+  t.strictSame(linesIn(await chartOf(placed, changed)), [line])
+  t.strictSame(linesIn(await chartOf(changed, placed)), [line])
+}
+
+t.test('a change keeps the details that it does not replace', async (t) => {
+  const placed = messageOf({
+    ORC: {},
+    RXE: { 6: 'XR', 19: '15^mg', 25: '5', 26: 'mg' },
+    TQ1: { 3: '77&Mondays as needed&L', 8: 'discharge', 9: 'PRN' },
+  })
+  const limit = 'at most 15 mg per day'
+  const schedule = (dose) => `${dose} Mondays as needed`
   const incomplete = 'incomplete: the original message says more'
+  const lineOfPlaced = linesIn(await chartOf(placed))[0]
   for (const [change, line] of [
-    [
-      { RXE: { 3: '2' } },
-      `2 TAB Weekly on Monday, at most 15 mg per day, strength 5 mg, ${incomplete}`,
-    ],
-    [{ RXE: {}, TQ1: { 3: 'BID' } }, '1 TAB twice a day, at most 15 mg per day, strength 5 mg'],
-    [{ RXE: { 19: '""', 25: '1', 26: 'mg' }, TQ1: {} }, '1 TAB once a day, strength 1 mg'],
-    [{ RXE: { 25: '""' }, TQ1: {} }, '1 TAB once a day, at most 15 mg per day'],
+    [{ RXE: { 3: '2' } }, `${schedule('2 TAB')}, ${limit}, strength 5 mg, form XR, ${incomplete}`],
+    [{ RXE: { 6: 'TAB' }, TQ1: {} }, `1 TAB once a day, ${limit}, strength 5 mg`],
+    [{ RXE: { 6: '""', 19: '""', 25: '1', 26: 'mg' }, TQ1: {} }, '1 TAB once a day, strength 1 mg'],
+    [{ RXE: { 19: '5^mg', 25: '""' }, TQ1: {} }, '1 TAB once a day, daily total 5 mg, form XR'],
+    [{ RXE: { 2: 'WARF^Warfarin 1 mg^L' }, TQ1: {} }, `1 TAB once a day, ${limit}`],
+    [{ ORC: { 1: 'HD' }, RXE: { 3: '', 25: '1', 26: 'mg' } }, lineOfPlaced],
     [{ RXE: { 2: 'APIX^Apixaban^L' }, TQ1: {} }, '1 TAB once a day'],
-  ]) {
-    const changed = messageOf({ ORC: { 1: 'XO' }, ...change }, 10)
-    t.strictSame(linesIn(await chartOf(placed, changed)), [line])
-    t.strictSame(linesIn(await chartOf(changed, placed)), [line])
-  }
+    [
+      { RXE: { 3: '', 19: '4^mg', 25: '2', 26: 'mg' } },
+      `${schedule('1 TAB')}, at most 4 mg per day, strength 2 mg, form XR, ${incomplete}`,
+    ],
+  ])
+    await expectAfterChange(t, placed, change, line)
+})
+
+t.test("a schedule's daily total and a mixture's strengths do not outlive them", async (t) => {
+  const placed = messageOf({ ORC: {}, RXE: { 19: '5^mg' }, TQ1: {}, RXC: { 5: '2', 6: 'mmol' } })
+  const change = { RXE: { 3: '2' }, RXC: { 2: 'MG^Magnesium^L' } }
+  await expectAfterChange(t, placed, change, '2 TAB once a day; Magnesium 20 mL')
+})
+
+t.test('a strength that comes alone applies to each step of a taper', async (t) => {
+  const placed = `${messageOf({ ORC: {}, RXE: {}, TQ1: { 3: 'BID', 6: '2^d' } })}\rTQ1|2||QD`
+  const line = '1 TAB twice a day for 2 days, strength 5 mg; then 1 TAB once a day, strength 5 mg'
+  await expectAfterChange(t, placed, { RXE: { 3: '', 25: '5', 26: 'mg' } }, line)
+})
+
+t.test("the reduction of a dose keeps the sender's own text", async (t) => {
+  const message = messageOf({ ORC: {}, RXA: { 6: '1/2', 7: 'form ER', 8: 'ER' } })
+  const dose = medicineIn(convert(message).resources)
+  t.equal(releasedForms(dose).get('0.5.0').dosage.text, '1/2 form ER')
 })
 
 t.test(`a record of release 0.5.0 gains its details by a reread (seed ${SEED})`, async (t) => {
