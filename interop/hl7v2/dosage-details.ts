@@ -46,8 +46,11 @@ const DOSE_FIELDS: Readonly<Record<string, readonly number[]>> = {
   RXA: [6],
 }
 /** These words of a form do not change how much is taken, unlike "extended release" or an unknown code. */
-const PLAIN_FORM_WORDS =
-  /\b(?:oral|tab|cap|inj|sol|susp|syr|liq|cre|crm|oint|drop|powd|vial|amp|bag|film|coated)(?:lets?|sules?|ection|ectable|n|ution|ension|up|inge|uid|am|ment|s|er|ule)?\b/gi
+const PLAIN_FORM_WORDS = new RegExp(
+  String.raw`\b(?:oral|tab|cap|inj|sol|susp|syr|liq|cre|crm|oint|drop|powd|vial|amp|bag|film|coated)` +
+    String.raw`(?:lets?|sules?|ection|ectable|n|ution|ension|up|inge|uid|am|ment|s|er|ule)?\b`,
+  'gi',
+)
 
 /** Puts an amount and the unit in the next field into words. Returns '' without an amount. */
 function amountWords(segment: Segment, field: number): string {
