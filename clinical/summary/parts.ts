@@ -16,6 +16,7 @@ export function mergeParts(parts: readonly SummaryPart[]): SummaryLists {
   const merged: SummaryLists = {
     allergies: [],
     medicines: [],
+    noLongerListed: [],
     problems: [],
     results: [],
     codeStatus: [],
@@ -23,6 +24,7 @@ export function mergeParts(parts: readonly SummaryPart[]): SummaryLists {
     implants: [],
     pregnancy: [],
     cultures: [],
+    reports: [],
     vaccinations: [],
     operations: [],
     pastIllnesses: [],

@@ -82,6 +82,12 @@ export interface Susceptibility {
   readonly isResistant: boolean
 }
 
+/** A report of imaging, pathology or microbiology. `name` is its study. */
+export interface Report extends Fact {
+  /** What it concludes, with each finding after its subject. */
+  readonly conclusion: string
+}
+
 export interface Conflict extends Line {
   readonly kind: keyof typeof text.summary.conflicts
 }
@@ -105,6 +111,8 @@ export interface Summary {
   readonly patient: PatientLine
   readonly allergies: Allergy[]
   readonly medicines: Medicine[]
+  /** Drugs from an old home list, which two later lists of that hospital omit. */
+  readonly noLongerListed: Medicine[]
   readonly problems: Fact[]
   readonly results: Result[]
   /** Orders and directives about resuscitation. This list and the next three belong in the heading. */
@@ -113,6 +121,7 @@ export interface Summary {
   readonly implants: Fact[]
   readonly pregnancy: Fact[]
   readonly cultures: Culture[]
+  readonly reports: Report[]
   readonly vaccinations: Fact[]
   readonly operations: Fact[]
   /** Illnesses that are over and still matter, such as a cancer in remission. */
