@@ -62,8 +62,8 @@ interface Author extends Pick<Caller, 'grant' | 'scopes' | 'admittedAt'> {
   readonly receivedMs?: number | undefined
 }
 
-/** Release 0.3.0 stored these as documents, so their senders may have the scopes for no more. */
-const TYPES_FORMERLY_DOCUMENTS = /^(?:SIU|PPR|OR[RLGIP]|RRE)$/
+/** A release stored these as documents, so their senders may have the scopes for no more. */
+const TYPES_FORMERLY_DOCUMENTS = /^(?:SIU|PPR|OR[RLGIP]|RRE|RDS)$/
 
 /** This much of a body shows its format. */
 export const HEAD_BYTES = 16 * 1024
@@ -85,7 +85,7 @@ export async function convertToParts(
   }
   const { header, conversions } = convertMessage(bytes, senders, { client })
   if (!scopes || !TYPES_FORMERLY_DOCUMENTS.test(header.type)) return conversions
-  // If the scopes bar one of the converted types, store the message as a document, as release 0.3.0
+  // If the scopes bar one of the converted types, store the message as a document, as that release
   // did.
   const typeWithoutScope = findTypeWithoutCreateScope(scopes, conversions)
   if (!typeWithoutScope) return conversions

@@ -8,7 +8,7 @@
  * are from release 0.3.0 or earlier.
  */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
-import { textAt } from '../../clinical/json.ts'
+import { textAt, valuesAt } from '../../clinical/json.ts'
 import { applicationOf } from '../../clinical/origin.ts'
 import { fingerprintKeyOf } from '../../custodian-api/patients/tombstone-blocks.ts'
 import { coarseClass } from '../../interop/fhir/classes.ts'
@@ -16,7 +16,7 @@ import { dateFacets } from '../../interop/fhir/facets.ts'
 import { mainCodings } from '../../interop/fhir/fields.ts'
 import { codeOf } from '../../interop/updates/elements.ts'
 import { halvesOf, PANEL } from '../../interop/updates/halves.ts'
-import { identityKeys, originOf } from '../../interop/updates/keys.ts'
+import { identityKeys, numberKeys, originOf } from '../../interop/updates/keys.ts'
 import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
 import {
   flagsOf,
@@ -99,6 +99,7 @@ export class RemovedRecords implements Tombstones {
       this.#removedCiters(arrival).find(barsItsFile) ??
       this.#withIdentifier(arrival).find(barsUnlessNewer) ??
       this.#mergedFrom(arrival).find(barsUnlessNewer) ??
+      this.#erasedPrescriptions(arrival).find(barsUnlessNewer) ??
       this.#erasedVersions(arrival, record).find(barsUnlessNewer) ??
       this.#alikeWithoutFingerprints(arrival).find(barsUnlessNewer)
     return barringEntry === undefined ? undefined : this.#removalKindOf(barringEntry)
@@ -141,6 +142,21 @@ export class RemovedRecords implements Tombstones {
       .flatMap((tag) => everTagged(this.#log, tag))
       .filter((entry) => entry.history.length > 1 && isRemoved(newestOf(entry)))
       .filter((entry) => entry.reason !== 'duplicate' && isSameRecord(entry) && isOld(entry))
+  }
+
+  /**
+   * Lists the prescriptions that a message's dispense fills, if all are erased. Release 0.5.0 kept
+   * such a message only as a document, so the patient could not erase the dispense with them.
+   */
+  #erasedPrescriptions({ type, json }: Arrival): ChartEntry[] {
+    if (type !== 'MedicationDispense' || originOf(json) !== 'message') return []
+    const identifier = valuesAt(json, 'authorizingPrescription.identifier')
+    const prescriptions = numberKeys({ ...json, identifier })
+      .flatMap((key) => everTagged(this.#log, this.#tagOf(keyed(`MedicationRequest ${key}`))))
+      .map(newestOf)
+    const isErased = (entry: ChartEntry): boolean =>
+      isRemoved(entry) && this.#removalKindOf(entry) === 'erased'
+    return prescriptions.every(isErased) ? prescriptions : []
   }
 
   /**

@@ -7,6 +7,7 @@ import { readHeader, type Header } from './ack.ts'
 import { isMove, mapAdmission, visitNumber } from './admission.ts'
 import { mapAppointment } from './appointments.ts'
 import { Chart, facilityOf, patientKey } from './chart.ts'
+import { mapDispenses } from './dispenses.ts'
 import { addOriginal, mapDocument } from './documents.ts'
 import { mapImmunizations } from './immunizations.ts'
 import {
@@ -39,6 +40,7 @@ const MAPPINGS: ReadonlyMap<string, (chart: Chart) => void> = new Map([
   ['SIU', mapAppointment],
   ['PPR', mapProblems],
   ['RAS', mapAdministrations],
+  ['RDS', mapDispenses],
   ...'ORM OML OMG OMI OMP RDE ORR ORL ORG ORI ORP RRE'
     .split(' ')
     .map((type) => [type, mapOrders] as const),

@@ -1,8 +1,9 @@
 /**
- * Maps what RXO, RXE, RXA and RXC say about a dose besides its amount: strength, form and daily
+ * Maps what RXO, RXE, RXA, RXD and RXC say about a dose besides its amount: strength, form and daily
  * maximum. A field that can change the dose, and that is not understood, marks it as incomplete.
  */
-import { DOSAGE_DETAIL_URI, toDetails, type DetailTexts } from '../../clinical/dosage-details.ts'
+import { DOSAGE_DETAIL_URI, instructionsOf, kindOfDetail } from '../../clinical/dosage-details.ts'
+import { toDetails, type DetailTexts } from '../../clinical/dosage-details.ts'
 import { joined, valuesAt } from '../../clinical/json.ts'
 import type { Chart } from './chart.ts'
 import { readWords } from './codes.ts'
@@ -33,10 +34,11 @@ const PRODUCT_FIELDS = {
   RXO: { drug: 1, form: 5, strength: 18, volume: 25 },
   RXE: { drug: 2, form: 6, strength: 25, volume: 33 },
   RXA: { drug: 5, form: 8, strength: 13, volume: 23 },
+  RXD: { drug: 2, form: 6, strength: 16, volume: 28 },
   RXC: { drug: 2, strength: 5, volume: 8 },
 } as const
 type Product = keyof typeof PRODUCT_FIELDS
-const DAILY_TOTAL_FIELDS = { RXO: 23, RXE: 19 } as const
+const DAILY_TOTAL_FIELDS = { RXO: 23, RXE: 19, RXD: 12 } as const
 /** The fields that are charted only as one number, such as a rate. */
 const NUMBER_FIELDS: Readonly<Record<string, number>> = { RXO: 21, RXE: 23, RXC: 3 }
 /** The dose's minimum and maximum, of which only the first repetition is charted. */
@@ -115,7 +117,7 @@ function markIncomplete(chart: Chart, positions: readonly string[]): string | un
 
 /** Reads the total daily dose. One that was asked for holds, unless the pharmacy gives another. */
 function readDailyTotal(order: readonly Segment[]): DailyTotal | undefined {
-  for (const name of ['RXE', 'RXO'] as const) {
+  for (const name of ['RXD', 'RXE', 'RXO'] as const) {
     const [segment] = named(order, name)
     if (segment?.cleared(DAILY_TOTAL_FIELDS[name])) return undefined
     // Some senders fill each numeric field that they do not use with a zero.
@@ -225,6 +227,36 @@ export function readPrescriptionDetails(
       additionalInstruction: toDetails(texts),
       maxDosePerPeriod: numerator && { numerator, denominator: ucumDuration(1, 'd') },
     }
+  }
+}
+
+/** Whether an RXD names the drug of its RXE or RXO, and no other strength. */
+export function isOrderedProduct(rxd: Segment, rx: Segment): boolean {
+  const { drug } = PRODUCT_FIELDS[rx.name as Product]
+  const dispensed = rxd.first(PRODUCT_FIELDS.RXD.drug)
+  const isSameDrug = [1, 2].every((part) => ['', rx.get(drug, part)].includes(dispensed(part)))
+  const strengths = [rxd, rx].map((each) =>
+    amountWords(each, PRODUCT_FIELDS[each.name as Product].strength).toLowerCase(),
+  )
+  return isSameDrug && (strengths.includes('') || strengths[0] === strengths[1])
+}
+
+/** Returns a function that gives a Dosage the details of an RXD, in place of the order's. */
+export function readDispensedDetails(
+  rxd: Segment,
+  components: readonly Segment[],
+): (dosage: Element) => Element {
+  const total = readDailyTotal([rxd])
+  const details = toDetails({
+    strength: readStrength(rxd),
+    form: readForm(rxd),
+    components: describeComponents(components),
+    total: total && `daily total ${total.words}`,
+  })
+  const kinds = details.map(kindOfDetail)
+  return (dosage) => {
+    const others = instructionsOf(dosage).filter((each) => !kinds.includes(kindOfDetail(each)))
+    return { ...dosage, additionalInstruction: [...others, ...details] }
   }
 }
 

@@ -16,6 +16,7 @@ import { orCleared, table, type Element } from './json.ts'
 import { cutBefore, cutOrders, named, type Segment } from './message.ts'
 import { textOf } from './observation-value.ts'
 import { addObservations } from './observations.ts'
+import { mapOrderType } from './order-types.ts'
 import { addAdministrations, mapPrescription } from './pharmacy.ts'
 import { priority, scheduleCleared, readSchedules } from './schedule.ts'
 
@@ -102,7 +103,7 @@ export function mapAdministrations(chart: Chart): void {
 }
 
 /** Reads the placer's and the filler's number from fields 2 and 3 of OBR, or else of ORC. */
-function readOrderNumbers({ facility }: Chart, order: readonly Segment[]): Identifier[] {
+export function readOrderNumbers({ facility }: Chart, order: readonly Segment[]): Identifier[] {
   const sources = [...named(order, 'OBR'), ...named(order, 'ORC')]
   return ['PLAC', 'FILL'].flatMap((type, at) =>
     sources
@@ -146,6 +147,7 @@ export function addOrder(chart: Chart, order: readonly Segment[], kind: 'drug' |
     authoredOn: isNew && orc ? chart.times.dateTime(orc, 9) : undefined,
     requester: orCleared(orderer ?? prescriber, orc?.cleared(12), obr?.cleared(16)),
     ...detail,
+    ...(isDrug && { category: [mapOrderType(chart, orc, 'medicationrequest')] }),
     reasonCode: orCleared(
       [detail['reasonCode'], diagnoses.map(describedConcept)].flat(),
       diagnoses[0]?.cleared(3),
@@ -156,7 +158,7 @@ export function addOrder(chart: Chart, order: readonly Segment[], kind: 'drug' |
   chart.add(isDrug ? 'MedicationRequest' : 'ServiceRequest', key, request, labels, {
     recorded: orc && chart.times.instant(orc, 9),
     ...readClaims(chart, order, control, statedStatus),
-    ...defaultsHint(control, prescriber !== undefined),
+    ...defaultsHint(control, prescriber !== undefined, isDrug),
   })
   addObservations(chart, order, { key: JSON.stringify(['order', key]) })
 }
@@ -200,13 +202,16 @@ function mapNotes(order: readonly Segment[], scheduleNotes: unknown, isDrug: boo
  * Names the elements that may only fill gaps. A change of state often repeats only a part of the
  * order.
  */
-function defaultsHint(control: string, hasOnlyPrescriber: boolean): Hints {
+function defaultsHint(control: string, hasOnlyPrescriber: boolean, isDrug: boolean): Hints {
   const statesWholeOrder = control === '' || NEW.test(control) || RESTATES.test(control)
   if (statesWholeOrder) return hasOnlyPrescriber ? { defaults: ['requester'] } : {}
-  return {
-    isPartial: true,
-    defaults: ['medicationCodeableConcept', 'dosageInstruction', 'occurrenceTiming', 'requester'],
-  }
+  const defaults = [
+    'medicationCodeableConcept',
+    'dosageInstruction',
+    'occurrenceTiming',
+    'requester',
+  ]
+  return { isPartial: true, defaults: isDrug ? [...defaults, 'category'] : defaults }
 }
 
 /** The name in RXO-14 or RXE-13. The DEA number beside it stays in the original. */

@@ -177,7 +177,7 @@ function readDose(chart: Chart, rx: Segment, field: number): { value?: Element; 
  * Maps the medication. The drug stays a code, so that a search finds it. A mixture's components go
  * beside it.
  */
-function mapMedication(drug: Element | undefined, components: readonly Segment[]): Element {
+export function mapMedication(drug: Element | undefined, components: readonly Segment[]): Element {
   if (components.length === 0) return { medicationCodeableConcept: drug ?? UNKNOWN }
   const ingredient = components.map((rxc) => {
     const numerator = quantity(rxc.get(3), rxc.first(4))
@@ -194,7 +194,7 @@ function mapMedication(drug: Element | undefined, components: readonly Segment[]
   }
 }
 
-function mapRoute(rxr: Segment | undefined): Element | undefined {
+export function mapRoute(rxr: Segment | undefined): Element | undefined {
   return (
     rxr && {
       site: concept(rxr.first(2), 'HL70163'),

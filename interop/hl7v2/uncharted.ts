@@ -23,6 +23,7 @@ const CLINICAL_FIELDS: Readonly<Record<string, readonly number[]>> = {
   PV2: [3],
   RXA: [5, 18, 19],
   RXC: [2],
+  RXD: [2, 9, 15],
   RXE: [2, 3, 4, 6, 7, 21, 25, 27],
   RXO: [1, 2, 3, 5, 6, 7, 18, 20],
   RXR: [1, 2, 4, 6],
@@ -41,10 +42,11 @@ const DRUG_FIELDS: Readonly<Record<string, { drug: number; repeated: readonly nu
 const REPEATED_IN: Readonly<Record<string, RegExp>> = {
   OBR: /MDM|PPR/,
   PV2: /^(?!ADT)/,
-  RXC: /RAS/,
-  RXE: /RAS/,
-  RXO: /RAS/,
-  TQ1: /ORU|OUL|MDM|RAS|VXU|SIU/,
+  RXC: /RAS|RDS/,
+  RXE: /RAS|RDS/,
+  RXO: /RAS|RDS/,
+  RXR: /RDS/,
+  TQ1: /ORU|OUL|MDM|RAS|RDS|VXU|SIU/,
 }
 /**
  * What the prescriber asked for. These are not reported if an RXE follows, which has the pharmacy's

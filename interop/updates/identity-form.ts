@@ -13,6 +13,7 @@ import { withoutEventTime } from './event-time.ts'
 import { originOf } from './keys.ts'
 import { withSentUnits } from './sent-units.ts'
 import type { Resource } from './view.ts'
+import { withoutDispenses } from './without-dispenses.ts'
 import { withoutGivenDetails, withoutPrescriptionDetails } from './without-dosage-details.ts'
 
 /** The media types of the text in an MDM message. An encapsulated file names no character set. */
@@ -32,12 +33,16 @@ type Reductions = Readonly<Record<Origin, Record<string, Reduction>>>
 
 /**
  * Leads from what the converters make today to what release 0.5.0 stored. Add new reductions here,
- * such as `MedicationRequest: () => ({ category: undefined })`.
+ * such as `Procedure: () => ({ category: undefined })`.
  */
 export const TO_0_5_0: Reductions = {
   message: {
     MedicationAdministration: withoutGivenDetails,
-    MedicationRequest: withoutPrescriptionDetails,
+    MedicationRequest: (request) => ({
+      ...withoutPrescriptionDetails(request),
+      category: undefined,
+    }),
+    DocumentReference: withoutDispenses,
   },
   document: {},
 }

@@ -19,6 +19,7 @@ import { entryMakerOf, planVersions } from '../../institution/writes/pack-import
 import { resourcesOf } from '../../institution/enrolment/claim.ts'
 import { resourceEntry } from '../../institution/charts/resource-entry.ts'
 import { readStoredChart } from '../../institution/charts/stored-chart.ts'
+import { keyTagsOf } from '../../institution/charts/tagged-chart.ts'
 import { ageRelativeTo } from '../../institution/tombstones/arrival.ts'
 import { isErasedPerson } from '../../institution/tombstones/consult.ts'
 import { readBundle } from '../../interop/fhir/bundle.ts'
@@ -33,7 +34,7 @@ import { LABEL_KINDS } from '../../primitives/calls/charts/pack-labels.ts'
 import { encode } from '../../primitives/codec.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 import { DETAILED_MESSAGES, weight } from '../helpers/inputs/detailed-sources.ts'
-import { adt, at } from '../helpers/inputs/feed-messages.ts'
+import { adt, at, sent } from '../helpers/inputs/feed-messages.ts'
 import { convert } from '../helpers/inputs/hl7v2.ts'
 import { simulateReduction } from '../helpers/simulated-reduction.ts'
 
@@ -92,12 +93,15 @@ function newWorld() {
     const fingerprintKey = fingerprintKeyIn([keyBlockOf(chart.tagKey)])
     erased.push({ account: chart.subject, erasedMs: BigInt(Date.parse(CLOSED)), fingerprintKey })
   }
-  /** With `isOld`, it labels as release 0.3.0 did. */
-  async function send(chart, resources, { isOld = false, sender = 'ward' } = {}) {
+  /** With `isOld`, it labels as release 0.3.0 did. With `hasKeys`, it tags as the feed does. */
+  async function send(chart, resources, { isOld = false, sender = 'ward', hasKeys = false } = {}) {
     const source = { system: 'urn:test', value: sender }
     const scope = { subject: chart.subject, tags: createTagDictionary(chart.tagKey), source }
     const bundle = { resourceType: 'Bundle', entry: resources.map((resource) => ({ resource })) }
-    const known = recognise(readBundle(utf8Bytes(JSON.stringify(bundle))))
+    const read = readBundle(utf8Bytes(JSON.stringify(bundle)))
+    const known = recognise(
+      hasKeys ? read.map((each, at) => ({ ...each, moreTags: keyTagsOf(resources[at]) })) : read,
+    )
     const plan = await planVersions(await readStoredChart(parts, chart.subject), scope, known, NOW)
     const { entryOf, tagOf } = entryMakerOf(parts, scope)
     const resolve = () => undefined
@@ -496,4 +500,37 @@ await t.test('what release 0.5.0 stored stays erased when a converter maps more'
   t.same(await resend(), [], 'it returns without a reduction')
   simulateReduction(t, 'MedicationRequest', { language: undefined })
   t.same(await resend(), ['erased'])
+})
+
+const dispensing = (number, time) =>
+  convert(sent('RDS^O13', 9, `ORC|RE|${number}`, `RXD|1|S1^Sertraline^L|${time}|30|TAB`))
+
+t.test('the dispenses of an erased prescription stay out, but not a later one', async (t) => {
+  const world = newWorld()
+  const chart = world.newChart()
+  const prescribed = convert(sent('RDE^O11', 8, 'ORC|NW|P1', 'RXE||SERT^Sertraline^L|50||mg'))
+  const stored = await world.send(chart, [prescribed.one('MedicationRequest')], { hasKeys: true })
+  world.close(chart, [erasure(stored.records)])
+  const closedBy = async (...dispense) =>
+    (await world.send(chart, [dispensing(...dispense).one('MedicationDispense')])).closed
+  t.same(await closedBy('P1', at(9)), ['erased'])
+  t.same(await closedBy('P1', ''), ['erased'], 'without a date')
+  t.same(await closedBy('P1', '20250701'), [], 'after the erasure')
+  t.same(await closedBy('P2', at(10)), [], 'of another prescription')
+})
+
+t.test('a dispense stays out of an erased chart in which it was only a document', async (t) => {
+  for (const time of [at(9), '']) {
+    const world = newWorld()
+    const chart = world.newChart()
+    const converted = dispensing('P1', time)
+    const original = converted.one('DocumentReference')
+    await world.send(chart, [releasedForms(original).get('0.5.0')])
+    world.eraseAll(chart)
+    const again = await world.send(world.newChart(), [
+      converted.one('MedicationDispense'),
+      original,
+    ])
+    t.same(again, { records: [], closed: ['erased', 'erased'] })
+  }
 })

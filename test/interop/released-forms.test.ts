@@ -30,7 +30,7 @@ const SHOWN_MAX = 20
  * No reduction can undo that. List one only with a test which shows that erased content stays out,
  * as `withImplants` in institution/tombstones/consult.ts keeps out the Device of an erased Procedure.
  */
-const ADDED_OR_DROPPED: readonly string[] = []
+const ADDED_OR_DROPPED: readonly string[] = ['RDS^O13: MedicationDispense']
 /** Release 0.4.0 read fewer columns of a table, and no reduction can tell which. See ADR 0173. */
 const hasNoReduction = (source: string, version: string): boolean =>
   version === '0.4.0' && source.startsWith('C-CDA with dose columns')

@@ -26,6 +26,7 @@ function impliedType({ member, root }: Link, { resourceType }: JsonObject): stri
   if (member === 'encounter' || member === 'context') return 'Encounter'
   if (member === 'request' && resourceType === 'MedicationAdministration')
     return 'MedicationRequest'
+  if (member === 'authorizingPrescription') return 'MedicationRequest'
   return member === 'target' && root === 'relatesTo' ? 'DocumentReference' : undefined
 }
 
