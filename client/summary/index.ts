@@ -3,6 +3,7 @@ export { ipsOfChart, summarizeChart } from './chart.ts'
 export { summarize } from '../../clinical/summary/summarize.ts'
 export { loadUnits } from '../../clinical/units/load.ts'
 export { bundleEntries, ipsOf, type IpsOptions } from '../../clinical/summary/ips.ts'
+export { withCommonRemark, type ShownList } from '../../clinical/summary/common-remarks.ts'
 export { partOfChart } from './part.ts'
 export type { Entry } from '../../clinical/links.ts'
 export type { Convert } from '../../clinical/units/quantities.ts'
@@ -13,6 +14,7 @@ export type {
   Fact,
   Line,
   Medicine,
+  Report,
   Result,
   Source,
   Summary,

@@ -3,6 +3,7 @@ import { emergencyKindOf } from '../emergency-kind.ts'
 import type { RecordFacts } from '../facts.ts'
 import { distinct, lookUp, textAt, type Json } from '../json.ts'
 import { text } from '../words/words.ts'
+import { withCommonRemark } from './common-remarks.ts'
 import type { Fact, Line, Summary } from './types.ts'
 
 const CODES = {
@@ -67,18 +68,31 @@ export function chooseSection(
   return kind in CODES ? (kind as Section) : undefined
 }
 
+/** The texts of a list, below what holds for all of it. */
+function listTexts(facts: readonly Fact[]): string[] {
+  const { remark, lines } = withCommonRemark(facts)
+  return [remark, ...lines.map((line) => line.text)].filter(Boolean)
+}
+
+/** A narrative has no headings, so each of these lines must say by itself that it is not current. */
+const noLongerListedText = (line: Fact): string => `${text.lists.noLongerListed}: ${line.text}`
+
 function sectionTexts(summary: Summary, cautions: readonly string[]): Record<Section, string[]> {
   const { codeStatus, alerts, implants, pregnancy, results, notes, conflicts } = summary
   const texts = (...lists: Line[][]): string[] => lists.flat().map((line) => line.text)
   const linesOfKind = (kind: Fact['kind']): Fact[] =>
-    [...results, ...notes].filter((one) => one.kind === kind)
+    [...results.filter(({ isReport }) => !isReport), ...notes].filter((one) => one.kind === kind)
   const heading = texts(codeStatus, alerts, implants, pregnancy, linesOfKind('other'), conflicts)
   return {
     alerts: [...cautions, ...heading, text.ips.caution],
     allergies: texts(summary.allergies, linesOfKind('allergies')),
-    medicines: texts(summary.medicines, linesOfKind('medicines')),
-    conditions: texts(summary.problems, linesOfKind('conditions')),
-    results: distinct(texts(summary.cultures, linesOfKind('results'))),
+    medicines: [
+      ...listTexts(summary.medicines),
+      ...texts(linesOfKind('medicines')),
+      ...summary.noLongerListed.map(noLongerListedText),
+    ],
+    conditions: [...listTexts(summary.problems), ...texts(linesOfKind('conditions'))],
+    results: distinct(texts(summary.reports, summary.cultures, linesOfKind('results'))),
     vitals: texts(linesOfKind('vitals')),
     directives: texts(codeStatus),
     orders: [],

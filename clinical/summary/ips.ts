@@ -29,6 +29,7 @@ const WHOLE_LISTS = [
   'implants',
   'pregnancy',
   'cultures',
+  'reports',
   'vaccinations',
   'operations',
   'pastIllnesses',

@@ -67,6 +67,8 @@ export interface Result extends Fact {
   readonly about?: string
   /** It repeats a line of `cultures`, for programs that read only `results`. */
   readonly isCulture?: true
+  /** It repeats a line of `reports`, for the same programs. */
+  readonly isReport?: true
 }
 
 /** One organism of one specimen. `name` is the organism. */

@@ -123,6 +123,8 @@ export const text = {
     ofVisit: 'for a visit',
     atUnopenedVisit: 'at a visit whose date may be in the full chart',
     earlier: (count: number): string => `and ${count} earlier`,
+    forAll: (remarks: string): string => `For all of these: ${remarks}.`,
+    noLongerListed: 'No longer listed',
     seeAlerts: 'The section Alerts says what these records mean.',
     /** The further sections of an International Patient Summary. */
     sections: {

@@ -1,7 +1,7 @@
 /** What one line of the summary says. */
 import type { JSX } from 'preact'
 import { chartWords, dateWords, joined } from 'stele/summary'
-import type { Culture, Fact, Line, Result } from 'stele/summary'
+import type { Culture, Fact, Line, Report, Result } from 'stele/summary'
 import { text } from '../text/chart/summary.ts'
 import { Flags } from './flags.tsx'
 
@@ -64,6 +64,17 @@ export function resultParts(result: Result, everyday: boolean): JSX.Element {
       {everyday && about && <small class="line-detail">{about}</small>}
       <Flags item={result} />{' '}
       <small>{joined([range && chartWords.range(range), whenOf(date), ...remarks], '; ')}</small>
+    </>
+  )
+}
+
+export function reportParts(report: Report): JSX.Element {
+  const { name, date, conclusion, remarks } = report
+  return (
+    <>
+      <bdi class="line-name">{name}</bdi> <Flags item={report} />{' '}
+      <small>{joined([whenOf(date), ...remarks], '; ')}</small>{' '}
+      <bdi class="line-detail">{conclusion}</bdi>
     </>
   )
 }

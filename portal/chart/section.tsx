@@ -5,7 +5,11 @@ import { text } from '../text/chart/summary.ts'
 import { usePrinting } from './printing.ts'
 
 export interface SectionProps {
+  /** Names the list for print.css, which orders the lists on paper. */
+  readonly list: string
   readonly title: string
+  /** Warnings that stand above the notice, which does not hold for them. */
+  readonly warnings?: readonly JSX.Element[]
   readonly rows: readonly JSX.Element[]
   /** Default: the number of rows. */
   readonly count?: number
@@ -18,16 +22,18 @@ export interface SectionProps {
 }
 
 export function Section(props: SectionProps): JSX.Element | null {
-  const { title, rows, count = rows.length, notice, tone = '', children } = props
+  const { list, title, rows, count = rows.length, notice, tone = '', children } = props
+  const { warnings = [] } = props
   const first = usePrinting() ? Infinity : (props.first ?? Infinity)
   const [isOpen, setOpen] = useState(false)
-  if (rows.length === 0 && !notice) return null
+  if (rows.length === 0 && warnings.length === 0 && !notice) return null
   return (
-    <section class={`panel ${tone}`}>
+    <section class={`panel ${tone}`} data-list={list}>
       <header>
         <h2>{title}</h2>
         {count > 0 && <span class="badge">{count}</span>}
       </header>
+      {warnings.length > 0 && <ul>{warnings}</ul>}
       {notice && <p>{notice}</p>}
       {rows.length > 0 && <ul>{isOpen ? rows : rows.slice(0, first)}</ul>}
       {rows.length > first && (

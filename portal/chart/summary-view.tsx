@@ -1,11 +1,12 @@
 /** A summary as a clinician or a patient reads it. It needs no session and no network. */
 import type { ComponentChildren, JSX } from 'preact'
-import { chartWords } from 'stele/summary'
-import type { Allergy, Fact, Line, Result, Summary } from 'stele/summary'
+import { joined, withCommonRemark } from 'stele/summary'
+import type { Allergy, Fact, Line, Medicine, Result, Summary } from 'stele/summary'
 import { text } from '../text/chart/summary.ts'
 import { Badge } from '../ui/page.tsx'
 import type { ShownChart } from './gaps.tsx'
-import { closedWords, cultureParts, factParts, resultParts, sourcesOf, WARNINGS } from './lines.tsx'
+import { closedWords, cultureParts, factParts, reportParts, resultParts } from './lines.tsx'
+import { sourcesOf, WARNINGS } from './lines.tsx'
 import { usePrinting } from './printing.ts'
 import { Section, type SectionProps } from './section.tsx'
 import './language.ts'
@@ -23,7 +24,7 @@ interface Props {
 
 type Title = keyof typeof text.clinical
 
-const FIRST = { results: 8, history: 5, diagnoses: 12, cultures: 4 }
+const FIRST = { results: 8, history: 5, diagnoses: 12, cultures: 4, reports: 8 }
 
 const isDangerous = ({ risk }: Allergy): boolean => /^(?:grave|high|severe)$/.test(risk)
 const isBan = ({ flags }: Fact): boolean => flags.some(({ code }) => code === 'do-not-perform')
@@ -66,7 +67,7 @@ function section(
   return (
     <Section
       key={list}
-      {...{ title, rows, notice }}
+      {...{ list, title, rows, notice }}
       {...more}
       {...(!chart && { first: Infinity })}
     />
@@ -83,11 +84,18 @@ function noticeOf({ chart }: Props, list: keyof typeof text.none, count: number)
 const factRows = (props: Props, facts: readonly Fact[], tone = ''): JSX.Element[] =>
   facts.map((one) => row(props, one, factParts(one, props.everyday ?? false), tone))
 
-function Treatment(props: Props): JSX.Element {
+function Conflicts(props: Props): JSX.Element {
+  const rows = props.summary.conflicts.map((one) => row(props, one))
+  return section(props, 'conflicts', rows, {
+    tone: 'warning',
+    children: props.everyday && <p>{text.askAbout}</p>,
+  })
+}
+
+function Allergies(props: Props): JSX.Element {
   const { summary, everyday = false } = props
-  const { allergies, medicines, notes } = summary
-  const count = allergies.filter(({ risk }) => risk !== 'denial').length
-  const allergyRows = allergies.map((one) =>
+  const count = summary.allergies.filter(({ risk }) => risk !== 'denial').length
+  const rows = summary.allergies.map((one) =>
     one.risk === 'denial'
       ? row(props, one)
       : row(
@@ -97,32 +105,54 @@ function Treatment(props: Props): JSX.Element {
           isDangerous(one) ? 'danger' : '',
         ),
   )
-  const medicineRows = [
-    ...notes.filter(isBan).map((one) => row(props, one, one.text, 'danger')),
-    ...medicines.map((one) =>
-      row(props, one, factParts(one, everyday, one.dosage || chartWords.dosage.none)),
-    ),
-  ]
+  return section(props, 'allergies', rows, { count, notice: noticeOf(props, 'allergies', count) })
+}
+
+function Problems(props: Props): JSX.Element {
+  const { remark, lines } = withCommonRemark(props.summary.problems)
+  const notice = joined([noticeOf(props, 'problems', lines.length), remark])
+  return section(props, 'problems', factRows(props, lines), { notice })
+}
+
+const medicineRows = (props: Props, medicines: readonly Medicine[]): JSX.Element[] =>
+  medicines.map((one) => row(props, one, factParts(one, props.everyday ?? false, one.dosage)))
+
+function Medicines(props: Props): JSX.Element {
+  const { medicines, notes } = props.summary
+  const { remark, lines } = withCommonRemark(medicines)
+  const banRows = notes.filter(isBan).map((one) => row(props, one, one.text, 'danger'))
   const noteRows = notes.filter((one) => !isBan(one)).map((one) => row(props, one))
   return (
-    <div>
-      {section(props, 'allergies', allergyRows, {
-        count,
-        notice: noticeOf(props, 'allergies', count),
-      })}
-      {section(props, 'medicines', medicineRows, {
-        count: medicines.length,
-        notice: noticeOf(props, 'medicines', medicines.length),
-        children: medicines.length > 0 && text.untranslated && <p>{text.untranslated}</p>,
+    <>
+      {section(props, 'medicines', medicineRows(props, lines), {
+        warnings: banRows,
+        notice: joined([noticeOf(props, 'medicines', lines.length), remark]),
+        children: lines.length > 0 && text.untranslated && <p>{text.untranslated}</p>,
       })}
       {section(props, 'notes', noteRows)}
-    </div>
+    </>
+  )
+}
+
+/** It is folded, unless it is printed or the summary is a document to hand over. */
+function NoLongerListed(props: Props): JSX.Element | null {
+  const { summary, chart, everyday } = props
+  const isPrinting = usePrinting()
+  const { remark, lines } = withCommonRemark(summary.noLongerListed)
+  if (lines.length === 0) return null
+  return (
+    <details class="panel" data-list="noLongerListed" open={isPrinting || !chart}>
+      <summary>
+        {(everyday ? text.everyday : text.clinical).noLongerListed} ({lines.length})
+      </summary>
+      <p>{joined([text.noLongerListedMeans, remark])}</p>
+      <ul>{medicineRows(props, lines)}</ul>
+    </details>
   )
 }
 
 function History(props: Props): JSX.Element {
   const { problems, pastIllnesses, visitDiagnoses, operations, vaccinations } = props.summary
-  const notice = noticeOf(props, 'problems', problems.length)
   // Some hospitals keep no problem list, and then these are all that is known.
   const first = problems.length === 0 ? FIRST.diagnoses : FIRST.history
   return (
@@ -130,13 +160,18 @@ function History(props: Props): JSX.Element {
       {WARNINGS.map((list) =>
         section(props, list, factRows(props, props.summary[list], 'warning')),
       )}
-      {section(props, 'problems', factRows(props, problems), { notice })}
+      <Problems {...props} />
       {section(props, 'pastIllnesses', factRows(props, pastIllnesses))}
       {section(props, 'visitDiagnoses', factRows(props, visitDiagnoses), { first })}
       {section(props, 'operations', factRows(props, operations))}
       {section(props, 'vaccinations', factRows(props, vaccinations), { first: FIRST.history })}
     </div>
   )
+}
+
+export function Reports(props: Props): JSX.Element {
+  const rows = props.summary.reports.map((one) => row(props, one, reportParts(one)))
+  return section(props, 'reports', rows, { first: FIRST.reports })
 }
 
 export function Cultures(props: Props): JSX.Element {
@@ -151,10 +186,11 @@ export function Cultures(props: Props): JSX.Element {
 
 function Results(props: Props): JSX.Element {
   const { summary, everyday = false } = props
-  const notice = noticeOf(props, 'results', summary.results.length + summary.cultures.length)
+  const { results, reports, cultures } = summary
+  const notice = noticeOf(props, 'results', results.length + reports.length + cultures.length)
   function group(name: NonNullable<Result['group']>): JSX.Element {
-    const own = summary.results.filter(
-      (each) => !each.isCulture && (each.group ?? 'other') === name,
+    const own = results.filter(
+      (each) => !each.isCulture && !each.isReport && (each.group ?? 'other') === name,
     )
     // The order is the summary's, in which an old abnormal value does not lead. None is folded away.
     const isFirst = ({ isAbnormal }: Result, at: number): boolean =>
@@ -167,6 +203,7 @@ function Results(props: Props): JSX.Element {
   }
   return (
     <div>
+      <Reports {...props} />
       {section(props, 'results', [], { notice })}
       {group('vitals')}
       {group('laboratory')}
@@ -178,19 +215,19 @@ function Results(props: Props): JSX.Element {
 }
 
 export function SummaryView(props: Props): JSX.Element {
-  const { summary, chart, everyday, onOpen } = props
-  const { conflicts, medicines, problems, past } = summary
+  const { summary, chart, onOpen } = props
+  const { medicines, problems, past } = summary
   const closed = chart?.closed
   const isPrinting = usePrinting()
-  const conflictRows = conflicts.map((one) => row(props, one))
   return (
     <div class="summary">
-      {section(props, 'conflicts', conflictRows, {
-        tone: 'warning',
-        children: everyday && <p>{text.askAbout}</p>,
-      })}
+      <Conflicts {...props} />
       <div class="summary-columns">
-        <Treatment {...props} />
+        <div>
+          <Allergies {...props} />
+          <Medicines {...props} />
+          <NoLongerListed {...props} />
+        </div>
         <History {...props} />
         <Results {...props} />
       </div>

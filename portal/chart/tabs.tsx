@@ -17,7 +17,7 @@ import type { ShownChart } from './gaps.tsx'
 import { KindCard, PAGE_ROWS, type Paging } from './groups.tsx'
 import type { ScreenReading } from './reading.ts'
 import { ResultsTable } from './results-table.tsx'
-import { Cultures, SummaryView } from './summary-view.tsx'
+import { Cultures, Reports, SummaryView } from './summary-view.tsx'
 import { Visits } from './visits.tsx'
 
 /** What stays while a record is open. */
@@ -103,7 +103,8 @@ function Tab(props: Props): JSX.Element {
   if (chart.isEmergencySummary) return nothing(text.withFullChart[tab])
   const all = reading.items()
   if (tab === 'results') {
-    if (summary.results.length + summary.cultures.length === 0) return nothing(text.none.results)
+    const { results, reports, cultures } = summary
+    if (results.length + reports.length + cultures.length === 0) return nothing(text.none.results)
     const tables = (group: string): JSX.Element[] =>
       reading
         .panels()
@@ -118,6 +119,7 @@ function Tab(props: Props): JSX.Element {
     return (
       <>
         {['vitals', 'laboratory'].map(tables)}
+        <Reports {...{ summary, chart, everyday }} onOpen={onLine} />
         <Cultures {...{ summary, chart, everyday }} onOpen={onLine} />
         {['survey', 'other'].map(tables)}
       </>

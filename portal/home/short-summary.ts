@@ -9,10 +9,12 @@ const COUNTED = [
   'pregnancy',
   'implants',
   'notes',
+  'noLongerListed',
   'pastIllnesses',
   'visitDiagnoses',
   'operations',
   'vaccinations',
+  'reports',
   'cultures',
 ] as const
 
@@ -29,7 +31,7 @@ function nameFirst(facts: readonly Fact[], max: number): string {
 }
 
 function countOthers(summary: Summary): string {
-  const results = summary.results.filter(({ isCulture }) => !isCulture)
+  const results = summary.results.filter(({ isCulture, isReport }) => !isCulture && !isReport)
   const lists = COUNTED.filter((list) => summary[list].length > 0)
   const counts = lists.map((list) => `${text.everyday[list]} (${summary[list].length})`)
   const unusual = results.filter(({ isAbnormal }) => isAbnormal).length

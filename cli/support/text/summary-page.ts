@@ -1,5 +1,6 @@
 /** The summary of a chart as text, with what a clinician needs soonest at the top. */
 import { compare, distinct, joined } from '../../../clinical/json.ts'
+import { withCommonRemark } from '../../../clinical/summary/common-remarks.ts'
 import type { Culture, Fact, Line, Result, Summary } from '../../../clinical/summary/types.ts'
 import { dateWords } from '../../../clinical/values.ts'
 import { groupBy } from '../../../primitives/collections/group-by.ts'
@@ -27,6 +28,12 @@ function factText({ text, kind, records, earlier = [] }: Fact & Partial<Result>)
 }
 
 const facts = (title: string, all: readonly Fact[]): string => list(title, all.map(factText))
+
+/** A list of medicines or problems, below what holds for all of it. */
+function factsWithRemark(title: string, all: readonly Fact[]): string {
+  const { remark, lines } = withCommonRemark(all)
+  return list(title, [plain(remark), ...lines.map(factText)].filter(Boolean))
+}
 
 /** It says that nothing was read, and never that there is nothing. */
 const unknown = (title: string): string => `${title}: unknown (no current entry)`
@@ -77,15 +84,19 @@ function pastLines(past: readonly Fact[]): string[] {
 /** At the first step of break-glass, `resultsNote` says why results are missing. */
 export function summaryPage(summary: Summary, resultsNote?: string): string {
   const results = (wanted: Result['group']): Result[] =>
-    summary.results.filter(({ group = 'laboratory', isCulture }) => group === wanted && !isCulture)
+    summary.results.filter(
+      ({ group = 'laboratory', isCulture, isReport }) =>
+        group === wanted && !isCulture && !isReport,
+    )
   const laboratory = [...(resultsNote ? [resultsNote] : []), ...byPanel(results('laboratory'))]
   const parts = [
     heading(summary),
     list(bad('Conflicts'), summary.conflicts.map(lineText)),
     facts('Allergies', summary.allergies) || unknown('Allergies'),
-    facts('Medication', summary.medicines) || unknown('Medication'),
+    factsWithRemark('Conditions', summary.problems) || unknown('Conditions'),
+    factsWithRemark('Medication', summary.medicines) || unknown('Medication'),
     list('Also recorded', summary.notes.map(lineText)),
-    facts('Conditions', summary.problems) || unknown('Conditions'),
+    facts('Reports', summary.reports),
     facts('Important past illnesses', summary.pastIllnesses),
     facts('Operations', summary.operations),
     facts('Vaccinations', summary.vaccinations),
@@ -95,6 +106,7 @@ export function summaryPage(summary: Summary, resultsNote?: string): string {
     list('Cultures', summary.cultures.map(cultureText)),
     facts('Questionnaires and scores', results('survey')),
     facts('Other observations', results('other')),
+    factsWithRemark('Medicines no longer listed', summary.noLongerListed),
     list('Not current', pastLines(summary.past)),
   ]
   return joined(parts, '\n\n')

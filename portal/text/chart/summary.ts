@@ -16,7 +16,9 @@ const clinical = {
   vaccinations: 'Vaccinations',
   vitals: 'Vital signs',
   laboratory: 'Laboratory results',
+  reports: 'Reports',
   cultures: 'Cultures',
+  noLongerListed: 'Medicines no longer listed',
   survey: 'Questionnaires',
   other: 'Other results',
 }
@@ -29,6 +31,7 @@ export const text = {
     problems: 'Health problems',
     results: 'Latest test results',
     codeStatus: 'Decisions about resuscitation',
+    reports: 'Reports of scans and samples',
     cultures: 'Tests for germs',
   },
   /** A translation warns here that records keep their own language. */
@@ -39,6 +42,8 @@ export const text = {
     problems: 'These records list no current problem. There may still be some.',
     results: 'These records hold no result. There may be some elsewhere.',
   },
+  noLongerListedMeans:
+    'An earlier list of home medicines had these, and two later lists do not. No record says that they were stopped.',
   askAbout: 'Ask a doctor or pharmacist which is right before you change anything.',
   history: (n: number): string => `${n} records`,
   sources: 'Source records',

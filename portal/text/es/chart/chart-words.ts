@@ -156,6 +156,8 @@ export const text: typeof en.text = {
     ofVisit: 'por una visita',
     atUnopenedVisit: 'en una visita cuya fecha puede estar en los registros completos',
     earlier: (count) => `y ${count} antes`,
+    forAll: (remarks) => `Para todos ellos: ${remarks}.`,
+    noLongerListed: 'Ya no figuran en la lista',
     seeAlerts: 'La sección Alertas explica estos registros.',
     sections: {
       directives: 'Reanimación y voluntades anticipadas',

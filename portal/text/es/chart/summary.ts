@@ -18,7 +18,9 @@ const clinical = {
   vaccinations: 'Vacunas',
   vitals: 'Signos vitales',
   laboratory: 'Resultados de laboratorio',
+  reports: 'Informes',
   cultures: 'Cultivos',
+  noLongerListed: 'Medicamentos que ya no figuran',
   survey: 'Cuestionarios',
   other: 'Otros resultados',
 }
@@ -30,6 +32,7 @@ export const text: typeof en.text = {
     conflicts: 'En qué no coinciden los registros',
     problems: 'Problemas de salud',
     codeStatus: 'Decisiones sobre reanimación',
+    reports: 'Informes de imágenes y muestras',
     cultures: 'Pruebas de gérmenes',
   },
   none: {
@@ -40,6 +43,8 @@ export const text: typeof en.text = {
   },
   untranslated:
     'Lo que escribió el hospital no se traduce. En inglés, 1,000 es mil y 0.5 es la mitad de uno. Si duda de una dosis, pregunte en su farmacia.',
+  noLongerListedMeans:
+    'Figuraban en una lista anterior de medicamentos habituales, pero no en dos listas posteriores. Ningún registro dice que se suspendieran.',
   askAbout: 'Pregunte a un médico o farmacéutico cuál es correcto antes de cambiar algo.',
   history: (n) => counted(n, 'registro'),
   sources: 'Registros de origen',
