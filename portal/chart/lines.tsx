@@ -72,9 +72,9 @@ export function reportParts(report: Report): JSX.Element {
   const { name, date, conclusion, remarks } = report
   return (
     <>
-      <bdi class="line-name">{name}</bdi> <Flags item={report} />{' '}
-      <small>{joined([whenOf(date), ...remarks], '; ')}</small>{' '}
-      <bdi class="line-detail">{conclusion}</bdi>
+      <bdi class="line-name">{name}</bdi> <Flags item={report} /> <small>{whenOf(date)}</small>{' '}
+      <bdi class="line-detail">{conclusion}</bdi>{' '}
+      {remarks.length > 0 && <small>{joined([...remarks], '; ')}</small>}
     </>
   )
 }

@@ -7,6 +7,7 @@ import { Badge } from '../ui/page.tsx'
 import type { ShownChart } from './gaps.tsx'
 import { closedWords, cultureParts, factParts, reportParts, resultParts } from './lines.tsx'
 import { sourcesOf, WARNINGS } from './lines.tsx'
+import { foldReports } from './fold-reports.ts'
 import { usePrinting } from './printing.ts'
 import { Section, type SectionProps } from './section.tsx'
 import './language.ts'
@@ -24,7 +25,7 @@ interface Props {
 
 type Title = keyof typeof text.clinical
 
-const FIRST = { results: 8, history: 5, diagnoses: 12, cultures: 4, reports: 8 }
+const FIRST = { results: 8, history: 5, diagnoses: 12, cultures: 4 }
 
 const isDangerous = ({ risk }: Allergy): boolean => /^(?:grave|high|severe)$/.test(risk)
 const isBan = ({ flags }: Fact): boolean => flags.some(({ code }) => code === 'do-not-perform')
@@ -170,8 +171,9 @@ function History(props: Props): JSX.Element {
 }
 
 export function Reports(props: Props): JSX.Element {
-  const rows = props.summary.reports.map((one) => row(props, one, reportParts(one)))
-  return section(props, 'reports', rows, { first: FIRST.reports })
+  const { shown, folded } = foldReports(props.summary.reports)
+  const rows = [...shown, ...folded].map((one) => row(props, one, reportParts(one)))
+  return section(props, 'reports', rows, { first: shown.length })
 }
 
 export function Cultures(props: Props): JSX.Element {
