@@ -1,11 +1,14 @@
-/** Reads the value of an Observation. */
-import { joined, listOf, objectOf, valuesAt, type Json } from './json.ts'
+/** Reads the value of an Observation, and the group that its sender put it in. */
+import { joined, listOf, objectOf, textAt, textsAt, valuesAt, type Json } from './json.ts'
+import { subIdOf } from './sub-id.ts'
 import { codesOf, codeWords, conceptWords, numberWords } from './values.ts'
 import { quantityWords, resultWords, unitWords } from './values.ts'
 import { text } from './words/words.ts'
 
 const SYSTOLIC = '8480-6'
 const DIASTOLIC = '8462-4'
+/** What a record remembers of its messages, as JSON. See interop/updates/state.ts. */
+const UPDATE_STATE = 'urn:stele:update'
 
 const nameOf = ({ code }: Json): string => conceptWords(code) || codeWords(code)
 const isStated = (words: string): boolean => words !== '' && !words.startsWith(text.noResult(''))
@@ -53,4 +56,27 @@ export function observationWords(json: Json): string {
   const isPressure = codesOf(valuesAt(json, 'component.code')).includes(SYSTOLIC)
   if (isPressure && !isStated(value)) return components
   return joined([value, components], '; ')
+}
+
+const extensionOf = (element: unknown, url: string): unknown =>
+  valuesAt(element, 'extension').find((each) => textAt(each, 'url') === url)
+
+const stateOf = ({ meta }: Json): string => textAt(extensionOf(meta, UPDATE_STATE), 'valueString')
+
+/** Whether an Observation was made from a numbered OBX segment. */
+export const isFromMessage = (json: Json): boolean => stateOf(json).includes('"setId":')
+
+/**
+ * Reads the OBX-4 of each Observation of one report, or undefined where it has none. Earlier releases
+ * kept only its digest. If one of them has no more than that, the digests stand in for all.
+ */
+export function subIdsOf(all: readonly Json[]): (string | undefined)[] {
+  const written = all.map(subIdOf)
+  const digests = all.map((json) => /"subId":"(\w+)"/.exec(stateOf(json))?.[1])
+  // A section's suffix, as in `71020&IMP`, gives a digest without any OBX-4.
+  const isSection = (json: Json): boolean =>
+    textsAt(json, 'code.coding.system').includes('urn:stele:hl7v2:section')
+  const lacksOne = all.some((json, at) => digests[at] && !written[at] && !isSection(json))
+  const isWritten = written.some(Boolean) && !lacksOne
+  return isWritten ? written.map((each) => each || undefined) : digests
 }

@@ -1,6 +1,6 @@
 /** Builds the summary's cultures: one line for each organism of each specimen. None replaces another. */
 import { groupBy } from '../../primitives/collections/group-by.ts'
-import { hasFlag, type RecordFacts } from '../facts.ts'
+import type { RecordFacts } from '../facts.ts'
 import { compare, distinct, joined, objectOf, textAt, textsAt, valuesAt } from '../json.ts'
 import type { Json } from '../json.ts'
 import {
@@ -17,20 +17,22 @@ import {
   resultWords,
 } from '../values.ts'
 import { text } from '../words/words.ts'
-import type { ResultTree } from './family.ts'
-import { findIsolates, isComponent, type Isolate } from './isolates.ts'
+import type { DrugLines } from './drug-lines.ts'
+import { isVoid, type ResultTree } from './family.ts'
+import { findIsolates, isComponent, isInDoubt, type Isolate } from './isolates.ts'
 import { buildFact, firstOfEach, flagWords, recordLine, whenWords } from './lines.ts'
 import type { SummaryPart } from './parts.ts'
 import type { Culture, Fact, Result, Susceptibility } from './types.ts'
 
 const words = text.results
 
-export const isVoid = (each: RecordFacts): boolean =>
-  hasFlag(each, 'entered-in-error', 'cancelled', 'withdrawn')
-
 /** Lists the records of an isolate, void ones included, with its organism first. */
-const recordsOf = ({ organism, susceptibilities, details }: Isolate): RecordFacts[] =>
-  [organism ?? [], susceptibilities, details].flat()
+const recordsOf = ({ organism, susceptibilities, details, drugLines }: Isolate): RecordFacts[] => {
+  const companions = susceptibilities
+    .flatMap((each) => drugLines.get(each) ?? [])
+    .flatMap(({ drug, measures }) => [drug, ...measures])
+  return [organism ?? [], susceptibilities, details, companions].flat()
+}
 
 /** Reads a susceptibility's category, such as R or S, from the result or else from its components. */
 function findCategory(json: Json): ReturnType<typeof susceptibilityCategoryOf> {
@@ -39,7 +41,8 @@ function findCategory(json: Json): ReturnType<typeof susceptibilityCategoryOf> {
 }
 
 /** Puts one drug's result into words: its category, its value, its MIC and its status. */
-function readSusceptibility({ title, value, flags, json = {} }: RecordFacts): Susceptibility {
+function readSusceptibility(record: RecordFacts, lines: DrugLines | undefined): Susceptibility {
+  const { title, value, flags, json = {} } = record
   const category = findCategory(json)
   const dilution = valuesAt(json, 'extension').find((each) =>
     textAt(each, 'url').endsWith('/dilution-details'),
@@ -48,18 +51,20 @@ function readSusceptibility({ title, value, flags, json = {} }: RecordFacts): Su
   const isOneWord = /^(?:[a-z-]+|\d+)$/i.test(value)
   const repeatsCategory = isOneWord && parseSusceptibilityCategory(value) === category
   const isValueMissing = value.startsWith(text.noResult(''))
-  const addsNothing = category !== undefined && (repeatsCategory || isValueMissing)
+  const addsNothing =
+    category !== undefined && (repeatsCategory || isValueMissing || lines?.drug === record)
   const shownFlags = flags.filter(({ isStatus, negates, code }) => {
     const isKnownStatus = isStatus && code !== 'unknown'
-    return isKnownStatus || negates
+    return isKnownStatus || negates || code === 'possible-duplicate'
   })
   const parts = [
     category ? words.verdicts[category] : '',
     addsNothing ? '' : value,
     mic && words.mic(mic),
+    ...(lines?.measures ?? []).map((each) => `${each.title} ${each.value}`),
     flagWords(shownFlags),
   ]
-  const drug = title.replace(/ \[Susceptibility\](?: by .*)?$/, '')
+  const drug = lines?.drug.value ?? title.replace(/ \[Susceptibility\](?: by .*)?$/, '')
   return { drug, value: joined(parts, ', '), isResistant: category === 'R' || category === 'NS' }
 }
 
@@ -106,7 +111,7 @@ function quoteComments(
 
 /** For an isolate without a name: what its first record cites, and the organisms found beside it. */
 function hintsAtOrganism(isolate: Isolate, lead: RecordFacts, otherOrganisms: string[]): string[] {
-  const cited = isolate.organism ? '' : textAt(lead.json, 'derivedFrom.display')
+  const cited = isolate.organism || isInDoubt(lead) ? '' : textAt(lead.json, 'derivedFrom.display')
   return otherOrganisms.length > 0 ? [cited, words.beside(otherOrganisms)] : [cited]
 }
 
@@ -114,7 +119,7 @@ function hintsAtOrganism(isolate: Isolate, lead: RecordFacts, otherOrganisms: st
 function listSusceptibilities(isolate: Isolate): Susceptibility[] {
   const susceptibilities = isolate.susceptibilities
     .filter((each) => !isVoid(each))
-    .map(readSusceptibility)
+    .map((each) => readSusceptibility(each, isolate.drugLines.get(each)))
   return firstOfEach(susceptibilities, ({ drug, value }) => drug + value).sort(
     (a, b) => Number(b.isResistant) - Number(a.isResistant) || compare(a.drug, b.drug),
   )

@@ -1,5 +1,5 @@
 /** The hierarchy of results: which reports, panels and organisms are above each, and its specimen. */
-import type { RecordFacts } from '../facts.ts'
+import { hasFlag, type RecordFacts } from '../facts.ts'
 import { listOf, textAt, type Json } from '../json.ts'
 import { containedIn, Links } from '../links.ts'
 import { conceptOrCode } from '../values.ts'
@@ -14,8 +14,13 @@ export interface Specimen {
 /** More than any real report has above one result. */
 const ANCESTORS_MAX = 16
 
+export const isVoid = (each: RecordFacts): boolean =>
+  hasFlag(each, 'entered-in-error', 'cancelled', 'withdrawn')
+
 export class ResultTree {
+  readonly results: readonly RecordFacts[]
   readonly #parents = new Map<RecordFacts, RecordFacts[]>()
+  readonly #members = new Map<RecordFacts, RecordFacts[]>()
   readonly #target: (from: RecordFacts, reference: unknown) => Json | undefined
 
   /**
@@ -26,6 +31,7 @@ export class ResultTree {
     results: readonly RecordFacts[],
     target: (from: RecordFacts, reference: unknown) => Json | undefined,
   ) {
+    this.results = results
     this.#target = target
     // Many charts have no references among their results, so the index is built on first use.
     let links: Links<RecordFacts> | undefined
@@ -40,7 +46,9 @@ export class ResultTree {
     for (const each of results) {
       const { derivedFrom, focus, hasMember, result } = each.json!
       for (const parent of cited(each, derivedFrom ?? focus)) this.addChild(parent, each)
-      for (const member of cited(each, hasMember ?? result)) this.addChild(each, member)
+      const members = cited(each, hasMember ?? result)
+      if (members.length > 0) this.#members.set(each, members)
+      for (const member of members) this.addChild(each, member)
     }
   }
 
@@ -52,6 +60,20 @@ export class ResultTree {
 
   parents(child: RecordFacts): readonly RecordFacts[] {
     return this.#parents.get(child) ?? []
+  }
+
+  /** The results that a report or panel lists, in its order. */
+  members(parent: RecordFacts): readonly RecordFacts[] {
+    return this.#members.get(parent) ?? []
+  }
+
+  /** Finds a result's nearest report, or else its outermost panel. A valid one comes before a void one. */
+  head(result: RecordFacts): RecordFacts | undefined {
+    if (!this.#parents.has(result)) return undefined
+    const above = this.lineage(result).slice(1)
+    const reports = above.filter(({ json }) => json!['resourceType'] === 'DiagnosticReport')
+    const heads = [...reports, ...above.filter((each) => this.#members.has(each)).toReversed()]
+    return heads.find((each) => !isVoid(each)) ?? heads[0]
   }
 
   /** The record, and then all that are above it, nearest first. */

@@ -16,7 +16,7 @@ const KEPT = new RegExp(`^(?:${SHOWN.split(/\s+/).join('|')})$`)
 const DROPPED = /^(?:_.*|id|reference|identifier|assigner|performer|note)$/
 /** The extensions that the summary reads. All others are dropped. */
 const EXTENSIONS =
-  /(?:effectiveDosePeriod|PeriodOfUse|PrescriptionType(?:-1)?|TimeInterval\.Period|data-absent-reason|diagnosesicherheit|dilution-details)$/i
+  /(?:effectiveDosePeriod|PeriodOfUse|PrescriptionType(?:-1)?|TimeInterval\.Period|data-absent-reason|diagnosesicherheit|dilution-details|observation-v2-subid|^original-sub-identifier)$/i
 const DEPTH_MAX = 16
 export const UNKNOWN = {
   extension: [
@@ -45,5 +45,7 @@ export function cleaned(value: unknown, depth = 0): unknown {
 
 export function copyShownElements(json: Json): Json {
   const shown = Object.entries(json).filter(([key]) => KEPT.test(key))
-  return objectOf(cleaned(Object.fromEntries(shown)))
+  // The copy of a report says that it has a file, and leaves the file out.
+  const file = 'presentedForm' in json ? { presentedForm: [UNKNOWN] } : {}
+  return objectOf(cleaned({ ...Object.fromEntries(shown), ...file }))
 }

@@ -10,6 +10,7 @@ import { Links, type Entry } from '../links.ts'
 import { groupByProduct } from './same-medicines.ts'
 import { groupSameConcept } from './same.ts'
 import { isSusceptibility } from '../microbiology.ts'
+import { isVoid } from './family.ts'
 import { hasValidValue } from './results.ts'
 import { standingOf } from '../standing.ts'
 import { isType } from './stated.ts'
@@ -79,11 +80,15 @@ function selectForLine(
   return [...selected, ...firstOfEach([...relevant, ...all], spellingKey)]
 }
 
-/** Selects a test's valid results back to the one before the latest, and those without a date. */
+/**
+ * Selects a test's valid results back to the one before the latest, and those without a date. A
+ * finding also needs its report, which names its study.
+ */
 function selectForResult({ records, earlier }: Result, findRecords: FindRecords): RecordFacts[] {
   const sinceMs = instantOf(earlier[0]?.date ?? '')
+  const isReport = (one: RecordFacts): boolean => 'result' in one.json! && !isVoid(one)
   return findRecords(records).filter(
-    (one) => hasValidValue(one) && (one.ms >= sinceMs || one.ms === -Infinity),
+    (one) => (hasValidValue(one) || isReport(one)) && (one.ms >= sinceMs || one.ms === -Infinity),
   )
 }
 

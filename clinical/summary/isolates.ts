@@ -3,12 +3,13 @@
  * A result that could belong to either of two organisms is kept apart, never guessed.
  * A record is "above" another if it is that record's report, panel or organism (see family.ts).
  */
-import type { RecordFacts } from '../facts.ts'
+import { hasFlag, type RecordFacts } from '../facts.ts'
 import { listOf, objectOf, textAt, textsAt, valuesAt } from '../json.ts'
 import { ANTIMICROBIAL, hasOrganismCode, isCulture, isSusceptibility } from '../microbiology.ts'
 import { MICROBE, SUSCEPTIBILITY_TEST, susceptibilityCategoryOf } from '../microbiology.ts'
 import { codeWords, conceptWords, resultWords } from '../values.ts'
 import { text } from '../words/words.ts'
+import { pairDrugLines, type DrugLines } from './drug-lines.ts'
 import type { ResultTree } from './family.ts'
 
 export interface Isolate {
@@ -19,6 +20,8 @@ export interface Isolate {
   readonly susceptibilities: RecordFacts[]
   /** Its other results, such as a colony count or a test for ESBL. */
   readonly details: RecordFacts[]
+  /** For each susceptibility of the chart that does not name its drug, the lines that go with it. */
+  readonly drugLines: ReadonlyMap<RecordFacts, DrugLines>
 }
 
 /** Words that deny a finding. The "negative" of "Gram-negative" and the like denies nothing. */
@@ -36,7 +39,7 @@ const NAME_MAX = 80
  * Whether a text says that a microbe was found. A denial may stand before a list, as in "No
  * Salmonella or Shigella", or after its microbe.
  */
-const namesMicrobe = (words: string): boolean =>
+export const namesMicrobe = (words: string): boolean =>
   words.split(/[;\n]|(?<=\w{2})\.\s/).some((sentence) => {
     const at = sentence.search(MICROBE)
     return at >= 0 && !ABSENT.test(sentence.slice(0, at)) && !NOT_FOUND.test(sentence.slice(at))
@@ -51,6 +54,8 @@ const hasAnswer = ({ value, json }: RecordFacts): boolean =>
 
 /** Whether a record is an Observation's component, which `addComponentsToTree` made into a record. */
 export const isComponent = ({ json }: RecordFacts): boolean => !json!['resourceType']
+/** Whether the update rules could not tell which result a record is a version of. */
+export const isInDoubt = (record: RecordFacts): boolean => hasFlag(record, 'possible-duplicate')
 const listsResults = ({ json }: RecordFacts): boolean => Boolean(json!['result'])
 
 /** The organism that a record names, or ''. `hasDrugTests` says that susceptibilities are right below it. */
@@ -105,13 +110,15 @@ function sharedContexts(record: RecordFacts, family: ResultTree): unknown[] {
 function namedIsolates(
   records: readonly RecordFacts[],
   drugTests: ReadonlySet<RecordFacts>,
+  drugLines: Isolate['drugLines'],
   family: ResultTree,
 ): Map<RecordFacts, Isolate> {
   const drugTestParents = new Set([...drugTests].flatMap((each) => family.parents(each)))
   const isolates = new Map<RecordFacts, Isolate>()
   for (const organism of records.filter((each) => !drugTests.has(each))) {
     const name = organismIn(organism, drugTestParents.has(organism))
-    if (name) isolates.set(organism, { organism, name, susceptibilities: [], details: [] })
+    if (name)
+      isolates.set(organism, { organism, name, susceptibilities: [], details: [], drugLines })
   }
   // A report's or a culture's own words give way to the organisms that its results name.
   const ancestors = [...isolates.keys()].flatMap((each) => family.lineage(each).slice(1))
@@ -192,11 +199,19 @@ function isolatesAbove(
 
 /** Finds the organisms, and then assigns each susceptibility and other test to its isolate. */
 export function findIsolates(results: readonly RecordFacts[], family: ResultTree): Isolate[] {
-  const records = results.flatMap((each) => [each, ...addComponentsToTree(each, family)])
-  const drugTests = new Set(
-    records.filter((each) => hasAnswer(each) && isSusceptibility(each.json!)),
+  const { byVerdict: drugLines, unpaired } = pairDrugLines(results, family)
+  const companions = new Set(
+    [...drugLines.values()].flatMap((each) => [each.drug, ...each.measures]),
   )
-  const namedByRecord = namedIsolates(records, drugTests, family)
+  const records = results
+    .filter((each) => drugLines.has(each) || !(companions.has(each) || unpaired.has(each)))
+    .flatMap((each) => [each, ...addComponentsToTree(each, family)])
+  const drugTests = new Set(
+    records.filter(
+      (each) => drugLines.has(each) || (hasAnswer(each) && isSusceptibility(each.json!)),
+    ),
+  )
+  const namedByRecord = namedIsolates(records, drugTests, drugLines, family)
   if (namedByRecord.size === 0 && drugTests.size === 0) return []
   const byContext = indexByContext(namedByRecord.values(), family)
   const drugTestPanels = new Set([...drugTests].map((each) => family.parents(each)[0]))
@@ -206,10 +221,17 @@ export function findIsolates(results: readonly RecordFacts[], family: ResultTree
   function findOrAddUnnamed(record: RecordFacts): Isolate {
     const parent = family.parents(record)[0]?.record
     const specimen = family.specimen(record)?.words
-    const key = [record.source, record.date, parent, citedOrigin(record), specimen].join('\n')
+    const origin = isInDoubt(record) ? 'in doubt' : citedOrigin(record)
+    const key = [record.source, record.date, parent, origin, specimen].join('\n')
     if (!unnamedByKey.has(key)) {
-      const name = nameFromReferences(record, family)
-      unnamedByKey.set(key, { organism: undefined, name, susceptibilities: [], details: [] })
+      const name = isInDoubt(record) ? '' : nameFromReferences(record, family)
+      unnamedByKey.set(key, {
+        organism: undefined,
+        name,
+        susceptibilities: [],
+        details: [],
+        drugLines,
+      })
     }
     return unnamedByKey.get(key)!
   }
@@ -238,6 +260,10 @@ export function findIsolates(results: readonly RecordFacts[], family: ResultTree
     const owningIsolates = isolatesAbove(record, namedByRecord, family)
     const list = chooseList(record, owningIsolates)
     if (list === undefined) continue
+    if (list === 'susceptibilities' && isInDoubt(record)) {
+      findOrAddUnnamed(record)[list].push(record)
+      continue
+    }
     for (const isolate of new Set(owningIsolates)) isolate[list].push(record)
     if (owningIsolates.length > 0) continue
     // With no organism above it, it joins the only one that shares its context, or stays apart.

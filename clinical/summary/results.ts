@@ -7,12 +7,13 @@ import { bloodGroup } from '../blood-group.ts'
 import type { ReadOptions } from '../flags.ts'
 import type { Entry, Links } from '../links.ts'
 import { hasFlag, type RecordFacts } from '../facts.ts'
-import { compare, distinct, joined, textAt, textsAt } from '../json.ts'
+import { compare, distinct, joined, listOf, textAt, textsAt } from '../json.ts'
 import { isCulture } from '../microbiology.ts'
 import { componentWords } from '../observation.ts'
-import { isVoid, coveredRecords, summarizeCultures } from './cultures.ts'
-import { ResultTree } from './family.ts'
-import { findIsolates } from './isolates.ts'
+import { coveredRecords, summarizeCultures } from './cultures.ts'
+import { isVoid, ResultTree } from './family.ts'
+import { isReportRecord, studyOf, type Study } from './findings.ts'
+import { findIsolates, isInDoubt } from './isolates.ts'
 import {
   buildConflict,
   buildFact,
@@ -32,15 +33,19 @@ import {
   type Convert,
 } from '../units/quantities.ts'
 import { mergeParts, type SummaryPart } from './parts.ts'
-import type { Measure, Result } from './types.ts'
+import { summarizeReports } from './reports.ts'
+import type { Conflict, Measure, Result } from './types.ts'
 import { conceptWords, numberWords, quantityWords, rangeWords, unitWords } from '../values.ts'
-import { DAY_MS, instantOf } from '../values.ts'
+import { codesOf, DAY_MS, instantOf } from '../values.ts'
 import { text } from '../words/words.ts'
 
 const words = text.summary
 const EARLIER_MAX = 3
 const COMMENT_MAX = 120
-/** An abnormal result leads the list only if it is this close to the newest result. */
+/**
+ * An abnormal result leads the list only if it is this close to the newest result. An entry without a
+ * value is shown only if it is this close to today.
+ */
 const RECENT_MS = 90 * DAY_MS
 /** Two laboratories' values in different units agree no further than this. */
 const CONVERTED_DIGITS = 3
@@ -48,8 +53,9 @@ const CONVERTED_DIGITS = 3
 interface Context {
   readonly family: ResultTree
   readonly convert: Convert | undefined
-  /** The records that stand in a culture's line, with what grew. */
-  readonly organismsByRecord: ReadonlyMap<RecordFacts, string[]>
+  readonly nowMs: number
+  /** The records that stand in the line of a culture or a study. */
+  readonly shownElsewhere: ReadonlySet<RecordFacts>
   /** The blood groups that contradict another. */
   readonly disputedBloodGroups: readonly RecordFacts[]
 }
@@ -57,13 +63,17 @@ interface Context {
 /** What laboratories write in the place of a value. */
 const NO_VALUE =
   /^(?:cancell?ed|pending|tnp|qns|(?:test )?not (?:done|performed))\.?(?:$|;)|^test cancell?ed\b/i
-/** Whether a result has a value, and was not cancelled or withdrawn. */
-export const hasValidValue = (each: RecordFacts): boolean =>
+/** The reasons for a missing value that do not say that a test is awaited, or has failed. */
+const NO_REASON = /^(?:(?:asked-)?unknown|not-asked|not-applicable|UNK|NI|NA|ASKU|NASK)$/
+
+const hasValue = (each: RecordFacts): boolean =>
   each.value !== '' &&
   !NO_VALUE.test(each.value) &&
   !/^cancell?ed$/i.test(each.title) &&
-  !each.value.startsWith(text.noResult('')) &&
-  !isVoid(each)
+  !each.value.startsWith(text.noResult(''))
+
+/** Whether a result has a value, and was not cancelled or withdrawn. */
+export const hasValidValue = (each: RecordFacts): boolean => hasValue(each) && !isVoid(each)
 
 /** Ranks the versions of one result: a correction above a final value, and that above an early one. */
 export function rankOf(result: RecordFacts): number {
@@ -180,9 +190,21 @@ function isRounded(each: RecordFacts, lead: RecordFacts, convert?: Convert): boo
   return a.value.toPrecision(CONVERTED_DIGITS) === b.value.toPrecision(CONVERTED_DIGITS)
 }
 
-/** Reports a test's newest entry if that has no valid value, such as a pending or withdrawn result. */
-function reportInvalidEntry(entry: RecordFacts, title: string): SummaryPart {
-  if (!entry.value) return {}
+/** Whether an entry without a value still tells a reader something, as a recent pending test does. */
+function stillMatters(entry: RecordFacts, nowMs: number): boolean {
+  if (hasFlag(entry, 'abnormal')) return true
+  const isOld = entry.ms !== -Infinity && Math.abs(nowMs - entry.ms) > RECENT_MS
+  if (isOld) return false
+  const reasons = ['dataAbsentReason', 'valueCodeableConcept'].flatMap((key) =>
+    codesOf(entry.json![key]),
+  )
+  const isUnexplained = reasons.some((code) => NO_REASON.test(code))
+  return !isUnexplained || isVoid(entry) || hasFlag(entry, 'registered', 'preliminary')
+}
+
+/** Reports an entry that has no valid value, such as a pending or withdrawn result. */
+function reportInvalidEntry(entry: RecordFacts, title: string, nowMs: number): SummaryPart {
+  if (!entry.value || !(hasValue(entry) || stillMatters(entry, nowMs))) return {}
   const lines = [buildFact({ ...entry, title }, [entry])]
   return isVoid(entry) ? { past: lines } : { notes: lines }
 }
@@ -192,13 +214,6 @@ function newerEntryRemark(entry: RecordFacts): string {
   const negations = flagWords(entry.flags.filter(({ negates }) => negates))
   const reason = negations || entry.value || words.noValue
   return words.newer(whenWords(entry), reason)
-}
-
-/** Names what grew at or after `lead`, so that "No growth" does not pass for the latest word. */
-function growthRemark(row: Row, lead: RecordFacts, { organismsByRecord }: Context): string {
-  const organismsOf = (record: RecordFacts): string[] => organismsByRecord.get(record) ?? []
-  const growth = row.all.find((each) => organismsOf(each).length > 0 && each.ms >= lead.ms)
-  return growth ? text.results.grew(whenWords(growth), organismsOf(growth)) : ''
 }
 
 /** A test's valid results, divided around the latest. */
@@ -258,18 +273,21 @@ function describeResult(
  * valid value, and a conflict if one measurement has several values.
  */
 function summarizeTest(row: Row, context: Context): SummaryPart {
-  const { family, convert, organismsByRecord, disputedBloodGroups } = context
+  const { family, convert, nowMs, shownElsewhere, disputedBloodGroups } = context
   const { name } = row.labels
-  const entries = row.all.filter((each) => !organismsByRecord.has(each))
+  const entries = row.all.filter((each) => !shownElsewhere.has(each))
   const [newestEntry] = entries
   if (newestEntry === undefined) return {}
   const validResults = entries
     .filter(hasValidValue)
     .sort((a, b) => compare(b.ms, a.ms) || rankOf(b) - rankOf(a))
   const [lead] = validResults
-  if (lead === undefined) return reportInvalidEntry(newestEntry, name)
+  if (lead === undefined) {
+    const isOvertaken = row.all.some((each) => shownElsewhere.has(each) && each.ms > newestEntry.ms)
+    return isOvertaken ? {} : reportInvalidEntry(newestEntry, name, nowMs)
+  }
   const isNewestInvalid = newestEntry.ms > lead.ms
-  const invalidEntryLines = isNewestInvalid ? reportInvalidEntry(newestEntry, name) : {}
+  const invalidEntryLines = isNewestInvalid ? reportInvalidEntry(newestEntry, name, nowMs) : {}
 
   const timeline = buildTimeline(validResults, convert)
   const { latestResults, rivalResults, earlierResults } = timeline
@@ -281,7 +299,6 @@ function summarizeTest(row: Row, context: Context): SummaryPart {
     commentOf(lead),
     ...rivalResults.map((each) => words.also(`${toSource(each).text} ${sourceAndDate(each)}`)),
     isNewestInvalid ? newerEntryRemark(newestEntry) : '',
-    growthRemark(row, lead, context),
     disputedBloodGroups.includes(lead) ? words.disputed : '',
   ])
   const range = describeRange(lead)
@@ -356,6 +373,7 @@ export function findConflictingResults(
     hasValidValue(each) &&
     !coveredByCultures.has(each) &&
     !isBloodGroup(each) &&
+    (isInDoubt(each) || studyOf(each, family) === undefined) &&
     textAt(each.json, 'effectiveDateTime', 'effectiveInstant', 'effectivePeriod.start') !== ''
   function differs(each: RecordFacts, lead: RecordFacts): boolean {
     const hasNumber = (one: RecordFacts): boolean => measureInUnitOf(one, lead, convert) !== null
@@ -374,11 +392,41 @@ export function findConflictingResults(
     })
 }
 
-/** Builds the lists of results and cultures. `records` are newest first. */
+/** Finds the valid findings that stand in no culture's line, each with its study. */
+function findFindings(
+  results: readonly RecordFacts[],
+  organismsByRecord: ReadonlyMap<RecordFacts, string[]>,
+  family: ResultTree,
+): Map<RecordFacts, Study> {
+  const hasOwnContent = (report: RecordFacts): boolean =>
+    isReportRecord(report) &&
+    !isVoid(report) &&
+    report.value === '' &&
+    ['presentedForm', 'conclusionCode'].some((key) => listOf(report.json![key]).length > 0)
+  const studyByFinding = new Map<RecordFacts, Study>()
+  for (const each of results) {
+    if (organismsByRecord.has(each) || !(hasValidValue(each) || hasOwnContent(each))) continue
+    const study = studyOf(each, family)
+    if (study) studyByFinding.set(each, study)
+  }
+  return studyByFinding
+}
+
+/** Reports the findings that the update rules have kept as rival versions of one. */
+function findRivalFindings(findings: Iterable<RecordFacts>, family: ResultTree): Conflict[] {
+  const keyOf = (each: RecordFacts): string =>
+    [each.source, each.date, each.title, family.head(each)?.title].join('\n')
+  return [...groupBy([...findings].filter(isInDoubt), keyOf).values()].flatMap((versions) => {
+    const [first, ...others] = firstOfEach(versions, ({ value }) => value)
+    return others.length > 0 ? [buildConflict('value', first!, others)] : []
+  })
+}
+
+/** Builds the lists of results, cultures and reports. `records` are newest first. */
 export function summarizeResults(
   records: RecordFacts[],
   links: Links<Entry>,
-  { convert }: ReadOptions,
+  { convert, nowMs }: ReadOptions,
 ): SummaryPart {
   const results = records.filter(({ kind }) => kind === 'results' || kind === 'vitals')
   const family = new ResultTree(results, (from, reference) => links.target(from, reference))
@@ -386,10 +434,14 @@ export function summarizeResults(
   const disputedBloodGroups = disputedGroups(results)
   const [firstGroup, ...otherGroups] = disputedBloodGroups
   const conflicts = firstGroup ? [buildConflict('value', firstGroup, otherGroups)] : []
-  const context = { family, convert, organismsByRecord, disputedBloodGroups }
+  const studyByFinding = findFindings(results, organismsByRecord, family)
+  const reports = summarizeReports(studyByFinding, organismsByRecord, family)
+  conflicts.push(...findRivalFindings(studyByFinding.keys(), family))
+  const shownElsewhere = new Set([...organismsByRecord.keys(), ...studyByFinding.keys()])
+  const context = { family, convert, nowMs, shownElsewhere, disputedBloodGroups }
   const tests = groupByTest(results.filter(isResultLine), family).map((row) =>
     summarizeTest(row, context),
   )
-  const part = mergeParts([cultures, { conflicts }, ...tests])
+  const part = mergeParts([cultures, reports, { conflicts }, ...tests])
   return { ...part, results: sortResults(part.results) }
 }

@@ -9,6 +9,7 @@ import { codeTokens } from '../units/quantities.ts'
 import { codeWords, conceptOrCode, conceptWords, folded } from '../values.ts'
 import { text } from '../words/words.ts'
 import type { ResultTree } from './family.ts'
+import { reportNameOf } from './findings.ts'
 import { flagWords, nameKey } from './lines.ts'
 import type { Result } from './types.ts'
 
@@ -25,7 +26,7 @@ export type Group = NonNullable<Result['group']>
 /** The results that one source names and codes alike. */
 interface TestVariant {
   readonly all: readonly RecordFacts[]
-  /** The specimen and site, where the name does not give them. */
+  /** The study, specimen and site, where the name does not give them. */
   readonly qualifiers: readonly string[]
   /** What must be equal beside the test, such as the record's type and whom it is about. */
   readonly scope: string
@@ -188,7 +189,9 @@ function identifyVariant(all: readonly RecordFacts[], family: ResultTree): TestV
   const isVital = chooseGroup(one, test) === 'vitals'
   const fluid = findFluid(one, family)
   const site = isVital ? '' : conceptOrCode(one.json!['bodySite'])
-  const qualifiers = [fluid, site].filter((each) => lacksPhrase(title, each))
+  const reportName = test ? '' : reportNameOf(one, family)
+  const subjects = [fluid, site].filter((each) => lacksPhrase(reportName, each))
+  const qualifiers = [reportName, ...subjects].filter((each) => lacksPhrase(title, each))
   const extraQualifiers = test ? qualifiersBeyond(test, title, fluid, isVital) : qualifiers
   const reporter = reporterOf(one)
   const isPlainTest = extraQualifiers.length === 0 && reporter.length === 0
@@ -261,6 +264,7 @@ function variantKey(result: RecordFacts, family: ResultTree): string {
     findingOf(result),
     findFluid(result, family),
     site,
+    reportNameOf(result, family),
     ...reporterOf(result),
   ]
   const name = title === type ? record : title

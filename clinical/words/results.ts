@@ -24,6 +24,11 @@ export const results = {
   beside: (names: string[]): string => `found at the same time: ${names.join(', ')}`,
   grew: (when: string, names: string[]): string =>
     `a culture of ${when} found: ${names.join(', ')}`,
+  onlyFile: 'The findings are in an attached file',
+  hasCorrection: 'A corrected report exists',
+  alsoFile: 'the report has an attached file',
+  sameBefore: (count: number, first: string): string =>
+    count === 1 ? `the same on ${first}` : `the same ${count} times before, since ${first}`,
   mic: (value: string): string => `MIC ${value}`,
   verdicts: {
     R: 'Resistant',

@@ -74,6 +74,7 @@ export const EMERGENCY_CHART = [
     specimen: { reference: 'Specimen/1' },
   }),
   named('Observation', 'Meropenem', { ...grown, valueString: 'Resistant' }),
+  named('DiagnosticReport', 'CT head', { ...grown, presentedForm: [{ title: 'SECRET' }] }),
 ].map((json, at) => ({ json: { id: '1', ...json }, source: 'North', record: `r${at}` }))
 
 export const CHART = Object.entries({

@@ -22,6 +22,11 @@ export const results: typeof en.text.results = {
   noOrganism: 'Microorganismo no indicado',
   beside: (names) => `hallado al mismo tiempo: ${names.join(', ')}`,
   grew: (when, names) => `un cultivo del ${when} halló: ${names.join(', ')}`,
+  onlyFile: 'Los hallazgos están en un archivo adjunto',
+  hasCorrection: 'Existe un informe corregido',
+  alsoFile: 'el informe tiene un archivo adjunto',
+  sameBefore: (count, first) =>
+    count === 1 ? `igual el ${first}` : `igual ${count} veces antes, desde el ${first}`,
   mic: (value) => `CMI ${value}`,
   verdicts: {
     R: 'Resistente',
