@@ -121,6 +121,22 @@ export const text = {
     pregnancyEnded: (by: string): string => `A pregnancy has ended: ${by}`,
     atVisit: (day: string): string => (day ? `at the visit of ${day}` : 'at a visit'),
     ofVisit: 'for a visit',
+    fromVisits: 'from visit diagnoses',
+    fromOperation: 'from an operation',
+    codedAt: (count: number, day: string): string =>
+      `coded at ${count} visits${day ? `, last on ${day}` : ''}`,
+    fromComplication: 'known from a complication',
+    /** HL7's classes of visits. */
+    visitKinds: codes(`AMB Outpatient visit, EMER Emergency visit, IMP Hospital stay,
+      ACUTE Acute care stay, NONAC Non-acute stay, OBSENC Observation stay, SS Short stay,
+      PRENC Pre-admission, HH Home visit, VR Remote visit, FLD Field visit`),
+    admissions: codes('EM Emergency admission, UR Urgent admission, EL Planned admission'),
+    service: (name: string): string => `Service: ${name}`,
+    mainDiagnosis: (name: string): string => `Main diagnosis: ${name}`,
+    visitReason: (names: string): string => `Reason: ${names}`,
+    diagnoses: (names: string, count: number): string =>
+      `${count === 1 ? 'Diagnosis' : 'Diagnoses'}: ${names}`,
+    someDiagnoses: (names: string, count: number): string => `Among ${count} diagnoses: ${names}`,
     atUnopenedVisit: 'at a visit whose date may be in the full chart',
     earlier: (count: number): string => `and ${count} earlier`,
     forAll: (remarks: string): string => `For all of these: ${remarks}.`,
