@@ -73,7 +73,7 @@ export function summarizeLists(
     summarizeAlerts(inList('alert'), nowMs),
     summarizeImplants(inList('implant'), links, nowMs),
     summarizePregnancy(inList('pregnancy'), nowMs),
-    summarizeProblems(listedRecords.filter(isProblem), nowMs),
+    summarizeProblems(listedRecords.filter(isProblem), listedRecords.filter(isOperated), nowMs),
     summarizeEvents('vaccinations', inList('vaccination')),
     summarizeEvents('operations', listedRecords.filter(isOperated)),
   ])

@@ -9,12 +9,16 @@ import { disagree } from '../patient.ts'
 import { standingOf } from '../standing.ts'
 import { CHRONIC_ILLNESS, CIRCUMSTANCE, GRAVE_ILLNESS } from '../terminology/conditions.ts'
 import { HISTORY, MENTION, ORGAN_FAILURE } from '../terminology/conditions.ts'
+import { STATES } from '../terminology/lasting-states.ts'
+import { NO_ILLNESS } from '../terminology/state-names.ts'
 import { isAbout, extractTerms, type Topic } from '../terminology/topics.ts'
 import { conceptWords, dateWords, DAY_MS, hasPassed, instantOf } from '../values.ts'
 import { text } from '../words/words.ts'
+import { findCodedStates, type CodedStates } from './lasting-states.ts'
 import { recordWords, toSource } from './lines.ts'
 import { disputes, buildItemLine, reconcile, type CurrentItem } from './reconcile.ts'
 import { groupSameConcept } from './same.ts'
+import { withSources } from './state-lines.ts'
 import { isVisitDiagnosis, isVoid, plainLine, whenStated } from './stated.ts'
 import { mergeParts, type SummaryPart } from './parts.ts'
 import type { Fact } from './types.ts'
@@ -54,13 +58,15 @@ function isVisitOver({ visit, ms: diagnosedMs }: RecordFacts, nowMs: number): bo
 
 /**
  * Classifies a diagnosis as `current`, `past`, a `denial` ("no known problems") or a `note`. A note
- * is a diagnosis that was coded for a visit that is over. It can back a problem, but never makes one.
+ * is a diagnosis that was coded for a visit that is over, or that names no present illness. It can
+ * back a problem, but makes one only as a lasting state.
  */
 function classifyDiagnosis(record: RecordFacts, nowMs: number): ReturnType<typeof standingOf> {
   const classByStatus = standingOf(record, nowMs)
   if (classByStatus !== 'current') return classByStatus
-  const isOfPastVisit = isVisitDiagnosis(record) && isVisitOver(record, nowMs)
-  return isOfPastVisit ? 'note' : 'current'
+  if (!isVisitDiagnosis(record)) return 'current'
+  const isNote = isVisitOver(record, nowMs) || isAbout(NO_ILLNESS, extractTerms(record.concept))
+  return isNote ? 'note' : 'current'
 }
 
 interface VisitDiagnosis {
@@ -146,10 +152,10 @@ function describeOnset({ current, lead }: CurrentItem): string {
   return ''
 }
 
-/** Builds a current problem's line, with its severity and its onset. */
-function buildProblemLine(item: CurrentItem): Fact {
+/** Builds a current problem's line, with its severity, its onset and what visits have added. */
+function buildProblemLine(item: CurrentItem, news: readonly string[]): Fact {
   const severity = conceptWords(item.lead.json!['severity'])
-  const fact = buildItemLine(item, severity, [describeOnset(item)])
+  const fact = buildItemLine(item, severity, [describeOnset(item), ...news])
   return { ...fact, remarks: distinct([severity, ...fact.remarks]) }
 }
 
@@ -173,7 +179,11 @@ interface IllnessPlacement {
  * Decides in which lists the records of one illness appear. If none is current, those of past visits
  * get a line of their own, and a grave illness that is over is listed as a past illness.
  */
-function assignToLists(records: RecordFacts[], nowMs: number): IllnessPlacement {
+function assignToLists(
+  records: RecordFacts[],
+  endings: CodedStates['endings'],
+  nowMs: number,
+): IllnessPlacement {
   const byClass = groupBy(records, (each) => classifyDiagnosis(each, nowMs))
   if (byClass.has('current')) return { forProblemList: records }
   const pastRecords = byClass.get('past') ?? []
@@ -184,9 +194,10 @@ function assignToLists(records: RecordFacts[], nowMs: number): IllnessPlacement 
     return { forProblemList: records, pastIllness: plainLine(onceTrue, whenStated(onceTrue[0]!)) }
   }
 
-  const forProblemList = records.filter((each) => !codedAtVisits.includes(each))
+  const forProblemList = records.filter((each) => classifyDiagnosis(each, nowMs) !== 'note')
   const lead = codedAtVisits[0]!
-  const contradiction = pastRecords.find((each) => disputesProblem(each, lead, nowMs))
+  const contradiction =
+    pastRecords.find((each) => disputesProblem(each, lead, nowMs)) ?? endings.get(lead)
   const fact = buildVisitDiagnosisLine(codedAtVisits, contradiction)
   const hasSinceEnded = contradiction !== undefined && !hasFlag(contradiction, 'refuted')
   const isOver = statesTopic(HISTORY, lead) || hasSinceEnded
@@ -194,9 +205,49 @@ function assignToLists(records: RecordFacts[], nowMs: number): IllnessPlacement 
   return { forProblemList, visitDiagnosis: { lead, fact } }
 }
 
-/** Divides the Conditions into current problems, grave past illnesses and diagnoses of past visits. */
-export function summarizeProblems(records: readonly RecordFacts[], nowMs: number): SummaryPart {
-  const illnesses = groupSameConcept(records).map((group) => assignToLists(group, nowMs))
+/** The place of a problem that is no lasting state: grave and chronic illness first, social matters last. */
+function otherRank(lead: RecordFacts, fact: Fact): number {
+  const rank = RANKS.findIndex((topic) => statesTopic(topic, lead))
+  if (rank >= 0) return STATES.length + rank
+  return STATES.length + (isSocial(fact) ? CIRCUMSTANCE_RANK : ORDINARY_RANK)
+}
+
+/** Builds the lines of the problem list and of the states that only visits have, the gravest first. */
+function buildProblems(items: readonly CurrentItem[], { states, ranks }: CodedStates): Fact[] {
+  const byEntry = groupBy(states, ({ listed }) => listed)
+  const listedLines = items.map((item) => {
+    const coded = item.current.flatMap((each) => byEntry.get(each) ?? [])
+    const line = buildProblemLine(item, distinct(coded.map(({ news }) => news)))
+    const sources = coded.flatMap(({ fact }) => fact.records)
+    const rank = item.current.reduce(
+      (best, each) => Math.min(best, ranks.get(each) ?? best),
+      otherRank(item.lead, line),
+    )
+    return {
+      fact: withSources(line, sources),
+      rank: Math.min(rank, ...coded.map((each) => each.rank)),
+    }
+  })
+  return [...listedLines, ...(byEntry.get(undefined) ?? [])]
+    .sort((a, b) => a.rank - b.rank)
+    .map(({ fact }) => fact)
+}
+
+/**
+ * Divides the Conditions into current problems, grave past illnesses and diagnoses of past visits.
+ * `operations` have a list of their own, but a transplant among them is a problem too.
+ */
+export function summarizeProblems(
+  conditions: readonly RecordFacts[],
+  operations: readonly RecordFacts[],
+  nowMs: number,
+): SummaryPart {
+  const coded = findCodedStates([...new Set([...conditions, ...operations])], nowMs)
+  const covered = new Set(coded.states.flatMap((each) => each.covered))
+  const records = conditions.filter((each) => !covered.has(each))
+  const illnesses = groupSameConcept(records).map((group) =>
+    assignToLists(group, coded.endings, nowMs),
+  )
   const pastIllnesses = illnesses.flatMap(({ pastIllness }) => pastIllness ?? [])
   const visitDiagnoses = sortByImportance(
     illnesses.flatMap(({ visitDiagnosis }) => visitDiagnosis ?? []),
@@ -209,10 +260,7 @@ export function summarizeProblems(records: readonly RecordFacts[], nowMs: number
     disputes: disputesProblem,
     standing: classifyDiagnosis,
   }
-  const { items: currentProblems, rest: otherLines } = reconcile(records, nowMs, rules)
-  // Social circumstances follow the illnesses.
-  const problems = currentProblems
-    .map(buildProblemLine)
-    .sort((a, b) => Number(isSocial(a)) - Number(isSocial(b)))
+  const { items, rest: otherLines } = reconcile(records, nowMs, rules)
+  const problems = buildProblems(items, coded)
   return mergeParts([otherLines, { problems, pastIllnesses, visitDiagnoses }])
 }

@@ -115,6 +115,7 @@ export interface Summary {
   readonly medicines: Medicine[]
   /** Drugs from an old home list, which two later lists of that hospital omit. */
   readonly noLongerListed: Medicine[]
+  /** The gravest first, with the lasting states and recent grave events that were coded at visits. */
   readonly problems: Fact[]
   readonly results: Result[]
   /** Orders and directives about resuscitation. This list and the next three belong in the heading. */
@@ -128,7 +129,7 @@ export interface Summary {
   readonly operations: Fact[]
   /** Illnesses that are over and still matter, such as a cancer in remission. */
   readonly pastIllnesses: Fact[]
-  /** The diagnoses of finished visits that are on no problem list. */
+  /** The diagnoses of finished visits that are not among the problems. */
   readonly visitDiagnoses: Fact[]
   readonly conflicts: Conflict[]
   /** Neither current nor past, such as an order not to give a drug. Always show these. */

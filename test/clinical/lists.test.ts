@@ -167,10 +167,10 @@ cases('an allergy on the problem list is an allergy', [
 
 cases('the diagnoses of visits stand apart, the gravest first', [
   [
-    { visitDiagnoses: /^Heart failure; at the visit of 2020 \| Cough/ },
+    { visitDiagnoses: /^Acute pancreatitis; at the visit of 2020 \| Cough/ },
     visit('finished', '2020'),
     problem('Cough', ofVisit),
-    problem('Heart failure', ofVisit),
+    problem('Acute pancreatitis', ofVisit),
   ],
   [
     { visitDiagnoses: 'Cough; dated 9 Mar 2020, for a visit' },

@@ -6,6 +6,7 @@ import t from 'tap'
 import { emergencyKindOf } from '../../clinical/emergency-kind.ts'
 import { summarize } from '../../clinical/summary/summarize.ts'
 import * as conditions from '../../clinical/terminology/conditions.ts'
+import { STATES } from '../../clinical/terminology/lasting-states.ts'
 import * as procedures from '../../clinical/terminology/procedures.ts'
 import { isAbout, extractTerms } from '../../clinical/terminology/topics.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
@@ -22,7 +23,7 @@ t.test('the published name of each code is of its topic', { skip }, async (t) =>
     ),
   ]
   const names = new Map(concepts.map(({ code, display }) => [code, display]))
-  const ours = Object.values({ ...conditions, ...procedures })
+  const ours = Object.values({ ...conditions, ...procedures, STATES })
     .flat()
     .flatMap((topic) => (topic.snomed?.split(/,\s+/) ?? []).map((code) => ({ topic, code })))
   const published = ours.filter(({ code }) => names.has(code))
