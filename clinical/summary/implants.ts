@@ -9,6 +9,7 @@ import { isAbout, extractTerms, type Terms } from '../terminology/topics.ts'
 import { codeWords, conceptOrCode, foldedWords } from '../values.ts'
 import { text } from '../words/words.ts'
 import { isLastingDevice } from '../lasting-devices.ts'
+import { deviceNamedBy, isComplication } from './complications.ts'
 import { displayName } from './lines.ts'
 import { disputes, buildItemLine, reconcile, type Rules, type CurrentItem } from './reconcile.ts'
 import { markEnded, isMarkedEnded, isVisitDiagnosis, isType, isVoid, whenStated } from './stated.ts'
@@ -75,6 +76,14 @@ function implantKey(record: ImplantRecord): unknown {
   return SINGLE_IMPLANTS.find((topic) => isAbout(topic, terms)) ?? name.sort().join()
 }
 
+/** Names a complication after its device. One that names none, or is over, says nothing of an implant. */
+function withoutComplication(record: ImplantRecord): ImplantRecord[] {
+  if (!isComplication(record)) return [record]
+  const title = deviceNamedBy(record)
+  if (title === '' || isVoid(record) || isMarkedEnded(record)) return []
+  return [{ ...record, title, concept: { text: title } }]
+}
+
 /** Selects the records that may be about an implant of this patient, newest first. */
 function selectImplantRecords(
   records: readonly RecordFacts[],
@@ -95,6 +104,7 @@ function selectImplantRecords(
       const device = findDevice(each, links)
       return { ...withDevice(each, device), device }
     })
+    .flatMap(withoutComplication)
     .sort((a, b) => compare(b.ms, a.ms) || compare(a.title, b.title))
     .filter((each) => !isMereEquipment(each))
 }
@@ -119,21 +129,23 @@ function withRemoval(record: ImplantRecord, removals: readonly ImplantRecord[]):
   return removal && !isRemoval(record) ? markEnded(record, removal.date) : record
 }
 
-/** Builds an implant's line. A record of upkeep, such as a check, names it only if no other does. */
+/** Builds an implant's line. A check or a complication names it only if no other record does. */
 function buildImplantLine(item: CurrentItem): Fact {
-  const withoutUpkeep = item.current.filter((each) => !isUpkeep(each))
-  const current: readonly ImplantRecord[] = withoutUpkeep.length > 0 ? withoutUpkeep : item.current
+  const direct = item.current.filter((each) => !isUpkeep(each) && !isComplication(each))
+  const current: readonly ImplantRecord[] = direct.length > 0 ? direct : item.current
   const lead = current.find(({ device }) => device) ?? current[0]!
   const models = distinct(current.flatMap(({ device }) => modelWords(device)))
   const isSurelyImplanted = current.some(
     (each) =>
       isType(each, 'Procedure') ||
+      isComplication(each) ||
       isImplant(implantTerms(each)) ||
       isLastingDevice(implantTerms(each)),
   )
   const remarks = [
     ...models.filter((each) => each !== lead.title),
     isSurelyImplanted ? '' : text.lists.maybeImplanted,
+    isComplication(lead) ? text.lists.fromComplication : '',
     whenStated(lead),
   ]
   return buildItemLine({ ...item, lead, current }, '', remarks)
