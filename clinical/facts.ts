@@ -10,6 +10,7 @@ import { inferEnding } from './medicine-end.ts'
 import { observationWords } from './observation.ts'
 import { codeWords, conceptOrCode, conceptWords, humanize } from './values.ts'
 import { folded, instantOf, personName } from './values.ts'
+import { nameOfUnnamedVisit } from './visit-kind.ts'
 import { text } from './words/words.ts'
 
 export type Kind = (typeof KINDS)[number][1] | 'vitals' | 'other'
@@ -158,8 +159,9 @@ export function read(entry: Entry, links: Links<Entry>, options: ReadOptions): R
   const cited = citedDrug(entry, links)
   const { drug, strength } = cited
   const concept = cited.concept ?? CONCEPTS.flatMap((path) => valuesAt(resource, path))[0]
-  // The title is the first that there is: its own name, its drug's, its code, or its type.
-  const title = ownTitle(resource) || cited.name || codeWords(concept) || type
+  // The title is the first that there is: an unnamed visit's kind, its own name, its drug's, its code, or its type.
+  const title =
+    nameOfUnnamedVisit(resource) || ownTitle(resource) || cited.name || codeWords(concept) || type
   const date = textAt(resource, ...DATES)
   const isResult = resourceType === 'Observation'
   const isWithdrawn = isResult && links.isWithdrawn(entry)

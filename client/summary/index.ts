@@ -47,6 +47,7 @@ export { drugIndex, drugNamed, drugNames } from '../../clinical/terminology/drug
 export { parseTests, testOfTerm, type Test } from '../../clinical/terminology/tests.ts'
 export { findRepeating } from './repeats.ts'
 export { trendsOf, type Trend } from './trends.ts'
+export { visitWordsOf, type VisitWords } from './visits.ts'
 export {
   codesOf,
   conceptOrCode,

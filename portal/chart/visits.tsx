@@ -1,7 +1,7 @@
 /** A timeline of visits, newest first. Each leads to what was recorded at it. */
 import type { JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
-import { codesOf, conceptWords, dateWords, joined, listOf, lookUp, objectOf } from 'stele/summary'
+import { dateWords, joined, listOf, objectOf, visitWordsOf } from 'stele/summary'
 import { chartWords, textsAt, type Item } from 'stele/summary'
 import { text as chartText } from '../text/chart/chart.ts'
 import { text } from '../text/chart/summary.ts'
@@ -22,11 +22,6 @@ function daysOf({ date, json }: Item): string {
   return last && last !== first ? chartWords.between(first, last) : first
 }
 
-function detailOf({ json = {}, source }: Item): string {
-  const setting = lookUp(chartText.codeWords, codesOf(json['class'])[0] ?? '') ?? ''
-  return joined([setting, ...listOf(json['reasonCode']).map(conceptWords), source], ' · ')
-}
-
 export function Visits(
   props: Paging & {
     readonly items: readonly Item[]
@@ -37,23 +32,22 @@ export function Visits(
   const { items, all, onMore, onOpen } = props
   const shown = usePrinting() ? Infinity : props.shown
   const byVisit = useMemo(() => Map.groupBy(all, visitOf), [all])
+  const wordsOf = useMemo(() => visitWordsOf(all), [all])
   return (
     <>
       <ol class="panel timeline" aria-label={text.tabs.visits}>
         {items.slice(0, shown).map((visit) => {
           const own = byVisit.get(visit) ?? []
+          const { setting, diagnosis, reason } = wordsOf(visit)
+          const count = own[0] ? chartText.records(own.length + 1) : ''
           return (
             <li key={visit.key}>
               <button class="line" type="button" onClick={() => onOpen([visit, ...own])}>
                 <span>{daysOf(visit)}</span>
                 <span>
-                  <bdi class="line-name">{visit.title}</bdi> <Flags item={visit} />
-                  <small>
-                    {joined(
-                      [detailOf(visit), own[0] ? chartText.records(own.length + 1) : ''],
-                      ' · ',
-                    )}
-                  </small>
+                  <bdi class="line-name">{visit.title}</bdi> <Flags item={visit} />{' '}
+                  {diagnosis && <bdi class="line-detail">{diagnosis}</bdi>}{' '}
+                  <small>{joined([setting, reason, visit.source, count], ' · ')}</small>
                 </span>
               </button>
             </li>

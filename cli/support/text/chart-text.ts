@@ -1,11 +1,13 @@
 /** A chart for people: its table, and what to say about the parts that are missing. */
 import type { ChartContents, ChartResource } from '../../../client/charts/types.ts'
 import { SHARE_FAULT_CODES } from '../../../client/packs/codes.ts'
-import { entryOf } from '../../../client/summary/items.ts'
+import { entryOf, itemsOf } from '../../../client/summary/items.ts'
+import { visitWordsOf } from '../../../client/summary/visits.ts'
 import { statusOf } from '../../../clinical/course.ts'
 import { read } from '../../../clinical/facts.ts'
 import { distinct, joined } from '../../../clinical/json.ts'
 import { isCited, Links, type Entry } from '../../../clinical/links.ts'
+import { nameOfUnnamedVisit } from '../../../clinical/visit-kind.ts'
 import { IMPORTER } from '../../../institution/charts/record-lookup.ts'
 import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { documentText, isBinary } from './note-text.ts'
@@ -44,7 +46,7 @@ export function summaryOf(one: ChartResource, links = linksOf([])): Record<Cell,
   const { json, flags, type, ...reading } = read(entryOf(one), links, { nowMs: Date.now() })
   const [code] = descriptor.codes
   const own = reading.title === type ? (code?.code ?? '') : reading.title
-  const title = descriptor.title ?? code?.display ?? own
+  const title = nameOfUnnamedVisit(json ?? {}) || (descriptor.title ?? code?.display ?? own)
   if (json === undefined)
     return { title, value: bytes ? `file of ${counted(bytes.length, 'byte')}` : '' }
   const states = flags.map((flag) => (flag.isStatus ? flag.code : flag.words))
@@ -53,17 +55,40 @@ export function summaryOf(one: ChartResource, links = linksOf([])): Record<Cell,
   return { title, value: joined([...distinct(states), reading.value, note], ', ') }
 }
 
+/** Returns a function that gives a resource's cells. A visit's have its diagnoses among `linked`. */
+function cellsAmong(
+  linked: readonly ChartResource[],
+): (one: ChartResource) => Record<Cell, string> {
+  const links = linksOf(linked)
+  const items = itemsOf(
+    linked.filter(({ descriptor }) =>
+      /^(?:Encounter|Condition)$/.test(descriptor.resourceType ?? ''),
+    ),
+  )
+  const wordsOf = visitWordsOf(items)
+  const visits = new Map(
+    items.filter(({ kind }) => kind === 'visits').map((each) => [each.resource, each]),
+  )
+  return (one) => {
+    const { title, value } = summaryOf(one, links)
+    const visit = visits.get(one)
+    if (visit === undefined) return { title, value }
+    const { setting, diagnosis, reason } = wordsOf(visit)
+    return { title, value: joined([value, diagnosis, reason, setting], ', ') }
+  }
+}
+
 /** The `resources` of `--json`. */
 export function chartRows(resources: readonly ChartResource[], linked = resources): object[] {
-  const links = linksOf(linked)
-  return resources.map((one) => ({ ...one, bytes: one.bytes?.length, ...summaryOf(one, links) }))
+  const cellsOf = cellsAmong(linked)
+  return resources.map((one) => ({ ...one, bytes: one.bytes?.length, ...cellsOf(one) }))
 }
 
 export function chartTable(resources: readonly ChartResource[], linked = resources): string {
-  const links = linksOf(linked)
+  const cellsOf = cellsAmong(linked)
   const rows = resources.map((resource) => {
     const { date, resourceType, codes, writer } = resource.descriptor
-    const { title, value } = summaryOf(resource, links)
+    const { title, value } = cellsOf(resource)
     const cells = [date?.slice(0, 10), resourceType, codes[0]?.code, title, value]
     // An import that names no source is stored under the name of the command.
     return [...cells, resource.source.name, writer === IMPORTER.value ? '(imported)' : writer].map(
