@@ -44,6 +44,8 @@ export interface Medicine extends Fact {
   readonly dosage: string
   /** The same as FHIR Dosages. */
   readonly steps: readonly unknown[]
+  /** If the line's own record gives no dose: the other records on which `dosage` rests. */
+  readonly doseRecords?: Fact['records']
 }
 
 export interface Measure {
