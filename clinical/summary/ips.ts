@@ -103,11 +103,18 @@ function selectEvidence(
   const ofCurrentLines = [...allergies, ...medicines, ...problems, ...alerts, ...notes].flatMap(
     ({ kind, records }) => selectForLine(kind, findRecords(records), disputed, nowMs),
   )
+  const ofLastDoses = medicines.flatMap(({ doseRecords = [] }) => findRecords(doseRecords))
   const ofLatestResults = results.flatMap((result) => selectForResult(result, findRecords))
   const ofWholeLists = [...WHOLE_LISTS.flatMap((list) => summary[list]), ...notes.filter(isOther)]
     .flatMap(({ records }) => findRecords(records))
     .filter((each) => !hasFlag(each, 'entered-in-error'))
-  return new Set([...ofCurrentLines, ...ofLatestResults, ...ofWholeLists, ...disputed])
+  return new Set([
+    ...ofCurrentLines,
+    ...ofLastDoses,
+    ...ofLatestResults,
+    ...ofWholeLists,
+    ...disputed,
+  ])
 }
 
 /** Maps each record of a culture to the Observation that names its organism. */

@@ -14,7 +14,7 @@ import type { Conflict } from './types.ts'
 /** The age at which a medicine is flagged as old: two years, so one missed yearly renewal is not. */
 const OLD_MS = 731 * DAY_MS
 
-const withFlag = (record: RecordFacts, flag: Flag): RecordFacts => ({
+export const withFlag = (record: RecordFacts, flag: Flag): RecordFacts => ({
   ...record,
   flags: [...record.flags, flag],
 })

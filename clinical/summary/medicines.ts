@@ -13,20 +13,25 @@ import { wardUse } from '../medicine-end.ts'
 import { standingOf } from '../standing.ts'
 import { drugNamed, drugOf, ingredientsIn, rxNormCodings } from '../terminology/drugs.ts'
 import { buildConflict, firstOfEach } from './lines.ts'
-import { sourceAndDate, recordWords } from './lines.ts'
+import { sourceAndDate, recordWords, toSource } from './lines.ts'
 import { mergeParts, type SummaryPart } from './parts.ts'
 import type { Conflict, Medicine } from './types.ts'
-import { codeWords, conceptOrCode, dateWords, DAY_MS } from '../values.ts'
+import { codeWords, conceptOrCode, dateWords, instantOf } from '../values.ts'
 import { inEnglish, text } from '../words/words.ts'
-import { disputes, buildItemLine, reconcile, statedMs, type CurrentItem } from './reconcile.ts'
+import { disputes, buildItemLine, reconcile, type CurrentItem } from './reconcile.ts'
 import {
   isUninformative,
+  withFlag,
   withFlagIfOld,
   nameConflicts,
   withCodedName,
   withoutSystemUrl,
 } from './medicine-doubts.ts'
+import { findUnlisted, isFromEarlierList, listedOn, markEarlierLists } from './home-lists.ts'
+import { lastDoseFinder, type LastDose } from './last-dose.ts'
 import { groupByProduct, type Product } from './same-medicines.ts'
+import { joinShortNames } from './short-names.ts'
+import { orderOf } from './ward-use.ts'
 
 const words = text.summary
 /** Reasons for a stop that say nothing against the drug. They match whole texts. */
@@ -75,33 +80,9 @@ export function disputesMedicine(other: RecordFacts, lead: RecordFacts, nowMs: n
   return !isWardStopOfHomeMedicine(other, lead) && disputes(other, lead, nowMs)
 }
 
-/** Marks what a source listed at one visit, without a status, if it took a new list at a later one. */
-function markEarlierLists(records: readonly RecordFacts[]): RecordFacts[] {
-  const visitOf = ({ json }: RecordFacts): string => textAt(json, 'context.reference')
-  const isListed = (one: RecordFacts): boolean =>
-    isStatement(one) && hasFlag(one, 'unknown') && visitOf(one) !== '' && one.ms > -Infinity
-  const listedNewestFirst = records
-    .filter(isListed)
-    .sort((a, b) => compare(statedMs(b), statedMs(a)))
-  const bySource = groupBy(listedNewestFirst, ({ source }) => source)
-  return records.map((one) => {
-    if (!isListed(one)) return one
-    const newestListed = bySource.get(one.source)![0]!
-    const isSameList =
-      visitOf(newestListed) === visitOf(one) || statedMs(newestListed) - statedMs(one) < DAY_MS
-    if (isSameList) return one
-    const newListDate = textAt(newestListed.json, 'dateAsserted') || newestListed.date
-    const remark = text.dosage.earlierList(dateWords(newListDate))
-    return {
-      ...one,
-      flags: [...one.flags, { code: 'earlier-list', words: remark, tone: 'warning' }],
-    }
-  })
-}
-
 /** Names a record that has only a code, or only its class first: by its other codings or its order. */
 function withName(one: RecordFacts, orders: Links<RecordFacts>): RecordFacts {
-  const { concept, title, json = {} } = one
+  const { concept, title } = one
   if (textAt(concept, 'text')) return one
   const displays = textsAt(concept, 'coding.display')
   const mayNameClass = displays.length > 1 && ingredientsIn(title).length === 0
@@ -109,9 +90,7 @@ function withName(one: RecordFacts, orders: Links<RecordFacts>): RecordFacts {
   const hasOnlyCode = displays.length === 0 && title === codeWords(concept)
   if (!hasOnlyCode) return one
 
-  // A dose cites its order as `request`, and a dispense as `authorizingPrescription`.
-  const orderReference = json['request'] ?? valuesAt(json, 'authorizingPrescription')[0]
-  const order = orders.find(one, orderReference)
+  const order = orderOf(one, orders)
   const isOrderNamed = order !== undefined && order.title !== order.type
   if (isOrderNamed && rxNormCodings(concept).length === 0) return { ...one, title: order.title }
 
@@ -126,8 +105,17 @@ function withNotes(one: RecordFacts, nowMs: number): RecordFacts {
   return { ...one, value: joined([one.value, ...noteWords(one)], '; ') }
 }
 
-const isFromEarlierList = ({ flags }: Pick<Medicine, 'flags'>): boolean =>
-  flags.some(({ code }) => code === 'earlier-list')
+/** Marks an order or a supply that is for use on a ward, unless it is past or a flag says so already. */
+function withWardFlag(one: RecordFacts, nowMs: number): RecordFacts {
+  const isForWard = wardUse(one.json!, one.title, one.visit) === 'yes'
+  if (!isForWard || hasFlag(one, 'of-stay') || standingOf(one, nowMs) === 'past') return one
+  return withFlag(one, { code: 'ward', words: text.dosage.forWard, tone: 'info' })
+}
+
+const withoutFlag = (one: RecordFacts, code: string): RecordFacts => ({
+  ...one,
+  flags: one.flags.filter((flag) => flag.code !== code),
+})
 
 /** Drops the records that come from an earlier visit's list, unless the medicine has no others. */
 function withoutEarlierLists(item: CurrentItem): CurrentItem {
@@ -161,35 +149,67 @@ function strengthRemarks({ lead, current }: CurrentItem): string[] {
   })
 }
 
-/** Builds a current medicine's line, and the conflicts among its dosages and names. */
-function summarizeMedicine(item: CurrentItem, nowMs: number): SummaryPart {
-  const { lead, current } = item
-  const doses = distinctDosages(item)
-  const conflicts = [...dosageConflicts(lead, doses), ...nameConflicts(item)]
-  const date = lead.date || startOf(lead.json!)
-  const lastDay = lastDayOf(lead.json!)
+/** Builds a medicine's line, with these remarks on its dates. `known` stands in for a missing dose. */
+function buildMedicine(item: CurrentItem, known: LastDose | undefined, dates: string[]): Medicine {
+  const { lead, current, all } = item
+  const otherDoses = distinctDosages(item).filter((each) => !known?.records.includes(each))
   const unconfirmed = current.filter((each) => hasFlag(each, 'unconfirmed-order'))
-  const otherRecords = [...new Set([...doses, ...unconfirmed])].filter((each) => each !== lead)
-  const leadWithAgeFlag = withFlagIfOld(item, nowMs)
+  const otherRecords = [...new Set([...otherDoses, ...unconfirmed, ...(known?.atHome ?? [])])]
   const isNamed = current.some(({ title, concept }) => title !== codeWords(concept))
   const displayedItem = {
     ...item,
-    lead: isNamed ? leadWithAgeFlag : withoutSystemUrl(leadWithAgeFlag),
+    lead: withoutFlag(isNamed ? lead : withoutSystemUrl(lead), 'ward'),
+    all: known ? [...new Set([...all, ...known.records, ...known.atHome])] : all,
   }
-  const fact = buildItemLine(displayedItem, lead.value || text.dosage.none, [
+  const dosage = known?.dosage ?? lead.value
+  const fact = buildItemLine(displayedItem, dosage || text.dosage.none, [
+    hasFlag(lead, 'ward') ? text.dosage.forWard : '',
+    ...(known?.remarks ?? []),
     ...strengthRemarks(item),
     ...valuesAt(lead.json, 'statusReason').map(conceptOrCode),
-    date ? words.dated(dateWords(date)) : '',
-    lastDay ? text.upTo(dateWords(lastDay)) : '',
+    ...dates,
     ...distinct([lead, ...current].flatMap(noteWords)),
-    ...otherRecords.map((each) => words.also(recordWords(each))),
+    ...otherRecords
+      .filter((each) => each.json !== lead.json)
+      .map((each) => words.also(recordWords(each))),
   ])
   const plainName = plainDrugName(fact.name)
-  const medicine = { ...fact, plainName, dosage: lead.value, steps: dosagesOf(lead.json!) }
+  const medicine = { ...fact, plainName, dosage, steps: dosagesOf(lead.json!) }
+  if (!known) return medicine
+  const doseRecords = known.elsewhere ? [known.elsewhere] : [...known.records, ...known.atHome]
+  return { ...medicine, doseRecords: doseRecords.map(toSource) }
+}
+
+/** Builds a current medicine's line, and the conflicts among its dosages and names. */
+function summarizeMedicine(
+  item: CurrentItem,
+  known: LastDose | undefined,
+  nowMs: number,
+): SummaryPart {
+  const { lead } = item
+  const conflicts = [...dosageConflicts(lead, distinctDosages(item)), ...nameConflicts(item)]
+  const date = lead.date || startOf(lead.json!)
+  const lastDay = lastDayOf(lead.json!)
+  const medicine = buildMedicine({ ...item, lead: withFlagIfOld(item, nowMs) }, known, [
+    date ? words.dated(dateWords(date)) : '',
+    lastDay ? text.upTo(dateWords(lastDay)) : '',
+  ])
   return { medicines: [medicine], conflicts }
 }
 
-/** Reports each drug that is current as more than one product. `productOf` is keyed by first record. */
+/** Builds the line of a medicine that later lists omit, with the days of its first and last list. */
+function summarizeUnlisted(item: CurrentItem, known: LastDose | undefined): SummaryPart {
+  const days = item.current.map(listedOn).sort((a, b) => compare(instantOf(a), instantOf(b)))
+  const first = dateWords(days[0]!)
+  const last = dateWords(days.at(-1)!)
+  const medicine = buildMedicine({ ...item, lead: withoutFlag(item.lead, 'earlier-list') }, known, [
+    first === last ? '' : text.dosage.firstListed(first),
+    text.dosage.lastListed(last),
+  ])
+  return { noLongerListed: [medicine], conflicts: nameConflicts(item) }
+}
+
+/** Reports each drug that is current as more than one product. */
 function findDuplicateProducts(
   medicines: readonly CurrentItem[],
   productOf: ReadonlyMap<RecordFacts | undefined, Product<RecordFacts>>,
@@ -198,9 +218,7 @@ function findDuplicateProducts(
   // A product takes the key of a recognised drug that it may be the same as, if there is one.
   const drugKey = ({ all }: CurrentItem): unknown => {
     const { alike, related } = productOf.get(all[0])!
-    const knownDrugRecord = alike.find(
-      (each) => productOf.has(each) && drugOf(each.concept, each.title),
-    )
+    const knownDrugRecord = alike.find((each) => productOf.get(each)!.drug)
     return knownDrugRecord ? productOf.get(knownDrugRecord)!.related : related
   }
   return [...groupBy(recentlyListed, drugKey).values()].flatMap((same) => {
@@ -209,32 +227,45 @@ function findDuplicateProducts(
   })
 }
 
-/** Lists the current medicines by name. Those known only from an earlier visit's list come last. */
+/**
+ * Lists the medicines by name. Those known only from an earlier visit's list come last, or move to
+ * `noLongerListed`.
+ */
 export function summarizeMedicines(readings: readonly RecordFacts[], nowMs: number): SummaryPart {
   const orders = new Links(readings, ({ json }) => json?.['resourceType'] === 'MedicationRequest')
-  const preparedRecords = readings.map((one) =>
-    withNotes(withName(withCodedName(one), orders), nowMs),
+  const preparedRecords = markEarlierLists(
+    readings.map((one) =>
+      withWardFlag(withNotes(withName(withCodedName(one), orders), nowMs), nowMs),
+    ),
   )
-  const products = groupByProduct(markEarlierLists(preparedRecords))
-  const productOf = new Map(products.map((each) => [each.records[0], each]))
+  const exactProducts = groupByProduct(preparedRecords)
+  const products = joinShortNames(preparedRecords, exactProducts, nowMs)
+  const productOf = new Map(
+    products.flatMap((product) => product.records.map((each) => [each, product] as const)),
+  )
   const { items, rest } = reconcile(readings, nowMs, {
     group: () =>
       products
         .map(({ records }) => records)
         .filter((all) => !all.every((one) => isUninformative(one, nowMs))),
-    related: ([first]) => productOf.get(first)!.alike,
+    related: ([first]) => productOf.get(first!)!.alike,
     disputes: disputesMedicine,
   })
-  const medicines = items.map(withoutEarlierLists)
+  const unlisted = findUnlisted(preparedRecords, orders, nowMs)
+  const isUnlisted = ({ current }: CurrentItem): boolean =>
+    current.every((each) => unlisted.has(each))
+  const lastDoseOf = lastDoseFinder(exactProducts, orders)
+  const medicines = items.filter((each) => !isUnlisted(each)).map(withoutEarlierLists)
   const part = mergeParts([
     rest,
     { conflicts: findDuplicateProducts(medicines, productOf) },
-    ...medicines.map((each) => summarizeMedicine(each, nowMs)),
+    ...medicines.map((each) => summarizeMedicine(each, lastDoseOf(each), nowMs)),
+    ...items.filter(isUnlisted).map((each) => summarizeUnlisted(each, lastDoseOf(each))),
   ])
-  part.medicines.sort(
-    (a, b) =>
-      compare(isFromEarlierList(a), isFromEarlierList(b)) ||
-      compare(a.name.toLowerCase(), b.name.toLowerCase()),
-  )
+  const order = (a: Medicine, b: Medicine): number =>
+    compare(isFromEarlierList(a), isFromEarlierList(b)) ||
+    compare(a.name.toLowerCase(), b.name.toLowerCase())
+  part.medicines.sort(order)
+  part.noLongerListed.sort(order)
   return part
 }

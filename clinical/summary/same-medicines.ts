@@ -7,7 +7,13 @@ import { dosagesOf } from '../course.ts'
 import type { RecordFacts } from '../facts.ts'
 import { compare, distinct, textAt, textsAt, valuesAt } from '../json.ts'
 import { drugIndex, drugOf, ingredientsIn, rxNormCodings } from '../terminology/drugs.ts'
-import { siteIn, withoutStrength, type Drug } from '../terminology/drugs.ts'
+import {
+  siteIn,
+  strengthsIn,
+  withoutStrength,
+  type Drug,
+  type Variant,
+} from '../terminology/drugs.ts'
 import { codesOf, codeWords, conceptWords, folded } from '../values.ts'
 import { codeKeys, nameKey } from './lines.ts'
 
@@ -18,11 +24,16 @@ export interface Product<T> {
   readonly related: T[]
   /** Those, and the records that name its drug among unknown words, such as a maker's name. */
   readonly alike: T[]
+  /** Undefined if the table does not know it. */
+  readonly drug: Drug | undefined
+  /** Undefined if its name does not say which drug it is, as with "Insulin" or a bare code. */
+  readonly variant: Variant | undefined
 }
 
 /** What one way of naming and coding a medicine proves. */
 interface Identity {
   readonly drug: Drug | undefined
+  readonly variant: Variant | undefined
   /** Equal for all products of one drug. */
   readonly drugKey: string
   /** Equal for the records of one product. */
@@ -46,11 +57,13 @@ const CLASS_NAME =
   /^(?:insulin|vitamin|antibiotic|inhaler|eye drop|supplement|iv therapy|iv fluid|tpn)s?$/
 /** Words that make a known drug a part of another product. */
 const MIXTURE = /\b(?:and|with|plus|mix|co|comp|duo|hct|pm|dm?|cold|flu|sinus|fab)\b|\+/i
+/** A glucose meter holds no glucose. */
+const TEST_EQUIPMENT = /\b(?:meter|strips?|lancets?)\b/i
 const WRITTEN_ROUTE =
   /\b(?:(?:each|both|left|right|affected|the) (?:eye|ear|nostril)s?|topically|by mouth|orally|tablets?|mg)\b/gi
 
 /** Collects the words that say how a medicine is given: its route and form, or else its instruction. */
-function routeWords({ json = {}, drug }: RecordFacts): string {
+export function routeWords({ json = {}, drug }: RecordFacts): string {
   const dosages = dosagesOf(json)
   const routesAndForms = [...valuesAt(dosages, 'route'), ...valuesAt(drug, 'form')]
   const words = routesAndForms.flatMap((each) => [...codesOf(each), conceptWords(each)]).join(' ')
@@ -68,19 +81,29 @@ function mayNameClass({ title, concept }: RecordFacts): boolean {
   return !isOwnName && valuesAt(concept, 'coding').length > 1
 }
 
+/** Whether a record's title is a medicine's name, and not a code or a placeholder. */
+export const hasName = ({ title, type, concept }: RecordFacts): boolean =>
+  title !== type && title !== codeWords(concept) && !PLACEHOLDER.test(folded(title))
+
+/** A record's codes, without those that identify nothing. */
+export const medicineCodes = (one: RecordFacts): string[] =>
+  codeKeys(one).filter((key) => !FILLER.test(key))
+
 /** Identifies a record's product and drug. Returns undefined if nothing says what the medicine is. */
 function identify(one: RecordFacts, route: string): Identity | undefined {
   const { title, concept } = one
-  const isNamed =
-    title !== one.type && title !== codeWords(concept) && !PLACEHOLDER.test(folded(title))
-  const allCodes = codeKeys(one).filter((key) => !FILLER.test(key))
+  const isNamed = hasName(one)
+  const allCodes = medicineCodes(one)
   const codes = allCodes.filter((key) => STANDARD.test(key))
   const drug = drugOf(concept, title, route)
   const ingredients = drug ? drug.ingredients : ingredientsIn(title)
-  const mentions = ingredients.join()
+  const mentions = !drug && TEST_EQUIPMENT.test(title) ? '' : ingredients.join()
   const site = drug ? drug.site : siteIn(`${title} ${route}`)
-  const shared = { drug, site, isNamed, mentions, codes }
-  if (drug) return { ...shared, key: `${drug.key} ${drug.variant}`, drugKey: drug.key }
+  const shared = { drug, variant: drug, site, isNamed, mentions, codes }
+  if (drug) {
+    const key = `${drug.key} ${[...drug.strengths, ...drug.forms, ...drug.salts].join()}`
+    return { ...shared, key, drugKey: drug.key }
+  }
 
   if (!isNamed && codes.length === 0) {
     // A local code identifies a medicine, unless its words show it to be a placeholder.
@@ -88,8 +111,11 @@ function identify(one: RecordFacts, route: string): Identity | undefined {
     if (!hasLocalCodeOnly) return undefined
   }
   const nameAndSite = `${nameKey(title)}|${site} `
-  if (isNamed && !mayNameClass(one))
-    return { ...shared, key: nameAndSite, drugKey: `${withoutStrength(title)}|${site}` }
+  if (isNamed && !mayNameClass(one)) {
+    // The form and the salt of an unknown drug are part of its `drugKey`.
+    const variant = { strengths: strengthsIn(title), forms: [], salts: [] }
+    return { ...shared, variant, key: nameAndSite, drugKey: `${withoutStrength(title)}|${site}` }
+  }
   // A vague name joins only the records whose codes and identifiers are equal too.
   const key = nameAndSite + [...allCodes, ...textsAt(one.drug, 'identifier.value')].sort().join()
   return { ...shared, key, drugKey: key }
@@ -181,6 +207,7 @@ export function groupByProduct<T extends RecordFacts>(readings: readonly T[]): P
   return [...byProduct.values()].map((records) => {
     const related = byDrug.get(drugKey(records[0]!))!
     const mentioning = byMention.get(mentionKey(records[0]!))!
-    return { records, related, alike: [...new Set([...related, ...mentioning])] }
+    const { drug, variant } = identities.get(records[0]!) ?? {}
+    return { records, related, alike: [...new Set([...related, ...mentioning])], drug, variant }
   })
 }

@@ -48,6 +48,7 @@ export const PLAIN_WORDS = `tablet tablets tab tabs tabletten tabletas filmtable
   macrocrystals low strength adult starter pack product containing only precisely conventional
   in for as de per each once twice daily weekly bid tid qid prn mg mcg ml hr
   act base buffered tbl tabl comprime comprimes pellicule gelule kapseln hartkapseln compresse efg
+  laxative recomb recombinant
   recubiertos clinical drug apo teva sandoz mylan accord ratiopharm hexal stada henning cinfa`
 
 /** Words that announce a further ingredient. */

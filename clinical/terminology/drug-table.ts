@@ -27,7 +27,8 @@ ramipril 35296: Altace, Tritace; benazepril 18867: Lotensin; quinapril 35208: Ac
 perindopril 54552: Aceon, Coversyl; fosinopril 50166: Monopril; trandolapril 38454: Mavik
 losartan 52175: Cozaar; valsartan 69749: Diovan; irbesartan 83818: Avapro, Aprovel
 candesartan 214354: Atacand; olmesartan 321064: Benicar, Olmetec; telmisartan 73494: Micardis
-metoprolol 6918: Lopressor (tartrate), Toprol (succinate er), Betaloc; atenolol 1202: Tenormin
+metoprolol 6918: metoprolol succinate (succinate er), Lopressor (tartrate), Toprol (succinate er), Betaloc
+atenolol 1202: Tenormin
 bisoprolol 19484: Zebeta, Concor, Cardicor; carvedilol 20352: Coreg; nebivolol 31555: Bystolic
 propranolol 8787: Inderal; labetalol 6185: Trandate; nadolol 7226: Corgard; esmolol 49737: Brevibloc
 amlodipine 17767: Norvasc, Istin; nifedipine 7417: Procardia, Adalat; felodipine 4316: Plendil
@@ -68,7 +69,8 @@ insulin lispro 86009: lispro, Humalog, Admelog, Lyumjev; insulin glulisine 40000
 insulin aspart 51428: aspart, Novolog, NovoRapid, Fiasp
 insulin regular 253182: regular insulin, insulin human regular, Humulin R, Novolin R, Actrapid
 insulin isophane 1605101: isophane insulin, insulin nph, nph insulin, Humulin N, Novolin N, Humulin I, Insulatard
-insulin aspart protamine 352385; insulin aspart + insulin aspart protamine: Novolog Mix, NovoMix
+insulin aspart protamine 352385: insulin asp prt
+insulin aspart + insulin aspart protamine: Novolog Mix, NovoMix
 insulin lispro protamine 314684; insulin lispro + insulin lispro protamine: Humalog Mix
 metformin 6809: Glucophage, Glumetza (er), Fortamet (er), Dianben; pioglitazone 33738: Actos
 glipizide 4821: Glucotrol; glyburide 4815: glibenclamide, Diabeta, Micronase
@@ -236,13 +238,13 @@ desloratadine 275635: Clarinex; fexofenadine 87636: Allegra; diphenhydramine 349
 hydroxyzine 5553: Atarax, Vistaril; chlorpheniramine 2400: chlorphenamine; azelastine 18603
 montelukast 88249: Singulair; theophylline 10438; roflumilast 1091836: Daliresp; acetylcysteine 197
 guaifenesin 5032: Mucinex; dextromethorphan 3289; benzonatate 18993: Tessalon; pseudoephedrine 8896
-fluticasone 41126: Flovent (inhaled), Flixotide (inhaled), Flonase (nasal)
+fluticasone 41126: Flovent (inhaled), Flixotide (inhaled), Flonase Allergy Relief (nasal), Flonase (nasal)
 budesonide 19831: Pulmicort (inhaled), Rhinocort (nasal), Entocort; beclomethasone 1347: Qvar (inhaled), Clenil (inhaled)
 mometasone 108118: Asmanex (inhaled), Nasonex (nasal), Elocon (topical); oxymetazoline 7812: Mucinex Nasal (nasal)
 
 # Bronchodilators (inhaled)
 albuterol 435: salbutamol, Ventolin, Salamol, ProAir, Proventil; levalbuterol 237159: levosalbutamol, Xopenex
-ipratropium 7213: Atrovent; tiotropium 69120: Spiriva; umeclidinium 1487514: Incruse
+ipratropium 7213: Atrovent; tiotropium 69120: Spiriva with HandiHaler, Spiriva; umeclidinium 1487514: Incruse
 salmeterol 36117: Serevent; formoterol 25255: Foradil; vilanterol 1424884
 fluticasone + salmeterol: Advair, Seretide, Wixela; budesonide + formoterol: Symbicort, DuoResp
 fluticasone + vilanterol: Breo, Relvar; fluticasone + umeclidinium + vilanterol: Trelegy
@@ -272,5 +274,5 @@ ferrous sulfate 24947: sulfato ferroso; ferrous gluconate 24942; ferrous fumarat
 sevelamer 214824: sevelamer carbonate, Renvela, Renagel; cinacalcet 407990: Sensipar
 cholecalciferol 2418: vitamin d3; ergocalciferol 4018: vitamin d2; calcitriol 1894: Rocaltrol
 cyanocobalamin 11248: vitamin b12; hydroxocobalamin 5514; folic acid 4511; thiamine 10454: vitamin b1
-pyridoxine 684879: vitamin b6; ascorbic acid 1151: vitamin c
+pyridoxine 684879: vitamin b6; ascorbic acid 1151: vitamin c, vit c
 `

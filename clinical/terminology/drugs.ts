@@ -6,15 +6,21 @@ import { DISTINCT_SALTS, FORMS, JOINING_WORDS, LOCAL_PATCHES, METALS } from './d
 import { PLAIN_WORDS, SALTS, SITES } from './drug-forms.ts'
 import { DRUG_TABLE } from './drug-table.ts'
 
-export interface Drug {
+/** What tells the products of one drug apart. A list is empty if the name does not say. */
+export interface Variant {
+  readonly strengths: readonly string[]
+  /** Keys of `FORMS`, sorted. */
+  readonly forms: readonly string[]
+  readonly salts: readonly string[]
+}
+
+export interface Drug extends Variant {
   /** US names in lower case, sorted. */
   readonly ingredients: readonly string[]
   /** Where a local form acts, such as `eye`. It is '' if the form is systemic or not known. */
   readonly site: string
   /** Equal for one drug, in any brand or strength. */
   readonly key: string
-  /** Its strength, form and salt, which tell the products of one drug apart. */
-  readonly variant: string
 }
 
 /** What one name of the table stands for. */
@@ -43,6 +49,11 @@ const STRENGTH =
 /** Such as "20/12.5 mg" or "70-30", but not "5 mg/5 mL". */
 const TWO_STRENGTHS = /\d ?(?:mc?g)? ?[/-] ?\d[\d.,]*(?![\d.,]| ?(?:ml|l|g|h|hrs?|hours?)\b)/i
 const SYSTEMIC = /\b(?:tab(?:let)?s?|comprimidos?|syrup|inject\w+|infusion|iv|intravenous)\b/i
+/** Numbers that belong to an ingredient's name, as in "vitamin B-12". */
+const NAME_NUMBER = /\b(?:b[ -]?(?:12?|6)|d-?[23]|k-?1|3350)\b(?![.,]\d| ?(?:mc?g|g|%))/g
+/** The usual concentration of an insulin, and the size of its pen or vial. */
+const USUAL_INSULIN = /(?<![\d.])(?:100(?!\d)|[\d.]+ ?ml\b)/gi
+const INFUSED = /\b(?:infusion|drip|iv|intravenous)\b/i
 
 const wordsOf = (name: string): string[] =>
   foldedWords(name.replaceAll(/[+&]/g, ' and ').replaceAll(/\d+/g, ' $& '))
@@ -218,6 +229,31 @@ function mayHaveOtherIngredients(
   return hasMineralPart(name) || doBracketsDisagree(name, ingredients)
 }
 
+/** The numbers of a name that may be strengths, each with its unit of mass. */
+export function strengthsIn(name: string): string[] {
+  const withoutNameNumbers = name.toLowerCase().replaceAll(NAME_NUMBER, ' ')
+  const numbers = withoutNameNumbers.match(/\d[\d.,]* ?(?:mc?g|g\b|%)?/g) ?? []
+  return distinct(numbers.map((each) => each.replace(' ', '')))
+}
+
+/** Reads a product's strength, form and salt. An insulin's pen and its vial are one product. */
+function variantOf(name: string, ingredients: readonly string[], otherWords: string[]): Variant {
+  const forms = distinct(otherWords.map(roleOf).filter((role) => role in FORMS)).sort()
+  const salts = DISTINCT_SALTS.split(/\s+/).filter((salt) => otherWords.includes(salt))
+  if (!ingredients.every((each) => each.startsWith('insulin')))
+    return { strengths: strengthsIn(name), forms, salts }
+  const strengths = strengthsIn(name.replaceAll(USUAL_INSULIN, ' '))
+  const isStrong = forms.includes('strong') || strengths.some((each) => /^[235]00$/.test(each))
+  const insulinForms = [INFUSED.test(name) ? 'injected' : '', isStrong ? 'strong' : '']
+  return { strengths, forms: distinct(insulinForms), salts }
+}
+
+/** The words of a name that may name a drug: all but numbers, forms, salts and the like. */
+export const namingWords = (name: string): string[] =>
+  wordsOf(name.slice(0, NAME_LENGTH_MAX).replaceAll(STRENGTH, ' '))
+    .filter((word) => word.length > 2 && /^(?:unknown|metal)$/.test(roleOf(word)))
+    .map(spelling)
+
 /**
  * Recognises a drug by its name. `route` is whatever else is known of the route or the form, in
  * words or codes.
@@ -233,13 +269,8 @@ export function drugNamed(name: string, route = ''): Drug | undefined {
   if (ingredients.length === 0 || mayHaveOtherIngredients(name, ingredients, otherWords))
     return undefined
   const site = findSite(ingredients, `${otherWords.join(' ')} ${route}`)
-  const strengths = name.toLowerCase().match(/\d[\d.,]* ?(?:mc?g|g\b|%)?/g) ?? []
-  const forms = otherWords.map(roleOf).filter((role) => role in FORMS)
-  const salts = DISTINCT_SALTS.split(/\s+/).filter((salt) => otherWords.includes(salt))
-  const variant = distinct([...strengths, ...forms.sort(), ...salts])
-    .join()
-    .replaceAll(' ', '')
-  return { ingredients, site, key: `${ingredients.join(' + ')}|${site}`, variant }
+  const key = `${ingredients.join(' + ')}|${site}`
+  return { ingredients, site, key, ...variantOf(name, ingredients, otherWords) }
 }
 
 export const rxNormCodings = (concept: unknown): unknown[] =>

@@ -50,6 +50,20 @@ export const dosage = {
   ofStay: 'Ordered for a hospital stay, which may be over',
   dueToEnd: (day: string): string => `Due to have ended ${day}`,
   earlierList: (day: string): string => `From an earlier visit’s list (the latest is of ${day})`,
+  firstListed: (day: string): string => `first listed ${day}`,
+  lastListed: (day: string): string => `last listed ${day}`,
+  forWard: 'For use on a ward',
+  /** `about` has the dose's date, and where it was given. */
+  lastKnown: (dose: string, about: string): string => `last known dose (${about}): ${dose}`,
+  /** In place of `lastKnown`, if a single dose is newer. */
+  lastRegular: (dose: string, about: string): string => `last regular dose (${about}): ${dose}`,
+  besideOrder: ', beside an order for ',
+  onWard: 'on a ward',
+  inStay: 'during a hospital stay',
+  perhapsOnWard: 'perhaps on a ward',
+  givenOnce: 'one dose given',
+  /** In place of `none` and `noDose`, if another record may have the dose. */
+  noDoseHere: 'dose not stated in this record',
   old: (day: string): string => `May be out of date: last dated ${day}`,
   otherName: (name: string): string => `Its text says “${name}”: check the drug and the dose`,
   twoDrugs: 'One record names two drugs',

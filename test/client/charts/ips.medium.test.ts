@@ -64,7 +64,9 @@ const resourcesOf = (entries) =>
 
 t.test('it holds what an emergency needs, as valid resources in their sections', async (t) => {
   const summary = summarize(EMERGENCY_CHART, options)
-  const lists = Object.keys(summary).filter((list) => !/^(?:problems|notes|past)$/.test(list))
+  const lists = Object.keys(summary).filter(
+    (list) => !/^(?:problems|notes|past|noLongerListed)$/.test(list),
+  )
   const [ours, theirs] = linesOf(EMERGENCY_CHART, lists)
   t.ok(ours.every(({ length }) => length > 0))
   t.strictSame(theirs, ours)

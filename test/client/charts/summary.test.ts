@@ -181,12 +181,17 @@ t.test('renewals are one medicine, and disagreements are named', async (t) => {
     [order(3, '2-5 mg', south), 'dosage'],
     [order(3, '', { ...south, status: 'stopped' }), 'status'],
     [order(1, '', { ...south, doNotPerform: true }), 'status'],
-    [drug('Warfarin 1 mg tablet', south), 'products'],
   ]) {
     const summary = of(order(2, '2.5 mg'), other)
     t.strictSame(kinds(summary), [kind])
     t.match(summary.medicines[0].text, '2.5 mg')
   }
+  const tablet = drug('Warfarin 1 mg tablet', south)
+  t.match(of(order(2, '2.5 mg'), tablet), {
+    medicines: { length: 1, 0: { text: /2\.5 mg.*1 mg tablet/ } },
+    conflicts: { length: 0 },
+  })
+  t.strictSame(kinds(of(drug('Warfarin 2.5 mg tablet'), tablet)), ['products'])
 })
 
 t.test('different things stay apart', async (t) => {
