@@ -11,6 +11,7 @@ import { bySize } from '../helpers/runner/size.ts'
 const MIMIC = corpusPath('mimic')
 const TERMINOLOGY = corpusPath('terminology')
 const DAY_MS = 86_400_000
+const LIST_TYPES = new Set(['Encounter', 'MedicationStatement'])
 
 const linesOf = (path) => gunzipSync(readFileSync(path)).toString().trim().split('\n')
 const tableOf = (name) =>
@@ -43,6 +44,10 @@ const CARRIERS =
 function ingredientsOf(name, known) {
   const words = wordsOf(
     name
+      // The ontology has "MG" as a brand, and reads "vitamin B-12" as vitamin B.
+      .replace(/\dmg\b/gi, '')
+      .replace(/vitamin b-12/gi, 'cyanocobalamin')
+      .replace(/insulin asp prt/i, 'Novolog Mix')
       .replace(/vitamin d-?3/i, 'cholecalciferol')
       .replace(/insulin (?:-|human) regular/i, 'insulin regular human'),
   )
@@ -75,6 +80,7 @@ function drugName(json, byId) {
 /** Names of one drug that the ontology does not connect. Model-labelled. */
 const SYNONYMS = {
   'acetylsalicylic acid': 'aspirin',
+  aspir: 'aspirin',
   'bis ethylhexyl sulfosuccinate': 'docusate',
   'cyclopentyl hydroxy phenylacetic acid dimethyl pyrrolidin iumyl ester': 'glycopyrrolate',
   divalproex: 'valproate',
@@ -111,19 +117,24 @@ t.test('all patients', { skip: !(MIMIC && TERMINOLOGY) && CORPUS_ABSENT }, async
     each.resourceType === 'Patient' ? each.id : idOf(each.subject),
   )
   charts.delete(undefined)
-  const faults = { joined: new Set(), missing: [], astray: [] }
-  const counts = { lines: 0, medicines: 0, susceptibilities: 0 }
+  const faults = { joined: new Set(), missing: [], left: [], astray: [] }
+  const counts = { lines: 0, medicines: 0, unlisted: 0, susceptibilities: 0 }
 
-  const checkLines = ({ medicines, notes, past }) => {
-    for (const line of [...medicines, ...notes, ...past].filter(
+  const checkLines = ({ medicines, noLongerListed, notes, past }) => {
+    for (const line of [...medicines, ...noLongerListed, ...notes, ...past].filter(
       ({ kind }) => kind === 'medicines',
     )) {
       counts.lines += 1
       const names = new Set(
         line.records.flatMap(({ record }) => drugName(byId.get(record), byId) ?? []),
       )
+      // A source that writes "ingredient [Brand]" says that the brand is that ingredient.
+      const brands = [...names].map((name) => /\[(.*)\]$/.exec(name)?.[1])
       const drugs = new Set(
-        [...names].map((name) => ingredientsOf(name, known)).map((each) => SYNONYMS[each] ?? each),
+        [...names]
+          .filter((name) => !brands.includes(name))
+          .map((name) => ingredientsOf(name, known))
+          .map((each) => SYNONYMS[each] ?? each),
       )
       if (drugs.size > 1)
         faults.joined.add(`${[...drugs].sort().join(' / ')}: ${[...names].sort().join(' / ')}`)
@@ -139,6 +150,23 @@ t.test('all patients', { skip: !(MIMIC && TERMINOLOGY) && CORPUS_ABSENT }, async
       const [word] = wordsOf(drugName(each, byId))
       if (!medicines.some((line) => cites(line, each) && wordsOf(line.text).includes(word)))
         faults.missing.push(`${each.id} ${word}`)
+    }
+  }
+  const checkUnlisted = (own, { medicines, noLongerListed }) => {
+    const taken = own
+      .filter(({ resourceType }) => resourceType === 'MedicationStatement')
+      .toSorted((a, b) => Date.parse(b.dateAsserted) - Date.parse(a.dateAsserted))
+    const lists = [...Map.groupBy(taken, ({ context }) => idOf(context)).values()]
+    const ingredients = (each) =>
+      ingredientsOf(drugName(each, byId), known)
+        .split(' + ')
+        .map((name) => SYNONYMS[name] ?? name)
+    const onLastTwo = new Set(lists.slice(0, 2).flat().flatMap(ingredients))
+    for (const each of taken.filter((one) => !medicines.some((line) => cites(line, one)))) {
+      counts.unlisted += 1
+      const isShown = noLongerListed.some((line) => cites(line, each))
+      if (!isShown || lists.length < 3 || ingredients(each).some((name) => onLastTwo.has(name)))
+        faults.left.push(`${each.id} ${drugName(each, byId)}: ${ingredients(each)}`)
     }
   }
   const checkSusceptibilities = (own, { cultures }) => {
@@ -159,13 +187,17 @@ t.test('all patients', { skip: !(MIMIC && TERMINOLOGY) && CORPUS_ABSENT }, async
   for (const [at, own] of [...charts.values()].entries()) {
     const records = withCited(own, byId).map((json) => ({ json, source: 'BIDMC', record: json.id }))
     const endMs = Math.max(...own.flatMap(({ period }) => (period ? Date.parse(period.end) : [])))
-    // The years are shifted into the future. Usually each patient is read at one of the two times.
+    // The years are shifted into the future. Usually each whole chart is read at one of the two times.
     const times = [Date.parse('2026-12-31'), endMs + DAY_MS]
-    for (const nowMs of bySize({ usual: [times[at % 2]], full: times })) {
-      const summary = summarize(records, { nowMs })
+    const wholeTimes = bySize({ usual: [times[at % 2]], full: times })
+    const ofLists = records.filter(({ json }) => LIST_TYPES.has(json.resourceType))
+    for (const nowMs of times) {
+      const isWhole = wholeTimes.includes(nowMs)
+      const summary = summarize(isWhole ? records : ofLists, { nowMs })
       checkLines(summary)
       checkHomeMedicines(own, summary)
-      checkSusceptibilities(own, summary)
+      checkUnlisted(own, summary)
+      if (isWhole) checkSusceptibilities(own, summary)
     }
   }
   t.equal(charts.size, 51)
@@ -175,5 +207,6 @@ t.test('all patients', { skip: !(MIMIC && TERMINOLOGY) && CORPUS_ABSENT }, async
   )
   t.strictSame([...faults.joined].sort(), [], 'no line joins different ingredients')
   t.strictSame(faults.missing, [], 'every home medicine of the last visit is shown')
+  t.strictSame(faults.left, [], 'only what the last two lists omit is no longer listed')
   t.strictSame(faults.astray, [], 'every susceptibility stands with its organism')
 })

@@ -1,0 +1,278 @@
+// Goal: a drug leaves the current ones only by the rules, has one line, and shows a true last dose.
+import fc from 'fast-check'
+import t from 'tap'
+import { bundleEntries, ipsOf, summarize } from '../../client/summary/index.ts'
+import { findCurrentItems } from '../../clinical/current/current-items.ts'
+import { isInSummary } from '../../clinical/emergency-summary.ts'
+
+const SEED = Number(process.env['STELE_TEST_SEED'] ?? 1)
+const nowMs = Date.parse('2026-12-28')
+const sample = (arbitrary, numRuns) => fc.sample(arbitrary, { seed: SEED, numRuns })
+const entries = (all) =>
+  all.flat().map(({ source = 'City', ...json }, at) => ({ json, source, record: String(at) }))
+const summaryOf = (...all) => summarize(entries(all), { nowMs })
+const names = (lines) => lines.map(({ name }) => name)
+
+const record = (resourceType, status, text, more) => ({
+  resourceType,
+  status,
+  medicationCodeableConcept: { text },
+  ...more,
+})
+const listed = (name, year, more) =>
+  record('MedicationStatement', 'unknown', name, {
+    context: { reference: `Encounter/${year}` },
+    dateAsserted: `${year}-03-01`,
+    ...more,
+  })
+const list = (year, drugs, more) => drugs.map((name) => listed(name, year, more))
+const order = (name, more) =>
+  record('MedicationRequest', 'active', name, { authoredOn: '2026-07-01', ...more })
+const dispense = (name, day, more) =>
+  record('MedicationDispense', 'completed', name, { whenHandedOver: day, ...more })
+const category = (code) => ({ category: [{ coding: [{ code }] }] })
+const dose = (value, route = 'oral', more = {}) => ({
+  dosageInstruction: [
+    { doseAndRate: [{ doseQuantity: { value, unit: 'mg' } }], route: { text: route }, ...more },
+  ],
+})
+
+t.test(`a drug moves only if the last two lists omit it (seed ${SEED})`, async (t) => {
+  const drugs = [
+    ['warfarin', 'Coumadin 5 mg', 'warfarin sodium [Jantoven]'],
+    ['metformin', 'Glucophage XR', 'sitagliptin-metformin'],
+    ['Lantus', 'insulin glargine [Lantus Solostar]'],
+    ['Zorbix', 'zorbix 10 mg tablet', 'quellamide [Zorbix]'],
+  ]
+  const histories = fc.tuple(
+    ...drugs.map((spellings) =>
+      fc.record({
+        lists: fc.array(fc.constantFrom('', '', '', ...spellings), { minLength: 4, maxLength: 4 }),
+        keeper: fc.constantFrom('', '', 'order', 'dispense'),
+        name: fc.constantFrom(...spellings),
+      }),
+    ),
+  )
+  const keepers = {
+    '': () => [],
+    order: (name) => order(name, { source: 'Clinic' }),
+    dispense: (name) => dispense(name, '2024-01-01', { source: 'Pharmacy' }),
+  }
+  const years = [2020, 2021, 2022, 2023]
+  let movedCount = 0
+  for (const history of sample(histories, 80)) {
+    const statements = history.flatMap(({ lists, keeper }) =>
+      lists.flatMap((name, at) => {
+        const moves = !lists[2] && !lists[3] && !keeper
+        return name ? [{ json: listed(name, years[at]), moves }] : []
+      }),
+    )
+    const { medicines, noLongerListed } = summaryOf(
+      statements.map(({ json }) => json),
+      years.map((year) => listed('aspirin', year)),
+      history.flatMap(({ keeper, name }) => keepers[keeper](name)),
+    )
+    const isIn = (lines, at) =>
+      lines.some(({ records }) => records.some((each) => each.record === String(at)))
+    t.strictSame(
+      statements.map((_, at) => [isIn(medicines, at), isIn(noLongerListed, at)]),
+      statements.map(({ moves }) => [!moves, moves]),
+      JSON.stringify(history),
+    )
+    movedCount += noLongerListed.length
+  }
+  t.ok(movedCount > 5)
+})
+
+t.test('what moves a drug, and what keeps it', async (t) => {
+  const old = listed('glyburide', 2018)
+  const others = ['aspirin', 'ramipril']
+  const later = [...list(2022, others), ...list(2024, others)]
+  const onWard = category('inpatient')
+  const moves = {
+    'two later lists': [old, later],
+    'lists of one drug': [old, listed('aspirin', 2022), listed('aspirin', 2024)],
+    'an earlier dispense': [old, later, dispense('glyburide', '2017-01-01')],
+    'a cancelled dispense': [old, later, dispense('glyburide', '2025', { status: 'cancelled' })],
+    'a ward dispense before the last list': [
+      old,
+      later,
+      dispense('glyburide', '2023-01-01', onWard),
+    ],
+    'a completed order': [old, later, order('glyburide', { status: 'completed' })],
+  }
+  const stays = {
+    'one later list': [old, list(2024, others)],
+    'a status': [{ ...old, status: 'active' }, later],
+    'no visit': [{ ...old, context: undefined }, later],
+    'lists of another hospital': [{ ...old, source: 'Clinic' }, later],
+    'two visits on one day': [
+      old,
+      list(2024, others),
+      list(2025, others, { dateAsserted: '2024-03-01' }),
+    ],
+    'single statements with a status': [
+      old,
+      [2022, 2024].map((year) => listed('aspirin', year, { status: 'active' })),
+    ],
+    'a list in error': [
+      old,
+      list(2022, others, { status: 'entered-in-error' }),
+      list(2024, others),
+    ],
+    'an unreadable entry': [old, later, listed('Unknown medication', 2024)],
+    'its international name': [old, later, listed('glibenclamide 5 mg', 2022)],
+    'a dispense for home': [old, later, dispense('Diabeta', '2019-01-01')],
+    'a later ward dispense': [old, later, dispense('Diabeta', '2025-01-01', onWard)],
+  }
+  for (const [name, all] of Object.entries(moves))
+    t.strictSame(names(summaryOf(...all).noLongerListed), ['glyburide'], name)
+  for (const [name, all] of Object.entries(stays))
+    t.strictSame(summaryOf(...all).noLongerListed, [], name)
+  const withPart = summaryOf(
+    listed('Percocet', 2018),
+    later,
+    dispense('Tylenol', '2025-01-01', onWard),
+  )
+  t.strictSame(names(withPart.noLongerListed), ['Percocet'], 'a ward gave one ingredient')
+  const withVitamins = summaryOf(listed('folic acid', 2018), later, listed('Rena-Vite', 2024))
+  t.strictSame(withVitamins.noLongerListed, [], 'a multivitamin')
+
+  const chart = [old, listed('glyburide', 2019), later]
+  t.match(summaryOf(...chart).noLongerListed, [
+    { text: /first listed 1 Mar 2018; last listed 1 Mar 2019/ },
+  ])
+  const history = { storedMs: () => 0, hasGap: () => false, mayHaveEndedSince: () => false }
+  t.ok(isInSummary(old))
+  t.equal(findCurrentItems(entries(chart), history, nowMs).get('0'), 'medicine', 'it still opens')
+})
+
+t.test(`one drug has one line, and strengths conflict (seed ${SEED})`, async (t) => {
+  const drugs = [
+    { bare: ['warfarin', 'Coumadin'], full: ['warfarin 5 mg tablet', 'Coumadin 2 mg'] },
+    { bare: ['Lantus', 'Lantus Solostar U-100 Insulin'], full: ['insulin glargine 100 unit/mL'] },
+    { bare: ['Zorbix'], full: ['Zorbix 5 mg', 'Zorbix 10 mg'] },
+    { bare: ['Quellin'], full: ['quellamide [Quellin]'] },
+  ]
+  const charts = fc.constantFrom(...drugs).chain(({ bare, full }) =>
+    fc.shuffledSubarray([...bare, ...full], { minLength: 1 }).map((spellings) => ({
+      spellings,
+      strengths: spellings.filter((name) => full.includes(name)).length,
+    })),
+  )
+  for (const { spellings, strengths } of sample(charts, 60)) {
+    const { medicines, conflicts } = summaryOf(spellings.map((name) => order(name)))
+    const isOne = strengths < 2
+    t.strictSame(
+      [medicines.length === 1, conflicts.map(({ kind }) => kind)],
+      [isOne, isOne ? [] : ['products']],
+      spellings.join(),
+    )
+  }
+  const twoDoses = summaryOf(
+    order('warfarin', dose(2)),
+    order('warfarin 5 mg', { ...dose(5), source: 'Clinic' }),
+  )
+  t.match(twoDoses, { medicines: { length: 1 }, conflicts: [{ kind: 'dosage' }] })
+})
+
+t.test(`the last dose has its own date and place (seed ${SEED})`, async (t) => {
+  const orders = fc.uniqueArray(
+    fc.record({
+      year: fc.integer({ min: 2015, max: 2025 }),
+      name: fc.constantFrom('furosemide', 'Lasix', 'torsemide'),
+      route: fc.constantFrom('oral', 'oral', 'IV'),
+      status: fc.constantFrom('completed', 'completed', 'cancelled', 'entered-in-error'),
+      kind: fc.constantFrom('inpatient', 'outpatient', 'discharge'),
+    }),
+    { selector: ({ year }) => year, maxLength: 5 },
+  )
+  for (const all of sample(orders, 80)) {
+    const [{ dosage }] = summaryOf(
+      listed('furosemide', 2026),
+      all.map(({ year, name, route, status, kind }) =>
+        order(name, {
+          status,
+          authoredOn: `${year}-05-01`,
+          ...dose(year - 2000, route),
+          ...category(kind),
+        }),
+      ),
+    ).medicines
+    const valid = all.filter(({ name, status }) => name !== 'torsemide' && status === 'completed')
+    const [last] = valid.filter(({ route }) => route === 'oral').sort((a, b) => b.year - a.year)
+    const place = last?.kind === 'inpatient' ? 'on a ward, ' : ''
+    const withoutDose = valid.length > 0 ? 'dose not stated in this record' : ''
+    t.equal(
+      dosage,
+      last
+        ? `last known dose (${place}1 May ${last.year}): ${last.year - 2000} mg, oral`
+        : withoutDose,
+    )
+  }
+})
+
+t.test('a last dose is whole, and says what it is', async (t) => {
+  const past = (more, name = 'metformin') => order(name, { status: 'completed', ...more })
+  const every = (code) => ({ timing: { code: { text: code } } })
+  const visit = { resourceType: 'Encounter', id: 'e', status: 'finished', class: { code: 'AMB' } }
+  const atVisit = { encounter: { reference: 'Encounter/e' } }
+  const cases = [
+    [
+      /: 500 mg QAM.*beside an order for 850 mg QPM/,
+      past(dose(500, 'oral', every('QAM'))),
+      past(dose(850, 'oral', every('QPM'))),
+    ],
+    [
+      /: 500 mg QAM, oral/,
+      past({ id: 'o', ...dose(500) }),
+      dispense('metformin', undefined, {
+        authorizingPrescription: [{ reference: 'MedicationRequest/o' }],
+        dosageInstruction: [every('QAM')],
+      }),
+    ],
+    [
+      /last regular dose \(1 Jul 2025\): 500 mg/,
+      past({ ...dose(500), authoredOn: '2025-07-01' }),
+      past(dose(850, 'oral', every('ONCE'))),
+    ],
+    [
+      /\(on a ward, 1 Jul 2026\): 850 mg.*also .*500 mg/,
+      past({ ...dose(500), authoredOn: '2025-07-01' }),
+      past({ ...dose(850), ...category('inpatient') }),
+    ],
+    [/\(1 Jul 2026\): Glucophage XR, 750 mg/, past(dose(750), 'Glucophage XR')],
+    [/\(1 Aug 2026\): 500 mg/, dispense('metformin', '2026-08-01', dose(500))],
+    [/\(1 Jul 2026\): 500/, visit, past({ ...dose(500), ...atVisit })],
+    [
+      /\(during a hospital stay, /,
+      { ...visit, hospitalization: {} },
+      past({ ...dose(500), ...atVisit }),
+    ],
+    [/\(perhaps on a ward, /, past({ ...dose(500), ...atVisit })],
+    [/: no dosage recorded/, past({ dosageInstruction: [{ text: '500 mg Tablet' }] })],
+  ]
+  for (const [pattern, ...all] of cases)
+    t.match(summaryOf(listed('metformin', 2026), all).medicines, [{ text: pattern }])
+})
+
+t.test('a current order says whether it is for a ward', async (t) => {
+  const stay = { resourceType: 'Encounter', id: 'e', status: 'in-progress', class: { code: 'IMP' } }
+  for (const kind of ['inpatient', 'discharge', 'outpatient']) {
+    const more = { ...dose(40), ...category(kind), encounter: { reference: 'Encounter/e' } }
+    const [line] = summaryOf(stay, order('enoxaparin', more)).medicines
+    t.equal(line.remarks.includes('For use on a ward'), kind === 'inpatient', kind)
+  }
+})
+
+t.test('the IPS holds a last dose without making its order current', async (t) => {
+  const period = { start: '2026-07-01', end: '2026-07-09' }
+  const stay = { resourceType: 'Encounter', id: 'e', status: 'finished', period }
+  const ofStay = { ...dose(40), ...category('inpatient'), encounter: { reference: 'Encounter/e' } }
+  const chart = entries([listed('furosemide', 2026), stay, order('furosemide', ofStay)])
+  const bundle = JSON.parse(JSON.stringify(ipsOf(chart, { nowMs })))
+  t.match(summarize(bundleEntries(bundle, 'file'), { nowMs }).medicines, {
+    length: 1,
+    0: { dosage: 'last known dose (on a ward, 1 Jul 2026): 40 mg, oral' },
+  })
+})
