@@ -29,6 +29,13 @@ export const ORDERER_ELEMENTS: ReadonlyMap<unknown, readonly string[]> = new Map
   ['Observation', ['performer']],
 ])
 
+/** Gives an order number without its case and leading zeros, which departments do not keep. */
+export const orderNumberOf = (identifier: unknown): string =>
+  textAt(identifier, 'value')
+    .trim()
+    .toUpperCase()
+    .replace(/^0+(?=.)/, '')
+
 const findTag = (json: unknown, system: string): unknown =>
   valuesAt(json, 'meta.tag').find((tag) => textAt(tag, 'system') === system)
 

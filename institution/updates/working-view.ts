@@ -63,9 +63,10 @@ export class WorkingView implements ChartView {
     return found.filter((each) => isFoundByKey(each, key)).slice(-limit)
   }
 
-  async all(type: string): Promise<Resource[]> {
+  async all(type: string, limit = Infinity): Promise<Resource[]> {
     const charts = type === 'Patient' ? this.charts.slice(0, 1) : this.charts
-    return this.#withChanged(await this.#read(charts, (chart) => chart.ofType(type)), type)
+    const stored = await this.#read(charts, (chart) => chart.ofType(type).slice(-limit))
+    return this.#withChanged(stored, type)
   }
 
   isRetired(reference: string, keys: readonly string[]): boolean {

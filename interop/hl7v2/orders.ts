@@ -6,7 +6,7 @@
  * results.
  */
 import type { Hints } from '../conversion.ts'
-import type { Role } from '../updates/state.ts'
+import type { Role, Stated } from '../updates/state.ts'
 import { addAllergies } from './allergies.ts'
 import type { Chart } from './chart.ts'
 import { concept, conceptKey, describedConcept } from './codes.ts'
@@ -206,6 +206,7 @@ function defaultsHint(control: string, hasOnlyPrescriber: boolean, isDrug: boole
   const statesWholeOrder = control === '' || NEW.test(control) || RESTATES.test(control)
   if (statesWholeOrder) return hasOnlyPrescriber ? { defaults: ['requester'] } : {}
   const defaults = [
+    'code',
     'medicationCodeableConcept',
     'dosageInstruction',
     'occurrenceTiming',
@@ -251,10 +252,26 @@ function readClaims(
   const refused = refusedBy(control)
   const claims: Record<string, string[]> = {}
   if (NEW.test(control)) claims['placed'] = []
+  if (control === 'OK') claims['accepted'] = []
+  if (control === 'XO' || control === 'XX') claims['changed'] = []
   if (status) claims['status'] = [status]
   if (refused) claims['refused'] = [refused]
   if (abandoned) claims['abandoned'] = [abandoned]
-  return { role, claims }
+  return { role, claims: { ...claims, ...readTimeClaims(chart, order, statedStatus) } }
+}
+
+/**
+ * Reads when an order stops, or else when it starts if that is after its message. A stop takes
+ * effect at a later ORC-15, and otherwise at ORC-9.
+ */
+function readTimeClaims({ times }: Chart, order: readonly Segment[], status = ''): Stated {
+  const [orc] = named(order, 'ORC')
+  if (orc === undefined || named(order, 'OBR').length > 0) return {}
+  const effective = times.dateTime(orc, 15)
+  const later = Date.parse(effective ?? '') > Date.parse(times.sent ?? '') ? effective : undefined
+  if (!/^(?:cancelled|stopped)$/.test(status)) return later ? { starts: [later] } : {}
+  const time = later ?? times.dateTime(orc, 9) ?? effective
+  return { stops: time ? [time] : [] }
 }
 
 /**

@@ -30,6 +30,7 @@ import { isNeverMerged } from './keys.ts'
 import { applyListRules } from './lists.ts'
 import { matchToRecords } from './match.ts'
 import { mergeVersion, lastWriterStamp } from './merge.ts'
+import { markMissedUpdates } from './order-doubts.ts'
 import { applyBareOrders, propagateToMembers, propagateFromRequest } from './orders.ts'
 import { linkParents, withdrawChildren } from './parents.ts'
 import { mergePatient } from './patient.ts'
@@ -65,6 +66,7 @@ export async function applyUpdate(conversion: Conversion, view: ChartView): Prom
   await linkParents(draft, items)
   await withdrawChildren(draft, items)
   for (const item of items) markPossibleDuplicates(draft, item)
+  if (isMessage) await markMissedUpdates(draft)
   for (const list of groupBy(items, ({ resource }) => typeOf(resource)).values())
     await applyListRules(draft, list)
 

@@ -17,6 +17,8 @@ import type { ChartView, Resource, Update } from './view.ts'
 
 /** The most records that a lookup for one resource reads. */
 export const CANDIDATES_MAX = 200
+/** The most records that a search without a key reads. */
+const NEWEST_MAX = 500
 const PATIENT_NUMBERS_MAX = 32
 const DOUBT_TAG = { system: UPDATE_URI, code: 'possible-duplicate', display: 'Possible duplicate' }
 const DOUBT_NOTE = { text: 'Another record may be a version of this one. Check with the sender.' }
@@ -56,6 +58,12 @@ export class ChartDraft {
       return this.#lookups.get(name)!
     })
     return distinctById((await Promise.all(lists)).flat())
+  }
+
+  /** The newest stored resources of a type. */
+  async findNewest(type: string): Promise<Resource[]> {
+    if (!this.#lookups.has(type)) this.#lookups.set(type, this.view.all(type, NEWEST_MAX))
+    return (await this.#lookups.get(type)!).slice(-NEWEST_MAX)
   }
 
   async get(type: string, ids: readonly string[]): Promise<Resource[]> {
@@ -206,6 +214,11 @@ export class ChartDraft {
     const meta = { ...asObject(resource['meta']), tag: editList('meta.tag', DOUBT_TAG) }
     const note = HAS_NO_NOTE.test(typeOf(resource)) ? undefined : editList('note', DOUBT_NOTE)
     this.put({ ...resource, meta, note }, record)
+  }
+
+  /** The stored and the drafted version of each record of these types that the input is about. */
+  changesOf(types: readonly string[]): { before: Resource | undefined; after: Resource }[] {
+    return [...this.#changes.values()].filter(({ after }) => types.includes(typeOf(after)))
   }
 
   /** The records whose status this input has changed, and the new ones. */

@@ -12,6 +12,7 @@ import { isEqual, typeOf } from './elements.ts'
 import { withoutEventTime } from './event-time.ts'
 import { originOf } from './keys.ts'
 import { withSentUnits } from './sent-units.ts'
+import { withoutStopTime } from './stop-time.ts'
 import type { Resource } from './view.ts'
 import { withoutDispenses } from './without-dispenses.ts'
 import { withoutGivenDetails, withoutPrescriptionDetails } from './without-dosage-details.ts'
@@ -40,6 +41,7 @@ export const TO_0_5_0: Reductions = {
     MedicationAdministration: withoutGivenDetails,
     MedicationRequest: (request) => ({
       ...withoutPrescriptionDetails(request),
+      ...withoutStopTime(request),
       category: undefined,
     }),
     DocumentReference: withoutDispenses,

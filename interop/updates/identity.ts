@@ -25,6 +25,14 @@ import type { Item, Match } from './item.ts'
 import { DOCUMENTS_KEY, EVENT_TYPES, identityKeys, numberKeys, originOf, visitKey } from './keys.ts'
 import { inferState } from './merge.ts'
 import { mayDifferByName, nameKey, differsByName } from './names.ts'
+import {
+  findRespelledDose,
+  findRespelledOrder,
+  findRespelledReports,
+  isOtherSendersDrug,
+  shareIdentifier,
+} from './order-identity.ts'
+import { compareOrdered } from './ordered.ts'
 import { stateOf, withState } from './state.ts'
 import { isFinal, RANK, rankOf } from './versions.ts'
 import type { Resource } from './view.ts'
@@ -34,8 +42,6 @@ const REPORTS_MAX = 32
 
 /** Whether two values are equal, or one is not stated. */
 const equalOrUnstated = (a: string, b: string): boolean => a === '' || b === '' || a === b
-const sharesNumber = (a: Resource, b: Resource): boolean =>
-  numbersOf(a).length > 0 && numbersOf(b).length > 0 && !haveOtherNumbers(a, b)
 
 /**
  * Whether two resources that share an order number are about the same test. One placer number may
@@ -100,7 +106,10 @@ async function matchMessageResource(
     )
     return { doubts }
   }
-  if (!stored || !type.endsWith('Request')) return { stored }
+  if (!stored && type === 'MedicationAdministration')
+    return { stored: await findRespelledDose(draft, item) }
+  if (!type.endsWith('Request')) return { stored }
+  if (!stored) return { stored: await findRespelledOrder(draft, item, candidates) }
   // An order may be stored twice: with the placer's number alone, and with the filler's alone.
   const doubts = possibleRecords.filter((each) => codeOf(each) && haveOtherNumbers(each, stored))
   return { stored, doubts }
@@ -115,7 +124,8 @@ function isAdmissionWithoutNumber({ resource, hints }: Item): boolean {
 
 /**
  * Chooses among the records that a resource may update. It prefers a document with content, then
- * the same number and code, then the same number. Otherwise it takes the first, or the last visit.
+ * the same number and code or drug, then the same number. Otherwise it takes the first, or the last
+ * visit.
  */
 function chooseBestFit(
   resource: Resource,
@@ -123,12 +133,14 @@ function chooseBestFit(
 ): Resource | undefined {
   const withContent = possibleRecords.find((each) => textAt(each, 'content.attachment.data'))
   if (withContent) return withContent
-  const withSameNumber = possibleRecords.filter((each) => sharesNumber(resource, each))
+  const withSameNumber = possibleRecords.filter((each) => shareIdentifier(resource, each))
   const withSameCode = withSameNumber.find(
     (each) => codeOf(each) === codeOf(resource) && !differsByName(resource, each),
   )
   if (withSameCode) return withSameCode
-  if (withSameNumber.length > 0) return withSameNumber[0]
+  const isSameDrug = (each: Resource): boolean =>
+    typeOf(each) === 'MedicationRequest' && compareOrdered(resource, each) === 'same'
+  if (withSameNumber.length > 0) return withSameNumber.find(isSameDrug) ?? withSameNumber[0]
   return typeOf(resource) === 'Encounter' ? possibleRecords.at(-1) : possibleRecords[0]
 }
 
@@ -287,7 +299,8 @@ const dayOf = (resource: Resource): string => timeOf(resource).slice(0, 10)
 
 /** An allergy is known by its number, or else by its allergen. Only an update changes its code. */
 function isSameAllergy({ resource, hints }: Item, other: Resource): boolean {
-  if (sharesNumber(resource, other)) return hints.isChange === true || codesAgree(resource, other)
+  if (shareIdentifier(resource, other))
+    return hints.isChange === true || codesAgree(resource, other)
   if (haveOtherNumbers(resource, other) || !codesAgree(resource, other)) return false
   // A local code may mean another substance elsewhere, or any free text, so its name must agree
   // too.
@@ -301,7 +314,7 @@ function isSameAllergy({ resource, hints }: Item, other: Resource): boolean {
 function isSameDiagnosisOrProcedure(resource: Resource, other: Resource): boolean {
   if (visitKey(resource) !== visitKey(other) || haveOtherNumbers(resource, other)) return false
   if (!equalOrUnstatedAt('category.coding.code', resource, other)) return false
-  if (sharesNumber(resource, other)) return true
+  if (shareIdentifier(resource, other)) return true
   // A candidate with another code was found through the resource's number, if that has one.
   if (!equalOrUnstated(codeOf(resource), codeOf(other))) return numbersOf(resource).length > 0
   if (differsByName(resource, other) || mayDifferByName(resource, other)) return false
@@ -316,7 +329,7 @@ function isSameImmunization(item: Item, other: Resource): boolean {
   const { resource, hints } = item
   if (!codesAgree(resource, other)) return false
   const isChange = hints.isChange === true
-  if (sharesNumber(resource, other))
+  if (shareIdentifier(resource, other))
     return isChange || equalOrUnstated(dayOf(resource), dayOf(other))
   if (haveOtherNumbers(resource, other) || dayOf(resource) !== dayOf(other)) return false
   if (!sendersAgree(item, other)) return false
@@ -331,9 +344,12 @@ function isSameImmunization(item: Item, other: Resource): boolean {
 
 /**
  * A prescription is known by its numbers. A change or an answer may spell its drug in another way,
- * so another name shows a further drug only in a new order from the same sender.
+ * so another name shows a further drug only in a new order from the same sender, or in the order of
+ * another sender.
  */
-function isSamePrescription({ resource, hints, state }: Item, other: Resource): boolean {
+function isSamePrescription(item: Item, other: Resource): boolean {
+  const { resource, hints, state } = item
+  if (isOtherSendersDrug(item, other)) return false
   // The converter reports an ORC-1 that begins or accepts an order as the claim `placed`.
   const isNewOrder = hints.claims?.['placed'] !== undefined
   const isFurtherDrug =
@@ -354,7 +370,30 @@ async function matchReport(
   const [stored] = atSameTime
   if (stored) return { stored, doubts: atSameTime.filter((each) => haveOtherNumbers(each, stored)) }
   const reportsOfOrder = await draft.find('DiagnosticReport', numberKeys(resource), REPORTS_MAX)
-  return matchReportOfOtherTime(draft, item, reportsOfOrder.filter(isSameTest))
+  const ofTest = reportsOfOrder.filter(isSameTest)
+  const match = matchReportOfOtherTime(draft, item, ofTest)
+  return match.stored ? match : ((await matchRespelledReport(draft, item, ofTest)) ?? match)
+}
+
+/**
+ * Finds a report whose number or code another department has spelled differently. At another time,
+ * only a correction or a cancellation can be its version. `ofTest` have the item's own spelling.
+ */
+async function matchRespelledReport(
+  draft: ChartDraft,
+  item: Item,
+  ofTest: readonly Resource[],
+): Promise<Match | undefined> {
+  const { resource, stamp } = item
+  const reports = (await findRespelledReports(draft, item, REPORTS_MAX)).filter((each) =>
+    hasSameParentResult(draft, item, each),
+  )
+  const atSameTime = reports.filter((each) => isSameTime(resource, each))
+  if (atSameTime.length > 0)
+    return atSameTime.length === 1 ? { stored: atSameTime[0] } : { doubts: atSameTime }
+  const isCorrectionOrCancellation = stamp.rank !== undefined && stamp.rank >= RANK.corrected
+  if (ofTest.length > 0 || !isCorrectionOrCancellation) return undefined
+  return matchReportOfOtherTime(draft, item, reports)
 }
 
 /** Whether two reports follow from the same result (OBR-26, kept as `subId`), or both from none. */

@@ -3,9 +3,22 @@
  *
  * A quote is a result that an order or an ADT message only repeats.
  */
+import { isFiller } from '../../clinical/fillers.ts'
 import { textAt, valuesAt } from '../../clinical/json.ts'
-import { citedIds, codeOf, idOf, msOf, numberOf, numbersOf, timeOf, typeOf } from './elements.ts'
+import {
+  citedIds,
+  codeOf,
+  conceptOf,
+  idOf,
+  msOf,
+  numberOf,
+  numbersOf,
+  timeOf,
+  typeOf,
+} from './elements.ts'
 import type { Coding } from '../fhir/codings.ts'
+import { nameKey } from './names.ts'
+import { orderNumbersOf } from './order-numbers.ts'
 import { digestOf, stateOf } from './state.ts'
 import type { Resource } from './view.ts'
 
@@ -15,6 +28,11 @@ const CODINGS_MAX = 4
 export const EVENT_TYPES = /^(?:Observation|DiagnosticReport|Encounter|Procedure|Immunization)$/
 /** The one key of all original C-CDA documents. */
 export const DOCUMENTS_KEY = 'documents'
+
+/** The one key of the stops and holds of drugs that nobody has placed. */
+export const STRAY_STOPS_KEY = 'stray stops'
+/** The types that an order number identifies. */
+const ORDER_TYPES = /^(?:ServiceRequest|DiagnosticReport|Medication(?:Request|Administration))$/
 
 /** Captures the version of a converter's UUID: 5 for HL7 v2, and 8 for C-CDA. */
 const CONVERTER_UUID = /^[\da-f]{8}-[\da-f]{4}-([58])[\da-f]{3}-8/
@@ -52,6 +70,24 @@ export const numberKeys = (resource: Resource): string[] =>
   numbersOf(resource)
     .slice(0, IDENTIFIERS_MAX)
     .map((number) => `${originOf(resource)} ${number}`)
+/** Keys an order, a report or a dose by its order numbers in any spelling. A dose adds its time. */
+export function orderKeys(resource: Resource): string[] {
+  const type = typeOf(resource)
+  if (!ORDER_TYPES.test(type) || originOf(resource) !== 'message') return []
+  const isDose = type === 'MedicationAdministration'
+  if (isDose && timeOf(resource) === '') return []
+  const time = isDose ? ` ${msOf(timeOf(resource))}` : ''
+  return [...new Set(orderNumbersOf(resource).map(({ value }) => `order ${value}${time}`))]
+}
+/** Keys an order by each number with its code, and with its name. They find it once it is closed. */
+export function orderedKeys(resource: Resource): string[] {
+  if (!typeOf(resource).endsWith('Request') || codeOf(resource) === '') return []
+  const code = isFiller(textAt(conceptOf(resource), 'coding.system'), codeOf(resource))
+    ? ''
+    : codeOf(resource)
+  const subjects = [code, nameKey(resource)].filter(Boolean)
+  return orderKeys(resource).flatMap((key) => subjects.map((each) => `${key} of ${each}`))
+}
 /** Keys a result by its own identifier (OBX-21) within its report. */
 export const instanceKeys = (group: string, result: Resource): string[] =>
   typeOf(result) === 'Observation'
@@ -140,9 +176,19 @@ export function keysOf(resource: Resource): string[] {
 
   const keys = name === undefined ? [] : [name]
   keys.push(...resultKeys, ...numberKeys(resource), ...identityKeys(resource))
+  keys.push(...orderKeys(resource), ...orderedKeys(resource))
+  if (isStrayStop(resource)) keys.push(STRAY_STOPS_KEY)
   for (const key of replacedKeys(resource)) keys.push(`replaces ${key}`)
   if (/^(?:Condition|Procedure)$/.test(type) && origin === 'message') keys.push(visitKey(resource))
   return [...new Set(keys)]
+}
+
+/** Whether a drug is stopped or held, although no sender has placed its order. */
+function isStrayStop(resource: Resource): boolean {
+  if (typeOf(resource) !== 'MedicationRequest') return false
+  const claims = stateOf(resource)?.claims
+  if (!claims || claims.some(({ fact }) => fact === 'placed')) return false
+  return claims.some(({ value }) => /^(?:cancelled|stopped|on-hold)$/.test(value))
 }
 
 /** Keys a member of a report by its code, by its code and time, and by its own identifiers. */

@@ -1,9 +1,9 @@
 /**
  * Derives an order's status from what its placer has asked for, and what its filler has said.
  *
- * A claim is one value that one sender gave for a fact. An order's facts are `placed`, `status`,
- * `dose`, `refused` (a status that the filler refuses) and `reported` (it has a final report). A
- * claim is dropped once its sender says otherwise.
+ * A claim is one value that one sender gave for a fact. An order's facts are `placed`,
+ * `accepted`, `changed`, `status`, `dose`, `starts`, `stops`, `refused` (a status that the filler
+ * refuses) and `reported` (it has a final report). A claim is dropped once its sender says otherwise.
  */
 import { textAt, valuesAt } from '../../clinical/json.ts'
 import {
@@ -16,6 +16,7 @@ import {
 } from './claims.ts'
 import { typeOf } from './elements.ts'
 import type { Claim, Stamp, Stated } from './state.ts'
+import { deriveStop } from './stop-time.ts'
 import { compareStamps } from './versions.ts'
 import type { Resource } from './view.ts'
 
@@ -136,6 +137,12 @@ function decideStatus(order: Resource, claims: readonly Claim[]): string {
   return hasFinalReport && !isStandingOrder(order) ? 'completed' : 'active'
 }
 
+/** Decides the status of a drug whose stop lies ahead. A hold that was not released goes on. */
+function decideStatusUntilStop(claims: readonly Claim[]): string {
+  const open = claimsAbout(claims, 'status').filter(({ value }) => !ENDED.test(value))
+  return latestClaim(open)?.value ?? 'active'
+}
+
 /**
  * Lists the doses that another department has given since the prescriber's last one. It leaves out
  * a dose that the prescriber once ordered, and one in another unit, which cannot be compared.
@@ -180,5 +187,6 @@ export function deriveOrder(merged: Resource, claims: Claim[], versions: Resourc
   ]
   // The reason comes from the first version that has the decided status.
   const { statusReason } = [merged, ...versions].find((each) => each['status'] === status) ?? {}
-  return { status, statusReason, note: note.length > 0 ? note : undefined }
+  const stop = deriveStop(merged, claims, status, () => decideStatusUntilStop(claims))
+  return { ...stop, statusReason, note: note.length > 0 ? note : undefined }
 }

@@ -7,13 +7,28 @@
  */
 import { claimsAbout, sourceStamp } from './claims.ts'
 import { CANDIDATES_MAX, distinctById, type ChartDraft } from './draft.ts'
-import { codeOf, hasFillerNumber, idOf, isEqual, timeOf, typeOf } from './elements.ts'
+import {
+  codeOf,
+  hasFillerNumber,
+  haveOtherNumbers,
+  idOf,
+  isEqual,
+  timeOf,
+  typeOf,
+} from './elements.ts'
 import { isSameOrder } from './identity.ts'
 import type { Item } from './item.ts'
 import { numberKeys } from './keys.ts'
 import { inferState, lastWriterStamp } from './merge.ts'
+import {
+  claimsOn,
+  findByNumber,
+  findOwnOrders,
+  placementIn,
+  shareSender,
+} from './order-identity.ts'
+import { haveSameName } from './ordered.ts'
 import { isStandingOrder } from './order-status.ts'
-import { inferClaims } from './owners.ts'
 import { dropPreliminaries } from './preliminaries.ts'
 import { unlistRetired, updateResultList } from './result-list.ts'
 import { findLegacyResults } from './results.ts'
@@ -31,15 +46,22 @@ const EARLY_REPORTS_MAX = 16
 const isBareOrder = (request: Resource): boolean =>
   typeOf(request) === 'ServiceRequest' && !codeOf(request)
 
-/** Finds the stored records of a type that belong to the same order. */
+/**
+ * Finds the stored records of a type that belong to the same order. If none has its code, a record
+ * with its filler's number and its name counts, since a filler may have codes of its own.
+ */
 export async function findByOrder(
   draft: ChartDraft,
   type: string,
   order: Resource,
   limit?: number,
 ): Promise<Resource[]> {
-  return (await draft.find(type, numberKeys(order), limit)).filter((each) =>
-    isSameOrder(order, each),
+  const found = await draft.find(type, numberKeys(order), limit)
+  const withCode = found.filter((each) => isSameOrder(order, each))
+  if (withCode.length > 0 || !hasFillerNumber(order) || type === typeOf(order)) return withCode
+  return found.filter(
+    (each) =>
+      hasFillerNumber(each) && !haveOtherNumbers(order, each, 'FILL') && haveSameName(order, each),
   )
 }
 
@@ -47,7 +69,7 @@ export async function findByOrder(
 export async function applyBareOrders(draft: ChartDraft, items: readonly Item[]): Promise<Item[]> {
   const remaining: Item[] = []
   for (const item of items) {
-    const requests = isBareOrder(item.resource) ? await findRequests(draft, item.resource) : []
+    const requests = isBareOrder(item.resource) ? await findRequests(draft, item) : []
     if (requests.length === 0) remaining.push(item)
     for (const request of requests) {
       draft.assignRecordId(item.resource, idOf(request))
@@ -58,10 +80,31 @@ export async function applyBareOrders(draft: ChartDraft, items: readonly Item[])
   return remaining
 }
 
-async function findRequests(draft: ChartDraft, order: Resource): Promise<Resource[]> {
+/**
+ * Finds the requests that a bare ORC names. Another spelling of the number counts only for an order
+ * of the same sender. A sender that has placed an order with this number does not mean another's.
+ */
+async function findRequests(draft: ChartDraft, item: Item): Promise<Resource[]> {
   const types = ['ServiceRequest', 'MedicationRequest']
-  const lookups = types.map((type) => findByOrder(draft, type, order, CANDIDATES_MAX))
-  return (await Promise.all(lookups)).flat()
+  const lookups = types.map((type) => findByOrder(draft, type, item.resource, CANDIDATES_MAX))
+  let requests = (await Promise.all(lookups)).flat()
+  if (requests.length === 0)
+    requests = (await Promise.all(types.map((type) => findOwnOrders(draft, type, item)))).flat()
+  const isSender = (claim: Claim | undefined): boolean => claim?.by === item.stamp.by
+  const isPlacer = requests.some((each) => isSender(placementIn(claimsOn(each))))
+  return isPlacer ? requests.filter((each) => claimsOn(each).some(isSender)) : requests
+}
+
+/** Finds the bare ORCs that name a request, and arrived before it. */
+async function findEarlyBareOrders(draft: ChartDraft, request: Resource): Promise<Resource[]> {
+  const claims = claimsOn(draft.current(request))
+  const exact = await findByOrder(draft, 'ServiceRequest', request, CANDIDATES_MAX)
+  const respelled = (await findByNumber(draft, 'ServiceRequest', request, false)).filter(
+    (each) => isBareOrder(each) && shareSender(claims, claimsOn(each)),
+  )
+  return distinctById([...exact, ...respelled]).filter(
+    (each) => isBareOrder(each) && idOf(each) !== idOf(request),
+  )
 }
 
 /** Gives a request the status, numbers and labels of a bare ORC. */
@@ -78,9 +121,8 @@ function amendRequest(
  * Applies to a request the bare ORCs that arrived before it, and then cancels or links its reports.
  */
 export async function propagateFromRequest(draft: ChartDraft, request: Resource): Promise<void> {
-  for (const resource of await findByOrder(draft, 'ServiceRequest', request, CANDIDATES_MAX)) {
-    if (!isBareOrder(resource) || idOf(resource) === idOf(request)) continue
-    for (const claim of inferClaims(resource, inferState(resource))) {
+  for (const resource of await findEarlyBareOrders(draft, request)) {
+    for (const claim of claimsOn(resource)) {
       const hints = { claims: { [claim.fact]: [claim.value] } }
       amendRequest(draft, request, { resource, stamp: claim, hints })
     }

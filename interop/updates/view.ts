@@ -17,10 +17,10 @@ export interface ChartView {
   /** The version before the current one. */
   previous?(reference: string): Promise<Resource | undefined>
   /**
-   * Lists a whole type. The rules need this only for Patients, allergies, and reports after a FHIR
-   * cancellation.
+   * Lists a whole type. The rules need this only for Patients, allergies, reports after a FHIR
+   * cancellation, and an update that finds no record. With a limit, only the newest are needed.
    */
-  all(type: string): Promise<readonly Resource[]>
+  all(type: string, limit?: number): Promise<readonly Resource[]>
 }
 
 export interface Update {

@@ -113,7 +113,8 @@ async function applied(conversions: Iterable<Conversion>): Promise<Entry[]> {
         .slice(-limit)
         .map((one) => parsed(one)!)
     const get = async (record: string) => parsed(stored.get(`${source} ${record}`))
-    const { resources } = await applyUpdate(conversion, { get, find, all: find })
+    const all = (type: string, limit?: number): Promise<Json[]> => find(type, undefined, limit)
+    const { resources } = await applyUpdate(conversion, { get, find, all })
     for (const text of resources.map((each) => JSON.stringify(each))) {
       const json = JSON.parse(text) as Json
       const record = `${textAt(json, 'resourceType')}/${textAt(json, 'id')}`
