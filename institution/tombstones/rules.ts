@@ -16,7 +16,7 @@ import { dateFacets } from '../../interop/fhir/facets.ts'
 import { mainCodings } from '../../interop/fhir/fields.ts'
 import { codeOf } from '../../interop/updates/elements.ts'
 import { halvesOf, PANEL } from '../../interop/updates/halves.ts'
-import { identityKeys, numberKeys, originOf } from '../../interop/updates/keys.ts'
+import { identityKeys, numberKeys, orderedKeys, originOf } from '../../interop/updates/keys.ts'
 import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
 import {
   flagsOf,
@@ -99,6 +99,7 @@ export class RemovedRecords implements Tombstones {
       this.#removedCiters(arrival).find(barsItsFile) ??
       this.#withIdentifier(arrival).find(barsUnlessNewer) ??
       this.#mergedFrom(arrival).find(barsUnlessNewer) ??
+      this.#respelledOrders(arrival).find(barsUnlessNewer) ??
       this.#erasedPrescriptions(arrival).find(barsUnlessNewer) ??
       this.#erasedVersions(arrival, record).find(barsUnlessNewer) ??
       this.#alikeWithoutFingerprints(arrival).find(barsUnlessNewer)
@@ -142,6 +143,17 @@ export class RemovedRecords implements Tombstones {
       .flatMap((tag) => everTagged(this.#log, tag))
       .filter((entry) => entry.history.length > 1 && isRemoved(newestOf(entry)))
       .filter((entry) => entry.reason !== 'duplicate' && isSameRecord(entry) && isOld(entry))
+  }
+
+  /**
+   * Lists the orders that were erased or were another patient's, and have the arrival's drug or test
+   * and its number in any spelling.
+   */
+  #respelledOrders({ type, json }: Arrival): ChartEntry[] {
+    return orderedKeys(json)
+      .flatMap((key) => everTagged(this.#log, this.#tagOf(keyed(`${type} ${key}`))))
+      .map(newestOf)
+      .filter((entry) => isRemoved(entry) && !this.#mayBeCorrected(entry))
   }
 
   /**

@@ -15,7 +15,13 @@ import { isClosed as isRestricted } from '../../interop/fhir/import/spread.ts'
 import { codeOf, hasFillerNumber, idOf, timeOf, typeOf } from '../../interop/updates/elements.ts'
 import { withoutEventTime } from '../../interop/updates/event-time.ts'
 import { codesOfForm, distinctForms } from '../../interop/updates/identity-form.ts'
-import { identityKeys, isNeverMerged, numberKeys, originOf } from '../../interop/updates/keys.ts'
+import {
+  identityKeys,
+  isNeverMerged,
+  numberKeys,
+  orderedKeys,
+  originOf,
+} from '../../interop/updates/keys.ts'
 import { stateOf } from '../../interop/updates/state.ts'
 import type { Resource } from '../../interop/updates/view.ts'
 import type { TagMeaning } from '../../privacy/tags.ts'
@@ -158,6 +164,7 @@ function listSearches(resource: Resource, codes: Codes): TagMeaning[][] {
   return [
     [instanceOf(`${type}/${idOf(resource)}`), ...code, ...day],
     ...keys.map((key) => [keyed(`${type} ${key}`), ...code, ...day]),
+    ...orderedKeys(resource).map((key) => [keyed(`${type} ${key}`)]),
     ...orderKeys(resource).map((key) => [keyed(`ServiceRequest ${key}`), ...code]),
   ]
 }

@@ -71,6 +71,33 @@ t.test('a resend stores nothing, and a withdrawn value is not merged back', long
   t.notOk((await values(account)).includes(6.8))
 })
 
+t.test("a pharmacy's stop reaches its order, and brings back no erased one", long(), async (t) => {
+  const number = newNumber()
+  const order = (sender, control, placer, drug) =>
+    message('OMP^O09', number, `ORC|${control}|${placer}`, `RXO|${drug}^L|5||mg`).replace(
+      'OMP|Birchfield',
+      sender,
+    )
+  const statuses = async () =>
+    (await search(account, 'MedicationRequest')).map(({ status }) => status).sort()
+  const { account } = await send(order('EHR|Main', 'NW', '1', 'W^Warfarin'))
+  const [erased] = await search(account, 'MedicationRequest')
+  await eraseRecords(hospital.client, [fromHex(erased.id)], { subject: account })
+  await send(order('RX|Pharmacy', 'DC', '1', '77^Warfarin'))
+  t.same(await statuses(), [])
+
+  await send(order('EHR|Main', 'NW', '2', 'D^Digoxin'))
+  await send(order('RX|Pharmacy', 'DC', '2', '78^Digoxin'))
+  t.same(await statuses(), ['stopped'])
+
+  await send(order('EHR|Main', 'NW', '3', 'M^Metformin'))
+  await send(message('ORM^O01', number, 'ORC|DC|3'))
+  const read = async (operation) =>
+    JSON.stringify((await fhir(1, 'GET', `Patient/${toHex(account)}/${operation}`)).json)
+  for (const operation of ['$summary', '$conflicts'])
+    t.match(await read(operation), /Records disagree: Metformin[^"]*, but Cancelled/, operation)
+})
+
 t.test('a writer that is overtaken computes its update again', long(), async (t) => {
   const number = newNumber()
   const here = withOldCustodian()
