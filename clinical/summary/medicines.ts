@@ -73,9 +73,9 @@ export function disputesMedicine(other: RecordFacts, lead: RecordFacts, nowMs: n
   if (!isStopped) return false
 
   if (reasons.some((each) => !ROUTINE.test(each))) {
-    // So does a stop for another special reason, unless the same source says on which day it came.
-    const isDatedBySameSource = other.source === lead.source && lastDayOf(other.json!) !== ''
-    return isDatedBySameSource ? disputes(other, lead, nowMs) : true
+    // So does a stop for another special reason, unless the same source says that it came earlier.
+    const isEarlier = other.source === lead.source && Date.parse(lastDayOf(other.json!)) <= lead.ms
+    return isEarlier ? disputes(other, lead, nowMs) : true
   }
   return !isWardStopOfHomeMedicine(other, lead) && disputes(other, lead, nowMs)
 }

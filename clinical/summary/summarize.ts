@@ -7,6 +7,7 @@ import { isFromPatientsApplication } from '../origin.ts'
 import { dateWords } from '../values.ts'
 import { text } from '../words/words.ts'
 import { withVitalMarks } from '../vital-marks.ts'
+import { findOrderConflicts, isDoubtedOrder } from './doubted-orders.ts'
 import { bloodGroupLine, contactLines } from './heading.ts'
 import { summaryKindOf } from '../lasting-devices.ts'
 import { buildConflict, firstOfEach, toSource } from './lines.ts'
@@ -26,7 +27,7 @@ const typeOf = ({ json }: Entry): string => textAt(json, 'resourceType')
 
 /** Whether the summary reads a record. It leaves out the data of watches and of patients' applications. */
 export function isSummarized(entry: Entry): boolean {
-  if (isCited(entry)) return true
+  if (isCited(entry) || isDoubtedOrder(entry.json)) return true
   const isClinical =
     SUMMARIZED_TYPES.test(typeOf(entry)) &&
     !isDeviceData(entry) &&
@@ -135,12 +136,13 @@ export function buildSummary({ readings, links }: ReadChart, options: ReadOption
     summarizeMedicines(medicines, nowMs),
     summarizeResults(remaining, links, options),
   ])
+  const orderConflicts = findOrderConflicts(newestFirst, lists.conflicts, nowMs)
   // A record that is in two lists ends, or is disputed, in both. It is reported once.
   const keyOf = (line: Line): string => `${line.text} ${line.records[0]?.record}`
   return {
     patient,
     ...lists,
-    conflicts: firstOfEach(lists.conflicts, keyOf),
+    conflicts: firstOfEach([...lists.conflicts, ...orderConflicts], keyOf),
     notes: [...prohibitions.toReversed(), ...lists.notes],
     past: firstOfEach(lists.past, keyOf),
   }

@@ -1,11 +1,13 @@
 /**
  * Finds where the sources of one person's records contradict or repeat each other. The rules for
- * contradictions are the summary's. A source is not compared with itself.
+ * contradictions are the summary's. A source is not compared with itself, except in the orders that
+ * the update rules have marked.
  */
 import { hasFlag, read, type RecordFacts } from '../../clinical/facts.ts'
 import type { ReadOptions } from '../../clinical/flags.ts'
 import { distinct, isObject, textAt, valuesAt } from '../../clinical/json.ts'
 import { DETAILS, DIFFERS, disagree } from '../../clinical/patient.ts'
+import { isDoubtedOrder } from '../../clinical/summary/doubted-orders.ts'
 import { firstOfEach, displayName } from '../../clinical/summary/lines.ts'
 import { isBloodGroup, findConflictingResults } from '../../clinical/summary/results.ts'
 import { readAll, buildSummary } from '../../clinical/summary/summarize.ts'
@@ -44,6 +46,8 @@ export interface Conflict {
 
 interface Finding extends Omit<Conflict, 'references'> {
   readonly records: readonly Recorded[]
+  /** Whether it is about an order that an update may have missed. */
+  readonly isMarked?: boolean
 }
 type Recorded = Pick<RecordFacts, 'source' | 'record'>
 
@@ -77,7 +81,7 @@ export function findConflicts(
       return buildFinding('observation-value', headline, same, ({ value }) => value)
     }),
     ...findDuplicates(readings),
-  ].filter(spansSources)
+  ].filter((each) => each.isMarked || spansSources(each))
   const positions = new Map(entries.map((each, at) => [keyOf(each), at]))
   return firstOfEach(findings, ({ kind, records }) => kind + records.map(keyOf).join()).map(
     ({ kind, records, message }) => {
@@ -156,7 +160,8 @@ function summaryFindings({ conflicts }: Summary, readings: readonly RecordFacts[
       return [{ kind: 'allergy', records, message: `${headline}${statements}.` }]
     }
     const isDrug = records.some((each) => each.kind === 'medicines')
-    return [{ kind: isDrug ? 'medication' : 'status', records, message: `${text}.` }]
+    const isMarked = records.some(({ json }) => isDoubtedOrder(json))
+    return [{ kind: isDrug ? 'medication' : 'status', records, isMarked, message: `${text}.` }]
   })
 }
 
