@@ -7,11 +7,12 @@ import { CLINICAL_NOTE } from '../us-core.ts'
 import { encounter } from './care.ts'
 import { concept, identifiers, isEmpty } from './datatypes.ts'
 import { checkLimit } from './limits.ts'
-import { Output, type Fields } from './output.ts'
+import { Output, type Fields, type Reference } from './output.ts'
 import { addAuthors, addOrganization, addPractitioner, mapPatient } from './parties.ts'
 import { Narrative, resource, STATEMENT, withLabels, type Scope } from './scope.ts'
 import { mapSections, markingsIn } from './sections.ts'
 import { dateTime, mapPeriod, zoneOf } from './time.ts'
+import { Visits } from './visits.ts'
 import { all, attribute, descendants, first, parseXml, textOf, type Element } from './xml.ts'
 
 export { looksLikeCcda } from './detect.ts'
@@ -60,8 +61,11 @@ export function convertCcda(
   const salt = lacksIdentifier ? sha256Hex(bytes) : ''
   const scope = { ...header, patient: output.addOnce(person, salt) }
   const recorded = dateTime(scope, first(document, 'effectiveTime'))
-  const documentReference = mapDocument(scope, document, bytes, recorded)
-  output.addOnce(documentReference)
+  const visits = new Visits(output)
+  const original = output.addOnce(
+    mapDocument(scope, document, { bytes, created: recorded, visits }),
+  )
+  visits.finish(original)
   for (const path of UNMAPPED_HEADER) {
     all(document, path).forEach(() => output.skip(`header ${path.split('/').at(-1)}`))
   }
@@ -105,11 +109,16 @@ function patientRole(document: Element): Element {
 function mapDocument(
   scope: Scope,
   document: Element,
-  bytes: Uint8Array,
-  created: string | undefined,
+  { bytes, created, visits }: { bytes: Uint8Array; created: string | undefined; visits: Visits },
 ): Fields {
   const visit = first(document, 'componentOf/encompassingEncounter')
   const mappedVisit = visit && encounter(scope, visit)
+  const addVisit = (): Reference[] => {
+    if (!mappedVisit) return []
+    const reference = scope.output.add(mappedVisit)
+    visits.addMention(reference, visit, 'header')
+    return [reference]
+  }
   const title = textOf(first(document, 'title'))
   const custodian = first(document, CUSTODIAN)
   const original = {
@@ -134,9 +143,9 @@ function mapDocument(
     description: title,
     content: [{ attachment: original }, { attachment: readNonXmlBody(scope, document) }],
     context: {
-      encounter: [mappedVisit && scope.output.add(mappedVisit)],
+      encounter: addVisit(),
       period: mapPeriod(scope, first(document, 'documentationOf/serviceEvent/effectiveTime')),
-      related: mapSections(scope, document),
+      related: mapSections(scope, document, visits),
     },
   })
 }

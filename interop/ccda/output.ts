@@ -30,7 +30,7 @@ export function decimal(text = ''): object | undefined {
 }
 
 export class Output {
-  readonly #entries = new Map<string, string>()
+  readonly #resources = new Map<string, Fields>()
   readonly #repeats = new Map<string, number>()
   readonly #unmapped = new Map<string, number>()
   readonly #warnings = new Map<string, number>()
@@ -46,10 +46,22 @@ export class Output {
     const { resourceType, ...identity } = identityForm(fields, 'document')
     const id = uuidOf(salt + JSON.stringify([resourceType, identity]))
     const fullUrl = `urn:uuid:${id}`
-    const entry = { fullUrl, resource: { resourceType, id, ...withAbsentReasons(fields) } }
-    this.#entries.set(fullUrl, JSON.stringify(entry))
-    checkLimit('resourceCountMax', this.#entries.size)
+    this.#resources.set(fullUrl, { resourceType, id, ...fields })
+    checkLimit('resourceCountMax', this.#resources.size)
     return { reference: fullUrl }
+  }
+
+  get(reference: string): Fields {
+    return this.#resources.get(reference)!
+  }
+
+  /** Changes a resource, which keeps its id. */
+  replace(reference: string, resource: Fields): void {
+    this.#resources.set(reference, resource)
+  }
+
+  remove(reference: string): void {
+    this.#resources.delete(reference)
   }
 
   /** Adds a statement. Two equal ones without an identifier are two, such as two doses in a day. */
@@ -70,7 +82,9 @@ export class Output {
   }
 
   finish(): Pick<Conversion, 'bundle' | 'unmapped' | 'warnings'> {
-    const entries = [...this.#entries.values()].join(',\n')
+    const entries = [...this.#resources]
+      .map(([fullUrl, each]) => JSON.stringify({ fullUrl, resource: withAbsentReasons(each) }))
+      .join(',\n')
     const lines = (counts: Map<string, number>): string[] =>
       [...counts].map(([what, count]) => `${what} (${count})`)
     return {

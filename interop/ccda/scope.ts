@@ -43,6 +43,8 @@ export interface Scope {
   readonly table?: Table
   /** The act or organizer around the statement. */
   readonly parent?: Parent
+  /** The statements that may name the visit of those in this place. */
+  readonly visitNames?: readonly Element[] | undefined
 }
 
 /** FHIR's limit on a string. */

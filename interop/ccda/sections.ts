@@ -19,6 +19,7 @@ import {
 } from './scope.ts'
 import { Table } from './table.ts'
 import { SECTION, TEMPLATE } from './templates.ts'
+import { visitNamesIn, type Visits } from './visits.ts'
 import { all, attribute, descendants, first, textOf, type Element } from './xml.ts'
 
 type Mapping = (scope: Scope, statement: Element) => Fields | undefined
@@ -69,6 +70,7 @@ const OBSERVATIONS_BY_SECTION: Readonly<Record<string, Mapping>> = {
   [SECTION.problems]: condition,
   [SECTION.allergies]: allergy,
 }
+const VISIT_NAMES_MAX = 32
 const FAMILY_HISTORY = '10157-6'
 /** The moods that are mapped, beside a goal: an event, and the ways to intend, request or propose one. */
 const MAPPED_MOOD = /^(?:EVN|INT|RQO|PRP|PRMS|ARQ|APT)$/
@@ -137,6 +139,15 @@ function asParent(statement: Element): Parent {
   }
 }
 
+/** Notes what names a statement's visit. An encounter inside it overrules one around it. */
+function withVisitNames(scope: Scope, statement: Element): Scope {
+  if (statement.name === 'encounter') return { ...scope, visitNames: [statement] }
+  const names = visitNamesIn(statement)
+  if (names.length === 0) return scope
+  const inherited = names.some(({ name }) => name === 'encounter') ? [] : (scope.visitNames ?? [])
+  return { ...scope, visitNames: [...inherited, ...names].slice(0, VISIT_NAMES_MAX) }
+}
+
 /**
  * Names a section in the report. Only a well-formed code or OID is quoted, since the report must
  * hold no free text.
@@ -165,9 +176,22 @@ const resultsIn = (reports: readonly Fields[]): Reference[] => [
   ...new Set(reports.flatMap((each) => (each['result'] ?? []) as Reference[])),
 ]
 
+/** Holds what a mapped statement says about visits, until it is added. It stays out of the JSON. */
+const ORIGIN = Symbol('origin')
+interface Origin {
+  readonly statement: Element
+  readonly scope: Scope
+}
+type Mapped = Fields & { readonly [ORIGIN]?: Origin }
+
 /** Adds the resources of sections to the output, and collects the references to them in `added`. */
 class Walker {
   readonly added: Reference[] = []
+  readonly #visits: Visits
+
+  constructor(visits: Visits) {
+    this.#visits = visits
+  }
 
   section(outer: Scope, section: Element): void {
     const code = attribute(section, 'code', 'code')
@@ -188,22 +212,36 @@ class Walker {
   }
 
   #add(scope: Scope, resources: readonly Fields[]): Reference[] {
-    const references = joinBloodPressures(resources).map((each) => scope.output.add(each))
-    for (const reference of references) this.added.push(reference)
-    return references
+    return joinBloodPressures(resources).map((each: Mapped) => {
+      const reference = scope.output.add(each)
+      this.added.push(reference)
+      // A blood pressure has its origin in the halves of which it was made.
+      const parts = [each, ...((each['component'] ?? []) as Mapped[])]
+      const origin = parts.map((part) => part[ORIGIN]).find(Boolean)
+      if (each['resourceType'] === 'Encounter')
+        this.#visits.addMention(
+          reference,
+          origin!.statement,
+          origin!.scope.parent ? 'entry' : 'list',
+        )
+      else if (origin?.scope.visitNames) this.#visits.addEntry(reference, origin.scope.visitNames)
+      return reference
+    })
   }
 
   /** Returns the statement's own resources, for the caller to add. Nested ones are added here. */
-  #mapStatement(scope: Scope, statement: Element): Fields[] {
+  #mapStatement(outer: Scope, statement: Element): Fields[] {
+    const scope = withVisitNames(outer, statement)
     if (isGroup(statement) && !isNegated(statement) && !first(statement, 'subject'))
       return this.#mapGroup(scope, statement)
     const hasNoInformation = statement.attributes['nullFlavor'] && !isNegated(statement)
     const mapping = hasNoInformation ? undefined : chooseMapping(scope, statement)
-    const mapped = mapping?.(scope, statement)
-    if (mapped === undefined) {
+    const fields = mapping?.(scope, statement)
+    if (fields === undefined) {
       skip(scope, statement)
       return []
     }
+    const mapped: Mapped = { ...fields, [ORIGIN]: { statement, scope } }
     // What lies in a relative's history, a plan or a denial is not a fact about the patient, so
     // the statements nested in it get no resources.
     const isFact = isEvent(statement) && !isNegated(statement) && !isNullified(scope, statement)
@@ -246,7 +284,11 @@ class Walker {
     // A culture's organizer holds the organism, and another organizer with its susceptibilities.
     for (const each of resultsIn(others)) results.push(each)
     if (results.length === 0 && group.attributes['nullFlavor']) return others
-    return [...others, report(scope, group, results)]
+    const panel: Mapped = {
+      ...report(scope, group, results),
+      [ORIGIN]: { statement: group, scope },
+    }
+    return [...others, panel]
   }
 
   /** Maps the nested statements, except those already used and those whose relationship is negated. */
@@ -256,7 +298,10 @@ class Walker {
         .filter(isNegated)
         .flatMap(({ content }) => content),
     )
-    const inner = { ...scope, parent: asParent(parent) }
+    // A visit holds for the members of a group, but not for an entry's reasons or reactions.
+    const passesVisitOn = parent.name === 'encounter' || isGroup(parent)
+    const visitNames = passesVisitOn ? scope.visitNames : undefined
+    const inner = { ...scope, parent: asParent(parent), visitNames }
     return statementsIn(parent).flatMap((each) => {
       if (scope.used.has(each)) return []
       if (!negatedStatements.has(each)) return this.#mapStatement(inner, each)
@@ -267,8 +312,8 @@ class Walker {
 }
 
 /** Adds the resources of all sections, and returns the references to them. */
-export function mapSections(scope: Scope, document: Element): Reference[] {
-  const walker = new Walker()
+export function mapSections(scope: Scope, document: Element, visits: Visits): Reference[] {
+  const walker = new Walker(visits)
   for (const section of all(document, 'component/structuredBody/component/section')) {
     walker.section(scope, section)
   }

@@ -13,6 +13,7 @@ export const TEMPLATE = {
   procedureAct: '22.4.12',
   procedureObservation: '22.4.13',
   supplyOrder: '22.4.17',
+  entryReference: '22.4.122',
   indication: '22.4.19',
   instruction: '22.4.20',
   vitalSign: '22.4.27',

@@ -6,6 +6,7 @@ import type { Header } from './ack.ts'
 import type { Chart } from './chart.ts'
 import { clinicalSystem, CODE_POSITIONS, concept, localUri, mappedCodings } from './codes.ts'
 import { clinician, entityIdentifier, identifierKey } from './datatypes.ts'
+import { NO_DOCUMENT_NUMBER, numberInLaterComponent } from './document-number.ts'
 import { withStandardType } from './document-types.ts'
 import { mapAttachments } from './files.ts'
 import { table, type Element } from './json.ts'
@@ -32,13 +33,18 @@ export function mapDocument(chart: Chart): void {
   const texts = observations.filter((obx) => TEXT_TYPES.has(valueType(obx)))
   const title = txa.first(25).text().trim() || txa.first(2).whole(2) || txa.first(16).whole(1)
   const attachments = mapContent(chart, observations, textWithHeadings(texts), title)
-  const number = entityIdentifier(txa.first(12), facility, 'document')
-  const parent = entityIdentifier(txa.first(13), facility, 'document')
+  const standardNumber = entityIdentifier(txa.first(12), facility, 'document')
+  const number = standardNumber ?? numberInLaterComponent(txa.first(12), facility)
+  const parent =
+    entityIdentifier(txa.first(13), facility, 'document') ??
+    numberInLaterComponent(txa.first(13), facility)
+  if (number === undefined) chart.warnings.add(NO_DOCUMENT_NUMBER)
   const isCancelled = event === 'T11' || txa.get(19) === 'CA'
   const status = txa.get(19) === 'OB' ? 'superseded' : 'current'
   // A notice only announces a document, and has a key of its own.
   const isNotice = attachments.length === 0 && !isCancelled && status === 'current'
-  const key = [identifierKey(number) ?? chart.digest, isNotice ? 'notice' : 'content']
+  // The key gives the id, which must stay as released. The update rules find a note by its number.
+  const key = [identifierKey(standardNumber) ?? chart.digest, isNotice ? 'notice' : 'content']
   const hasContent = attachments.length > 0
   const shown = hasContent ? attachments : [{ title: title || 'No content' }]
   const relationCode = relationOfEvent(event)

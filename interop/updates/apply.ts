@@ -23,6 +23,7 @@ import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { Conversion } from '../conversion.ts'
 import { parseWithDecimals } from '../fhir/decimals.ts'
 import { isDocumentOnly } from '../fhir/originals.ts'
+import { withoutClosedParts } from './closed-parts.ts'
 import { ChartDraft, isPossibleDuplicate } from './draft.ts'
 import { idOf, typeOf, valueOf } from './elements.ts'
 import { replaceItems, toItem, type Item } from './item.ts'
@@ -56,7 +57,7 @@ export async function applyUpdate(conversion: Conversion, view: ChartView): Prom
   applyPatient(draft, patient, patients.at(-1), conversion)
   const sent = incoming
     .filter((each) => !isNeverMerged(each))
-    .map((each) => toItem(each, conversion))
+    .map((each) => toItem(withoutClosedParts(view, each), conversion))
   const remaining = isMessage ? await applyBareOrders(draft, sent) : sent
   const matched = await matchToRecords(draft, withTimelines(remaining, conversion))
   const merged = matched.map((item) => mergeIntoRecord(draft, item))

@@ -10,7 +10,9 @@ import type { Coding } from '../fhir/codings.ts'
 import { mainCodings } from '../fhir/fields.ts'
 import { isEqual, typeOf } from './elements.ts'
 import { withoutEventTime } from './event-time.ts'
+import { WITHOUT_VISIT, withMentionsCited, withoutOtherMentions } from './joined-visits.ts'
 import { originOf } from './keys.ts'
+import { withoutLaterComponentNumbers } from './note-numbers.ts'
 import { withSentUnits } from './sent-units.ts'
 import { withoutStopTime } from './stop-time.ts'
 import type { Resource } from './view.ts'
@@ -44,9 +46,16 @@ export const TO_0_5_0: Reductions = {
       ...withoutStopTime(request),
       category: undefined,
     }),
-    DocumentReference: withoutDispenses,
+    DocumentReference: (document) => ({
+      ...withoutDispenses(document),
+      ...withoutLaterComponentNumbers(document),
+    }),
   },
-  document: {},
+  document: {
+    ...WITHOUT_VISIT,
+    DocumentReference: withMentionsCited,
+    Encounter: withoutOtherMentions,
+  },
 }
 
 /** Leads from what release 0.5.0 stored to what 0.4.0 stored. Both are released, so it is frozen. */

@@ -22,6 +22,7 @@ import {
 } from './elements.ts'
 import { identityForm } from './identity-form.ts'
 import type { Item, Match } from './item.ts'
+import { mayBeOneVisit, startTogether } from './joined-visits.ts'
 import { DOCUMENTS_KEY, EVENT_TYPES, identityKeys, numberKeys, originOf, visitKey } from './keys.ts'
 import { inferState } from './merge.ts'
 import { mayDifferByName, nameKey, differsByName } from './names.ts'
@@ -76,6 +77,8 @@ export async function findRecord(
     ? await matchMessageResource(draft, item, candidates, byId)
     : await matchDocumentEntry(draft, resource, candidates, keys.some(isReused))
   if (match.stored) return match
+  const visit = isMessage || type !== 'Encounter' ? undefined : await findVisit(draft, resource)
+  if (visit) return { stored: await withDocumentTime(draft, visit) }
   const recoded = await findRecoded(draft, item, isReused)
   return recoded ? { doubts: [recoded] } : match
 }
@@ -161,6 +164,19 @@ async function matchDocumentEntry(
     : candidates.find((each) => isEqual(distinguishingDetails(each), distinguishingDetails(entry)))
   if (found) return { stored: await withDocumentTime(draft, found) }
   return hasReusedKey ? {} : { doubts: candidates }
+}
+
+/**
+ * Finds the visit that an earlier document named with less detail, or with more. One that was
+ * withdrawn or erased must not return as a version of another record.
+ */
+async function findVisit(draft: ChartDraft, visit: Resource): Promise<Resource | undefined> {
+  const keys = [visit, identityForm(visit)].flatMap(identityKeys)
+  if (keys.some((key) => draft.view.hasClosed?.('Encounter', key))) return undefined
+  const [record, secondRecord] = (await draft.find('Encounter', numberKeys(visit), CANDIDATES_MAX))
+    .filter((each) => draft.isMatchable(each))
+    .filter((each) => startTogether(visit, each) && mayBeOneVisit(visit, each))
+  return secondRecord ? undefined : record
 }
 
 /**

@@ -29,8 +29,9 @@ const SHOWN_MAX = 20
  * The resources that a source newly gives, or no longer gives, such as `RDS^O13: MedicationDispense`.
  * No reduction can undo that. List one only with a test which shows that erased content stays out,
  * as `withImplants` in institution/tombstones/consult.ts keeps out the Device of an erased Procedure.
+ * visits-and-notes.test.ts shows it for the mentions of a visit.
  */
-const ADDED_OR_DROPPED: readonly string[] = ['RDS^O13: MedicationDispense']
+const ADDED_OR_DROPPED: readonly string[] = ['C-CDA: Encounter', 'RDS^O13: MedicationDispense']
 /** Release 0.4.0 read fewer columns of a table, and no reduction can tell which. See ADR 0173. */
 const hasNoReduction = (source: string, version: string): boolean =>
   version === '0.4.0' && source.startsWith('C-CDA with dose columns')

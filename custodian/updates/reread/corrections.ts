@@ -10,7 +10,13 @@ import { isDeepStrictEqual } from 'node:util'
 import { deniedBy } from '../../../clinical/denials.ts'
 import { textAt, textsAt, valuesAt } from '../../../clinical/json.ts'
 import { asObject } from '../../../interop/fhir/json.ts'
-import { codeOf, idOf, statusConcept, typeOf } from '../../../interop/updates/elements.ts'
+import {
+  codeOf,
+  idOf,
+  numbersOf,
+  statusConcept,
+  typeOf,
+} from '../../../interop/updates/elements.ts'
 import { isNeverMerged } from '../../../interop/updates/keys.ts'
 import { describeAllergy, isActive } from '../../../interop/updates/lists.ts'
 import { ALL_FIELDS, lastWriterStamp } from '../../../interop/updates/merge.ts'
@@ -240,6 +246,8 @@ function findRelatedIds(
 
 function typedCodes(resource: Resource): string[] {
   const codes = [codeOf(resource), ...textsAt(resource, 'component.code.coding.code')]
+  // The mentions of one visit share a number, and may have other codes or none.
+  if (typeOf(resource) === 'Encounter') codes.push(...numbersOf(resource))
   return codes.map((code) => typeOf(resource) + code)
 }
 
