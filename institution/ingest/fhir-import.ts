@@ -26,9 +26,10 @@ import { ImportRun, PATIENTS_AT_ONCE } from '../writes/import-run.ts'
 import type { ImportCounts, RunCallbacks } from '../writes/run-options.ts'
 import type { Institution } from '../core/institution.ts'
 import { withCustodian } from '../core/with-custodian.ts'
-import { canPack } from '../charts/stored-chart.ts'
+import { canPack, readStoredChart } from '../charts/stored-chart.ts'
 import { ERASED_PERSON, isErasedPerson } from '../tombstones/consult.ts'
 import { parseResource } from '../tombstones/fingerprints.ts'
+import { DOUBLED_ADVICE, findDoubled } from './doubled-records.ts'
 import { importConversions, type ConversionOptions } from './import-conversions.ts'
 import { storeExport } from './store-fhir.ts'
 
@@ -41,6 +42,11 @@ export interface FhirImportOptions extends ConversionOptions, RunCallbacks {
   readonly flush?: boolean
   /** Enrols the unknown patients of FHIR input, each under this lock. Default: they are skipped. */
   readonly enrolUnder?: EnrolmentLock
+  /**
+   * Gets the warning that charts have some of the resources from another source, before any record
+   * is stored. It may throw to stop the import. The result has the warning too.
+   */
+  readonly onDoubled?: (warning: string) => void | Promise<void>
 }
 
 export interface FhirImportResult {
@@ -94,6 +100,7 @@ export async function importFhir(
   const job: ImportJob = { institution: parts, run, plan, options, shared, isPacked, hasUpdates }
 
   const routing = await routeFhirPatients(job)
+  const doubledWarnings = await warnOfDoubled(job, routing.routes)
   await storeFhirPatients(job, routing.routes)
   const updates = hasUpdates ? await importConversions(run, plan, options) : undefined
 
@@ -101,6 +108,7 @@ export async function importFhir(
   const unrouted = [...new Map(skippedPatients.map((each) => [each.patient, each])).values()]
   const warnings = [
     ...routing.warnings,
+    ...doubledWarnings,
     ...(updates?.warnings ?? []),
     ...(await warnOfErased(job, unrouted)),
   ]
@@ -149,6 +157,27 @@ async function routeFhirPatients(job: ImportJob): ReturnType<typeof routePatient
     options,
     lock && { plan, lock, onEnrolled: run.countEnrolled },
   )
+}
+
+/** Counts the resources that their charts have from another source, and warns if there are any. */
+async function warnOfDoubled(job: ImportJob, routes: readonly Route[]): Promise<string[]> {
+  const { institution, run, plan, options, isPacked } = job
+  if (!isPacked) return []
+  const select = resourceSelector(plan, isPacked)
+  const counts: number[] = []
+  await forEachBounded(routes, PATIENTS_AT_ONCE, async (route) => {
+    if (!(await canPack(institution.client, { subject: route.subject }))) return
+    const chart = await readStoredChart(institution, route.subject)
+    const exported = select(route).filter(({ isConverted }) => !isConverted)
+    const { length } = findDoubled(chart, run.scopeOf(route), exported)
+    if (length > 0) counts.push(length)
+  })
+  if (counts.length === 0) return []
+  const total = counts.reduce((sum, count) => sum + count)
+  const patients = counts.length === 1 ? 'one patient' : `${counts.length} patients`
+  const warning = `${total} of the resources of ${patients} ${DOUBLED_ADVICE}`
+  await options.onDoubled?.(warning)
+  return [warning]
 }
 
 /** Stores each route's FHIR resources, in packs where its chart takes them and else in format 1. */

@@ -36,6 +36,8 @@ export interface LoadOptions extends Omit<StoreSettings, 'receivedMs'> {
   readonly onRead: (bytes: number, total: number) => void
   readonly onProgress: (progress: Progress) => void
   readonly onSkipped: (skipped: Skipped) => void
+  /** Called for each part that had resources which their chart has from another source. */
+  readonly onDoubled?: () => void
 }
 
 /**
@@ -51,6 +53,7 @@ export async function firstLoad(
     onRead,
     onProgress,
     onSkipped,
+    onDoubled,
     ...settings
   }: LoadOptions,
 ): Promise<{ readonly counts: Counts; readonly warningGroups: WarningGroup[] }> {
@@ -88,6 +91,7 @@ export async function firstLoad(
         const outcome = await idlest.call('store', readPart(sorted, part))
         for (const each of outcome.warnings) warnings.add(each)
         for (const each of outcome.skipped) onSkipped(each)
+        if (outcome.counts['doubled']) onDoubled?.()
         return outcome.counts
       },
     })

@@ -18,6 +18,8 @@ import { noAccountError } from '../identity/account.ts'
 import { resourceSelector, routePatients } from '../identity/import-routing.ts'
 import { ImportRun } from '../writes/import-run.ts'
 import { openInstitution } from '../core/institution.ts'
+import { readStoredChart } from '../charts/stored-chart.ts'
+import { findDoubled } from '../ingest/doubled-records.ts'
 import { storeExport } from '../ingest/store-fhir.ts'
 import { throughOutage } from './pace.ts'
 import { placesOf, planPart, type Part } from './plan-part.ts'
@@ -87,7 +89,11 @@ class PartImport {
         for (const message of routing.warnings) warn({ kind: 'write', message })
         const [route] = routing.routes
         if (route === undefined) throw noAccountError(routing.unrouted[0]!)
-        await storeExport(run, route, select(route))
+        const resources = select(route)
+        const chart = await readStoredChart(run.parts, route.subject)
+        const doubled = findDoubled(chart, run.scopeOf(route), resources)
+        await storeExport(run, route, resources)
+        this.#count('doubled', doubled.length)
         this.#count('patients', 1)
       }).catch((error: unknown) => this.skip(error, patient))
     }

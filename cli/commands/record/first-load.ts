@@ -18,11 +18,14 @@ import { labellingOf, type ImportOptions } from '../../support/options/import-op
 import { EXIT, explain, plain, print, printJson, say, table } from '../../support/output.ts'
 
 const PROGRESS_MS = 10_000
+const DOUBLED_WARNING =
+  'warning: this load stores records that their charts have from another source. If they come from the same system, stop it with Ctrl-C, and give the same --source as before.'
 const COUNTS = {
   patients: 'patients loaded',
   enrolled: 'patients enrolled',
   stored: 'records stored',
   closed: 'of them closed to an ordinary consent',
+  doubled: 'of them stored twice, because the chart has them from another source',
   alreadyStored: 'already stored',
   withdrawn: 'withdrawn earlier and not stored again',
   erased: 'erased earlier and not stored again',
@@ -64,6 +67,7 @@ export async function putFirstLoad(
   const startedMs = performance.now()
   let shownMs = startedMs
   let isStoring = false
+  let hasWarnedOfDoubled = false
   const show = (text: string, isDue = false): void => {
     if (!isDue && performance.now() < shownMs + PROGRESS_MS) return
     shownMs = performance.now()
@@ -87,6 +91,10 @@ export async function putFirstLoad(
       const verb = !isStoring && progress.done > 0 ? 'resuming' : 'storing'
       show(`${verb}: ${progressText(progress)}`, !isStoring)
       isStoring = true
+    },
+    onDoubled() {
+      if (!hasWarnedOfDoubled && !json) say(DOUBLED_WARNING)
+      hasWarnedOfDoubled = true
     },
     onSkipped(skipped) {
       const { file, line, patient = 'this line and all of its patient' } = skipped

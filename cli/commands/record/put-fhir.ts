@@ -11,6 +11,7 @@ import type { ImportPlan } from '../../../interop/fhir/import/plan.ts'
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { ImportSummary } from './import-summary.ts'
+import { askYes, hasTerminal } from '../../support/confirm.ts'
 import { print, printJson, say, table } from '../../support/output.ts'
 
 const PROGRESS_STEP = 100
@@ -25,8 +26,18 @@ export async function putFhir(
   const summary = new ImportSummary(plan)
   const institutionChart = institution.client.signer().id
   let stored = 0
+  let earlyWarning: string | undefined
   const result = await importFhir(institution, plan, {
     ...routing,
+    async onDoubled(warning) {
+      // With --json, standard error has only the summary, which carries the warning.
+      if (json) return
+      earlyWarning = warning
+      say(`warning: ${warning}`)
+      // A script cannot answer, and goes on.
+      if (!hasTerminal() || (await askYes('Store them as records of another system?'))) return
+      throw new SteleError({ code: 'USAGE_NOT_CONFIRMED', message: 'no record was stored' })
+    },
     onAccount(_subject, resources) {
       for (const resource of resources) summary.add(resource)
     },
@@ -62,7 +73,7 @@ export async function putFhir(
     say(JSON.stringify(resultJson(plan, result, summary.warnings())))
   } else {
     if (!hasNoAccount) print(`${countText(result)}\n\n${summary.text()}`)
-    for (const warning of result.warnings) say(`warning: ${warning}`)
+    for (const warning of result.warnings) if (warning !== earlyWarning) say(`warning: ${warning}`)
     if (unrouted.length > 0) say(unroutedText(plan, unrouted))
     if (stillOpen.length > 0) say(stillOpenText(stillOpen))
   }

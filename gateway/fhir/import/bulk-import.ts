@@ -41,14 +41,24 @@ export async function bulkImport(
       reply.header('connection', 'close')
       throw error
     })
-  if (!/\brespond-async\b/i.test(String(request.headers['prefer']))) {
+  const prefer = String(request.headers['prefer'])
+  const isStrict = /\bhandling\s*=\s*"?strict\b/i.test(prefer)
+  if (!/\brespond-async\b/i.test(prefer)) {
     const report = await jobs.table.during(owner, async () =>
-      sortAndStore(context, caller, await receive(longBody(request.raw)), receivedMs, {}),
+      sortAndStore(context, caller, await receive(longBody(request.raw)), receivedMs, { isStrict }),
     )
     return sendFhir(reply, 200, report)
   }
 
-  const job = { id: randomUUID(), owner, receivedMs, pages: 0, batches: 0, progress: SORTING }
+  const job = {
+    id: randomUUID(),
+    owner,
+    receivedMs,
+    isStrict,
+    pages: 0,
+    batches: 0,
+    progress: SORTING,
+  }
   await jobs.table.start(job, async () => {
     const run = await receive(jobs.keepBody(job, caller.grant, longBody(request.raw)))
     return async (signal) =>
@@ -111,12 +121,18 @@ async function sortAndStore(
   caller: Caller,
   run: BulkImport,
   receivedMs: number,
-  { job, signal = new AbortController().signal }: { job?: ImportJob; signal?: AbortSignal },
+  {
+    job,
+    signal = new AbortController().signal,
+    isStrict = job?.isStrict === true,
+  }: { job?: ImportJob; signal?: AbortSignal; isStrict?: boolean },
 ): Promise<object> {
   try {
     const size = await run.sort()
     const checkpoints = await context.service(ImportJobs).checkpoints()
-    const key = JSON.stringify([caller.grant.profile.id, caller.grant.scope, size])
+    // A strict import may have refused lines that another would store, so it has its own checkpoint.
+    const handling = isStrict ? ['strict'] : []
+    const key = JSON.stringify([caller.grant.profile.id, caller.grant.scope, size, ...handling])
     const isResumable = job !== undefined || size.lines >= RESUMED_LINES_MIN
     const newestCheckpoint = { key, saved: isResumable ? await checkpoints.get(key) : undefined }
     // A job keeps the checkpoint that it found at its first start. After a restart it ignores its
@@ -126,6 +142,7 @@ async function sortAndStore(
     const report = await run.store(size, {
       signal,
       isAsync: job !== undefined,
+      isStrict,
       saved: earlier.key === key ? earlier.saved : undefined,
       async save(checkpoint) {
         if (isResumable) await checkpoints.put(key, { ...checkpoint, timeMs: Date.now() })

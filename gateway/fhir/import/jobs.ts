@@ -38,6 +38,8 @@ export interface ImportJob extends Job {
   grant?: Grant
   /** The checkpoint of an earlier import of the same body. The journal begins there. */
   earlier?: { readonly key: string; readonly saved: Checkpoint | undefined }
+  /** The caller sent `Prefer: handling=strict`. */
+  readonly isStrict?: boolean
   hasErasure?: true
   progress: string
   report?: object

@@ -49,6 +49,8 @@ export interface ImportControl {
   readonly signal: AbortSignal
   /** Nobody waits for the answer, so the import waits for a node or custodian that is away. */
   readonly isAsync: boolean
+  /** The caller sent `Prefer: handling=strict`, so a chart that would be doubled is refused. */
+  readonly isStrict: boolean
   readonly saved: Checkpoint | undefined
   readonly save: (checkpoint: Checkpoint) => Promise<void>
   readonly onProgress: (text: string) => void
@@ -181,8 +183,11 @@ export class BulkImport {
         this.#context,
         this.#caller,
         lines.map((line) => ({ ...line, bytes: this.#sorted.read(line).bytes })),
-        (count) => {
-          enrolled += count
+        {
+          isStrict: control.isStrict,
+          onEnrolled(count) {
+            enrolled += count
+          },
         },
         wrapper,
       )

@@ -35,15 +35,21 @@ export const refusedLine = (refusal: Refusal): LineResult => ({
   issue: (outcomeOfRefusal(refusal) as { issue: OutcomeIssue[] }).issue[0]!,
 })
 
-/**
- * Stores the lines as one batch, and returns their results in order. `onEnrolled` gets the number
- * of new accounts even after a failure, since a repetition would find them and not count them.
- */
+interface StoreOptions {
+  readonly isStrict: boolean
+  /**
+   * Gets the number of new accounts even after a failure, since a repetition would find them and
+   * not count them.
+   */
+  readonly onEnrolled: (count: number) => void
+}
+
+/** Stores the lines as one batch, and returns their results in order. */
 export async function storeLines(
   context: GatewayContext,
   caller: Caller,
   lines: readonly (JudgedLine & { readonly bytes: Uint8Array })[],
-  onEnrolled: (count: number) => void,
+  { isStrict, onEnrolled }: StoreOptions,
   wrapper: StoreWrapper = (writes, store) => store(writes),
 ): Promise<LineResult[]> {
   const imported: Imported[] = []
@@ -61,6 +67,7 @@ export async function storeLines(
   const options = {
     isAtomic: false,
     isImport: true,
+    refusesDoubled: isStrict,
     onEnrolled() {
       enrolled++
     },

@@ -30,6 +30,7 @@ import type { Write } from '../shared/write.ts'
 import { ChosenIds } from '../store/chosen-ids.ts'
 import type { Change } from '../store/commit.ts'
 import { CHECKS_AT_ONCE, keepStored } from './drafts.ts'
+import { checkDoubled } from './doubled.ts'
 import type { CheckParts, DraftedWrites } from './draft-types.ts'
 import { labelWrites, type LabelledWrite } from './labelled-writes.ts'
 import { keepLevels } from './left-out.ts'
@@ -84,9 +85,12 @@ export async function prepareChanges(
     return charts
   }
   const changed = charts.flatMap((each) => each.changed)
+  const doubled = checkDoubled(request, changed)
+  if (doubled instanceof RefusedStep) return doubled
   const changedTargets = new Set(changed.map(({ target }) => target))
   return {
     ...remaining,
+    warnings: [...remaining.warnings, ...doubled],
     changes: charts.map(({ change }) => change),
     changed,
     rememberIds: () => ids.remember(remaining.targets.values(), changedTargets),

@@ -22,6 +22,8 @@ export interface TransactOptions {
   readonly security?: readonly unknown[]
   /** For a bulk import, which takes ids in the server's format as the sender's. */
   readonly isImport?: boolean
+  /** A bulk import stores nothing in a chart that has some of its lines from another source. */
+  readonly refusesDoubled?: boolean
   /**
    * The writes are the entries of a document, and the first is its Patient. Nothing is stored
    * without that Patient, or in another patient's chart.
