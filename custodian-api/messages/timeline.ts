@@ -11,6 +11,8 @@ import {
   u64,
 } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
+import { utf8Bytes } from '../../primitives/bytes.ts'
+import { sha256Hex } from '../../primitives/hash.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import { checksumOf } from './candidates.ts'
 
@@ -64,6 +66,10 @@ export function referenceTerm(field: ListField, name: string): string {
   const plain = decoded(name).split('/_history/', 1)[0]!
   return valueTerm(field, plain.split(/[/:|=]/).at(-1)!)
 }
+
+/** The term of a report that is in force under this filler number. */
+export const fillerTerm = (number: string): string =>
+  `filler ${sha256Hex(utf8Bytes(number)).slice(0, 32)}`
 
 /** A date is indexed by its first day, within spans of these many days. */
 const SPANS = [4096, 256, 16, 1]

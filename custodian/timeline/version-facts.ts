@@ -3,6 +3,7 @@
  * find it, and an outline, which is the part of the resource that their filters compare.
  */
 import {
+  fillerTerm,
   LONG,
   referenceTerm,
   SHORT_MS,
@@ -14,6 +15,7 @@ import type { ListField } from '../../custodian-api/messages/timeline.ts'
 import { asObject, asText, valuesAt, type JsonObject } from '../../interop/fhir/json.ts'
 import { statedType } from '../../interop/fhir/stated-type.ts'
 import { tokensOf } from '../../interop/fhir/tokens.ts'
+import { fillerNumbersOf, isVoidReport } from '../../interop/updates/filler-numbers.ts'
 import type { ReadEntry } from '../../institution/charts/read-entries.ts'
 import { resourceIn } from '../search/item-terms.ts'
 
@@ -87,6 +89,13 @@ function fieldOutline({ searchType, path, hasText }: ListField, json: JsonObject
   return JSON.parse(JSON.stringify({ [steps[0]!]: json[steps[0]!] }, [...steps, ...names]))
 }
 
+/**
+ * Lists the terms by which a correction under another patient finds a report. They serve only a
+ * warning, so a store whose older versions lack them keeps its layout.
+ */
+const reportTerms = (report: JsonObject): string[] =>
+  isVoidReport(report) ? [] : fillerNumbersOf(report).map(fillerTerm)
+
 /** Extracts the types, terms and outline of an opened version. */
 export function extractVersionFacts(read: Omit<ReadEntry, 'entry'>): VersionFacts {
   try {
@@ -107,6 +116,8 @@ function extractFacts({ descriptor, bytes: content }: Omit<ReadEntry, 'entry'>):
   // Without a type, or any sign of a FHIR import, the record may be a plain file.
   const hasFhirFields = (id ?? fullUrl ?? elements) !== undefined
   const mayBeFile = type === '' || !hasFhirFields
+  if (!mayBeFile && type === 'DiagnosticReport')
+    return { ...factsWithoutTerms, terms: reportTerms(resourceIn(content, type) ?? {}) }
   if (!mayBeFile && fields.length === 0) return factsWithoutTerms
 
   const json = resourceIn(content, type)

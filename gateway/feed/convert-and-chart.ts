@@ -14,6 +14,7 @@ import {
   resolvePatient,
   type Resolved,
 } from '../../institution/identity/resolve.ts'
+import { IN_TWO_CHARTS, warnOfMisfiledReport } from '../../institution/ingest/misfiled-reports.ts'
 import {
   storeUpdate,
   storeUpdates,
@@ -48,7 +49,11 @@ export interface Doubt {
   readonly candidates: readonly string[]
 }
 
-export type Charted = StoredUpdate & { readonly account: string }
+export type Charted = StoredUpdate & {
+  readonly account: string
+  /** It changes a report that another patient's chart has. */
+  readonly isInTwoCharts?: boolean
+}
 
 export type ChartResult =
   | { readonly kind: 'charted'; readonly charted: Charted }
@@ -109,11 +114,20 @@ const updateOptionsOf = (context: GatewayContext): Omit<UpdateOptions, 'by'> => 
   lock: (accounts, run) => withLocks(context.locks, accounts.map(chartLock), run),
 })
 
-const toCharted = (found: Resolved, stored: StoredUpdate): Charted => ({
-  ...stored,
-  account: toHex(found.account),
-  warnings: [...found.warnings, ...stored.warnings],
-})
+/** Describes a stored part, and checks whether its report is in another chart too. */
+async function toCharted(
+  { institution }: GatewayContext,
+  { account, conversion, warnings }: Resolved,
+  stored: StoredUpdate,
+): Promise<Charted> {
+  const misfiled = await warnOfMisfiledReport(institution, account, conversion)
+  return {
+    ...stored,
+    account: toHex(account),
+    warnings: [...warnings, ...stored.warnings, ...misfiled],
+    ...(misfiled.includes(IN_TWO_CHARTS) && { isInTwoCharts: true }),
+  }
+}
 
 /** Whom staff have chosen for a held message: an account, a new patient, or nobody yet. */
 function chosenPatient(
@@ -154,7 +168,7 @@ export async function chartPart(
     await recordMerge(context, { ...merge, by: { account: by.writerAccount!, name: by.writer! } })
   const options = { ...updateOptionsOf(context), by }
   const stored = await storeUpdate(institution, found.account, found.conversion, options)
-  return { kind: 'charted', charted: toCharted(found, stored) }
+  return { kind: 'charted', charted: await toCharted(context, found, stored) }
 }
 
 /**
@@ -181,7 +195,7 @@ export async function chartParts(
     const results = await storeUpdates(institution, account, updates, updateOptionsOf(context))
     for (const [at, result] of results.entries()) {
       if (result.status === 'rejected') throw result.reason
-      charted.push(toCharted(unstored[at]!, result.value))
+      charted.push(await toCharted(context, unstored[at]!, result.value))
     }
   }
   const options = { ...rightsOf(context, author), flush }

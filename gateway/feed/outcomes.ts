@@ -27,6 +27,7 @@ export function conversionOutcome({ isCharted, uncharted: positions = [] }: Conv
 /** Describes a charted part, with the most serious of its warnings. */
 export function chartedOutcome(charted: Charted, part: Conversion): Outcome {
   if (charted.isPartlyMoved) return { charted, ...noticeOutcome('MESSAGE_PARTLY_MOVED') }
+  if (charted.isInTwoCharts) return { charted, ...noticeOutcome('MESSAGE_IN_TWO_CHARTS') }
   if (charted.refused > 0) return { charted, ...noticeOutcome('MESSAGE_NOT_COLLECTED') }
   if (charted.closed > 0) return { charted, ...noticeOutcome('MESSAGE_PARTLY_CLOSED') }
   return { charted, ...conversionOutcome(part) }

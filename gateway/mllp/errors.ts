@@ -18,6 +18,8 @@ export const MLLP_ERRORS = {
     'A warning: some clinical values are only in the stored message, and the warning gives their positions. Do not send it again.',
   MESSAGE_PARTLY_MOVED:
     'A warning: an A45 found no such visit, or left something with the former patient, such as allergies. Check both charts. Do not send it again.',
+  MESSAGE_IN_TWO_CHARTS:
+    "A warning: the message corrects or cancels a report that is in force in another patient's chart. Cancel it for the patient to whom it does not belong. Do not send it again.",
   MESSAGE_NOT_COLLECTED:
     'A warning: the patient has forbidden the collection of some of the message, which is left out. Do not send it again.',
 } as const

@@ -89,6 +89,8 @@ export const text = {
     MESSAGE_PARTLY_CHARTED: 'Further values are only in the stored message.',
     MESSAGE_PARTLY_MOVED:
       'A visit may not have moved in full. Check both patients’ allergies and documents.',
+    MESSAGE_IN_TWO_CHARTS:
+      'One report number is in two patients’ charts. Ask the sender to cancel the wrong report.',
     MESSAGE_NOT_COLLECTED: 'The patient has forbidden us to collect some of the data.',
   } as Readonly<Record<string, string>>,
   otherCause: {

@@ -37,6 +37,7 @@ import {
   result,
   startMovedVisitsScene,
 } from './moved-visits-scene.ts'
+import { importUnderOtherSources } from './other-source-steps.ts'
 
 t.setTimeout(0)
 t.jobs = 8
@@ -424,3 +425,33 @@ t.test("a name that was cut short is charted, unless it may be her twin's", long
   const stale = result({ ...mistyped, name: 'Vasquez^Maximili' }, '', 'K3', 3)
   t.equal((await post(stale)).status, 200, 'with the birth date from before a correction')
 })
+
+t.test('a report that is changed under another patient is reported', long(), async (t) => {
+  const [nora, tom] = await twoPatients()
+  const send = (person, order, status) => overMllp(result(person, '', order, 5, status))
+  const WARNED = 'AA MESSAGE_IN_TWO_CHARTS'
+  for (const order of ['W1', 'W2', 'W3', 'W4']) await send(nora, order, 'F')
+  t.equal(await send(nora, 'W1', 'C'), 'AA', 'a correction in its own chart')
+  t.equal(await send(tom, 'W9', 'C'), 'AA', 'a number that nobody else has')
+  const correction = result(tom, '', 'W1', 6, 'C')
+  t.equal(await overMllp(correction), WARNED)
+  const answer = await ingest(correction)
+  t.match(answer, "another patient's chart", 'a resend by $ingest')
+  t.notMatch(answer, nora.id)
+  t.equal(await send(nora, 'W1', 'X'), 'AA', 'the cancellation that mends it')
+  t.equal(await overMllp(correction), 'AA', 'once it is mended')
+  t.equal(await send(tom, 'W2', 'X'), WARNED, 'a cancellation')
+
+  const reports = await chartOf(nora, 'DiagnosticReport')
+  const withdrawn = reports.find(({ code }) => code.coding[0].code === 'W3')
+  await eraseRecords(hospital.client, [fromHex(withdrawn.id)], { subject: nora.subject })
+  t.equal(await send(tom, 'W3', 'C'), 'AA', 'an erased report')
+  await ingest(result(nora, '', 'W5', 5).replace('\rOBR', `\r${segment('PV1', { 16: 'Y' })}\rOBR`))
+  t.equal(await send(tom, 'W5', 'C'), 'AA', 'a restricted report')
+  await mergeAccounts(hospital.client, { from: nora.subject, into: tom.subject })
+  t.equal(await send(tom, 'W4', 'C'), 'AA', 'merged accounts are one patient')
+})
+
+t.test('an import that would double a chart says so first', long(), (t) =>
+  importUnderOtherSources(t, scene),
+)
