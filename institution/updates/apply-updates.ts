@@ -80,11 +80,7 @@ export async function isOutdated(
   const [patient] = await chart.read(chart.ofType('Patient'))
   const isOfDeath = field === 'deceased'
   // A cancelled discharge (`readmits` names its visit) takes back only a death in that visit.
-  if (
-    isOfDeath &&
-    source.readmits !== undefined &&
-    !isDeathTiedToVisit(patient?.resource, source.readmits)
-  )
+  if (isOfDeath && source.readmits !== undefined && !isDeathTiedToVisit(patient?.resource, source))
     return true
   // `leads` says that the sender counts as the registration system.
   const isRegistration = source.leads && !isFromNonRegistrar(patient?.resource, source)

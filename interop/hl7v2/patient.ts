@@ -2,6 +2,7 @@
 import { isFillerDate } from '../../clinical/death.ts'
 import type { PatientFacts, PatientNumbers } from '../conversion.ts'
 import { isListedIn, roleOfType, rolesOf } from '../fhir/patient-numbers.ts'
+import { digestOf } from '../updates/state.ts'
 import { patientIdentifiers, type Chart } from './chart.ts'
 import { concept } from './codes.ts'
 import {
@@ -100,8 +101,9 @@ function readFacts(
   requireWithinLimit('patientCountMax', otherPatients.length)
   const [evn] = named(segments, 'EVN')
   const { sendingApplication, sendingFacility } = message.header
-  // PV1-19 names the visit. Without a PV1, PID-19 is read in its place.
-  const visitField = rawField(named(segments, 'PV1')[0] ?? pid, 19)
+  const [pv1] = named(segments, 'PV1')
+  const visitField = pv1 ? rawField(pv1, 19) : ''
+  const socialSecurityNumber = rawField(pid, 19).split('^')[0]!
   const visitNumber = visitField.split('^')[0]
   const omitsDeath = !diedAt && hasDied === undefined && !cleared.includes('deceased')
   const deniesDeath = hasDied === false || (hasDied === undefined && cleared.includes('deceased'))
@@ -110,6 +112,7 @@ function readFacts(
     registers: chart.event !== 'A08' || message.sender.registration === true,
     discharges: chart.event === 'A03' ? visitNumber : undefined,
     readmits: chart.event === 'A13' && omitsDeath ? visitNumber : undefined,
+    ...(chart.event === 'A13' && { misreadVisit: digestOf(socialSecurityNumber) }),
     // `leads` says that the message speaks for patient registration.
     leads: message.header.type === 'ADT' || message.sender.registration === true,
     time: (evn && times.instant(evn, 2)) ?? times.sent,

@@ -17,9 +17,11 @@ export interface PatientSource {
   readonly sender?: string
   /** If the source has authority, its sender becomes a registrar. False for an ordinary A08. */
   readonly registers?: boolean
-  /** The number of the visit that it ends, and of the one whose discharge it cancels. */
+  /** The number of the visit that it ends, and of the one whose discharge it cancels. It may be ''. */
   readonly discharges?: string | undefined
   readonly readmits?: string | undefined
+  /** For an A13, the digest that release 0.5.0 stored as the visit of a discharge without a PV1. */
+  readonly misreadVisit?: string
   /** The fields that were sent as `""`. */
   readonly cleared?: readonly string[]
   /** Set for a FHIR write. An update drops what it omits, unless a message or document set it. */

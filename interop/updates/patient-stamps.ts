@@ -128,19 +128,25 @@ export function visitOfDeath(
   old: JsonObject | undefined,
   stamp: FieldStamp | undefined,
 ): string | undefined {
-  if (discharges !== undefined) return digestOf(discharges)
+  if (discharges) return digestOf(discharges)
+  // A discharge without a number does not tell its visit, but an earlier one may have.
+  if (discharges === '') return isDead(old) && stamp?.visit !== NO_VISIT ? stamp?.visit : undefined
   return isDead(old) ? stamp?.visit : NO_VISIT
 }
 
 /**
- * Whether cancelling the discharge from this visit also takes back her death: it does if the death
+ * Whether cancelling the discharge from the source's visit also takes back her death: it does if the death
  * came with that discharge.
  */
-export function isDeathTiedToVisit(patient: JsonObject | undefined, visit: string): boolean {
+export function isDeathTiedToVisit(
+  patient: JsonObject | undefined,
+  { readmits = '', misreadVisit }: PatientSource,
+): boolean {
   // The discharge with the death may still arrive, so only a chart that says "alive" gives false.
   if (!isDead(patient)) return patient?.['deceasedBoolean'] !== false
   const stamp = readStamps(patient).get('deceased')
-  if (stamp?.visit) return stamp.visit === digestOf(visit)
+  // Release 0.5.0 stored a digest of PID-19, or of nothing, for a discharge without a number.
+  if (stamp?.visit) return [digestOf(readmits), digestOf(''), misreadVisit].includes(stamp.visit)
   // The stamp does not tell the visit, so any death from registration counts.
   return stamp?.hasAuthority === true
 }

@@ -127,7 +127,7 @@ function prepareMerge(
 ): Merge {
   const { fhir, readmits, cleared = [] } = source
   // To cancel the discharge at which she was reported dead also clears her death.
-  const revives = readmits !== undefined && isDeathTiedToVisit(stored, readmits)
+  const revives = readmits !== undefined && isDeathTiedToVisit(stored, source)
   // A source that does not say whether it speaks for registration does so only as a FHIR update.
   const speaksForRegistration = source.leads ?? fhir === 'update'
   return {
