@@ -8,6 +8,7 @@ import { collectBytes, openSection } from '../../privacy/decrypt-section.ts'
 import { openSectionKey } from '../../privacy/seal.ts'
 import type { SectionKey } from '../../privacy/section-format.ts'
 import { fetchChunks, fetchChunkHashes, type StoredSection } from '../blob-fetch.ts'
+import { withoutVisitOfDeath } from '../charts/death-stamp.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
 import { bytesOf } from '../hex.ts'
@@ -38,6 +39,11 @@ export async function readRecord(client: Client, input: AccessInput, options: Re
 
 /** The second half of `readRecord`, for a decision that is already there; may be repeated until the permit ends. */
 export async function readPermitted(client: Client, access: AccessDecision, options: ReadOptions = {}): Promise<readonly ReadSection[]> {
+  const sections = await openPermitted(client, access, options)
+  return sections.map((each) => ({ ...each, plaintext: withoutVisitOfDeath(each.plaintext) }))
+}
+
+async function openPermitted(client: Client, access: AccessDecision, options: ReadOptions): Promise<readonly ReadSection[]> {
   const { decision } = access
   if (decision.decision === 'deny') throw clientError('CLIENT_ACCESS_DENIED', { details: { request: toHex(access.request) } })
   const { account, signal, plaintextBytesMax = READ_DEFAULTS.plaintextBytesMax } = options

@@ -16,6 +16,7 @@ import { parseDescriptor } from '../packs/descriptor.ts'
 import { entryContent } from '../packs/open-entries.ts'
 import type { OpenedEntry } from '../packs/open-entries.ts'
 import { readPages } from '../packs/read-pages.ts'
+import { withoutVisitOfDeath } from './death-stamp.ts'
 import { applyFilter, isNarrowed, reportsFor, timeOf } from './filter.ts'
 import { descriptorsOf, listOlderRecords, readOlderRecords } from './format-1.ts'
 import type { OlderRecord } from './format-1.ts'
@@ -261,12 +262,16 @@ export class ChartReading {
     const { content } = body
     const size = content.kind === 'inline' ? content.value.length : Number(content.value.size)
     this.#countAgainstLimit(size)
-    if (content.kind === 'inline') return { ...described, section: 1, bytes: content.value }
+    const withContent = (bytes: Uint8Array): ChartResource => ({
+      ...described,
+      section: 1,
+      bytes: withoutVisitOfDeath(bytes, described.descriptor),
+    })
+    if (content.kind === 'inline') return withContent(content.value)
     try {
       const { bytesMax = CHART_READ_DEFAULTS.bytesMax } = this.#options
       if (size > bytesMax) throw clientError('CLIENT_CHART_TOO_LARGE', { details: { bytesMax } })
-      const bytes = await entryContent(this.#client, entry, size, this.#signed)
-      return { ...described, section: 1, bytes }
+      return withContent(await entryContent(this.#client, entry, size, this.#signed))
     } catch (error) {
       if (this.#signed.signal?.aborted === true || !(error instanceof SteleError)) throw error
       this.#missing.push({ ...location, code: error.code })

@@ -7,6 +7,7 @@ import { SteleError } from '../../primitives/error.ts'
 import { groupBy } from '../../primitives/collections/group-by.ts'
 import { isPackFault } from '../../primitives/custody/pack-fault.ts'
 import { openChartPage } from '../actions/request-chart.ts'
+import { withoutVisitOfDeath } from '../charts/death-stamp.ts'
 import { signedOf } from '../charts/sources.ts'
 import { CHART_READ_DEFAULTS } from '../charts/types.ts'
 import type { ChartContents, ChartResource } from '../charts/types.ts'
@@ -75,7 +76,7 @@ export async function fetchHits(
           format: 2,
           source,
           descriptor,
-          bytes,
+          bytes: withoutVisitOfDeath(bytes, descriptor),
         })
       }
     }

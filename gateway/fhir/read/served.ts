@@ -1,4 +1,5 @@
 /** Turns a stored record into the resource that the gateway serves. */
+import { withoutVisitOfDeath } from '../../../client/charts/death-stamp.ts'
 import { documentOf } from '../../../client/charts/document.ts'
 import type { ChartResource } from '../../../client/charts/types.ts'
 import { markIfUnchecked } from '../../../clinical/order-marks.ts'
@@ -64,7 +65,7 @@ function citableIdentifiers(json: FhirJson): unknown {
  */
 export function servedOf(stored: Stored, timeMs: number | undefined): Served {
   const { subject, record, version, descriptor } = stored
-  const bytes = stored.bytes!
+  const bytes = withoutVisitOfDeath(stored.bytes!, descriptor)
   const found = resourceIn(bytes) ?? {
     ...(JSON.parse(Buffer.concat(documentOf(descriptor, bytes)).toString()) as FhirJson),
     subject: { reference: `Patient/${toHex(subject)}` },
