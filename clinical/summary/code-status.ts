@@ -5,11 +5,20 @@ import { hasFlag, type RecordFacts } from '../facts.ts'
 import { distinct, joined, textAt, textsAt, valuesAt, type Json } from '../json.ts'
 import { DIRECTIVE, FULL_CODE, LIMITED_CODE, RESUSCITATION } from '../terminology/conditions.ts'
 import { isAbout, extractTerms } from '../terminology/topics.ts'
-import { codeWords, conceptWords, folded } from '../values.ts'
+import { codeWords, conceptWords, dateWords, folded } from '../values.ts'
 import { text } from '../words/words.ts'
 import { buildConflict, buildFact, firstOfEach, recordLine } from './lines.ts'
 import { statedMs } from './reconcile.ts'
-import { isDenied, isMarkedEnded, isVoid, notesOf, plainLine, whenStated } from './stated.ts'
+import {
+  isDenied,
+  isMarkedEnded,
+  isType,
+  isVisitDiagnosis,
+  isVoid,
+  notesOf,
+  plainLine,
+  whenStated,
+} from './stated.ts'
 import type { SummaryPart } from './parts.ts'
 import type { Conflict, Fact } from './types.ts'
 
@@ -127,6 +136,23 @@ function disagrees(other: Directive, one: Directive): boolean {
   return other.decision === one.decision && !isRenewed
 }
 
+/** Whether an ended Flag only gave way to its source's later one that says the same. */
+const isRestated = (ended: Directive, current: readonly Directive[]): boolean =>
+  isType(ended, 'Flag') &&
+  current.some(
+    (each) =>
+      each.source === ended.source &&
+      folded(each.title) === folded(ended.title) &&
+      statedMs(each) > statedMs(ended),
+  )
+
+/** Names the visit for which a directive was recorded, or gives '' if it cites none. */
+function visitWords(directive: Directive): string {
+  const { json = {}, visit } = directive
+  if (!('encounter' in json) || isVisitDiagnosis(directive)) return ''
+  return visit ? words.atVisit(dateWords(textAt(visit, 'period.start'))) : words.atUnopenedVisit
+}
+
 function directiveState(directive: Directive): 'retracted' | 'over' | 'draft' | 'current' {
   if (hasFlag(directive, 'entered-in-error', 'withdrawn')) return 'retracted'
   if (isOver(directive)) return 'over'
@@ -136,7 +162,9 @@ function directiveState(directive: Directive): 'retracted' | 'over' | 'draft' | 
 /** Lists the directives in force, with at most one conflict. Ended ones and drafts become notes. */
 export function summarizeCodeStatus(records: readonly RecordFacts[]): SummaryPart {
   const byState = groupBy(records.map(readDirective), directiveState)
-  const { retracted = [], over = [], draft = [], current = [] } = Object.fromEntries(byState)
+  const { retracted = [], over: ended = [], draft = [], current = [] } = Object.fromEntries(byState)
+  const restated = ended.filter((each) => isRestated(each, current))
+  const over = ended.filter((each) => !restated.includes(each))
   // An unconfirmed order gets its own line, so that it lends no date or note to a confirmed one.
   const byTitle = (all: Directive[]): Directive[][] => [
     ...groupBy(
@@ -156,10 +184,11 @@ export function summarizeCodeStatus(records: readonly RecordFacts[]): SummaryPar
     if (isDisputed && conflicts.length === 0)
       conflicts.push(buildConflict('status', all[0]!, distinctContradictions))
     const disputed = isDisputed ? text.summary.disputed : ''
-    codeStatus.push(plainLine(all, whenStated(all[0]!), ...notesOf(all), disputed))
+    const when = [whenStated(all[0]!), visitWords(all[0]!)]
+    codeStatus.push(plainLine(all, ...when, ...notesOf(all), disputed))
   }
   const notes = [...byTitle(over), ...byTitle(draft)].map((all) =>
     buildFact({ ...all[0]!, title: words.notInForce(all[0]!.title) }, all),
   )
-  return { codeStatus, conflicts, notes, past: retracted.map(recordLine) }
+  return { codeStatus, conflicts, notes, past: [...retracted, ...restated].map(recordLine) }
 }
