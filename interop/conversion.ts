@@ -61,6 +61,17 @@ export interface Conversion {
   readonly hints?: ReadonlyMap<string, Hints>
 }
 
+/** What one field of an ADT message says about resuscitation or isolation. */
+export interface AlertStatement {
+  /** Its position, such as `PV2-45`. */
+  readonly field: string
+  /** The words of its Flag, or '' if it states no alert. */
+  readonly words: string
+  /** It says that there is nothing, as "No directive" does. */
+  readonly isDenial: boolean
+  readonly time: string | undefined
+}
+
 /** What the update rules need to know of a converted resource, and FHIR has no place for. */
 export interface Hints {
   readonly role?: Role
@@ -101,6 +112,8 @@ export interface Hints {
   readonly cancels?: boolean
   /** What the event says has happened to a visit. The status follows from all events. */
   readonly facts?: Readonly<Record<string, boolean>>
+  /** Of the Patient: what the message says about her alerts, also where it makes no Flag. */
+  readonly alerts?: readonly AlertStatement[]
 }
 
 export interface ConvertOptions {
@@ -110,6 +123,8 @@ export interface ConvertOptions {
   readonly isCheck?: boolean | undefined
   /** An HL7 v2 message gives only its Patient and its original, which is tagged to say so. */
   readonly asDocument?: boolean | undefined
+  /** An ADT message gives no Flag, and a warning instead. */
+  readonly withoutFlags?: boolean | undefined
 }
 
 /** Counts characters that a conversion makes, and throws once there are too many. */

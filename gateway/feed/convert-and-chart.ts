@@ -89,6 +89,9 @@ export async function convertToParts(
     return [convertCcda(bytes, senders, { client })]
   }
   const { header, conversions } = convertMessage(bytes, senders, { client })
+  // Release 0.5.0 made no Flag of an ADT message, so a sender without that scope keeps all the rest.
+  if (scopes && findTypeWithoutCreateScope(scopes, conversions) === 'Flag')
+    return convertMessage(bytes, senders, { client, withoutFlags: true }).conversions
   if (!scopes || !TYPES_FORMERLY_DOCUMENTS.test(header.type)) return conversions
   // If the scopes bar one of the converted types, store the message as a document, as that release
   // did.

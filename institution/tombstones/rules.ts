@@ -14,7 +14,7 @@ import { fingerprintKeyOf } from '../../custodian-api/patients/tombstone-blocks.
 import { coarseClass } from '../../interop/fhir/classes.ts'
 import { dateFacets } from '../../interop/fhir/facets.ts'
 import { mainCodings } from '../../interop/fhir/fields.ts'
-import { codeOf } from '../../interop/updates/elements.ts'
+import { citedIds, codeOf } from '../../interop/updates/elements.ts'
 import { halvesOf, PANEL } from '../../interop/updates/halves.ts'
 import { identityKeys, numberKeys, orderedKeys, originOf } from '../../interop/updates/keys.ts'
 import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
@@ -101,6 +101,7 @@ export class RemovedRecords implements Tombstones {
       this.#mergedFrom(arrival).find(barsUnlessNewer) ??
       this.#respelledOrders(arrival).find(barsUnlessNewer) ??
       this.#erasedPrescriptions(arrival).find(barsUnlessNewer) ??
+      this.#erasedVisits(arrival).find(barsUnlessNewer) ??
       this.#erasedVersions(arrival, record).find(barsUnlessNewer) ??
       this.#alikeWithoutFingerprints(arrival).find(barsUnlessNewer)
     return barringEntry === undefined ? undefined : this.#removalKindOf(barringEntry)
@@ -169,6 +170,18 @@ export class RemovedRecords implements Tombstones {
     const isErased = (entry: ChartEntry): boolean =>
       isRemoved(entry) && this.#removalKindOf(entry) === 'erased'
     return prescriptions.every(isErased) ? prescriptions : []
+  }
+
+  /**
+   * Lists the erased visit of a message's Flag. Release 0.5.0 made no Flag of such a message, so the
+   * patient could not erase it with the visit.
+   */
+  #erasedVisits({ type, json }: Arrival): ChartEntry[] {
+    if (type !== 'Flag' || originOf(json) !== 'message') return []
+    return citedIds(json, 'encounter')
+      .flatMap((id) => everTagged(this.#log, this.#tagOf(instanceOf(`Encounter/${id}`))))
+      .map(newestOf)
+      .filter((entry) => isRemoved(entry) && this.#removalKindOf(entry) === 'erased')
   }
 
   /**

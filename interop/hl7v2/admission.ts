@@ -1,6 +1,7 @@
 /** Maps an ADT message: the visit, with its allergies, diagnoses, procedures and observations. */
-import type { Hints } from '../conversion.ts'
+import type { ConvertOptions, Hints } from '../conversion.ts'
 import { deriveVisit } from '../updates/visits.ts'
+import { addAlerts } from './alerts.ts'
 import { addAllergies } from './allergies.ts'
 import { patientIdentifiers, type Chart, type Reference } from './chart.ts'
 import { concept, conceptKey, describedConcept, standardConcept, TERMINOLOGY } from './codes.ts'
@@ -17,6 +18,7 @@ import {
 import { CLEARED, clearedPaths, table, type Element } from './json.ts'
 import { named, type Segment } from './message.ts'
 import { addObservations } from './observations.ts'
+import { procedureStatus } from './procedure-status.ts'
 
 const visitClass = table({ IMP: 'I B', AMB: 'O R', EMER: 'E', PRENC: 'P' })
 const UNKNOWN_CLASS = { system: `${TERMINOLOGY}/v3-NullFlavor`, code: 'UNK' }
@@ -65,8 +67,8 @@ export function isMove(chart: Chart): boolean {
   })
 }
 
-/** Adds the visit, the allergies, diagnoses and procedures, and the observations to the chart. */
-export function mapAdmission(chart: Chart): void {
+/** Adds the visit, the allergies, diagnoses, procedures, observations and alerts to the chart. */
+export function mapAdmission(chart: Chart, { withoutFlags = false }: ConvertOptions): void {
   const { segments } = chart
   const [pv1] = named(segments, 'PV1')
   const visitKey = identifyVisit(chart, pv1)
@@ -76,6 +78,7 @@ export function mapAdmission(chart: Chart): void {
   for (const dg1 of named(segments, 'DG1')) addDiagnosis(chart, dg1, visitKey)
   for (const pr1 of named(segments, 'PR1')) addProcedure(chart, pr1, visitKey)
   addObservations(chart, segments, {})
+  chart.setAlerts(addAlerts(chart, visitKey, withoutFlags))
 }
 
 /** Returns a visit's key: its number, or else its start (PV1-44), or else the message's hash. */
@@ -255,7 +258,7 @@ function addProcedure(chart: Chart, pr1: Segment, visitKey: string): void {
   }
   const key = identifyProcedure(pr1)
   const performedDateTime = chart.times.dateTime(pr1, 5)
-  const status = performedDateTime === undefined ? 'unknown' : 'completed'
+  const { status, isDefault } = procedureStatus(chart, performedDateTime)
   const procedure = {
     identifier: [number],
     status: pr1.get(20) === 'D' ? 'entered-in-error' : status,
@@ -268,7 +271,10 @@ function addProcedure(chart: Chart, pr1: Segment, visitKey: string): void {
       .map((xcn) => ({ actor: clinician(xcn) })),
     reasonCode: pr1.cleared(15) ?? [concept(pr1.first(15))],
   }
-  chart.add('Procedure', [visitKey, key], procedure, [], actionHints(pr1.get(20)))
+  chart.add('Procedure', [visitKey, key], procedure, [], {
+    ...actionHints(pr1.get(20)),
+    ...(isDefault && procedure.status === status && { defaults: ['status'] }),
+  })
 }
 
 /**

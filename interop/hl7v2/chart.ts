@@ -1,7 +1,7 @@
 /** Collects the resources of one patient in one message, and gives each a lasting id. */
 import { SteleError } from '../../primitives/error.ts'
 import { sha256Hex } from '../../primitives/hash.ts'
-import type { Hints, Spend } from '../conversion.ts'
+import type { AlertStatement, Hints, Spend } from '../conversion.ts'
 import { uuidOf } from '../uuid.ts'
 import { securityLabels } from './confidentiality.ts'
 import { identifier, identifierKey, spellingsOf, type Identifier } from './datatypes.ts'
@@ -23,7 +23,7 @@ export class Chart {
   readonly times: Times
   readonly subject: Reference
   /** Every resource so far, apart from the Patient. */
-  readonly added: Reference[] = []
+  readonly added: (Reference & { readonly type?: string })[] = []
   readonly warnings: Set<string>
   /** The positions of the values that a mapping read, and could not chart. */
   readonly omitted = new Set<string>()
@@ -91,8 +91,16 @@ export class Chart {
       cleared: clearedPaths(resource),
       ...hints,
     })
-    this.added.push({ reference: `urn:uuid:${id}` })
-    return this.added.at(-1)!
+    const reference = `urn:uuid:${id}`
+    // The original names the type of a Flag, by which `withoutNewRecords` leaves it out.
+    this.added.push(type === 'Flag' ? { reference, type } : { reference })
+    return { reference }
+  }
+
+  /** Tells the update rules what the message says about the patient's alerts. */
+  setAlerts(alerts: readonly AlertStatement[]): void {
+    const id = this.#id('Patient')
+    if (alerts.length > 0) this.hints.set(id, { ...this.hints.get(id), alerts })
   }
 
   /** Says that the value at a position, such as `AL1-4`, is only in the original, and why. */

@@ -31,7 +31,9 @@ export interface ConvertedMessage {
   readonly conversions: readonly Conversion[]
 }
 
-const MAPPINGS: ReadonlyMap<string, (chart: Chart) => void> = new Map([
+type Mapping = (chart: Chart, options: ConvertOptions) => void
+
+const MAPPINGS: ReadonlyMap<string, Mapping> = new Map<string, Mapping>([
   ['ADT', mapAdmission],
   ['ORU', mapResults],
   ['OUL', mapLabResults],
@@ -66,8 +68,9 @@ const SKIPPED_ACK: Conversion = {
 export function convertMessage(
   input: Uint8Array,
   senders?: Senders,
-  { client, isCheck = false, asDocument = false }: ConvertOptions = {},
+  options: ConvertOptions = {},
 ): ConvertedMessage {
+  const { client, isCheck = false } = options
   requireWithinLimit('messageBytesMax', input.length)
   const [source, second] = splitMessages(input)
   if (source === undefined) throw malformed('a message must start with an MSH segment')
@@ -81,11 +84,11 @@ export function convertMessage(
   if (byPatient.size === 1) {
     return {
       header,
-      conversions: [convertPatient(message, segments, source.bytes, charset, asDocument)],
+      conversions: [convertPatient(message, segments, source.bytes, charset, options)],
     }
   }
   requireWithinLimit('patientCountMax', byPatient.size)
-  return { header, conversions: convertSeveral(message, head, [...byPatient.values()], asDocument) }
+  return { header, conversions: convertSeveral(message, head, [...byPatient.values()], options) }
 }
 
 /**
@@ -96,7 +99,7 @@ function convertSeveral(
   message: Message,
   head: readonly Segment[],
   patients: readonly Segment[][][],
-  asDocument: boolean,
+  options: ConvertOptions,
 ): Conversion[] {
   const envelope = head.filter(({ name }) => ENVELOPE_SEGMENTS.has(name))
   if (envelope.reduce((sum, { source }) => sum + source.length, 0) > ENVELOPE_LENGTH_MAX) {
@@ -111,7 +114,7 @@ function convertSeveral(
   return patients.map((groups) => {
     const part = [...envelope, ...groups.flat()]
     const original = Buffer.from(part.map((segment) => segment.source).join('\r'))
-    return convertPatient({ ...message, warnings }, part, original, 'utf-8', asDocument)
+    return convertPatient({ ...message, warnings }, part, original, 'utf-8', options)
   })
 }
 
@@ -161,8 +164,9 @@ function convertPatient(
   segments: readonly Segment[],
   original: Uint8Array,
   charset: string,
-  asDocument: boolean,
+  options: ConvertOptions,
 ): Conversion {
+  const { asDocument = false } = options
   const { header, sender } = message
   const chart = new Chart(message, segments)
   const movesData = isMove(chart)
@@ -174,7 +178,7 @@ function convertPatient(
   if (mapContent !== undefined && mapContent !== mapAdmission)
     chart.encounter = { identifier: visitNumber(chart) }
   const countBefore = chart.added.length
-  mapContent?.(chart)
+  mapContent?.(chart, options)
   const visitMoves = readVisitMoves(chart)
   // A message is charted if it gives more than the Patient and the original. A mapped ADT always
   // is.

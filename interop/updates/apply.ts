@@ -23,6 +23,7 @@ import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { Conversion } from '../conversion.ts'
 import { parseWithDecimals } from '../fhir/decimals.ts'
 import { isDocumentOnly } from '../fhir/originals.ts'
+import { endReplacedAlerts } from './alerts.ts'
 import { withoutClosedParts } from './closed-parts.ts'
 import { ChartDraft, isPossibleDuplicate } from './draft.ts'
 import { idOf, typeOf, valueOf } from './elements.ts'
@@ -39,6 +40,7 @@ import { withTimelines } from './vital-sign-timelines.ts'
 import { digestOf } from './state.ts'
 import { compareStamps } from './versions.ts'
 import type { ChartView, Resource, Update } from './view.ts'
+import { followVisits } from './visit-ends.ts'
 
 /**
  * Runs the update rules. A step that learns something about an item returns a new item. Only the
@@ -70,6 +72,8 @@ export async function applyUpdate(conversion: Conversion, view: ChartView): Prom
   if (isMessage) await markMissedUpdates(draft)
   for (const list of groupBy(items, ({ resource }) => typeOf(resource)).values())
     await applyListRules(draft, list)
+  await endReplacedAlerts(draft, items, conversion.hints?.get(idOf(patient))?.alerts ?? [])
+  if (isMessage) await followVisits(draft, items)
 
   await addUnversioned(
     draft,

@@ -103,6 +103,10 @@ export function sectionOf(result: Resource): string {
   return textAt(last, 'system') === SECTION_URI ? textAt(last, 'code') : ''
 }
 
+/** Whether a Procedure with this status is a plan, or a plan that was called off. */
+export const isPlanStatus = (status: unknown): boolean =>
+  status === 'preparation' || status === 'not-done'
+
 export const isVitalSign = (resource: Resource): boolean =>
   textAt(resource, 'category.coding.code') === 'vital-signs'
 

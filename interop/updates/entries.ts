@@ -15,7 +15,7 @@ import {
   AUTHORITY,
   upheldValues,
 } from './claims.ts'
-import { statusConcept, typeOf } from './elements.ts'
+import { isPlanStatus, statusConcept, typeOf } from './elements.ts'
 import { digestOf, type Claim, type Stated } from './state.ts'
 import type { Resource } from './view.ts'
 
@@ -115,12 +115,13 @@ export function diagnosisClaims(entry: Resource): Stated {
  * to leave it as it is. If the merged version is deleted or refuted and the claims do not bear that
  * out, the entry is restored.
  */
-export function deriveDiagnosis(merged: Resource, claims: Claim[]): Resource {
+export function deriveDiagnosis(merged: Resource, claims: Claim[], versions: Resource[]): Resource {
   const status = decideStatus(claims) ?? 'active'
   const isUntrue = UNTRUE.test(status)
   if (typeOf(merged) === 'Procedure') {
     if (isUntrue) return { status }
-    const restored = merged['performedDateTime'] ? 'completed' : 'unknown'
+    const plan = versions.map((each) => each['status']).find(isPlanStatus)
+    const restored = plan ?? (merged['performedDateTime'] ? 'completed' : 'unknown')
     return UNTRUE.test(textAt(merged, 'status')) ? { status: restored } : {}
   }
   const certainty = SUREST_FIRST.find((each) => upheldValues(claims, 'certainty').includes(each))

@@ -8,7 +8,7 @@
 import { listOf, lookUp, objectOf, textAt, valuesAt } from '../../clinical/json.ts'
 import type { Coding } from '../fhir/codings.ts'
 import { mainCodings } from '../fhir/fields.ts'
-import { isEqual, typeOf } from './elements.ts'
+import { isEqual, isPlanStatus, typeOf } from './elements.ts'
 import { withoutEventTime } from './event-time.ts'
 import { WITHOUT_VISIT, withMentionsCited, withoutOtherMentions } from './joined-visits.ts'
 import { originOf } from './keys.ts'
@@ -16,8 +16,8 @@ import { withoutLaterComponentNumbers } from './note-numbers.ts'
 import { withSentUnits } from './sent-units.ts'
 import { withoutStopTime } from './stop-time.ts'
 import type { Resource } from './view.ts'
-import { withoutDispenses } from './without-dispenses.ts'
 import { withoutGivenDetails, withoutPrescriptionDetails } from './without-dosage-details.ts'
+import { withoutNewRecords } from './without-new-records.ts'
 
 /** The media types of the text in an MDM message. An encapsulated file names no character set. */
 export const NOTE_TYPES = {
@@ -47,9 +47,11 @@ export const TO_0_5_0: Reductions = {
       category: undefined,
     }),
     DocumentReference: (document) => ({
-      ...withoutDispenses(document),
+      ...withoutNewRecords(document),
       ...withoutLaterComponentNumbers(document),
     }),
+    Procedure: ({ status, performedDateTime }) =>
+      isPlanStatus(status) ? { status: performedDateTime ? 'completed' : 'unknown' } : {},
   },
   document: {
     ...WITHOUT_VISIT,

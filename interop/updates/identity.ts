@@ -14,6 +14,7 @@ import {
   haveOtherNumbers,
   idOf,
   isEqual,
+  isPlanStatus,
   isSameTime,
   numbersOf,
   timeOf,
@@ -334,6 +335,9 @@ function isSameDiagnosisOrProcedure(resource: Resource, other: Resource): boolea
   // A candidate with another code was found through the resource's number, if that has one.
   if (!equalOrUnstated(codeOf(resource), codeOf(other))) return numbersOf(resource).length > 0
   if (differsByName(resource, other) || mayDifferByName(resource, other)) return false
+  // A procedure is often done at another time than was planned, and its plan may be sent again.
+  if (isPlanStatus(other['status']) && resource['status'] === 'completed') return true
+  if (isPlanStatus(resource['status']) && idOf(resource) === idOf(other)) return true
   return timeOf(resource) === '' || timeOf(other) === '' || isSameTime(resource, other)
 }
 

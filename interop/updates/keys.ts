@@ -5,6 +5,7 @@
  */
 import { isFiller } from '../../clinical/fillers.ts'
 import { textAt, valuesAt } from '../../clinical/json.ts'
+import { alertFieldOf } from './alert-fields.ts'
 import {
   citedIds,
   codeOf,
@@ -141,6 +142,7 @@ export function identityKeys(resource: Resource): string[] {
   if (/^(?:AllergyIntolerance|Immunization)$/.test(type)) return [...numbers, codeKey('', resource)]
   if (/^(?:Condition|Procedure)$/.test(type))
     return [...numbers, codeKey(visitKey(resource), resource)]
+  if (type === 'Flag') return [`${visitKey(resource)} ${alertFieldOf(resource)}`]
   return numbers
 }
 
@@ -179,7 +181,8 @@ export function keysOf(resource: Resource): string[] {
   keys.push(...orderKeys(resource), ...orderedKeys(resource))
   if (isStrayStop(resource)) keys.push(STRAY_STOPS_KEY)
   for (const key of replacedKeys(resource)) keys.push(`replaces ${key}`)
-  if (/^(?:Condition|Procedure)$/.test(type) && origin === 'message') keys.push(visitKey(resource))
+  if (/^(?:Condition|Procedure|Flag)$/.test(type) && origin === 'message')
+    keys.push(visitKey(resource))
   return [...new Set(keys)]
 }
 

@@ -95,6 +95,8 @@ export type State = Optional<{
   keepsTime: boolean
   /** It was first stored without a state, as its results may still be. */
   isInherited: boolean
+  /** It has ended only because its visit has, and returns if that reopens. See visit-ends.ts. */
+  isEndedByVisit: boolean
   /** Its originals no longer give it, so no message continues it. */
   isSuperseded: boolean
 }>

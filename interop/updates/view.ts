@@ -17,7 +17,7 @@ export interface ChartView {
   /** The version before the current one. */
   previous?(reference: string): Promise<Resource | undefined>
   /**
-   * Lists a whole type. The rules need this only for Patients, allergies, reports after a FHIR
+   * Lists a whole type. The rules need this only for Patients, allergies, Flags, reports after a FHIR
    * cancellation, and an update that finds no record. With a limit, only the newest are needed.
    */
   all(type: string, limit?: number): Promise<readonly Resource[]>

@@ -35,7 +35,7 @@ import { encode } from '../../primitives/codec.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 import { DETAILED_MESSAGES, weight } from '../helpers/inputs/detailed-sources.ts'
 import { adt, at, sent } from '../helpers/inputs/feed-messages.ts'
-import { convert } from '../helpers/inputs/hl7v2.ts'
+import { convert, segment } from '../helpers/inputs/hl7v2.ts'
 import { simulateReduction } from '../helpers/simulated-reduction.ts'
 
 const SEED = Number(process.env['STELE_TEST_SEED'] ?? 1)
@@ -517,6 +517,38 @@ t.test('the dispenses of an erased prescription stay out, but not a later one', 
   t.same(await closedBy('P1', ''), ['erased'], 'without a date')
   t.same(await closedBy('P1', '20250701'), [], 'after the erasure')
   t.same(await closedBy('P2', at(10)), [], 'of another prescription')
+})
+
+const admitted = (time, visit = 'V1') =>
+  convert(adt('A01', 9, { 19: visit }, `EVN||${time}`, segment('PV2', { 45: 'DNR' })))
+
+t.test('the Flags of an erased visit stay out, but not a later one', async (t) => {
+  const world = newWorld()
+  const chart = world.newChart()
+  const stored = await world.send(chart, [admitted(at(9)).one('Encounter')])
+  world.close(chart, [erasure(stored.records)])
+  const closedBy = async (...admission) =>
+    (await world.send(chart, [admitted(...admission).one('Flag')])).closed
+  t.same(await closedBy(at(9)), ['erased'])
+  t.same(await closedBy('202507011200+0000'), [], 'after the erasure')
+  t.same(await closedBy(at(10), 'V2'), [], 'of another visit')
+})
+
+t.test('a plan and a Flag stay out of a chart that release 0.5.0 stored and erased', async (t) => {
+  const world = newWorld()
+  const chart = world.newChart()
+  const plan = 'PR1|1||38100^Splenectomy^C4||20240320'
+  const records = convert(adt('A05', 9, {}, segment('PV2', { 45: 'DNR' }), plan)).resources.slice(1)
+  const released = records.filter(({ resourceType }) => resourceType !== 'Flag')
+  await world.send(
+    chart,
+    released.map((each) => releasedForms(each).get('0.5.0')),
+  )
+  world.eraseAll(chart)
+  t.same(await world.send(world.newChart(), records), {
+    records: [],
+    closed: ['erased', 'erased', 'erased', 'erased'],
+  })
 })
 
 t.test('a dispense stays out of an erased chart in which it was only a document', async (t) => {
