@@ -5,6 +5,7 @@ import { isInSummary } from '../../clinical/emergency-summary.ts'
 import { summarize } from '../../clinical/summary/summarize.ts'
 import { applyUpdate } from '../../interop/updates/apply.ts'
 import { releasedForms } from '../../interop/updates/identity-form.ts'
+import { loadValidator } from '../../interop/validation/validate.ts'
 import { adt, at, sent } from '../helpers/inputs/feed-messages.ts'
 import { convert, segment } from '../helpers/inputs/hl7v2.ts'
 import { partsWith } from '../helpers/inputs/scoped-parts.ts'
@@ -203,6 +204,19 @@ t.test('an isolation lasts as long as its visit', async (t) => {
     const chart = await chartOf(...messages)
     t.same(namesIn(summaryOf(chart).alerts), isShown ? ['Isolation: Contact'] : [], name)
     t.same(statusesOf(chart, 'Flag'), [isShown ? 'active' : 'inactive'], name)
+  }
+})
+
+t.test('plans and Flags are valid FHIR, also once they have ended', async (t) => {
+  const validator = await loadValidator()
+  for (const [name, [, ...messages]] of [PROCEDURES, STATUSES, ISOLATIONS].flatMap(
+    Object.entries,
+  )) {
+    const chart = await chartOf(...messages)
+    const errors = [...chart.list('Flag'), ...chart.list('Procedure')]
+      .flatMap((each) => validator.validate(each))
+      .filter(({ severity }) => severity === 'error')
+    t.same(errors, [], name)
   }
 })
 
