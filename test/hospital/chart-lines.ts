@@ -1,7 +1,9 @@
 // Puts a chart's FHIR resources into the words of the model's truth, and compares the two.
 import { hash } from 'node:crypto'
+import { findingLines, isFinding } from './finding-lines.ts'
 import { AUTHORITIES, codeOf } from './model/hl7.ts'
 import { STUDY } from './model/radiology.ts'
+import { NOTHING, OR } from './model/truth.ts'
 
 const time = (text) => text && new Date(text).toISOString()
 const code = (concept) => concept?.coding?.[0].code
@@ -11,7 +13,11 @@ const isWithdrawn = ({ status }) => ['cancelled', 'entered-in-error'].includes(s
 const state = (resource, ...rest) =>
   isWithdrawn(resource) ? ['withdrawn'] : [resource.status, ...rest]
 const numberOf = ({ identifier }, prefix) =>
-  identifier?.find(({ value, use }) => value.startsWith(prefix) && use !== 'old')?.value
+  identifier
+    ?.find(({ value, use }) => value.toUpperCase().startsWith(prefix) && use !== 'old')
+    ?.value.toUpperCase()
+const doubtOf = ({ meta }) =>
+  meta?.tag?.some((tag) => tag.code === 'possible-duplicate') ? 'in doubt' : []
 const current = (list = []) =>
   list.filter(({ use, period, status }) => use !== 'old' && status !== 'completed' && !period?.end)
 const nameOf = (concept) => concept.text ?? concept.coding[0].display
@@ -53,7 +59,13 @@ const WORDS = {
     const values = results.filter((each) => !isWithdrawn(each)).map(valueOf)
     return ['report', numberOf(report, 'LAB'), state(report), `[${values.sort()}]`]
   },
-  ServiceRequest: (order) => ['order', numberOf(order, 'ORD'), code(order.code), order.status],
+  ServiceRequest: (order) => [
+    'order',
+    numberOf(order, 'ORD'),
+    code(order.code),
+    order.status,
+    doubtOf(order),
+  ],
   Condition(each) {
     const verdict = code(each.verificationStatus)
     if (code(each.category?.[0]) !== 'problem-list-item')
@@ -89,9 +101,20 @@ const WORDS = {
       amount(dose.dosage?.dose),
     ]
   },
+  MedicationDispense: (supply) => [
+    'dispense',
+    code(supply.medicationCodeableConcept),
+    time(supply.whenHandedOver),
+    supply.status,
+    amount(supply.quantity),
+  ],
   Specimen: () => [],
+  // Resuscitation status and isolation are compared in the summary.
+  Consent: () => [],
+  Flag: () => [],
   DocumentReference(file, byId) {
     if (isOriginal(file) || file.status !== 'current') return []
+    if (code(file.type) === 'DS') return ['note', String(contentOf(file)).trim()]
     return ['file of', studyOf(file, byId), hash('sha256', contentOf(file))]
   },
 }
@@ -141,19 +164,22 @@ function patientLines(patient) {
 
 export function linesOf(resources) {
   const byId = new Map(resources.map((each) => [each.id, each]))
-  return resources.flatMap((resource) => {
-    const type = resource.resourceType
-    if (type === 'Patient') return patientLines(resource)
-    if (type === 'Observation' && code(resource.code) === codeOf(STUDY))
-      return textLines(resource, byId)
-    const words = WORDS[type]?.(resource, byId) ?? [type]
-    return (
-      words
-        .flat(3)
-        .filter((word) => word !== undefined)
-        .join(' ') || []
-    )
-  })
+  const lines = resources
+    .filter((each) => !isFinding(each))
+    .flatMap((resource) => {
+      const type = resource.resourceType
+      if (type === 'Patient') return patientLines(resource)
+      if (type === 'Observation' && code(resource.code) === codeOf(STUDY))
+        return textLines(resource, byId)
+      const words = WORDS[type]?.(resource, byId) ?? [type]
+      return (
+        words
+          .flat(3)
+          .filter((word) => word !== undefined)
+          .join(' ') || []
+      )
+    })
+  return [...lines, ...findingLines(resources)]
 }
 
 /** The control ids of the messages that the chart keeps as originals. */
@@ -164,9 +190,12 @@ export const originalsOf = (resources) =>
 export function differences(truth, found) {
   const extra = [...found]
   const missing = []
-  for (const line of truth) {
-    if (extra.includes(line)) extra.splice(extra.indexOf(line), 1)
-    else missing.push(line)
+  // A line that allows several answers takes only what the stricter ones have left.
+  const freedomOf = (line) => Number(line.includes(OR)) + Number(line.endsWith(OR + NOTHING))
+  for (const line of [...truth].sort((a, b) => freedomOf(a) - freedomOf(b))) {
+    const answer = line.split(OR).find((each) => each === NOTHING || extra.includes(each))
+    if (answer === undefined) missing.push(line)
+    else if (answer !== NOTHING) extra.splice(extra.indexOf(answer), 1)
   }
   return [...missing.map((line) => `missing: ${line}`), ...extra.map((line) => `untrue:  ${line}`)]
 }

@@ -1,4 +1,4 @@
-// Each patient claims her accounts and consents. Another hospital then reads her chart.
+// Each patient claims her accounts and consents. Another hospital then reads her chart and its summary.
 import { hash } from 'node:crypto'
 import { keysFromSeeds } from '../../client/account.ts'
 import { grantConsent } from '../../client/actions/consent.ts'
@@ -11,6 +11,7 @@ import { ed25519KeyId } from '../../primitives/signature.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 import { differences, linesOf, originalsOf } from './chart-lines.ts'
 import { HOSPITAL, inLanes, persist, request } from './engine.ts'
+import { summaryDifferences, summaryLinesOf } from './summary-lines.ts'
 
 const READER = 2
 const LANES = Array.from({ length: 14 })
@@ -52,6 +53,14 @@ export async function readAll(net, member, first, fault) {
   return resources
 }
 
+async function readSummary(net, patient, fault) {
+  const path = `Patient/${patient}/$summary`
+  const { status, json, text } = await persist(() => request(net, READER, 'GET', path))
+  if (status === 200) return summaryLinesOf(json)
+  fault(`${path} gave ${status}: ${text}`)
+  return []
+}
+
 /** A number without its system is looked up only at this hospital, which has no daily limit. */
 async function readChart(net, truth, fault) {
   const groups = new Map()
@@ -66,7 +75,7 @@ async function readChart(net, truth, fault) {
     }
   }
   if (groups.size !== 1) fault(`the patient has ${groups.size} charts`)
-  if (groups.size === 0) return { resources: [], wallets: [] }
+  if (groups.size === 0) return { resources: [], summary: [], wallets: [] }
   const [[survivor, accounts]] = groups
   if (accounts.length !== truth.accounts)
     fault(`${accounts.length} accounts, not ${truth.accounts}`)
@@ -77,6 +86,7 @@ async function readChart(net, truth, fault) {
   return {
     wallets,
     resources: await readAll(net, READER, `Patient/${survivor}/$everything`, fault),
+    summary: await readSummary(net, survivor, fault),
   }
 }
 
@@ -105,8 +115,9 @@ export const compare = ({ net, stories, counts, fault }) =>
     const originals = []
     for (const truth of story.charts()) {
       const inChart = (text) => fault(story, `${truth.numbers[0]} ${text}`)
-      const { resources, wallets } = await readChart(net, truth, inChart)
+      const { resources, summary, wallets } = await readChart(net, truth, inChart)
       differences(truth.lines, linesOf(resources)).forEach(inChart)
+      summaryDifferences(truth.summary, summary).forEach(inChart)
       originals.push(...originalsOf(resources))
       for (const wallet of hasUnmerge(story) ? wallets : [])
         originals.push(...(await dividedOriginals(wallet)))

@@ -7,7 +7,8 @@ import { FIXES } from './fixes.ts'
 import { simulate } from './model/hospital.ts'
 
 const HELP = `Feeds a simulated hospital's messages to a local network over MLLP and FHIR, and kills processes
-meanwhile. Another hospital then reads every chart under consent, and it is compared with the truth.
+meanwhile. Another hospital then reads every chart and its summary under consent, and they are compared
+with the truth.
 
 Usage: npm run sim:hospital -- [options]
 
@@ -116,7 +117,7 @@ async function main() {
     for (const story of options.stories)
       printStory(
         story,
-        story.charts().flatMap(({ lines }) => lines),
+        story.charts().flatMap(({ lines, summary }) => [...lines, ...summary]),
       )
   return 0
 }

@@ -3,6 +3,8 @@ import { join } from 'node:path'
 import t from 'tap'
 import { differences } from './chart-lines.ts'
 import { BASIC_EVENTS, EVENTS, shortStories, simulate } from './model/hospital.ts'
+import { either, maybe } from './model/truth.ts'
+import { summaryDifferences, summaryLinesOf } from './summary-lines.ts'
 
 const read = (...path) => readFileSync(join(import.meta.dirname, ...path), 'utf8')
 const eventsIn = (stories) => new Set(stories.flatMap(({ events }) => events))
@@ -33,6 +35,38 @@ t.test('the model imports nothing from the product', async (t) => {
 t.test('a lost, an untrue and a doubled fact are differences', async (t) => {
   t.same(differences(['a', 'b'], ['b', 'a']), [])
   t.same(differences(['a', 'b'], ['b', 'b', 'c']), ['missing: a', 'untrue:  b', 'untrue:  c'])
+})
+
+t.test('a line with several answers takes one of them', async (t) => {
+  t.same(differences([maybe('a'), either('a', 'b'), 'a'], ['a', 'b']), [])
+  t.same(differences([either('a', 'b'), maybe('c')], ['c', 'c']), ['missing: a OR b', 'untrue:  c'])
+  t.same(summaryDifferences(['a', 'a', maybe('b')], ['a', 'b', 'b']), [])
+  t.same(summaryDifferences([either('a', 'b')], ['c']), ['missing: a OR b', 'untrue:  c'])
+})
+
+t.test('the summary is read as a doctor would read it', async (t) => {
+  const section = Object.entries({
+    Alerts: ['Records disagree: Warfarin, Active, but Warfarin, Stopped'],
+    Medicines: ['Warfarin: 5 mg', 'Methotrexate: 15 mg at 09:00', 'Digoxin, Medicine given'],
+    Results: [
+      'Impression: Mass of 50 mm',
+      'Core biopsy: Scalp; Left breast; Melanoma of 51 mm',
+      'Escherichia coli (Blood culture); Amikacin: Resistant; Meropenem: Susceptible',
+    ],
+  }).map(([title, lines]) => ({ title, text: { div: `<p>${lines.join('</p><p>')}</p>` } }))
+  t.same(
+    summaryLinesOf({ entry: [{ resource: { section } }] }),
+    [
+      'finding no study Mass of 50 mm',
+      'finding Core biopsy Left breast Melanoma of 51 mm',
+      'isolate Blood culture Escherichia coli',
+      'susceptibility Blood culture Escherichia coli Amikacin R',
+      'susceptibility Blood culture Escherichia coli Meropenem S',
+      'disputed Warfarin',
+      'current Methotrexate',
+      'part of the dose of Methotrexate',
+    ].map((line) => `summary: ${line}`),
+  )
 })
 
 t.test('a run of 1,000 messages has every event', async (t) => {

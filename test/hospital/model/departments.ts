@@ -11,27 +11,61 @@ const COPY_HABITS = {
 
 /**
  * A message waits up to `delayHours` in the department's queue, and the department's copy of the
- * others' facts is up to `staleHours` old. Each story draws one choice of each habit.
+ * others' facts is up to `staleHours` old. MSH-4 is the site, followed by any `facility`. Each story draws one choice of each habit.
  */
 export const DEPARTMENTS = {
-  registration: { applications: ['REG'], delayHours: 4, staleHours: 0, habits: {} },
+  registration: {
+    applications: ['REG'],
+    delayHours: 4,
+    staleHours: 0,
+    habits: { directiveField: ['PV2-45', 'PD1-15'], isolationField: [41, 42], repeatsPv2: EITHER },
+  },
   ordering: {
     applications: ['EHR'],
     delayHours: 6,
     staleHours: 8,
-    habits: { ...COPY_HABITS, redatesCopies: EITHER },
+    habits: { ...COPY_HABITS, redatesCopies: EITHER, namesItself: EITHER },
   },
   laboratory: {
     applications: ['LAB'],
     delayHours: 8,
     staleHours: 12,
-    habits: { ...COPY_HABITS, catchAll: ['MISC', 'OTHER', '99999'], sendsOrderStatus: EITHER },
+    habits: {
+      ...COPY_HABITS,
+      catchAll: ['MISC', 'OTHER', '99999'],
+      sendsOrderStatus: EITHER,
+      susceptibilities: ['sub-id', 'child order', 'drug as value'],
+      namesParent: EITHER,
+    },
   },
   pharmacy: {
     applications: ['PHARMACY'],
     delayHours: 12,
     staleHours: 12,
     habits: { ...COPY_HABITS, acceptance: ['OK', 'NW'], answers: [/NW/, /NW|HD|DC/, /./] },
+  },
+  dispensary: {
+    applications: ['DISPENSARY'],
+    facility: 'RX',
+    delayHours: 12,
+    staleHours: 12,
+    habits: {
+      ...COPY_HABITS,
+      spelling: ['whole', 'bare', 'with an OID', 'lower case'],
+      stop: ['OD', 'DC', 'SC'],
+    },
+  },
+  pathology: {
+    applications: ['PATH'],
+    delayHours: 16,
+    staleHours: 24,
+    habits: {
+      ...COPY_HABITS,
+      labels: ['123', 'ABC'],
+      sitesFirst: EITHER,
+      sendsMargins: EITHER,
+      correctsOneSpecimen: EITHER,
+    },
   },
   radiology: {
     applications: ['RIS'],
@@ -42,6 +76,8 @@ export const DEPARTMENTS = {
       lines: ['segments', 'counted', 'strings', 'repeats', 'breaks'],
       addendum: ['alone as B', 'alone as C', 'with the report'],
       pieceCharacters: [76, 250, 65_536],
+      section: ['RAD', 'CT', ''],
+      sendsTechnique: EITHER,
       sendsOrderStatus: EITHER,
     },
   },
@@ -58,9 +94,10 @@ export class Department {
   #staleMs
   #lastArrival = 0
 
-  constructor(story, { delayHours, staleHours, habits }) {
+  constructor(story, { facility = '', delayHours, staleHours, habits }) {
     const { random } = story
     this.#story = story
+    this.facility = facility
     this.#delayMsMax = delayHours * HOUR
     this.#staleMs = random.below(staleHours * HOUR)
     const choices = Object.entries({ ...COMMON_HABITS, ...habits })

@@ -2,16 +2,39 @@
 // happened to the patients, never from the messages or their order of arrival.
 import { SeededRandom } from '../../helpers/raft-random.ts'
 import { CLINICS } from './clinics.ts'
+import { DISPENSARY } from './dispensary.ts'
+import { FINDINGS } from './findings.ts'
 import { LABORATORY } from './laboratory.ts'
+import { MICROBIOLOGY } from './microbiology.ts'
+import { NOTES } from './notes.ts'
 import { ORDERS } from './orders.ts'
 import { PLOTS } from './plots.ts'
 import { RADIOLOGY } from './radiology.ts'
+import { REGISTRATION } from './registration.ts'
 import { RESULTS } from './results.ts'
 import { Story } from './story.ts'
 import { WARDS } from './wards.ts'
 
-const BASICS = { ...RESULTS, ...WARDS }
-const EPISODES = { ...BASICS, ...ORDERS, ...LABORATORY, ...RADIOLOGY, ...CLINICS }
+/** So that even the shortest run has a summary to check. */
+const SAMPLES = {
+  'later scan': FINDINGS['later scan'],
+  'isolates renumbered': MICROBIOLOGY['isolates renumbered'],
+  'drug dispensed and stopped': DISPENSARY['drug dispensed and stopped'],
+  isolation: REGISTRATION.isolation,
+}
+const BASICS = { ...RESULTS, ...WARDS, ...SAMPLES }
+const EPISODES = {
+  ...BASICS,
+  ...ORDERS,
+  ...LABORATORY,
+  ...RADIOLOGY,
+  ...CLINICS,
+  ...FINDINGS,
+  ...MICROBIOLOGY,
+  ...DISPENSARY,
+  ...NOTES,
+  ...REGISTRATION,
+}
 /** What even the shortest run has. */
 export const BASIC_EVENTS = [...Object.keys(PLOTS), ...Object.keys(BASICS)]
 export const EPISODE_NAMES = Object.keys(EPISODES)

@@ -1,8 +1,9 @@
 // Episodes in which the ordering system asks, and the laboratory or the pharmacy answers.
 import { codeOf, segment, stamp } from './hl7.ts'
 import { Report } from './results.ts'
+import { either, maybe, summaryOfDrug } from './truth.ts'
 
-const DRUGS = ['11289^Warfarin^RXNORM', '3407^Digoxin^RXNORM', '8640^Prednisone^RXNORM']
+export const DRUGS = ['11289^Warfarin^RXNORM', '3407^Digoxin^RXNORM', '8640^Prednisone^RXNORM']
 
 /** The order of a report. Its messages repeat the visit, allergies and diagnosis. */
 export class Order {
@@ -14,8 +15,12 @@ export class Order {
   }
 
   becomes(status) {
-    this.patient.facts.set(this, `order ${codeOf(this.placer)} ${codeOf(this.code)} ${status}`)
+    this.patient.facts.set(this, this.line(status))
     return this
+  }
+
+  line(status) {
+    return `order ${codeOf(this.placer)} ${codeOf(this.code)} ${status}`
   }
 
   /** `quotes` are the OBX segments of results that bear on the order. */
@@ -84,7 +89,11 @@ const prescription = (...acts) =>
     let dose = 5
     for (const act of acts) {
       if (act === 'XO') dose *= 2
-      patient.facts.set(id, `medicine ${id} ${codeOf(drug)} ${ACTS[act].status} ${dose} mg`)
+      const { status } = ACTS[act]
+      patient.facts.set(id, [
+        `medicine ${id} ${codeOf(drug)} ${status} ${dose} mg`,
+        summaryOfDrug(drug, status, visit),
+      ])
       yield send('EHR', 'OMP^O09', { 1: act }, segment('RXO', { 1: drug, 2: dose, 4: 'mg' }))
       if (answers.test(act)) unanswered.push({ act, dose })
       while (unanswered.length > 0 && random.chance(0.4)) yield answer(unanswered.shift())
@@ -131,6 +140,26 @@ export const ORDERS = {
     yield order.becomes('completed').answer('SC', 'CM')
     yield order.ask('CA')
     order.answer('UC', 'CM')
+  },
+  *'order changed to another test'(story, patient) {
+    const order = new Order(new Report(story, patient))
+    yield order.becomes('active').ask('NW')
+    if (story.random.chance(0.5)) yield order.answer('OK', 'SC')
+    const first = maybe(
+      ...['revoked', 'entered-in-error', 'active in doubt'].map((each) => order.line(each)),
+    )
+    order.code = '24323-8^Metabolic panel^LN'
+    patient.facts.set(order, [either(order.line('active'), order.line('active in doubt')), first])
+    order.ask('XO')
+  },
+  *"order cancelled under the laboratory's code"(story, patient) {
+    const order = new Order(new Report(story, patient))
+    yield order.becomes('active').ask('NW')
+    const asOrdered = [order.line('revoked'), order.line('active in doubt')]
+    order.code = 'P17^Panel 17^L'
+    const asCancelled = [order.line('revoked'), order.line('revoked in doubt')]
+    patient.facts.set(order, [either(...asOrdered, asCancelled[0]), maybe(...asCancelled)])
+    order.answer('OC', 'CA')
   },
   'drug stopped by its prescriber': prescription('NW', 'DC'),
   'drug held': prescription('NW', 'HD'),

@@ -3,6 +3,7 @@ import { hash } from 'node:crypto'
 import { lines as pageOf, pdfOf } from '../../helpers/inputs/pdf.ts'
 import { iso, segment, stamp } from './hl7.ts'
 import { Order } from './orders.ts'
+import { inSummary, maybe } from './truth.ts'
 
 export const STUDY = '24725-4^CT head^LN'
 const SITES = ['frontal lobe', 'head & neck', 'posterior fossa', 'left orbit', 'skull base']
@@ -89,7 +90,11 @@ class Study {
   #record(status) {
     const texts = [this.body, ...this.addenda].map((lines) => lines.join(' '))
     const files = this.hasFile ? [hash('sha256', this.file)] : []
+    const shown = (line) => inSummary('finding CT head', /lesion of \d+ mm/.exec(line)[0])
+    const conclusions = [this.body, ...this.addenda].map((lines) => shown(lines.at(-1)))
     this.patient.facts.set(this, [
+      ...this.body.slice(1).map((line) => maybe(shown(line))),
+      ...(status === 'P' ? [] : conclusions),
       `study ${this.filler} ${status === 'P' ? 'preliminary' : 'signed'}`,
       ...texts.map((text) => `text ${iso(this.taken)} of ${this.filler} ${text}`),
       ...files.map((file) => `file of ${this.filler} ${file}`),

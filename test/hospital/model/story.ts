@@ -1,6 +1,7 @@
 // What happened to one patient, or to two who could be confused, and the messages that tell of it.
 import { Department, departmentOf, DEPARTMENTS, HOUR } from './departments.ts'
 import { fullPid, iso, segment, stamp } from './hl7.ts'
+import { SUMMARY } from './truth.ts'
 
 const FAMILIES = ['Achterberg', "O'Dwyer", 'Núñez', 'Kowalczyk', 'Tran', 'Smith-Baptiste', 'Haddad']
 const GIVEN = {
@@ -17,6 +18,8 @@ export class Story {
   patients = []
   events = []
   allergens = new Set()
+  /** The next number for a text that must differ from all others. */
+  size = 50
   now = Date.UTC(2025, 0, 6)
   /** For each thing that departments copy, what it was at each time. */
   versions = new Map()
@@ -84,7 +87,8 @@ export class Story {
   /** Writes a message now. It leaves when it is passed to `send`. */
   write(application, site, type, segments) {
     const id = this.id('MSG')
-    const header = `MSH|^~\\&|${application}|${site}|STELE|HUB|${stamp(this.tick())}||${type}|${id}|P|2.5.1||||||UNICODE UTF-8`
+    const facility = site + this.sender(application).facility
+    const header = `MSH|^~\\&|${application}|${facility}|STELE|HUB|${stamp(this.tick())}||${type}|${id}|P|2.5.1||||||UNICODE UTF-8`
     const route = this.random.chance(0.1) ? 'ingest' : 'mllp'
     const body = this.sender(application).withZ(segments.filter(Boolean))
     return { id, route, department: departmentOf(application), text: [header, ...body].join('\r') }
@@ -98,8 +102,9 @@ export class Story {
     return this.write('REG', patient.site, `ADT^${event}`, [
       segment('EVN', { 1: event, 2: stamp(this.tick()) }),
       fullPid(current),
+      ...segments.filter((each) => each?.startsWith('PD1')),
       hasKin && segment('NK1', { 1: 1, 2: `${current.kin}^Robin`, 3: 'SIB^Sibling^HL70063' }),
-      ...segments,
+      ...segments.filter((each) => !each?.startsWith('PD1')),
     ])
   }
 
@@ -130,7 +135,7 @@ export class Story {
     this.now += QUIET_MS
   }
 
-  /** For each person, the numbers that must find the chart, and all of its lines. */
+  /** For each person, the numbers that must find the chart, its lines, and the summary's. */
   charts() {
     const people = Map.groupBy(this.patients, (each) => each.mergedInto ?? each)
     return Array.from(people, ([{ name, born, sex, street, phone, kin, died }, parts]) => {
@@ -138,12 +143,15 @@ export class Story {
         [each.number, each.regional ?? [], each.retired].flat(),
       )
       const details = { name, born, sex, street, phone, kin, died: died && iso(died) }
-      const lines = [
+      const all = [
         ...Object.entries(details).flatMap(([key, value]) => (value ? `${key} ${value}` : [])),
         ...numbers.map((number) => `number ${number}`),
         ...parts.flatMap(({ facts }) => [...facts.values()].flat()),
       ]
-      return { numbers, accounts: parts.length, lines }
+      const { lines, summary = [] } = Object.groupBy(all, (line) =>
+        line.startsWith(SUMMARY) ? 'summary' : 'lines',
+      )
+      return { numbers, accounts: parts.length, lines, summary }
     })
   }
 }

@@ -1,9 +1,14 @@
 // Episodes of the wards and the pharmacy. At each `yield`, other things happen to the patient.
 import { codeOf, iso, segment, stamp } from './hl7.ts'
+import { summaryOfDrug } from './truth.ts'
 
 const ALLERGENS = ['1191^Aspirin', '5640^Ibuprofen', '2231^Cephalexin', '10180^Sulfamethoxazole']
 const SEVERITIES = { MI: 'mild', SV: 'severe' }
-const DRUGS = ['4603^Furosemide^RXNORM', '6918^Metoprolol^RXNORM', '161^Acetaminophen^RXNORM']
+export const DRUGS = [
+  '4603^Furosemide^RXNORM',
+  '6918^Metoprolol^RXNORM',
+  '161^Acetaminophen^RXNORM',
+]
 const DIAGNOSES = ['J18.9^Pneumonia^I10', 'I50.9^Heart failure^I10', 'K35.8^Appendicitis^I10']
 
 /** Begins the patient's next visit. The function lets an ADT event happen, and gives its message. */
@@ -12,21 +17,24 @@ export function visitOf(story, patient) {
   const beds = [story.id('WARD')]
   patient.visit = visit
   const effects = {
+    A01: () => Object.assign(visit, { status: 'in-progress', start: visit.start ?? story.tick() }),
     A02: () => beds.push(story.id('WARD')),
     A03: () => Object.assign(visit, { status: 'finished', end: story.tick() }),
     A04: () => Object.assign(visit, { kind: 'E' }),
+    A05: () => Object.assign(visit, { status: 'planned', start: undefined }),
     A06: () => Object.assign(visit, { kind: 'I', number: story.id('VISIT') }),
     A11: () => Object.assign(visit, { status: 'withdrawn' }),
     A12: () => beds.pop(),
     A13: () => Object.assign(visit, { status: 'in-progress', end: undefined }),
+    A38: () => Object.assign(visit, { status: 'withdrawn' }),
     A45: () => (patient = visit.movedTo),
   }
   return (event, ...segments) => {
     effects[event]?.()
     const { number, status, start, end } = visit
     const stay =
-      status === 'withdrawn' ? '' : ` ${beds.at(-1)} ${iso(start)} ${end ? iso(end) : 'open'}`
-    patient.facts.set(visit, `visit ${number} ${status}${stay}`)
+      status === 'withdrawn' ? [] : [beds.at(-1), start && iso(start), end ? iso(end) : 'open']
+    patient.facts.set(visit, ['visit', number, status, ...stay].filter(Boolean).join(' '))
     const times = { 44: stamp(start), 45: event === 'A03' ? stamp(end) : '' }
     const pv1 = segment('PV1', {
       1: 1,
@@ -103,7 +111,10 @@ const medicine = (...controls) =>
       }
       if (control === 'XO') dose *= 2
       const status = control === 'DC' ? 'stopped' : 'active'
-      patient.facts.set(id, `medicine ${id} ${codeOf(drug)} ${status} ${dose} mg`)
+      patient.facts.set(id, [
+        `medicine ${id} ${codeOf(drug)} ${status} ${dose} mg`,
+        summaryOfDrug(drug, status),
+      ])
       const rxe = segment('RXE', { 2: drug, 3: dose, 5: 'mg' })
       yield story.send(story.from('PHARMACY', patient, 'RDE^O11', orc, rxe, route))
     }
