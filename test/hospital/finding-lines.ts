@@ -1,5 +1,5 @@
-// Reads the findings of scans, biopsies and cultures from a chart. It follows the links between the
-// records, and leaves open which kind of link holds a group together.
+// Reads the findings of scans, biopsies and cultures from a chart. A group is held together by links
+// between its records, or by FHIR's extension for OBX-4.
 import { FINDING_CODES } from './model/findings.ts'
 import { codeOf } from './model/hl7.ts'
 import { CULTURE_CODES } from './model/microbiology.ts'
@@ -7,12 +7,15 @@ import { lastIn, placesOf, wordsIn } from './wording.ts'
 
 const CODES = new Set(Object.values({ ...FINDING_CODES, ...CULTURE_CODES }).map(codeOf))
 const REPORT = /^(?:SCAN|CASE|CULT)-/
+const SUB_ID = 'http://hl7.org/fhir/StructureDefinition/observation-v2-subid'
 
 const idsIn = (references = []) =>
   references.map(({ reference = '' }) => reference.split(/[:/]/).at(-1))
 const isLive = ({ status }) => !['cancelled', 'entered-in-error'].includes(status)
 const textOf = (concept) => concept?.text ?? concept?.coding?.[0].display ?? ''
 const valueOf = (part) => part.valueString ?? textOf(part.valueCodeableConcept)
+const subIdOf = ({ extension }) =>
+  extension?.find(({ url }) => url === SUB_ID)?.extension[0].valueString
 const wordsOf = (result) =>
   [result, ...(result.component ?? [])]
     .flatMap((part) => [textOf(part.bodySite), textOf(part.code), valueOf(part)])
@@ -32,19 +35,27 @@ export function findingLines(resources) {
   const records = resources.filter(isFinding).filter(isLive)
   const results = records.filter(({ resourceType }) => resourceType === 'Observation')
   const find = (references) => results.filter(({ id }) => idsIn(references).includes(id))
+  const listersOf = ({ id }) => records.filter((report) => idsIn(report.result).includes(id))
+  /** The results of the same report that have this sub-id. */
+  const beside = (result, subId) =>
+    listersOf(result)
+      .flatMap((report) => find(report.result))
+      .filter((each) => subId && subIdOf(each) === subId)
   const above = (result) => [
     ...find(result.derivedFrom),
     ...results.filter(({ hasMember }) => idsIn(hasMember).includes(result.id)),
+    ...beside(result, /^(.+)\./.exec(subIdOf(result) ?? '')?.[1]),
   ]
   const lineage = (result) => [result, ...above(result).flatMap(lineage)]
-  const group = (result) =>
-    [result, ...above(result)].flatMap((each) => [each, ...find(each.hasMember)])
+  const group = (result) => [
+    ...[result, ...above(result)].flatMap((each) => [each, ...find(each.hasMember)]),
+    ...beside(result, subIdOf(result)),
+  ]
   const named = (kind, relatives) => wordsIn(kind, relatives.map(wordsOf).join(' ')).join(' and ')
 
   function reportOf(result) {
-    const ids = lineage(result).map(({ id }) => id)
-    const numbers = records
-      .filter((report) => idsIn(report.result).some((id) => ids.includes(id)))
+    const numbers = lineage(result)
+      .flatMap(listersOf)
       .flatMap(({ identifier }) => identifier.map(({ value }) => value))
     return [...new Set(numbers.filter((each) => REPORT.test(each)))].join(' and ') || 'no report'
   }

@@ -4,8 +4,9 @@ import { inSummary, NOTHING, OR } from './model/truth.ts'
 import { lastIn, placesOf, wordsIn } from './wording.ts'
 
 const ESCAPES = { '&amp;': '&', '&lt;': '<', '&gt;': '>' }
-/** A line that only tells of a dose or a dispense does not call its drug current. */
-const SUPPLY = /^\w+, [^,]*(?:given|dispensed)\b/i
+/** A line that only tells of a dose that was given does not call its drug current. */
+const GIVEN = /^\w+, [^,]*given\b/i
+const STOP = /\bstopped\b/i
 const DATE = /\b20\d\d\b/
 const VISIT = /\b(?:visit|stay|admission)\b/i
 
@@ -31,9 +32,9 @@ function resultLines(text) {
 }
 
 function medicineLines(text, alerts) {
-  if (SUPPLY.test(text)) return []
+  if (GIVEN.test(text)) return []
   return wordsIn('drug', text).flatMap((name) => {
-    const isDisputed = alerts.some((alert) => alert.includes(name))
+    const isDisputed = [text, ...alerts].some((each) => each.includes(name) && STOP.test(each))
     const line = inSummary(isDisputed ? 'disputed' : 'current', name)
     const dose = Object.values(DOSES).find(({ drug }) => drug.includes(name))
     if (!dose) return line

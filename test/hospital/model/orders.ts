@@ -149,7 +149,9 @@ export const ORDERS = {
       ...['revoked', 'entered-in-error', 'active in doubt'].map((each) => order.line(each)),
     )
     order.code = '24323-8^Metabolic panel^LN'
-    patient.facts.set(order, [either(order.line('active'), order.line('active in doubt')), first])
+    // XO states no status, so a second record need not have one.
+    const second = ['active', 'active in doubt', 'unknown in doubt'].map((each) => order.line(each))
+    patient.facts.set(order, [either(...second), first])
     order.ask('XO')
   },
   *"order cancelled under the laboratory's code"(story, patient) {
