@@ -11,7 +11,8 @@ const COPY_HABITS = {
 
 /**
  * A message waits up to `delayHours` in the department's queue, and the department's copy of the
- * others' facts is up to `staleHours` old. MSH-4 is the site, followed by any `facility`. Each story draws one choice of each habit.
+ * others' facts is up to `staleHours` old. MSH-4 is the site, followed by any `facility`.
+ * Each story draws one choice of each habit.
  */
 export const DEPARTMENTS = {
   registration: {
@@ -24,7 +25,12 @@ export const DEPARTMENTS = {
     applications: ['EHR'],
     delayHours: 6,
     staleHours: 8,
-    habits: { ...COPY_HABITS, redatesCopies: EITHER, namesItself: EITHER },
+    habits: {
+      ...COPY_HABITS,
+      redatesCopies: EITHER,
+      namesItself: EITHER,
+      noteNumber: ['whole', 'bare', 'third component', 'third component, with a namespace'],
+    },
   },
   laboratory: {
     applications: ['LAB'],

@@ -1,6 +1,6 @@
 // Episodes of prescriptions to take home. The dispensary has its own MSH-4, and its own spelling.
 import { codeOf, iso, segment, stamp } from './hl7.ts'
-import { either, inSummary, maybe, summaryOfDrug } from './truth.ts'
+import { inSummary, summaryOfDrug } from './truth.ts'
 
 export const HOME_DRUGS = [
   '1364430^Apixaban^RXNORM',
@@ -14,7 +14,8 @@ export const HOME_DRUGS = [
 export const DOSES = {
   weekly: {
     drug: '6851^Methotrexate^RXNORM',
-    words: /week|7 days|Monday/i,
+    // The sender's own code will do for a pattern that is not understood.
+    words: /week|7 days|Monday|QJ1/i,
     timings: ['200571&Once weekly on Monday&L|0900', 'Q1W|0900', 'Q7D', 'QJ1|0900'],
   },
   maximum: {
@@ -33,6 +34,8 @@ export const DOSES = {
     rxe: { 25: 0.2, 26: 'mg' },
   },
 }
+
+const ORAL = 'RXR|PO^Oral^HL70162'
 
 /** For each habit, ORC-2 as the dispensary writes it. */
 const SPELLINGS = {
@@ -54,13 +57,14 @@ class Prescription {
   }
 
   prescribe() {
-    const { story, patient, number, drug, dose } = this
     this.#becomes('active')
-    const placer = story.sender('EHR').habits.namesItself ? `${number}^EHR` : number
-    const orc = segment('ORC', { 1: 'NW', 2: placer, 9: stamp(story.tick()) })
-    const rxo = segment('RXO', { 1: drug, 2: dose[0], 4: dose[1], ...this.rxo })
-    const route = 'RXR|PO^Oral^HL70162'
-    return story.send(story.from('EHR', patient, 'OMP^O09', orc, this.timing, rxo, route))
+    return this.#order('NW', this.story.sender('EHR').habits.namesItself)
+  }
+
+  /** The prescriber's stop may spell the number in the other way. */
+  withdraw() {
+    this.#becomes('stopped')
+    return this.#order('DC', this.story.random.chance(0.5))
   }
 
   accept() {
@@ -70,6 +74,17 @@ class Prescription {
   stop() {
     this.#becomes('stopped')
     return this.#send('RDE^O11', { 1: this.habits.stop, 5: 'DC' })
+  }
+
+  /** Without the prescriber's number the stop is a record of its own, and the reader must see both. */
+  stopUnderOwnNumber() {
+    const { patient, number, drug } = this
+    patient.facts.set(this, [
+      this.#line('active'),
+      this.#line('stopped').replace(`${number} `, ''),
+      summaryOfDrug(drug, 'stopped'),
+    ])
+    return this.#send('RDE^O11', { 1: this.habits.stop, 2: '', 5: 'DC' })
   }
 
   dispense() {
@@ -84,28 +99,37 @@ class Prescription {
     const line = `dispense ${codeOf(drug)} ${iso(time)} completed ${tablets} TAB`
     patient.facts.set(this.supply, line)
     const rxd = { 1: counter, 2: drug, 3: stamp(time), 4: tablets, 5: 'TAB', 7: filler }
-    return this.#send('RDS^O13', { 1: 'RE' }, segment('RXD', rxd), 'RXR|PO^Oral^HL70162')
+    return this.#send('RDS^O13', { 1: 'RE' }, segment('RXD', rxd), ORAL)
+  }
+
+  #order(control, namesItself) {
+    const { story, patient, number, drug, dose } = this
+    const placer = namesItself ? `${number}^EHR` : number
+    const orc = segment('ORC', { 1: control, 2: placer, 9: stamp(story.tick()) })
+    const rxo = segment('RXO', { 1: drug, 2: dose[0], 4: dose[1], ...this.rxo })
+    return story.send(story.from('EHR', patient, 'OMP^O09', orc, this.timing, rxo, ORAL))
   }
 
   #send(type, control, ...rest) {
     const { story, patient, drug, dose, filler, habits } = this
     const numbers = { 2: SPELLINGS[habits.spelling](this.number), 3: `${filler}^DISPENSARY` }
     const segments = [
-      segment('ORC', { ...control, ...numbers, 9: stamp(story.tick()) }),
+      segment('ORC', { ...numbers, ...control, 9: stamp(story.tick()) }),
       segment('RXE', { 2: drug, 3: dose[0], 5: dose[1], 15: filler, ...this.rxe }),
       this.timing,
-      'RXR|PO^Oral^HL70162',
+      ORAL,
     ]
     return story.send(story.from('DISPENSARY', patient, type, ...segments, ...rest))
   }
 
-  /** A number in other letters leaves a doubt, so the dispensary's word may be a second record. */
+  #line(status) {
+    return `medicine ${this.number} ${codeOf(this.drug)} ${status} ${this.dose.join(' ')}`
+  }
+
   #becomes(status) {
-    const { patient, number, drug, dose, words } = this
-    const line = (state) => `medicine ${number} ${codeOf(drug)} ${state} ${dose.join(' ')}`
-    const isInDoubt = this.habits.spelling === 'lower case'
+    const { patient, drug, words } = this
     patient.facts.set(this, [
-      ...(isInDoubt ? [either(line(status), line('active')), maybe(line(status))] : [line(status)]),
+      this.#line(status),
       summaryOfDrug(drug, status),
       ...(words ? [inSummary('whole dose of', drug.split('^')[1])] : []),
     ])
@@ -121,11 +145,17 @@ const prescribed = (steps, kind) =>
 
 const accept = (prescription) => prescription.accept()
 const stop = (prescription) => prescription.stop()
+const withdraw = (prescription) => prescription.withdraw()
 const dispense = (prescription) => prescription.dispense()
 
 export const DISPENSARY = {
   'drug stopped by the dispensary': prescribed([stop]),
   'drug dispensed and stopped': prescribed([accept, dispense, stop]),
+  "drug stopped under the dispensary's number": prescribed([
+    (prescription) => prescription.stopUnderOwnNumber(),
+  ]),
+  'drug stopped under another spelling': prescribed([withdraw]),
+  'dispense that crosses a stop': prescribed([accept, withdraw, dispense]),
   'drug dispensed twice': prescribed([dispense, dispense]),
   'corrected dispense': prescribed([dispense, (prescription) => prescription.count(28)]),
   'weekly dose': prescribed([accept], DOSES.weekly),

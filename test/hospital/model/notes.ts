@@ -1,15 +1,24 @@
-// Episodes of clinical notes, whose number is in the third component of TXA-12.
+// Episodes of clinical notes, which a later message finds by their number.
 import { segment, stamp } from './hl7.ts'
+
+/** For each habit, TXA-12 and TXA-13 as the ordering system writes them. */
+const SPELLINGS = {
+  whole: (number) => `${number}^EHR`,
+  bare: (number) => number,
+  'third component': (number) => `^^${number}`,
+  'third component, with a namespace': (number) => `^EHR^${number}`,
+}
 
 /** T02 is a draft, T08 corrects it, T10 replaces it with a note of a new number, and T11 cancels it. */
 const note = (...events) =>
   function* (story, patient) {
     const written = story.tick()
+    const spell = SPELLINGS[story.sender('EHR').habits.noteNumber]
     const thing = {}
     let number = story.id('NOTE')
     let text
     for (const event of events) {
-      const parent = event === 'T10' ? `^^${number}` : ''
+      const parent = event === 'T10' ? spell(number) : ''
       if (parent) number = story.id('NOTE')
       const isCancelled = event === 'T11'
       if (!isCancelled) text = `Come back in ${story.size++} days.`
@@ -19,7 +28,7 @@ const note = (...events) =>
         2: 'DS^Discharge summary',
         3: 'TX',
         4: stamp(written),
-        12: `^^${number}`,
+        12: spell(number),
         13: parent,
         17: event === 'T02' ? 'PA' : 'AU',
         19: isCancelled ? 'CA' : 'AV',
@@ -37,5 +46,6 @@ const note = (...events) =>
 export const NOTES = {
   'corrected note': note('T02', 'T08'),
   'replaced note': note('T02', 'T10'),
+  'replacement corrected': note('T02', 'T10', 'T08'),
   'cancelled note': note('T02', 'T11'),
 }
