@@ -20,7 +20,7 @@ export const DOSES = {
   },
   maximum: {
     drug: '2683^Colchicine^RXNORM',
-    words: /\b1\.5 mg/,
+    words: /(?:at most|maximum|up to) 1\.5 mg/,
     timings: ['Q2H~PRN'],
     dose: [0.5, 'mg'],
     rxo: { 23: '1.5^mg' },
