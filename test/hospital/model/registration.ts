@@ -7,6 +7,7 @@ import { visitOf } from './wards.ts'
 export const OPERATIONS = ['38100^Splenectomy^C4', '50220^Nephrectomy^C4', '60240^Thyroidectomy^C4']
 export const ISOLATIONS = ['Contact isolation', 'Droplet isolation', 'Airborne isolation']
 const DNR = 'DNR^Do not resuscitate^HL70435'
+const FULL_CODE = 'FULL^Full code^L'
 
 /** Books an operation with a pre-admission. Until it is done, the chart need not have it. */
 function plan(story, patient, hoursAhead) {
@@ -18,6 +19,16 @@ function plan(story, patient, hoursAhead) {
   patient.facts.set(happen, maybe(line('preparation')))
   story.send(happen('A05', pr1(due)))
   return { happen, code, due, pr1, line }
+}
+
+/** Makes a resuscitation status the patient's newest, and gives the segment that states it. */
+function decide(story, patient, status) {
+  const line = inSummary('do not resuscitate, with a visit and a date')
+  // Another number of the story may be hers too, so this status may replace the one under that.
+  for (const { facts } of story.patients) if (facts.get(DNR) === line) facts.set(DNR, maybe(line))
+  patient.facts.set(DNR, status === DNR ? line : [])
+  const [name, position] = story.sender('REG').habits.directiveField.split('-')
+  return segment(name, { [position]: status })
 }
 
 /** Each event of the stay repeats the isolation, or only the first does. */
@@ -54,11 +65,14 @@ export const REGISTRATION = {
   },
   *'do not resuscitate'(story, patient) {
     const happen = visitOf(story, patient)
-    const { directiveField } = story.sender('REG').habits
-    const [name, position] = directiveField.split('-')
-    patient.facts.set(happen, inSummary('do not resuscitate, with a visit and a date'))
-    yield story.send(happen('A01', segment(name, { [position]: DNR })))
+    yield story.send(happen('A01', decide(story, patient, DNR)))
     if (story.random.chance(0.5)) story.send(happen('A03'))
+  },
+  *'resuscitation status changed'(story, patient) {
+    const happen = visitOf(story, patient)
+    const [first, later] = story.random.chance(0.5) ? [DNR, FULL_CODE] : [FULL_CODE, DNR]
+    yield story.send(happen('A01', decide(story, patient, first)))
+    story.send(happen('A08', decide(story, patient, later)))
   },
   isolation: isolated('A01', 'A02'),
   'isolation, then discharge': isolated('A01', 'A03'),
