@@ -191,8 +191,10 @@ export function differences(truth, found) {
   const extra = [...found]
   const missing = []
   // A line that allows several answers takes only what the stricter ones have left.
-  const freedomOf = (line) => Number(line.includes(OR)) + Number(line.endsWith(OR + NOTHING))
-  for (const line of [...truth].sort((a, b) => freedomOf(a) - freedomOf(b))) {
+  const isOptional = (line) => line.endsWith(OR + NOTHING)
+  const byFreedom = (a, b) =>
+    isOptional(a) - isOptional(b) || a.split(OR).length - b.split(OR).length
+  for (const line of [...truth].sort(byFreedom)) {
     const answer = line.split(OR).find((each) => each === NOTHING || extra.includes(each))
     if (answer === undefined) missing.push(line)
     else if (answer !== NOTHING) extra.splice(extra.indexOf(answer), 1)

@@ -245,6 +245,34 @@ export const FIXES = {
     find: 'numberInThirdComponent(txa.first(12), facility)',
     put: 'undefined',
   },
+  'organism-changed': {
+    bug: 'a susceptibility passes to another organism',
+    episode: 'organism corrected',
+    file: 'interop/updates/organisms.ts',
+    find: 'judgeBelonging(child, parent)',
+    put: "'present'",
+  },
+  'planned-operation': {
+    bug: 'a planned operation counts as done',
+    episode: 'planned operation',
+    file: 'interop/hl7v2/procedure-status.ts',
+    find: 'isPreadmission || isAfter(performed, sent)',
+    put: 'false',
+  },
+  alerts: {
+    bug: 'a resuscitation status is dropped',
+    episode: 'do not resuscitate',
+    file: 'interop/hl7v2/admission.ts',
+    find: 'addAlerts(chart, visitKey, withoutFlags)',
+    put: '[]',
+  },
+  'isolation-ends': {
+    bug: 'an isolation outlives its visit',
+    episode: 'isolation, then discharge',
+    file: 'interop/updates/apply.ts',
+    find: 'followVisits(draft, items)',
+    put: 'undefined',
+  },
 }
 
 /**

@@ -39,6 +39,7 @@ t.test('a lost, an untrue and a doubled fact are differences', async (t) => {
 
 t.test('a line with several answers takes one of them', async (t) => {
   t.same(differences([maybe('a'), either('a', 'b'), 'a'], ['a', 'b']), [])
+  t.same(differences([maybe('a', 'b'), maybe('a')], ['a', 'b']), [])
   t.same(differences([either('a', 'b'), maybe('c')], ['c', 'c']), ['missing: a OR b', 'untrue:  c'])
   t.same(summaryDifferences(['a', 'a', maybe('b')], ['a', 'b', 'b']), [])
   t.same(summaryDifferences([either('a', 'b')], ['c']), ['missing: a OR b', 'untrue:  c'])

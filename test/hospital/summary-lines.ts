@@ -43,6 +43,7 @@ function medicineLines(text, alerts) {
 }
 
 function alertLines(text) {
+  if (text.startsWith('Not in force:')) return []
   const lines = wordsIn('isolation', text).map((name) => inSummary(name))
   if (!/do not resuscitate/i.test(text)) return lines
   const isPlaced = DATE.test(text) && VISIT.test(text)
