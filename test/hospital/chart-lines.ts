@@ -1,6 +1,6 @@
 // Puts a chart's FHIR resources into the words of the model's truth, and compares the two.
 import { hash } from 'node:crypto'
-import { findingLines, isFinding } from './finding-lines.ts'
+import { findingLines, isFinding, isMarked } from './finding-lines.ts'
 import { AUTHORITIES, codeOf } from './model/hl7.ts'
 import { STUDY } from './model/radiology.ts'
 import { NOTHING, OR } from './model/truth.ts'
@@ -16,8 +16,7 @@ const numberOf = ({ identifier }, prefix) =>
   identifier
     ?.find(({ value, use }) => value.toUpperCase().startsWith(prefix) && use !== 'old')
     ?.value.toUpperCase()
-const doubtOf = ({ meta }) =>
-  meta?.tag?.some((tag) => tag.code === 'possible-duplicate') ? 'in doubt' : []
+const doubtOf = (record) => (isMarked(record) ? 'in doubt' : [])
 const current = (list = []) =>
   list.filter(({ use, period, status }) => use !== 'old' && status !== 'completed' && !period?.end)
 const nameOf = (concept) => concept.text ?? concept.coding[0].display

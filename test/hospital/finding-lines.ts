@@ -3,6 +3,7 @@
 import { FINDING_CODES } from './model/findings.ts'
 import { codeOf } from './model/hl7.ts'
 import { CULTURE_CODES } from './model/microbiology.ts'
+import { inDoubt } from './model/truth.ts'
 import { lastIn, placesOf, wordsIn } from './wording.ts'
 
 const CODES = new Set(Object.values({ ...FINDING_CODES, ...CULTURE_CODES }).map(codeOf))
@@ -20,6 +21,8 @@ const wordsOf = (result) =>
   [result, ...(result.component ?? [])]
     .flatMap((part) => [textOf(part.bodySite), textOf(part.code), valueOf(part)])
     .join(' ')
+
+export const isMarked = ({ meta }) => meta?.tag?.some(({ code }) => code === 'possible-duplicate')
 
 /** Whether a record is one of these reports, or a part of one. */
 export function isFinding(record) {
@@ -73,7 +76,8 @@ export function findingLines(resources) {
     const report = reportOf(result)
     const findings = placesOf('finding', wordsOf(result)).map(({ word, before }) => {
       const site = lastIn('site', before) ?? named('site', group(result))
-      return ['finding', report, site, word].filter(Boolean).join(' ')
+      const line = ['finding', report, site, word].filter(Boolean).join(' ')
+      return isMarked(result) ? inDoubt(line) : line
     })
     const isolates = wordsIn('organism', valueOf(result)).map((name) => `isolate ${report} ${name}`)
     const tests = wordsIn('antibiotic', wordsOf(result)).map((drug) => {

@@ -1,12 +1,13 @@
 // Puts the narrative of an International Patient Summary into the words of the model's truth.
 import { DOSES } from './model/dispensary.ts'
-import { inSummary, NOTHING, OR } from './model/truth.ts'
+import { inDoubt, inSummary, NOTHING, OR } from './model/truth.ts'
 import { lastIn, placesOf, wordsIn } from './wording.ts'
 
 const ESCAPES = { '&amp;': '&', '&lt;': '<', '&gt;': '>' }
 /** A line that only tells of a dose that was given does not call its drug current. */
 const GIVEN = /^\w+, [^,]*given\b/i
 const STOP = /\bstopped\b/i
+const DOUBT = 'Possible duplicate'
 const DATE = /\b20\d\d\b/
 const VISIT = /\b(?:visit|stay|admission)\b/i
 
@@ -18,11 +19,13 @@ function paragraphsOf({ entry }, title) {
 }
 
 /** A finding belongs to the study that its paragraph names, and to the site or organism before it. */
-function resultLines(text) {
+function resultLines(text, alerts) {
   const study = wordsIn('study', text).join(' and ') || 'no study'
-  const findings = placesOf('finding', text).map(({ word, before }) =>
-    inSummary('finding', study, lastIn('site', before), word),
-  )
+  const findings = placesOf('finding', text).map(({ word, before }) => {
+    const line = inSummary('finding', study, lastIn('site', before), word)
+    const isDisputed = text.includes(DOUBT) && alerts.some((alert) => alert.includes(word))
+    return isDisputed ? inDoubt(line) : line
+  })
   const tests = placesOf('antibiotic', text).map(({ word, before, after }) => {
     const organism = lastIn('organism', before) ?? 'no organism'
     return inSummary('susceptibility', study, organism, word, wordsIn('verdict', after)[0]?.[0])
@@ -53,7 +56,7 @@ function alertLines(text) {
 export function summaryLinesOf(bundle) {
   const alerts = paragraphsOf(bundle, 'Alerts')
   return [
-    ...paragraphsOf(bundle, 'Results').flatMap(resultLines),
+    ...paragraphsOf(bundle, 'Results').flatMap((text) => resultLines(text, alerts)),
     ...paragraphsOf(bundle, 'Medicines').flatMap((text) => medicineLines(text, alerts)),
     ...alerts.flatMap(alertLines),
     ...paragraphsOf(bundle, 'Operations')

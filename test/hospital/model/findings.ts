@@ -1,6 +1,6 @@
 // Episodes of radiology and pathology, which report every study under the same few codes.
 import { segment, stamp } from './hl7.ts'
-import { inSummary, maybe } from './truth.ts'
+import { either, inDoubt, inSummary, maybe } from './truth.ts'
 
 export const SCANS = ['CT brain', 'X-ray left wrist', 'MRI lumbar spine', 'Ultrasound abdomen']
 export const BIOPSIES = ['Core biopsy', 'Surgical pathology', 'Excision biopsy']
@@ -42,14 +42,26 @@ export class WholeReport {
   issue(status, sent = this.content) {
     const { story, patient } = this
     const lines = status === 'X' ? [] : this.lines()
-    const shown = lines.map((line) => inSummary(line.replace(this.filler, this.name)))
+    const shown = (line) => inSummary(line.replace(this.filler, this.name))
+    // A rewritten text may be an addition, so both versions may stay if the reader is told.
+    const { former, latest } = this.rewritten ?? {}
+    const answersTo = (line) => (line === latest ? [line, inDoubt(line)] : [line])
     patient.facts.set(this, [
-      ...lines,
-      ...(status === 'P' ? shown.map((each) => maybe(each)) : shown),
+      ...lines.map((line) => either(...answersTo(line))),
+      ...lines.map((line) => (status === 'P' ? maybe : either)(...answersTo(line).map(shown))),
+      ...(former ? [former, shown(former)].map((line) => maybe(inDoubt(line))) : []),
     ])
     const issued = story.tick()
     story.publish(this, { status, issued, content: structuredClone(this.content) })
     return this.#write(this.application, { status, issued, content: sent })
+  }
+
+  /** Lets `change` give one finding other words. */
+  rewrite(change) {
+    const before = this.lines()
+    change()
+    const at = this.lines().findIndex((line, i) => line !== before[i])
+    this.rewritten = { former: before[at], latest: this.lines()[at] }
   }
 
   /** The ordering system repeats the report as it has it. That changes no truth. */
@@ -99,6 +111,11 @@ class Scan extends WholeReport {
     return this.issue(status)
   }
 
+  correct() {
+    this.rewrite(() => (this.content = lesion(this.story, 'scan')))
+    return this.issue('C')
+  }
+
   lines() {
     return [`finding ${this.filler} ${this.content}`]
   }
@@ -127,7 +144,7 @@ class Biopsy extends WholeReport {
   /** Some pathologists send only the specimen that has changed. */
   rediagnose() {
     const specimen = this.story.random.pick(this.content)
-    specimen.diagnosis = lesion(this.story, 'biopsy')
+    this.rewrite(() => (specimen.diagnosis = lesion(this.story, 'biopsy')))
     return this.issue('C', this.habits.correctsOneSpecimen ? [specimen] : this.content)
   }
 
@@ -196,7 +213,7 @@ const biopsy = (status, ...steps) =>
 
 export const FINDINGS = {
   'later scan': scans(),
-  'corrected impression': scans((scan) => scan.read('C')),
+  'corrected impression': scans((scan) => scan.correct()),
   'cancelled scan': scans((scan) => scan.issue('X')),
   *'scans of one sitting'(story, patient) {
     const all = draw(story.random, SCANS, 3).map((name) => new Scan(story, patient, name))

@@ -9,6 +9,9 @@ export const either = (...lines) => lines.join(OR)
 /** One of these lines may be there. */
 export const maybe = (...lines) => either(...lines, NOTHING)
 
+/** The record is marked as a possible duplicate. In the summary it also has a conflict. */
+export const inDoubt = (line) => `${line} in doubt`
+
 export const inSummary = (...words) => SUMMARY + words.filter(Boolean).join(' ')
 
 /**
