@@ -58,7 +58,9 @@ t.test('a later document continues the visit', async (t) => {
   const chart = new MemoryChart()
   await chart.send(document({ header: visit('V', NINE) }))
   await chart.send(document({ ...THRICE, time: '202003051030-0500' }))
-  t.match(chart.list('Encounter'), [{ type: [{ coding: [{ code: '1' }] }], period: { end: /T10:00/ } }])
+  t.match(chart.list('Encounter'), [
+    { type: [{ coding: [{ code: '1' }] }], period: { end: /T10:00/ } },
+  ])
   t.equal(chart.list('Encounter').length, 1)
   t.same(await rereadInMemory(chart), NOTHING)
 })
