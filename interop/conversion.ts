@@ -100,9 +100,20 @@ export interface Hints {
   readonly isProse?: boolean | undefined
   /** It is the text of a report: all of it, some later lines or parts alone, or an addition. */
   readonly text?: 'whole' | 'excerpt' | 'addendum' | undefined
-  /** The result that it follows from: its order's number, and its code and OBX-4 if known. */
+  /**
+   * The text is about one of several OBX-4 groups, such as specimens. A `further` one directly follows
+   * another group's text of its code, with which release 0.5.0 joined it.
+   */
+  readonly grouping?: 'first' | 'further' | undefined
+  /** The result that it follows from: its order's number, and its code, OBX-4 and value if known. */
   readonly source?:
-    | { identifier: unknown; code: string; subId?: string; setId?: number | undefined }
+    | {
+        identifier: unknown
+        code: string
+        subId?: string
+        setId?: number | undefined
+        name?: string
+      }
     | undefined
   /** The sender says that it changes something sent before. */
   readonly isChange?: boolean

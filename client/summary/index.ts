@@ -28,7 +28,7 @@ export {
   type ReadOptions,
 } from '../../clinical/flags.ts'
 export { isDeviceData, typeWords, type Kind } from '../../clinical/facts.ts'
-export { authorsOf, itemsOf, keyOf, referenceWords, type Item } from './items.ts'
+export { authorsOf, inGroupOrder, itemsOf, keyOf, referenceWords, type Item } from './items.ts'
 export {
   isObject,
   joined,

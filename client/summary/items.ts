@@ -1,8 +1,13 @@
 /** Turns the records of a chart into the lines of a list, and resolves references among them. */
 import { ownTitle, read, typeWords, type RecordFacts } from '../../clinical/facts.ts'
-import type { ReadOptions } from '../../clinical/flags.ts'
+import type { Flag, ReadOptions } from '../../clinical/flags.ts'
 import { distinct, objectOf, resourceOf, textAt, textOf, valuesAt } from '../../clinical/json.ts'
 import { containedIn, Links, type Entry } from '../../clinical/links.ts'
+import {
+  findGroupPlaces,
+  withGroupsTogether,
+  type GroupPlace,
+} from '../../clinical/result-groups.ts'
 import { conceptWords, instantOf } from '../../clinical/values.ts'
 import { withVitalMarks } from '../../clinical/vital-marks.ts'
 import { text } from '../../clinical/words/words.ts'
@@ -14,6 +19,8 @@ export interface Item extends RecordFacts {
   /** The same after the chart is read again. */
   readonly key: string
   readonly resource: ChartResource
+  /** Its place in its report, if the sender has grouped that report's lines, as by specimen. */
+  readonly groupPlace?: GroupPlace<unknown> | undefined
   /** What a reference in this record points to. It never leaves the record's account. */
   resolve(reference: unknown): Item | undefined
 }
@@ -65,6 +72,16 @@ export const entryOf = (resource: ChartResource): Entry => ({
   isReplaced: resource.mergedInto !== undefined,
 })
 
+const groupFlag = ({ subId }: GroupPlace<unknown>): Flag => ({
+  code: 'group',
+  words: text.results.group(subId),
+  tone: 'info',
+})
+
+/** Puts the lines of each specimen or isolate side by side. Other records keep their order. */
+export const inGroupOrder = (items: readonly Item[]): Item[] =>
+  withGroupsTogether(items, ({ groupPlace }) => groupPlace)
+
 /** In the order given, which for a chart is newest first. */
 export function itemsOf(
   resources: readonly ChartResource[],
@@ -74,16 +91,20 @@ export function itemsOf(
   const entries = resources.map((resource, at) => ({ ...entryOf(resource), at }))
   const links = new Links(entries)
   const readings = withVitalMarks(entries.map((one) => read(one, links, { nowMs, convert })))
+  const places = findGroupPlaces(entries, links)
   const items = resources.map((resource, at): Item => {
     const { descriptor, record, section } = resource
     const reading = readings[at]!
-    const { json, title, flags } = reading
+    const { json, title } = reading
+    const groupPlace = places.get(entries[at]!)
+    const flags = groupPlace ? [groupFlag(groupPlace), ...reading.flags] : reading.flags
     const isClosed = descriptor.confidentiality === 'R' || descriptor.confidentiality === 'V'
     const date = descriptor.date ?? reading.date
     return {
       ...reading,
       key: `${keyOf(record)} ${section}`,
       resource,
+      groupPlace,
       title: json ? title : descriptor.title || conceptWords({ coding: descriptor.codes }) || title,
       date,
       ms: instantOf(date),

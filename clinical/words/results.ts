@@ -30,6 +30,7 @@ export const results = {
   sameBefore: (count: number, first: string): string =>
     count === 1 ? `the same on ${first}` : `the same ${count} times before, since ${first}`,
   mic: (value: string): string => `MIC ${value}`,
+  group: (subId: string): string => `Group ${subId}`,
   verdicts: {
     R: 'Resistant',
     NS: 'Not susceptible',

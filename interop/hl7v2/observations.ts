@@ -1,5 +1,8 @@
 /** Maps OBX segments, with the NTE segments after them, to Observations and documents. */
 import { emergencyKindOf } from '../../clinical/emergency-kind.ts'
+import { textAt } from '../../clinical/json.ts'
+import { ANTIMICROBIAL } from '../../clinical/microbiology.ts'
+import { subIdExtension } from '../../clinical/sub-id.ts'
 import { ucumCode } from '../../clinical/units/spellings.ts'
 import { isUcum } from '../../clinical/units/ucum-syntax.ts'
 import type { Hints } from '../conversion.ts'
@@ -22,6 +25,7 @@ import { concept, conceptKey, standardConcept, UNKNOWN } from './codes.ts'
 import { clinician, entityIdentifier, readUnit, type Identifier, type Unit } from './datatypes.ts'
 import { withStandardType } from './document-types.ts'
 import { mapAttachments } from './files.ts'
+import { sharedSubId } from './groups.ts'
 import { clearedPaths, table, type Element } from './json.ts'
 import { cutBefore, named, type Segment, type Value } from './message.ts'
 import { referenceRange, textOf, mapValues, valueType } from './observation-value.ts'
@@ -208,7 +212,7 @@ function readResult(
   context: OrderContext,
   keepsSetIds: boolean,
 ): SentResult {
-  const { lines, text } = result
+  const { lines, text, grouping } = result
   const obx = firstObx(lines)
   const name = obx.first(3)
   for (const [line] of lines.slice(1))
@@ -238,6 +242,7 @@ function readResult(
       subId: [context.subId, obx.get(4), sectionSuffix].join(''),
       isProse: isProse ? true : undefined,
       text,
+      grouping,
       setId: parseSetId(obx.get(1).slice(0, 9)),
       keepsSetIds,
       isChange: isStatusOnly,
@@ -350,7 +355,9 @@ function mapObservation(chart: Chart, reading: SentResult, context: OrderContext
   // Of several lines, the first with an abnormal flag gives the interpretation.
   const abnormalLine = lines.find(([line]) => !/^N?$/.test(line.raw(8)))
   const flaggedObx = abnormalLine ? abnormalLine[0] : obx
+  const subId = sharedSubId(lines.map(([line]) => line))
   return {
+    extension: subId ? [subIdExtension(subId)] : undefined,
     identifier: [entityIdentifier(obx.first(21), chart.facility, 'observation')],
     partOf: [context.partOf],
     status,
@@ -434,6 +441,8 @@ function mapCode({ obx, section, vitalCode }: SentResult): Element {
   return hasVitalCode ? sent! : { ...sent, coding: [...coding, loinc(vitalCode)] }
 }
 
+const RESISTANCE_TEST =
+  /\b(?:antibiotic|antimicrobial|antifungal|ESBL|mec[AC]|van[AB])\b|lactamase/i
 const SUSCEPTIBILITY = /^(?:[SIR]|SDD|NS|susceptible|sensitive|intermediate|resistant)$/i
 
 /** Whether the flag, the value or the name of a result shows that it is a susceptibility. */
@@ -441,13 +450,19 @@ const isSusceptibility = (obx: Segment): boolean =>
   [obx.get(8), obx.raw(5).split('^', 1)[0]!].some((each) => SUSCEPTIBILITY.test(each)) ||
   /suscept|\bMIC\b/i.test(obx.raw(3))
 
+/** Whether a line of a culture is about a drug or a resistance, although it has no verdict. */
+const isDrugTest = (obx: Segment): boolean =>
+  (ANTIMICROBIAL.test(obx.raw(3)) || RESISTANCE_TEST.test(obx.raw(3))) &&
+  !ORGANISM_NAME.test(obx.raw(3)) &&
+  !/level|trough|peak|serum|cult|screen/i.test(obx.raw(3))
+
 /**
  * Describes the result that this one follows from. A susceptibility names its organism in OBR-26,
  * or shares its OBX-4, or else follows it.
  */
 function describeParent(
   obx: Segment,
-  { parent, parentOrder: identifier, isChild }: OrderContext,
+  { parent, parentOrder: identifier, isChild, service }: OrderContext,
   organism: Segment | undefined,
 ): Pick<Hints, 'source'> & { display?: string } {
   const isInReport = parent !== undefined
@@ -456,23 +471,32 @@ function describeParent(
   if (namesParent)
     return {
       display: parentInWords(parent),
-      source: { identifier, code: parent(1), subId: parent(2) },
+      source: { identifier, code: parent(1), subId: parent(2), name: parentValue(parent) },
     }
-  if (!isSusceptibility(obx)) return {}
+  const isInCulture = organism !== undefined || isChild || service?.isCulture
+  if (!isSusceptibility(obx) && !(isInCulture && isDrugTest(obx))) return {}
   const subId = obx.get(4).split('.')[0]
-  if (subId) return { display: `Result group ${subId}`, source: { identifier, code: '', subId } }
-  // With no organism before it, a child order leaves the rules to find one in its parent order.
-  if (!organism) return isChild ? { source: { identifier, code: '' } } : {}
+  const label = isSusceptibility(obx) && { display: `Result group ${subId}` }
+  if (subId) return { ...label, source: { identifier, code: '', subId } }
+  // With no organism before it, the rules look for the only one of the order. A placer's number may
+  // stand for many specimens, so without OBR-29 only a filler's leads beyond the report.
+  const isOneSpecimen = isChild || textAt(identifier, 'type.coding.code') === 'FILL'
+  if (!organism) return { source: { identifier: isOneSpecimen ? identifier : undefined, code: '' } }
   const setId = parseSetId(organism.get(1))
   return { source: { identifier, code: organism.get(3), subId: organism.get(4), setId } }
 }
 
-/** Puts OBR-26 into words: the parent's value (OBR-26.3), or else its name and its OBX-4. */
-function parentInWords(parent: Value): string {
+/** Reads the parent's value (OBR-26.3), or gives ''. */
+function parentValue(parent: Value): string {
   // The value is either `code&text`, or a text that may itself have an ` & `.
   const isTextWithAmpersand = parent(3) !== parent(3, 1)
   if (isTextWithAmpersand) return parent(3)
-  const value = parent(3, 2) || parent(3)
+  return parent(3, 2) || parent(3)
+}
+
+/** Puts OBR-26 into words: the parent's value, or else its name and its OBX-4. */
+function parentInWords(parent: Value): string {
+  const value = parentValue(parent)
   if (value !== '') return value
   const name = parent(1, 2) || parent(1) || 'Isolate'
   return `${name} ${parent(2)}`.trim()

@@ -4,6 +4,7 @@
  */
 import type { Hints } from '../conversion.ts'
 import type { Service } from './categories.ts'
+import { findGroups, isInGroups, isSameGroup } from './groups.ts'
 import { cutBefore, type Segment } from './message.ts'
 import { TEXT_TYPES, textOf, valueType } from './observation-value.ts'
 
@@ -14,6 +15,7 @@ export type ObxLine = readonly [obx: Segment, ...rest: Segment[]]
 export interface ResultLines {
   readonly lines: readonly ObxLine[]
   readonly text?: Hints['text']
+  readonly grouping?: Hints['grouping']
 }
 
 /** An OBX-3 that names a narrative, or has the suffix of a section. */
@@ -48,9 +50,19 @@ export function resultsIn(
   const isExcerpt = [1, 4].some((field) => Number(first?.get(field)) > 1)
   const kind = isExcerpt ? 'excerpt' : 'whole'
   const [, ...runs] = cutBefore(lines, (line, last) => !last || !mayContinue(last, line))
-  return runs.flatMap((run) =>
-    isText(firstObx(run)) ? joinTexts(run, service, kind) : { lines: run },
-  )
+  const groupNames = findGroups(lines.map(([obx]) => obx))
+  return runs.flatMap((run) => {
+    if (!isText(firstObx(run))) return { lines: run }
+    return joinTexts(run, service, kind).flatMap((each) => cutByGroup(each, groupNames))
+  })
+}
+
+/** Gives each group, such as a specimen, its own part of a report's text. */
+function cutByGroup(result: ResultLines, groups: ReadonlySet<string>): ResultLines[] {
+  const segments = result.lines.map(([obx]) => obx)
+  if (!result.text || !isInGroups(segments, groups)) return [result]
+  const [, ...parts] = cutBefore(result.lines, ([obx], last) => !last || !isSameGroup(last[0], obx))
+  return parts.map((lines, at) => ({ ...result, lines, grouping: at === 0 ? 'first' : 'further' }))
 }
 
 /**

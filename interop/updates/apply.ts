@@ -34,7 +34,7 @@ import { matchToRecords } from './match.ts'
 import { mergeVersion, lastWriterStamp } from './merge.ts'
 import { markMissedUpdates } from './order-doubts.ts'
 import { applyBareOrders, propagateToMembers, propagateFromRequest } from './orders.ts'
-import { linkParents, withdrawChildren } from './parents.ts'
+import { linkParents, withdrawChildren, withSentParents } from './parents.ts'
 import { mergePatient } from './patient.ts'
 import { withTimelines } from './vital-sign-timelines.ts'
 import { digestOf } from './state.ts'
@@ -61,7 +61,7 @@ export async function applyUpdate(conversion: Conversion, view: ChartView): Prom
     .filter((each) => !isNeverMerged(each))
     .map((each) => toItem(withoutClosedParts(view, each), conversion))
   const remaining = isMessage ? await applyBareOrders(draft, sent) : sent
-  const matched = await matchToRecords(draft, withTimelines(remaining, conversion))
+  const matched = await matchToRecords(draft, withSentParents(withTimelines(remaining, conversion)))
   const merged = matched.map((item) => mergeIntoRecord(draft, item))
 
   // The new versions may affect other records, as when a cancelled report takes its results along.

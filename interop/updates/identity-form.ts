@@ -18,6 +18,7 @@ import { withoutStopTime } from './stop-time.ts'
 import type { Resource } from './view.ts'
 import { withoutGivenDetails, withoutPrescriptionDetails } from './without-dosage-details.ts'
 import { withoutNewRecords } from './without-new-records.ts'
+import { withoutSubId } from './without-sub-id.ts'
 
 /** The media types of the text in an MDM message. An encapsulated file names no character set. */
 export const NOTE_TYPES = {
@@ -50,6 +51,7 @@ export const TO_0_5_0: Reductions = {
       ...withoutNewRecords(document),
       ...withoutLaterComponentNumbers(document),
     }),
+    Observation: withoutSubId,
     Procedure: ({ status, performedDateTime }) =>
       isPlanStatus(status) ? { status: performedDateTime ? 'completed' : 'unknown' } : {},
   },

@@ -21,6 +21,8 @@ export interface Match {
 export interface Item extends Version, Match {
   readonly hints: Hints
   readonly state: State
+  /** The results of its message that it may follow from, such as its organism. */
+  readonly sentParents?: readonly Item[]
 }
 
 /** The message types that report results. All others only quote the results that they carry. */
@@ -71,6 +73,8 @@ function makeState(converted: Resource, hints: Hints, conversion: Conversion): S
 
   // A name ends in an ordinal. Outside a report, the results that differ only in it form a group.
   const group = digestOf(name.replace(/\d+$/, ''))
-  const member = { ...common, group, setId, keepsSetIds, isProse, text }
+  const member: State = { ...common, group, setId, keepsSetIds, isProse, text }
+  // A later message may have only one of the groups, and must not undo this.
+  if (hints.grouping) member.isGrouped = true
   return REPORTING_TYPES.test(conversion.type) ? member : { ...member, isQuote: true }
 }

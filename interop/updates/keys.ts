@@ -164,7 +164,7 @@ export function keysOf(resource: Resource): string[] {
 
   // `group` stands for a result's report, and `name` for what its sender calls the record. `rival`
   // is set on a version that was kept beside the result that it contradicts.
-  const { group, name, rival, isQuote } = stateOf(resource) ?? {}
+  const { group, name, rival, isQuote, parent = '', awaits } = stateOf(resource) ?? {}
   // By these keys, a quote and the result that it repeats find each other.
   const isMessageResult = type === 'Observation' && origin === 'message'
   const makeQuoteMatchKey = isQuote ? quoteKey : codingKey
@@ -172,8 +172,9 @@ export function keysOf(resource: Resource): string[] {
   if (group !== undefined) {
     // A contradicting version is found through the result that it contradicts, not by its code.
     const matchKeys = rival ? [rival] : keysInGroup(group, resource)
-    const parents = citedIds(resource, 'derivedFrom').filter(Boolean)
-    return [group, ...matchKeys, ...resultKeys, ...parents.map(childrenKey)]
+    const parents = [...citedIds(resource, 'derivedFrom'), parent].filter(Boolean)
+    const parentKeys = awaits ? [awaits] : parents.map(childrenKey)
+    return [group, ...matchKeys, ...resultKeys, ...parentKeys]
   }
 
   const keys = name === undefined ? [] : [name]

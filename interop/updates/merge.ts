@@ -66,6 +66,9 @@ type MayOverwrite = (field: string, stamps: Stamps) => boolean
  * last writer, and is kept if the version omits it. So an outdated version only fills gaps.
  */
 export function mergeVersion(stored: Resource | undefined, version: Version): Resource {
+  if (stored && version.isOverruled) return stored
+  if (stored && version.startsAfresh)
+    return mergeVersion(emptied(stored), { ...version, startsAfresh: false })
   const { resource, stamp, hints = {} } = version
   const storedState = stored ? inferState(stored) : {}
   const stamps = stampsByField(storedState)
@@ -96,6 +99,13 @@ export function mergeVersion(stored: Resource | undefined, version: Version): Re
     claims,
     cancelled: lastCancellationByOwner(storedState, version, authorityOf),
   })
+}
+
+/** Reduces a record to its identity, its account and what tells its owner. */
+function emptied(stored: Resource): Resource {
+  const { resourceType, id, meta, identifier, subject } = stored
+  const { claims, rival } = inferState(stored)
+  return withState({ resourceType, id, meta, identifier, subject }, { claims, rival })
 }
 
 /** Maps each field to the stamp of its last writer. This is the inverse of `groupByWriter`. */

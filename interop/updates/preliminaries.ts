@@ -62,10 +62,11 @@ function replaces(final: Resource, text: Resource, textStamp: Stamp): boolean {
     textStamp.sent === finalStamp.sent && textStamp.recorded === finalStamp.recorded
   if (isIssuedTogether || reopens(textStamp, finalStamp)) return false
   if (isInterim(text)) return true
-  const { subId, isProse, keepsSetIds } = stateOf(text) ?? {}
+  const { subId, isProse, isGrouped, keepsSetIds } = stateOf(text) ?? {}
   const state = stateOf(final)
-  // Another OBX-4 is another organism, but in prose it counts the lines.
-  const isSamePart = !subId || isProse === true || subId === state?.subId
+  // Another OBX-4 is another organism or specimen, but in other prose it counts the lines.
+  const countsLines = isProse === true && !isGrouped
+  const isSamePart = !subId || countsLines || subId === state?.subId
   // A gap in the set ids shows that a message had only some results, so what it omits stays.
   const isPartialMessage = keepsSetIds || state?.keepsSetIds
   return isSamePart && !isPartialMessage

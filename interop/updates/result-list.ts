@@ -8,7 +8,7 @@
 import { textAt, valuesAt } from '../../clinical/json.ts'
 import { groupBy } from '../../primitives/collections/group-by.ts'
 import { ChartDraft } from './draft.ts'
-import { citedIds, codeOf, idOf, isVitalSign, timeOf, typeOf } from './elements.ts'
+import { citedIds, codeOf, idOf, isEqual, isVitalSign, timeOf, typeOf } from './elements.ts'
 import type { Item } from './item.ts'
 import { ALL_FIELDS, lastWriterStamp } from './merge.ts'
 import { findLegacyResults } from './results.ts'
@@ -36,7 +36,7 @@ export async function updateResultList(
   // added.
   const added = hasParts ? given.filter((id) => newIds.has(id)) : given
   const omitted = await withdrawOmitted(draft, item, stored, members)
-  let ids = [...new Set([...before, ...added])].filter((id) => !omitted.has(id))
+  let ids = mergeOrders(before, added, isOutdated(item, stored)).filter((id) => !omitted.has(id))
 
   const report = draft.current(stored)
   // A report that is itself sent with so many results is not split.
@@ -53,6 +53,42 @@ export async function updateResultList(
   )
   const presentedForm = forms.size > 0 ? [...forms.values()].map(([first]) => first) : undefined
   draft.put({ ...report, specimen, presentedForm, result: cite(ids) })
+}
+
+/** Whether the report has had a newer version than this one. */
+function isOutdated({ stamp }: Item, stored: Resource): boolean {
+  const last = lastWriterStamp(stored, 'status')
+  return last !== undefined && compareStamps(stamp, last) < 0
+}
+
+/**
+ * Lists the ids of both versions, in the order of the newer one. What only the older one has stays
+ * behind the id that it followed there. A message that only adds results comes last.
+ */
+function mergeOrders(
+  stored: readonly string[],
+  sent: readonly string[],
+  isSentLate: boolean,
+): string[] {
+  const sentIds = new Set(sent)
+  const storedIds = new Set(stored)
+  // An unchanged order needs no merging, so a resend moves nothing.
+  const isInOrder = isEqual(
+    stored.filter((id) => sentIds.has(id)),
+    sent,
+  )
+  if (isInOrder || !sent.some((id) => storedIds.has(id))) return [...new Set([...stored, ...sent])]
+  const [newer, older] = isSentLate ? [storedIds, sentIds] : [sentIds, storedIds]
+  const followers = new Map<string | undefined, string[]>([[undefined, []]])
+  let last: string | undefined
+  for (const id of older) {
+    if (newer.has(id)) followers.set((last = id), [])
+    else followers.get(last)!.push(id)
+  }
+  return [
+    ...followers.get(undefined)!,
+    ...[...newer].flatMap((id) => [id, ...(followers.get(id) ?? [])]),
+  ]
 }
 
 /**

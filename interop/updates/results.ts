@@ -23,6 +23,7 @@ import { replaceItems, type Item } from './item.ts'
 import { codeKey, instanceKeys, timeKey } from './keys.ts'
 import { inferState, lastWriterStamp } from './merge.ts'
 import { nameKey, differsByName } from './names.ts'
+import { compareAcrossOrganisms, distinguishingName, isOfOtherOrganism } from './organisms.ts'
 import { mergeSplitBloodPressure } from './split-blood-pressure.ts'
 import { EQUALS_MAX, pairEquals, pairSections, pairWith } from './result-pairs.ts'
 import { findRivals, separateRival, withdrawReplacedRivals } from './rivals.ts'
@@ -84,11 +85,19 @@ export async function matchResults(
     const stored = item.stored ?? (await mergeSplitBloodPressure(draft, item, legacy))
     const doubts = stored ? [] : (item.doubts ?? []).filter((each) => draft.isMatchable(each))
     const withRecord = { ...item, stored, doubts }
-    const rivals = await findRivals(draft, withRecord)
-    withdrawReplacedRivals(draft, withRecord, rivals)
-    matched.push(separateRival(withRecord, rivals))
+    matched.push(await settleContradiction(draft, withRecord))
   }
   return matched
+}
+
+/** Decides how a matched result meets a record that says something else. */
+async function settleContradiction(draft: ChartDraft, item: Item): Promise<Item> {
+  const order = compareAcrossOrganisms(item)
+  if (order < 0) return { ...item, isOverruled: true }
+  const rivals = await findRivals(draft, item)
+  withdrawReplacedRivals(draft, item, rivals)
+  if (order > 0 || item.startsAfresh) return { ...item, startsAfresh: true }
+  return separateRival(item, rivals)
 }
 
 /**
@@ -120,8 +129,11 @@ async function matchByCodeAndTime(
   const legacyByCode = groupBy(legacy, codeOf)
   const setIds = new Set(items.map(({ state }) => state.setId))
   const unmatchedItems = items.filter(({ stored }) => !stored)
-  const codeAndSubIdOf = ({ resource, state }: Item): string =>
-    codeKey(`${typeOf(resource)} ${state.subId} ${nameKey(resource)}`, resource)
+  const codeAndSubIdOf = (item: Item): string => {
+    const { resource, state } = item
+    const group = state.subId ?? distinguishingName(item)
+    return codeKey(`${typeOf(resource)} ${group} ${nameKey(resource)}`, resource)
+  }
   const matched: Item[][] = []
   for (const itemsOfCode of groupBy(unmatchedItems, codeAndSubIdOf).values()) {
     const byTime = groupBy(itemsOfCode, ({ resource }) => timeOf(resource))
@@ -165,9 +177,9 @@ async function findCandidates(
   return findAtOtherTimes(search, report)
 }
 
-/** Whether no other result has taken the record, and it agrees in OBX-21, name and OBX-4. */
+/** Whether no other result has taken the record, and it agrees in OBX-21, name, OBX-4 and organism. */
 function isEligible({ draft, item, legacy }: Search, record: Resource): boolean {
-  if (!draft.isMatchable(record)) return false
+  if (!draft.isMatchable(record) || isOfOtherOrganism(item, record)) return false
   if (haveOtherNumbers(item.resource, record) || differsByName(item.resource, record)) return false
   return legacy.includes(record) || stateOf(record)?.subId === item.state.subId
 }

@@ -83,6 +83,20 @@ export type State = Optional<{
   isProse: boolean
   /** For a report's text: `whole`, `excerpt` or `addendum`. */
   text: string
+  /** The text is about one of several OBX-4 groups, such as specimens. */
+  isGrouped: boolean
+  /** When an organism was last reported under another name. */
+  formerNameMs: number
+  /** When it was first reported under its present name after that, unless that is its value's time. */
+  namedMs: number
+  /** The id of the organism whose place a susceptibility names, but to which it does not belong. */
+  parent: string
+  /** The key under which a parent that arrives later finds this result. */
+  awaits: string
+  /** The status of a susceptibility before it was withdrawn because its organism was changed. */
+  statusBefore: string
+  /** The message of a susceptibility did not say which organism had its number. */
+  presumesOrganism: boolean
   /** It came in an order or an ADT message, and no report has it. */
   isQuote: boolean
   /** A digest of the sender and the visit of an undated vital sign. See vital-sign-timelines.ts. */

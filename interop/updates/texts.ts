@@ -7,6 +7,7 @@
  * may be a duplicate. A stamp has a message's status, times and sender (`by`). `legacy` are the
  * lines that an earlier release stored, each as a result of its own and without a sender.
  */
+import { outerGroupOf, subIdOf } from '../../clinical/sub-id.ts'
 import { groupBy } from '../../primitives/collections/group-by.ts'
 import { distinctById, isPossibleDuplicate, type ChartDraft } from './draft.ts'
 import { codeOf, idOf, isSameTime, sectionOf, timeOf, wordsOf } from './elements.ts'
@@ -54,9 +55,21 @@ function textsBeside(sent: readonly Item[], stored: readonly Resource[]): Resour
   })
 }
 
-/** The incoming and stored texts of one code, section and time. */
+/** Names the OBX-4 group of a text, or gives '' for one that spans several or has none. */
+const subjectOf = (text: Resource): string => outerGroupOf(subIdOf(text))
+
+/** Whether two texts are about different OBX-4 groups, such as specimens. */
+function isOfOtherSubject({ resource, state }: Item, stored: Resource): boolean {
+  const subjects = [resource, stored].map(subjectOf)
+  const isGrouped = Boolean(state.isGrouped || stateOf(stored)?.isGrouped)
+  return isGrouped && subjects.every(Boolean) && subjects[0] !== subjects[1]
+}
+
+/** The incoming and stored texts of one code, section, time and OBX-4 group. */
 interface TextGroup {
   readonly sent: Item[]
+  /** A stored text that joins exactly these and those of the other groups. */
+  readonly joined: Resource | undefined
   /** The stored texts and lines that are versions of the incoming text. */
   readonly texts: Resource[]
   /** The stored texts that stay beside the incoming text, because one only adds to the other. */
@@ -90,12 +103,35 @@ async function groupTexts(
     )
     const inSection = (name: string): Resource[] =>
       storedTexts.filter((each) => sectionOf(each) === name)
-    const beside = textsBeside(sent, inSection(sectionOf(resource)))
-    const texts = inSection(sectionOf(resource)).filter((each) => !beside.includes(each))
-    groups.push({ sent, texts, beside, addenda: inSection('ADT') })
+    groups.push(...divideBySubject(draft, sent, inSection(sectionOf(resource)), inSection('ADT')))
   }
   return groups
 }
+
+/** Divides the texts of one code, section and time by their OBX-4 groups. */
+function divideBySubject(
+  draft: ChartDraft,
+  all: readonly Item[],
+  stored: readonly Resource[],
+  addenda: Resource[],
+): TextGroup[] {
+  const bySubject = groupBy(all, ({ resource, state }) =>
+    state.isGrouped ? subjectOf(resource) : '',
+  )
+  // A text that spans the groups, as release 0.5.0 stored it, is compared with all of them together.
+  const spanning = bySubject.size > 1 ? stored.filter((each) => !subjectOf(each)) : []
+  const besideAll = textsBeside(all, spanning)
+  const allWords = withoutSpace(all.map(({ resource }) => wordsOf(resource)).join(''))
+  const joined = spanning.find((each) => withoutSpace(wordsOf(each)) === allWords)
+  return [...bySubject.values()].map((sent) => {
+    const own = stored.filter((each) => !isOfOtherSubject(sent[0]!, draft.current(each)))
+    const ofSubject = own.filter((each) => !spanning.includes(each))
+    const beside = [...besideAll, ...textsBeside(sent, ofSubject)]
+    return { sent, joined, texts: own.filter((each) => !beside.includes(each)), beside, addenda }
+  })
+}
+
+const withoutSpace = (words: string): string => words.replaceAll(/\s/g, '')
 
 /** Returns the items of one report, with the matches of its texts revised by their content. */
 export async function matchTexts(
@@ -104,9 +140,16 @@ export async function matchTexts(
   legacy: readonly Resource[],
 ): Promise<Item[]> {
   const revised: Item[] = []
-  for (const { sent, texts, beside } of await groupTexts(draft, items, legacy)) {
-    const separated = sent.map((item) => keepBeside(draft, item, beside))
-    for (const item of separated) revised.push(item.stored ? item : matchText(draft, item, texts))
+  for (const { sent, joined, texts, beside } of await groupTexts(draft, items, legacy)) {
+    for (const separated of sent.map((item) => keepBeside(draft, item, beside))) {
+      const item = separated.stored ? separated : matchText(draft, separated, texts)
+      // A resend divides the joined text. Its record keeps one part, which does not contradict it.
+      const divides =
+        joined &&
+        idOf(joined) === idOf(item.stored ?? {}) &&
+        compareStamps(item.stamp, issueStamp(joined)) === 0
+      revised.push(divides ? { ...item, startsAfresh: true } : item)
+    }
   }
   return replaceItems(items, revised)
 }
@@ -199,7 +242,7 @@ export async function withoutPartlyWithdrawn(
   const storable: Item[] = []
   for (const item of items) {
     const parts = await findSurvivingParts(draft, item)
-    if (parts.length === 0) {
+    if (parts.length === 0 && !(await isPartOfClosedText(draft, item))) {
       storable.push(item)
       continue
     }
@@ -221,4 +264,18 @@ async function findSurvivingParts(draft: ChartDraft, item: Item): Promise<Resour
   return (await draft.find('Observation', keys)).filter(
     (each) => !issueStamp(each).by && !isVoid(each),
   )
+}
+
+/**
+ * Whether one group's text may be part of a withdrawn or erased one that joined all groups. If the
+ * chart has this group's text, or had another's by itself by then, the closed one joined nothing.
+ */
+async function isPartOfClosedText(draft: ChartDraft, item: Item): Promise<boolean> {
+  const { resource, state, hints, stamp } = item
+  const key = timeKey(state.group!, resource)
+  if (hints.grouping !== 'further' || !draft.view.hasClosed?.('Observation', key)) return false
+  const showsDivision = (text: Resource): boolean =>
+    Boolean(stateOf(text)?.isGrouped) &&
+    (!isOfOtherSubject(item, text) || compareStamps(issueStamp(text), stamp) <= 0)
+  return !(await draft.find('Observation', [key])).some(showsDivision)
 }

@@ -19,6 +19,10 @@ export interface Version {
   readonly isSnapshot?: boolean
   /** The record's id shows that this sender made it. */
   readonly isCreator?: boolean
+  /** It replaces its record whole, because the two are about different things. */
+  readonly startsAfresh?: boolean
+  /** Its record is newer and about another thing, so it does not even fill gaps. */
+  readonly isOverruled?: boolean
 }
 
 /** Orders the statuses of a result. `void` stands for cancelled and entered in error. */

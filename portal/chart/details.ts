@@ -152,6 +152,10 @@ class Reader {
 
   /** An extension is named by the end of its URL. */
   #extension(key: string, { url, ...rest }: Json, depth: number): Detail[] {
+    if (textOf(url).endsWith('/observation-v2-subid')) {
+      this.codes.push({ label: 'OBX-4', words: textsAt(rest, 'extension.valueString').join() })
+      return []
+    }
     const label = humanize(textOf(url).split(/[/:#]/).at(-1) ?? '') || labelOf(key)
     const parts = Object.entries(rest).flatMap(([name, value]) =>
       listOf(value).flatMap((each) => this.#field(name, each, depth + 1, label)),
@@ -159,6 +163,13 @@ class Reader {
     if (key !== 'extension') return [{ label: labelOf(key), words: parts[0] ? '' : label, parts }]
     return 'extension' in rest && parts.length > 0 ? [{ label, words: '', parts }] : parts
   }
+}
+
+/** Orders a report's results so that the lines of each group stand together, after all others. */
+function resultsByGroup({ json, resolve }: Item): Json {
+  const positionOf = (reference: unknown): number => resolve(reference)?.groupPlace?.position ?? -1
+  const results = listOf(json?.['result']).toSorted((a, b) => positionOf(a) - positionOf(b))
+  return results.length > 0 ? { result: results } : {}
 }
 
 export function detailsOf(item: Item, { isWhole = false } = {}): Details {
@@ -170,7 +181,7 @@ export function detailsOf(item: Item, { isWhole = false } = {}): Details {
   const { text: written, ...rest } = json
   const reader = new Reader(item, limits)
   const facts = reader
-    .fields(rest, 0)
+    .fields({ ...rest, ...resultsByGroup(item) }, 0)
     .filter(({ label, words }) => label !== text.fields.code || words !== title)
   const narrative = narrativeOf(textOf(objectOf(written)['div']) || textOf(written), limits.words)
   return { facts, narrative, files, codes: reader.codes, isCut: reader.isCut }

@@ -2,6 +2,7 @@
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks'
 import {
   isDeviceData,
+  inGroupOrder,
   itemsOf,
   loadUnits,
   panelsOf,
@@ -57,7 +58,9 @@ export function useReading(network: Network, chart: ShownChart): ScreenReading {
     const convert = units?.convert ?? ((): undefined => void setNeedsUnits(true))
     const withDeviceData = once(() => {
       // References resolve by position in the array of `itemsOf`, so it must keep its order.
-      const all = itemsOf(resources, nowMs, convert).toSorted((a, b) => b.ms - a.ms || 0)
+      const all = inGroupOrder(
+        itemsOf(resources, nowMs, convert).toSorted((a, b) => b.ms - a.ms || 0),
+      )
       return chart.isSelection ? all.map(asHit) : all
     })
     const items = once(() => withDeviceData().filter((each) => !isDeviceData(each)))

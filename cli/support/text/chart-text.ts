@@ -7,7 +7,13 @@ import { statusOf } from '../../../clinical/course.ts'
 import { read } from '../../../clinical/facts.ts'
 import { distinct, joined } from '../../../clinical/json.ts'
 import { isCited, Links, type Entry } from '../../../clinical/links.ts'
+import {
+  findGroupPlaces,
+  withGroupsTogether,
+  type GroupPlace,
+} from '../../../clinical/result-groups.ts'
 import { nameOfUnnamedVisit } from '../../../clinical/visit-kind.ts'
+import { text as words } from '../../../clinical/words/words.ts'
 import { IMPORTER } from '../../../institution/charts/record-lookup.ts'
 import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { documentText, isBinary } from './note-text.ts'
@@ -84,12 +90,35 @@ export function chartRows(resources: readonly ChartResource[], linked = resource
   return resources.map((one) => ({ ...one, bytes: one.bytes?.length, ...cellsOf(one) }))
 }
 
+/** Finds the places of grouped results. Of each report and result, only a few elements stay in memory. */
+function groupPlacesOf(
+  resources: readonly ChartResource[],
+): Map<ChartResource, GroupPlace<unknown>> {
+  const entries = resources
+    .filter(({ descriptor }) =>
+      /^(?:DiagnosticReport|Observation)$/.test(descriptor.resourceType ?? ''),
+    )
+    .map((resource) => {
+      const entry = entryOf(resource)
+      const { resourceType, id, status, extension, derivedFrom, result } = entry.json ?? {}
+      return {
+        ...entry,
+        resource,
+        json: { resourceType, id, status, extension, derivedFrom, result },
+      }
+    })
+  return new Map([...findGroupPlaces(entries)].map(([{ resource }, place]) => [resource, place]))
+}
+
 export function chartTable(resources: readonly ChartResource[], linked = resources): string {
   const cellsOf = cellsAmong(linked)
-  const rows = resources.map((resource) => {
+  const places = groupPlacesOf(linked)
+  const rows = withGroupsTogether(resources, (each) => places.get(each)).map((resource) => {
     const { date, resourceType, codes, writer } = resource.descriptor
     const { title, value } = cellsOf(resource)
-    const cells = [date?.slice(0, 10), resourceType, codes[0]?.code, title, value]
+    const place = places.get(resource)
+    const name = place ? `${words.results.group(place.subId)}: ${title}` : title
+    const cells = [date?.slice(0, 10), resourceType, codes[0]?.code, name, value]
     // An import that names no source is stored under the name of the command.
     return [...cells, resource.source.name, writer === IMPORTER.value ? '(imported)' : writer].map(
       cell,

@@ -61,10 +61,14 @@ export const statusOf = (resource: Resource | undefined): string =>
     'verificationStatus.coding.code',
   )
 
-/** The elements that differ. The rules' own notes and the order of a list are no difference. */
+/**
+ * The elements that differ. The rules' own notes are no difference, nor is the order of any list but
+ * a report's results.
+ */
 export function differences(a: Resource = {}, b: Resource = {}): string[] {
   const bothHaveState = stateOf(a) !== undefined && stateOf(b) !== undefined
   const contentOf = (resource: Resource, name: string): unknown => {
+    if (name === 'result') return valuesAt(resource, name)
     if (name !== 'meta') return new Set(valuesAt(resource, name))
     const group = bothHaveState ? stateOf(resource)!.group : undefined
     return { tags: valuesAt(resource, 'meta.tag'), group }

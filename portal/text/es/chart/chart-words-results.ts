@@ -28,6 +28,7 @@ export const results: typeof en.text.results = {
   sameBefore: (count, first) =>
     count === 1 ? `igual el ${first}` : `igual ${count} veces antes, desde el ${first}`,
   mic: (value) => `CMI ${value}`,
+  group: (subId) => `Grupo ${subId}`,
   verdicts: {
     R: 'Resistente',
     NS: 'No sensible',
