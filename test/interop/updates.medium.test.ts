@@ -269,10 +269,9 @@ t.test('a susceptibility cites its organism', async (t) => {
         [{ reference: `urn:uuid:${id}`, display: 'mitis' }],
       )
       await chart.send(lab(4, 'oralis', 'C', { 3: 'ORG', 4: '2' }))
-      t.match(
-        chart.list('Observation').flatMap((each) => each.derivedFrom ?? []),
-        [{ display: 'oralis' }],
-      )
+      const [{ status, derivedFrom }] = chart.list('Observation').filter((each) => each.derivedFrom)
+      t.equal(status, 'entered-in-error', 'it does not pass to the corrected organism')
+      t.notMatch(JSON.stringify(derivedFrom), /reference|oralis/)
     }
   }
 })
