@@ -48,7 +48,7 @@ t.test('a review counts once, and not on the word of one node', async (t) => {
 t.test('an empty summary says unknown, not none', async (t) => {
   t.match(
     emergencyChartText([]),
-    /Allergies: unknown[^]*Medication: unknown[^]*Conditions: unknown/,
+    /Allergies: unknown[^]*Conditions: unknown[^]*Medication: unknown/,
   )
 })
 

@@ -173,7 +173,7 @@ t.test(`one drug has one line, and strengths conflict (seed ${SEED})`, async (t)
     order('warfarin', dose(2)),
     order('warfarin 5 mg', { ...dose(5), source: 'Clinic' }),
   )
-  t.match(twoDoses, { medicines: { length: 1 }, conflicts: [{ kind: 'dosage' }] })
+  t.match(twoDoses, { medicines: { length: 1 }, conflicts: [{ kind: /^dosage$/ }] })
 })
 
 t.test(`the last dose has its own date and place (seed ${SEED})`, async (t) => {
