@@ -43,6 +43,7 @@ export const EMERGENCY_CHART = [
   drug('Enoxaparin'),
   { ...order, ...visit },
   named('Condition', 'Heart failure', visit),
+  named('Condition', 'Pneumonia', visit),
   named('Condition', 'Lymphoma', {
     clinicalStatus: {
       coding: [

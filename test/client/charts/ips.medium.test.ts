@@ -64,9 +64,7 @@ const resourcesOf = (entries) =>
 
 t.test('it holds what an emergency needs, as valid resources in their sections', async (t) => {
   const summary = summarize(EMERGENCY_CHART, options)
-  const lists = Object.keys(summary).filter(
-    (list) => !/^(?:problems|notes|past|noLongerListed)$/.test(list),
-  )
+  const lists = Object.keys(summary).filter((list) => !/^(?:notes|past|noLongerListed)$/.test(list))
   const [ours, theirs] = linesOf(EMERGENCY_CHART, lists)
   t.ok(ours.every(({ length }) => length > 0))
   t.strictSame(theirs, ours)
@@ -91,6 +89,7 @@ t.test('it holds what an emergency needs, as valid resources in their sections',
     '10162-6': 'Observation',
     '11369-6': 'Immunization',
     '47519-4': 'Procedure',
+    '11450-4': 'Condition',
     '11348-0': 'Condition,Condition',
   })
 })
