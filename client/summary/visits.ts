@@ -7,7 +7,7 @@ import { displayName, firstOfEach, flagWords } from '../../clinical/summary/line
 import { isVoid } from '../../clinical/summary/stated.ts'
 import { acuityRank, EXTERNAL_CAUSE, PRINCIPAL } from '../../clinical/terminology/acuity.ts'
 import { extractTerms, isAbout } from '../../clinical/terminology/topics.ts'
-import { conceptOrCode, conceptWords } from '../../clinical/values.ts'
+import { conceptOrCode, conceptWords, instantOf } from '../../clinical/values.ts'
 import { visitKind } from '../../clinical/visit-kind.ts'
 import { text } from '../../clinical/words/words.ts'
 import { groupBy } from '../../primitives/collections/group-by.ts'
@@ -66,7 +66,16 @@ function findMain(visit: Item, diagnoses: readonly Item[]): Item | undefined {
     .filter(isMain)
     .sort((a, b) => compare(roleOf(a) === 'AD', roleOf(b) === 'AD'))
   const [ranked] = citedDiagnoses(visit, valuesAt(entries, 'condition'))
-  return ranked ?? diagnoses.find(({ json }) => isAbout(PRINCIPAL, extractTerms(json!['category'])))
+  // A feed may name a new principal diagnosis without a word on the former one.
+  const sentMs = ({ json }: Item): number => instantOf(textAt(json, 'meta.lastUpdated'))
+  const [principal] = diagnoses
+    .filter(({ json }) => isAbout(PRINCIPAL, extractTerms(json!['category'])))
+    .sort(
+      (a, b) =>
+        compare(hasFlag(a, 'provisional'), hasFlag(b, 'provisional')) ||
+        compare(sentMs(b), sentMs(a)),
+    )
+  return ranked ?? principal
 }
 
 /** Names the main diagnosis. Where the sender ranks none, it names the most acute and counts all. */

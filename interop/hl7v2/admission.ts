@@ -1,5 +1,6 @@
 /** Maps an ADT message: the visit, with its allergies, diagnoses, procedures and observations. */
 import type { ConvertOptions, Hints } from '../conversion.ts'
+import { PRINCIPAL_CATEGORY } from '../updates/principal-diagnosis.ts'
 import { deriveVisit } from '../updates/visits.ts'
 import { addAlerts } from './alerts.ts'
 import { addAllergies } from './allergies.ts'
@@ -75,7 +76,9 @@ export function mapAdmission(chart: Chart, { withoutFlags = false }: ConvertOpti
   if (pv1 && describesVisit(chart, pv1)) chart.encounter = addVisit(chart, pv1, visitKey)
   if (pv1 && CLASS_CHANGES.test(chart.event)) endFormerVisit(chart, pv1)
   addAllergies(chart, 'statement')
-  for (const dg1 of named(segments, 'DG1')) addDiagnosis(chart, dg1, visitKey)
+  const diagnoses = named(segments, 'DG1')
+  const namesPrincipal = diagnoses.some(isPrincipal)
+  for (const dg1 of diagnoses) addDiagnosis(chart, dg1, visitKey, namesPrincipal)
   for (const pr1 of named(segments, 'PR1')) addProcedure(chart, pr1, visitKey)
   addObservations(chart, segments, {})
   chart.setAlerts(addAlerts(chart, visitKey, withoutFlags))
@@ -224,7 +227,13 @@ function addVisit(chart: Chart, pv1: Segment, key: string): Reference {
   })
 }
 
-function addDiagnosis(chart: Chart, dg1: Segment, visitKey: string): void {
+const isPrincipal = (dg1: Segment): boolean => Number(dg1.get(15)) === 1 && dg1.get(21) !== 'D'
+
+/**
+ * Adds a Condition. The mark of the principal one is its own category, and not a rank in the
+ * Encounter, so that it is restricted and erased with the diagnosis.
+ */
+function addDiagnosis(chart: Chart, dg1: Segment, visitKey: string, namesPrincipal: boolean): void {
   const code = describedConcept(dg1)
   const number = entityIdentifier(dg1.first(20), chart.facility, 'diagnosis')
   if (!code && !number) {
@@ -235,7 +244,10 @@ function addDiagnosis(chart: Chart, dg1: Segment, visitKey: string): void {
   const condition = {
     identifier: [number],
     verificationStatus: standardConcept('condition-ver-status', status),
-    category: [standardConcept('condition-category', 'encounter-diagnosis')],
+    category: [
+      standardConcept('condition-category', 'encounter-diagnosis'),
+      isPrincipal(dg1) ? PRINCIPAL_CATEGORY : undefined,
+    ],
     code,
     subject: chart.subject,
     encounter: chart.encounter,
@@ -246,7 +258,14 @@ function addDiagnosis(chart: Chart, dg1: Segment, visitKey: string): void {
   // Within its visit, a diagnosis is known by its number, or else its code, or else its words.
   const key = [visitKey, dg1.get(20) || conceptKey(dg1.first(3)) || dg1.get(4)]
   const labels = /^Y/i.test(dg1.get(18)) ? [RESTRICTED] : []
-  chart.add('Condition', key, condition, labels, actionHints(dg1.get(21)))
+  const hints = actionHints(dg1.get(21))
+  // An empty DG1-15 keeps the stored priority, unless another diagnosis is now the principal one.
+  const isSnapshot = dg1.first(15).sender.snapshots && !hints.isPartial
+  const statesPriority = namesPrincipal || isSnapshot || dg1.get(15) !== '' || dg1.cleared(15)
+  chart.add('Condition', key, condition, labels, {
+    ...hints,
+    ...(!statesPriority && { defaults: ['category'] }),
+  })
 }
 
 function addProcedure(chart: Chart, pr1: Segment, visitKey: string): void {

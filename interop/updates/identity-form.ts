@@ -13,6 +13,7 @@ import { withoutEventTime } from './event-time.ts'
 import { WITHOUT_VISIT, withMentionsCited, withoutOtherMentions } from './joined-visits.ts'
 import { originOf } from './keys.ts'
 import { withoutLaterComponentNumbers } from './note-numbers.ts'
+import { withoutPrincipalCategory } from './principal-diagnosis.ts'
 import { withSentUnits } from './sent-units.ts'
 import { withoutStopTime } from './stop-time.ts'
 import type { Resource } from './view.ts'
@@ -41,6 +42,7 @@ type Reductions = Readonly<Record<Origin, Record<string, Reduction>>>
  */
 export const TO_0_5_0: Reductions = {
   message: {
+    Condition: withoutPrincipalCategory,
     MedicationAdministration: withoutGivenDetails,
     MedicationRequest: (request) => ({
       ...withoutPrescriptionDetails(request),
