@@ -9,6 +9,7 @@ import { text } from '../words/words.ts'
 import { withVitalMarks } from '../vital-marks.ts'
 import { findOrderConflicts, isDoubtedOrder } from './doubted-orders.ts'
 import { bloodGroupLine, contactLines } from './heading.ts'
+import { imagingReportsOf } from './imaging-documents.ts'
 import { summaryKindOf } from '../lasting-devices.ts'
 import { buildConflict, firstOfEach, toSource } from './lines.ts'
 import { isCited, Links, type Entry } from '../links.ts'
@@ -68,10 +69,11 @@ function withVisits(records: readonly RecordFacts[]): RecordFacts[] {
 
 /** Extracts the facts of every record that the summary uses. */
 export function readAll(records: readonly Entry[], options: ReadOptions): ReadChart {
-  const entries = records
+  const stored = records
     .filter(isSummarized)
     .sort((a, b) => compare(a.source, b.source) || compare(a.record, b.record))
     .flatMap(withContained)
+  const entries = [...stored, ...imagingReportsOf(stored)]
   const links = new Links(entries, isCited)
   const readings = withVitalMarks(entries.map((one) => read(one, links, options)))
   return { readings: withVisits(readings), links }

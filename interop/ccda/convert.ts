@@ -6,6 +6,7 @@ import { senderOf, type Origin, type Senders } from '../senders.ts'
 import { CLINICAL_NOTE } from '../us-core.ts'
 import { encounter } from './care.ts'
 import { concept, identifiers, isEmpty } from './datatypes.ts'
+import { nameFindings } from './imaging.ts'
 import { checkLimit } from './limits.ts'
 import { Output, type Fields, type Reference } from './output.ts'
 import { addAuthors, addOrganization, addPractitioner, mapPatient } from './parties.ts'
@@ -66,6 +67,7 @@ export function convertCcda(
     mapDocument(scope, document, { bytes, created: recorded, visits }),
   )
   visits.finish(original)
+  nameFindings(scope, document, original)
   for (const path of UNMAPPED_HEADER) {
     all(document, path).forEach(() => output.skip(`header ${path.split('/').at(-1)}`))
   }

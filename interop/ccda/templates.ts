@@ -2,6 +2,7 @@
 
 /** Template ids, without their root 2.16.840.1.113883.10.20. Those named `ccd…` are of CCD 1.0. */
 export const TEMPLATE = {
+  imagingReport: '22.1.5',
   resultOrganizer: '22.4.1',
   result: '22.4.2',
   problemConcern: '22.4.3',

@@ -5,6 +5,7 @@
  * read, as a record of its own. Today they are joined, and tombstones never bar a new version of a
  * live record. So where such a record is closed, the resource arrives as that release made it.
  */
+import { imagingDocumentOf } from '../../clinical/imaging-document.ts'
 import { idOf, typeOf } from './elements.ts'
 import { withoutOtherMentions } from './joined-visits.ts'
 import { numberKeys } from './keys.ts'
@@ -21,6 +22,10 @@ function findReduction(view: ChartView, resource: Resource): Resource {
     view.isRetired?.(`${type}/${idOf(resource)}`, numberKeys(resource))
   )
     return withoutLaterComponentNumbers(resource)
+  // The name of a finding's study is the title of its original.
+  const original = imagingDocumentOf(resource)
+  if (original && view.isRetired?.(`DocumentReference/${original.id}`, []))
+    return { extension: undefined }
   return {}
 }
 

@@ -61,6 +61,7 @@ export const TO_0_5_0: Reductions = {
     ...WITHOUT_VISIT,
     DocumentReference: withMentionsCited,
     Encounter: withoutOtherMentions,
+    Observation: () => ({ ...WITHOUT_VISIT['Observation']!(), extension: undefined }),
   },
 }
 
