@@ -165,7 +165,7 @@ export const FIXES = {
     bug: "a later study's impression replaces an earlier one",
     episode: 'later scan',
     file: 'clinical/summary/findings.ts',
-    find: 'isFindingOf(record, head, kind)',
+    find: 'isFindingOf(record, study, family)',
     put: 'false',
   },
   'study-name': {
@@ -200,8 +200,8 @@ export const FIXES = {
     bug: 'the summary parts a verdict from its antibiotic',
     episode: 'susceptibility corrected',
     file: 'clinical/summary/drug-lines.ts',
-    find: 'members.some(isDrugLine)',
-    put: 'false',
+    find: 'drugLines.size === 0',
+    put: 'true',
   },
   'daily-maximum': {
     bug: 'a dose loses its daily maximum',
@@ -242,7 +242,7 @@ export const FIXES = {
     bug: "a note's number in TXA-12.3 is ignored",
     episode: 'corrected note',
     file: 'interop/hl7v2/documents.ts',
-    find: 'numberInThirdComponent(txa.first(12), facility)',
+    find: 'numberInLaterComponent(txa.first(12), facility)',
     put: 'undefined',
   },
   'organism-changed': {
