@@ -69,6 +69,8 @@ export interface AlertStatement {
   readonly words: string
   /** It says that there is nothing, as "No directive" does. */
   readonly isDenial: boolean
+  /** It has a value, which is not understood. */
+  readonly isUnread: boolean
   readonly time: string | undefined
 }
 

@@ -21,6 +21,9 @@ const NO_ISOLATION =
 const NO_DIRECTIVE = /^(?:n|no|none|no (?:advanced? )?directives?(?: on file)?)$/i
 /** HL7's table 0434, which says how ill the patient is. */
 const PATIENT_CONDITION = /^(?:[ACOPSU]|satisfactory|critical|other|poor|stable|unknown)$/i
+/** Directives that say nothing about resuscitation, and answers that name none. */
+const OTHER_DIRECTIVE =
+  /^(?:y|yes|u|unk|unknown|lw|d?poa)$|living will|attorney|proxy|surrogate|organ don|on file/i
 
 /** How the values of one kind of field are read. */
 interface Kind {
@@ -29,6 +32,8 @@ interface Kind {
   readonly wordsFor: (value: Element) => string | undefined
   /** Matches the words by which a sender says that there is nothing. */
   readonly denial: RegExp
+  /** Matches the known values of such a field that are about something else. */
+  readonly otherMatter: RegExp
 }
 
 const sentWords = (value: Element): string => textAt(value, 'text', 'coding.code')
@@ -36,6 +41,7 @@ const sentWords = (value: Element): string => textAt(value, 'text', 'coding.code
 const RESUSCITATION_KIND: Kind = {
   category: 'Resuscitation status',
   denial: NO_DIRECTIVE,
+  otherMatter: OTHER_DIRECTIVE,
   wordsFor(value) {
     const words = sentWords(value)
     const terms = extractTerms(value, textsAt(value, 'coding.code'))
@@ -47,6 +53,7 @@ const RESUSCITATION_KIND: Kind = {
 const ISOLATION_KIND: Kind = {
   category: 'Isolation',
   denial: NO_ISOLATION,
+  otherMatter: PATIENT_CONDITION,
   wordsFor(value) {
     const words = sentWords(value)
     if (!isAbout(ISOLATION, extractTerms(value, textsAt(value, 'coding.code')))) return undefined
@@ -78,7 +85,10 @@ export function addAlerts(chart: Chart, visitKey: string, withoutFlags: boolean)
     const [segment] = named(chart.segments, name)
     if (!segment || !isStated(segment, field)) return []
     const position = `${name}-${field}`
-    const { alerts, isDenial } = readField(chart, segment, field, kind)
+    const { alerts, isDenial, others } = readField(chart, segment, field, kind)
+    const hasOnlyOthers = others.length > 0 && alerts.length === 0 && !isDenial
+    // "Living will" or "Stable" is about something else, and so takes nothing back.
+    if (hasOnlyOthers && others.every((each) => kind.otherMatter.test(each))) return []
     const words = alerts.map((each) => each.words).join(', ')
     // An isolation ends with its visit, so one without a visit would never end.
     const lacksVisit = !isResuscitationField(position) && !chart.encounter
@@ -99,7 +109,7 @@ export function addAlerts(chart: Chart, visitKey: string, withoutFlags: boolean)
       }
       chart.add('Flag', [chart.encounter && visitKey, position], flag)
     }
-    return [{ field: position, words, isDenial, time }]
+    return [{ field: position, words, isDenial, isUnread: hasOnlyOthers, time }]
   })
 }
 
@@ -115,9 +125,10 @@ function readField(
   segment: Segment,
   field: number,
   kind: Kind,
-): { alerts: Alert[]; isDenial: boolean } {
+): { alerts: Alert[]; isDenial: boolean; others: string[] } {
   const position = `${segment.name}-${field}`
   const alerts: Alert[] = []
+  const others: string[] = []
   let isDenial = false
   for (const value of segment.all(field).map((each) => concept(each))) {
     if (value === undefined) continue
@@ -125,8 +136,11 @@ function readField(
     const isCondition = position === 'PV2-42' && PATIENT_CONDITION.test(sentWords(value))
     if (kind.denial.test(sentWords(value))) isDenial = true
     else if (words) alerts.push({ value, words })
-    else if (!isCondition)
-      chart.omit(position, `${position} names no ${kind.category.toLowerCase()} that is known`)
+    else {
+      others.push(sentWords(value))
+      if (!isCondition)
+        chart.omit(position, `${position} names no ${kind.category.toLowerCase()} that is known`)
+    }
   }
-  return { alerts, isDenial }
+  return { alerts, isDenial, others }
 }

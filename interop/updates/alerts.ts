@@ -2,7 +2,7 @@
  * Ends the Flags that a later ADT message replaces or takes back. A statement is what one field of
  * the message says, such as PV2-45. A visit has at most one Flag for each field.
  */
-import { textAt } from '../../clinical/json.ts'
+import { objectOf, textAt } from '../../clinical/json.ts'
 import type { AlertStatement } from '../conversion.ts'
 import { alertFieldOf, isResuscitationField } from './alert-fields.ts'
 import { distinctById, type ChartDraft } from './draft.ts'
@@ -11,6 +11,8 @@ import type { Item } from './item.ts'
 import { mergeVersion } from './merge.ts'
 import { stateOf } from './state.ts'
 import type { Resource } from './view.ts'
+
+const DOUBT = ' (in doubt: its field has since had an unknown value)'
 
 /** Applies a message's statements to the Flags. `items` are its merged resources. */
 export async function endReplacedAlerts(
@@ -33,7 +35,8 @@ export async function endReplacedAlerts(
     for (const flag of flags.filter((each) => !draft.isReserved(each))) {
       const isOfVisit = citedIds(flag, 'encounter')[0] === (visit && idOf(visit))
       if (!takesBack(statement, flag, isOfVisit)) continue
-      await endFlag(draft, flag, isOfVisit ? statement.time : time, isOfVisit)
+      if (statement.isUnread) doubtFlag(draft, flag, statement.time)
+      else await endFlag(draft, flag, isOfVisit ? statement.time : time, isOfVisit)
     }
   }
   await keepLatestStatus(
@@ -54,6 +57,16 @@ function takesBack(
   if (isResuscitationField(field) && (isDenial || words !== '')) return true
   // A field replaces its earlier value. PD1-15 is about the person, whichever visit it came with.
   return field === flagField && (isOfVisit || field === 'PD1-15')
+}
+
+/** Adds a doubt to a Flag's words. A later message that states the Flag again replaces them. */
+function doubtFlag(draft: ChartDraft, stored: Resource, time: string | undefined): void {
+  const flag = draft.current(stored)
+  const words = textAt(flag, 'code.text')
+  if (flag['status'] !== 'active' || isBefore(time, timeOf(flag)) || words.endsWith(DOUBT)) return
+  const code = { ...objectOf(flag['code']), text: words + DOUBT }
+  const version = { resource: { code }, stamp: { recorded: msOf(time) }, state: {} }
+  draft.put(mergeVersion(flag, version), stored)
 }
 
 /** Ends each resuscitation status that another follows, in whichever order their messages came. */

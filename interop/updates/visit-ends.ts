@@ -45,9 +45,13 @@ function follow(
   const record = draft.current(stored)
   const state = stateOf(record)
   const isOpen = record['status'] === open
-  const wasEnded = record['status'] === ended && state?.isEndedByVisit === true
-  if (isResuscitationField(alertFieldOf(record)) || !(isOpen || wasEnded)) return
   const isOver = by.test(textAt(visit, 'status'))
+  // A message may repeat a cancelled plan after its date, and then reads as if it were done.
+  const isRepeatedPlan = record['status'] === 'completed' && state?.isEndedByVisit === true
+  if (isRepeatedPlan && !isOver)
+    return draft.put(withState(record, { ...state, isEndedByVisit: undefined }), stored)
+  const wasEnded = isRepeatedPlan || (record['status'] === ended && state?.isEndedByVisit === true)
+  if (isResuscitationField(alertFieldOf(record)) || !(isOpen || wasEnded)) return
   if (isOpen && !isOver) return
   const next = {
     ...record,

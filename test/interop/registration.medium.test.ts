@@ -44,6 +44,18 @@ const PROCEDURES = {
   'overdue in a pre-admission': [['preparation'], PLAN, adt('A08', 12, PLANNED, pr1(at(10)))],
   'called off': [['not-done'], PLAN, adt('A38', 2, PLANNED)],
   'called off, and repeated late': [['not-done'], PLAN, adt('A38', 12, PLANNED, pr1(at(10)))],
+  'called off, and repeated as a stay': [
+    ['not-done'],
+    PLAN,
+    adt('A38', 2, PLANNED),
+    adt('A08', 12, {}, pr1(at(10))),
+  ],
+  'called off, and done after all': [
+    ['completed'],
+    PLAN,
+    adt('A38', 2, PLANNED),
+    adt('A01', 12, {}, pr1(at(10))),
+  ],
   'called off, out of order': [['not-done'], adt('A38', 2, PLANNED), PLAN],
   'planned again': [['preparation'], PLAN, adt('A38', 2, PLANNED), adt('A05', 3, PLANNED)],
   'admission cancelled': [['not-done'], PLAN, adt('A01', 5), adt('A11', 12, {}, pr1(at(10)))],
@@ -108,7 +120,20 @@ const STATUSES = {
   ],
   'cleared for the person': [[], adt('A01', 1, {}, pd1('DNR')), sent('ADT^A31', 2, pd1('""'))],
   'denied at a later visit': [[], FIRST, adt('A01', 5, SECOND, status('N^No directive^HL70435'))],
-  'replaced by an unknown code': [[], FIRST, adt('A08', 2, {}, status('X7'))],
+  'followed by an unknown code': [
+    [`${LIMITED[0]} (in doubt: its field has since had an unknown value)`],
+    FIRST,
+    adt('A08', 2, {}, status('X7')),
+    FIRST,
+  ],
+  'stated again after an unknown code': [
+    LIMITED,
+    FIRST,
+    adt('A08', 2, {}, status('X7')),
+    adt('A08', 3, {}, DNR),
+  ],
+  'followed by a living will': [LIMITED, FIRST, adt('A08', 2, {}, status('LW^Living will'))],
+  'followed by "Unknown"': [LIMITED, FIRST, adt('A08', 2, {}, status('U^Unknown'))],
   'a living will at a later visit': [LIMITED, FIRST, adt('A01', 5, SECOND, status('^Living will'))],
 }
 t.test('the summary has the resuscitation status that was stated last', async (t) => {
@@ -182,6 +207,7 @@ const ISOLATIONS = {
   'discharge cancelled': [true, ISOLATED, DISCHARGE, adt('A13', 6)],
   'another visit discharged': [true, ISOLATED, adt('A03', 5, SECOND)],
   lifted: [false, ISOLATED, adt('A08', 2, {}, isolation('^None'))],
+  'followed by her condition': [true, ISOLATED, adt('A08', 2, {}, isolation('S^Stable'))],
   'lifted before an A13': [
     false,
     ISOLATED,
