@@ -23,6 +23,9 @@ import {
   parseResource,
 } from '../tombstones/fingerprints.ts'
 
+/** An id such as "17" or "order-17". */
+const COUNTED_ID = /^\D{0,24}\d{1,5}$/
+
 export interface Importer {
   /** The tag of the versions that this importer has stored. */
   readonly ownTag: TagMeaning
@@ -35,7 +38,7 @@ export interface Importer {
 
 /**
  * Returns the resources that would be new records, although another source's record has one of
- * their identifiers, their content, or both their id and their codes.
+ * their identifiers, their content, or both their id and whatever codes they have.
  */
 export function findDoubled<T extends PlannedResource>(
   chart: StoredChart,
@@ -57,10 +60,10 @@ export function findDoubled<T extends PlannedResource>(
   }
   const hasFingerprint = (text: string): boolean =>
     everTagged(log, fingerprintTag(key, text)).some(isOfOtherSource)
-  // Two systems may both count from 1, so an id alone says nothing.
+  // Two systems may both count from 1, so such an id says nothing without codes.
   const hasIdAndCodes = ({ resourceType, id, codes }: T): boolean =>
     id !== undefined &&
-    codes.length > 0 &&
+    (codes.length > 0 || !COUNTED_ID.test(id)) &&
     everTagged(log, tagOf(instanceOf(`${resourceType}/${id}`)))
       .filter(isOfOtherSource)
       .some((entry) =>

@@ -32,13 +32,14 @@ export async function importUnderOtherSources(t, { fhir, hospital, chartOf }) {
     return importFhir(hospital, plan, { source: { ...IMPORTER, value }, flush: false, onDoubled })
   }
   const count = async () => (await chartOf({ id }, 'MedicationRequest')).length
-  await put('ehr', [drug('a', numbered('7')), drug('b'), drug('c', coded('1')), secret])
+  await put('ehr', [drug('a', numbered('7')), drug('b'), drug('c', coded('1')), drug('17'), secret])
   const before = await count()
 
   const stop = (warning) => Promise.reject(new Error(warning))
   for (const [name, resource] of Object.entries({
     identifier: { ...stopped, id: 'other' },
     content: { ...drug('b'), id: 'other' },
+    'id without a code': drug('b', { status: 'stopped' }),
     'id and code': drug('c', { ...coded('1'), status: 'stopped' }),
   }))
     await t.rejects(put('new', [resource], stop), /1 of the resources of one patient/, name)
@@ -52,6 +53,7 @@ export async function importUnderOtherSources(t, { fhir, hospital, chartOf }) {
 
   t.same((await put('ehr', [stopped])).warnings, [], 'the same source')
   t.same((await put('lab', [drug('c', coded('2'))])).warnings, [], 'only the same id')
+  t.same((await put('lab', [drug('d', { id: '17' })])).warnings, [], 'only a counted id')
   t.same((await put('lab', [secret])).warnings, [], 'a restricted record')
   t.match(await put('new', [stopped]), { counts: { newVersions: 0 }, warnings: [/twice/] })
   t.same((await put('new', [stopped])).warnings, [], 'once it has its own records')
