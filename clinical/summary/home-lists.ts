@@ -8,6 +8,7 @@ import { compare, textAt } from '../json.ts'
 import type { Links } from '../links.ts'
 import { wardUse } from '../medicine-end.ts'
 import { standingOf } from '../standing.ts'
+import { drugOf, ingredientsIn, namingWords } from '../terminology/drugs.ts'
 import { dateWords, DAY_MS, instantOf } from '../values.ts'
 import { text } from '../words/words.ts'
 import { mentionReader, type Mention } from './drug-mentions.ts'
@@ -16,6 +17,8 @@ import { hasName } from './same-medicines.ts'
 import { isType } from './stated.ts'
 import type { Fact } from './types.ts'
 import { orderOf, placeOf } from './ward-use.ts'
+
+const ABBREVIATION_LETTERS_MAX = 3
 
 /** The day of a statement's list, or of a dispense. A drug's own start may lie long before it. */
 export const listedOn = ({ json, visit, date }: RecordFacts): string =>
@@ -82,6 +85,13 @@ export function markEarlierLists(records: readonly RecordFacts[]): RecordFacts[]
   return records.map((one) => marked.get(one) ?? one)
 }
 
+/** Whether a record names its drug only by a few letters that the table lacks, such as "CsA". */
+function isUnknownAbbreviation({ title, concept }: RecordFacts): boolean {
+  const [word = '', ...others] = namingWords(title)
+  const isShort = others.length === 0 && word.length <= ABBREVIATION_LETTERS_MAX
+  return isShort && ingredientsIn(title).length === 0 && !drugOf(concept, title)
+}
+
 /**
  * Whether a list shows that a drug is not on it. An entry whose drug cannot be read may be any drug,
  * and a single statement with a status may be a remark on that one drug.
@@ -89,7 +99,7 @@ export function markEarlierLists(records: readonly RecordFacts[]): RecordFacts[]
 function canOmit({ entries }: HomeList, nowMs: number): boolean {
   const taken = entries.filter((one) => standingOf(one, nowMs) === 'current')
   const isList = taken.length > 1 || taken.some(isEntryWithoutStatus)
-  return isList && taken.every(hasName)
+  return isList && taken.every((one) => hasName(one) && !isUnknownAbbreviation(one))
 }
 
 /** A record that speaks for its drug, against the list entries that are older than `ms`. */

@@ -24,8 +24,9 @@ const isWithin = (some: readonly string[], all: readonly string[]): boolean =>
 /** Whether `full` says all that `short` says. A bare number, as in "Aspir-81", may have any unit. */
 function agrees(short: Variant, full: Variant): boolean {
   const withoutUnits = full.strengths.map((each) => each.replace(/[a-z%]+$/, ''))
-  const strengthsAgree = ['', full.strengths.join(), withoutUnits.join()].includes(
-    short.strengths.join(),
+  const inMicrograms = withoutUnits.map((each) => Number(`${each}e3`))
+  const strengthsAgree = [[], full.strengths, withoutUnits, inMicrograms].some(
+    (each) => each.join() === short.strengths.join(),
   )
   return strengthsAgree && isWithin(short.forms, full.forms) && isWithin(short.salts, full.salts)
 }

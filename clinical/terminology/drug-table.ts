@@ -13,7 +13,7 @@ phenprocoumon 8150: Marcumar, Marcoumar; apixaban 1364430: Eliquis; rivaroxaban 
 edoxaban 1599538: Savaysa, Lixiana; dabigatran: dabigatran etexilate, Pradaxa
 heparin 5224: unfractionated heparin; enoxaparin 67108: Lovenox, Clexane; dalteparin 67109: Fragmin
 tinzaparin 69646: Innohep; fondaparinux 321208: Arixtra; bivalirudin 60819: Angiomax
-aspirin 1191: acetylsalicylic acid, acido acetilsalicilico, Ecotrin, Aspir, Adiro, Bayer Aspirin
+aspirin 1191: asa, acetylsalicylic acid, acido acetilsalicilico, Ecotrin, Aspir, Adiro, Bayer Aspirin
 clopidogrel 32968: Plavix; prasugrel 613391: Effient, Efient; ticagrelor 1116632: Brilinta, Brilique
 dipyridamole 3521: Persantine; cilostazol 21107: Pletal; pentoxifylline 8013: Trental
 alteplase 8410: Activase; tenecteplase 259280: TNKase; argatroban 15202
@@ -42,7 +42,7 @@ spironolactone 9997: Aldactone; eplerenone 298869: Inspra; finerenone: Kerendia
 amiloride 644: Midamor; triamterene 10763: Dyrenium; tolvaptan 358257: Samsca
 hydralazine 5470: Apresoline; minoxidil 6984: Loniten, Rogaine (topical); methyldopa 6876: Aldomet
 clonidine 2599: Catapres; doxazosin 49276: Cardura; prazosin 8629: Minipress; terazosin 37798: Hytrin
-nitroglycerin 4917: glyceryl trinitrate, gtn, Nitrostat, Nitrolingual, Nitro-Dur (patch)
+nitroglycerin 4917: ntg, glyceryl trinitrate, gtn, Nitrostat, Nitrolingual, Nitro-Dur (patch)
 isosorbide mononitrate: Imdur (er); isosorbide dinitrate 6058: Isordil; nitroprusside 7476
 ranolazine 35829: Ranexa; ivabradine 1649480: Corlanor, Procoralan; sacubitril 1656328
 amiodarone 703: Cordarone, Pacerone; dronedarone 233698: Multaq; sotalol 9947: Betapace
@@ -86,7 +86,7 @@ metformin + sitagliptin: Janumet; empagliflozin + metformin: Synjardy; dapaglifl
 # Hormones, bones and the urinary tract
 levothyroxine 10582: l-thyroxine, thyroxine, Synthroid, Tirosint, Eltroxin, Levoxyl, Levothroid, Unithroid, Euthyrox, Eutirox
 liothyronine 10814: Cytomel; methimazole 6835: thiamazole, Tapazole; carbimazole 2020
-propylthiouracil 8794; prednisone 8640: Deltasone; prednisolone 8638: Orapred, Pred Forte (eye)
+propylthiouracil 8794: ptu; prednisone 8640: Deltasone; prednisolone 8638: Orapred, Pred Forte (eye)
 methylprednisolone 6902: Medrol, Solu-Medrol (injection); dexamethasone 3264: Decadron
 hydrocortisone 5492: Cortef, Solu-Cortef (injection); fludrocortisone 4452: Florinef
 triamcinolone 10759: Kenalog, Nasacort (nasal); betamethasone 1514: Celestone, Diprolene (topical)
@@ -118,6 +118,7 @@ tramadol 10689: Ultram; tapentadol 787390: Nucynta; codeine 2670; dihydrocodeine
 methadone 6813: Dolophine, Methadose; buprenorphine 1819: Subutex, Butrans (patch), Belbuca
 meperidine 6754: pethidine, Demerol; naloxone 7242: Narcan; naltrexone 7243: Revia, Vivitrol (injection)
 acetaminophen + oxycodone: Percocet, Endocet; acetaminophen + hydrocodone: Norco, Vicodin, Lortab
+aspirin + hydrocodone: Lortab ASA
 acetaminophen + codeine: co-codamol, Tylenol 2, Tylenol 3, Tylenol 4
 acetaminophen + tramadol: Ultracet, Zaldiar; buprenorphine + naloxone: Suboxone, Zubsolv
 butalbital 19860; caffeine 1886; acetaminophen + butalbital + caffeine: Fioricet
@@ -200,11 +201,11 @@ bictegravir + emtricitabine + tenofovir alafenamide: Biktarvy; nirmatrelvir + ri
 abacavir + dolutegravir + lamivudine: Triumeq; atovaquone 60212: Mepron; ivermectin 6069; albendazole 430
 
 # Cancer and immunity
-methotrexate 6851: Trexall, Metoject (injection), Otrexup (injection); azathioprine 1256: Imuran; leflunomide 27169: Arava
-hydroxychloroquine 5521: hidroxicloroquina, Plaquenil; sulfasalazine 9524: Azulfidine, Salazopyrin
+methotrexate 6851: mtx, Trexall, Metoject (injection), Otrexup (injection); azathioprine 1256: Imuran; leflunomide 27169: Arava
+hydroxychloroquine 5521: hcq, hidroxicloroquina, Plaquenil; sulfasalazine 9524: Azulfidine, Salazopyrin
 tacrolimus 42316: Prograf, Adoport, Advagraf (er), Envarsus (er), Protopic (topical); sirolimus 35302: Rapamune
 cyclosporine 3008: Neoral, Sandimmune, Restasis (eye); everolimus 141704: Afinitor
-mycophenolate: mycophenolic acid, CellCept (mofetil), Myfortic; tofacitinib 1357536: Xeljanz
+mycophenolate: mmf (mofetil), mycophenolic acid, CellCept (mofetil), Myfortic; tofacitinib 1357536: Xeljanz
 adalimumab 327361: Humira; etanercept 214555: Enbrel; infliximab 191831: Remicade
 rituximab 121191: Rituxan, MabThera; tocilizumab 612865: Actemra; ustekinumab 847083: Stelara
 dupilumab 1876376: Dupixent; omalizumab 302379: Xolair; secukinumab 1599788: Cosentyx
@@ -230,7 +231,7 @@ docusate 82003: Colace; sennosides 36387: senna, Senokot; bisacodyl 1596; lactul
 polyethylene glycol 3350 221147: macrogol 3350, peg 3350, Miralax; psyllium 8928: ispaghula
 linaclotide 1307404: Linzess; loperamide 6468: Imodium; simethicone 9796; misoprostol 42331: Cytotec
 diphenoxylate 3500; atropine + diphenoxylate: Lomotil; ursodiol: ursodeoxycholic acid, Actigall
-mesalamine 52582: mesalazine, Asacol, Pentasa, Lialda, Octasa
+mesalamine 52582: 5-asa, mesalazine, Asacol, Pentasa, Lialda, Octasa
 
 # Airways and allergy
 cetirizine 20610: Zyrtec; levocetirizine 356887: Xyzal; loratadine 28889: Claritin
@@ -270,9 +271,9 @@ sodium chloride 9863: nacl, normal saline; sodium bicarbonate 36676; zinc sulfat
 calcium carbonate 1897: Tums; calcium citrate 47613; calcium acetate 214342: PhosLo
 calcium gluconate 1908; calcium chloride 1901; magnesium oxide 6582; magnesium sulfate 6585
 magnesium citrate 52356; magnesium hydroxide 6581: milk of magnesia; iron sucrose 24909: Venofer
-ferrous sulfate 24947: sulfato ferroso; ferrous gluconate 24942; ferrous fumarate 24941
+ferrous sulfate 24947: feso4, sulfato ferroso; ferrous gluconate 24942; ferrous fumarate 24941
 sevelamer 214824: sevelamer carbonate, Renvela, Renagel; cinacalcet 407990: Sensipar
-cholecalciferol 2418: vitamin d3; ergocalciferol 4018: vitamin d2; calcitriol 1894: Rocaltrol
-cyanocobalamin 11248: vitamin b12; hydroxocobalamin 5514; folic acid 4511; thiamine 10454: vitamin b1
+cholecalciferol 2418: vit d3, vitamin d3; ergocalciferol 4018: vit d2, vitamin d2; calcitriol 1894: Rocaltrol
+cyanocobalamin 11248: vit b12, vitamin b12; hydroxocobalamin 5514; folic acid 4511; thiamine 10454: vitamin b1
 pyridoxine 684879: vitamin b6; ascorbic acid 1151: vitamin c, vit c
 `

@@ -51,6 +51,10 @@ const TWO_STRENGTHS = /\d ?(?:mc?g)? ?[/-] ?\d[\d.,]*(?![\d.,]| ?(?:ml|l|g|h|hrs
 const SYSTEMIC = /\b(?:tab(?:let)?s?|comprimidos?|syrup|inject\w+|infusion|iv|intravenous)\b/i
 /** Numbers that belong to an ingredient's name, as in "vitamin B-12". */
 const NAME_NUMBER = /\b(?:b[ -]?(?:12?|6)|d-?[23]|k-?1|3350)\b(?![.,]\d| ?(?:mc?g|g|%))/g
+/** How long a slow form lasts, as in "24 hr tablet", but not the "/24 hr" of a patch's rate. */
+const RELEASE_TIME = /(?<!\/ ?)\b(?:8|12|24)[ -]?(?:h|hrs?|hours?)\b/g
+/** A mass whose number has one reading. "1.000" and "0,5" depend on the country. */
+const MASS = /^(0?\.\d+|\d+(?:\.\d\d?)?|[1-9]\d{0,2}(?:,000)+)(mcg|mg|g)$/
 /** The usual concentration of an insulin, and the size of its pen or vial. */
 const USUAL_INSULIN = /(?<![\d.])(?:100(?!\d)|[\d.]+ ?ml\b)/gi
 const INFUSED = /\b(?:infusion|drip|iv|intravenous)\b/i
@@ -229,11 +233,22 @@ function mayHaveOtherIngredients(
   return hasMineralPart(name) || doBracketsDisagree(name, ingredients)
 }
 
+/** Writes a mass in milligrams, so that "0.1 mg" equals "100 mcg". Anything else stays as it is. */
+function inMilligrams(strength: string): string {
+  const [, number, unit] = MASS.exec(strength) ?? []
+  if (number === undefined) return strength
+  const exponent = { mcg: -3, mg: 0, g: 3 }[unit!]
+  return `${Number(`${number.replaceAll(',', '')}e${exponent}`)}mg`
+}
+
 /** The numbers of a name that may be strengths, each with its unit of mass. */
 export function strengthsIn(name: string): string[] {
-  const withoutNameNumbers = name.toLowerCase().replaceAll(NAME_NUMBER, ' ')
+  const withoutNameNumbers = name
+    .toLowerCase()
+    .replaceAll(NAME_NUMBER, ' ')
+    .replaceAll(RELEASE_TIME, ' ')
   const numbers = withoutNameNumbers.match(/\d[\d.,]* ?(?:mc?g|g\b|%)?/g) ?? []
-  return distinct(numbers.map((each) => each.replace(' ', '')))
+  return distinct(numbers.map((each) => inMilligrams(each.replace(' ', ''))))
 }
 
 /** Reads a product's strength, form and salt. An insulin's pen and its vial are one product. */

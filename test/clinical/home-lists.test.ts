@@ -121,6 +121,8 @@ t.test('what moves a drug, and what keeps it', async (t) => {
       list(2024, others),
     ],
     'an unreadable entry': [old, later, listed('Unknown medication', 2024)],
+    'an unknown abbreviation': [old, later, listed('GLB 5 mg', 2024)],
+    'a known abbreviation': [listed('methotrexate', 2018), later, listed('MTX', 2022)],
     'its international name': [old, later, listed('glibenclamide 5 mg', 2022)],
     'a dispense for home': [old, later, dispense('Diabeta', '2019-01-01')],
     'a later ward dispense': [old, later, dispense('Diabeta', '2025-01-01', onWard)],
@@ -169,6 +171,19 @@ t.test(`one drug has one line, and strengths conflict (seed ${SEED})`, async (t)
       spellings.join(),
     )
   }
+  for (const [lines, ...spellings] of [
+    [1, 'levothyroxine 100 mcg', 'Synthroid 0.1 mg tablet', 'Synthroid 100'],
+    [1, 'metformin 1 g', 'metformin 1,000 mg'],
+    [1, 'Toprol XL 50 mg', 'metoprolol succinate ER 50 mg 24 hr tablet'],
+    [2, 'levothyroxine 100 mcg', 'levothyroxine 100 mg'],
+    [2, 'metformin 1.000 mg', 'metformin 1 mg'],
+    [2, 'ASA', '5-ASA'],
+  ])
+    t.equal(
+      summaryOf(spellings.map((name) => order(name))).medicines.length,
+      lines,
+      spellings.join(),
+    )
   const twoDoses = summaryOf(
     order('warfarin', dose(2)),
     order('warfarin 5 mg', { ...dose(5), source: 'Clinic' }),
