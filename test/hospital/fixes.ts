@@ -234,9 +234,9 @@ export const FIXES = {
   'stop-conflict': {
     bug: 'the summary hides a stop that missed its order',
     episode: "drug stopped under the dispensary's number",
-    file: 'clinical/summary/medicines.ts',
-    find: '!isWardStopOfHomeMedicine(other, lead)',
-    put: 'false',
+    file: 'clinical/summary/summarize.ts',
+    find: '[...lists.conflicts, ...orderConflicts]',
+    put: '[]',
   },
   'note-number': {
     bug: "a note's number in TXA-12.3 is ignored",

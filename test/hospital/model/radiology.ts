@@ -3,7 +3,7 @@ import { hash } from 'node:crypto'
 import { lines as pageOf, pdfOf } from '../../helpers/inputs/pdf.ts'
 import { iso, segment, stamp } from './hl7.ts'
 import { Order } from './orders.ts'
-import { inSummary, maybe } from './truth.ts'
+import { either, inDoubt, inSummary, maybe } from './truth.ts'
 
 export const STUDY = '24725-4^CT head^LN'
 const SITES = ['frontal lobe', 'head & neck', 'posterior fossa', 'left orbit', 'skull base']
@@ -91,7 +91,12 @@ class Study {
     const texts = [this.body, ...this.addenda].map((lines) => lines.join(' '))
     const files = this.hasFile ? [hash('sha256', this.file)] : []
     const shown = (line) => inSummary('finding CT head', /lesion of \d+ mm/.exec(line)[0])
-    const conclusions = [this.body, ...this.addenda].map((lines) => shown(lines.at(-1)))
+    // Of two addenda that each come alone as a correction, the second may be meant to replace the first.
+    const mayBeRivals = this.sender.habits.addendum === 'alone as C' && this.addenda.length > 1
+    const added = this.addenda
+      .map((lines) => shown(lines.at(-1)))
+      .map((line) => (mayBeRivals ? either(line, inDoubt(line)) : line))
+    const conclusions = [shown(this.body.at(-1)), ...added]
     this.patient.facts.set(this, [
       ...this.body.slice(1).map((line) => maybe(shown(line))),
       ...(status === 'P' ? [] : conclusions),
