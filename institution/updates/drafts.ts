@@ -8,6 +8,7 @@
  * level is a set of bits, so `|` joins two, and 0 adds nothing. A floor is the least level that a
  * draft gets. ingest/store-update.ts lists the whole path of a message.
  */
+import { subIdOf } from '../../clinical/sub-id.ts'
 import { valuesAt } from '../../interop/fhir/json.ts'
 import type { PlannedResource } from '../../interop/fhir/import/plan.ts'
 import { packLevel } from '../../interop/fhir/import/spread.ts'
@@ -278,8 +279,21 @@ function inheritedLevel(
   return (
     level |
     levelOfRemovedPredecessors(planned, resource, view.charts) |
-    levelOfParts(resource, replacedParts)
+    levelOfParts(resource, replacedParts) |
+    levelOfJoinedText(resource, view)
   )
+}
+
+/** The level of a stored text that joins the OBX-4 groups, one of which now gets this record. */
+function levelOfJoinedText(part: Resource, { known }: WorkingView): number {
+  const { group, isGrouped } = stateOf(part) ?? {}
+  if (!isGrouped) return 0
+  const joinsGroups = ({ resource }: KnownRecord): boolean =>
+    stateOf(resource)?.group === group && codeOf(resource) === codeOf(part) && !subIdOf(resource)
+  return [...known.values()]
+    .filter(joinsGroups)
+    .map(currentLevel)
+    .reduce((bits, each) => bits | each, 0)
 }
 
 const currentLevel = ({ draft, chart, entry }: KnownRecord): number =>

@@ -11,6 +11,7 @@ import type { Labeller } from '../../interop/labels/labeller.ts'
 import { citedIds } from '../../interop/updates/elements.ts'
 import type { Resource } from '../../interop/updates/view.ts'
 import { CurrentChart } from './current-chart.ts'
+import { withOrderNames } from './order-names.ts'
 import { nameOf } from './working-view.ts'
 
 /**
@@ -75,5 +76,7 @@ export function planResources(
   )
   const plan = new ImportPlan(planner.finish(), labeller, new WarningList())
   const ofPatients = plan.patients.flatMap((each) => plan.resourcesOf(each))
-  return [...ofPatients, ...plan.shared(), ...plan.unassigned()].sort((a, b) => a.entry - b.entry)
+  return [...ofPatients, ...plan.shared(), ...plan.unassigned()]
+    .sort((a, b) => a.entry - b.entry)
+    .map((each) => withOrderNames(each, resources[each.entry]!))
 }

@@ -127,10 +127,13 @@ export function withPredecessors(
   const isUnique = (name: string): boolean => (occurrences.get(name)?.length ?? 0) <= 1
   return planned.map((each, at) => ({
     ...each,
-    alsoCitedAs: identities[at]![0]!.own.filter(isUnique).map((name) => IDENTITY + name),
+    alsoCitedAs: identities[at]![0]!.own.filter(isUnique)
+      .map((name) => IDENTITY + name)
+      .concat(each.alsoCitedAs ?? []),
     alsoCites: identities[at]!.flatMap(({ sought }) => sought)
       .filter(isUnique)
-      .map((name) => FORMER + name),
+      .map((name) => FORMER + name)
+      .concat(each.alsoCites ?? []),
   }))
 }
 

@@ -1,4 +1,5 @@
 /** Maps what a pharmacy has dispensed: a MedicationDispense for each RXD of an RDS message. */
+import { textAt } from '../../clinical/json.ts'
 import type { Chart } from './chart.ts'
 import { concept, conceptKey, readWords } from './codes.ts'
 import { clinician, identifierKey, quantity, type Identifier } from './datatypes.ts'
@@ -47,6 +48,8 @@ interface CitedOrder {
   readonly prescription: Element
 }
 
+const nameOf = (drug: Element): string => textAt(drug, 'text', 'coding.display')
+
 /** Adds the dispense of an RXD and the segments that follow it. */
 function addDispense(chart: Chart, segments: readonly Segment[], order: CitedOrder): void {
   const rxd = segments[0]!
@@ -67,7 +70,10 @@ function addDispense(chart: Chart, segments: readonly Segment[], order: CitedOrd
     isCredit ? 'credit' : '',
   ]
   const components = named(segments, 'RXC')
-  const drug = concept(rxd.first(2)) ?? (prescription['medicationCodeableConcept'] as Element)
+  const ordered = prescription['medicationCodeableConcept'] as Element
+  const drug = concept(rxd.first(2)) ?? ordered
+  // A pharmacy's own code may not show that a drug is sensitive, so the ordered name goes with it.
+  const orderedName = nameOf(ordered) === nameOf(drug) ? undefined : nameOf(ordered)
   const dispensed = quantity(amount, rxd.first(5))
   if (amount !== '' && dispensed === undefined) chart.omit('RXD-4', 'an RXD-4 is not a number')
   const notes = [
@@ -81,7 +87,7 @@ function addDispense(chart: Chart, segments: readonly Segment[], order: CitedOrd
     subject: chart.subject,
     context: chart.encounter,
     performer: rxd.all(10).map((xcn) => ({ actor: clinician(xcn) })),
-    authorizingPrescription: [{ identifier: number }],
+    authorizingPrescription: [{ identifier: number, display: orderedName }],
     quantity: dispensed,
     whenHandedOver: time,
     note: notes.map((text) => ({ text })),
