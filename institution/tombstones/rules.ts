@@ -16,7 +16,13 @@ import { dateFacets } from '../../interop/fhir/facets.ts'
 import { mainCodings } from '../../interop/fhir/fields.ts'
 import { citedIds, codeOf } from '../../interop/updates/elements.ts'
 import { halvesOf, PANEL } from '../../interop/updates/halves.ts'
-import { identityKeys, numberKeys, orderedKeys, originOf } from '../../interop/updates/keys.ts'
+import {
+  identityKeys,
+  numberKeys,
+  orderedKeys,
+  orderKeys,
+  originOf,
+} from '../../interop/updates/keys.ts'
 import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
 import {
   flagsOf,
@@ -100,8 +106,8 @@ export class RemovedRecords implements Tombstones {
       this.#withIdentifier(arrival).find(barsUnlessNewer) ??
       this.#mergedFrom(arrival).find(barsUnlessNewer) ??
       this.#respelledOrders(arrival).find(barsUnlessNewer) ??
-      this.#erasedPrescriptions(arrival).find(barsUnlessNewer) ??
-      this.#erasedVisits(arrival).find(barsUnlessNewer) ??
+      this.#closedPrescriptions(arrival).find(barsUnlessNewer) ??
+      this.#closedVisits(arrival).find(barsUnlessNewer) ??
       this.#erasedVersions(arrival, record).find(barsUnlessNewer) ??
       this.#alikeWithoutFingerprints(arrival).find(barsUnlessNewer)
     return barringEntry === undefined ? undefined : this.#removalKindOf(barringEntry)
@@ -154,34 +160,45 @@ export class RemovedRecords implements Tombstones {
     return orderedKeys(json)
       .flatMap((key) => everTagged(this.#log, this.#tagOf(keyed(`${type} ${key}`))))
       .map(newestOf)
-      .filter((entry) => isRemoved(entry) && !this.#mayBeCorrected(entry))
+      .filter((entry) => this.#isClosedForGood(entry))
   }
 
   /**
-   * Lists the prescriptions that a message's dispense fills, if all are erased. Release 0.5.0 kept
-   * such a message only as a document, so the patient could not erase the dispense with them.
+   * Lists the prescriptions that a message's dispense fills, if all were erased or were another
+   * patient's. Release 0.5.0 kept such a message only as a document, so nobody could close the
+   * dispense with them. A number's other spellings count only if its own finds nothing.
    */
-  #erasedPrescriptions({ type, json }: Arrival): ChartEntry[] {
+  #closedPrescriptions({ type, json }: Arrival): ChartEntry[] {
     if (type !== 'MedicationDispense' || originOf(json) !== 'message') return []
     const identifier = valuesAt(json, 'authorizingPrescription.identifier')
-    const prescriptions = numberKeys({ ...json, identifier })
-      .flatMap((key) => everTagged(this.#log, this.#tagOf(keyed(`MedicationRequest ${key}`))))
-      .map(newestOf)
-    const isErased = (entry: ChartEntry): boolean =>
-      isRemoved(entry) && this.#removalKindOf(entry) === 'erased'
-    return prescriptions.every(isErased) ? prescriptions : []
+    const cited = { ...json, resourceType: 'MedicationRequest', identifier }
+    const withKeys = (keys: readonly string[]): ChartEntry[] =>
+      keys
+        .flatMap((key) => everTagged(this.#log, this.#tagOf(keyed(`MedicationRequest ${key}`))))
+        .map(newestOf)
+    const exact = withKeys(numberKeys(cited))
+    const prescriptions = exact.length > 0 ? exact : withKeys(orderKeys(cited))
+    return prescriptions.every((each) => this.#isClosedForGood(each)) ? prescriptions : []
   }
 
   /**
-   * Lists the erased visit of a message's Flag. Release 0.5.0 made no Flag of such a message, so the
-   * patient could not erase it with the visit.
+   * Lists the visit of a message's Flag, if it was erased or was another patient's. Release 0.5.0
+   * made no Flag of such a message, so nobody could close it with the visit.
    */
-  #erasedVisits({ type, json }: Arrival): ChartEntry[] {
+  #closedVisits({ type, json }: Arrival): ChartEntry[] {
     if (type !== 'Flag' || originOf(json) !== 'message') return []
-    return citedIds(json, 'encounter')
+    const visits = citedIds(json, 'encounter')
       .flatMap((id) => everTagged(this.#log, this.#tagOf(instanceOf(`Encounter/${id}`))))
       .map(newestOf)
-      .filter((entry) => isRemoved(entry) && this.#removalKindOf(entry) === 'erased')
+    const closed = visits.filter((each) => this.#isClosedForGood(each))
+    // A visit that was moved away may have been moved back.
+    if (visits.every(isRemoved)) return closed
+    return closed.filter((each) => this.#removalKindOf(each) === 'erased')
+  }
+
+  /** Whether an entry was erased, or withdrawn as another patient's. */
+  #isClosedForGood(entry: ChartEntry): boolean {
+    return isRemoved(entry) && !this.#mayBeCorrected(entry)
   }
 
   /**

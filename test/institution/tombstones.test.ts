@@ -515,6 +515,7 @@ t.test('the dispenses of an erased prescription stay out, but not a later one', 
     (await world.send(chart, [dispensing(...dispense).one('MedicationDispense')])).closed
   t.same(await closedBy('P1', at(9)), ['erased'])
   t.same(await closedBy('P1', ''), ['erased'], 'without a date')
+  t.same(await closedBy('P1^EHR', at(9)), ['erased'], 'in another spelling')
   t.same(await closedBy('P1', '20250701'), [], 'after the erasure')
   t.same(await closedBy('P2', at(10)), [], 'of another prescription')
 })
@@ -532,6 +533,25 @@ t.test('the Flags of an erased visit stay out, but not a later one', async (t) =
   t.same(await closedBy(at(9)), ['erased'])
   t.same(await closedBy('202507011200+0000'), [], 'after the erasure')
   t.same(await closedBy(at(10), 'V2'), [], 'of another visit')
+})
+
+t.test("another patient's visit and prescription get no Flag and no dispense", async (t) => {
+  const prescribed = convert(sent('RDE^O11', 8, 'ORC|NW|P1', 'RXE||SERT^Sertraline^L|50||mg'))
+  const records = [admitted(at(9)).one('Encounter'), prescribed.one('MedicationRequest')]
+  const dependent = [
+    admitted(at(10)).one('Flag'),
+    dispensing('P1', at(9)).one('MedicationDispense'),
+  ]
+  for (const [reason, expected] of [
+    ['wrong-patient', ['withdrawn', 'withdrawn']],
+    ['duplicate', []],
+  ]) {
+    const world = newWorld()
+    const chart = world.newChart()
+    const stored = await world.send(chart, records, { hasKeys: true })
+    world.close(chart, [withdrawal(stored.records, reason)])
+    t.same((await world.send(chart, dependent)).closed, expected, reason)
+  }
 })
 
 t.test('a plan and a Flag stay out of a chart that release 0.5.0 stored and erased', async (t) => {
