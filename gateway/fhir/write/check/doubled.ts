@@ -26,7 +26,9 @@ export function checkDoubled(
   if (!options.isImport || caller.grant.author) return []
   const importer = {
     ownTag: writtenBy(authorshipOf(caller).writerAccount!),
-    mayRead: (type: string): boolean => caller.scopes.allows(type, 's'),
+    // A scope alone opens no chart, so the client must also have read-back.
+    mayRead: (type: string): boolean =>
+      caller.grant.profile.readBack && caller.scopes.allows(type, 's'),
   }
   const warnings: Warning[] = []
   const inDoubledCharts: Write[] = []
