@@ -98,6 +98,23 @@ t.test("a pharmacy's stop reaches its order, and brings back no erased one", lon
     t.match(await read(operation), /Records disagree: Metformin[^"]*, but Cancelled/, operation)
 })
 
+t.test("a dispense takes its order's level, whichever comes first", long(), async (t) => {
+  for (const isLate of [false, true]) {
+    const number = newNumber()
+    const orc = segment('ORC', { 1: 'NW', 2: '5001^EHR', 28: 'R' })
+    const messages = [
+      message('OMP^O09', number, orc, 'RXO|V^Valproate^L|5||mg'),
+      message('RDS^O13', number, 'ORC|RE|005001', 'RXD|1|77^Valproate^L|20240301|30|TAB'),
+    ]
+    const { account } = await send(messages[Number(isLate)])
+    await send(messages[Number(!isLate)])
+    const levels = (await chartOf(account)).entries.map(levelOf)
+    const count = (level) => levels.filter((each) => each === level).length
+    t.equal(count('N'), 1, 'the Patient')
+    t.equal(count('R'), 4, 'the order, the dispense and their messages')
+  }
+})
+
 t.test('a writer that is overtaken computes its update again', long(), async (t) => {
   const number = newNumber()
   const here = withOldCustodian()
