@@ -1,7 +1,7 @@
 /** Decides which lasting states and recent grave events hold today by the diagnoses of visits. */
 import { groupBy } from '../../primitives/collections/group-by.ts'
 import { hasFlag, type RecordFacts } from '../facts.ts'
-import { distinct, textAt } from '../json.ts'
+import { compare, distinct, textAt } from '../json.ts'
 import { STATES, type State } from '../terminology/lasting-states.ts'
 import { EPISODE } from '../terminology/state-names.ts'
 import { isAbout } from '../terminology/topics.ts'
@@ -9,7 +9,9 @@ import { DAY_MS, instantOf } from '../values.ts'
 import { statedMs } from './reconcile.ts'
 import { codedDate, collectEvidence, countVisits, isCoded, isOperation } from './state-evidence.ts'
 import { isUnconfirmed, numbersOf, type Evidence, type Mention } from './state-evidence.ts'
-import { buildStateLine, chooseLead, describeNews, withSources } from './state-lines.ts'
+import { buildPastLine, buildStateLine, describeOthers, isNews } from './state-lines.ts'
+import type { StateWordings } from './state-lines.ts'
+import { chooseLead, chooseOthers } from './state-wordings.ts'
 import { isVisitDiagnosis } from './stated.ts'
 import type { Fact } from './types.ts'
 
@@ -24,18 +26,18 @@ export interface CodedState {
   /** Its place among the problems. */
   readonly rank: number
   readonly fact: Fact
-  /** The record that gives the line its name. */
-  readonly lead: RecordFacts
-  /** The records that have no other line. */
-  readonly covered: readonly RecordFacts[]
   /** The entry of the problem list that has it already. */
   readonly listed: RecordFacts | undefined
-  /** What the line of that entry must add, such as a later stage, or ''. */
-  readonly news: string
+  /** What the line of that entry must add, such as a later stage. */
+  readonly news: readonly string[]
 }
 
 export interface CodedStates {
   readonly states: readonly CodedState[]
+  /** The tumours and the gravest events that no longer stand. */
+  readonly remembered: readonly Fact[]
+  /** The records that these lines name, and that so need no other line. */
+  readonly covered: ReadonlySet<RecordFacts>
   /** For a diagnosis of a state that is over, the record that resolves or refutes it. */
   readonly endings: ReadonlyMap<RecordFacts, RecordFacts>
   /** The place of each record that states a lasting state or a recent event. */
@@ -129,26 +131,66 @@ function rankRecords({ evidence, clock }: Chart): Map<RecordFacts, number> {
   return ranks
 }
 
-/** The records that a state's line replaces. An earlier grave event, such as a ketoacidosis, keeps its own. */
-function selectCovered(state: State, lead: Mention, coded: readonly Mention[]): RecordFacts[] {
-  const isOwn = ({ record, stated }: Mention): boolean =>
-    state.isEvent === true ||
-    record.title === lead.record.title ||
-    !stated.some(({ isEvent }) => isEvent)
-  return coded.filter(isOwn).map(({ record }) => record)
+/** A state that holds, before it is put into words. */
+interface Standing extends StateWordings {
+  readonly rank: number
+  readonly listed: Mention | undefined
+  readonly denial: Mention | undefined
 }
 
+const newestFirst = (all: readonly Mention[]): Mention[] =>
+  [...new Set(all)].sort((a, b) => compare(b.ms, a.ms))
+
+/** The records whose wording is among those that are `named`. */
+const selectNamed = (named: readonly Mention[], all: readonly Mention[]): RecordFacts[] =>
+  all
+    .filter((each) => named.some(({ wording }) => wording === each.wording))
+    .map(({ record }) => record)
+
 /** Joins the states that one diagnosis names best, such as "heart failure and kidney failure". */
-function mergeTwins(states: readonly CodedState[]): CodedState[] {
-  const twins = groupBy(states, (each) => (each.listed ? each : each.lead))
-  return [...twins.values()].map((all) => ({
-    ...all[0]!,
-    fact: withSources(
-      all[0]!.fact,
-      all.flatMap(({ fact }) => fact.records),
-    ),
-    covered: all.flatMap(({ covered }) => covered),
+function mergeTwins<T extends StateWordings>(
+  states: readonly T[],
+  keyOf: (each: T) => unknown,
+): T[] {
+  return [...groupBy(states, keyOf).values()].map((twins) => ({
+    ...twins[0]!,
+    others: twins.flatMap(({ others }) => others),
+    all: newestFirst(twins.flatMap(({ all }) => all)),
   }))
+}
+
+/** Chooses what a line adds to its lead, or to the entry of the problem list that has the state. */
+function chooseAdditions(
+  state: State,
+  lead: Mention,
+  coded: readonly Mention[],
+  listed: Mention | undefined,
+): Mention[] {
+  if (listed === undefined) return chooseOthers(state, [lead], coded)
+  const news = isNews(state, lead, listed) ? [lead] : []
+  return [...news, ...chooseOthers(state, [listed, ...news], coded)]
+}
+
+/** The wordings of a tumour or a grave event that was coded at visits, and does not stand today. */
+function recall({
+  state,
+  holding,
+  history,
+  past,
+}: Evidence): (StateWordings & { hasEnded: boolean })[] {
+  const active = holding.filter((each) => !isUnconfirmed(each) && each.ms > -Infinity)
+  const [last] = active
+  if (!state.isRemembered || last === undefined || !holding.every(isCoded)) return []
+  const named = chooseLead(
+    state,
+    active.filter(({ ms }) => ms === last.ms),
+  )
+  if (past.some((each) => concernsState(state, each, named) && endsAfter(each, last))) return []
+  const ends = history.filter(({ ms }) => ms > last.ms)
+  const end = ends.find(isCoded)
+  const others = [...(end ? [named] : []), ...chooseOthers(state, [named], active)]
+  const all = newestFirst([...holding, ...history.filter(isCoded)])
+  return [{ lead: end ?? named, others, all, hasEnded: state.isEvent === true || ends.length > 0 }]
 }
 
 /**
@@ -157,7 +199,8 @@ function mergeTwins(states: readonly CodedState[]): CodedState[] {
  */
 export function findCodedStates(records: readonly RecordFacts[], nowMs: number): CodedStates {
   const chart = readChart(records, nowMs)
-  const states: CodedState[] = []
+  const found: Standing[] = []
+  const lapsed: Evidence[] = []
   const endings = new Map<RecordFacts, RecordFacts>()
   const standing = new Set<State>()
   for (const evidence of chart.evidence) {
@@ -165,6 +208,7 @@ export function findCodedStates(records: readonly RecordFacts[], nowMs: number):
     const listed = holding.find((each) => !isCoded(each))
     if (listed) standing.add(state)
     const coded = selectCoded(evidence, chart)
+    if (coded.length === 0) lapsed.push(evidence)
     if (coded.length === 0 || state.yieldsTo?.some((later) => standing.has(later))) continue
 
     const lead = chooseLead(state, coded)
@@ -175,15 +219,33 @@ export function findCodedStates(records: readonly RecordFacts[], nowMs: number):
       continue
     }
     standing.add(state)
-    const denial = against.find(({ record }) => hasFlag(record, 'refuted'))
-    states.push({
+    found.push({
       rank: STATES.indexOf(state),
-      fact: buildStateLine(state, lead, coded, denial),
-      lead: lead.record,
-      covered: selectCovered(state, lead, coded),
-      listed: listed?.record,
-      news: listed ? describeNews(state, lead, listed) : '',
+      lead,
+      others: chooseAdditions(state, lead, coded, listed),
+      all: holding.filter(isCoded),
+      listed,
+      denial: against.find(({ record }) => hasFlag(record, 'refuted')),
     })
   }
-  return { states: mergeTwins(states), endings, ranks: rankRecords(chart) }
+  const current = mergeTwins(found, (each) => (each.listed ? each : each.lead.wording))
+  const over = mergeTwins(lapsed.flatMap(recall), ({ lead }) => lead.wording)
+  const covered = [
+    ...current.flatMap(({ listed, lead, others, all }) =>
+      selectNamed([listed ?? lead, ...others], all),
+    ),
+    ...over.flatMap(({ lead, others, all }) => selectNamed([lead, ...others], all)),
+  ]
+  return {
+    states: current.map((each) => ({
+      rank: each.rank,
+      fact: buildStateLine(each, each.denial),
+      listed: each.listed?.record,
+      news: describeOthers(each.others, each.all),
+    })),
+    remembered: over.map((each) => buildPastLine(each, each.hasEnded)),
+    covered: new Set(covered),
+    endings,
+    ranks: rankRecords(chart),
+  }
 }

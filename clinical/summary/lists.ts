@@ -4,6 +4,8 @@ import { isOperation, type EmergencyKind } from '../emergency-kind.ts'
 import type { RecordFacts } from '../facts.ts'
 import { compare } from '../json.ts'
 import type { Entry, Links } from '../links.ts'
+import { NO_ALLERGEN } from '../terminology/state-names.ts'
+import { extractTerms, isAbout } from '../terminology/topics.ts'
 import { summarizeAllergies } from './allergies.ts'
 import { summarizeCodeStatus } from './code-status.ts'
 import { summarizeEvents } from './events.ts'
@@ -24,6 +26,8 @@ interface ListedRecord extends RecordFacts {
 function chooseList(record: RecordFacts): ListedRecord['list'] {
   if (record.kind === 'allergies') return 'allergy'
   const kind = summaryKindOf(record.json!)
+  const isCodedAllergy = kind === 'allergy' && isVisitDiagnosis(record)
+  if (isCodedAllergy && isAbout(NO_ALLERGEN, extractTerms(record.title))) return undefined
   // That an anaphylaxis is over does not say that the allergy is, so it is not a past allergy.
   const isPastGraveReaction = kind === 'allergy' && isMarkedEnded(record) && isGrave(record)
   return isPastGraveReaction ? 'past-illness' : kind

@@ -4,12 +4,12 @@
  */
 import { groupBy } from '../../primitives/collections/group-by.ts'
 import { hasFlag, type RecordFacts } from '../facts.ts'
-import { distinct, textAt } from '../json.ts'
+import { compare, distinct, textAt } from '../json.ts'
 import { disagree } from '../patient.ts'
 import { standingOf } from '../standing.ts'
 import { CHRONIC_ILLNESS, CIRCUMSTANCE, GRAVE_ILLNESS } from '../terminology/conditions.ts'
 import { HISTORY, MENTION, ORGAN_FAILURE } from '../terminology/conditions.ts'
-import { STATES } from '../terminology/lasting-states.ts'
+import { RESISTANT_ORGANISM, STATES } from '../terminology/lasting-states.ts'
 import { NO_ILLNESS } from '../terminology/state-names.ts'
 import { isAbout, extractTerms, type Topic } from '../terminology/topics.ts'
 import { conceptWords, dateWords, DAY_MS, hasPassed, instantOf } from '../values.ts'
@@ -201,7 +201,8 @@ function assignToLists(
   const fact = buildVisitDiagnosisLine(codedAtVisits, contradiction)
   const hasSinceEnded = contradiction !== undefined && !hasFlag(contradiction, 'refuted')
   const isOver = statesTopic(HISTORY, lead) || hasSinceEnded
-  if (isOver && isGrave(lead)) return { forProblemList, pastIllness: fact }
+  const stillMatters = isGrave(lead) || statesTopic(RESISTANT_ORGANISM, lead)
+  if (isOver && stillMatters) return { forProblemList, pastIllness: fact }
   return { forProblemList, visitDiagnosis: { lead, fact } }
 }
 
@@ -217,7 +218,7 @@ function buildProblems(items: readonly CurrentItem[], { states, ranks }: CodedSt
   const byEntry = groupBy(states, ({ listed }) => listed)
   const listedLines = items.map((item) => {
     const coded = item.current.flatMap((each) => byEntry.get(each) ?? [])
-    const line = buildProblemLine(item, distinct(coded.map(({ news }) => news)))
+    const line = buildProblemLine(item, distinct(coded.flatMap(({ news }) => news)))
     const sources = coded.flatMap(({ fact }) => fact.records)
     const rank = item.current.reduce(
       (best, each) => Math.min(best, ranks.get(each) ?? best),
@@ -243,12 +244,14 @@ export function summarizeProblems(
   nowMs: number,
 ): SummaryPart {
   const coded = findCodedStates([...new Set([...conditions, ...operations])], nowMs)
-  const covered = new Set(coded.states.flatMap((each) => each.covered))
-  const records = conditions.filter((each) => !covered.has(each))
+  const records = conditions.filter((each) => !coded.covered.has(each))
   const illnesses = groupSameConcept(records).map((group) =>
     assignToLists(group, coded.endings, nowMs),
   )
-  const pastIllnesses = illnesses.flatMap(({ pastIllness }) => pastIllness ?? [])
+  const pastIllnesses = [
+    ...coded.remembered,
+    ...illnesses.flatMap(({ pastIllness }) => pastIllness ?? []),
+  ].sort((a, b) => compare(instantOf(b.date), instantOf(a.date)))
   const visitDiagnoses = sortByImportance(
     illnesses.flatMap(({ visitDiagnosis }) => visitDiagnosis ?? []),
   )

@@ -7,12 +7,15 @@ import { STATES, type State } from '../terminology/lasting-states.ts'
 import { statesNamed, type NamedStates } from '../terminology/state-names.ts'
 import { extractTerms, type Terms } from '../terminology/topics.ts'
 import { folded, instantOf } from '../values.ts'
+import { displayName, nameKey } from './lines.ts'
 import { isType, isVisitDiagnosis, isVoid } from './stated.ts'
 
 /** A record, with what it says about the states. */
 export interface Mention extends NamedStates {
   readonly record: RecordFacts
   readonly terms: Terms
+  /** Its name, as names are compared. */
+  readonly wording: string
   /** When it was coded, or done. */
   readonly date: string
   readonly ms: number
@@ -29,7 +32,8 @@ function readMentions(records: readonly RecordFacts[]): Mention[] {
     // A question mark is a doubt, and the terms have lost it.
     if (stated.length + over.length === 0 || record.title.includes('?')) return []
     const date = codedDate(record)
-    return [{ record, terms, stated, over, date, ms: instantOf(date) }]
+    const wording = nameKey(displayName(record))
+    return [{ record, terms, wording, stated, over, date, ms: instantOf(date) }]
   })
   return mentions.sort((a, b) => compare(b.ms, a.ms))
 }
@@ -90,7 +94,16 @@ export function collectEvidence(records: readonly RecordFacts[], nowMs: number):
   })
 }
 
+/** The system and the first three characters of a record's ICD code. */
+export function categoryOf({ terms }: Mention): { system: string; code: string } | undefined {
+  const found = terms.find(({ field }) => /^(?:icd|pcs)/.test(field))
+  return found && { system: found.field, code: found.term.slice(0, 3) }
+}
+
 /** The category of a tumour's ICD code, or else its name. */
-const tumourKey = ({ terms, record }: Mention): string =>
-  terms.find(({ field }) => field.startsWith('icd'))?.term.slice(0, 3) ??
-  folded(record.title).replace(/^(?:personal )?(?:history of|hx of|h o) | in remission$/, '')
+const tumourKey = (mention: Mention): string =>
+  categoryOf(mention)?.code ??
+  folded(mention.record.title).replace(
+    /^(?:personal )?(?:history of|hx of|h o) | in remission$/,
+    '',
+  )

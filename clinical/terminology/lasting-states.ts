@@ -1,7 +1,7 @@
 /** Model-labelled codes and names of the lasting states and grave events that stand with the problems. */
 import type { Topic } from './topics.ts'
 
-/** One state or event. All the diagnoses that name it share one line. */
+/** One state or event. It has one line, however many diagnoses name it. */
 export interface State extends Topic {
   /** For how many days after it was last coded it stands. Without it, there is no limit. */
   readonly days?: number
@@ -10,7 +10,9 @@ export interface State extends Topic {
   readonly isOperation?: true
   /** It stands even if it was coded once, long ago, and later visits omit it. */
   readonly isForLife?: true
-  /** Diagnoses that name it only in passing, as "hypertensive heart disease with heart failure" does. */
+  /** Once its time has run out, it is a past illness. */
+  readonly isRemembered?: true
+  /** Diagnoses that name it only vaguely, or in passing as "hypertensive heart disease with heart failure" does. */
   readonly implied?: Topic
   /** Diagnoses that say that it is over, if they are the newer. */
   readonly history?: Topic
@@ -18,7 +20,7 @@ export interface State extends Topic {
   readonly curedBy?: State
   /** The later stages, beside which it has no line. */
   readonly yieldsTo?: readonly State[]
-  /** Forms or sites that differ in what they mean for treatment. The line names each that was coded. */
+  /** Forms that change the treatment and that an ICD category does not tell apart. The line names each. */
   readonly forms?: readonly Topic[]
   /** It stands for many illnesses, each with a line of its own, and only if no other tumour fits. */
   readonly isOtherTumour?: true
@@ -30,7 +32,9 @@ const TREATMENT_DAYS = 730
 
 const event = (topic: State): State => ({ ...topic, days: EVENT_DAYS, isEvent: true })
 const treatment = (topic: State): State => ({ ...topic, days: TREATMENT_DAYS })
-const forLife = (topic: Topic): State => ({ ...topic, isForLife: true })
+const remembered = (topic: State): State => ({ ...topic, isRemembered: true })
+const lastingEvent = (topic: State): State => remembered(event(topic))
+const forLife = (topic: State): State => ({ ...topic, isForLife: true })
 
 const transplant = (organ: string, codes: Topic): State => ({
   ...codes,
@@ -50,7 +54,7 @@ const NOT_A_TUMOUR =
 /** A tumour's topic, from its codes and those of its history. */
 const tumour = (topic: State, icd10: string, icd9: string): State => ({
   unless: NOT_A_TUMOUR,
-  ...treatment(topic),
+  ...remembered(treatment(topic)),
   history: { icd10, icd9 },
 })
 const cancerOf = (site: string): string =>
@@ -107,6 +111,7 @@ const CIRRHOSIS: State = {
   icd9: '571[25]',
   names: '[cz]irrh?os(is|e), end stage liver, chronic (liver|hepatic) failure',
   unless: 'primary biliary, (non|pre) cirrho[a-z]+',
+  forms: [{ icd10: 'K7031', names: 'with ascites' }],
   curedBy: LIVER_TRANSPLANT,
 }
 const HEART_FAILURE: State = {
@@ -117,10 +122,27 @@ const HEART_FAILURE: State = {
     herzinsuffizienz`,
   implied: { icd10: 'I1', icd9: '40' },
   curedBy: HEART_TRANSPLANT,
+  forms: [
+    { icd10: 'I50[24]', icd9: '428[24]', names: 'systolic, hfref' },
+    { icd10: 'I50[34]', icd9: '428[34]', names: 'diastolic, hfpef' },
+  ],
 }
+/** An infection with a resistant organism, its carriage, or a history of either. */
+export const RESISTANT_ORGANISM = forLife({
+  icd10: 'Z16, Z22322, Z2235, Z8614, A4102, A4902, B9562, J15212',
+  icd9: 'V09, V0254, V1204, 03812, 04112, 48242',
+  names: `mrsa, vre, esbl, (methicillin|vancomycin|carbapenem|multi ?drug) resistant`,
+  forms: [
+    { names: 'mrsa, methicillin' },
+    { icd10: 'Z162[12]', names: 'vre, vancomycin' },
+    { icd10: 'Z1612', names: 'esbl' },
+    { icd10: 'Z1613, Z2235', names: 'carbapenem' },
+  ],
+})
 
 export const TUMOURS: readonly State[] = [
   treatment({
+    isRemembered: true,
     snomed: '128462008, 94222008, 94225005, 94381002, 94391008',
     icd10: 'C7[789B], C800',
     icd9: '19[678], 1990',
@@ -200,6 +222,11 @@ export const TUMOURS: readonly State[] = [
     ['kidney|renal', 'C6[45]', '189[01]', 'Z855[23]', 'V105[23]'],
     ['bladder', 'C67', '188', 'Z8551', 'V1051'],
     ['brain', 'C71', '191', 'Z85841', 'V1085'],
+    ['small intestine|duodenum', 'C17', '152', 'Z8506', 'V1009'],
+    ['thymus', 'C37', '1640', 'Z8523', 'V1029'],
+    ['bone', 'C4[01]', '170', 'Z85830', 'V1081'],
+    ['soft tissue', 'C49', '171', 'Z85831', 'V1089'],
+    ['eye', 'C69', '190', 'Z85840', 'V1084'],
     ['thyroid', 'C73', '193', 'Z85850', 'V1087'],
   ].map(([site, icd10, icd9, history10, history9]) =>
     tumour({ icd10: icd10!, icd9: icd9!, names: cancerOf(site!) }, history10!, history9!),
@@ -220,11 +247,12 @@ const OTHER_TUMOUR: State = {
     unless: `${NOT_A_TUMOUR}, skin, basal cell, pain, fatigue`,
   }),
   isOtherTumour: true,
+  isRemembered: true,
 }
 
 /** The gravest come first, which is the order of the problems. */
 export const STATES: readonly State[] = [
-  event({
+  lastingEvent({
     snomed: '410429000, 71908006',
     icd10: 'I46, I4901',
     icd9: '4275, 42741',
@@ -246,35 +274,40 @@ export const STATES: readonly State[] = [
     icd9: 'V428[34]',
     pcs: '0FYG',
   }),
-  event({
+  lastingEvent({
     snomed: '274100004, 21454007, 1386000, 35486000',
     icd10: 'I6[01], I62(?!03), S06(?:3[4-8]|[4-6])(?!.*[DS]$)',
     icd9: '43[0-2], 85[23]',
     names: `([a-z]*cerebral|intracranial|subarachnoid|subdural|e(pi|xtra)dural) (ha?emorrhage|ha?ematoma|bleed(ing)?)`,
     unless: 'spinal',
-    forms: [{ names: 'subdural' }, { names: 'subarachnoid' }, { names: '(intra)?cerebral' }],
+    forms: [
+      { names: 'subdural' },
+      { names: 'subarachnoid' },
+      { names: 'e(pi|xtra)dural' },
+      { icd10: 'I61, S063', icd9: '431, 853', names: '(intra)?cerebral' },
+    ],
   }),
-  event({
+  lastingEvent({
     snomed: '230690007, 422504002, 432504007',
     icd10: 'I6[34]',
     icd9: '43[34].1, 436, 99702',
     names: 'stroke, cerebral infarct(ion)?, cerebrovascular accident, cva, ictus, schlaganfall',
     unless: 'heat, sun, volume, like, mimic, alert, code stroke',
   }),
-  event({
+  lastingEvent({
     snomed: '22298006, 57054005, 401303003, 401314000',
     icd10: 'I2[12]',
     icd9: '410(?!.2)',
     names: `(myocardial|subendocardial) infarct(ion)?, n?stemi, heart attack, acute mi,
       infarto( agudo)? del? miocardio, (herz|myokard)infarkt`,
   }),
-  event({
+  lastingEvent({
     snomed: '59282003, 706870000',
     icd10: 'I26',
     icd9: '4151',
     names: 'pulmonary (thrombo)?embol(ism|us|i), embolia pulmonar, lungenembolie',
   }),
-  event({
+  lastingEvent({
     snomed: '308546005',
     icd10: 'I71[01358]',
     icd9: '441[01356]',
@@ -285,6 +318,8 @@ export const STATES: readonly State[] = [
     icd10: 'A4[01], A021, A327, B377, R652, R572',
     icd9: '038, 9959[12], 78552',
     names: '(uro)?sepsis, septica?emia, septic shock',
+    implied: { icd10: 'A419', icd9: '0389' },
+    forms: [{ icd10: 'R6521', icd9: '78552', names: 'septic shock' }],
   }),
   event({
     snomed: '74474003, 37372002, 87763006, 17709002',
@@ -293,6 +328,8 @@ export const STATES: readonly State[] = [
     names: `(gastrointestinal|gi|variceal|retroperitoneal) (ha?emorrhage|bleed(ing)?), ha?ematemesis,
       (ulcer|varices) with (ha?emorrhage|bleeding), bleeding( [a-z]+)? (ulcer|varices),
       ha?emorrhagic shock, hemorragia digestiva`,
+    implied: { icd10: 'K92', icd9: '578' },
+    forms: [{ names: 'ulcer' }, { names: 'varices, variceal' }, { names: 'retroperitoneal' }],
   }),
   CIRRHOSIS,
   HEART_FAILURE,
@@ -330,7 +367,10 @@ export const STATES: readonly State[] = [
     forms: [
       { snomed: '46635009', icd10: 'E10', icd9: '250.[13]', names: 'type (1|i), t1dm' },
       // ICD-9 has one code for type 2 and for an unspecified type.
-      { snomed: '44054006', icd10: 'E11', names: 'type (2|ii)(?! or), t2dm' },
+      { snomed: '44054006', icd10: 'E11', icd9: '250.[02]', names: 'type (2|ii), t2dm' },
+      { icd10: 'E..1', icd9: '2501', names: 'ketoacidosis' },
+      { icd10: 'E..0', icd9: '2502', names: 'hyperosmolar[a-z]*' },
+      { icd10: 'E..52', names: 'with gangrene' },
     ],
   },
   forLife({
@@ -352,6 +392,7 @@ export const STATES: readonly State[] = [
     icd10: 'Z991, Z930',
     icd9: 'V461, V440',
     names: 'dependence on (respirator|ventilator), ventilator dependen[a-z]+, tracheostomy status',
+    forms: [{ names: 'tracheostomy' }, { names: 'respirator, ventilator' }],
   },
   forLife({
     snomed: '127040003, 417357006',
@@ -393,20 +434,20 @@ export const STATES: readonly State[] = [
     names: 'acute( [a-z]+){0,3} respiratory failure, acute respiratory distress syndrome, ards',
   }),
   event({
-    icd10: 'R57[01], T794',
-    icd9: '78551, 9584',
+    icd10: 'R57[01], T794, T811(?!.*[DS]$)',
+    icd9: '78551, 9584, 9980',
     names: '(cardiogenic|hypovola?emic|traumatic) shock',
   }),
   event({ icd10: 'G931', icd9: '3481', names: '(anoxic|hypoxic) brain (damage|injury)' }),
   event({
-    icd10: 'I442',
-    icd9: '4260',
+    icd10: 'I44[12]',
+    icd9: '4260, 42612',
     names: '(complete|third degree) (heart|av|atrioventricular) block',
   }),
   event({ icd10: 'I472', icd9: '4271', names: 'ventricular tachycardia' }),
-  event({
-    icd10: 'K550',
-    icd9: '5570',
+  lastingEvent({
+    icd10: 'K55[09]',
+    icd9: '557[09]',
     names: 'acute mesenteric ischa?emia, (bowel|intestinal) infarction',
   }),
   event({ icd10: 'I74', icd9: '444', names: 'arterial embol(ism|us), acute limb ischa?emia' }),
@@ -415,6 +456,7 @@ export const STATES: readonly State[] = [
     icd10: 'K72[09], K704, K767, K7682',
     icd9: '570, 572[24]',
     names: 'acute (liver|hepatic) failure, hepatic encephalopathy, hepatorenal syndrome',
+    forms: [{ names: 'encephalopathy, with coma' }, { names: 'hepatorenal' }],
   }),
   event({ snomed: '230456007', icd10: 'G41', icd9: '345[23]', names: 'status epilepticus' }),
   event({
@@ -429,6 +471,69 @@ export const STATES: readonly State[] = [
     names: 'deep (vein|venous) thrombosis, dvt',
     unless: 'chronic',
   }),
+  event({
+    icd10: 'G93[56], G91[01]',
+    icd9: '348[45], 331[34]',
+    names: 'cerebral o?edema, brain herniation, compression of brain, obstructive hydrocephalus',
+  }),
+  event({
+    icd10: '(?:S12|S220|S320|S[123]4[01])(?!.*[DS]$)',
+    icd9: '805[0-5], 806, 952',
+    names: 'spinal cord (injury|compression), (spinal|vertebral|cervical spine) fracture',
+  }),
+  event({
+    icd10: 'K65[0-289], K631, K681, K750, K830, K2[5-8][1256]',
+    icd9: '567[0-39], 56983, 5720, 5761, 53[1-4][1256]',
+    names: `peritonitis, cholangitis, (peritoneal|abdominal|liver|hepatic) abscess,
+      (bowel|intestinal) perforation, perforated( [a-z]+)? (ulcer|bowel|viscus)`,
+    unless: 'sclerosing, primary biliary',
+  }),
+  event({
+    icd10: 'K632, K316',
+    icd9: '56981, 5374',
+    names: '(enterocutaneous|intestinal) fistula',
+  }),
+  event({ icd10: 'K85', icd9: '5770', names: 'acute pancreatitis' }),
+  event({
+    icd10: 'I96, M726, A480, I70[2-7]6',
+    icd9: '7854, 72886, 0400, 44024',
+    names: '(?<!without )gangrene, necroti[sz]ing fasciitis',
+  }),
+  // A bypass of the heart or a leg, an amputation, and the removal of a lung, the stomach or bowel.
+  event({ pcs: '0[24]1, 0[XY]6, 0BT[C-M], 0DT[6-9ABE-HK-NP]', isOperation: true }),
+  event({
+    icd10: '(?:T81[34]|T82[67]|T84[5-7]|T857)(?!.*S$)',
+    icd9: '998[35], 9966',
+    names: 'wound dehiscence, (surgical site|post ?operative( wound)?) infection',
+    forms: [{ names: 'infection' }],
+  }),
+  event({
+    icd10: 'J86, J93, J95811, S27[0-2](?!.*[DS]$)',
+    icd9: '510, 512, 860',
+    names: '(ha?emo|pneumo)thorax, empyema',
+  }),
+  event({ icd10: 'N170', icd9: '5845', names: 'acute tubular necrosis' }),
+  event({
+    icd10: 'D70, D61[1-9], Z511',
+    icd9: '2880, 284[189], V581',
+    names: 'neutropenia, agranulocytosis, pancytopenia, aplastic ana?emia, on chemotherapy',
+  }),
+  lastingEvent({ icd10: 'T782, T805, J9584', icd9: '9950, 9994, 5187' }),
+  event({
+    icd10: 'T1491, R45851, X7[1-9], X8[0-3], T(3[6-9]|[45].|6[0-5])..2A',
+    icd9: 'E95[0-8], V6284',
+    names: 'suicide attempt, attempted suicide, suicidal ideation',
+  }),
+  event({ icd10: 'Z515', icd9: 'V667', names: 'palliative care, hospice care' }),
+  RESISTANT_ORGANISM,
+  {
+    icd10: 'K766, I85.0, I859, K7681',
+    icd9: '5723, 4561, 45621, 5735',
+    names: 'portal hypertension, o?esophageal varices',
+    unless: 'with (bleeding|ha?emorrhage), ^bleeding',
+    curedBy: LIVER_TRANSPLANT,
+  },
+  event({ icd10: 'R18, K7011, K7151', icd9: '7895', names: 'ascites' }),
   {
     snomed: '49436004, 282825002, 426749004, 5370000',
     icd10: 'I48',
@@ -438,11 +543,11 @@ export const STATES: readonly State[] = [
   },
   {
     snomed: '53741008, 414545008, 413838009',
-    icd10: 'I25(?![2-4])',
+    icd10: 'I25(?![2-5])',
     icd9: '414[02-9]',
     names: `coronary (artery disease|heart disease|a[a-z]+sclerosis), cad, (?<!acute )ischa?emic heart disease,
       atherosclerotic heart disease, cardiopatia isquemica, koronare herzkrankheit`,
-    implied: { icd10: 'I25[5-8]', icd9: '414[2-8]' },
+    implied: { icd10: 'I25[6-8]', icd9: '414[2-8]' },
     curedBy: HEART_TRANSPLANT,
   },
   {
@@ -454,6 +559,15 @@ export const STATES: readonly State[] = [
     implied: { icd10: 'I1', icd9: '40' },
     curedBy: KIDNEY_TRANSPLANT,
     yieldsTo: [DIALYSIS, KIDNEY_FAILURE],
+    forms: [
+      { icd10: 'N184', icd9: '5854', names: '(disease|ckd) stage (4|iv)' },
+      { icd10: 'N183', icd9: '5853', names: '(disease|ckd) stage (3[ab]?|iii)' },
+    ],
+  },
+  {
+    icd10: 'I70[2-7], I739',
+    icd9: '440[23], 4439',
+    names: 'peripheral (arter(y|ial)|vascular)( occlusive)? disease',
   },
   {
     snomed: '13645005, 87433001, 185086009, 195951007',
@@ -486,10 +600,16 @@ export const STATES: readonly State[] = [
   },
   {
     snomed: '85898001, 399020009, 233873004',
-    icd10: 'I42',
+    icd10: 'I42, I255',
     icd9: '425',
     names: 'cardiomyopathy',
     unless: 'takotsubo, stress',
+    forms: [
+      { names: 'hypertrophic' },
+      { names: 'dilated' },
+      { names: '(?<!non )ischa?emic' },
+      { names: 'drugs?, alcoholic' },
+    ],
     curedBy: HEART_TRANSPLANT,
   },
   treatment({
@@ -522,6 +642,36 @@ export const STATES: readonly State[] = [
     icd10: 'Z9081, Q8901, D730',
     names: 'asplenia, absence of spleen',
   }),
+  ...[
+    // An absent organ, and its codes in ICD-10 and ICD-9.
+    ['kidney', 'Z905, Q60[0-2]', 'V4573'],
+    ['lung', 'Z902', 'V4576'],
+    ['larynx', 'Z9002', ''],
+    ['pancreas', 'Z9041', 'V881'],
+    ['stomach', 'Z903', 'V4575'],
+    ['intestine|colon', 'Z9049', 'V4572'],
+    ['bladder', 'Z906', 'V4574'],
+    ['leg|arm', 'Z89[256]', 'V496[5-7], V497[5-7]'],
+  ].map(([organ, icd10, icd9]) =>
+    forLife({
+      icd10: icd10!,
+      ...(icd9 && { icd9 }),
+      names: `(absence of|absent)( left| right)? (${organ})`,
+    }),
+  ),
+  forLife({ icd10: 'Z9884', icd9: 'V4586', names: '(bariatric surgery|gastric bypass) status' }),
+  treatment({
+    icd10: 'Z93[1-6]',
+    icd9: 'V44[1-6]',
+    names: '(gastr|ile|col|ur)ostomy (status|in place)',
+  }),
+  {
+    icd10: 'F102(?!1), F10[19]3',
+    icd9: '303(?!.3), 2910, 29181',
+    names: 'alcohol (dependence|withdrawal), alcoholism, delirium tremens',
+    forms: [{ icd9: '2910', names: 'withdrawal, delirium' }],
+  },
+  { icd10: 'F112(?!1)', icd9: '304[07](?!3)', names: '(opioid|opiate|heroin) dependence' },
   {
     icd10: 'D8[0-3]',
     icd9: '279[0-2]',

@@ -1,6 +1,6 @@
 /** Decides which lasting states and grave events a diagnosis states, and which it only mentions. */
 import { HISTORY, MENTION } from './conditions.ts'
-import { STATES, TUMOURS, type State } from './lasting-states.ts'
+import { RESISTANT_ORGANISM, STATES, TUMOURS, type State } from './lasting-states.ts'
 import { isAbout, type Terms, type Topic } from './topics.ts'
 
 /** Words that name an illness, and do not say that this patient has it. */
@@ -25,6 +25,10 @@ export const NO_ILLNESS: Topic = {
   icd9: 'V1[0-36-9], V7[3-9], V8[0-2]',
   names: '^(family |personal )?(history|hx) of, ^fhx?, ^(encounter for )?screening',
 }
+/** A visit's code for an allergic reaction, which names nothing to avoid. */
+export const NO_ALLERGEN: Topic = {
+  names: '^allergy (unspecified|nos)( [a-z]+ encounter| not elsewhere classified)?$',
+}
 /** Words for one episode of a lasting state. The state outlasts it. */
 export const EPISODE: Topic = {
   names: `acute(?! [a-z]+ leuka?emia), exacerbation, decompensated, crisis, attack, ketoacidosis,
@@ -39,6 +43,9 @@ const EARLIER_PART =
 /** The part of a name that gives an old cause, as in "dysphagia as a late effect of stroke". */
 const OLD_CAUSE = /\b(?:late effects?|sequelae?|residual [a-z ]+?) (?:of|from|after) .*/
 
+/** To carry a resistant organism is to have it, unlike to carry a gene. */
+const CARRIER = /\bcarrier(?: or suspected carrier)?\b/
+
 /** The states that a diagnosis says the patient has, and those that it says are over. */
 export interface NamedStates {
   readonly stated: readonly State[]
@@ -51,7 +58,8 @@ const without = (terms: Terms, part: RegExp): Terms =>
 /** Finds the states that a diagnosis names, the gravest first. */
 export function statesNamed(terms: Terms): NamedStates {
   const names = terms.filter(({ field }) => field === 'names')
-  if (isAbout(NOT_STATED, names)) return { stated: [], over: [] }
+  const claims = isAbout(RESISTANT_ORGANISM, terms) ? without(names, CARRIER) : names
+  if (isAbout(NOT_STATED, claims)) return { stated: [], over: [] }
   // An ICD code is more exact than any words, which can only deny it or put it in the past.
   const hasExactCode = terms.some(({ field }) => /^(?:icd|pcs)/.test(field))
   const whole = hasExactCode

@@ -125,6 +125,8 @@ export const text = {
     fromOperation: 'from an operation',
     codedAt: (count: number, day: string): string =>
       `coded at ${count} visits${day ? `, last on ${day}` : ''}`,
+    related: (when: string): string => `a related diagnosis ${when}`,
+    mayNotHaveEnded: 'not known whether it has ended',
     fromComplication: 'known from a complication',
     /** HL7's classes of visits. */
     visitKinds: codes(`AMB Outpatient visit, EMER Emergency visit, IMP Hospital stay,

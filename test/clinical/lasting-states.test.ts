@@ -2,6 +2,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { bundleEntries, ipsOf, summarize } from '../../client/summary/index.ts'
+import { falseClaims, vanished } from './diagnosis-truth.ts'
 
 const options = { nowMs: Date.UTC(2026, 11, 15) }
 const RECENT = '2026-11-01'
@@ -105,7 +106,33 @@ const transplant = {
 }
 const COURSES = [
   [
-    /^Heart failure; from visit diagnoses; coded at 2 visits, last on 1 Nov 2026$/,
+    /^Sepsis; from visit diagnoses; coded at 2 visits, last on 1 Nov 2026$/,
+    at('2020-01-01', 'Sepsis'),
+    at(RECENT, 'Sepsis'),
+  ],
+  [
+    /^Cirrhosis with ascites; [^|]* 1 Jan 2026; a related diagnosis at the visit of 1 Nov 2026$/,
+    at('2026-01-01', 'Cirrhosis with ascites'),
+    at(RECENT, 'Cirrhosis without ascites'),
+  ],
+  [
+    /^(?=[^|]*Ulcer)(?=[^|]*Diverticula)[^|]*$/,
+    at(RECENT, 'icd10:K28.4 Ulcer'),
+    at(RECENT, 'icd10:K57.31 Diverticula'),
+  ],
+  [
+    /^Heart failure; also Systolic heart failure at the visit[^|]*$/,
+    listed('Heart failure'),
+    at(RECENT, 'Systolic heart failure'),
+  ],
+  [
+    /^Carrier/,
+    at('2020-01-01', 'icd10:Z22.322 Carrier or suspected carrier of MRSA'),
+    ...laterVisits,
+  ],
+  [/^Acquired/, at('2020-01-01', 'icd10:Z90.5 Acquired absence of kidney'), ...laterVisits],
+  [
+    /^Heart failure; from visit diagnoses; at the visit of 1 Jan 2025; also Acute CHF at the visit of 1 Nov 2026$/,
     at('2025-01-01', 'Heart failure'),
     at(RECENT, 'icd9:428.23 Acute CHF'),
   ],
@@ -183,6 +210,54 @@ t.test(
     t.doesNotThrow(() => fc.assert(property, { seed: 94, numRuns: 60 }))
   },
 )
+
+t.test('a cancer or a grave event that no longer stands is a past illness', async (t) => {
+  const cancer = 'icd10:C02.9 Tongue cancer'
+  for (const [expected, ...records] of [
+    [
+      'Tongue cancer; at the visit of 1 Jan 2020; not known whether it has ended',
+      at('2020-01-01', cancer),
+    ],
+    [
+      'History of cancer; at the visit of 1 Nov 2026; also Tongue cancer at the visit of 1 Jan 2026',
+      at('2026-01-01', cancer),
+      at(RECENT, 'icd10:Z85.810 History of cancer'),
+    ],
+    ['Stroke; at the visit of 1 Jan 2020', at('2020-01-01', 'Stroke')],
+    ['History of MRSA; at the visit of 1 Nov 2026', at(RECENT, 'icd9:V12.04 History of MRSA')],
+  ]) {
+    const { problems, pastIllnesses } = summaryOf(...records)
+    t.strictSame([problems, texts(pastIllnesses)], [[], [expected]])
+  }
+})
+
+t.test("a visit's allergy is none if it names nothing to avoid", async (t) => {
+  const { allergies, visitDiagnoses } = summaryOf(
+    at(RECENT, 'Allergy to penicillin'),
+    at(RECENT, 'icd9:995.3 ALLERGY, UNSPECIFIED'),
+  )
+  t.strictSame(names(allergies), ['Allergy to penicillin'])
+  t.strictSame(names(visitDiagnoses), ['ALLERGY, UNSPECIFIED'])
+})
+
+t.test('each count and date is that of its wording, and each wording is printed', async (t) => {
+  const wordings =
+    split(`icd9:250.01 Juvenile diabetes; icd9:250.00 Diabetes, type II or unspecified;
+    icd10:E11.10 Type 2 diabetes with ketoacidosis; icd10:I50.22 Chronic systolic failure;
+    icd10:I50.33 Acute diastolic failure; icd10:I13.0 Hypertensive heart and kidney disease;
+    icd10:N18.3 CKD stage 3; icd10:N18.9 Kidney disease; icd10:K28.4 Bleeding ulcer; icd10:K92.2 GI bleed;
+    icd10:C62.12 Cancer of left testis; icd10:C62.90 Testicular tumour; icd10:Z85.47 History of seminoma`)
+  const diagnosis = fc.tuple(
+    fc.constantFrom('2019-03-01', '2022-07-01', '2025-06-01', '2026-08-01', RECENT),
+    fc.constantFrom(...wordings),
+  )
+  const property = fc.property(fc.array(diagnosis, { minLength: 4, maxLength: 14 }), (all) => {
+    const summary = summaryOf(...all.map(([day, written]) => at(day, written)))
+    const coded = all.map(([start, written]) => ({ start, wording: concept(written).text }))
+    return falseClaims(summary, coded).length + vanished(summary, coded).length === 0
+  })
+  t.doesNotThrow(() => fc.assert(property, { seed: 94, numRuns: 60 }))
+})
 
 t.test('a complication is no implant, but may name one', async (t) => {
   for (const [written, ...devices] of [

@@ -6,6 +6,7 @@ import { gunzipSync } from 'node:zlib'
 import t from 'tap'
 import { summarize } from '../../client/summary/index.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
+import { falseClaims, vanished } from './diagnosis-truth.ts'
 
 const MIMIC = corpusPath('mimic')
 const DAY_MS = 86_400_000
@@ -29,6 +30,9 @@ const GRAVE = [
   ],
   [/^(?:severe )?sepsis|septicemia|^septic shock/i, 170],
 ]
+/** Wordings that must be among the problems or the past illnesses, however old they are. */
+const NEVER_FORGOTTEN =
+  /^(?:personal history of (?:other )?)?malignant neoplasm|leukemia|absence of (?:kidney|intestine)|methicillin resistant|resistance to vancomycin|bariatric surgery status/i
 const NO_PROBLEM = /awaiting|history of|hx of|screening|^old |gestational|in remission|prediabetes/i
 const COMPLICATION = /complication|compl |infection|thrombosis|displacement|abnormal reaction/i
 /** So many lines of two columns fit on the first printed page, below the heading and the allergies. */
@@ -52,16 +56,31 @@ function readCharts() {
 
 t.test('all patients', { skip: !MIMIC && CORPUS_ABSENT }, async (t) => {
   const faults = { missing: new Set(), overstated: [], twice: [], implants: [] }
+  const untrue = []
   let expected = 0
   for (const [patient, own] of readCharts()) {
     const visits = own.filter(({ resourceType }) => resourceType === 'Encounter')
     const starts = new Map(visits.map(({ id, period }) => [id, Date.parse(period.start)]))
     const nowMs = Math.max(...visits.map(({ period }) => Date.parse(period.end))) + 14 * DAY_MS
     const entries = own.map((json) => ({ json, source: 'MIMIC', record: json.id }))
-    const { problems, implants } = summarize(entries, { nowMs })
+    const summary = summarize(entries, { nowMs })
+    const { problems, pastIllnesses, implants } = summary
+    const diagnoses = own.filter(({ resourceType }) => resourceType === 'Condition')
+    const coded = diagnoses.map((each) => ({
+      wording: wordingOf(each),
+      start: visits.find(({ id }) => id === idOf(each.encounter)).period.start,
+    }))
+    const forgotten = diagnoses
+      .filter((each) => NEVER_FORGOTTEN.test(wordingOf(each)))
+      .filter((each) => ![...problems, ...pastIllnesses].some((line) => cites(line, each)))
+    untrue.push(
+      ...falseClaims(summary, coded),
+      ...vanished(summary, coded),
+      ...forgotten.map(wordingOf),
+    )
     const first = problems.slice(0, FIRST_LINES)
 
-    for (const each of own.filter(({ resourceType }) => resourceType === 'Condition')) {
+    for (const each of diagnoses) {
       const days = (nowMs - starts.get(idOf(each.encounter))) / DAY_MS
       if (!GRAVE.some(([wording, limit]) => wording.test(wordingOf(each)) && days <= limit))
         continue
@@ -83,5 +102,6 @@ t.test('all patients', { skip: !MIMIC && CORPUS_ABSENT }, async (t) => {
     )
   }
   t.ok(expected > 200, `${expected} grave diagnoses`)
+  t.strictSame(untrue, [], 'each count and date is true, and no diagnosis is lost')
   t.strictSame(faults, { missing: new Set(), overstated: [], twice: [], implants: [] })
 })

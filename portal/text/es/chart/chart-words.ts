@@ -157,6 +157,8 @@ export const text: typeof en.text = {
     fromVisits: 'según los diagnósticos de las visitas',
     fromOperation: 'según una operación',
     codedAt: (count, day) => `registrado en ${count} visitas${day ? `, la última el ${day}` : ''}`,
+    related: (when) => `un diagnóstico relacionado ${when}`,
+    mayNotHaveEnded: 'no se sabe si ha terminado',
     fromComplication: 'se conoce por una complicación',
     visitKinds: codes(`AMB Consulta externa, EMER Visita de emergencia, IMP Hospitalización,
       ACUTE Hospitalización de agudos, NONAC Hospitalización no aguda, OBSENC Estancia en observación,
