@@ -219,11 +219,13 @@ export function findCodedStates(records: readonly RecordFacts[], nowMs: number):
       continue
     }
     standing.add(state)
+    // A tumour that has returned is no past illness, so its line names the earlier remission.
+    const history = evidence.history.filter(isCoded)
     found.push({
       rank: STATES.indexOf(state),
       lead,
-      others: chooseAdditions(state, lead, coded, listed),
-      all: holding.filter(isCoded),
+      others: [...chooseAdditions(state, lead, coded, listed), ...history.slice(0, 1)],
+      all: newestFirst([...holding.filter(isCoded), ...history]),
       listed,
       denial: against.find(({ record }) => hasFlag(record, 'refuted')),
     })

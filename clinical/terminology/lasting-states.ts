@@ -527,10 +527,10 @@ export const STATES: readonly State[] = [
   event({ icd10: 'Z515', icd9: 'V667', names: 'palliative care, hospice care' }),
   RESISTANT_ORGANISM,
   {
-    icd10: 'K766, I85.0, I859, K7681',
-    icd9: '5723, 4561, 45621, 5735',
+    icd10: 'K766, I85, K7681',
+    icd9: '5723, 456[0-2], 5735',
     names: 'portal hypertension, o?esophageal varices',
-    unless: 'with (bleeding|ha?emorrhage), ^bleeding',
+    forms: [{ icd10: 'I85.1', icd9: '4560, 45620', names: 'with bleeding, ^bleeding' }],
     curedBy: LIVER_TRANSPLANT,
   },
   event({ icd10: 'R18, K7011, K7151', icd9: '7895', names: 'ascites' }),

@@ -106,6 +106,16 @@ const transplant = {
 }
 const COURSES = [
   [
+    /^Varices with bleeding[^|]*$/,
+    at('2026-01-01', 'icd10:I85.11 Varices with bleeding'),
+    at(RECENT, 'icd10:I85.10 Varices without bleeding'),
+  ],
+  [
+    /^Leukemia;.*also Leukemia in remission at the visit of 1 Jan 2026$/,
+    at('2026-01-01', 'Leukemia in remission'),
+    at(RECENT, 'Leukemia'),
+  ],
+  [
     /^Sepsis; from visit diagnoses; coded at 2 visits, last on 1 Nov 2026$/,
     at('2020-01-01', 'Sepsis'),
     at(RECENT, 'Sepsis'),
