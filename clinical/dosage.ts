@@ -171,13 +171,15 @@ function combineWithText(structured: string, written: string): string {
 }
 
 /**
- * Drops a dosage text that is only the drug's name. Some senders repeat the drug's name where they
- * have no instruction.
+ * Drops a dosage text that says nothing. Where they have no instruction, some senders repeat the
+ * drug's name, or write "1" on each dose that they give.
  */
-function withoutDrugName(dosage: Json, { medicationCodeableConcept: drug }: Json): Json {
+function withoutFillerText(dosage: Json, json: Json): Json {
+  const { medicationCodeableConcept: drug, resourceType } = json
   const written = textAt(dosage, 'text').toLowerCase()
   const names = [...textsAt(drug, 'text'), ...textsAt(drug, 'coding.display')]
-  return names.some((name) => name.toLowerCase() === written) ? { ...dosage, text: '' } : dosage
+  const fillers = resourceType === 'MedicationAdministration' ? [...names, '1'] : names
+  return fillers.some((each) => each.toLowerCase() === written) ? { ...dosage, text: '' } : dosage
 }
 
 /**
@@ -200,7 +202,7 @@ export function dosageWords(json: Json): string {
   let phrase = ''
   for (const [at, step] of steps.entries()) {
     const period = showsPeriods ? periods[at]! : ''
-    const stepPhrase = joined([stepWords(withoutDrugName(step, json)), period], ', ')
+    const stepPhrase = joined([stepWords(withoutFillerText(step, json)), period], ', ')
     const separator = followsOn(step, steps[at - 1]) ? words.next : '; '
     phrase = joined([phrase, stepPhrase], separator)
   }

@@ -64,6 +64,12 @@ const DATES = `effectiveDateTime effectivePeriod.start effectiveInstant onsetDat
 
 export const typeWords = (type: string): string => lookUp(text.types, type) ?? humanize(type)
 
+/** Names a record's type. A dose that was not given is not called "Medicine given". */
+function typeUnderFlags(type: string, flags: readonly Flag[]): string {
+  const isNotGiven = type === 'MedicationAdministration' && flags.some(({ negates }) => negates)
+  return isNotGiven ? text.dosage.doseEntry : typeWords(type)
+}
+
 /** Readings from watches and the like, which the Devices screen shows. An implant is not one. */
 export const isDeviceData = ({ json }: Pick<Entry, 'json'>): boolean =>
   textsAt(json, 'extension.url').includes('urn:stele:device:facts')
@@ -155,7 +161,10 @@ export function read(entry: Entry, links: Links<Entry>, options: ReadOptions): R
   const { json } = entry
   const resource = json ?? {}
   const resourceType = textOf(resource['resourceType'])
-  const type = json ? typeWords(resourceType) : text.file
+  const isResult = resourceType === 'Observation'
+  const isWithdrawn = isResult && links.isWithdrawn(entry)
+  const flags = collectFlags(resource, isWithdrawn, options)
+  const type = json ? typeUnderFlags(resourceType, flags) : text.file
   const cited = citedDrug(entry, links)
   const { drug, strength } = cited
   const concept = cited.concept ?? CONCEPTS.flatMap((path) => valuesAt(resource, path))[0]
@@ -163,9 +172,6 @@ export function read(entry: Entry, links: Links<Entry>, options: ReadOptions): R
   const title =
     nameOfUnnamedVisit(resource) || ownTitle(resource) || cited.name || codeWords(concept) || type
   const date = textAt(resource, ...DATES)
-  const isResult = resourceType === 'Observation'
-  const isWithdrawn = isResult && links.isWithdrawn(entry)
-  const flags = collectFlags(resource, isWithdrawn, options)
   if (isResult) flags.push(...focusFlags(entry, links))
   const kind = kindOf(resourceType, json)
   const value = describeValue(resource)

@@ -101,6 +101,10 @@ const isDoubtfulZero = ({ valueQuantity, code }: Json): boolean =>
 
 const warning = (code: string, words: string): Flag => ({ code, words, tone: 'warning' })
 
+/** What a ward writes as the method of a dose that it did not give, or of a flush or a mere check. */
+const NO_DOSE_METHOD =
+  /^(?:not\b|hold|held|withheld|omitted|missed|(?:patient )?(?:refused|declined)|stopped|confirmed$|removed$|(?:delayed )?flushed)/i
+
 /** Flags what negates a record apart from its status. The last one found is shown first. */
 function negationFlags(json: Json, isWithdrawn: boolean): Flag[] {
   const type = json['resourceType']
@@ -112,6 +116,11 @@ function negationFlags(json: Json, isWithdrawn: boolean): Flag[] {
   // Earlier versions of FHIR negate with these.
   if (['notGiven', 'wasNotGiven', 'notDone'].some((key) => json[key] === true))
     negate('not-done', text.statuses['not-done'])
+  if (type === 'MedicationAdministration') {
+    const [method] = valuesAt(json, 'dosage.method')
+    const written = conceptWords(method) || textAt(method, 'coding.code')
+    if (NO_DOSE_METHOD.test(written)) negate('not-done', written)
+  }
   if (type === 'Condition' && valuesAt(json, 'code.coding.extension').some(isExcluded))
     negate('refuted', statusWords('refuted'))
   if (json['taken'] === 'n') negate('not-taken', text.statuses['not-taken'])

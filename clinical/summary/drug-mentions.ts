@@ -17,13 +17,18 @@ export interface Mention {
 }
 
 /** An insulin needle is no insulin. */
-const EQUIPMENT = /\b(?:needles?|lancets?|strips?|meter|swabs?)\b/i
+const EQUIPMENT =
+  /\b(?:needles?|lancets?|strips?|(?:gluco)?meter|swabs?|sugar diagnostic)\b|^(?:insulin )?syringes?\b/i
 const MULTIVITAMIN =
   /multi.?vit|vite\b|\b(?:mvi?|prenatal|centrum|nephrocaps|renal caps|b.complex)\b/i
 /** What a multivitamin holds without naming it. */
 const VITAMINS = ['ascorbic acid', 'cyanocobalamin', 'folic acid', 'pyridoxine', 'thiamine']
 /** Words that many unrelated products share. */
 const COMMON = new Set(namingWords('sodium acid mix relief extra high one'))
+
+/** Whether a name is that of a supply, such as a needle or a glucose meter, and of no drug. */
+export const isEquipment = (name: string): boolean =>
+  EQUIPMENT.test(name) && ingredientsIn(name).every((each) => /^(?:glucose|dextrose)$/.test(each))
 
 const tagged = (tag: string, keys: readonly string[]): string[] =>
   keys.map((key) => `${tag} ${key}`)
@@ -42,8 +47,13 @@ function readMention(one: RecordFacts): Mention {
     ...(drug?.ingredients ?? []),
     ...[...names, ...displays].flatMap(ingredientsIn),
   ])
-  const words = [...names, ...ingredients.flatMap(drugNames)].flatMap(namingWords)
-  const clues = distinct([...words.filter((word) => !COMMON.has(word)), ...medicineCodes(one)])
+  const singulars = names.map((name) => name.replaceAll(/(?<=\p{L}{4})s\b/giu, ''))
+  const words = [...names, ...singulars, ...ingredients.flatMap(drugNames)].flatMap(namingWords)
+  const clues = distinct([
+    ...words.filter((word) => !COMMON.has(word)),
+    ...medicineCodes(one),
+    MULTIVITAMIN.test(title) ? 'multivitamin' : '',
+  ])
   if (EQUIPMENT.test(title) && !drug) {
     const keys = tagged('equipment', clues)
     return { offers: keys, seeks: keys }

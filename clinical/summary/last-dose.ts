@@ -4,14 +4,15 @@ import { dosagesOf, expiryOf, startOf } from '../course.ts'
 import { hasFlag, type RecordFacts } from '../facts.ts'
 import { compare, distinct, joined, textAt, valuesAt, type Json } from '../json.ts'
 import type { Links } from '../links.ts'
-import { dateWords, instantOf } from '../values.ts'
+import { ingredientsIn, siteIn } from '../terminology/drugs.ts'
+import { dateWords, folded, instantOf } from '../values.ts'
 import { text } from '../words/words.ts'
 import { dosageWords } from '../dosage.ts'
-import { mentionReader } from './drug-mentions.ts'
+import { isEquipment, mentionReader } from './drug-mentions.ts'
 import { flagWords } from './lines.ts'
 import { likelyRoute, statedRoute } from './medicine-routes.ts'
 import type { CurrentItem } from './reconcile.ts'
-import type { Product } from './same-medicines.ts'
+import { routeWords, type Product } from './same-medicines.ts'
 import { isSameForm, otherStrengths } from './short-names.ts'
 import { isType } from './stated.ts'
 import { orderOf, placeOf, type Place } from './ward-use.ts'
@@ -19,8 +20,8 @@ import { orderOf, placeOf, type Place } from './ward-use.ts'
 export interface LastDose {
   /** The records of the dose. Empty if only another product of the drug, or another route, has one. */
   readonly records: RecordFacts[]
-  /** If `records` is empty: a record with such a dose. */
-  readonly elsewhere?: RecordFacts
+  /** The records of other doses that `dosage` rests on. They may be another product's. */
+  readonly others: RecordFacts[]
   /** The dose, with its date and whether it was a ward's. */
   readonly dosage: string
   readonly remarks: string[]
@@ -60,10 +61,17 @@ function statesAmount(dosage: Json): boolean {
 
 const isNegated = ({ flags }: RecordFacts): boolean => flags.some(({ negates }) => negates)
 
+/** Whether an order was stopped before the time at which it was to begin. */
+function neverBegan(one: RecordFacts): boolean {
+  const at = (side: string): number =>
+    Date.parse(textAt(one.json, `dispenseRequest.validityPeriod.${side}`))
+  return hasFlag(one, 'stopped') && at('end') < at('start')
+}
+
 /** Whether a record says how much was taken, and nothing denies it. */
 function givesDose(one: RecordFacts): boolean {
   if (one.value === '' || isNegated(one)) return false
-  if (hasFlag(one, ...UNPROVEN)) return false
+  if (hasFlag(one, ...UNPROVEN) || neverBegan(one)) return false
   return dosagesOf(one.json!).some(statesAmount) && !lacksDose(dosageWords(one.json!))
 }
 
@@ -98,6 +106,10 @@ const isSingleDose = (one: RecordFacts): boolean =>
 const dateOf = ({ json, date, visit }: RecordFacts): string =>
   textAt(json, 'dateAsserted') || date || startOf(json!) || textAt(visit, 'period.start')
 
+const msOf = (one: RecordFacts): number => instantOf(dateOf(one))
+
+const bestFirst = (a: Dose, b: Dose): number => a.rank - b.rank || compare(b.ms, a.ms)
+
 const placeWords = (place: Place): string =>
   ({ ward: words.onWard, stay: words.inStay, doubt: words.perhapsOnWard, home: '' })[place]
 
@@ -105,19 +117,20 @@ const placeWords = (place: Place): string =>
  * Whether an order holds beside another, as an evening dose does beside a morning dose: both were
  * written at one moment, or both ran to the same one.
  */
-function holdsBeside(other: Dose, { record, rank, ms }: Dose): boolean {
+function holdsBeside(other: Dose, { record, phrase, rank, isSingle, ms }: Dose): boolean {
   if (other.record === record) return true
   const isAlike = other.rank === rank && other.record.source === record.source
-  if (!isAlike || isGiven(record) || other.record.type !== record.type) return false
+  if (!isAlike || other.record.type !== record.type) return false
+  if (isGiven(record)) return other.ms === ms && other.record.value === record.value
   if (hasFlag(other.record, 'stopped') !== hasFlag(record, 'stopped')) return false
   const end = expiryOf(record.json!)
   if (end !== expiryOf(other.record.json!)) return false
-  return other.ms === ms || end.includes('T')
+  // The same dose, written again later, is a renewal.
+  return other.ms === ms || (end.includes('T') && !isSingle && other.phrase !== phrase)
 }
 
-/** Puts the parts of one dose into words, with the date and the place of the first. */
-function describe(parts: readonly Dose[], all: readonly Dose[]): string {
-  const { record, place, isSingle, ms } = parts[0]!
+/** Says where and when a dose was ordered or given. */
+function aboutDose({ record, place }: Dose): string {
   // A ward stops all its orders in the end, so only a stop at home is told.
   const stops = record.flags.filter(
     ({ code }) => place === 'home' && /^(?:stopped|on-hold)$/.test(code),
@@ -128,10 +141,34 @@ function describe(parts: readonly Dose[], all: readonly Dose[]): string {
     dateWords(dateOf(record)) || text.summary.undated,
     flagWords(stops),
   ]
-  const phrases = distinct(parts.map(({ phrase }) => phrase))
-  const hasLaterSingleDose = !isSingle && all.some((each) => each.isSingle && each.ms > ms)
-  const label = hasLaterSingleDose ? words.lastRegular : words.lastKnown
-  return label(phrases.join(words.besideOrder), joined(about, ', '))
+  return joined(about, ', ')
+}
+
+/** Puts the parts of one dose into words. The value of a dose that was given has its parts already. */
+function partsWords(parts: readonly Dose[]): string {
+  const { record, phrase } = parts[0]!
+  if (parts.length === 1 || isGiven(record)) return phrase
+  return parts.map((each) => each.phrase).join(words.besideOrder) + words.sumInDoubt
+}
+
+/** The first of these doses, with those that hold beside it. */
+const firstWithParts = (doses: readonly Dose[]): Dose[] =>
+  doses.filter((each) => holdsBeside(each, doses[0]!))
+
+/**
+ * Puts a dose into words. It is called the last only if there is no `other` dose of the drug, and no
+ * later one of its class.
+ */
+function describe(parts: readonly Dose[], other: readonly Dose[], ofClass?: RecordFacts): string {
+  const { ms } = parts[0]!
+  const label = other.length > 0 || ofClass ? words.known : words.lastKnown
+  const phrases = [label(partsWords(parts), aboutDose(parts[0]!))]
+  if (other[0]) {
+    const isLater = ms > -Infinity && other[0].ms > ms
+    phrases.push((isLater ? words.later : words.another)(partsWords(other), aboutDose(other[0])))
+  }
+  if (ofClass) phrases.push(words.laterOfClass(ofClass.title, dateWords(dateOf(ofClass))))
+  return phrases.join('; ')
 }
 
 /** Lists the records that may give a line's dose: those of its drug, route and strength. */
@@ -176,9 +213,40 @@ function doseMentionFinder(
   }
 }
 
+/** Returns a function that lists a drug's records in any form, and those that name only its class. */
+function relativesFinder(
+  products: readonly Product<RecordFacts>[],
+): (product: Product<RecordFacts>) => { ofDrug: RecordFacts[]; ofClass: RecordFacts[] } {
+  const named = products.map(({ records, drug, variant }) => {
+    const { title } = records[0]!
+    const ingredients = isEquipment(title) ? [] : (drug?.ingredients ?? ingredientsIn(title))
+    const site = drug?.site ?? siteIn(`${title} ${routeWords(records[0]!)}`)
+    return { records, ingredients, title, site, className: variant ? '' : folded(title) }
+  })
+  return (product) => {
+    const { ingredients, title, site } = named[products.indexOf(product)]!
+    const holdsDrug = (other: (typeof named)[number]): boolean =>
+      ingredients.length > 0
+        ? ingredients.every((each) => other.ingredients.includes(each))
+        : ` ${folded(other.title)} `.includes(` ${folded(title)} `)
+    // An inhaler is no later dose of a nasal spray.
+    const ofDrug = named
+      .filter((other) => holdsDrug(other) && distinct([site, other.site]).length < 2)
+      .flatMap(({ records }) => records)
+    const ofClass = named.filter(({ className }) =>
+      ingredients.some((each) => each.startsWith(`${className} `)),
+    )
+    return {
+      ofDrug: [...new Set([...product.related, ...ofDrug])],
+      ofClass: ofClass.flatMap(({ records }) => records),
+    }
+  }
+}
+
 /**
  * Returns a function that finds a medicine's last known dose. A current dose comes first, then the
- * newest of the same form, then that of another. A regular dose comes before a single one.
+ * newest of the same form, then that of another. A regular dose comes before a single one. If that
+ * passes over a later dose, of any form, route or name, the line has both.
  */
 export function lastDoseFinder(
   products: readonly Product<RecordFacts>[],
@@ -193,41 +261,61 @@ export function lastDoseFinder(
     (one) => orderOf(one, orders)?.json,
   )
   const findDoseElsewhere = doseMentionFinder(records)
+  const relativesOf = relativesFinder(products)
 
   return (item) => {
     const { lead, current } = item
     if (!lacksDose(lead.value)) return undefined
     const product = productOf.get(lead)!
+    const toDose = (record: RecordFacts, rankOf: (isSingle: boolean) => number): Dose => {
+      const whole = withDispensedSchedule(record, dispensesOf.get(record.json) ?? [])
+      const isSingle = isSingleDose(whole)
+      // "1 tablet" means nothing without its product.
+      const name = record.strength || (productOf.get(record) === product ? '' : record.title)
+      return {
+        record,
+        phrase: joined([name, whole.value], ', '),
+        rank: rankOf(isSingle),
+        isSingle,
+        ms: msOf(record),
+        place: placeOf(record, orders),
+      }
+    }
     const doses = findSameDrug(item, productOf)
       .filter(givesDose)
-      .map((record): Dose => {
-        const whole = withDispensedSchedule(record, dispensesOf.get(record.json) ?? [])
+      .map((record) => {
         const isOtherForm = !isSameForm(product.variant!, productOf.get(record)!.variant!)
-        const isSingle = isSingleDose(whole)
-        const rank = current.includes(record) ? 0 : 1 + Number(isOtherForm) * 2 + Number(isSingle)
-        // "1 tablet" means nothing without its product.
-        const name = record.strength || (productOf.get(record) === product ? '' : record.title)
-        const phrase = joined([name, whole.value], ', ')
-        return {
-          record,
-          phrase,
-          rank,
-          isSingle,
-          ms: instantOf(dateOf(record)),
-          place: placeOf(record, orders),
-        }
+        return toDose(record, (isSingle) =>
+          current.includes(record) ? 0 : 1 + Number(isOtherForm) * 2 + Number(isSingle),
+        )
       })
-      .sort((a, b) => a.rank - b.rank || compare(b.ms, a.ms))
+      .sort(bestFirst)
     if (doses.length === 0) {
       const dosage = joined([partialDosage(lead), words.noDoseHere], ', ')
       const elsewhere = findDoseElsewhere(lead)
-      return elsewhere && { records: [], elsewhere, dosage, remarks: [], atHome: [] }
+      return elsewhere && { records: [], others: [elsewhere], dosage, remarks: [], atHome: [] }
     }
-    const parts = doses.filter((each) => holdsBeside(each, doses[0]!))
+    const parts = firstWithParts(doses)
+    const { ms } = parts[0]!
+    const shown = new Set(parts.map(({ record }) => record.json))
+    // What was given or handed out under an order that is shown is no other dose.
+    const isPassedOver = (one: RecordFacts): boolean =>
+      msOf(one) >= ms &&
+      !shown.has(one.json) &&
+      !shown.has(orderOf(one, orders)?.json) &&
+      givesDose(one)
+    const { ofDrug, ofClass } = relativesOf(product)
+    const passedOver = ofDrug.filter(isPassedOver).map((one) => toDose(one, Number))
+    const other = firstWithParts(passedOver.sort(bestFirst))
+    const laterOfClass = ofClass
+      .filter((one) => ms > -Infinity && msOf(one) > ms && isPassedOver(one))
+      .sort((a, b) => compare(msOf(b), msOf(a)))
+      .slice(0, 1)
     const atHome = doses.find((each) => each.place === 'home' && !isGiven(each.record))?.record
     return {
       records: parts.map(({ record }) => record),
-      dosage: describe(parts, doses),
+      others: [...other.map(({ record }) => record), ...laterOfClass],
+      dosage: describe(parts, other, laterOfClass[0]),
       remarks: [partialDosage(lead)],
       atHome: atHome && doses[0]!.place !== 'home' ? [atHome] : [],
     }

@@ -27,6 +27,8 @@ import {
   withCodedName,
   withoutSystemUrl,
 } from './medicine-doubts.ts'
+import { withDoseParts } from './dose-parts.ts'
+import { isEquipment } from './drug-mentions.ts'
 import { findUnlisted, isFromEarlierList, listedOn, markEarlierLists } from './home-lists.ts'
 import { lastDoseFinder, type LastDose } from './last-dose.ts'
 import { groupByProduct, type Product } from './same-medicines.ts'
@@ -176,7 +178,7 @@ function buildMedicine(item: CurrentItem, known: LastDose | undefined, dates: st
   const plainName = plainDrugName(fact.name)
   const medicine = { ...fact, plainName, dosage, steps: dosagesOf(lead.json!) }
   if (!known) return medicine
-  const doseRecords = known.elsewhere ? [known.elsewhere] : [...known.records, ...known.atHome]
+  const doseRecords = [...new Set([...known.records, ...known.others, ...known.atHome])]
   return { ...medicine, doseRecords: doseRecords.map(toSource) }
 }
 
@@ -228,15 +230,14 @@ function findDuplicateProducts(
 }
 
 /**
- * Lists the medicines by name. Those known only from an earlier visit's list come last, or move to
- * `noLongerListed`.
+ * Lists the medicines by name. Those known only from an earlier visit's list follow, or move to
+ * `noLongerListed`. Supplies come after all drugs.
  */
 export function summarizeMedicines(readings: readonly RecordFacts[], nowMs: number): SummaryPart {
   const orders = new Links(readings, ({ json }) => json?.['resourceType'] === 'MedicationRequest')
+  const namedRecords = readings.map((one) => withName(withCodedName(one), orders))
   const preparedRecords = markEarlierLists(
-    readings.map((one) =>
-      withWardFlag(withNotes(withName(withCodedName(one), orders), nowMs), nowMs),
-    ),
+    withDoseParts(namedRecords).map((one) => withWardFlag(withNotes(one, nowMs), nowMs)),
   )
   const exactProducts = groupByProduct(preparedRecords)
   const products = joinShortNames(preparedRecords, exactProducts, nowMs)
@@ -262,7 +263,11 @@ export function summarizeMedicines(readings: readonly RecordFacts[], nowMs: numb
     ...medicines.map((each) => summarizeMedicine(each, lastDoseOf(each), nowMs)),
     ...items.filter(isUnlisted).map((each) => summarizeUnlisted(each, lastDoseOf(each))),
   ])
+  const supplies = new Set(
+    [...part.medicines, ...part.noLongerListed].filter(({ name }) => isEquipment(name)),
+  )
   const order = (a: Medicine, b: Medicine): number =>
+    compare(supplies.has(a), supplies.has(b)) ||
     compare(isFromEarlierList(a), isFromEarlierList(b)) ||
     compare(a.name.toLowerCase(), b.name.toLowerCase())
   part.medicines.sort(order)

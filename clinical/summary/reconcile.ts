@@ -107,8 +107,10 @@ function summarizeNotCurrent(all: RecordFacts[], notes: readonly RecordFacts[]):
   const newest = all.find((each) => !hasFlag(each, 'entered-in-error')) ?? all[0]!
   // A denial gets its line from `summarizeDenial`.
   if (deniedBy(newest)) return {}
-  const lines = [buildFact(newest, all)]
-  return notes.includes(newest) ? { notes: lines } : { past: lines }
+  // A dose that was left out does not hide a recent one that was given.
+  const lead = hasFlag(newest, 'not-done') ? (notes[0] ?? newest) : newest
+  const lines = [buildFact(lead, all)]
+  return notes.includes(lead) ? { notes: lines } : { past: lines }
 }
 
 /**

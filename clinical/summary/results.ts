@@ -64,7 +64,8 @@ interface Context {
 const NO_VALUE =
   /^(?:cancell?ed|pending|tnp|qns|(?:test )?not (?:done|performed))\.?(?:$|;)|^test cancell?ed\b/i
 /** The reasons for a missing value that do not say that a test is awaited, or has failed. */
-const NO_REASON = /^(?:(?:asked-)?unknown|not-asked|not-applicable|UNK|NI|NA|ASKU|NASK)$/
+const NO_REASON =
+  /^(?:(?:asked-)?unknown|not-asked|not-applicable|masked|not-permitted|unsupported|MSK|UNK|NI|NA|ASKU|NASK)$/
 
 const hasValue = (each: RecordFacts): boolean =>
   each.value !== '' &&

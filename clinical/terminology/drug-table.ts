@@ -259,6 +259,7 @@ dorzolamide + timolol: Cosopt; brimonidine + timolol: Combigan
 # Skin (topical)
 clobetasol 2590: Temovate, Dermovate; fluocinonide 4462: Lidex; mupirocin 42372: Bactroban
 capsaicin 1992; permethrin 33199; benzoyl peroxide 1418; silver sulfadiazine 9793: Silvadene
+camphor; menthol 6750; camphor + menthol: Sarna Lotion
 
 # Eyes and skin, in several forms
 timolol 10600: Timoptic (eye); pilocarpine 8328; olopatadine 135391: Patanol (eye)

@@ -55,8 +55,17 @@ export const dosage = {
   forWard: 'For use on a ward',
   /** `about` has the dose's date, and where it was given. */
   lastKnown: (dose: string, about: string): string => `last known dose (${about}): ${dose}`,
-  /** In place of `lastKnown`, if a single dose is newer. */
-  lastRegular: (dose: string, about: string): string => `last regular dose (${about}): ${dose}`,
+  /** In place of `lastKnown`, if another dose is as new or newer. */
+  known: (dose: string, about: string): string => `a known dose (${about}): ${dose}`,
+  later: (dose: string, about: string): string => `a later dose (${about}): ${dose}`,
+  another: (dose: string, about: string): string => `another dose (${about}): ${dose}`,
+  laterOfClass: (name: string, day: string): string =>
+    `a later dose (${day}) is recorded only as “${name}”, which may be this drug`,
+  inParts: (doses: readonly string[]): string =>
+    `${doses.length} entries at one time: ${doses.join(' and ')}`,
+  /** The type of a record of a dose that was not given. */
+  doseEntry: 'Dose entry',
+  sumInDoubt: ' (these may add up, or be alternatives)',
   besideOrder: ', beside an order for ',
   onWard: 'on a ward',
   inStay: 'during a hospital stay',

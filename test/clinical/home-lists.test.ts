@@ -216,14 +216,12 @@ t.test(`the last dose has its own date and place (seed ${SEED})`, async (t) => {
     ).medicines
     const valid = all.filter(({ name, status }) => name !== 'torsemide' && status === 'completed')
     const [last] = valid.filter(({ route }) => route === 'oral').sort((a, b) => b.year - a.year)
-    const place = last?.kind === 'inpatient' ? 'on a ward, ' : ''
+    const later = valid.filter(({ year }) => year > last?.year).sort((a, b) => b.year - a.year)[0]
+    const about = ({ kind, year }) => `(${kind === 'inpatient' ? 'on a ward, ' : ''}1 May ${year})`
+    const words = (one) => `dose ${about(one)}: ${one.year - 2000} mg, ${one.route}`
     const withoutDose = valid.length > 0 ? 'dose not stated in this record' : ''
-    t.equal(
-      dosage,
-      last
-        ? `last known dose (${place}1 May ${last.year}): ${last.year - 2000} mg, oral`
-        : withoutDose,
-    )
+    const expected = later ? `a known ${words(last)}; a later ${words(later)}` : ''
+    t.equal(dosage, expected || (last ? `last known ${words(last)}` : withoutDose))
   }
 })
 
@@ -247,7 +245,7 @@ t.test('a last dose is whole, and says what it is', async (t) => {
       }),
     ],
     [
-      /last regular dose \(1 Jul 2025\): 500 mg/,
+      /a known dose \(1 Jul 2025\): 500 mg.*; a later dose \(1 Jul 2026\): 850 mg ONCE/,
       past({ ...dose(500), authoredOn: '2025-07-01' }),
       past(dose(850, 'oral', every('ONCE'))),
     ],
@@ -269,6 +267,110 @@ t.test('a last dose is whole, and says what it is', async (t) => {
   ]
   for (const [pattern, ...all] of cases)
     t.match(summaryOf(listed('metformin', 2026), all).medicines, [{ text: pattern }])
+})
+
+const given = (name, effectiveDateTime, value, method = 'Administered') =>
+  record('MedicationAdministration', 'completed', name, {
+    effectiveDateTime,
+    dosage: { text: '1', dose: { value, unit: 'mg' }, method: { coding: [{ code: method }] } },
+  })
+const RECENTLY = '2026-12-20T08:00:00Z'
+
+t.test('a dose that was not given is not called given, and keeps no drug', async (t) => {
+  const lists = [listed('heparin', 2018), listed('aspirin', 2022), listed('aspirin', 2024)]
+  const methods = {
+    given: 'Administered,Delayed Administered,Applied,Started,Removed Existing / Applied New',
+    not: 'Not Given,Not Given per Sliding Scale,Hold Dose,Refused,Flushed,Delayed Flushed,Not Flushed,Stopped,Confirmed',
+  }
+  for (const [kind, all] of Object.entries(methods))
+    for (const method of all.split(',')) {
+      const one = given('heparin', RECENTLY, 5, method)
+      const { notes, past } = summaryOf(one)
+      const { medicines, noLongerListed } = summaryOf(lists, one)
+      const facts = [
+        [...notes, ...past][0].text.includes('Medicine given'),
+        names(medicines).includes('heparin'),
+        [...medicines, ...noLongerListed].some(({ dosage }) => dosage.includes('5 mg')),
+      ]
+      t.strictSame(facts, Array(3).fill(kind === 'given'), method)
+    }
+  const missed = given('heparin', '2026-12-21T08:00:00Z', 5, 'Not Given')
+  t.match(summaryOf(given('heparin', RECENTLY, 5), missed).notes, [
+    { text: /given, 5 mg \(City, 20 Dec/ },
+  ])
+})
+
+t.test('no record passes for the whole dose, or for the last', async (t) => {
+  const past = (name, more) => order(name, { status: 'completed', ...more })
+  const earlier = { authoredOn: '2025-07-01' }
+  const parts = [1, 2].map((value) => given('enoxaparin', RECENTLY, value))
+  const inParts = /2 entries at one time: 1 mg and 2 mg(?: \(City|$)/
+  t.match(summaryOf(parts).notes, [{ text: inParts }])
+  const validityPeriod = { start: '2026-07-02T08:00:00Z', end: '2026-07-01T09:00:00Z' }
+  const cases = [
+    ['enoxaparin', inParts, parts],
+    [
+      'diltiazem',
+      /^a known dose .*30 mg.*; a later dose \(1 Jul 2026\): diltiazem ER, 180 mg/,
+      [past('diltiazem', { ...dose(30), ...earlier }), past('diltiazem ER', dose(180))],
+    ],
+    [
+      'epoetin alfa',
+      /^a known dose .*; a later dose .*Retacrit\), 8 mg$/,
+      [given('epoetin alfa', '2026-01-01', 4), given('Epoetin alfa-epbx (Retacrit)', RECENTLY, 8)],
+    ],
+    [
+      'Lantus',
+      /^a known dose .*: 20 mg; a later dose \(20 Dec 2026\) is recorded only as “Insulin”/,
+      [given('Lantus', '2026-01-01', 20), given('Insulin', RECENTLY, 25)],
+    ],
+    [
+      'metformin',
+      /^last known dose \(1 Jul 2026\): 500 mg, oral$/,
+      [
+        past('metformin', { id: 'o', ...dose(500) }),
+        { ...given('metformin', RECENTLY, 500), request: { reference: 'MedicationRequest/o' } },
+      ],
+    ],
+    [
+      'metformin',
+      /^last known dose \(1 Jul 2025\): 500 mg, oral$/,
+      [
+        past('metformin', { ...dose(500), ...earlier }),
+        past('metformin', { ...dose(850), status: 'stopped', dispenseRequest: { validityPeriod } }),
+      ],
+    ],
+    [
+      'acetaminophen',
+      /500 mg.*beside an order for 500 mg.*may add up, or be alternatives/,
+      [past('acetaminophen', dose(500)), past('acetaminophen', dose(500))],
+    ],
+    ['camphor-menthol', /dose/, [past('Sarna Lotion', dose(1))]],
+    ['Multivitamin', /^dose not stated in this record$/, [past('Multivitamins', dose(1))]],
+  ]
+  for (const [name, dosage, all] of cases)
+    t.match(summaryOf(listed(name, 2026), all).medicines, [{ dosage }], name)
+})
+
+t.test('supplies stay current, after the drugs', async (t) => {
+  const drugs = ['enoxaparin syringe', 'Suboxone strips', 'warfarin']
+  const supplies = ['alcohol swabs', 'blood sugar diagnostic', 'blood-glucose meter', 'lancets']
+  t.strictSame(names(summaryOf(list(2026, [...supplies, ...drugs])).medicines), [
+    ...drugs,
+    ...supplies,
+  ])
+})
+
+t.test('a masked entry is not on the summary, unless it is pending', async (t) => {
+  const system = 'http://terminology.hl7.org/CodeSystem/v3-NullFlavor'
+  const stain = { resourceType: 'Observation', code: { text: 'Gram stain' }, issued: RECENTLY }
+  for (const absence of [
+    { valueCodeableConcept: { coding: [{ system, code: 'MSK' }] } },
+    { dataAbsentReason: { coding: [{ code: 'masked' }] } },
+  ]) {
+    t.strictSame(summaryOf({ ...stain, ...absence, status: 'final' }).notes, [])
+    t.equal(summaryOf({ ...stain, ...absence, status: 'registered' }).notes.length, 1)
+  }
 })
 
 t.test('a current order says whether it is for a ward', async (t) => {

@@ -44,6 +44,8 @@ const CARRIERS =
 function ingredientsOf(name, known) {
   const words = wordsOf(
     name
+      // A glucose meter is no glucose, and an insulin needle no insulin.
+      .replace(/^.*\b(meter|needle)s?\b.*$/i, '$1')
       // The ontology has "MG" as a brand, and reads "vitamin B-12" as vitamin B.
       .replace(/\dmg\b/gi, '')
       .replace(/vitamin b-12/gi, 'cyanocobalamin')
@@ -105,6 +107,20 @@ function withCited(own, byId) {
   return [...all]
 }
 
+/** The methods of the corpus that say that no dose was given. */
+const NO_DOSE = /^(?:Not |Hold Dose|Stopped|Confirmed)|Flushed/
+const isNotGiven = ({ dosage }) => NO_DOSE.test(dosage?.method?.coding[0].code ?? '')
+const timeOf = (json) =>
+  Date.parse(json.authoredOn ?? json.effectiveDateTime ?? json.effectivePeriod?.start)
+
+/** Whether a record is a dose that was given, or an order with an amount that took effect. */
+function hasDose(json) {
+  const { start, end } = json.dispenseRequest?.validityPeriod ?? {}
+  if (json.status === 'stopped' && Date.parse(end) < Date.parse(start)) return false
+  const amount = json.dosage?.dose ?? json.dosageInstruction?.[0].doseAndRate?.[0].doseQuantity
+  return amount !== undefined && amount.unit !== 'dose' && !isNotGiven(json)
+}
+
 const cites = (line, { id }) => line.records.some(({ record }) => record === id)
 
 t.test('all patients', { skip: !(MIMIC && TERMINOLOGY) && CORPUS_ABSENT }, async (t) => {
@@ -117,8 +133,8 @@ t.test('all patients', { skip: !(MIMIC && TERMINOLOGY) && CORPUS_ABSENT }, async
     each.resourceType === 'Patient' ? each.id : idOf(each.subject),
   )
   charts.delete(undefined)
-  const faults = { joined: new Set(), missing: [], left: [], astray: [] }
-  const counts = { lines: 0, medicines: 0, unlisted: 0, susceptibilities: 0 }
+  const faults = { joined: new Set(), missing: [], left: [], astray: [], doses: [] }
+  const counts = { lines: 0, medicines: 0, unlisted: 0, lastDoses: 0, susceptibilities: 0 }
 
   const checkLines = ({ medicines, noLongerListed, notes, past }) => {
     for (const line of [...medicines, ...noLongerListed, ...notes, ...past].filter(
@@ -169,6 +185,32 @@ t.test('all patients', { skip: !(MIMIC && TERMINOLOGY) && CORPUS_ABSENT }, async
         faults.left.push(`${each.id} ${drugName(each, byId)}: ${ingredients(each)}`)
     }
   }
+  const checkDoses = (own, { medicines, noLongerListed, notes, past }) => {
+    const drugOf = (json) => {
+      const name = drugName(json, byId) ?? drugName(byId.get(idOf(json.request)) ?? {}, byId)
+      const drug = name && ingredientsOf(name, known)
+      return SYNONYMS[drug] ?? drug
+    }
+    const doses = Map.groupBy(own.filter(hasDose), drugOf)
+    for (const { name, dosage, records, doseRecords = [] } of [...medicines, ...noLongerListed]) {
+      const shown = doseRecords.map(({ record }) => byId.get(record))
+      const listed = records.map(({ record }) => byId.get(record)).find((each) => each.dateAsserted)
+      const ofDrug = (listed && doses.get(drugOf(listed))) ?? []
+      const fault = (what) => faults.doses.push(`${listed?.id} ${name}: ${what}`)
+      if (shown.some(isNotGiven)) fault('not given')
+      if (dosage === '' && ofDrug.length > 0) fault('has a dosage')
+      if (!dosage.startsWith('last known')) continue
+      counts.lastDoses += 1
+      const isOfShownOrder = ({ request }) => shown.some(({ id }) => id === idOf(request))
+      const later = ofDrug.find((each) => timeOf(each) > timeOf(shown[0]) && !isOfShownOrder(each))
+      if (later) fault(`${drugName(later, byId)} ${later.id} is later`)
+    }
+    for (const { text, date, records } of [...notes, ...past]) {
+      const sources = records.filter((each) => each.date === date)
+      const isFalse = sources.every(({ record }) => isNotGiven(byId.get(record)))
+      if (isFalse && text.includes('Medicine given')) faults.doses.push(text)
+    }
+  }
   const checkSusceptibilities = (own, { cultures }) => {
     for (const each of own.filter(({ meta }) => meta.profile[0].endsWith('micro-susc'))) {
       counts.susceptibilities += 1
@@ -197,6 +239,7 @@ t.test('all patients', { skip: !(MIMIC && TERMINOLOGY) && CORPUS_ABSENT }, async
       checkLines(summary)
       checkHomeMedicines(own, summary)
       checkUnlisted(own, summary)
+      if (isWhole) checkDoses(own, summary)
       if (isWhole) checkSusceptibilities(own, summary)
     }
   }
@@ -208,5 +251,6 @@ t.test('all patients', { skip: !(MIMIC && TERMINOLOGY) && CORPUS_ABSENT }, async
   t.strictSame([...faults.joined].sort(), [], 'no line joins different ingredients')
   t.strictSame(faults.missing, [], 'every home medicine of the last visit is shown')
   t.strictSame(faults.left, [], 'only what the last two lists omit is no longer listed')
+  t.strictSame(faults.doses, [], 'a last dose is the last, and a given one was given')
   t.strictSame(faults.astray, [], 'every susceptibility stands with its organism')
 })
