@@ -10,6 +10,7 @@ import { text } from '../words/words.ts'
 import { dosageWords } from '../dosage.ts'
 import { isEquipment, mentionReader } from './drug-mentions.ts'
 import { flagWords } from './lines.ts'
+import { formularyStem, withoutSystemUrl } from './medicine-doubts.ts'
 import { likelyRoute, statedRoute } from './medicine-routes.ts'
 import type { CurrentItem } from './reconcile.ts'
 import { routeWords, type Product } from './same-medicines.ts'
@@ -167,7 +168,8 @@ function describe(parts: readonly Dose[], other: readonly Dose[], ofClass?: Reco
     const isLater = ms > -Infinity && other[0].ms > ms
     phrases.push((isLater ? words.later : words.another)(partsWords(other), aboutDose(other[0])))
   }
-  if (ofClass) phrases.push(words.laterOfClass(ofClass.title, dateWords(dateOf(ofClass))))
+  if (ofClass)
+    phrases.push(words.laterOfClass(withoutSystemUrl(ofClass).title, dateWords(dateOf(ofClass))))
   return phrases.join('; ')
 }
 
@@ -213,7 +215,7 @@ function doseMentionFinder(
   }
 }
 
-/** Returns a function that lists a drug's records in any form, and those that name only its class. */
+/** Returns a function that lists a drug's records in any form, and those that name only its class or a code like its name. */
 function relativesFinder(
   products: readonly Product<RecordFacts>[],
 ): (product: Product<RecordFacts>) => { ofDrug: RecordFacts[]; ofClass: RecordFacts[] } {
@@ -221,7 +223,8 @@ function relativesFinder(
     const { title } = records[0]!
     const ingredients = isEquipment(title) ? [] : (drug?.ingredients ?? ingredientsIn(title))
     const site = drug?.site ?? siteIn(`${title} ${routeWords(records[0]!)}`)
-    return { records, ingredients, title, site, className: variant ? '' : folded(title) }
+    const vagueStart = formularyStem(records[0]!) || (variant ? '' : `${folded(title)} `)
+    return { records, ingredients, title, site, vagueStart }
   })
   return (product) => {
     const { ingredients, title, site } = named[products.indexOf(product)]!
@@ -233,8 +236,9 @@ function relativesFinder(
     const ofDrug = named
       .filter((other) => holdsDrug(other) && distinct([site, other.site]).length < 2)
       .flatMap(({ records }) => records)
-    const ofClass = named.filter(({ className }) =>
-      ingredients.some((each) => each.startsWith(`${className} `)),
+    const ofClass = named.filter(
+      ({ vagueStart }) =>
+        vagueStart !== '' && ingredients.some((each) => each.startsWith(vagueStart)),
     )
     return {
       ofDrug: [...new Set([...product.related, ...ofDrug])],
@@ -292,7 +296,7 @@ export function lastDoseFinder(
       .sort(bestFirst)
     if (doses.length === 0) {
       const dosage = joined([partialDosage(lead), words.noDoseHere], ', ')
-      const elsewhere = findDoseElsewhere(lead)
+      const elsewhere = findDoseElsewhere(lead) ?? relativesOf(product).ofClass.find(givesDose)
       return elsewhere && { records: [], others: [elsewhere], dosage, remarks: [], atHome: [] }
     }
     const parts = firstWithParts(doses)

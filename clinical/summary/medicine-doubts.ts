@@ -112,6 +112,12 @@ export const nameConflicts = ({ current }: CurrentItem): Conflict[] =>
 const hasOnlyLocalCode = ({ title, concept }: RecordFacts): boolean =>
   /\b(?:https?|urn):/.test(title) && title === codeWords(concept)
 
+/** The letters of a lone formulary code, such as "ator" for ATOR20, or ''. They may begin its drug's name. */
+export const formularyStem = (record: RecordFacts): string =>
+  (hasOnlyLocalCode(record) &&
+    /^[a-z]{4,}(?=\d)/.exec(textAt(record.concept, 'coding.code').toLowerCase())?.[0]) ||
+  ''
+
 /**
  * Whether to leave out a record that has only a local code. A dose or an ended order of an unnamed
  * drug tells the reader nothing. An open order is a reason to ask.

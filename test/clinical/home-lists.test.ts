@@ -300,6 +300,11 @@ t.test('a dose that was not given is not called given, and keeps no drug', async
   ])
 })
 
+const givenByCode = (code) => ({
+  ...given('', RECENTLY, 20),
+  medicationCodeableConcept: { coding: [{ system: 'urn:test:formulary', code }] },
+})
+
 t.test('no record passes for the whole dose, or for the last', async (t) => {
   const past = (name, more) => order(name, { status: 'completed', ...more })
   const earlier = { authoredOn: '2025-07-01' }
@@ -324,6 +329,12 @@ t.test('no record passes for the whole dose, or for the last', async (t) => {
       /^a known dose .*: 20 mg; a later dose \(20 Dec 2026\) is recorded only as “Insulin”/,
       [given('Lantus', '2026-01-01', 20), given('Insulin', RECENTLY, 25)],
     ],
+    [
+      'atorvastatin',
+      /^a known dose .*: 20 mg; a later dose \(20 Dec 2026\) is recorded only as “[^”]*ATOR20/,
+      [given('atorvastatin', '2026-01-01', 20), givenByCode('ATOR20')],
+    ],
+    ['prednisone', /^dose not stated in this record$/, [givenByCode('PRED10')]],
     [
       'metformin',
       /^last known dose \(1 Jul 2026\): 500 mg, oral$/,
