@@ -115,6 +115,25 @@ t.test('messages are applied as the feed applies them', SLOW, async (t) => {
   })
 })
 
+t.test('departments share a chart, and two hospitals do not', SLOW, async (t) => {
+  const drug = 'RXE|^QD|W^Warfarin^L|5||mg'
+  const message = (facility, hour, authority, ...segments) =>
+    [
+      `MSH|^~\\&|APP|${facility}|||20250102${hour}00+0000||RDE^O11|${hour}|P|2.5.1`,
+      `PID|1||77^^^${authority}^MR~123456780^^^SSA^SS||Berg^Ida||19500616|F`,
+      ...segments,
+    ].join('\r')
+  const after = (...stop) => {
+    const all = [message('EAST', 10, 'EAST', 'ORC|NW|900', drug), message('RX', 11, ...stop)]
+    writeFileSync(join(folder, 'stop.hl7'), all.join('\r'))
+    return summary('stop.hl7')
+  }
+  const counts = ({ medicines, conflicts }) => [medicines.length, conflicts.length]
+  t.strictSame(counts(await after('EAST', 'ORC|OD|900', drug)), [0, 0])
+  t.strictSame(counts(await after('EAST', 'ORC|DC|900')), [1, 1])
+  t.strictSame(counts(await after('WEST', 'ORC|OD|900', drug)), [1, 1])
+})
+
 const synthea = corpusPath('fhir/synthea')
 const bulk = corpusPath('fhir-bulk')
 const skip = !(synthea && bulk) && CORPUS_ABSENT

@@ -12,6 +12,7 @@ import { readBatches } from '../../../interop/fhir/import/input.ts'
 import { OWNER, Planner, type Decisions } from '../../../interop/fhir/import/planner.ts'
 import type { PlannedPatient } from '../../../interop/fhir/import/patients.ts'
 import { WarningList, type Warn } from '../../../interop/fhir/import/warnings.ts'
+import { identifierKey } from '../../../interop/fhir/person.ts'
 import { createLabeller } from '../../../interop/labels/labeller.ts'
 import { applyUpdate } from '../../../interop/updates/apply.ts'
 import { keysOf } from '../../../interop/updates/keys.ts'
@@ -60,7 +61,7 @@ export async function readEntries(
       warn({ kind: 'left-out', message: 'resources without one clear patient were left out' })
     const rows = [...origins.keys()].filter((row) => chosen.includes(owners[row]!))
     const conversions = new Set(rows.flatMap((row) => origins[row]!.conversion ?? []))
-    return [...newestOf(chosen, decisions, origins), ...(await applied(conversions))]
+    return [...newestOf(chosen, decisions, origins), ...(await applied([...conversions], warn))]
   } finally {
     spool.close()
     for (const { file = 'input', message } of warnings.list()) say(plain(`${file}: ${message}`))
@@ -99,13 +100,45 @@ function newestOf(chosen: number[], decisions: Decisions, origins: Origin[]): En
   return found.map((each) => ({ ...each, account: accounts.get(each.origin) ?? '' }))
 }
 
-/** What the feed would store: each facility's corrections and cancellations apply to its own chart. */
-async function applied(conversions: Iterable<Conversion>): Promise<Entry[]> {
+const facilityOf = ({ sender }: Conversion): string => sender.name.replace(/^.*? at /, '')
+
+/** Lists the patient's record numbers. Two hospitals may share her national or insurance number. */
+function recordNumbersOf({ patient }: Conversion): string[] {
+  if (patient?.numbers === undefined) return []
+  const { identifiers, roles } = patient.numbers
+  const others = [...roles.shared, ...roles.secondary].map(identifierKey)
+  return identifiers.map(identifierKey).filter((key) => !others.includes(key))
+}
+
+/**
+ * Names the chart of each facility. Facilities that use one record number are departments of one
+ * hospital, whose node would keep one chart. That has all their names.
+ */
+function chartsByFacility(conversions: readonly Conversion[]): Map<string, string> {
+  const departments = new Map(conversions.map(facilityOf).map((name) => [name, [name]]))
+  const firstUsers = new Map<string, string>()
+  for (const conversion of conversions) {
+    const facility = facilityOf(conversion)
+    for (const number of recordNumbersOf(conversion)) {
+      if (!firstUsers.has(number)) firstUsers.set(number, facility)
+      const own = departments.get(facility)!
+      const others = departments.get(firstUsers.get(number)!)!
+      if (own === others) continue
+      const all = [...own, ...others].sort()
+      for (const name of all) departments.set(name, all)
+    }
+  }
+  return new Map([...departments].map(([name, all]) => [name, all.join(' / ')]))
+}
+
+/** What the feed would store: each hospital's corrections and cancellations apply to its own chart. */
+async function applied(conversions: readonly Conversion[], warn: Warn): Promise<Entry[]> {
   type Stored = Entry & { keys: string[]; text: string }
   const stored = new Map<string, Stored>()
   const parsed = (one?: Stored): Json | undefined => one && (parseWithDecimals(one.text) as Json)
+  const charts = chartsByFacility(conversions)
   for (const conversion of conversions) {
-    const source = conversion.sender.name.replace(/^.*? at /, '')
+    const source = charts.get(facilityOf(conversion))!
     const find = async (type: string, key?: string, limit = Infinity): Promise<Json[]> =>
       [...stored.values()]
         .filter((one) => one.source === source && one.json!['resourceType'] === type)
@@ -114,7 +147,8 @@ async function applied(conversions: Iterable<Conversion>): Promise<Entry[]> {
         .map((one) => parsed(one)!)
     const get = async (record: string) => parsed(stored.get(`${source} ${record}`))
     const all = (type: string, limit?: number): Promise<Json[]> => find(type, undefined, limit)
-    const { resources } = await applyUpdate(conversion, { get, find, all })
+    const { resources, warnings } = await applyUpdate(conversion, { get, find, all })
+    for (const message of warnings) warn({ kind: 'converted', message })
     for (const text of resources.map((each) => JSON.stringify(each))) {
       const json = JSON.parse(text) as Json
       const record = `${textAt(json, 'resourceType')}/${textAt(json, 'id')}`
