@@ -10,6 +10,8 @@ export const DOSAGE_DETAIL_URI = 'urn:stele:dosage-detail'
 export const DETAIL_KINDS = [
   // The sender's words for a pattern.
   'schedule',
+  // It has times of day, and nothing that says on which days.
+  'no-frequency',
   // How long each dose takes.
   'duration',
   // What the doses of a fixed schedule add up to in a day.

@@ -13,6 +13,7 @@ const ENDS = ['boundsDuration', 'boundsPeriod.end', 'count']
 /** A first word's capital, or a word in capitals. Short ones, such as IV, are abbreviations. */
 const NEEDLESS_CAPITALS = /^\p{Lu}(?=\p{Ll})|\bORAL\b|\p{Lu}{6,}/gu
 const NUMBER_WORDS = { three: '3', four: '4', six: '6', eight: '8', twelve: '12' }
+const WEEKDAYS = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun']
 const SECONDS = /(?<=:\d\d):\d\d/g
 
 /** Lowers the capitals of a name, so that it can stand inside a phrase. */
@@ -34,12 +35,23 @@ const withoutRepeats = (parts: readonly string[]): string[] =>
     (part, at, all) => !all.slice(0, at).some((each) => containsPhrase(each, part)),
   )
 
+/** Puts HL7's pattern for weekdays into words. Its days count from Monday, as in QJ135. */
+function weekdayWords(weeks: string, days: string): string {
+  const names = distinct(
+    Array.from(days, (day) => lookUp(words.events, WEEKDAYS[Number(day) - 1]!)!),
+  )
+  const frequency = words.every(String(names.length), weeks, timeUnit('wk'))
+  return `${frequency} ${words.on(names.join(', '))}`
+}
+
 /** Puts a Timing's code, such as BID or Q8H, into words. Returns undefined if it has no letters. */
 function codedScheduleWords(concept: unknown): string | undefined {
   const written = conceptOrCode(concept)
   const code = (codesOf(concept)[0] ?? written).toUpperCase()
   const hours = /^Q(\d+)H$/.exec(code)?.[1]
   if (hours) return words.every('1', hours, timeUnit('h'))
+  const [, weeks, days] = /^Q([1-9]\d?)?J([1-7]{1,7})$/.exec(code) ?? []
+  if (days) return weekdayWords(weeks ?? '1', days)
   const knownSchedule = lookUp(words.schedules, code)
   if (knownSchedule !== undefined) return knownSchedule
   const hasLetters = /\p{L}/u.test(written)
@@ -117,11 +129,24 @@ function repeatsSchedule(instruction: unknown, parts: readonly string[]): boolea
   return containsPhrase(withDigits(parts.join(' ')), withDigits(sentWords))
 }
 
-/** Puts an additional instruction into words. The mark of an incomplete dosage has the reader's own. */
-const instructionWords = (instruction: unknown): string =>
-  kindOfDetail(instruction).endsWith('-incomplete')
+/** Puts an additional instruction into words. The marks of an incomplete dosage have the reader's own. */
+function instructionWords(instruction: unknown, dosage: Json): string {
+  const kind = kindOfDetail(instruction)
+  if (kind === 'no-frequency')
+    return textAt(dosage, 'text') ? words.noFrequencyBesideText : words.noFrequency
+  return kind.endsWith('-incomplete')
     ? words.incomplete
     : ifPresent(conceptWords(instruction), words.written)
+}
+
+/** Whether a Timing lists more times of day than its frequency allows on one day. */
+function hasTooManyTimes(timing: Json): boolean {
+  const repeat = objectOf(timing['repeat'])
+  const { frequency, frequencyMax = frequency, period, periodUnit } = repeat
+  if (!/^(?:h|d|wk|mo)$/.test(textOf(periodUnit))) return false
+  const periodsInDay = periodUnit === 'h' ? Math.ceil(24 / Number(period)) : 1
+  return distinct(textsAt(repeat, 'timeOfDay')).length > Number(frequencyMax) * periodsInDay
+}
 
 /** Puts one FHIR Dosage into words: its structured parts, and its text if that says more. */
 function stepWords(dosage: Json): string {
@@ -146,6 +171,7 @@ function stepWords(dosage: Json): string {
   const isAsNeeded = Boolean(reason) || asNeededBoolean === true
   const parts = [
     doseAndTiming,
+    hasTooManyTimes(objectOf(dosage['timing'])) ? words.tooManyTimes : '',
     routeWords.replace(/ route(?: of administration)?$/i, ''),
     lowered(conceptWords(site)),
     isAsNeeded ? words.asNeeded(lowered(conceptWords(reason))) : '',
@@ -153,7 +179,7 @@ function stepWords(dosage: Json): string {
   ]
   const additions = instructions
     .filter((each) => !repeatsSchedule(each, parts))
-    .map(instructionWords)
+    .map((each) => instructionWords(each, dosage))
   // The text may be the whole dosage or only a remark, so neither replaces the other.
   const texts = [textAt(dosage, 'text'), textAt(dosage, 'patientInstruction')]
   const written = words.written(withoutRepeats(texts).join('; '))

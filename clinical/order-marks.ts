@@ -12,6 +12,8 @@ export const ORDER_SYSTEM = 'urn:stele:order'
 export const UNCONFIRMED_ORDER = 'unconfirmed-order'
 /** With an element's name, the URL of an extension that keeps what the writer sent in that element. */
 export const CLAIMED_PREFIX = 'urn:stele:claimed:'
+/** Begins each note in which the update rules keep what a department says against the prescriber. */
+export const DISPUTE_NOTE_PREFIX = 'Check with the prescriber: '
 
 const DISPLAY_PREFIX = 'Unconfirmed order, written by '
 

@@ -1,10 +1,11 @@
 /**
  * Sets an order against a stop, hold or change that may be meant for it. The update rules keep both
- * records in such a case, and mark them as possible duplicates.
+ * records in such a case, and mark them as possible duplicates. A change that has reached its order,
+ * but may not overrule the prescriber, is a note on it.
  */
 import { hasFlag, type RecordFacts } from '../facts.ts'
 import { textAt, textsAt, valuesAt } from '../json.ts'
-import { orderNumberOf } from '../order-marks.ts'
+import { DISPUTE_NOTE_PREFIX, orderNumberOf } from '../order-marks.ts'
 import { standingOf } from '../standing.ts'
 import { ingredientsIn } from '../terminology/drugs.ts'
 import { text } from '../words/words.ts'
@@ -17,6 +18,12 @@ const COMPARED_MAX = 200
 export const isDoubtedOrder = (json: unknown): boolean =>
   /^(?:Medication|Service)Request$/.test(textAt(json, 'resourceType')) &&
   textsAt(json, 'meta.tag.code').includes('possible-duplicate')
+
+/** Lists what other departments say against the prescriber of an order. */
+export const disputesOf = (json: unknown): string[] =>
+  textsAt(json, 'note.text')
+    .filter((note) => note.startsWith(DISPUTE_NOTE_PREFIX))
+    .map((note) => note.slice(DISPUTE_NOTE_PREFIX.length).replace(/\.$/, ''))
 
 const numbersOf = ({ json }: RecordFacts): string[] =>
   valuesAt(json, 'identifier').map(orderNumberOf).filter(Boolean)
@@ -35,7 +42,20 @@ const buildLoneConflict = (order: RecordFacts): Conflict => ({
   records: [toSource(order)],
 })
 
-/** Reports each marked order that is in force, unless one of the `known` conflicts has its records. */
+/** Reports each order in force whose dosage or end another department gives differently. */
+const findDisputes = (readings: readonly RecordFacts[], nowMs: number): Conflict[] =>
+  readings.flatMap((order) => {
+    if (order.kind !== 'medicines') return []
+    const disputes = disputesOf(order.json)
+    if (disputes.length === 0 || !isInForce(order, nowMs)) return []
+    const words = text.summary.sides(recordWords(order), disputes.map(text.dosage.written))
+    return { ...buildLoneConflict(order), text: `${text.summary.conflicts.status}: ${words}` }
+  })
+
+/**
+ * Reports each disputed or marked order that is in force. A marked one is left out if one of the
+ * `known` conflicts has its records.
+ */
 export function findOrderConflicts(
   readings: readonly RecordFacts[],
   known: readonly Conflict[],
@@ -46,7 +66,7 @@ export function findOrderConflicts(
     .map((order) => ({ order, numbers: numbersOf(order), drugs: drugsOf(order) }))
   const compared = marked.slice(0, COMPARED_MAX)
   const reported = known.map(({ records }) => new Set(records.map(({ record }) => record)))
-  const conflicts: Conflict[] = []
+  const conflicts = findDisputes(readings, nowMs)
   for (const { order, numbers, drugs } of marked) {
     if (!isInForce(order, nowMs)) continue
     const others = compared

@@ -92,8 +92,9 @@ export class Chart {
       ...hints,
     })
     const reference = `urn:uuid:${id}`
-    // The original names the type of a Flag, by which `withoutNewRecords` leaves it out.
-    this.added.push(type === 'Flag' ? { reference, type } : { reference })
+    // The original names the types by which `withoutNewRecords` leaves a record out.
+    const isStopInDose = type === 'MedicationRequest' && /^RAS$/i.test(this.segments[0]!.get(9))
+    this.added.push(type === 'Flag' || isStopInDose ? { reference, type } : { reference })
     return { reference }
   }
 

@@ -8,24 +8,20 @@ import type { Element } from './json.ts'
 import { cutBefore, named, type Segment } from './message.ts'
 import { textOf } from './observation-value.ts'
 import { mapOrderType } from './order-types.ts'
-import { addOrder, readOrderNumbers } from './orders.ts'
+import { addRepeatedOrder, readOrderNumbers } from './orders.ts'
 import { mapMedication, mapPrescription, mapRoute } from './pharmacy.ts'
 
 /** The control codes and order statuses which say that nothing was handed out after all. */
 const CANCELLED = /^(?:CA|OC|CR|UA|UF|DF)$/i
-/** The control codes that discontinue the order itself. */
-const DISCONTINUES = /^(?:DC|OD|DR)$/i
 
-/**
- * Maps the dispenses of a message. The order that it repeats is mapped only if it is discontinued,
- * so that a dispense cannot reopen it.
- */
+/** Maps the dispenses of a message, and the stop of an order that it repeats. */
 export function mapDispenses(chart: Chart): void {
   const [, ...orders] = cutBefore(chart.segments, ({ name }) => name === 'ORC')
   for (const order of orders.length > 0 ? orders : [chart.segments]) {
     const [ordered, ...dispenses] = cutBefore(order, ({ name }) => name === 'RXD')
     const [orc] = named(ordered, 'ORC')
-    if (DISCONTINUES.test(orc?.get(1) ?? '')) addOrder(chart, ordered, 'drug')
+    // A cancellation is that of the dispense.
+    addRepeatedOrder(chart, ordered, /^(?:stopped|on-hold)$/)
     if (dispenses.length === 0) continue
     const cited = {
       orc,

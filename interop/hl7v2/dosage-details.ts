@@ -215,6 +215,7 @@ export function readPrescriptionDetails(
     const texts: DetailTexts = {
       ...shared,
       schedule: details?.words || undefined,
+      'no-frequency': step?.hasOnlyTimes && !details?.words ? 'no frequency stated' : undefined,
       duration: details?.duration ? `each dose over ${details.duration}` : undefined,
       total: total && !limit ? `daily total ${total.words}` : undefined,
       maximum: limit && !limit.amount ? `at most ${limit.words} per day` : undefined,

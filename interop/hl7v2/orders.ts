@@ -51,6 +51,8 @@ const NO_ORDER = /^(?:PR|UX|DE|SS|RF|DF)$/
 const RESTATES = /^(?:XO|XX|XR|RE|SC)$/
 /** The control codes with which a sender describes an order of its own. */
 const DESCRIBES = /^(?:NW|RO|PA|XX)$/
+/** The control codes that discontinue an order. */
+const DISCONTINUES = /^(?:DC|OD|DR)$/i
 const REREADING_COST_PER_CHARACTER = 32
 
 /**
@@ -91,15 +93,30 @@ function rereadingCost(orc: Segment | undefined): number {
   return orc ? REREADING_COST_PER_CHARACTER * orc.source.length : 0
 }
 
-/**
- * Maps the doses that were given. The order that a RAS message repeats is not mapped, so that a
- * dose cannot reopen it.
- */
+/** Maps the doses that were given, and the stop of an order that the message repeats. */
 export function mapAdministrations(chart: Chart): void {
   for (const order of cutBefore(chart.segments, ({ name }) => name === 'ORC')) {
+    const [ordered] = cutBefore(order, ({ name }) => name === 'RXA' || name === 'OBX')
+    addRepeatedOrder(chart, ordered, /^(?:cancelled|stopped|on-hold)$/)
     addAdministrations(chart, order, readOrderNumbers(chart, order)[0])
     addObservations(chart, order, {})
   }
+}
+
+/**
+ * Maps the order that a dose or a dispense repeats, but only if it is discontinued, so that neither
+ * can reopen it. The sender is warned if it changes the order, or gives it an `unapplied` status.
+ */
+export function addRepeatedOrder(chart: Chart, order: readonly Segment[], unapplied: RegExp): void {
+  const [orc] = named(order, 'ORC')
+  if (orc === undefined) return
+  const control = orc.get(1).toUpperCase()
+  const controlStatus = statusByControl(control)
+  const status = controlStatus ?? statusByState(orc.get(5)) ?? ''
+  if (DISCONTINUES.test(control) || (!controlStatus && /^DC$/i.test(orc.get(5))))
+    addOrder(chart, order, 'drug')
+  else if (unapplied.test(status) || control === 'XO' || control === 'XX')
+    chart.warnings.add('a RAS or RDS message changes its order only to discontinue it')
 }
 
 /** Reads the placer's and the filler's number from fields 2 and 3 of OBR, or else of ORC. */

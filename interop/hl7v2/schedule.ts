@@ -10,6 +10,8 @@ export interface Schedule {
   readonly timing: Element
   readonly period: Element
   readonly isRepeated: boolean
+  /** It has times of day, but no pattern that says on which days. */
+  readonly hasOnlyTimes: boolean
   readonly amount: Element | undefined
   readonly priority: string | undefined
   readonly isAsNeeded: boolean
@@ -199,6 +201,7 @@ function mapSchedule({ times }: Chart, step: SentSchedule): Schedule {
     },
     period,
     isRepeated: count === undefined ? hasPattern : count !== 1,
+    hasOnlyTimes: pattern === '' && timeOfDay.length > 0 && count !== 1,
     amount: step.amount,
     priority: step.priorities.map(priority).find(Boolean),
     isAsNeeded: isAsNeeded(step),

@@ -2,13 +2,20 @@
  * Merges the parts of a prescription's dosage. Dose, timing and route are separate fields in HL7
  * v2, so one that a change omits is unchanged.
  */
-import { DETAIL_KINDS, instructionsOf, kindOfDetail } from '../../clinical/dosage-details.ts'
+import {
+  DETAIL_KINDS,
+  instructionsOf,
+  kindOfDetail,
+  toDetails,
+} from '../../clinical/dosage-details.ts'
+import { objectOf } from '../../clinical/json.ts'
 import { conceptWords } from '../../clinical/values.ts'
 import { groupBy } from '../../primitives/collections/group-by.ts'
 import { asList } from '../fhir/json.ts'
 import { codeOf } from './elements.ts'
 import type { Fields, FieldVersions } from './fields.ts'
 import { differsByName } from './names.ts'
+import { completeTiming, hasPattern } from './partial-timing.ts'
 import type { Resource } from './view.ts'
 
 /**
@@ -19,7 +26,7 @@ import type { Resource } from './view.ts'
 const ELEMENT_GROUPS = {
   'dosage.route': /^(?:route|site|method)$/,
   'dosage.timing':
-    /^(?:timing|asNeeded\w+|text|detail:(?:schedule|duration|total|instruction|timing-incomplete))$/,
+    /^(?:timing|asNeeded\w+|text|detail:(?:schedule|no-frequency|duration|total|instruction|timing-incomplete))$/,
   'dosage.dose': /^(?:doseAndRate|text|detail:(?:total|instruction|dose-incomplete))$/,
 }
 /** The forms of one field, the total daily dose. A version that has one takes no other. */
@@ -36,6 +43,8 @@ const CLEARABLE_PARTS = Object.entries({
   'dosage.maximum': DAILY_TOTAL,
   'dosage.instruction': /^detail:instruction$/,
 })
+/** What belongs to a repeat pattern, and stays with it. */
+const OF_PATTERN = /^(?:asNeeded\w+|detail:(?:schedule|duration|timing-incomplete))$/
 const DETAIL = 'detail:'
 
 type Elements = [name: string, value: unknown][]
@@ -119,9 +128,41 @@ export function fillDosageGaps(versions: FieldVersions): FieldVersions {
   return { stored: complete(stored, incoming), incoming: complete(incoming, stored) }
 }
 
+/**
+ * Lists the elements of a dosage. If its timing has no pattern, it gets that of `other`, unless it
+ * has a new text, which may state one.
+ */
+function elementsWithPattern(dosage: Resource, other: Resource): Elements {
+  const own = new Map(elementsOf(dosage))
+  const others = new Map(elementsOf(other))
+  const statesPattern = (elements: Map<string, unknown>): boolean =>
+    hasPattern(elements.get('timing')) || elements.has('detail:schedule')
+  const hasNewText = own.has('text') && own.get('text') !== others.get('text')
+  if (!own.has('timing') || hasNewText || statesPattern(own) || !statesPattern(others))
+    return [...own]
+  const { timing, losesLength } = completeTiming(
+    objectOf(dosage['timing']),
+    objectOf(other['timing']),
+  )
+  own.set('timing', timing)
+  own.delete('detail:no-frequency')
+  const isAsNeeded = [...own.keys()].some((name) => name.startsWith('asNeeded'))
+  for (const [name, value] of others) {
+    const isStated = own.has(name) || (isAsNeeded && name.startsWith('asNeeded'))
+    if (OF_PATTERN.test(name) && !isStated) own.set(name, value)
+  }
+  // The earlier text may restrict the pattern, as "except on Sundays" does.
+  const losesText = others.has('text') && !own.has('text')
+  if (losesLength || losesText) {
+    const mark = 'incomplete: only an earlier original has the rest of the schedule'
+    own.set('detail:timing-incomplete', toDetails({ 'timing-incomplete': mark }))
+  }
+  return [...own]
+}
+
 /** Adds the elements of `other`, except those of a group that `dosage` states itself. */
 function completeDosage(dosage: Resource, other: Resource, isSameProduct: boolean): Resource {
-  const elements = elementsOf(dosage)
+  const elements = elementsWithPattern(dosage, other)
   const names = elements.map(([name]) => name)
   // A detail adds to its group, and does not state all of it.
   const statedGroups = Object.values(ELEMENT_GROUPS).filter((group) =>

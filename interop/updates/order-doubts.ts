@@ -36,6 +36,12 @@ function isStray(claims: readonly Claim[]): boolean {
   return claims.some((each) => isUpdate(each) && each.firstMs < placedMs)
 }
 
+/** Whether a record has an update, and nobody has placed its order. */
+function isUnplaced(order: Resource): boolean {
+  const claims = claimsOn(order)
+  return claims.some(isUpdate) && placementIn(claims) === undefined
+}
+
 /** Whether `order` is still in force, although `update` may have been meant to end or change it. */
 function mayHaveMissed(update: Resource, order: Resource): boolean {
   const isHeldButStopped = order['status'] === 'on-hold' && update['status'] !== 'on-hold'
@@ -96,7 +102,10 @@ async function findNeighbours(draft: ChartDraft, order: Resource): Promise<Resou
 const areDoubles = (a: Resource, b: Resource): boolean =>
   shareIdentifier(a, b) && compareNumbers(a, b) === 'same' && compareOrdered(a, b) === 'same'
 
-/** Sets and lifts the marks of the orders that a message has changed, and of those beside them. */
+/**
+ * Sets and lifts the marks of the orders that a message has changed, and of those beside them.
+ * The sender is also warned of an update that has found no order at all.
+ */
 export async function markMissedUpdates(draft: ChartDraft): Promise<void> {
   for (const { before, after } of draft.changesOf(TYPES)) {
     const neighbours = await findNeighbours(draft, after)
@@ -106,6 +115,10 @@ export async function markMissedUpdates(draft: ChartDraft): Promise<void> {
         'a stop, hold or change may be meant for an order whose number, drug or test it does not repeat; both are kept and marked',
       )
       for (const each of [after, ...doubts]) draft.markPossibleDuplicate(each)
+    } else if ((!before || codeOf(after) === '') && isUnplaced(after)) {
+      draft.warnings.add(
+        'a stop, hold or change names an order that the chart does not have, so no other order was changed',
+      )
     }
     if (!before || !isPossibleDuplicate(before)) continue
 

@@ -2,10 +2,12 @@
  * Derives an order's status from what its placer has asked for, and what its filler has said.
  *
  * A claim is one value that one sender gave for a fact. An order's facts are `placed`,
- * `accepted`, `changed`, `status`, `dose`, `starts`, `stops`, `refused` (a status that the filler
- * refuses) and `reported` (it has a final report). A claim is dropped once its sender says otherwise.
+ * `accepted`, `changed`, `status`, `starts`, `stops`, `refused` (a status that the filler refuses),
+ * `reported` (it has a final report) and the parts of its dosage. A claim is dropped once its sender
+ * says otherwise.
  */
 import { textAt, valuesAt } from '../../clinical/json.ts'
+import { DISPUTE_NOTE_PREFIX } from '../../clinical/order-marks.ts'
 import {
   claimsAbout,
   currentClaims,
@@ -14,6 +16,7 @@ import {
   originalClaim,
   AUTHORITY,
 } from './claims.ts'
+import { DOSAGE_FACTS, dosageClaims, WORDED_FACTS } from './dosage-claims.ts'
 import { typeOf } from './elements.ts'
 import type { Claim, Stamp, Stated } from './state.ts'
 import { deriveStop } from './stop-time.ts'
@@ -22,9 +25,6 @@ import type { Resource } from './view.ts'
 
 const ENDED = /^(?:cancelled|stopped|completed|entered-in-error)$/
 const CANCELLED_OR_STOPPED = /^(?:cancelled|stopped)$/
-/** The most doses of a taper that are compared. */
-const STEPS_MAX = 16
-const DISPUTE_NOTE_PREFIX = 'Check with the prescriber: '
 
 /** Whether a claim is no older than another, or there is no other. */
 const isSince = (claim: Claim, other: Claim | undefined): boolean =>
@@ -34,24 +34,10 @@ const isSince = (claim: Claim, other: Claim | undefined): boolean =>
 export const isStandingOrder = (order: Resource): boolean =>
   Boolean(order['occurrenceTiming'] ?? order['occurrencePeriod'] ?? order['asNeededBoolean'])
 
-/** Lists an order's doses as text, such as `5 mg`. */
-export function doseClaims(order: Resource): Stated {
-  const quantities = valuesAt(order, 'dosageInstruction.doseAndRate.doseQuantity') as Resource[]
-  const doses = quantities.map(describeDose)
-  return doses.length > 0 ? { dose: doses.slice(0, STEPS_MAX) } : {}
-}
-
-/** Writes a dose as its number and its unit, so that 5.0 and 5 are the same dose. */
-function describeDose(quantity: Resource): string {
-  // A decimal such as 5.0 is held as a `JSON.rawJSON` object, whose digits `JSON.stringify` gives.
-  const digits = JSON.stringify(quantity['value'])
-  return `${Number(digits)} ${textAt(quantity, 'unit')}`
-}
-
 /** Infers the claims of an order that was stored without any. */
 export function orderClaims(order: Resource): Stated {
   const status = textAt(order, 'status').replace('revoked', 'stopped')
-  return { ...doseClaims(order), ...(status !== 'unknown' && { placed: [], status: [status] }) }
+  return { ...dosageClaims(order), ...(status !== 'unknown' && { placed: [], status: [status] }) }
 }
 
 /**
@@ -144,28 +130,43 @@ function decideStatusUntilStop(claims: readonly Claim[]): string {
 }
 
 /**
- * Lists the doses that another department has given since the prescriber's last one. It leaves out
- * a dose that the prescriber once ordered, and one in another unit, which cannot be compared.
+ * Lists the values of a part of the dosage that another department has given since the prescriber's
+ * last one. It leaves out a value that the prescriber once ordered. Other words, and a dose in
+ * another unit, may mean the same, so they count only if they come in a change.
  */
-function findDisputedDoses(order: Resource, claims: readonly Claim[]): string[] {
-  const chartedDoses = doseClaims(order)['dose'] ?? []
-  const prescribedDoses = claimsAbout(claims, 'dose').filter(
+function findDisputed(
+  fact: string,
+  charted: readonly string[],
+  claims: readonly Claim[],
+): string[] {
+  const prescribed = claimsAbout(claims, fact).filter(
     (each) => authorityOverOrder(each, claims) === AUTHORITY.owner,
   )
-  const undisputed = [...chartedDoses, ...prescribedDoses.map(({ value }) => value)]
+  // An order that was placed in encoded form has no owner's claims until it is changed.
+  const placement = originalClaim(claimsAbout(claims, 'placed'))
+  const placed = claimsAbout(claims, fact).filter(
+    ({ by, firstMs }) => by === placement?.by && firstMs === placement?.firstMs,
+  )
+  const undisputed = ['', ...charted, ...[...prescribed, ...placed].map(({ value }) => value)]
   const unitOf = (dose: string): string => dose.slice(dose.indexOf(' '))
-  return currentClaims(claims, 'dose')
-    .filter(
-      (each) => isSince(each, latestClaim(prescribedDoses)) && !undisputed.includes(each.value),
-    )
-    .filter(({ value }) => chartedDoses.map(unitOf).includes(unitOf(value)))
+  const isComparable = ({ value }: Claim): boolean =>
+    fact === 'dose' ? charted.map(unitOf).includes(unitOf(value)) : !WORDED_FACTS.includes(fact)
+  const isChange = ({ by, role }: Claim): boolean =>
+    claimsAbout(claims, 'changed').some((each) => each.by === by && each.role === role)
+  return currentClaims(claims, fact)
+    .filter((each) => isSince(each, latestClaim(prescribed)) && !undisputed.includes(each.value))
+    .filter((each) => isComparable(each) || isChange(each))
     .map(({ value }) => value.trim())
 }
 
-/** Describes what the pharmacy says against the prescriber: another dose, or a refusal to stop. */
+/** Describes what the pharmacy says against the prescriber: another dosage, or a refusal to stop. */
 function describeDisputes(order: Resource, claims: readonly Claim[], status: string): string[] {
-  const doses = new Set(findDisputedDoses(order, claims))
-  const disputes = [...doses].map((dose) => `another department gives the dose as ${dose}.`)
+  const charted = dosageClaims(order)
+  const disputes = DOSAGE_FACTS.flatMap((fact) =>
+    [...new Set(findDisputed(fact, charted[fact] ?? [], claims))].map(
+      (value) => `another department gives the ${fact} as ${value}.`,
+    ),
+  )
   const request = latestClaim(claimsAbout(claims, 'status').filter(({ value }) => value === status))
   const isUnheeded = request && status !== 'active' && isRefused(request, claims)
   if (isUnheeded) disputes.push('the pharmacy could not stop this drug.')

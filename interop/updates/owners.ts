@@ -7,9 +7,10 @@
  */
 import { textAt } from '../../clinical/json.ts'
 import { authorityOverRecord, AUTHORITY, withClaims } from './claims.ts'
+import { dosageClaims } from './dosage-claims.ts'
 import { typeOf } from './elements.ts'
 import { allergyClaims, diagnosisClaims, deriveAllergy, deriveDiagnosis } from './entries.ts'
-import { doseClaims, orderClaims, authorityOverOrder, deriveOrder } from './order-status.ts'
+import { orderClaims, authorityOverOrder, deriveOrder } from './order-status.ts'
 import type { Claim, Stamp, State, Stated } from './state.ts'
 import { isFinal, newest, rankOf, type Version } from './versions.ts'
 import type { Resource } from './view.ts'
@@ -37,7 +38,7 @@ const RESULT_RULE: Rule = {
 }
 /** An order belongs to its placer. */
 const ORDER_RULE: Rule = {
-  claims: doseClaims,
+  claims: dosageClaims,
   inherited: orderClaims,
   standing: authorityOverOrder,
   derive: deriveOrder,

@@ -7,7 +7,7 @@ import { hasFlag, read, type RecordFacts } from '../../clinical/facts.ts'
 import type { ReadOptions } from '../../clinical/flags.ts'
 import { distinct, isObject, textAt, valuesAt } from '../../clinical/json.ts'
 import { DETAILS, DIFFERS, disagree } from '../../clinical/patient.ts'
-import { isDoubtedOrder } from '../../clinical/summary/doubted-orders.ts'
+import { disputesOf, isDoubtedOrder } from '../../clinical/summary/doubted-orders.ts'
 import { firstOfEach, displayName } from '../../clinical/summary/lines.ts'
 import { isBloodGroup, findConflictingResults } from '../../clinical/summary/results.ts'
 import { readAll, buildSummary } from '../../clinical/summary/summarize.ts'
@@ -46,7 +46,7 @@ export interface Conflict {
 
 interface Finding extends Omit<Conflict, 'references'> {
   readonly records: readonly Recorded[]
-  /** Whether it is about an order that an update may have missed. */
+  /** Whether it is about an order that an update may have missed, or that departments dispute. */
   readonly isMarked?: boolean
 }
 type Recorded = Pick<RecordFacts, 'source' | 'record'>
@@ -160,7 +160,7 @@ function summaryFindings({ conflicts }: Summary, readings: readonly RecordFacts[
       return [{ kind: 'allergy', records, message: `${headline}${statements}.` }]
     }
     const isDrug = records.some((each) => each.kind === 'medicines')
-    const isMarked = records.some(({ json }) => isDoubtedOrder(json))
+    const isMarked = records.some(({ json }) => isDoubtedOrder(json) || disputesOf(json).length > 0)
     return [{ kind: isDrug ? 'medication' : 'status', records, isMarked, message: `${text}.` }]
   })
 }

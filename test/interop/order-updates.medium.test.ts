@@ -3,6 +3,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { lastDayOf } from '../../clinical/course.ts'
 import { summarize } from '../../clinical/summary/summarize.ts'
+import { convertMessage } from '../../interop/hl7v2/convert.ts'
 import { releasedForms } from '../../interop/updates/identity-form.ts'
 import { findConflicts } from '../../interop/validation/conflicts.ts'
 import { loadValidator } from '../../interop/validation/validate.ts'
@@ -39,6 +40,8 @@ const test = (sender, hour, control, name, number = '5001'): string =>
   message('ORM^O01', sender, hour, orc(control, number, hour), `OBR|1|${number}||${name}`)
 const bare = (sender, hour, control, number = '5001'): string =>
   message('ORM^O01', sender, hour, orc(control, number, hour))
+const given = (control: string, more = {}): string =>
+  message('RAS^O17', EHR, 3, orc(control, '5001', 3, more), `RXA|0|1|${at(3)}||${WARFARIN}|5|mg`)
 
 async function chartOf(messages: readonly string[]): Promise<MemoryChart> {
   const chart = new MemoryChart()
@@ -167,6 +170,8 @@ const STORIES: [name: string, messages: string[], statuses: string[]][] = [
     [ORDERED, drug(PHARMACY, 3, 'OD').replace('RDE^O11', 'RDS^O13')],
     ['stopped'],
   ],
+  ['a dose discontinues the order', [ORDERED, given('DC')], ['stopped']],
+  ['a dose says that it is discontinued', [ORDERED, given('RE', { 5: 'DC' })], ['stopped']],
 ]
 
 t.test('each story ends alike in both orders, and a mark is a conflict', async (t) => {
@@ -185,6 +190,59 @@ t.test('each story ends alike in both orders, and a mark is a conflict', async (
       for (const each of messages) t.same((await chart.send(each)).resources, [], `${name}: resent`)
     }
   }
+})
+
+t.test("another department's change of a dosage is a conflict until the order ends", async (t) => {
+  const placed = `${ORDERED}\rTQ1|1||QD\rRXR|PO`
+  const cases: [control: string, segments: string, expected?: RegExp][] = [
+    ['XX', `TQ1|1||QD|||||${at(3)}`, /the end as 2024-03-01/],
+    ['XO', `TQ1|1|||||||${at(3)}`, /the end as 2024-03-01/],
+    ['XO', 'TQ1|1||Q1W', /once a day.*the schedule as once a week/],
+    ['SC', 'TQ1|1||QD~PRN', /the schedule as once a day, as needed/],
+    ['XX', 'TQ1|1||77&Mondays&L', /the schedule as Mondays/],
+    ['XX', 'TQ1|1||QD|||3^d', /the end as for 3 days/],
+    ['XX', 'TQ1|1||QD||||||||skip Sundays', /the instructions as skip Sundays/],
+    ['XX', 'RXR|IV', /the route as IV/],
+    ['XX', 'TQ1|1||Q24H|1800\rRXR|PO'],
+    ['OK', 'TQ1|1||QD||||||||Take 1 tablet daily\rRXR|ORAL'],
+  ]
+  for (const [control, segments, expected] of cases) {
+    const story = [placed, `${drug(PHARMACY, 3, control)}\r${segments}`]
+    for (const messages of [story, story.toReversed()]) {
+      const chart = await chartOf(messages)
+      const { conflicts, reported } = readAt(chart, 9)
+      t.same([conflicts.length, reported.length], expected ? [1, 1] : [0, 0], describe(messages))
+      if (expected) t.match(conflicts[0]?.text, expected)
+      for (const each of messages) t.same((await chart.send(each)).resources, [], 'resent')
+      await chart.send(drug(EHR, 4, 'DC'))
+      t.same(readAt(chart, 9).conflicts, [])
+    }
+  }
+})
+
+t.test('the first schedule of an encoded order does not dispute a later one', async (t) => {
+  const encoded = (hour: number, control: string, rest: string): string =>
+    message('RDE^O11', EHR, hour, orc(control, '5001', hour), `RXE||${WARFARIN}|5||mg${rest}`)
+  const countAfter = async (...later: string[]): Promise<number> =>
+    readAt(await chartOf([encoded(2, 'NW', '\rTQ1|1||QD'), ...later]), 9).conflicts.length
+  const weekly = encoded(3, 'XO', '\rTQ1|1||Q1W')
+  t.equal(await countAfter(encoded(3, 'XO', '||^as the clinic says')), 0)
+  t.equal(await countAfter(weekly, `${drug(PHARMACY, 4, 'OK')}\rTQ1|1||QD`), 0)
+})
+
+t.test('the sender is warned of an update that changes no order', async (t) => {
+  const warningsOf = async (update: string): Promise<readonly string[]> =>
+    (await new MemoryChart().send(ORDERED, update)).warnings
+  t.match(await warningsOf(bare(PHARMACY, 3, 'DC', 'ORD5001')), [/the chart does not have/])
+  t.same(await warningsOf(bare(EHR, 3, 'DC')), [])
+  const { conversions } = convertMessage(Buffer.from(given('HD')))
+  t.match(conversions[0]!.warnings.join(), /only to discontinue it/)
+})
+
+t.test('the original of a dose with a stop reduces to one that lists only the dose', async (t) => {
+  const [original] = (await chartOf([given('DC')])).list('DocumentReference')
+  t.equal(original.context.related.length, 2)
+  t.match(releasedForms(original).get('0.5.0'), { context: { related: { length: 1 } } })
 })
 
 t.test('a stop that lies ahead ends the drug only then', async (t) => {

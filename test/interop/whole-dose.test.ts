@@ -71,6 +71,12 @@ const CASES = [
   ['TQ1', { 3: 'QD^DW^20240304^20240304' }, INCOMPLETE],
   ['TQ1', { 3: 'QD^^^^^^^AC^30^min' }, INCOMPLETE],
   ['TQ1', { 4: '0900~9pm' }, INCOMPLETE],
+  ['TQ1', { 3: '', 4: '0900' }, /at 09:00, no frequency stated$/],
+  ['TQ1', { 3: '', 4: '0900', 11: 'with food' }, /no frequency stated outside the text/],
+  ['TQ1', { 3: 'BID', 4: '0800~1400~2000' }, /the times do not fit the frequency/],
+  ['TQ1', { 3: 'Q8H', 4: '0600~1400~2200' }, /22:00$/],
+  ['TQ1', { 3: 'QJ1', 4: '0900' }, /once a week on Monday at 09:00/],
+  ['TQ1', { 3: 'Q2J37' }, /twice every 2 weeks on Wednesday, Sunday/],
   ['TQ1', { 5: '6^h' }, /every 6 hours/],
   ['TQ1', { 5: '6^h~18^h' }, INCOMPLETE],
   ['TQ1', { 6: '3^d' }, /for 3 days/],
@@ -206,6 +212,25 @@ t.test('a change keeps the details that it does not replace', async (t) => {
     ],
   ])
     await expectAfterChange(t, placed, change, line)
+})
+
+t.test('a change without a pattern keeps the frequency, or says that it has none', async (t) => {
+  const weekly = { 3: 'Q1W', 4: '0900' }
+  const incomplete = 'incomplete: the original message says more'
+  for (const [placed, change, line] of [
+    [weekly, { 4: '2000' }, 'once a week at 20:00'],
+    [weekly, { 8: '20240601' }, 'once a week at 09:00'],
+    [weekly, { 14: '4' }, 'once a week at 09:00 (4 doses in all)'],
+    [{ 3: '77&Mondays&L' }, { 4: '2000' }, 'Mondays at 20:00'],
+    [{ 3: 'Q1W~PRN', 6: '4^wk' }, { 4: '2000' }, 'once a week at 20:00 for 4 weeks, as needed'],
+    [{ 3: 'Q1W', 6: '4^wk' }, { 7: '20240302' }, `once a week, ${incomplete}`],
+    [{ 11: 'except Sundays' }, { 4: '2000' }, `once a day at 20:00, ${incomplete}`],
+    [weekly, { 3: '""', 4: '2000' }, 'at 20:00, no frequency stated'],
+    [{ 3: '', 4: '0900' }, { 3: 'Q1W' }, 'once a week'],
+  ]) {
+    const order = messageOf({ ORC: {}, RXE: {}, TQ1: placed })
+    await expectAfterChange(t, order, { RXE: {}, TQ1: { 3: '', ...change } }, `1 TAB ${line}`)
+  }
 })
 
 t.test("a schedule's daily total and a mixture's strengths do not outlive them", async (t) => {
