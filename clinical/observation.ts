@@ -63,6 +63,9 @@ const extensionOf = (element: unknown, url: string): unknown =>
 
 const stateOf = ({ meta }: Json): string => textAt(extensionOf(meta, UPDATE_STATE), 'valueString')
 
+/** Whether an Observation was withdrawn because its organism got another name. */
+export const isOfFormerOrganism = (json: Json): boolean => stateOf(json).includes('"statusBefore":')
+
 /** Whether an Observation was made from a numbered OBX segment. */
 export const isFromMessage = (json: Json): boolean => stateOf(json).includes('"setId":')
 

@@ -23,6 +23,7 @@ import { findIsolates, isComponent, isInDoubt, type Isolate } from './isolates.t
 import { buildFact, firstOfEach, flagWords, recordLine, whenWords } from './lines.ts'
 import type { SummaryPart } from './parts.ts'
 import type { Culture, Fact, Result, Susceptibility } from './types.ts'
+import { findUnconfirmed } from './unconfirmed.ts'
 
 const words = text.results
 
@@ -128,12 +129,13 @@ function listSusceptibilities(isolate: Isolate): Susceptibility[] {
 /**
  * Builds the line of one isolate from its records that are not void. The first of them, the lead,
  * gives the date and the specimen. `otherOrganisms` names the organisms that the same source found
- * at the same time.
+ * at the same time. `unconfirmed` tells of the results for its former names.
  */
 function buildCultureLine(
   isolate: Isolate,
   validRecords: RecordFacts[],
   otherOrganisms: string[],
+  unconfirmed: readonly string[],
   family: ResultTree,
 ): Culture {
   const lead = validRecords[0]!
@@ -150,6 +152,7 @@ function buildCultureLine(
     Boolean(json!['component']) && isCulture(json!)
   const details = isolate.details.filter((each) => !isVoid(each) && !isShownByComponents(each))
   const remarks = distinct([
+    ...unconfirmed,
     ...(organismName === '' ? hintsAtOrganism(isolate, lead, otherOrganisms) : []),
     ...details.map(({ title, value }) => `${title}: ${value}`),
     ...quoteComments(isolate, organismName, validRecords, lineage),
@@ -191,6 +194,7 @@ export function summarizeCultures(
   const momentOf = (each?: RecordFacts): string =>
     each === undefined || isVoid(each) ? '' : each.source + each.date
   const byMoment = groupBy(isolates, ({ organism }) => momentOf(organism))
+  const unconfirmed = findUnconfirmed(isolates, family)
   const organismsByRecord = new Map<RecordFacts, string[]>()
   const lines: Culture[] = []
   const past: Fact[] = []
@@ -201,12 +205,19 @@ export function summarizeCultures(
     const otherOrganisms = textsAt(byMoment.get(momentOf(validRecords[0])), 'name')
     const line =
       validRecords.length > 0
-        ? buildCultureLine(isolate, validRecords, distinct(otherOrganisms), family)
+        ? buildCultureLine(
+            isolate,
+            validRecords,
+            distinct(otherOrganisms),
+            unconfirmed.get(isolate) ?? [],
+            family,
+          )
         : undefined
     if (line) lines.push(line)
+    const organism = line?.name === words.noOrganism ? '' : textAt(line, 'name')
     for (const each of coveredRecords(isolate, family)) {
       const earlier = organismsByRecord.get(each) ?? []
-      organismsByRecord.set(each, distinct([...earlier, textAt(line, 'name')]))
+      organismsByRecord.set(each, distinct([...earlier, organism]))
     }
   }
   lines.sort((a, b) => compare(instantOf(b.date), instantOf(a.date)) || compare(a.text, b.text))

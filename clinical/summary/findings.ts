@@ -12,6 +12,7 @@ import {
   statedStudyKind,
   type StudyKind,
 } from '../report-kinds.ts'
+import { fluidsIn, namesBlood } from '../specimen-names.ts'
 import { testOfTerm } from '../terminology/tests.ts'
 import { codeTokens, quantityOf } from '../units/quantities.ts'
 import { conceptWords, unitWords } from '../values.ts'
@@ -33,7 +34,7 @@ const PROSE = /\n|^(?:\S+\s+){7}/
 const LESION_MEASURE =
   /size|dimension|diameter|length|width|depth|thickness|distance|lesion|nodule|tumou?r|\bmass\b|shift|stenosis|rads\b|\bdose\b|\bDLP\b|CTDI/i
 /** The chambers of the heart are the same in each study. */
-const OF_THE_HEART = /ventric|atri|\b[LR][VA]|aortic root|sept(?:um|al)/i
+export const OF_THE_HEART = /ventric|atri|\b[LR][VA]|aortic root|sept(?:um|al)/i
 /** A report with more names than this is a form, such as a nurse's assessment. */
 const NARRATIVE_NAMES_MAX = 3
 const NARRATIVE_NAME = /\b(?:report|narrative)\b/i
@@ -48,12 +49,14 @@ const hasCategory = ({ json }: RecordFacts, pattern: RegExp): boolean =>
 const hasLoinc = ({ concept }: RecordFacts): boolean =>
   textsAt(concept, 'coding.system').includes('http://loinc.org')
 
-const isKnownTest = ({ kind, title, concept, json }: RecordFacts): boolean =>
+export const isAtBedside = (record: RecordFacts): boolean => hasCategory(record, AT_BEDSIDE)
+
+export const isKnownTest = ({ kind, title, concept, json }: RecordFacts): boolean =>
   kind === 'vitals' ||
   [title, ...codeTokens(concept)].some((term) => testOfTerm(term) !== undefined) ||
   Object.keys(bloodGroup(json!)).length > 0
 
-const isNumber = ({ json }: RecordFacts): boolean =>
+export const isNumber = ({ json }: RecordFacts): boolean =>
   'valueQuantity' in json! || quantityOf(json!)['value'] !== undefined
 
 const kindsByTree = new WeakMap<ResultTree, Map<RecordFacts, StudyKind | undefined>>()
@@ -71,7 +74,7 @@ function isNarrative(head: RecordFacts, family: ResultTree): boolean {
   const lines = family.members(head)
   const isFreeText = (line: RecordFacts): boolean =>
     'valueString' in line.json! &&
-    !(hasLoinc(line) || hasCategory(line, AT_BEDSIDE) || isKnownTest(line)) &&
+    !(hasLoinc(line) || isAtBedside(line) || isKnownTest(line)) &&
     !ANSWER.test(line.value)
   const names = new Set(lines.map(({ title }) => title))
   return names.size > 0 && names.size <= NARRATIVE_NAMES_MAX && lines.every(isFreeText)
@@ -81,6 +84,8 @@ function kindByLines(head: RecordFacts, family: ResultTree): StudyKind | undefin
   const lines = family.members(head)
   if (lines.some((each) => hasCategory(each, /^imaging$/))) return 'imaging'
   if (lines.some(isCultureOrStain)) return 'microbiology'
+  if (lines.length > 0 && lines.every((each) => statedStudyKind(each) === 'pathology'))
+    return 'pathology'
   const hasDepartment = hasCategory(head, /^(?!(?:UNK|unknown|OTH)$)/)
   if (!hasDepartment && isNarrative(head, family)) return 'imaging'
   // A panel of tests may have an impression too, and its tests stay tests.
@@ -105,7 +110,7 @@ function isFindingOf(line: RecordFacts, { head, kind }: Study, family: ResultTre
   if (shapesOf(family).groupedLines.has(line)) return true
   if (isNumber(line)) return isMeasureOfStudy(line, kind)
   if (kind === 'imaging' || kind === 'pathology' || isCultureOrStain(line)) return true
-  if (hasCategory(line, AT_BEDSIDE)) return false
+  if (isAtBedside(line)) return false
   if (hasGeneralName(line) || NARRATIVE_NAME.test(line.title)) return true
   if (hasLoinc(line)) return false
   if (isNarrative(head, family)) return true
@@ -159,6 +164,12 @@ export function reportNameOf(result: RecordFacts, family: ResultTree): string {
   if (head === undefined || head.title === head.type) return ''
   // A number under one local name is one test in any panel, and keeps its trend.
   const isShared = !isNumber(result) && shapesOf(family).sharedLines.has(result)
-  const isGeneral = !hasLoinc(result) && (isShared || hasGeneralName(result))
+  // Many LOINC codes hold for any specimen, which only the order then names.
+  const mayBeOfAnySpecimen = (): boolean =>
+    !(isKnownTest(result) || isAtBedside(result) || namesBlood(result.title)) &&
+    fluidsIn(result.title).every((each) => each === 'fluid')
+  const isGeneral = hasLoinc(result)
+    ? isShared && mayBeOfAnySpecimen()
+    : isShared || hasGeneralName(result)
   return isGeneral || studyOf(result, family) ? head.title : ''
 }

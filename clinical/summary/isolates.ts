@@ -92,7 +92,7 @@ function addComponentsToTree(culture: RecordFacts, family: ResultTree): RecordFa
 }
 
 /** Lists what can tie a record to its organism, closest first: ancestors, specimens and order numbers. */
-function sharedContexts(record: RecordFacts, family: ResultTree): unknown[] {
+export function sharedContexts(record: RecordFacts, family: ResultTree): unknown[] {
   const lineage = family.lineage(record)
   const reports = lineage.filter(listsResults)
   const orderNumbers = [
@@ -140,7 +140,10 @@ const mayBeSusceptibility = ({ json, title }: RecordFacts): boolean =>
   (ANTIMICROBIAL.test(title) && !/level|trough|peak|serum/i.test(title))
 
 /** Lists, for each of the `sharedContexts`, the isolates whose organism has it. */
-function indexByContext(isolates: Iterable<Isolate>, family: ResultTree): Map<unknown, Isolate[]> {
+export function indexByContext(
+  isolates: Iterable<Isolate>,
+  family: ResultTree,
+): Map<unknown, Isolate[]> {
   const byContext = new Map<unknown, Isolate[]>()
   for (const isolate of isolates)
     for (const context of new Set(sharedContexts(isolate.organism!, family))) {

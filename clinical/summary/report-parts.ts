@@ -24,6 +24,9 @@ interface Part {
   readonly words: string
 }
 
+/** The heading under which a report that is one text concludes. */
+const CONCLUDING_HEADING = /(?<!(?:clinical|prior|previous) )\b(?:impression|conclusion)s?:/i
+
 export const oneLine = (words: string): string => words.replaceAll(/\s+/g, ' ').trim()
 
 /** Names a record's specimen and site. */
@@ -101,6 +104,16 @@ function describeLines(
   })
 }
 
+/** Divides the parts of a report in which no line concludes. A single text may do so under a heading. */
+function divideAtHeading(parts: string[]): { concluding: string[]; other: string[] } {
+  const [whole = ''] = parts
+  const at = parts.length === 1 ? whole.search(CONCLUDING_HEADING) : -1
+  // An addendum at the top may overrule the impression.
+  if (at <= 0 || /addend|correct|amend/i.test(whole.slice(0, at)))
+    return { concluding: [], other: parts }
+  return { concluding: [whole.slice(at)], other: [whole.slice(0, at).trim()] }
+}
+
 /**
  * Divides a study's findings into those that conclude, with their sites, and the rest. If the report
  * repeats a name, its order may be all that ties one line to another, so it is not divided.
@@ -112,7 +125,7 @@ export function describeFindings(
 ): { concluding: string[]; other: string[] } {
   const parts = gather(describeLines(head, inReportOrder(head, findings, family), family), 0)
   const wordsOf = (some: readonly Part[]): string[] => some.map(({ words }) => words)
-  if (!findings.some(isConclusion)) return { concluding: [], other: wordsOf(parts) }
+  if (!findings.some(isConclusion)) return divideAtHeading(wordsOf(parts))
   const repeatsName = distinct(textsAt(findings, 'title')).length < findings.length
   const concludes = ({ records }: Part): boolean =>
     repeatsName || records.some((each) => isConclusion(each) || isSubjectLine(each))

@@ -11,6 +11,7 @@ import { text } from '../words/words.ts'
 import type { ResultTree } from './family.ts'
 import { reportNameOf } from './findings.ts'
 import { flagWords, nameKey } from './lines.ts'
+import { placeOf } from './places.ts'
 import type { Result } from './types.ts'
 
 /** All results of one test, which make one line, one graph and one row of a table. */
@@ -193,19 +194,22 @@ function identifyVariant(all: readonly RecordFacts[], family: ResultTree): TestV
   const subjects = [fluid, site].filter((each) => lacksPhrase(reportName, each))
   const qualifiers = [reportName, ...subjects].filter((each) => lacksPhrase(title, each))
   const extraQualifiers = test ? qualifiersBeyond(test, title, fluid, isVital) : qualifiers
+  const place = placeOf(one, fluid, family)
+  const placeNames = place && lacksPhrase(reportName, place.name) ? [place.name] : []
   const reporter = reporterOf(one)
-  const isPlainTest = extraQualifiers.length === 0 && reporter.length === 0
+  const isPlainTest = extraQualifiers.length === 0 && !place && reporter.length === 0
   const section = terms.filter((term) => term.startsWith('urn:stele:hl7v2:section'))
   const otherTerms = terms.filter((term) => !standardTerms.includes(term))
   return {
     all,
-    qualifiers: [...qualifiers, ...reporter],
+    qualifiers: [...qualifiers, ...placeNames, ...reporter],
     // A report may have the code of its only result, so the type keeps the two apart.
     scope: [
       type,
       otherSubjectWords(one),
       findingOf(one),
       extraQualifiers.map(folded),
+      ...(place ? [place.key] : []),
       section,
       ...reporter,
     ].join('\n'),
@@ -256,13 +260,15 @@ function buildLabels(
 function variantKey(result: RecordFacts, family: ResultTree): string {
   const { source, type, kind, title, record, concept, json } = result
   const site = json!['bodySite'] && conceptOrCode(json!['bodySite'])
+  const fluid = findFluid(result, family)
   const context = [
     source,
     type,
     kind,
     otherSubjectWords(result),
     findingOf(result),
-    findFluid(result, family),
+    fluid,
+    placeOf(result, fluid, family)?.name,
     site,
     reportNameOf(result, family),
     ...reporterOf(result),

@@ -24,6 +24,8 @@ export const results = {
   beside: (names: string[]): string => `found at the same time: ${names.join(', ')}`,
   grew: (when: string, names: string[]): string =>
     `a culture of ${when} found: ${names.join(', ')}`,
+  unconfirmed: (name: string, resistances: string[]): string =>
+    `earlier results${resistances.length > 0 ? `, with resistance (${resistances.join(', ')}),` : ''} were reported for “${name}” and are not confirmed`,
   onlyFile: 'The findings are in an attached file',
   hasCorrection: 'A corrected report exists',
   alsoFile: 'the report has an attached file',

@@ -33,6 +33,7 @@ import { dropPreliminaries } from './preliminaries.ts'
 import { unlistRetired, updateResultList } from './result-list.ts'
 import { findLegacyResults } from './results.ts'
 import { digestOf, stateOf, type Claim, type Stamp } from './state.ts'
+import { dropOfFormerSubjects } from './subjects.ts'
 import { dropOlderTexts } from './texts.ts'
 import { compareStamps, isFinal, isVoid, RANK, rankOf } from './versions.ts'
 import type { Resource } from './view.ts'
@@ -231,6 +232,7 @@ export async function propagateToMembers(
   await updateResultList(draft, item, stored, members)
   await dropOlderTexts(draft, members, await findLegacyResults(draft, stored))
   await dropPreliminaries(draft, item, members)
+  await dropOfFormerSubjects(draft, stored, members)
   return unlistRetired(draft, draft.current(stored), members)
 }
 

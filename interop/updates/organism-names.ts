@@ -1,14 +1,18 @@
-/** Compares the names of organisms, which laboratories abbreviate, and send along with a count. */
+/** Recognizes organisms, and the results that hold only for one. */
 import { textAt } from '../../clinical/json.ts'
 import { ANTIMICROBIAL, MICROBE, susceptibilityCategoryOf } from '../../clinical/microbiology.ts'
 import { codeOf, wordsOf } from './elements.ts'
 import type { Resource } from './view.ts'
 
-/** Words that say how much has grown, or how sure the laboratory is, and not what it is. */
-const NO_PART_OF_NAME =
-  /^(?:cfu|col|colony|colonies|per|ml|greater|less|more|than|to|of|growth|heavy|moderate|light|scanty?|few|rare|many|isolated?|organism|presumptive|probable|confirmed|spp?|species)$/
 /** A genus, or its initial, and a species. */
 const BINOMIAL = /^[A-Z](?:[a-z]+|\.) [a-z]{3,}$/
+/** The resistances that an organism's name may state, each with the drugs that it rules out. */
+const NAMED_RESISTANCES: readonly (readonly [name: RegExp, drug: RegExp])[] = [
+  [/\bMRS[AE]\b|(?:methicillin|oxacillin)\W+resist/i, /cill?in|\bce(?:f|ph)(?!taro|tobi)|penem/i],
+  [/\bVR(?:E|SA)\b|vancomycin\W+resist/i, /vancom/i],
+  [/\bESBL\b|extended.spectrum/i, /cill?in|\bce(?:f|ph)|aztreonam/i],
+  [/\b(?:C[RP]E|KPC|NDM)\b|carbapenem/i, /cill?in|\bce(?:f|ph)|penem/i],
+]
 
 /** Whether a result's code says that its value is an organism, and it has one. */
 export function namesOrganism(result: Resource): boolean {
@@ -37,28 +41,12 @@ export function dependsOnOrganism(child: Resource, name: string): boolean {
 /** Cuts an organism's words to the length that its susceptibilities repeat. */
 export const nameIn = (result: Resource): string => wordsOf(result).slice(0, 200)
 
-function partsOf(name: string): string[] {
-  const words = name.toLowerCase().match(/[\p{L}\d]+/gu) ?? []
-  const parts = words.filter((each) => /^\p{L}/u.test(each) && !NO_PART_OF_NAME.test(each))
-  // A name that is only a number, such as a code without its text, is compared as it is.
-  return parts.length > 0 ? parts : words
-}
-
-const isOneGenus = (a = '', b = ''): boolean => a.startsWith(b) || b.startsWith(a)
-
-/** Whether two names differ only in an amount, or in how the genus of a species is abbreviated. */
-export function isSameOrganism(a: string, b: string): boolean {
-  const [genus, ...rest] = partsOf(a)
-  const [otherGenus, ...otherRest] = partsOf(b)
-  if (rest.join() !== otherRest.join()) return false
-  return rest.length > 0 ? isOneGenus(genus, otherGenus) : genus === otherGenus
-}
-
-/** Whether one name only says more than the other, as "Staph aureus (MRSA)" does. */
-export function mayBeSameOrganism(a: string, b: string): boolean {
-  const [shorter, longer] = [partsOf(a), partsOf(b)].sort((x, y) => x.length - y.length)
-  const [genus, ...rest] = shorter!
-  if (genus === undefined) return false
-  const hasGenus = longer!.includes(genus) || isOneGenus(genus, longer![0])
-  return hasGenus && rest.every((each) => longer!.includes(each))
+/** Whether `name` states a resistance that a susceptible result, reported for `former`, contradicts. */
+export function isOvertakenBy(name: string, child: Resource, former: string): boolean {
+  if (susceptibilityCategoryOf(child) !== 'S') return false
+  const title = `${codeOf(child)} ${textAt(child, 'code.text')}`
+  const affirmed = name.replaceAll(/\bno[nt]?\W+\w+|\w+\W+(?:negative|not detected)/gi, '')
+  return NAMED_RESISTANCES.some(
+    ([mark, drug]) => mark.test(affirmed) && !mark.test(former) && drug.test(title),
+  )
 }

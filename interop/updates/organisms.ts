@@ -7,6 +7,7 @@
  * it last had another name, and since when it has had the present one.
  */
 import { textAt } from '../../clinical/json.ts'
+import { isSameOrganism, mayBeSameOrganism } from '../../clinical/same-organism.ts'
 import type { ChartDraft } from './draft.ts'
 import { citedIds, idOf, isEqual } from './elements.ts'
 import type { Item } from './item.ts'
@@ -14,9 +15,8 @@ import { lastWriterStamp } from './merge.ts'
 import {
   dependsOnOrganism,
   isOrganism,
-  isSameOrganism,
+  isOvertakenBy,
   looksLikeOrganism,
-  mayBeSameOrganism,
   nameIn,
 } from './organism-names.ts'
 import { stateOf, withState, type Stamp, type State } from './state.ts'
@@ -152,8 +152,11 @@ function judgeBelonging(child: Resource, parent: Resource): Belonging {
   const name = storedName(child)
   // A test that follows from another kind of result, such as a number, belongs to any version of it.
   if (!(isRenamed || isOrganism(parent)) || !dependsOnOrganism(child, name)) return 'present'
-  if (name && isSameOrganism(name, nameIn(parent))) return 'present'
   const ms = reportedMs(child)
+  if (name && isSameOrganism(name, nameIn(parent)))
+    return ms < reportedMs(parent) && isOvertakenBy(nameIn(parent), child, name)
+      ? 'former'
+      : 'present'
   if (isRenamed && (ms <= formerNameMs || ms < namedMs)) return 'former'
   return !name || mayBeSameOrganism(name, nameIn(parent)) ? 'present' : 'other'
 }

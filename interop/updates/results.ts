@@ -29,6 +29,7 @@ import { EQUALS_MAX, pairEquals, pairSections, pairWith } from './result-pairs.t
 import { findRivals, separateRival, withdrawReplacedRivals } from './rivals.ts'
 import { hasOwnTime, isChange, relate } from './series.ts'
 import { digestOf, stateOf, withState } from './state.ts'
+import { separateSubjects } from './subjects.ts'
 import { matchTexts } from './texts.ts'
 import { RANK, rankOf, reopens } from './versions.ts'
 import type { Resource } from './view.ts'
@@ -79,6 +80,7 @@ export async function matchResults(
   items = await matchByCodeAndTime(draft, items, parent, legacy)
   items = matchLegacySections(draft, items, legacy)
   items = await matchTexts(draft, items, legacy)
+  if (parent?.stored) items = await separateSubjects(draft, parent.stored, items)
 
   const matched: Item[] = []
   for (const item of items) {
@@ -93,7 +95,7 @@ export async function matchResults(
 /** Decides how a matched result meets a record that says something else. */
 async function settleContradiction(draft: ChartDraft, item: Item): Promise<Item> {
   const order = compareAcrossOrganisms(item)
-  if (order < 0) return { ...item, isOverruled: true }
+  if (order < 0 || item.isOverruled) return { ...item, isOverruled: true }
   const rivals = await findRivals(draft, item)
   withdrawReplacedRivals(draft, item, rivals)
   if (order > 0 || item.startsAfresh) return { ...item, startsAfresh: true }

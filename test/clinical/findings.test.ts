@@ -324,3 +324,94 @@ t.test('repeats of one study fold neither another study nor an abnormal report a
     folded: daily.slice(7),
   })
 })
+
+t.test('a test of another specimen replaces nothing, if only its order names that', async (t) => {
+  for (const [code, ...orders] of [
+    ['16952-4^HSV1 DNA^LN', ['HSV PCR CSF', 'Detected'], ['HSV PCR skin', 'Not detected']],
+    ['35492-8^MRSA DNA^LN', ['MRSA PCR blood', 'Detected'], ['MRSA PCR nares', 'Not detected']],
+    ['16952-4^HSV1 DNA^LN', ['HSV Hirn', 'Detected'], ['HSV Lippe', 'Not detected']],
+    ['33716-2^Non-gyn cytology^LN', ['Pleural fluid', 'Malignant'], ['Urine', 'Negative']],
+    ['26464-8^Leukocytes^LN', ['Cell count CSF', '2500'], ['Cell count pleural', '7']],
+    [
+      '16112-5^Estrogen receptor^LN',
+      ['IHC left breast', 'Positive'],
+      ['IHC right breast', 'Negative'],
+    ],
+    ['ER^Receptor percent^L', ['IHC left breast', '90'], ['IHC right breast', '0']],
+  ]) {
+    const messages = orders.map(([name, value], n) => message(n + 1, name, [[code, value]]))
+    const { results } = summaryOf(await charted(...messages))
+    t.equal(results.length, 2, code)
+    for (const [name, value] of orders) {
+      const line = results.find((each) => each.name.includes(name))
+      t.ok(line?.value.includes(value) && !line.trend && !line.panel, name)
+    }
+  }
+})
+
+t.test('a test of one specimen keeps its trend under any order', async (t) => {
+  for (const [code, ...names] of [
+    ['2823-3^Potassium^LN', 'Renal panel', 'Arterial blood gas', 'Fluid balance', 'Left arm draw'],
+    ['2160-0^Creatinine^LN', 'Basic panel', 'Urine creatinine clearance'],
+    ['26464-8^Leukocytes^LN', 'Cell count CSF', 'Spinal fluid panel'],
+    ['X^Zinc^L', 'Blood metals', 'Liver panel'],
+  ]) {
+    const messages = names.map((name, n) => message(n + 1, name, [[code, `${n + 3}`]]))
+    t.match(
+      summaryOf(await charted(...messages)).results,
+      { length: 1, 0: { trend: 'rising' } },
+      code,
+    )
+  }
+})
+
+t.test("a culture tells of the results for its organism's former name", async (t) => {
+  const isolate = (name, subId, ...drugs) => [
+    [ORGANISM[0], name, subId],
+    ...drugs.map(([drug, value]) => [`${drug}^${drug}^L`, value, subId]),
+  ]
+  const drugs = [
+    ['Meropenem', 'R'],
+    ['Amikacin', 'S'],
+  ]
+  async function culturesAfter(...lines) {
+    const all = await charted(
+      message(1, 'Blood culture', isolate('Gram negative rods', '1', ...drugs)),
+      message(1, 'Blood culture', lines, { status: 'C' }),
+    )
+    // A gateway serves each record under another id.
+    const served = all
+      .map((each) => each.id)
+      .reduce(
+        (json, id) => json.replaceAll(new RegExp(`(?<!parent\\W+)${id}`, 'g'), `x${id}`),
+        JSON.stringify(all),
+      )
+    return summaryOf(JSON.parse(served)).cultures.map(({ susceptibilities, remarks }) => [
+      susceptibilities.length,
+      ...remarks,
+    ])
+  }
+  t.same(await culturesAfter(ORGANISM), [
+    [
+      0,
+      'earlier results, with resistance (Meropenem), were reported for “Gram negative rods” and are not confirmed',
+    ],
+  ])
+  t.same(await culturesAfter(ORGANISM, ...isolate('Gram negative rods', '2', ...drugs)), [[2], [0]])
+})
+
+t.test('no culture is said to have found an organism that is not stated', async (t) => {
+  const lines = [
+    ['RES^Result^L', 'Enterococcus faecium', '1'],
+    ['X1^Ampicillin^L', 'Susceptible', '1'],
+  ]
+  const { results } = summaryOf(await charted(message(1, 'Blood culture', lines)))
+  t.notMatch(textsOf(results).join(), /found: Organism not stated/)
+})
+
+t.test('a report that is one text concludes with its impression', async (t) => {
+  const line = observation('CT abdomen', 'HISTORY: pain\nIMPRESSION:\n1. Aneurysm.', { id: 'o' })
+  t.match(summaryOf([line, report('CT abdomen', [line])]).reports, [
+    { conclusion: 'IMPRESSION: 1. Aneurysm.', remarks: ['HISTORY: pain'] },
+  ])
+})

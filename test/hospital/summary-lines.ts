@@ -10,6 +10,8 @@ const STOP = /\bstopped\b/i
 const DOUBT = 'Possible duplicate'
 const DATE = /\b20\d\d\b/
 const VISIT = /\b(?:visit|stay|admission)\b/i
+/** This remark names a former organism and its drugs, and says that neither holds. */
+const UNCONFIRMED = /earlier results[^;“]* were reported for “[^”]*” and are not confirmed/g
 
 function paragraphsOf({ entry }, title) {
   const section = entry[0].resource.section.find((each) => each.title === title)
@@ -56,7 +58,9 @@ function alertLines(text) {
 export function summaryLinesOf(bundle) {
   const alerts = paragraphsOf(bundle, 'Alerts')
   return [
-    ...paragraphsOf(bundle, 'Results').flatMap((text) => resultLines(text, alerts)),
+    ...paragraphsOf(bundle, 'Results').flatMap((text) =>
+      resultLines(text.replaceAll(UNCONFIRMED, ''), alerts),
+    ),
     ...paragraphsOf(bundle, 'Medicines').flatMap((text) => medicineLines(text, alerts)),
     ...alerts.flatMap(alertLines),
     ...paragraphsOf(bundle, 'Operations')

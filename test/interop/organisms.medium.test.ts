@@ -15,6 +15,7 @@ const RUNS = process.env['STELE_TEST_TIER'] === 'full' ? 200 : 25
 const FAECALIS = 'Enterococcus faecalis'
 const FAECIUM = 'Enterococcus faecium'
 const COLI = 'Escherichia coli'
+const AUREUS = 'Staphylococcus aureus'
 const DRUGS = ['Amikacin', 'Meropenem', 'Vancomycin']
 
 const isDrug = ({ code }): boolean => code.coding[0].code !== 'ORG'
@@ -136,7 +137,15 @@ t.test(
       [FAECALIS, FAECIUM, false],
       ['Staphylococcus species', 'Streptococcus species', false],
       ['Streptococcus group A', 'Streptococcus group B', false],
-      ['Staphylococcus aureus', 'Staphylococcus aureus (MRSA)', false],
+      [AUREUS, `${AUREUS} (MRSA)`, true],
+      [AUREUS, `${AUREUS} isolated from 2 of 2 bottles`, true],
+      ['S. aureus, see comment', `Methicillin resistant ${AUREUS}`, true],
+      [`${AUREUS} (MSSA)`, `${AUREUS} (MRSA)`, false],
+      [AUREUS, `Staphylococcus species, not ${AUREUS}`, false],
+      [AUREUS, `${AUREUS} ruled out`, false],
+      [FAECALIS, `${FAECALIS}/faecium`, false],
+      [COLI, `${COLI} and ${FAECIUM}`, false],
+      ['Gram negative rods', COLI, false],
       [COLI, 'No growth', false],
     ] as const
     for (const layout of LAYOUTS)
@@ -154,7 +163,17 @@ t.test(
   },
 )
 
-t.test('a withdrawn susceptibility names its own organism, and the sender is told', async (t) => {
+t.test('a name that adds a resistance withdraws only what contradicts it', async (t) => {
+  const first = version('same OBX-4', 2, 'F', AUREUS, 'Oxacillin', 'Vancomycin')
+  const second = version('same OBX-4', 3, 'C', `${AUREUS} (MRSA)`)
+  for (const messages of [
+    [...first, ...second],
+    [...second, ...first],
+  ])
+    t.same(linesOf(await chartOf(...messages, ...messages)), [`${AUREUS} (MRSA): Vancomycin`])
+})
+
+t.test('a withdrawn susceptibility names its own organism, and the rules warn', async (t) => {
   const chart = await chartOf(...version('same OBX-4', 2, 'F', FAECALIS, 'Amikacin'))
   const { warnings } = await chart.send(...version('same OBX-4', 3, 'C', FAECIUM))
   t.match(warnings.join(), /organism that has since been changed/)

@@ -88,6 +88,40 @@ t.test("a later word on one specimen leaves the other's", async (t) => {
       }
 })
 
+t.test("a line does not pass to the specimen that takes its group's number", async (t) => {
+  const margins: Line = ['MG^Margins^L', '1', 'Involved']
+  const first = [LEFT, CANCER, margins, RIGHT, BENIGN]
+  const swapped = first.map(([code, subId, words]): Line => [
+    code,
+    subId === '1' ? '2' : '1',
+    words,
+  ])
+  const detailed: Line = [SITE, '1', 'Left breast, upper outer']
+  const relabelled: Line = [SITE, '1', 'Left axilla']
+  for (const [change, expected] of [
+    [swapped, swapped],
+    [
+      [detailed, CANCER],
+      [detailed, ...first.slice(1)],
+    ],
+    [[relabelled], [relabelled, ...first.slice(1)]],
+  ]) {
+    const messages = [
+      report(2, 'F', first),
+      report(
+        3,
+        'C',
+        change.toSorted((a, b) => +a[1] - +b[1]),
+      ),
+    ]
+    for (const arrivals of [messages, messages.toReversed()]) {
+      const chart = await chartOf(...arrivals)
+      t.same(charted(chart).sort(), wordsOf(expected).sort())
+      for (const each of arrivals) t.same((await chart.send(each)).resources, [], 'a resend')
+    }
+  }
+})
+
 /** Stores a report as release 0.5.0 did, which joined the consecutive texts of one code. */
 async function releasedChart(): Promise<MemoryChart> {
   const join = (a: Line, b: Line): Line => [a[0], '1', `${a[2]}~${b[2]}`]
