@@ -9,7 +9,7 @@
  */
 import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
 import { newestOf, type Chart, type ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
-import { marksOf } from '../../primitives/calls/charts/link-tags.ts'
+import { marksOf, type Marks } from '../../primitives/calls/charts/link-tags.ts'
 import {
   citersOf,
   costOfLabels,
@@ -70,7 +70,7 @@ export class LinkJudge {
   readonly #judgeOf: (chart: LinkedChart) => ReturnType<LabelJudge>
   readonly #charts = new Map<string, LinkedChart>()
   readonly #outcomes = new Map<ChartEntry, Outcome>()
-  readonly #isMarked = memoize(isMarked)
+  readonly #marksOf = memoize<ChartEntry, Marks | undefined>(marksOf)
   readonly #accountsOf = memoize((subject: Uint8Array) =>
     mergeRowOf(this.#sources.reader, subject).group.map(({ account }) => account),
   )
@@ -102,8 +102,8 @@ export class LinkJudge {
   /** The verdict on an entry whose own labels give `verdict`. */
   limit(entry: ChartEntry, own: Verdict): Verdict {
     const verdict = entry === newestOf(entry) ? own : this.limitEarlier(entry, own)
-    if (verdict.ground === undefined || !isMarked(entry)) return verdict
-    const isSmall = (marksOf(entry)?.madeCount ?? 0) <= SMALL_ORIGINAL_MAX
+    if (verdict.ground === undefined || !this.#isMarked(entry)) return verdict
+    const isSmall = (this.#marksOf(entry)?.madeCount ?? 0) <= SMALL_ORIGINAL_MAX
     this.#workMax = WORK.max + (isSmall ? WORK.reserve : 0)
     try {
       const chart = this.#chartOf(this.#subject, indexOfEntry(entry))
@@ -148,10 +148,18 @@ export class LinkJudge {
 
   /** The entries whose change may close an entry that `limit` has left open. */
   reliedOn(entry: ChartEntry): Linked[] {
-    const found = new Set(this.#outcomes.get(entry)?.relied)
+    const outcome = this.#outcomes.get(entry)
+    if (outcome === undefined) return []
+    const found = new Set(outcome.relied)
     for (const each of found)
       for (const next of this.#outcomes.get(each.entry)?.relied ?? []) found.add(next)
     return [...found]
+  }
+
+  #isMarked(entry: ChartEntry): boolean {
+    const newest = newestOf(entry)
+    if (this.#marksOf(entry) !== undefined) return true
+    return newest !== entry && this.#marksOf(newest) !== undefined
   }
 
   /** An older version must also pass under the links of the newest, as under its labels. */
@@ -173,6 +181,8 @@ export class LinkJudge {
   }
 
   #asOriginal(original: Linked, own: Verdict, depth: number): Outcome {
+    const madeCount = this.#marksOf(original.entry)?.madeCount ?? 0
+    if (madeCount === 0) return UNLINKED
     const relied: Linked[] = []
     for (const made of madeFrom(original, this.#merged)) {
       const verdict = this.#verdictOn(made, depth)
@@ -180,23 +190,24 @@ export class LinkJudge {
       if (verdict.isOnlyAsCurrent) return closedBy(RESTRICTED)
       relied.push(made)
     }
-    const isWhole = relied.length === (marksOf(original.entry)?.madeCount ?? 0)
+    const isWhole = relied.length === madeCount
     // No label closes a record to the patient, so she needs no verdict on those that are not listed.
     return isWhole || own.cause === 'own' ? { closed: undefined, relied } : closedBy(NO_CONSENT)
   }
 
   #asCited(cited: Linked, own: Verdict, depth: number): Outcome {
+    const marks = this.#marksOf(cited.entry)
+    if (marks === undefined || marks.citedBy.length === 0) return UNLINKED
     let closed: Verdict | undefined
     for (const citer of citersOf(cited, this.#merged)) {
       const onCiter = this.#verdictOn(citer, depth)
       // A current medicine brings its drug with it, but no file.
-      const verdict =
-        onCiter.isOnlyAsCurrent && marksOf(cited.entry)?.needsCiter ? RESTRICTED : onCiter
+      const verdict = onCiter.isOnlyAsCurrent && marks.needsCiter ? RESTRICTED : onCiter
       if (verdict.ground !== undefined) return { closed: undefined, relied: [citer] }
       if (closed === undefined || closed === NOT_FOUND) closed = verdict
     }
     if (closed !== undefined) return closedBy(closed)
-    const isOpen = marksOf(cited.entry)?.needsCiter !== true || KEEPERS.includes(own.cause)
+    const isOpen = !marks.needsCiter || KEEPERS.includes(own.cause)
     return isOpen ? UNLINKED : closedBy(NO_CONSENT)
   }
 
@@ -239,9 +250,4 @@ export class LinkJudge {
     this.#sources.charge?.(units)
     this.#spend(units)
   }
-}
-
-function isMarked(entry: ChartEntry): boolean {
-  const newest = newestOf(entry)
-  return marksOf(entry) !== undefined || (newest !== entry && marksOf(newest) !== undefined)
 }

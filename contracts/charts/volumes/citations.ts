@@ -114,10 +114,11 @@ export function linkedIndex(
   }
 
   const versionAt = (key: Uint8Array, position: number): ChartEntry | undefined => {
-    if (progress.position > 0 && !found.has(bytesToText(key))) onRead?.(LOOKUP_COST)
-    const record = entries.byKey(key)
+    const name = bytesToText(key)
+    if (progress.position > 0 && !found.has(name)) onRead?.(LOOKUP_COST)
+    const record = entries.byKey(key, name)
     if (record === undefined) return undefined
-    found.add(bytesToText(key))
+    found.add(name)
     const { newest } = record
     payForRow(newest.position)
     if (newest.position <= position) return newest

@@ -37,8 +37,7 @@ export class IndexedEntries {
     this.hasWholeHistories = hasWholeHistories
   }
 
-  byKey(key: Uint8Array): IndexedRecord | undefined {
-    const name = bytesToText(key)
+  byKey(key: Uint8Array, name = bytesToText(key)): IndexedRecord | undefined {
     let record = this.#records.get(name)
     if (record !== undefined) return record
     const recent = this.index.recentVersions(key, name)

@@ -30,11 +30,19 @@ export function originalMark(count: number, listed: readonly Uint8Array[] = []):
   return linkTag('original', concatBytes(checksum, u32Bytes(count)))
 }
 
+/** Reads the count of an `originalMark`. A `subarray` would give the tag a buffer of its own. */
+function countIn(mark: Uint8Array): number {
+  let count = 0
+  for (let at = mark.length - 4; at < mark.length; at++) count = count * 256 + mark[at]!
+  return count
+}
+
 /** With no kind, whether it is a link tag of any. */
 export function isLinkTag(tag: Uint8Array, kind?: LinkKind): boolean {
   for (let at = 0; at < PREFIX.length; at++) if (tag[at] !== PREFIX.charCodeAt(at)) return false
-  const letters = kind === undefined ? Object.values(LETTERS) : [LETTERS[kind]]
-  return letters.some((letter) => tag[PREFIX.length] === letter.charCodeAt(0))
+  const letter = tag[PREFIX.length]
+  if (kind !== undefined) return letter === LETTERS[kind].charCodeAt(0)
+  return Object.values(LETTERS).some((each) => letter === each.charCodeAt(0))
 }
 
 export const tagsIn = ({ labels, at }: Labelled): Uint8Array[] =>
@@ -57,15 +65,16 @@ export const marksOf = ({ labels: { tags, indexes }, at }: Labelled): Marks | un
 /** The marks among the tags at these indexes; by default, among all. */
 export function marksIn(
   tags: readonly Uint8Array[],
-  indexes: Iterable<number> = tags.keys(),
+  indexes: readonly number[] = [...tags.keys()],
 ): Marks | undefined {
   let marks: { madeCount: number; citedBy: Uint8Array[]; needsCiter: boolean } | undefined
-  for (const index of indexes) {
-    const tag = tags[index]!
+  // The lists of the state are frozen, and V8 walks those much faster by index than with `of`.
+  for (let i = 0; i < indexes.length; i++) {
+    const tag = tags[indexes[i]!]!
     if (!isLinkTag(tag) || isLinkTag(tag, 'citation')) continue
     marks ??= { madeCount: 0, citedBy: [], needsCiter: false }
     if (isLinkTag(tag, 'original')) {
-      marks.madeCount += tag.subarray(-4).reduce((count, byte) => count * 256 + byte, 0)
+      marks.madeCount += countIn(tag)
     } else {
       marks.citedBy.push(linkTag('citation', tag.subarray(VALUE_AT)))
       marks.needsCiter ||= isLinkTag(tag, 'file')

@@ -49,9 +49,20 @@ export const hasTag = (labelled: Labelled, tag: Uint8Array): boolean =>
 
 const keysByPack = new WeakMap<PackChange, ReadonlySet<string>>()
 
-function keysIn(pack: PackChange): ReadonlySet<string> {
-  if (!keysByPack.has(pack)) keysByPack.set(pack, new Set(pack.labels.keys.map(bytesToText)))
-  return keysByPack.get(pack)!
+/** Comparing a tag with this many keys is cheaper than making text of it. */
+const FEW_KEYS = 8
+
+/** Returns a test of whether a tag is the key of an entry of the pack. */
+function keyTestFor(pack: PackChange): (tag: Uint8Array) => boolean {
+  const { keys } = pack.labels
+  if (keys.length <= FEW_KEYS) {
+    // V8 walks the copy faster than the frozen list.
+    const few = [...keys]
+    return (tag) => few.some((key) => equalBytes(key, tag))
+  }
+  if (!keysByPack.has(pack)) keysByPack.set(pack, new Set(keys.map(bytesToText)))
+  const names = keysByPack.get(pack)!
+  return (tag) => names.has(bytesToText(tag))
 }
 
 function* withMerged(chart: LinkedChart, merged: MergedCharts): Generator<LinkedChart> {
@@ -72,10 +83,11 @@ export function* madeFrom(
   let left = marksOf(labelled)?.madeCount ?? 0
   if (left === 0) return
   // A key looks like any other tag. Most are in the original's pack, which spares trying the rest.
-  const near = keysIn(original.pack)
-  const isNear = (tag: Uint8Array): boolean => near.has(bytesToText(tag))
-  const tags = tagsIn(labelled).filter((tag) => !isLinkTag(tag))
-  const untried = new Set([...tags.filter(isNear), ...tags.filter((tag) => !isNear(tag))])
+  const isNear = keyTestFor(original.pack)
+  const near: Uint8Array[] = []
+  const far: Uint8Array[] = []
+  for (const tag of tagsIn(labelled)) if (!isLinkTag(tag)) (isNear(tag) ? near : far).push(tag)
+  const untried = new Set([...near, ...far])
   for (const chart of withMerged(own, merged)) {
     for (const key of untried) {
       const entry = chart.versionAt(key, chart === own ? original.position : -1)
