@@ -331,8 +331,8 @@ t.test('no record passes for the whole dose, or for the last', async (t) => {
     ],
     [
       'atorvastatin',
-      /^a known dose .*: 20 mg; a later dose \(20 Dec 2026\) is recorded only as “[^”]*ATOR20/,
-      [given('atorvastatin', '2026-01-01', 20), givenByCode('ATOR20')],
+      /^a known dose .*: 20 mg, oral; a later dose \(20 Dec 2026\) is recorded only as “[^”]*ATOR20/,
+      [past('atorvastatin', dose(20)), givenByCode('ATOR20')],
     ],
     ['prednisone', /^dose not stated in this record$/, [givenByCode('PRED10')]],
     [
