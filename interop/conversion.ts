@@ -136,8 +136,8 @@ export interface ConvertOptions {
   readonly isCheck?: boolean | undefined
   /** An HL7 v2 message gives only its Patient and its original, which is tagged to say so. */
   readonly asDocument?: boolean | undefined
-  /** An ADT message gives no Flag, and a warning instead. */
-  readonly withoutFlags?: boolean | undefined
+  /** An ADT message gives no Flag, and a RAS message no stopped order. Each warns instead. */
+  readonly withoutNewTypes?: boolean | undefined
 }
 
 /** Counts characters that a conversion makes, and throws once there are too many. */

@@ -73,6 +73,12 @@ const TYPES_FORMERLY_DOCUMENTS = /^(?:SIU|PPR|OR[RLGIP]|RRE|RDS)$/
 /** This much of a body shows its format. */
 export const HEAD_BYTES = 16 * 1024
 
+/** Release 0.5.0 made no such record of these messages, so a sender without its scope keeps the rest. */
+const NEW_TYPES: ReadonlyMap<string, string> = new Map([
+  ['ADT', 'Flag'],
+  ['RAS', 'MedicationRequest'],
+])
+
 /**
  * Converts a message or a C-CDA document into one part for each patient. Without `scopes`, it
  * converts in full, whatever the sender may write.
@@ -89,14 +95,13 @@ export async function convertToParts(
     return [convertCcda(bytes, senders, { client })]
   }
   const { header, conversions } = convertMessage(bytes, senders, { client })
-  // Release 0.5.0 made no Flag of an ADT message, so a sender without that scope keeps all the rest.
-  if (scopes && findTypeWithoutCreateScope(scopes, conversions) === 'Flag')
-    return convertMessage(bytes, senders, { client, withoutFlags: true }).conversions
-  if (!scopes || !TYPES_FORMERLY_DOCUMENTS.test(header.type)) return conversions
+  const typeWithoutScope = scopes && findTypeWithoutCreateScope(scopes, conversions)
+  if (!typeWithoutScope) return conversions
+  if (typeWithoutScope === NEW_TYPES.get(header.type.slice(0, 3).toUpperCase()))
+    return convertMessage(bytes, senders, { client, withoutNewTypes: true }).conversions
+  if (!TYPES_FORMERLY_DOCUMENTS.test(header.type)) return conversions
   // If the scopes bar one of the converted types, store the message as a document, as that release
   // did.
-  const typeWithoutScope = findTypeWithoutCreateScope(scopes, conversions)
-  if (!typeWithoutScope) return conversions
   const documents = convertMessage(bytes, senders, { client, asDocument: true }).conversions
   return documents.map((each, at) => ({
     ...each,

@@ -69,7 +69,7 @@ export function isMove(chart: Chart): boolean {
 }
 
 /** Adds the visit, the allergies, diagnoses, procedures, observations and alerts to the chart. */
-export function mapAdmission(chart: Chart, { withoutFlags = false }: ConvertOptions): void {
+export function mapAdmission(chart: Chart, { withoutNewTypes = false }: ConvertOptions): void {
   const { segments } = chart
   const [pv1] = named(segments, 'PV1')
   const visitKey = identifyVisit(chart, pv1)
@@ -81,7 +81,7 @@ export function mapAdmission(chart: Chart, { withoutFlags = false }: ConvertOpti
   for (const dg1 of diagnoses) addDiagnosis(chart, dg1, visitKey, namesPrincipal)
   for (const pr1 of named(segments, 'PR1')) addProcedure(chart, pr1, visitKey)
   addObservations(chart, segments, {})
-  chart.setAlerts(addAlerts(chart, visitKey, withoutFlags))
+  chart.setAlerts(addAlerts(chart, visitKey, withoutNewTypes))
 }
 
 /** Returns a visit's key: its number, or else its start (PV1-44), or else the message's hash. */

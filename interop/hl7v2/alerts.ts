@@ -76,10 +76,14 @@ interface Alert {
 }
 
 /**
- * Adds a Flag for each field that states an alert, unless `withoutFlags`. Returns what each field
+ * Adds a Flag for each field that states an alert, unless `withoutNewTypes`. Returns what each field
  * that was sent says, by which the update rules end earlier Flags.
  */
-export function addAlerts(chart: Chart, visitKey: string, withoutFlags: boolean): AlertStatement[] {
+export function addAlerts(
+  chart: Chart,
+  visitKey: string,
+  withoutNewTypes: boolean,
+): AlertStatement[] {
   const time = chart.recorded ?? chart.times.dateTime(chart.segments[0]!, 7)
   return FIELDS.flatMap(({ name, field, kind }) => {
     const [segment] = named(chart.segments, name)
@@ -93,7 +97,7 @@ export function addAlerts(chart: Chart, visitKey: string, withoutFlags: boolean)
     // An isolation ends with its visit, so one without a visit would never end.
     const lacksVisit = !isResuscitationField(position) && !chart.encounter
     if (words && lacksVisit) chart.omit(position, `${position} names no visit`)
-    else if (words && withoutFlags)
+    else if (words && withoutNewTypes)
       chart.omit(position, `charting ${position} needs the scope Flag.c`)
     else if (words) {
       const flag = {

@@ -5,7 +5,7 @@
  * what it claims: that it placed the order, gives it a status, refuses one, or abandons its
  * results.
  */
-import type { Hints } from '../conversion.ts'
+import type { ConvertOptions, Hints } from '../conversion.ts'
 import type { Role, Stated } from '../updates/state.ts'
 import { addAllergies } from './allergies.ts'
 import type { Chart } from './chart.ts'
@@ -94,10 +94,13 @@ function rereadingCost(orc: Segment | undefined): number {
 }
 
 /** Maps the doses that were given, and the stop of an order that the message repeats. */
-export function mapAdministrations(chart: Chart): void {
+export function mapAdministrations(
+  chart: Chart,
+  { withoutNewTypes = false }: ConvertOptions,
+): void {
   for (const order of cutBefore(chart.segments, ({ name }) => name === 'ORC')) {
     const [ordered] = cutBefore(order, ({ name }) => name === 'RXA' || name === 'OBX')
-    addRepeatedOrder(chart, ordered, /^(?:cancelled|stopped|on-hold)$/)
+    addRepeatedOrder(chart, ordered, /^(?:cancelled|stopped|on-hold)$/, withoutNewTypes)
     addAdministrations(chart, order, readOrderNumbers(chart, order)[0])
     addObservations(chart, order, {})
   }
@@ -107,14 +110,21 @@ export function mapAdministrations(chart: Chart): void {
  * Maps the order that a dose or a dispense repeats, but only if it is discontinued, so that neither
  * can reopen it. The sender is warned if it changes the order, or gives it an `unapplied` status.
  */
-export function addRepeatedOrder(chart: Chart, order: readonly Segment[], unapplied: RegExp): void {
+export function addRepeatedOrder(
+  chart: Chart,
+  order: readonly Segment[],
+  unapplied: RegExp,
+  withoutStop = false,
+): void {
   const [orc] = named(order, 'ORC')
   if (orc === undefined) return
   const control = orc.get(1).toUpperCase()
   const controlStatus = statusByControl(control)
   const status = controlStatus ?? statusByState(orc.get(5)) ?? ''
-  if (DISCONTINUES.test(control) || (!controlStatus && /^DC$/i.test(orc.get(5))))
-    addOrder(chart, order, 'drug')
+  const isStop = DISCONTINUES.test(control) || (!controlStatus && /^DC$/i.test(orc.get(5)))
+  if (isStop && withoutStop)
+    chart.omit('ORC-1', 'stopping the order needs the scope MedicationRequest.c')
+  else if (isStop) addOrder(chart, order, 'drug')
   else if (unapplied.test(status) || control === 'XO' || control === 'XX')
     chart.warnings.add('a RAS or RDS message changes its order only to discontinue it')
 }

@@ -263,7 +263,7 @@ export const FIXES = {
     bug: 'a resuscitation status is dropped',
     episode: 'do not resuscitate',
     file: 'interop/hl7v2/admission.ts',
-    find: 'addAlerts(chart, visitKey, withoutFlags)',
+    find: 'addAlerts(chart, visitKey, withoutNewTypes)',
     put: '[]',
   },
   'isolation-ends': {

@@ -31,6 +31,21 @@ t.test('appointments and problems are charted only with their scopes', async (t)
   )
 })
 
+t.test('a dose that also stops its order needs no new scope', async (t) => {
+  const message = [
+    'MSH|^~\\&|MAR|CITY|||202403010900||RAS^O17|1|P|2.5',
+    'PID|1||7^^^CITY^MR||Silva^Ana||19840602|F',
+    'ORC|DC|900',
+    'RXA|0|1|202403010800||11289^Warfarin^RXNORM|5|mg',
+  ].join('\r')
+  const scope = 'system/Patient.c system/DocumentReference.c system/MedicationAdministration.c'
+  const parts = await partsWith(scope, message)
+  t.equal(findTypeWithoutCreateScope(new Scopes(scope), parts), undefined)
+  t.match(parts[0].warnings.join(), /needs the scope MedicationRequest\.c/)
+  const [wide] = await partsWith(WIDE, message)
+  t.match(String(wide.bundle), '"status":"stopped"')
+})
+
 const BODIES = [
   ['PPR^PC1', 'PRB|AD|2024|M10^Gout^I10|P1'],
   ['PPR^PC3', 'PRB|DE|2024|M10^Gout^I10|P1'],
