@@ -62,6 +62,9 @@ const DATES = `effectiveDateTime effectivePeriod.start effectiveInstant onsetDat
   dateTime provision.period.start occurrencePeriod.start timingDateTime timingPeriod.start
   recordedOn`.split(/\s+/)
 
+/** A resource's date as it is written, or ''. */
+export const writtenDate = (json: unknown): string => textAt(json, ...DATES)
+
 export const typeWords = (type: string): string => lookUp(text.types, type) ?? humanize(type)
 
 /** Names a record's type. A dose that was not given is not called "Medicine given". */
@@ -171,7 +174,7 @@ export function read(entry: Entry, links: Links<Entry>, options: ReadOptions): R
   // The title is the first that there is: an unnamed visit's kind, its own name, its drug's, its code, or its type.
   const title =
     nameOfUnnamedVisit(resource) || ownTitle(resource) || cited.name || codeWords(concept) || type
-  const date = textAt(resource, ...DATES)
+  const date = writtenDate(resource)
   if (isResult) flags.push(...focusFlags(entry, links))
   const kind = kindOf(resourceType, json)
   const value = describeValue(resource)

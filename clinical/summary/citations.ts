@@ -1,0 +1,109 @@
+/** Follows the references among one account's records, to find all that is read with a record. */
+import { listOf, objectOf, textAt, valuesAt } from '../json.ts'
+import { Links, type Entry } from '../links.ts'
+import { firstOfEach } from './lines.ts'
+
+/** The references that the summary follows, apart from those among results. */
+const CITING =
+  `encounter context subject specimen focus medicationReference ingredient.itemReference
+  contained.ingredient.itemReference contained.specimen request authorizingPrescription device
+  focalDevice.manipulated`.split(/\s+/)
+/** The references by which results belong together. */
+const JOINING = ['result', 'hasMember', 'derivedFrom', 'focus']
+
+const typeOf = ({ json }: Entry): unknown => json?.['resourceType']
+
+export const isResult = (entry: Entry): boolean =>
+  typeOf(entry) === 'Observation' || typeOf(entry) === 'DiagnosticReport'
+
+/** What a dispense can add to its order: a schedule. */
+export const scheduleKey = ({ json }: Entry): string =>
+  JSON.stringify([json!['status'], valuesAt(json, 'dosageInstruction.timing.code')])
+
+export class Citations<T extends Entry> {
+  readonly links: Links<T>
+  readonly #families = new Map<T, T[]>()
+  readonly #dispenses = new Map<T, T[]>()
+
+  /** `entries` are in the summary's order, which decides between two targets of one name. */
+  constructor(entries: readonly T[]) {
+    this.links = new Links(entries)
+    for (const entry of entries) {
+      if (isResult(entry)) this.#addResult(entry)
+      else if (typeOf(entry) === 'MedicationDispense') this.#addDispense(entry)
+    }
+  }
+
+  #addResult(entry: T): void {
+    const { json = {} } = entry
+    for (const owner of [json, ...listOf(json['contained']).map(objectOf)])
+      for (const key of JOINING)
+        for (const reference of listOf(owner[key])) {
+          const target = this.find(entry, reference)
+          if (target && isResult(target)) this.#join(entry, target)
+        }
+  }
+
+  #join(one: T, other: T): void {
+    const [a, b] = [this.familyOf(one), this.familyOf(other)]
+    if (a === b) return
+    const [larger, smaller] = a.length < b.length ? [b, a] : [a, b]
+    for (const each of smaller) {
+      larger.push(each)
+      this.#families.set(each, larger)
+    }
+  }
+
+  #addDispense(entry: T): void {
+    const order = this.find(entry, listOf(entry.json!['authorizingPrescription'])[0])
+    if (order === undefined) return
+    const dispenses = this.#dispenses.get(order) ?? []
+    dispenses.push(entry)
+    this.#dispenses.set(order, dispenses)
+  }
+
+  find(from: Entry, reference: unknown): T | undefined {
+    return reference === undefined ? undefined : this.links.find(from, reference)
+  }
+
+  /** Lists a result with its reports and panels, and all their other results. The members share the list. */
+  familyOf(result: T): T[] {
+    if (!this.#families.has(result)) this.#families.set(result, [result])
+    return this.#families.get(result)!
+  }
+
+  /** Lists one of an order's dispenses for each schedule. */
+  dispensesOf(order: T): T[] {
+    return firstOfEach(this.#dispenses.get(order) ?? [], scheduleKey)
+  }
+
+  /** Adds to some records all that they cite, the families of results, and the dispenses of orders. */
+  complete(records: Iterable<T>): Set<T> {
+    const all = new Set(records)
+    const families = new Set<T[]>()
+    // A Set's loop also visits what is added during it.
+    for (const entry of all) {
+      for (const each of this.citedBy(entry)) all.add(each)
+      const family = this.#families.get(entry)
+      if (family === undefined || families.has(family)) continue
+      families.add(family)
+      for (const each of family) all.add(each)
+    }
+    return all
+  }
+
+  /** Lists what a record cites. An order counts as citing its dispenses. */
+  citedBy(entry: T): T[] {
+    const { json = {} } = entry
+    const references = CITING.flatMap((path) => valuesAt(json, path))
+    if (typeOf(entry) === 'Encounter') references.push(json['partOf'])
+    // A bare code takes its name from the Medication that has this code as its identifier.
+    const [coding] = valuesAt(json, 'medicationCodeableConcept.coding')
+    const identifier = { system: textAt(coding, 'system'), value: textAt(coding, 'code') }
+    if (coding) references.push({ identifier })
+    return [
+      ...references.flatMap((each) => this.find(entry, each) ?? []),
+      ...this.dispensesOf(entry),
+    ]
+  }
+}

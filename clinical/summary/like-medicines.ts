@@ -1,0 +1,179 @@
+/**
+ * Chooses the medicines' records that a line may come to rest on, once another hospital's are read
+ * beside them. Of records that the rules treat alike, only the newest can do so.
+ */
+import { groupBy } from '../../primitives/collections/group-by.ts'
+import { dosagesOf, expiryOf, lastDayOf, startOf } from '../course.ts'
+import { hasFlag, read, type RecordFacts } from '../facts.ts'
+import type { ReadOptions } from '../flags.ts'
+import { compare, listOf, textAt, textsAt, valuesAt, type Json } from '../json.ts'
+import { Links, type Entry } from '../links.ts'
+import { wardUse } from '../medicine-end.ts'
+import { standingOf } from '../standing.ts'
+import { instantOf } from '../values.ts'
+import { scheduleKey, type Citations } from './citations.ts'
+import { listedOn } from './home-lists.ts'
+import { renewalKey } from './line-evidence.ts'
+import { firstOfEach } from './lines.ts'
+import { routeWords } from './same-medicines.ts'
+import { isType } from './stated.ts'
+import { orderOf, placeOf } from './ward-use.ts'
+
+/** What the choice needs to know of a medicine's record. */
+interface Likeness {
+  /** Equal for the records that the rules treat alike, but for their times. */
+  readonly key: string
+  /** Its date first, and the day of its list second. */
+  readonly times: readonly number[]
+  readonly isPast: boolean
+  readonly renewal: string
+  /** Of an order: keys that it shares with the orders that were written, or ran out, with it. */
+  readonly moments: readonly string[]
+  /** Of an entry of a home list: its visit. Otherwise ''. */
+  readonly list: string
+}
+
+export interface Described<T> extends Likeness {
+  readonly entry: T
+}
+
+/** The last two home lists decide what is no longer listed. An emergency visit and its stay have one. */
+const LISTS_KEPT = 4
+
+/** Lists each time by which a rule may find a medicine's record to be the later one. */
+function timesOf(one: RecordFacts, order: RecordFacts | undefined): number[] {
+  const { json = {}, ended = '', date } = one
+  const dates = [
+    date,
+    listedOn(one),
+    startOf(json),
+    lastDayOf(json),
+    expiryOf(json),
+    ended,
+    textAt(json, 'dispenseRequest.validityPeriod.start'),
+    textsAt(json, 'dosageInstruction.timing.event').sort().at(-1) ?? '',
+    date === '' ? (order?.date ?? '') : '',
+  ]
+  return dates.map(instantOf)
+}
+
+/** Keeps the first record, and each that is later in some respect than all before it. */
+function unsurpassed<T extends { readonly times: readonly number[] }>(all: readonly T[]): T[] {
+  let latest: number[] | undefined
+  return all.filter(({ times }) => {
+    const before = latest
+    latest = times.map((ms, at) => Math.max(ms, before?.[at] ?? ms))
+    return before === undefined || times.some((ms, at) => ms > before[at]!)
+  })
+}
+
+/** Writes a dosage without its amounts and dates, which change from dose to dose. */
+const dosageShape = ({ json }: RecordFacts): string =>
+  JSON.stringify(dosagesOf(json!), (key, value: unknown) => {
+    if (key === 'count') return value === 1
+    if (typeof value === 'number') return 0
+    return typeof value === 'string' ? value.replaceAll(/\d[\d.,]*/g, '0') : value
+  })
+
+/** Builds a key that is equal for the records of a drug that the rules treat alike, but for their times. */
+function likenessKey(one: RecordFacts, orders: Links<RecordFacts>, nowMs: number): string {
+  const { json = {}, type, title, concept, strength, flags, visit } = one
+  const standing = standingOf(one, nowMs)
+  const isStopped = hasFlag(one, 'stopped', 'discontinued', 'not-taken')
+  return JSON.stringify([
+    [type, title, concept, strength, textsAt(one.drug, 'identifier.value')],
+    [orderOf(one, orders)?.title, routeWords(one), dosageShape(one)],
+    [standing, flags.map(({ code }) => code), standing === 'past' ? '' : renewalKey(one)],
+    [placeOf(one, orders), wardUse(json, title, visit), visit === undefined],
+    [valuesAt(json, 'statusReason'), isStopped ? textsAt(json, 'note.text') : []],
+  ])
+}
+
+function buildLikeness(entry: Entry, citations: Citations<Entry>, options: ReadOptions): Likeness {
+  const one = read(entry, citations.links, options)
+  const { json = {}, title, date } = one
+  const cited = citations.find(entry, json['request'] ?? listOf(json['authorizingPrescription'])[0])
+  const order = cited && read(cited, citations.links, options)
+  const orders = new Links(order ? [order] : [])
+  const times = timesOf(one, order)
+  const schedules = citations.dispensesOf(entry).map(scheduleKey).sort()
+  const moments = isType(one, 'MedicationRequest') ? [date, expiryOf(json)] : []
+  const isListed = isType(one, 'MedicationStatement') && 'context' in json
+  return {
+    key: `${likenessKey(one, orders, options.nowMs)} ${schedules} ${times.map(Number.isFinite)}`,
+    times,
+    isPast: standingOf(one, options.nowMs) === 'past',
+    renewal: renewalKey(one),
+    moments: moments.flatMap((each, at) => (each === '' ? [] : `${at} ${title} ${each}`)),
+    list: isListed ? JSON.stringify(json['context']) : '',
+  }
+}
+
+/** The records that are over, each with the time when that was seen and the records that it was read with. */
+const settled = new WeakMap<Json, { likeness: Likeness; sinceMs: number; cited: unknown[] }>()
+
+/** Describes a record. What is over stays so, and is read again only if a record that it cites changes. */
+export function describeMedicine<T extends Entry>(
+  entry: T,
+  citations: Citations<T>,
+  options: ReadOptions,
+): Described<T> {
+  const { nowMs } = options
+  const cited = citations.citedBy(entry).map(({ json }) => json)
+  const known = settled.get(entry.json!)
+  const isKnown =
+    known !== undefined &&
+    known.sinceMs <= nowMs &&
+    known.cited.length === cited.length &&
+    known.cited.every((each, at) => each === cited[at])
+  const likeness = isKnown ? known.likeness : buildLikeness(entry, citations, options)
+  // A dose that is dated far ahead counts as past only until its day comes near.
+  if (!isKnown && likeness.isPast && likeness.times[0]! <= nowMs)
+    settled.set(entry.json!, { likeness, sinceMs: nowMs, cited })
+  return { ...likeness, entry }
+}
+
+/** Finds the orders that may hold beside a chosen one, as an evening dose does beside a morning dose. */
+function findCompanions<T>(
+  chosen: readonly Described<T>[],
+  all: readonly Described<T>[],
+): Described<T>[] {
+  const moments = new Set(chosen.flatMap((each) => each.moments))
+  const companions = all.filter((one) => one.moments.some((each) => moments.has(each)))
+  return firstOfEach(
+    companions,
+    (each) => `${each.moments.filter((one) => moments.has(one))} ${each.renewal}`,
+  )
+}
+
+/** Chooses the newest home lists whole, and each drug's first entry. */
+function findListEntries<T>(all: readonly Described<T>[]): Described<T>[] {
+  const entries = all
+    .filter(({ list }) => list !== '')
+    .sort((a, b) => compare(b.times[1], a.times[1]))
+  const lists = [...groupBy(entries, ({ list }) => list).values()]
+  return [
+    ...lists.slice(0, LISTS_KEPT).flat(),
+    ...firstOfEach(entries.toReversed(), ({ renewal }) => renewal),
+  ]
+}
+
+/**
+ * Chooses the newest of each drug's like records. So it has each drug's newest stop for each reason,
+ * and its last dose in each form, route and place. `spare` has what a check of this choice should see
+ * besides: all that is not past, all home lists, and the second newest of like records.
+ */
+export function latestMedicines<T>(described: readonly Described<T>[]): {
+  latest: T[]
+  spare: T[]
+} {
+  const all = described.toSorted((a, b) => compare(b.times[0], a.times[0]))
+  const alike = [...groupBy(all, ({ key }) => key).values()]
+  const newest = alike.flatMap(unsurpassed)
+  const latest = [...newest, ...findCompanions(newest, all), ...findListEntries(all)]
+  const spare = [
+    ...all.filter(({ isPast, list }) => !isPast || list !== ''),
+    ...alike.flatMap((same) => same.slice(1, 2)),
+  ]
+  return { latest: latest.map(({ entry }) => entry), spare: spare.map(({ entry }) => entry) }
+}

@@ -1,0 +1,222 @@
+// Goal: the records that two hospitals choose, each alone, give the summary of their whole charts.
+import fc from 'fast-check'
+import t from 'tap'
+import { bySize } from '../helpers/runner/size.ts'
+import { compareChoice, entriesOf, wardMs, wardResources } from '../helpers/summary-choice.ts'
+import { MemoryChart } from '../helpers/worlds/memory-chart.ts'
+import { needsNetwork } from '../hospital/in-process.ts'
+import { simulate } from '../hospital/model/hospital.ts'
+
+const SEED = Number(process.env['STELE_TEST_SEED'] ?? 1)
+const DAY_MS = 86_400_000
+const NOW_MS = Date.UTC(2024, 5, 1)
+/** The second account is a duplicate that was merged into the first. */
+const ACCOUNTS = [
+  ['City', 'city'],
+  ['City', 'merged'],
+  ['Lake', 'lake'],
+]
+t.setTimeout(0)
+
+const timeOf = (day) => new Date(NOW_MS - day * DAY_MS).toISOString()
+const loinc = (code, display) => ({ coding: [{ system: 'http://loinc.org', code, display }] })
+const coded = (code) => ({ coding: [{ code }] })
+const one = fc.constantFrom
+const day = fc.oneof(fc.integer({ min: -2, max: 12 }), fc.integer({ min: 0, max: 900 }))
+
+const result = fc
+  .record({
+    day,
+    code: one(loinc('2823-3', 'Potassium'), loinc('2823-3', 'Potassium'), loinc('2823-3', 'K'), {
+      text: 'Lactate',
+    }),
+    value: fc.integer({ min: 3, max: 6 }),
+    status: one(
+      'final',
+      'final',
+      'final',
+      'corrected',
+      'preliminary',
+      'cancelled',
+      'entered-in-error',
+    ),
+    report: one('', '', 'final', 'entered-in-error'),
+    length: one(24, 24, 24, 10),
+  })
+  .map(({ day, code, value, status, report, length }) => (id) => {
+    const effectiveDateTime = timeOf(day).slice(0, length)
+    const valueQuantity = { value, unit: 'mmol/L' }
+    const panel = { code: { text: 'Electrolytes' }, result: [{ reference: `Observation/${id}` }] }
+    return [
+      { resourceType: 'Observation', id, status, code, effectiveDateTime, valueQuantity },
+      ...(report
+        ? [
+            {
+              resourceType: 'DiagnosticReport',
+              id: `r${id}`,
+              status: report,
+              effectiveDateTime,
+              ...panel,
+            },
+          ]
+        : []),
+    ]
+  })
+
+const finding = fc
+  .tuple(
+    day,
+    one(
+      [loinc('882-1', 'ABO and Rh group'), 'A positive'],
+      [loinc('882-1', 'ABO and Rh group'), 'O positive'],
+      [loinc('600-7', 'Blood culture'), 'No growth'],
+      [loinc('600-7', 'Blood culture'), 'Escherichia coli'],
+      [loinc('82810-3', 'Pregnancy status'), 'Pregnant'],
+      [loinc('82810-3', 'Pregnancy status'), 'Not pregnant'],
+    ),
+  )
+  .map(([day, [code, text]]) => (id) => [
+    {
+      resourceType: 'Observation',
+      id,
+      status: 'final',
+      code,
+      effectiveDateTime: timeOf(day),
+      valueCodeableConcept: { text },
+    },
+  ])
+
+const medicine = fc
+  .record({
+    day,
+    type: one('Request', 'Request', 'Statement', 'Statement', 'Administration', 'Dispense'),
+    text: one('Warfarin 5 MG Oral Tablet', 'Warfarin 5 MG Oral Tablet', 'warfarin', 'Metoprolol'),
+    status: one(
+      'active',
+      'unknown',
+      'completed',
+      'completed',
+      'stopped',
+      'stopped',
+      'on-hold',
+      'entered-in-error',
+    ),
+    reason: one('', '', 'Reorder', 'Bleeding'),
+    dose: one('', '1 tablet daily', '2 tablets daily', '3 tablets daily'),
+    days: one(0, 0, 3, 400),
+    place: one('', 'IMP', 'AMB'),
+  })
+  .map(({ day, type, text, status, reason, dose, days, place }) => (id) => {
+    const period = { start: timeOf(day), end: timeOf(day - 2) }
+    const visit = {
+      resourceType: 'Encounter',
+      id: `${place}${day}`,
+      status: 'finished',
+      class: { code: place },
+      period,
+    }
+    const timing = days ? { repeat: { boundsPeriod: { end: timeOf(day - days) } } } : undefined
+    const dosages = dose ? [{ text: dose, timing }] : undefined
+    const elements = {
+      Request: { authoredOn: timeOf(day), intent: 'order', dosageInstruction: dosages },
+      Statement: { dateAsserted: timeOf(day), dosage: dosages },
+      Administration: { effectiveDateTime: timeOf(day), dosage: dosages?.[0] },
+      Dispense: { whenHandedOver: timeOf(day), dosageInstruction: dosages },
+    }
+    const record = {
+      resourceType: `Medication${type}`,
+      id,
+      status,
+      medicationCodeableConcept: { text },
+      ...elements[type],
+      ...(reason && status === 'stopped' && { statusReason: { text: reason } }),
+      ...(place && {
+        [type === 'Request' ? 'encounter' : 'context']: { reference: `Encounter/${visit.id}` },
+      }),
+    }
+    return JSON.parse(JSON.stringify(place ? [record, visit] : [record]))
+  })
+
+const listed = fc
+  .tuple(
+    day,
+    one(['AllergyIntolerance', 'Penicillin'], ['Condition', 'Asthma']),
+    one('active', 'resolved'),
+    one('confirmed', 'refuted'),
+  )
+  .map(([day, [resourceType, text], status, verification]) => (id) => [
+    {
+      resourceType,
+      id,
+      code: { text },
+      recordedDate: timeOf(day),
+      clinicalStatus: coded(status),
+      verificationStatus: coded(verification),
+    },
+  ])
+
+/** An event comes again on earlier days, in any order of arrival. Its newest record may be withheld or erased. */
+const event = fc.record({
+  make: fc.oneof(result, result, medicine, medicine, medicine, finding, listed),
+  account: one(...ACCOUNTS),
+  repeats: fc.array(fc.integer({ min: 1, max: 300 }), { maxLength: 7 }),
+  isHidden: one(false, false, true),
+})
+
+function buildHistory(events) {
+  const entries = events.flatMap(({ make, account, repeats, isHidden }, at) =>
+    [0, ...repeats].flatMap((days, repeat) => {
+      const earlier = JSON.stringify(make(`${(repeat * 5) % 8}-${at}`))
+        .replaceAll(/\d{4}-\d\d-\d\d/g, (date) =>
+          new Date(Date.parse(date) - days * DAY_MS).toISOString().slice(0, 10),
+        )
+        .replaceAll(/(?<=IMP|AMB)-?\d+/g, (visit) => String(Number(visit) + days))
+      return entriesOf(JSON.parse(earlier).slice(isHidden && repeat === 0 ? 1 : 0), ...account)
+    }),
+  )
+  return [...new Map(entries.map((each) => [each.record, each])).values()]
+}
+
+t.test('generated histories', { timeout: 0 }, async (t) => {
+  const total = { runs: 0, widened: 0 }
+  const history = fc.array(event, { maxLength: 14, size: 'max' }).map(buildHistory)
+  const property = fc.property(history, one(0, -600_000, 600_000), (entries, skewMs) => {
+    const { difference, widened } = compareChoice(entries, NOW_MS, NOW_MS + skewMs)
+    total.runs += 1
+    total.widened += widened
+    if (difference) throw new Error(JSON.stringify(difference))
+  })
+  const numRuns = bySize({ usual: 100, full: 3000 })
+  fc.assert(property, { seed: SEED, numRuns, includeErrorInReport: true })
+  t.comment(total)
+  t.ok(total.widened <= total.runs / 20, 'a choice is rarely widened')
+})
+
+t.test("the simulated hospital's charts, two at a time", { timeout: 0 }, async (t) => {
+  let other = []
+  for (const story of simulate(SEED, bySize({ usual: 200, full: 5000 })).filter(
+    (each) => !needsNetwork(each),
+  )) {
+    const chart = new MemoryChart()
+    const isHers = new RegExp(`\\|(${[...story.charts()][0].numbers.join('|')})\\b`)
+    for (const { route, text, isTraining } of new Set(story.messages)) {
+      if (isTraining || !isHers.test(text)) continue
+      if (route === 'fhir') chart.store(JSON.parse(text).entry.map(({ resource }) => resource))
+      else await chart.send(text)
+    }
+    const own = Array.from(chart.records.values(), ({ text }) => JSON.parse(text))
+    const entries = [...entriesOf(own), ...entriesOf(other, 'Lake')]
+    const { difference, widened } = compareChoice(
+      entries,
+      story.now + (story.number % 2) * 400 * DAY_MS,
+    )
+    t.same({ difference, widened }, { difference: undefined, widened: 0 }, `story ${story.number}`)
+    other = own
+  }
+})
+
+t.test('more of the same tests and drugs add nothing to the choice', { timeout: 0 }, async (t) => {
+  const short = compareChoice(entriesOf(await wardResources(80)), wardMs(80))
+  const long = compareChoice(entriesOf(await wardResources(240)), wardMs(240))
+  t.same(long, { ...short, widened: 0, difference: undefined })
+})
