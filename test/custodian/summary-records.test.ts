@@ -1,0 +1,84 @@
+// The custodian's choice of a summary's records: its cache, its time limit and erasure.
+import t from 'tap'
+import { SummaryRecords } from '../../custodian/candidates/summary-records.ts'
+
+const SUBJECT = new Uint8Array(32)
+const NOW_MS = Date.UTC(2024, 5, 1)
+
+const potassium = (day) => ({
+  resourceType: 'Observation',
+  status: 'final',
+  code: { text: 'Potassium' },
+  effectiveDateTime: `2024-01-${day}T08:00:00Z`,
+  valueQuantity: { value: 4, unit: 'mmol/L' },
+})
+const entryOf = (json, at) => ({
+  key: new Uint8Array(16).fill(at),
+  original: new Uint8Array(32).fill(at),
+  version: 1,
+  json,
+})
+const ENTRIES = [{ resourceType: 'Claim' }, ...[11, 12, 13, 14, 15, 16].map(potassium)].map(entryOf)
+
+function setUp(limits = {}) {
+  const world = { reads: 0, gate: Promise.resolve(), damaged: undefined }
+  async function* read(entries) {
+    for (const entry of entries.filter((each) => each !== world.damaged)) {
+      world.reads += 1
+      yield { entry, descriptor: {}, bytes: Buffer.from(JSON.stringify(entry.json)) }
+      await world.gate
+    }
+  }
+  const signal = new AbortController().signal
+  const parts = { read, signal, onError: t.error, waitMsMax: 600_000, ...limits }
+  const records = new SummaryRecords(parts)
+  const choose = (entries = ENTRIES) => records.choose(SUBJECT, entries, NOW_MS)
+  return { world, parts, records, choose }
+}
+
+t.test('it chooses only among the permitted entries, and opens each version once', async (t) => {
+  const { world, choose } = setUp()
+  t.same(await choose(), ENTRIES.slice(3))
+  t.same(await choose(ENTRIES.slice(0, -1)), ENTRIES.slice(2, -1), 'the newest is withheld')
+  t.equal(world.reads, ENTRIES.length)
+  const corrected = { ...ENTRIES[1], version: 2, json: potassium(20) }
+  t.same(await choose(ENTRIES.with(1, corrected)), [corrected, ...ENTRIES.slice(4)])
+})
+
+t.test(
+  'there is no choice while an entry does not open, or if the chart is too large',
+  async (t) => {
+    const { world, choose } = setUp()
+    world.damaged = ENTRIES[1]
+    t.equal(await choose(), undefined)
+    world.damaged = undefined
+    t.same(await choose(), ENTRIES.slice(3))
+    t.equal(await setUp({ cachedBytesMax: 500 }).choose(), undefined)
+  },
+)
+
+t.test('the work of a late question serves the next', async (t) => {
+  const { world, parts, choose } = setUp({ waitMsMax: 1 })
+  const gate = Promise.withResolvers()
+  world.gate = gate.promise
+  t.equal(await choose(), undefined)
+  gate.resolve()
+  parts.waitMsMax = 600_000
+  t.same([await choose(), world.reads], [ENTRIES.slice(3), ENTRIES.length])
+})
+
+t.test('an erasure drops what was read, also in the middle of a question', async (t) => {
+  const { world, records, choose } = setUp()
+  await choose()
+  records.erase([SUBJECT])
+  const gate = Promise.withResolvers()
+  world.gate = gate.promise
+  const asked = choose()
+  await new Promise(setImmediate)
+  records.erase([SUBJECT])
+  gate.resolve()
+  t.equal(await asked, undefined)
+  world.reads = 0
+  await choose()
+  t.equal(world.reads, ENTRIES.length)
+})
