@@ -10,6 +10,7 @@ import { compare, listOf, textAt, textsAt, valuesAt, type Json } from '../json.t
 import { Links, type Entry } from '../links.ts'
 import { wardUse } from '../medicine-end.ts'
 import { standingOf } from '../standing.ts'
+import { drugOf, withoutStrength } from '../terminology/drugs.ts'
 import { instantOf } from '../values.ts'
 import { scheduleKey, type Citations } from './citations.ts'
 import { listedOn } from './home-lists.ts'
@@ -27,10 +28,12 @@ interface Likeness {
   readonly times: readonly number[]
   readonly isPast: boolean
   readonly renewal: string
-  /** Of an order: keys that it shares with the orders that were written, or ran out, with it. */
+  /** Keys that it shares with the records that may be other parts of its dose. */
   readonly moments: readonly string[]
   /** Of an entry of a home list: its visit. Otherwise ''. */
   readonly list: string
+  /** The record of the order under which it was given or handed out. */
+  readonly order: string | undefined
 }
 
 export interface Described<T> extends Likeness {
@@ -85,26 +88,39 @@ function likenessKey(one: RecordFacts, orders: Links<RecordFacts>, nowMs: number
     [orderOf(one, orders)?.title, routeWords(one), dosageShape(one)],
     [standing, flags.map(({ code }) => code), standing === 'past' ? '' : renewalKey(one)],
     [placeOf(one, orders), wardUse(json, title, visit), visit === undefined],
+    instantOf(expiryOf(json)) < instantOf(textAt(json, 'dispenseRequest.validityPeriod.start')),
     [valuesAt(json, 'statusReason'), isStopped ? textsAt(json, 'note.text') : []],
   ])
 }
 
+/** The parts of one dose were given or written at one moment, or ran to the same one. */
+function momentsOf({ json = {}, type, concept, title, date, visit }: RecordFacts): string[] {
+  const amounts = ['dose', 'doseAndRate', 'text', 'patientInstruction']
+  if (!dosagesOf(json).some((dosage) => amounts.some((key) => key in dosage))) return []
+  const drug = drugOf(concept, title)?.key ?? withoutStrength(title)
+  const start =
+    textAt(json, 'dateAsserted') || date || startOf(json) || textAt(visit, 'period.start')
+  const end = expiryOf(json)
+  const moments = [`from ${instantOf(start)}`, ...(end.includes('T') ? [`to ${end}`] : [])]
+  return moments.map((each) => `${type} ${drug} ${each}`)
+}
+
 function buildLikeness(entry: Entry, citations: Citations<Entry>, options: ReadOptions): Likeness {
   const one = read(entry, citations.links, options)
-  const { json = {}, title, date } = one
+  const { json = {} } = one
   const cited = citations.find(entry, json['request'] ?? listOf(json['authorizingPrescription'])[0])
   const order = cited && read(cited, citations.links, options)
   const orders = new Links(order ? [order] : [])
   const times = timesOf(one, order)
   const schedules = citations.dispensesOf(entry).map(scheduleKey).sort()
-  const moments = isType(one, 'MedicationRequest') ? [date, expiryOf(json)] : []
   const isListed = isType(one, 'MedicationStatement') && 'context' in json
   return {
     key: `${likenessKey(one, orders, options.nowMs)} ${schedules} ${times.map(Number.isFinite)}`,
     times,
     isPast: standingOf(one, options.nowMs) === 'past',
     renewal: renewalKey(one),
-    moments: moments.flatMap((each, at) => (each === '' ? [] : `${at} ${title} ${each}`)),
+    moments: momentsOf(one),
+    order: order?.record,
     list: isListed ? JSON.stringify(json['context']) : '',
   }
 }
@@ -133,17 +149,24 @@ export function describeMedicine<T extends Entry>(
   return { ...likeness, entry }
 }
 
-/** Finds the orders that may hold beside a chosen one, as an evening dose does beside a morning dose. */
-function findCompanions<T>(
-  chosen: readonly Described<T>[],
-  all: readonly Described<T>[],
-): Described<T>[] {
+/** Adds to some records the other parts of their doses, such as a second tablet or an evening dose. */
+function withParts<T>(chosen: readonly Described<T>[], all: readonly Described<T>[]): T[] {
   const moments = new Set(chosen.flatMap((each) => each.moments))
-  const companions = all.filter((one) => one.moments.some((each) => moments.has(each)))
-  return firstOfEach(
-    companions,
-    (each) => `${each.moments.filter((one) => moments.has(one))} ${each.renewal}`,
-  )
+  const parts = all.filter((one) => one.moments.some((each) => moments.has(each)))
+  return [...chosen, ...parts].map(({ entry }) => entry)
+}
+
+/**
+ * Chooses the newest of like doses under each order, up to an order that no line will show. What was
+ * given under an order that is shown is no other dose, so the one before it may count.
+ */
+function underOtherOrders<T>(
+  same: readonly Described<T>[],
+  shown: ReadonlySet<string>,
+): Described<T>[] {
+  const newest = firstOfEach(same, ({ order = '' }) => order)
+  const last = newest.findIndex(({ order = '' }) => !shown.has(order))
+  return last < 0 ? newest : newest.slice(0, last + 1)
 }
 
 /** Chooses the newest home lists whole, and each drug's first entry. */
@@ -163,17 +186,21 @@ function findListEntries<T>(all: readonly Described<T>[]): Described<T>[] {
  * and its last dose in each form, route and place. `spare` has what a check of this choice should see
  * besides: all that is not past, all home lists, and the second newest of like records.
  */
-export function latestMedicines<T>(described: readonly Described<T>[]): {
+export function latestMedicines<T extends Entry>(
+  described: readonly Described<T>[],
+): {
   latest: T[]
   spare: T[]
 } {
   const all = described.toSorted((a, b) => compare(b.times[0], a.times[0]))
   const alike = [...groupBy(all, ({ key }) => key).values()]
   const newest = alike.flatMap(unsurpassed)
-  const latest = [...newest, ...findCompanions(newest, all), ...findListEntries(all)]
+  const shown = new Set(withParts(newest, all).map(({ record }) => record))
+  const others = alike.flatMap((same) => underOtherOrders(same, shown))
+  const latest = [...newest, ...others, ...findListEntries(all)]
   const spare = [
     ...all.filter(({ isPast, list }) => !isPast || list !== ''),
     ...alike.flatMap((same) => same.slice(1, 2)),
   ]
-  return { latest: latest.map(({ entry }) => entry), spare: spare.map(({ entry }) => entry) }
+  return { latest: withParts(latest, all), spare: withParts(spare, all) }
 }

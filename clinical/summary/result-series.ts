@@ -6,6 +6,7 @@ import { groupBy } from '../../primitives/collections/group-by.ts'
 import { bloodGroup } from '../blood-group.ts'
 import { emergencyKindOf } from '../emergency-kind.ts'
 import { ownTitle, writtenDate, type RecordFacts } from '../facts.ts'
+import { imagingDocumentOf } from '../imaging-document.ts'
 import { compare, listOf, objectOf, textsAt, valuesAt, type Json } from '../json.ts'
 import type { Entry, Links } from '../links.ts'
 import { observationWords, subIdsOf } from '../observation.ts'
@@ -75,6 +76,7 @@ function buildOutline(json: Json): Outline {
       date.length < DAY_LENGTH ||
       ms === -Infinity ||
       containsResults ||
+      imagingDocumentOf(json) !== undefined ||
       emergencyKindOf(json) !== undefined ||
       Object.keys(bloodGroup(json)).length > 0,
   }

@@ -20,8 +20,8 @@ import { recordIdOf, type ChartEntry } from '../../primitives/calls/charts/chart
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import type { CandidateParts } from './candidate-index.ts'
 
-/** The JSON of the records in memory. Parsed and outlined, it takes about four times as much. */
-const CACHED_BYTES_MAX = 96 * 1024 * 1024
+/** The JSON of the records in memory, before it is parsed. A chart of 20,000 messages has about 110 MB. */
+const CACHED_BYTES_MAX = 160 * 1024 * 1024
 /** What a version counts for beside its JSON. */
 const VERSION_BYTES = 64
 /** A question that has waited this long gets no proposal, and its work goes on in the background. */

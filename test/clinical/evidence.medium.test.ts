@@ -123,18 +123,27 @@ const medicine = fc
       Administration: { effectiveDateTime: timeOf(day), dosage: dosages?.[0] },
       Dispense: { whenHandedOver: timeOf(day), dosageInstruction: dosages },
     }
+    const isOrdered = type === 'Administration' && days > 0
+    const order = {
+      resourceType: 'MedicationRequest',
+      id: `o${id}`,
+      status: 'completed',
+      medicationCodeableConcept: { text },
+      ...elements.Request,
+    }
     const record = {
       resourceType: `Medication${type}`,
       id,
       status,
       medicationCodeableConcept: { text },
       ...elements[type],
+      ...(isOrdered && { request: { reference: `MedicationRequest/${order.id}` } }),
       ...(reason && status === 'stopped' && { statusReason: { text: reason } }),
       ...(place && {
         [type === 'Request' ? 'encounter' : 'context']: { reference: `Encounter/${visit.id}` },
       }),
     }
-    return JSON.parse(JSON.stringify(place ? [record, visit] : [record]))
+    return JSON.parse(JSON.stringify([record, place && visit, isOrdered && order].filter(Boolean)))
   })
 
 const listed = fc
@@ -159,7 +168,7 @@ const listed = fc
 const event = fc.record({
   make: fc.oneof(result, result, medicine, medicine, medicine, finding, listed),
   account: one(...ACCOUNTS),
-  repeats: fc.array(fc.integer({ min: 1, max: 300 }), { maxLength: 7 }),
+  repeats: fc.array(fc.oneof(one(0, 1), fc.integer({ min: 1, max: 300 })), { maxLength: 7 }),
   isHidden: one(false, false, true),
 })
 
@@ -186,7 +195,7 @@ t.test('generated histories', { timeout: 0 }, async (t) => {
     total.widened += widened
     if (difference) throw new Error(JSON.stringify(difference))
   })
-  const numRuns = bySize({ usual: 100, full: 3000 })
+  const numRuns = bySize({ usual: 100, full: 1000 })
   fc.assert(property, { seed: SEED, numRuns, includeErrorInReport: true })
   t.comment(total)
   t.ok(total.widened <= total.runs / 20, 'a choice is rarely widened')

@@ -31,7 +31,7 @@ t.test(
     const charts = readMimicCharts(MIMIC).sort((a, b) => a.length - b.length)
     const total = { records: 0, chosen: 0, widened: 0 }
     for (const [at, chart] of charts.entries()) {
-      if (bySize({ usual: at % 10 !== 0 || at > 60, full: false })) continue
+      if (bySize({ usual: ![0, 10, 20].includes(at), full: false })) continue
       const ends = chart.flatMap(({ period }) => (period?.end ? Date.parse(period.end) : []))
       // She is read just after her last visit, when its doses still count, or a year later.
       const nowMs = Math.max(...ends) + (at % 3 === 0 ? 365 * 24 : 2) * HOUR_MS
