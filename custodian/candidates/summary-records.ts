@@ -20,7 +20,7 @@ import { recordIdOf, type ChartEntry } from '../../primitives/calls/charts/chart
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import type { CandidateParts } from './candidate-index.ts'
 
-/** The JSON of the records in memory, before it is parsed. A chart of 20,000 messages has about 110 MB. */
+/** The JSON of the records in memory, before it is parsed. A chart of 20,000 messages has about 135 MB. */
 const CACHED_BYTES_MAX = 160 * 1024 * 1024
 /** What a version counts for beside its JSON. */
 const VERSION_BYTES = 64

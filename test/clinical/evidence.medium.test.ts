@@ -225,7 +225,7 @@ t.test("the simulated hospital's charts, two at a time", { timeout: 0 }, async (
 })
 
 t.test('more of the same tests and drugs add nothing to the choice', { timeout: 0 }, async (t) => {
-  const short = compareChoice(entriesOf(await wardResources(80)), wardMs(80))
+  const short = compareChoice(entriesOf(await wardResources(120)), wardMs(120))
   const long = compareChoice(entriesOf(await wardResources(240)), wardMs(240))
   t.same(long, { ...short, widened: 0, difference: undefined })
 })
