@@ -9,7 +9,7 @@ import { ownTitle, writtenDate, type RecordFacts } from '../facts.ts'
 import { imagingDocumentOf } from '../imaging-document.ts'
 import { compare, listOf, objectOf, textsAt, valuesAt, type Json } from '../json.ts'
 import type { Entry, Links } from '../links.ts'
-import { observationWords, subIdsOf } from '../observation.ts'
+import { isOfFormerOrganism, observationWords, subIdsOf } from '../observation.ts'
 import { instantOf } from '../values.ts'
 import { isResult, type Citations } from './citations.ts'
 import { ResultTree } from './family.ts'
@@ -76,6 +76,7 @@ function buildOutline(json: Json): Outline {
       date.length < DAY_LENGTH ||
       ms === -Infinity ||
       containsResults ||
+      isOfFormerOrganism(json) ||
       imagingDocumentOf(json) !== undefined ||
       emergencyKindOf(json) !== undefined ||
       Object.keys(bloodGroup(json)).length > 0,
