@@ -61,6 +61,15 @@ export async function listDestinations(
   return movesNotedIn([await keys.patients.identity(subject)]).map(({ to }) => to)
 }
 
+/** Reads a chart's log. Undefined if there is no chart, or all of it is erased or awaits its erasure. */
+async function readOpenLog(
+  services: FollowUpParts,
+  subject: Uint8Array,
+): Promise<ChartLog | undefined> {
+  const [log] = await mergedLogs(services, subject)
+  return log === undefined || log.head.erased || log.chart.isClosed ? undefined : log
+}
+
 /**
  * Announces the erasure of this chart's first copies whose second copies are erased.
  * Returns false if it must be repeated, because a record did not open.
@@ -69,9 +78,7 @@ export async function eraseFirstCopies(
   services: FollowUpParts,
   subject: Uint8Array,
 ): Promise<boolean> {
-  const [log] = await mergedLogs(services, subject)
-  // Nothing is left to do if there is no chart, or all of it is erased or awaits its erasure.
-  if (log === undefined || log.head.erased || log.chart.isClosed) return true
+  if ((await readOpenLog(services, subject)) === undefined) return true
   const notes = movesNotedIn([await services.keys.patients.identity(subject)])
   const accounts = [...new Set(notes.map(({ to }) => to))]
   const allDestinations = await Promise.all(accounts.map((each) => readDestination(services, each)))
@@ -79,6 +86,9 @@ export async function eraseFirstCopies(
     ({ wholeErasureHeight, charts }) => wholeErasureHeight < Infinity || charts.length > 0,
   )
   if (destinations.length === 0) return true
+  // The log must be newer than the erasures, or it could lack a reopening that came before them.
+  const log = await readOpenLog(services, subject)
+  if (log === undefined) return true
 
   const undos = indexUndos(log)
   let isComplete = true
