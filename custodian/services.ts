@@ -32,6 +32,7 @@ import { Linker } from './links/linker.ts'
 import { lookupsTask } from './lookup/build.ts'
 import { CustodianDoorClient } from '../custodian-api/socket-client.ts'
 import { Updates } from './updates/updates.ts'
+import { Answerer } from './questions/answerer.ts'
 import { PackRepair } from './repair/pack-repair.ts'
 import { PlanConfirmation } from './repair/plan-confirmation.ts'
 import { Indexer } from './search/indexer.ts'
@@ -182,6 +183,7 @@ export function createServices(
     rowsFrom: (subject, position) => fetchRows(client, subject, position, { signal }),
     read: (entries) => indexer.read(entries),
   })
+  const answerer = new Answerer({ ...parts, candidates, mayAnswer })
   const timeline = new Timeline({
     ...parts,
     openStore: () => new TimelineStore(directory, masterKey),
@@ -271,7 +273,7 @@ export function createServices(
   ]
   const background: readonly Task[] = [
     watchNodeTask(WATCH_PAUSE_MS, parts),
-    ...[erasures, patients, custody].flatMap((service) => service.background),
+    ...[erasures, patients, custody, answerer].flatMap((service) => service.background),
     ...tasksNeedingCustody.map((task) => custody.skipAfterHandover(task)),
   ]
 
@@ -310,6 +312,7 @@ export function createServices(
     },
     /** Closes the indexes. Call it once the background tasks have ended, and no request can come. */
     async close(): Promise<void> {
+      await answerer.close()
       await timeline.close()
       await indexer.close()
       candidates.close()

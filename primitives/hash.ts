@@ -16,7 +16,7 @@ export const DOMAINS = [
   'succession-key', 'succession-secret', 'risk-acceptance',
   'round-content', 'round-receipt', 'round-mask',
   'read-back-approval', 'read-back-list', 'release-refusals',
-  'patient-note', 'key-fingerprint', 'tag-key',
+  'patient-note', 'key-fingerprint', 'tag-key', 'keeper-question', 'keeper-answer',
   'trial-id', 'trial-document', 'trial-outcomes', 'trial-consent', 'trial-entry', 'trial-values',
   'feature-change',
   'coin-account', 'coin-keys', 'coin-address', 'coin-payment', 'coin-movement', 'coin-reference', 'coin-service', 'coin-reward', 'coin-voucher',

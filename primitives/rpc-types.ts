@@ -1082,6 +1082,38 @@ export interface RpcMembers {
   readonly asOf: AsOf
 }
 
+export interface RpcKeeperAnswer {
+  /** the signed and sealed answer, as hex; null if none has come */
+  readonly answer: string | null
+}
+
+export interface RpcKeeperQuestions {
+  readonly items: readonly {
+    /** the signed and sealed question, as hex */
+    readonly question: string
+    /** the reader's member */
+    readonly member: number
+    /** the applied height when the question came */
+    readonly height: number
+  }[]
+}
+
+export interface RpcKeeperTaken {
+  /** false if the question has ended */
+  readonly taken: boolean
+}
+
+export interface RpcKeeperVerdicts {
+  /** in the order of `entries` */
+  readonly open: readonly boolean[]
+  readonly alike: {
+    /** the tags that the reader's rights name */
+    readonly tags: readonly string[]
+    /** entry keys changed since `revision` */
+    readonly changed: readonly string[]
+  } | null
+}
+
 export interface RpcMergeEntry {
   readonly change: 'asked' | 'merged' | 'declined' | 'unmerged' | 'released'
   /** account id */
@@ -2460,6 +2492,44 @@ export interface SignedMethods {
       readonly readBack?: readonly string[]
     }
     readonly result: RpcVisitRows
+  }
+  /** Asks the keeper of a chart which of its records fit a sealed question. */
+  keeper_ask: {
+    readonly params: {
+      /** the signed and sealed question */
+      readonly question: string
+    }
+    readonly result: RpcKeeperAnswer
+  }
+  /** Waits for readers' questions about the charts that the institution keeps. */
+  keeper_questions: {
+    readonly params: {
+      readonly waitMs?: number
+    }
+    readonly result: RpcKeeperQuestions
+  }
+  /** Tells which versions the reader of a waiting question may open. */
+  keeper_judge: {
+    readonly params: {
+      /** the id of the question */
+      readonly question: string
+      /** of the caller's copy of the chart's log */
+      readonly revision: number
+      readonly entries: readonly {
+        /** record id */
+        readonly record: string
+        readonly version: number
+      }[]
+    }
+    readonly result: RpcKeeperVerdicts
+  }
+  /** Answers a reader's question. */
+  keeper_answer: {
+    readonly params: {
+      /** the signed and sealed answer */
+      readonly answer: string
+    }
+    readonly result: RpcKeeperTaken
   }
   /** Has the holders of the index keys evaluate a search's blinded terms. */
   search_evaluate: {

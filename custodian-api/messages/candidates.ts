@@ -3,8 +3,9 @@ import { crc32 } from 'node:zlib'
 import { array, fixedBytes, optional, struct, text, u32 } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
 import { groupBy } from '../../primitives/collections/group-by.ts'
+import { SEARCH_LIMITS, searchFields } from '../../privacy/keeper-kinds.ts'
 
-export const CANDIDATE_LIMITS = { records: 100_000, values: 10_000, textBytes: 65_536 } as const
+export const CANDIDATE_LIMITS = { records: 100_000, ...SEARCH_LIMITS } as const
 /** The elements of a resource whose identifiers the index has. */
 export const IDENTIFIER_ELEMENTS: readonly string[] = ['identifier', 'masterIdentifier']
 
@@ -16,17 +17,7 @@ export const nameChecksumOf = (name: string): number => checksumOf(name.split(/[
 const anyText = text({ max: CANDIDATE_LIMITS.textBytes })
 const some = { max: CANDIDATE_LIMITS.values }
 
-/** Every field that is not null must fit, with any one of its values. */
-export const questionFields = {
-  subject: fixedBytes(32),
-  type: optional(anyText),
-  /** Of the element `code`, without their systems. */
-  codes: optional(array(anyText, some)),
-  /** `checksumOf` their values. */
-  identifiers: optional(array(u32, some)),
-  /** `nameChecksumOf` the id or the `fullUrl` that a source gave the record. */
-  names: optional(array(u32, some)),
-}
+export const questionFields = { subject: fixedBytes(32), ...searchFields }
 export const candidatesRequest = struct(questionFields)
 export type Question = Partial<Omit<Infer<typeof candidatesRequest>, 'subject'>>
 

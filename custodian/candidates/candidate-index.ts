@@ -52,6 +52,11 @@ interface ChartIndex {
   readonly unsaved: Set<number>
 }
 
+interface Found {
+  readonly log: ChartLog
+  readonly matches: Match[]
+}
+
 const blockAt = ({ subject, entries }: Chart, start: number): Block => ({
   subject,
   start,
@@ -166,17 +171,26 @@ export class CandidateIndex {
   }
 
   /**
+   * Finds the entries that may fit, for a caller that looks at the log's lost records itself.
+   * Undefined if the index is not ready.
+   */
+  matches(subject: Uint8Array, question: Question): Promise<Found | undefined> {
+    return this.#matchesInLog(subject, question, { despiteLosses: true })
+  }
+
+  /**
    * Updates the index and searches it. Undefined if the time runs out, or the chart has lost
    * records.
    */
   async #matchesInLog(
     subject: Uint8Array,
     question: Question,
-  ): Promise<{ readonly log: ChartLog; readonly matches: Match[] } | undefined> {
+    { despiteLosses = false } = {},
+  ): Promise<Found | undefined> {
     const deadline = performance.now() + WORK_MS_MAX
     const log = await this.#services.logOf(subject)
     const { chart, lost } = log
-    if (lost !== undefined) return undefined
+    if (lost !== undefined && !despiteLosses) return undefined
     const chartIndex = this.#getOrCreateIndex(chart)
     const { facts, unsaved } = chartIndex
     const end = chart.entries.length

@@ -22,6 +22,7 @@ export interface Match {
 }
 
 type Subject = Pick<Chart, 'subject'>
+type Order = Omit<Ranking, 'tags'>
 
 /**
  * Picks the first page of matches by date. `listed` has that page and all matches that cannot be
@@ -32,8 +33,7 @@ export function rank(
   matches: readonly Match[],
   ranking: Ranking,
 ): Pick<RankedRecords, 'first' | 'hasMore' | 'groups'> & { readonly listed: Match[] } {
-  const ranked = matches.filter((match) => canBeRanked(match, ranking))
-  const { first, hasMore } = takeFirst(chart, ranked, ranking)
+  const { ranked, first, hasMore } = pickFirst(chart, matches, ranking)
   const beyondFirstPage = new Set(ranked)
   for (const match of first) beyondFirstPage.delete(match)
   return {
@@ -47,11 +47,23 @@ export function rank(
   }
 }
 
+/** Sorts out the matches that can be ranked, and picks the first page of those. */
+export function pickFirst(
+  chart: Subject,
+  matches: readonly Match[],
+  order: Order,
+): Record<'ranked' | 'unranked' | 'first', Match[]> & { readonly hasMore: boolean } {
+  const ranked: Match[] = []
+  const unranked: Match[] = []
+  for (const match of matches) (canBeRanked(match, order) ? ranked : unranked).push(match)
+  return { ranked, unranked, ...takeFirst(chart, ranked, order) }
+}
+
 /**
  * Whether the index knows the date by which the search sorts this match. An entry with link marks
  * opens only with other records, so no sample can stand for it.
  */
-function canBeRanked({ entry, outline, timeMs }: Match, { elements }: Ranking): boolean {
+function canBeRanked({ entry, outline, timeMs }: Match, { elements }: Order): boolean {
   if (outline === null || timeMs === undefined || marksOf(entry) !== undefined) return false
   return elements === null || outline.elements.some((name) => elements.includes(name))
 }
@@ -60,7 +72,7 @@ function canBeRanked({ entry, outline, timeMs }: Match, { elements }: Ranking): 
 function takeFirst(
   chart: Subject,
   matches: readonly Match[],
-  { isDescending, after, count }: Ranking,
+  { isDescending, after, count }: Order,
 ): { readonly first: Match[]; readonly hasMore: boolean } {
   const sign = isDescending ? -1 : 1
   const sortKey = ({ timeMs }: Match): number => sign * timeMs!
@@ -80,26 +92,35 @@ function takeFirst(
 }
 
 /**
- * Groups entries by all that a verdict on them depends on: their flags, the kinds of label that
- * their importer looked for, and which of the consents' tags they have.
+ * Returns a function that names an entry's group by all that a verdict on it depends on: its flags,
+ * the kinds of label that its importer looked for, and which of the consents' tags it has.
  */
-function countAlike(
-  chart: Subject,
-  matches: Iterable<Match>,
-  tags: readonly Uint8Array[],
-): RankedRecords['groups'] {
+export function labelGrouper(tags: readonly Uint8Array[]): (entry: ChartEntry) => string {
   const numberByTag = new Map(tags.map((tag, number) => [bytesToText(tag), number]))
   const readPack = memoize((labels: PackLabels) => ({
     kinds: labels.kinds.join(),
     tagNumbers:
       numberByTag.size === 0 ? [] : labels.tags.map((tag) => numberByTag.get(bytesToText(tag))),
   }))
-  const groups = new Map<string, { readonly sample: Uint8Array; count: number }>()
-  for (const { entry } of matches) {
+  return (entry) => {
     const { kinds, tagNumbers } = readPack(entry.labels)
     let groupKey = `${flagsOf(entry)} ${kinds}`
     for (const index of entry.labels.indexes[entry.at]!)
       if (tagNumbers[index] !== undefined) groupKey += ` ${tagNumbers[index]}`
+    return groupKey
+  }
+}
+
+/** Counts the matches of each group of like labels, and names one sample of it. */
+function countAlike(
+  chart: Subject,
+  matches: Iterable<Match>,
+  tags: readonly Uint8Array[],
+): RankedRecords['groups'] {
+  const groupOf = labelGrouper(tags)
+  const groups = new Map<string, { readonly sample: Uint8Array; count: number }>()
+  for (const { entry } of matches) {
+    const groupKey = groupOf(entry)
     const group = groups.get(groupKey)
     if (group === undefined) groups.set(groupKey, { sample: recordIdOf(chart, entry), count: 1 })
     else group.count++

@@ -15,6 +15,7 @@ import { NodeAudit } from './audit.ts'
 import { NodeCancel } from './cancel.ts'
 import { NodeChain } from './chain.ts'
 import { NodeChart } from './charts/chart.ts'
+import { nodeKeeper } from './charts/keeper.ts'
 import { NodeCluster } from './cluster.ts'
 import { NodeCustody } from './custody.ts'
 import { NodeDirectory } from './directory.ts'
@@ -65,6 +66,7 @@ export function createRpcPorts(node: SteleNode, vault: VaultService, release: Re
     policy: new NodePolicy(() => presentSources(node.parts)),
     merge: nodeMerges(node),
     visit: new NodeReadSessions(node),
+    keeper: nodeKeeper(charts.questions),
     volume: new NodeVolumes(node),
     index: new NodeIndex(node, searchKeys),
     custody: new NodeCustody(node, monitor, head, charts.damage, vault.inventory),

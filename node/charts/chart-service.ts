@@ -21,6 +21,8 @@ import { Handoff } from './handoff.ts'
 import { NoteService } from './note-service.ts'
 import { PackCache } from './pack-cache.ts'
 import { PackStager } from './pack-stager.ts'
+import { QuestionDesk } from './question-desk.ts'
+import { QuestionRelay } from './question-relay.ts'
 import { RoundStager } from './round-stager.ts'
 import { ShareHolder } from './share-holder.ts'
 import { ShareNetwork } from './share-network.ts'
@@ -32,6 +34,7 @@ export class ChartService {
   readonly notes: NoteService
   readonly queues: QueueService
   readonly tagKeys: TagKeyRelay
+  readonly questions: QuestionRelay
   readonly holder: ShareHolder
   readonly handoff: Handoff
   readonly network: ShareNetwork
@@ -72,6 +75,12 @@ export class ChartService {
       vault,
       fetchBoxes: (packs, isDone) => this.handoff.fetch(packs, isDone),
     })
+    const desk = new QuestionDesk({
+      parts,
+      requireDetails: (permit) => this.holder.requireDetails(permit),
+      signal,
+    })
+    this.questions = new QuestionRelay(parts, desk, logger)
     const keeper = new BoxKeeper(parts, this.store)
     this.handoff = new Handoff({
       parts,
@@ -126,6 +135,7 @@ export class ChartService {
     this.stager.start()
     this.rounds.start()
     this.tagKeys.start()
+    this.questions.start()
     this.damage.start()
     // Peers take a node that serves notes but no queues for an older release, so keep this order.
     await this.queues.open()

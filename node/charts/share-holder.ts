@@ -274,7 +274,7 @@ export class ShareHolder {
     const permit = await finalPermit(this.#parts, request)
     const { decision, opened } = permit
     if (decision.decision !== 'permit') throw releaseRefused(request, 'PERMIT_NONE')
-    await this.#requireDetails(permit)
+    await this.requireDetails(permit)
     const sets = await this.#setsOf(opened.packs)
     const packs = opened.packs.map(({ slots }, i) => {
       const held = sets[i]
@@ -324,7 +324,7 @@ export class ShareHolder {
   }
 
   /** Keeps its own copy of the details, so that they outlast the node that they came from. */
-  async #requireDetails({ decision: { request }, opened }: EntryPermit): Promise<void> {
+  async requireDetails({ decision: { request }, opened }: EntryPermit): Promise<void> {
     const address = { request, section: 0, kind: 'details' } as const
     const missing = (): SteleError => releaseRefused(request, 'SHARES_DETAILS_MISSING', true)
     const entry = await this.#vault.office.get(address).catch((error: unknown) => {

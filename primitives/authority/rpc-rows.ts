@@ -112,6 +112,11 @@ export const rpc: Rows = {
   visit_links: OWN_NODE,
   visit_rows: OWN_NODE,
 
+  keeper_ask: ['grantee', '(who holds the permit)'],
+  keeper_questions: OWN_NODE,
+  keeper_judge: OWN_NODE,
+  keeper_answer: OWN_NODE,
+
   search_evaluate: ['author'],
   search_lookup: ['author', '(the hits are those of a grantee)'],
   search_log: ['auditor'],

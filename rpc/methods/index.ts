@@ -12,6 +12,7 @@ import { custodyMethods, type CustodyPorts } from './custody.ts'
 import { directoryMethods, type DirectoryPorts } from './directory.ts'
 import { familyMethods, type FamilyPorts } from './family.ts'
 import { identityMethods, type IdentityPorts } from './identity.ts'
+import { keeperMethods, type KeeperPorts } from './keeper.ts'
 import { mergeMethods, type MergePorts } from './merge.ts'
 import { noteMethods, type NotePorts } from './note.ts'
 import { noticeMethods, type NoticePorts } from './notice.ts'
@@ -44,6 +45,7 @@ export type RpcPorts = { readonly requests: RequestVerifier }
   & AlertPorts
   & ChartPorts
   & VisitPorts
+  & KeeperPorts
   & SearchPorts
   & VolumePorts
   & CustodyPorts
@@ -70,6 +72,7 @@ const methods = [
   ...alertMethods,
   ...chartMethods,
   ...visitMethods,
+  ...keeperMethods,
   ...searchMethods,
   ...volumeMethods,
   ...custodyMethods,

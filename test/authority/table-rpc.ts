@@ -10,6 +10,7 @@ import { boxOffer } from '../../privacy/packs/share-box.ts'
 import { signPart } from '../../primitives/staff-directory/staff-directory-parts.ts'
 import { sequences } from '../../contracts/identity/accounts.ts'
 import { blobId, chunkHash } from '../../privacy/blob.ts'
+import { sealQuestion, signedAnswer, signedQuestion } from '../../privacy/keeper-messages.ts'
 import { tagKeyDelivery } from '../../privacy/tag-key-delivery.ts'
 import { sectionOf } from '../helpers/contract-world.ts'
 import { DETAILS } from './table-network.ts'
@@ -157,6 +158,25 @@ async function* charts({ callers: { patient, doctor, auditor } }) {
   yield rpc('visit_add', { request })
   yield rpc('visit_links', { subject: random(), versions: [{ record: random(), version: 1 }] })
   yield rpc('visit_rows', { keys: [random()] })
+  yield {
+    name: 'keeper_ask',
+    // Each caller signs a question of its own, under the doctor's permit.
+    async send(caller) {
+      const { id, signer } = caller.client.account ?? doctor.client.account
+      const asker = { permit: fromHex(request), subject: patient.id, reader: id }
+      const content = { kind: 'none', value: new Uint8Array() }
+      const keys = { signer, keeperKey: doctor.client.account.sealKeys.publicKey }
+      const question = await sealQuestion(doctor.client.chain.id, asker, content, keys)
+      return rpc('keeper_ask', { question: toHex(encode(signedQuestion, question)) }).send(caller)
+    },
+    orElse: ['RELEASE_REFUSED'],
+  }
+  yield rpc('keeper_questions')
+  const judged = { question: random(), revision: 0, entries: [] }
+  yield rpc('keeper_judge', judged, { stopsAt: 'RELEASE_REFUSED' })
+  const body = { question: randomBytes(32), sealed: new Uint8Array() }
+  const answer = encode(signedAnswer, { body, signature: new Uint8Array(64) })
+  yield rpc('keeper_answer', { answer: toHex(answer) })
   yield rpc('access_audit', { subject })
   yield rpc('access_explain', { request })
   yield rpc('access_patients', {}, { ...EACH_MEMBER, secret: [subject, 'auditor'] })

@@ -133,8 +133,14 @@ export class Chart implements UnlinkedChart {
     if (!isDivided || !session || session.listed || !isAllPacked) return undefined
     const describe = (ids: readonly string[]) =>
       this.#fetch(session, ids.map(wantedOf), 'descriptor')
+    const open = async (ids: readonly string[]) => {
+      const asOf = session.seen
+      const pages = await this.#fetch(session, ids.map(wantedOf), 'body')
+      this.#cache(session, asOf, pages ?? [])
+      return pages
+    }
     const found = await this.#catchChartFailure(
-      propose({ ...this.#dependencies, session, revision, describe }),
+      propose({ ...this.#dependencies, session, revision, describe, open }),
     )
     // Null means that nothing could be proposed. Undefined means that there is nothing to serve.
     if (found === null) return undefined

@@ -10,6 +10,9 @@
  * date. Whatever is served comes from a permit. If any step is in doubt, there is no proposal, and
  * the caller lists the whole chart.
  *
+ * The keeper of another institution's chart drops the withheld records itself, and sends no outlines
+ * (ADR 0182). Steps 2 and 3 follow all the same.
+ *
  * An outline is the few elements of a record that the custodian's index has. A draft is the rows
  * that are ready after step 2, and the records that still need step 3.
  */
@@ -19,10 +22,10 @@ import { equalBytes, toHex } from '../../../primitives/bytes.ts'
 import { PAGE_LIMITS } from '../../../primitives/calls/charts/chart-requests.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import { memoize } from '../../../primitives/collections/memoize.ts'
+import type { ProposalOf, QuestionOf, RecordVersion } from '../../../privacy/keeper-kinds.ts'
 import type { GatewayContext } from '../../core/context.ts'
-import { Successors } from '../../core/successors.ts'
-import { enrollerOf } from '../chart-facts.ts'
 import { Listing, type Row } from './listing.ts'
+import { keeperOf, OtherKeepers } from './other-keepers.ts'
 import { ROW_WEIGHT, rowsIn, type Permitted } from './permits.ts'
 import type { Proposal, ReadSession } from './read-sessions.ts'
 import { askInSession, WITHOUT_QUORUM, type ChartParts } from './session-check.ts'
@@ -33,15 +36,22 @@ export interface ProposalParts extends ChartParts {
   readonly session: ReadSession
   /** Asks the ledger for the descriptors of these records. Undefined for a denial. */
   readonly describe: (ids: readonly string[]) => Promise<Permitted[] | undefined>
+  /** As `describe`, but it also opens the bodies, and keeps them for the request. */
+  readonly open: (ids: readonly string[]) => Promise<Permitted[] | undefined>
 }
 
 /** Stands for the version of a record that the caller may not open, in the node's answer. */
 export const WITHHELD = 0
 
+/** Up to so many candidates of another keeper may be opened with their bodies at once. */
+export const BODIES_AT_ONCE = 128
+
 interface Draft {
   readonly rows: readonly Row[]
   /** The records whose descriptors the ledger must open. */
   readonly toDescribe: readonly string[]
+  /** The caller will need their bodies, so the same decision opens those. */
+  readonly needsBodies?: boolean
 }
 
 /** A way to get a proposal. It returns null if the whole chart must be listed instead. */
@@ -89,10 +99,10 @@ const isWatchedAndWhole = ({ keptUntilMs, missing = [] }: Permitted): boolean =>
  * the listing, or undefined if a descriptor is unavailable, or cannot be watched.
  */
 export async function completeDraft(
-  { session, describe }: ProposalParts,
-  { rows, toDescribe }: Draft,
+  { session, describe, open }: ProposalParts,
+  { rows, toDescribe, needsBodies }: Draft,
 ): Promise<Listing | undefined> {
-  const pages = await describe(toDescribe)
+  const pages = await (needsBodies ? open : describe)(toDescribe)
   if (pages === undefined || !pages.every(isWatchedAndWhole)) return undefined
   for (const { keptUntilMs } of pages) session.addPermit(keptUntilMs!)
   const described = rowsIn(pages)
@@ -110,17 +120,44 @@ async function firstDraft(
   dependencies: ProposalParts,
   question: Question,
 ): Promise<Draft | undefined> {
-  const candidates = await askCustodian(dependencies, (custodian) =>
-    custodian.proposeRecords(dependencies.subject, question),
-  )
+  const isElsewhere = await isKeptElsewhere(dependencies)
+  const candidates = isElsewhere
+    ? (await askOtherKeeper(dependencies, question, null))?.unranked.map(toCandidate)
+    : await askCustodian(dependencies, (custodian) =>
+        custodian.proposeRecords(dependencies.subject, question),
+      )
   if (!candidates) return undefined
   const versions = await permittedVersions(
     dependencies,
     candidates.map(({ record }) => record),
   )
   if (versions === undefined) return undefined
-  return draftFrom(dependencies.session, question, candidates, versions)
+  const draft = draftFrom(dependencies.session, question, candidates, versions)
+  // Only a body shows whether an identifier fits.
+  const needsBodies =
+    isElsewhere && Boolean(question.identifiers) && candidates.length <= BODIES_AT_ONCE
+  return { ...draft, needsBodies }
 }
+
+export const isKeptElsewhere = async (dependencies: ChartParts): Promise<boolean> =>
+  (await keeperOf(dependencies)) !== dependencies.context.institution.member
+
+/** Asks the keeper of another institution's chart. Undefined if it proposes nothing. */
+export function askOtherKeeper(
+  dependencies: ProposalParts,
+  { type = null, codes = null, identifiers = null, names = null }: Question,
+  ranking: QuestionOf<'search'>['ranking'],
+): Promise<ProposalOf<'search'> | undefined> {
+  const question = { type, codes, identifiers, names, ranking }
+  return dependencies.context.service(OtherKeepers).ask(dependencies, 'search', question)
+}
+
+/** Makes a candidate without an outline, whose position is therefore never used. */
+export const toCandidate = (named: RecordVersion): Candidate => ({
+  ...named,
+  position: 0,
+  outline: null,
+})
 
 /**
  * Sorts the candidates into finished rows and records whose descriptors must be opened. `versions`
@@ -172,17 +209,15 @@ export function draftFrom(
 }
 
 /**
- * Asks the custodian about the chart. Returns null if it does not keep this chart, or fails, since
- * reads must work without it.
+ * Asks the own custodian about a chart that it keeps. Returns null if it fails, since reads must
+ * work without it.
  */
 export async function askCustodian<T>(
   { context, subject }: ProposalParts,
   ask: (custodian: GatewayContext['institution']['custodian']) => Promise<T>,
 ): Promise<T | null> {
-  const { client, custodian, member } = context.institution
+  const { client, custodian } = context.institution
   if (equalBytes(subject, client.signer().id)) return null
-  const enroller = await enrollerOf(context, subject)
-  if (context.service(Successors).custodianOf(enroller) !== member) return null
   try {
     return await ask(custodian)
   } catch (error) {

@@ -9,12 +9,16 @@
  *
  * A sample stands for its group only under the same rights and labels. So step 3 must find the read
  * session of step 1 and the chart's revision of step 2. Otherwise every candidate is checked.
+ *
+ * The keeper of another institution's chart does all three steps itself (ADR 0182).
  */
 import { CANDIDATE_LIMITS, candidatesAnswer } from '../../../custodian-api/messages/candidates.ts'
 import type { Candidate, Question } from '../../../custodian-api/messages/candidates.ts'
 import type { RankedRecords, Ranking } from '../../../custodian-api/messages/ranking.ts'
+import { parseRange } from '../../../interop/fhir/date-range.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { askCustodian, completeDraft, draftFrom, permittedVersions } from './proposals.ts'
+import { askOtherKeeper, BODIES_AT_ONCE, isKeptElsewhere, toCandidate } from './proposals.ts'
 import { proposeAll, withAuditEntry, WITHHELD, type ProposalParts } from './proposals.ts'
 import type { Proposal } from './read-sessions.ts'
 import { askInSession, WITHOUT_QUORUM } from './session-check.ts'
@@ -53,12 +57,45 @@ export async function proposeFirst(
     const asOf = session.seen
     const cached = session.proposals.get(name)
     if (cached?.asOf === asOf) return cached
-    const found = await rankAndCheck(dependencies, asked)
+    const rank = (await isKeptElsewhere(dependencies)) ? rankElsewhere : rankAndCheck
+    const found = await rank(dependencies, asked)
     if (found === 'propose all') return proposeAll(dependencies, asked.question)
     if (found === 'list the chart') return null
     session.proposals.set(name, { ...found, asOf })
     return found
   })
+}
+
+/** Lists the records that another keeper ranks first. The own node watches them. */
+async function rankElsewhere(
+  dependencies: ProposalParts,
+  { question, ranking, opensRecord }: RankedQuestion,
+): Promise<Proposal | 'list the chart'> {
+  for (let attempt = 0; attempt < SPOILED_MAX; attempt++) {
+    const ranked = await askOtherKeeper(dependencies, question, ranking)
+    if (ranked === undefined) break
+    const candidates = [...ranked.first, ...ranked.unranked].map(toCandidate)
+    const versions = await permittedVersions(
+      dependencies,
+      candidates.map(({ record }) => record),
+    )
+    if (versions === undefined) break
+    // A record that has changed since the answer may have another place in the order.
+    if (candidates.some(({ version }, at) => versions[at] !== version)) continue
+    const draft = draftFrom(dependencies.session, question, candidates, versions)
+    const needsBodies =
+      opensRecord && candidates.length <= Math.min(2 * ranking.count, BODIES_AT_ONCE)
+    const listing = await completeDraft(dependencies, { ...draft, needsBodies })
+    if (listing === undefined) break
+    const rows = candidates.map(({ record }) => listing.byId.get(toHex(record)))
+    if (candidates.some(({ version }, at) => rows[at]?.version !== version)) continue
+    if (!ranked.hasMore) return { listing, unlisted: ranked.further }
+    const last = ranked.first.length === ranking.count ? rows[ranking.count - 1] : undefined
+    const timeMs = parseRange(last?.descriptor.date ?? '')?.start
+    if (last === undefined || timeMs === undefined) break
+    return { listing, unlisted: ranked.further, last: [timeMs, last.id] }
+  }
+  return 'list the chart'
 }
 
 /** Runs the three steps, and returns the proposal or the way to fall back. */

@@ -9,13 +9,14 @@ import { NOT_ASKED } from '../../../privacy/search/messages.ts'
 import { startSampleNetwork } from '../../helpers/networks/sample-network.ts'
 import { bySize } from '../../helpers/runner/size.ts'
 import { candidatesScene, range, RESTRICTED, SYSTEM } from './candidates-scene.ts'
+import { testKeeper } from './keeper-steps.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 1_800_000 }
 const SEARCHES = bySize({ usual: 5, full: 15 })
 const net = await startSampleNetwork(t, { members: 2 })
 const hospital = net.institution(1)
-const { startGateway, newPatient } = await candidatesScene(t, net)
+const { startGateway, newPatient, send } = await candidatesScene(t, net)
 
 await t.test('a search across patients gives the same by either path', LONG, async (t) => {
   const patients = []
@@ -98,3 +99,7 @@ await t.test('a search across patients gives the same by either path', LONG, asy
     'a hit that closes is left out',
   )
 })
+
+await t.test("a search in another hospital's large chart", LONG, (t) =>
+  testKeeper(t, { net, startGateway, newPatient, send }),
+)

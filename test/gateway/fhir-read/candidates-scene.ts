@@ -43,8 +43,11 @@ export async function candidatesScene(t, net) {
   /** A gateway in this process that has just started. `fault` takes its proposals or its records away. */
   function startGateway(fault, afterLookUp) {
     const calls = []
-    /** `judged` counts the records that the node is asked about. `before` may hold a call back. */
-    const probe = { judged: 0, before: undefined }
+    /**
+     * `judged` counts the records that the node is asked about, and `bytes` most results.
+     * `before` may hold a call back.
+     */
+    const probe = { judged: 0, bytes: 0, before: undefined }
     const transport = {
       name: 'own',
       nodes: () => [transport],
@@ -65,6 +68,8 @@ export async function candidatesScene(t, net) {
           throw new SteleError({ code: 'RPC_PARAMS_INVALID', message: 'an older release' })
         if (afterLookUp && method === 'custody_readable' && (await params()).startsList)
           await afterLookUp()
+        if (fault === 'old keeper' && method === 'keeper_ask')
+          throw new SteleError({ code: 'RPC_METHOD_UNKNOWN', message: 'an older release' })
         if (fault === 'no ciphertext' && method === 'chart_entries')
           throw new SteleError({ code: 'VAULT_UNAVAILABLE', message: 'no holder answers' })
         if (method === 'search_evaluate') {
@@ -78,7 +83,9 @@ export async function candidatesScene(t, net) {
           await afterLookUp?.()
           return page
         }
-        return hospital.client.transport.request(method, params, ...rest)
+        const result = await hospital.client.transport.request(method, params, ...rest)
+        probe.bytes += JSON.stringify(result ?? null).length
+        return result
       },
     }
     const ask = (name, args) => {

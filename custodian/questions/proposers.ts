@@ -1,0 +1,63 @@
+/** Answers each kind of question from the records that its reader may open. */
+import type { ChartLog } from '../../client/actions/get-chart-log.ts'
+import { compareBytes } from '../../primitives/bytes.ts'
+import { placeNumberOf, recordIdOf } from '../../primitives/calls/charts/chart-log.ts'
+import type { ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
+import { PROPOSED_MAX } from '../../privacy/keeper-kinds.ts'
+import type { KeeperKind, ProposalOf, QuestionOf } from '../../privacy/keeper-kinds.ts'
+import type { RecordVersion } from '../../privacy/keeper-kinds.ts'
+import type { CandidateIndex } from '../candidates/candidate-index.ts'
+import { isCandidate } from '../candidates/facts.ts'
+import { pickFirst, type Match } from '../candidates/rank.ts'
+
+export interface ProposerParts {
+  readonly subject: Uint8Array
+  readonly candidates: CandidateIndex
+  /**
+   * Returns those of a log's entries that the question's reader may open. Call it before any
+   * ranking, count or choice.
+   */
+  readonly permitted: (log: ChartLog, entries: readonly ChartEntry[]) => Promise<ChartEntry[]>
+}
+
+/** Gives null if the reader must list the chart. */
+type Proposer<K extends KeeperKind> = (
+  question: QuestionOf<K>,
+  parts: ProposerParts,
+) => Promise<ProposalOf<K> | null>
+
+/** Whether the reader may open a record whose loss was accepted. Only a listing reports those. */
+export async function hasPermittedLoss(
+  log: ChartLog,
+  { permitted }: ProposerParts,
+): Promise<boolean> {
+  const { chart, lost } = log
+  if (lost === undefined) return false
+  const entries = chart.entries.filter((each) => isCandidate(each) && lost.has(placeNumberOf(each)))
+  return (await permitted(log, entries)).length > 0
+}
+
+const search: Proposer<'search'> = async ({ ranking, ...question }, parts) => {
+  const { subject, candidates, permitted } = parts
+  const found = await candidates.matches(subject, question)
+  if (found === undefined || (await hasPermittedLoss(found.log, parts))) return null
+  const entries = found.matches.map(({ entry }) => entry)
+  const open = new Set(await permitted(found.log, entries))
+  const matches = found.matches.filter(({ entry }) => open.has(entry))
+  const { first, unranked, hasMore } = ranking
+    ? pickFirst({ subject }, matches, ranking)
+    : { first: [], unranked: matches, hasMore: false }
+  if (first.length + unranked.length > PROPOSED_MAX) return null
+  const versionOf = ({ entry }: Match): RecordVersion => ({
+    record: recordIdOf({ subject }, entry),
+    version: entry.version,
+  })
+  return {
+    first: first.map(versionOf),
+    unranked: unranked.map(versionOf).sort((a, b) => compareBytes(a.record, b.record)),
+    hasMore,
+    further: matches.length - first.length - unranked.length,
+  }
+}
+
+export const PROPOSERS: { readonly [K in KeeperKind]: Proposer<K> } = { search }

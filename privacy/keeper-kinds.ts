@@ -1,0 +1,74 @@
+/**
+ * The kinds of question that a reader can put to the keeper of a chart, each with its answer.
+ *
+ * A released kind never changes, so a new form needs a new name. An answer may hold only what
+ * follows from the records that its reader may open.
+ */
+import { array, boolean, fixedBytes, optional, struct, text, u32 } from '../primitives/codec.ts'
+import type { Infer, Schema } from '../primitives/codec.ts'
+
+export const SEARCH_LIMITS = { values: 10_000, textBytes: 65_536 } as const
+/** A keeper that would name more records than this proposes none. */
+export const PROPOSED_MAX = 2048
+
+const anyText = text({ max: SEARCH_LIMITS.textBytes })
+const some = { max: SEARCH_LIMITS.values }
+
+/** Every field that is not null must fit, with any one of its values. */
+export const searchFields = {
+  type: optional(anyText),
+  /** Of the element `code`, without their systems. */
+  codes: optional(array(anyText, some)),
+  /** `checksumOf` their values. */
+  identifiers: optional(array(u32, some)),
+  /** `nameChecksumOf` the id or the `fullUrl` that a source gave the record. */
+  names: optional(array(u32, some)),
+}
+
+/** A place in the order. The time is in decimal, because the codec has no negative numbers. */
+export const place = struct({
+  timeMs: text({ max: 20, pattern: /^-?\d+$/ }),
+  record: fixedBytes(32),
+})
+
+/** Candidates are ordered by the start of their date, and then by ascending id. */
+export const rankingFields = {
+  isDescending: boolean,
+  /** The date counts only if it is the value of one of these elements. Null: any date counts. */
+  elements: optional(array(text({ max: 256 }), { max: 16 })),
+  after: optional(place),
+  count: u32,
+}
+
+const recordVersion = struct({ record: fixedBytes(32), version: u32 })
+export type RecordVersion = Infer<typeof recordVersion>
+export const recordVersions = array(recordVersion, { max: PROPOSED_MAX })
+
+const kinds = {
+  search: {
+    question: struct({ ...searchFields, ranking: optional(struct(rankingFields)) }),
+    answer: struct({
+      /** The first `count` matches after `after`, in order. Empty without a ranking. */
+      first: recordVersions,
+      /** The matches that cannot be ranked, or all without a ranking. They are ordered by id. */
+      unranked: recordVersions,
+      /** Whether a ranked match follows the last of `first`. */
+      hasMore: boolean,
+      /** The number of permitted matches that neither list has. */
+      further: u32,
+    }),
+  },
+}
+
+export type KeeperKind = keyof typeof kinds
+export type QuestionOf<K extends KeeperKind> = Infer<(typeof kinds)[K]['question']>
+export type ProposalOf<K extends KeeperKind> = Infer<(typeof kinds)[K]['answer']>
+
+export const KEEPER_KINDS: {
+  readonly [K in KeeperKind]: {
+    readonly question: Schema<QuestionOf<K>>
+    readonly answer: Schema<ProposalOf<K>>
+  }
+} = kinds
+
+export const isKeeperKind = (name: string): name is KeeperKind => Object.hasOwn(kinds, name)
