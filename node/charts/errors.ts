@@ -11,6 +11,13 @@ export const CHART_NODE_ERRORS = {
   SHARES_NODE_BEHIND: 'The node has not yet executed every block that it holds. Ask again.',
   CHART_NOT_PERMITTED:
     'No current consent lets you read this chart for this purpose. A subscription to a chart ends with this code when the consent does.',
+  QUESTION_NOT_SIGNED:
+    "The question to a chart's keeper is not signed by an active key of its reader.",
+  QUESTION_OTHER_KEEPER:
+    "The node's institution does not keep the chart that the question is about.",
+  QUESTION_LIMIT:
+    'The reader or her institution has put too many questions to this keeper, or has repeated one. List the chart, or ask again in a minute.',
+  QUESTION_ENDED: 'The question has been answered, or its reader no longer waits for it.',
   NOTE_REFUSED:
     "The note is not signed by the patient of a current consent to one account, or the patient's records were erased.",
   NOTE_TOO_FEW_COPIES:

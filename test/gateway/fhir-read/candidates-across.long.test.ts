@@ -16,7 +16,7 @@ const LONG = { timeout: 1_800_000 }
 const SEARCHES = bySize({ usual: 5, full: 15 })
 const net = await startSampleNetwork(t, { members: 2 })
 const hospital = net.institution(1)
-const { startGateway, newPatient, send } = await candidatesScene(t, net)
+const { startGateway, newPatient, send, storeRaw } = await candidatesScene(t, net)
 
 await t.test('a search across patients gives the same by either path', LONG, async (t) => {
   const patients = []
@@ -101,5 +101,5 @@ await t.test('a search across patients gives the same by either path', LONG, asy
 })
 
 await t.test("a search in another hospital's large chart", LONG, (t) =>
-  testKeeper(t, { net, startGateway, newPatient, send }),
+  testKeeper(t, { net, startGateway, newPatient, send, storeRaw }),
 )

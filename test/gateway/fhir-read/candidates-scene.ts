@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { grantConsent } from '../../../client/actions/all.ts'
 import { withTransport } from '../../../client/create-client.ts'
+import { encodeDescriptor } from '../../../client/packs/descriptor.ts'
 import { callerOf } from '../../../gateway/auth/caller.ts'
 import { profileOf } from '../../../gateway/auth/tokens.ts'
 import { loadGatewayConfig } from '../../../gateway/config/config.ts'
@@ -14,7 +15,9 @@ import { parseWrite } from '../../../gateway/fhir/write/parse/parse-write.ts'
 import { gatewayKeyOf } from '../../../gateway/gateway.ts'
 import { createLogger } from '../../../host/logger.ts'
 import { readText } from '../../../host/yaml.ts'
-import { fromHex } from '../../../primitives/bytes.ts'
+import { appendEntries, changeChart } from '../../../institution/writes/chart-writes.ts'
+import { fromHex, toHex, utf8Bytes } from '../../../primitives/bytes.ts'
+import { idInChart } from '../../../primitives/calls/charts/pack-labels.ts'
 import { decode } from '../../../primitives/codec.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { evaluations, signedAnswer } from '../../../privacy/search/messages.ts'
@@ -181,5 +184,24 @@ export async function candidatesScene(t, net) {
     return { ...patient, terms, consent, observation, add }
   }
 
-  return { startGateway, send, newPatient }
+  /** As an importer stores it: under the id that its source gave it, or as a plain file. */
+  async function storeRaw(subject, descriptor, text, confidentiality = 'N', member = 1) {
+    const keeper = net.institution(member)
+    const record = idInChart(subject, keeper.client.random.bytes(16))
+    const entry = {
+      record,
+      version: 1,
+      class: 'clinical',
+      confidentiality,
+      tags: [],
+      descriptor: encodeDescriptor({ codes: [], ...descriptor }),
+      content: utf8Bytes(text),
+    }
+    await changeChart(keeper, subject, (chart) =>
+      appendEntries(keeper, chart, { kinds: [], entries: [entry], onStored() {} }),
+    )
+    return toHex(record)
+  }
+
+  return { startGateway, send, newPatient, storeRaw }
 }

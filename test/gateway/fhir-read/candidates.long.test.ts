@@ -3,10 +3,7 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import t from 'tap'
 import { eraseRecords, revokeConsent } from '../../../client/actions/all.ts'
-import { encodeDescriptor } from '../../../client/packs/descriptor.ts'
-import { appendEntries, changeChart } from '../../../institution/writes/chart-writes.ts'
-import { fromHex, toHex, utf8Bytes } from '../../../primitives/bytes.ts'
-import { idInChart } from '../../../primitives/calls/charts/pack-labels.ts'
+import { fromHex } from '../../../primitives/bytes.ts'
 import { startSampleNetwork } from '../../helpers/networks/sample-network.ts'
 import { bySize } from '../../helpers/runner/size.ts'
 import { candidatesScene, range, RESTRICTED, SYSTEM } from './candidates-scene.ts'
@@ -31,7 +28,7 @@ const DATES = [
 t.setTimeout(0)
 const net = await startSampleNetwork(t, { members: 1 })
 const hospital = net.institution(1)
-const { startGateway, send, newPatient } = await candidatesScene(t, net)
+const { startGateway, send, newPatient, storeRaw } = await candidatesScene(t, net)
 
 await t.test(
   'the steps of a first request do not follow the size of the chart',
@@ -80,24 +77,6 @@ await t.test('proposed records of which none opens do not pass for an empty char
     await t.rejects(gateway.search(`Observation?patient=${id}${filter}`), /could not be read/)
   t.equal(gateway.count('volume_next'), 0, 'the chart was not listed')
 })
-
-/** As an importer stores it: under the id that its source gave it, or as a plain file. */
-async function storeRaw(subject, descriptor, text, confidentiality = 'N') {
-  const record = idInChart(subject, hospital.client.random.bytes(16))
-  const entry = {
-    record,
-    version: 1,
-    class: 'clinical',
-    confidentiality,
-    tags: [],
-    descriptor: encodeDescriptor({ codes: [], ...descriptor }),
-    content: utf8Bytes(text),
-  }
-  await changeChart(hospital, subject, (chart) =>
-    appendEntries(hospital, chart, { kinds: [], entries: [entry], onStored() {} }),
-  )
-  return toHex(record)
-}
 
 await t.test('a proposal gives the answers of a listing', LONG, async (t) => {
   const { id, subject, client, consent, observation, add } = await newPatient()

@@ -19,7 +19,7 @@ const LONG = { timeout: 1_800_000 }
 const KEEPER = 2
 const ANY = { type: 'Observation', codes: null, identifiers: null, names: null, ranking: null }
 
-export async function testKeeper(t, { net, startGateway, newPatient, send }) {
+export async function testKeeper(t, { net, startGateway, newPatient, send, storeRaw }) {
   const { client: reader, purpose, details: who } = await startGateway().caller()
   const inputFor = ({ subject }) => ({
     subject,
@@ -70,10 +70,13 @@ export async function testKeeper(t, { net, startGateway, newPatient, send }) {
     observation(n, {
       ...dateOf(n),
       ...(isRestricted(n) && { meta: RESTRICTED }),
-      ...(n === 26 && { hasMember: [{ reference: `Observation?identifier=${SYSTEM}|n30` }] }),
+      ...(n === 26 && { encounter: { reference: 'Encounter/stay' } }),
     })
   const ids = await add(range(30).map(varied))
-  const [cited] = await add([observation(30, { effectiveDateTime: '1950' })])
+  const stay = { resourceType: 'Encounter', id: 'stay' }
+  const storeStay = (level) => storeRaw(patient.subject, stay, JSON.stringify(stay), level, KEEPER)
+  const visit = await storeStay('N')
+  await storeStay('R')
   await indexed(patient)
   const all = `Observation?patient=${id}`
   const latest = `${all}&_sort=-date&_count=3`
@@ -87,7 +90,7 @@ export async function testKeeper(t, { net, startGateway, newPatient, send }) {
       asking = await unlisted((gateway) => compare(path, gateway), asking)
     }
     const [{ entry }] = await asking.search(latest, 1)
-    t.equal(entry[0].resource.hasMember[0].reference, `Observation/${cited}`)
+    t.equal(entry[0].resource.encounter.reference, `Encounter/${visit}`, 'its namesake is withheld')
     t.ok(asking.count('tx_send') <= 4, 'the reference takes one further decision')
     const searches = fc.tuple(
       fc.constantFrom('', '&_sort=-date', '&_sort=date', '&_sort=status'),
@@ -130,7 +133,7 @@ export async function testKeeper(t, { net, startGateway, newPatient, send }) {
     const open = ids.filter((_, n) => !isRestricted(n) && n !== 25 && n !== 22)
     t.same(
       proposal.unranked.map(({ record }) => toHex(record)),
-      [...open, cited].sort(),
+      open.sort(),
     )
     const ranking = { isDescending: true, elements: null, after: null, count: 2 }
     const marked = { codes: ['marker'], ranking }
