@@ -44,9 +44,17 @@ const recordVersion = struct({ record: fixedBytes(32), version: u32 })
 export type RecordVersion = Infer<typeof recordVersion>
 export const recordVersions = array(recordVersion, { max: PROPOSED_MAX })
 
+/** A null part matches anything. */
+const token = struct({ system: optional(anyText), code: optional(anyText) })
+
 const kinds = {
   search: {
-    question: struct({ ...searchFields, ranking: optional(struct(rankingFields)) }),
+    question: struct({
+      ...searchFields,
+      /** Of the element `category`. Unlike the other fields, it is exact for every ranked match. */
+      categories: optional(array(token, some)),
+      ranking: optional(struct(rankingFields)),
+    }),
     answer: struct({
       /** The first `count` matches after `after`, in order. Empty without a ranking. */
       first: recordVersions,

@@ -26,6 +26,7 @@ import type { ReadEntry } from '../../institution/charts/read-entries.ts'
 import { buildCheckpoint, proposeFromDisk, type CheckpointParts } from './checkpoint.ts'
 import { BLOCK_ENTRIES, type Block } from './fact-store.ts'
 import { extractFacts, isCandidate, mayBeServed, outlinerFor, type Facts } from './facts.ts'
+import type { FactQuestion } from './facts.ts'
 import { rank, type Match } from './rank.ts'
 
 /** The facts in memory. Each takes about 600 bytes. */
@@ -174,7 +175,7 @@ export class CandidateIndex {
    * Finds the entries that may fit, for a caller that looks at the log's lost records itself.
    * Undefined if the index is not ready.
    */
-  matches(subject: Uint8Array, question: Question): Promise<Found | undefined> {
+  matches(subject: Uint8Array, question: FactQuestion): Promise<Found | undefined> {
     return this.#matchesInLog(subject, question, { despiteLosses: true })
   }
 
@@ -184,7 +185,7 @@ export class CandidateIndex {
    */
   async #matchesInLog(
     subject: Uint8Array,
-    question: Question,
+    question: FactQuestion,
     { despiteLosses = false } = {},
   ): Promise<Found | undefined> {
     const deadline = performance.now() + WORK_MS_MAX

@@ -11,14 +11,14 @@ import {
   type Question,
 } from '../../custodian-api/messages/candidates.ts'
 import { asList, type JsonObject } from '../../interop/fhir/json.ts'
-import { tokensOf } from '../../interop/fhir/tokens.ts'
+import { isWantedToken, tokensOf, type Token } from '../../interop/fhir/tokens.ts'
 import { flagsOf, newestOf, type ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
 import { isInternal } from '../../primitives/calls/charts/pack-labels.ts'
 import { groupBy } from '../../primitives/collections/group-by.ts'
 import { resourceIn } from '../search/item-terms.ts'
 
 /**
- * A version's type, date, codes and identifiers. Stored as JSON. A change needs a new version of
+ * A version's type, date, codes, categories and identifiers. Stored as JSON. A change needs a new version of
  * the layout in `fact-store.ts`.
  */
 export interface Facts extends NonNullable<Candidate['outline']> {
@@ -27,9 +27,14 @@ export interface Facts extends NonNullable<Candidate['outline']> {
   readonly mayBeFile: boolean
   /** Checksums of its identifiers' values. Null if the body was not read as a resource of this type. */
   readonly identifiers: readonly number[] | null
+  /** Null if the body was not read as a resource of this type. */
+  readonly categories: readonly Token[] | null
   /** Checksums of the resource's id and `fullUrl`. */
   readonly names: readonly number[]
 }
+
+/** A question that may also ask for one of these categories. */
+export type FactQuestion = Question & { readonly categories?: readonly Token[] | undefined }
 
 /**
  * Whether the entry is a record's newest version, and neither erased nor internal. A withdrawn
@@ -63,6 +68,7 @@ export function extractFacts(descriptor: Descriptor, content: Uint8Array | undef
     elements: [...(elements ?? [])],
     codes: elements?.includes('code') ? codes.map(({ system, code }) => ({ system, code })) : [],
     identifiers: json === undefined ? null : identifiersIn(json),
+    categories: json === undefined ? null : asList(json['category']).flatMap(tokensOf),
     names: [id, fullUrl].filter((name) => name !== undefined).map(nameChecksumOf),
   }
 }
@@ -82,6 +88,7 @@ export function summarizeFacts(versions: readonly (Facts | null)[]): Facts[] {
     identifiers: sameType.every(({ identifiers }) => identifiers !== null)
       ? sameType.flatMap(({ identifiers }) => identifiers!)
       : null,
+    categories: null,
     names: sameType.flatMap(({ names }) => names),
   }))
 }
@@ -102,9 +109,9 @@ function rulesOut(
  * - otherwise its outline: the date, the elements, and those of its codes that were asked for.
  */
 export function outlinerFor(
-  question: Question,
+  question: FactQuestion,
 ): (facts: Facts | null) => Candidate['outline'] | undefined {
-  const { type } = question
+  const { type, categories } = question
   const codes = question.codes && new Set(question.codes)
   const identifiers = question.identifiers && new Set(question.identifiers)
   const names = question.names && new Set(question.names)
@@ -115,6 +122,11 @@ export function outlinerFor(
     if (!fitsType) return undefined
     if (rulesOut(identifiers, facts.identifiers) || rulesOut(names, facts.names)) return undefined
     if (!type || mayBeFile) return null
+    if (categories) {
+      if (facts.categories === null) return null
+      const fits = (own: Token): boolean => categories.some((each) => isWantedToken(each, own))
+      if (!facts.categories.some(fits)) return undefined
+    }
     const askedCodes = codes ? facts.codes.filter(({ code }) => codes.has(code)) : []
     if (codes && askedCodes.length === 0 && elements.includes('code')) return undefined
     return { date, elements, codes: askedCodes }

@@ -37,9 +37,13 @@ export async function hasPermittedLoss(
   return (await permitted(log, entries)).length > 0
 }
 
-const search: Proposer<'search'> = async ({ ranking, ...question }, parts) => {
+const search: Proposer<'search'> = async ({ ranking, categories, ...fields }, parts) => {
   const { subject, candidates, permitted } = parts
-  const found = await candidates.matches(subject, question)
+  const tokens = categories?.map(({ system, code }) => ({
+    system: system ?? undefined,
+    code: code ?? undefined,
+  }))
+  const found = await candidates.matches(subject, { ...fields, categories: tokens })
   if (found === undefined || (await hasPermittedLoss(found.log, parts))) return null
   const entries = found.matches.map(({ entry }) => entry)
   const open = new Set(await permitted(found.log, entries))

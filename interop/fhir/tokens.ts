@@ -19,3 +19,8 @@ export function tokensOf(value: unknown): Token[] {
   const text = asText(code) ?? asText(identifier)
   return text === undefined ? [] : [{ system: asText(system) ?? '', code: text }]
 }
+
+/** Whether a value's token is one that a search wants. */
+export const isWantedToken = (wanted: Token, { system, code }: Token): boolean =>
+  (wanted.code === undefined || wanted.code === code) &&
+  (wanted.system === undefined || system === undefined || wanted.system === system)

@@ -81,7 +81,7 @@ function createScene(directory) {
       scene.add(count)
     },
     sql(statement) {
-      const db = IndexDb.open(join(directory, 'search', 'candidates.db'), { version: 2 })
+      const db = IndexDb.open(join(directory, 'search', 'candidates.db'), { version: 3 })
       const rows = db.all(statement)
       db.close()
       return rows

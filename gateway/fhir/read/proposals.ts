@@ -18,6 +18,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import type { Candidate, Outline, Question } from '../../../custodian-api/messages/candidates.ts'
+import type { Token } from '../../../interop/fhir/tokens.ts'
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
 import { PAGE_LIMITS } from '../../../primitives/calls/charts/chart-requests.ts'
 import { errorCode } from '../../../primitives/error.ts'
@@ -147,8 +148,10 @@ export function askOtherKeeper(
   dependencies: ProposalParts,
   { type = null, codes = null, identifiers = null, names = null }: Question,
   ranking: QuestionOf<'search'>['ranking'],
+  tokens?: readonly Token[],
 ): Promise<ProposalOf<'search'> | undefined> {
-  const question = { type, codes, identifiers, names, ranking }
+  const categories = tokens?.map(({ system = null, code = null }) => ({ system, code })) ?? null
+  const question = { type, codes, identifiers, names, categories, ranking }
   return dependencies.context.service(OtherKeepers).ask(dependencies, 'search', question)
 }
 

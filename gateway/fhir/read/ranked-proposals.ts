@@ -16,6 +16,7 @@ import { CANDIDATE_LIMITS, candidatesAnswer } from '../../../custodian-api/messa
 import type { Candidate, Question } from '../../../custodian-api/messages/candidates.ts'
 import type { RankedRecords, Ranking } from '../../../custodian-api/messages/ranking.ts'
 import { parseRange } from '../../../interop/fhir/date-range.ts'
+import type { Token } from '../../../interop/fhir/tokens.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { askCustodian, completeDraft, draftFrom, permittedVersions } from './proposals.ts'
 import { askOtherKeeper, BODIES_AT_ONCE, isKeptElsewhere, toCandidate } from './proposals.ts'
@@ -38,6 +39,8 @@ export interface RankedQuestion {
   readonly question: Question
   /** Its `count` is of permitted records. */
   readonly ranking: Omit<Ranking, 'tags'>
+  /** The search's only filter. Another keeper applies it before it ranks and counts. */
+  readonly categories?: readonly Token[] | undefined
   readonly needsCount: boolean
   /** The caller opens a listed record if there is one, and that decision shows in the trail. */
   readonly opensRecord: boolean
@@ -49,7 +52,10 @@ export async function proposeFirst(
   asked: RankedQuestion,
 ): Promise<Proposal | null> {
   const { session, revision } = dependencies
-  if (revision === undefined) return proposeAll(dependencies, asked.question)
+  const isElsewhere = await isKeptElsewhere(dependencies)
+  // The counts on the own custodian's socket know no category.
+  const cannotCount = !isElsewhere && asked.categories !== undefined && asked.needsCount
+  if (revision === undefined || cannotCount) return proposeAll(dependencies, asked.question)
   // The node does not watch the records that were only counted, so any new row outdates the count.
   // The cache key therefore has the chart's revision.
   const name = JSON.stringify([revision, asked])
@@ -57,7 +63,7 @@ export async function proposeFirst(
     const asOf = session.seen
     const cached = session.proposals.get(name)
     if (cached?.asOf === asOf) return cached
-    const rank = (await isKeptElsewhere(dependencies)) ? rankElsewhere : rankAndCheck
+    const rank = isElsewhere ? rankElsewhere : rankAndCheck
     const found = await rank(dependencies, asked)
     if (found === 'propose all') return proposeAll(dependencies, asked.question)
     if (found === 'list the chart') return null
@@ -69,10 +75,10 @@ export async function proposeFirst(
 /** Lists the records that another keeper ranks first. The own node watches them. */
 async function rankElsewhere(
   dependencies: ProposalParts,
-  { question, ranking, opensRecord }: RankedQuestion,
+  { question, ranking, categories, opensRecord }: RankedQuestion,
 ): Promise<Proposal | 'list the chart'> {
   for (let attempt = 0; attempt < SPOILED_MAX; attempt++) {
-    const ranked = await askOtherKeeper(dependencies, question, ranking)
+    const ranked = await askOtherKeeper(dependencies, question, ranking, categories)
     if (ranked === undefined) break
     const candidates = [...ranked.first, ...ranked.unranked].map(toCandidate)
     const versions = await permittedVersions(
@@ -84,7 +90,8 @@ async function rankElsewhere(
     if (candidates.some(({ version }, at) => versions[at] !== version)) continue
     const draft = draftFrom(dependencies.session, question, candidates, versions)
     const needsBodies =
-      opensRecord && candidates.length <= Math.min(2 * ranking.count, BODIES_AT_ONCE)
+      (opensRecord || categories !== undefined) &&
+      candidates.length <= Math.min(2 * ranking.count, BODIES_AT_ONCE)
     const listing = await completeDraft(dependencies, { ...draft, needsBodies })
     if (listing === undefined) break
     const rows = candidates.map(({ record }) => listing.byId.get(toHex(record)))

@@ -7,6 +7,7 @@ import {
   IDENTIFIER_ELEMENTS,
   type Question,
 } from '../../../custodian-api/messages/candidates.ts'
+import type { Token } from '../../../interop/fhir/tokens.ts'
 import type { Chart } from '../read/chart.ts'
 import type { Listing } from '../read/listing.ts'
 import type { RequestReading } from '../read/reading.ts'
@@ -16,13 +17,18 @@ import type { SearchParameter } from './parameters.ts'
 import type { Query } from './query.ts'
 import { tokensIn } from './values.ts'
 
-/** Returns the codes of a plain token filter on these elements, and undefined for other filters. */
-function tokenCodesOn(elements: readonly unknown[], filter: Filter): string[] | undefined {
+/** Returns the tokens of a plain token filter on these elements, and undefined for other filters. */
+export function tokensOn(elements: readonly unknown[], filter: Filter): Token[] | undefined {
   const { parameter, modifier, values } = filter
   const isCovered = parameter.paths.every((path) => path.length === 1 && elements.includes(path[0]))
   if (parameter.type !== 'token' || modifier || !isCovered) return undefined
-  const codes = tokensIn(parameter.name, values).map(({ code }) => code)
-  return codes.every((code) => code !== undefined) ? codes : undefined
+  return tokensIn(parameter.name, values)
+}
+
+/** As `tokensOn`, but gives only the codes, and undefined if a token has none. */
+function tokenCodesOn(elements: readonly unknown[], filter: Filter): string[] | undefined {
+  const codes = tokensOn(elements, filter)?.map(({ code }) => code)
+  return codes?.every((code) => code !== undefined) ? codes : undefined
 }
 
 /**

@@ -7,7 +7,7 @@ import type { Listing } from '../read/listing.ts'
 import { GROWTH, proposeFirst } from '../read/ranked-proposals.ts'
 import type { RequestReading } from '../read/reading.ts'
 import { mayHaveLinks } from '../read/scope-links.ts'
-import { toCustodianQuestion } from './candidates.ts'
+import { toCustodianQuestion, tokensOn } from './candidates.ts'
 import type { Hit } from './hits.ts'
 import { compareKeys, type SortKey } from './paging.ts'
 import type { TypeParameters } from './parameters.ts'
@@ -75,10 +75,12 @@ export async function firstHitsByDate(
   if (!question || question.identifiers) return undefined
   const custodianCanRank = order !== undefined && cursor !== undefined
   if (!custodianCanRank) return undefined
-  // The custodian's counts know neither the filters nor the links to records outside the scopes, so
-  // a search that depends on those must test all candidates.
+  // The custodian's counts know no filter but a category, and no links to records outside the
+  // scopes. So a search that depends on those must test all candidates.
   const isFiltered = query.filters.length > 0
-  if (isFiltered && query.hasTotal) return undefined
+  const categories =
+    query.filters.length === 1 ? tokensOn(['category'], query.filters[0]!) : undefined
+  if (isFiltered && !categories && query.hasTotal) return undefined
   if (reading.scopeLinks && mayHaveLinks(query.type)) return undefined
 
   const opensRecord = isOnlyPlace && !isFiltered && after === undefined
@@ -86,7 +88,7 @@ export async function firstHitsByDate(
     other === undefined || compareKeys(key, other, [order.isDescending]) > 0
   for (let count = query.count + 1; ; count *= GROWTH) {
     const ranking = { ...order, after: cursor, count }
-    const asked = { question, ranking, needsCount: query.hasTotal, opensRecord }
+    const asked = { question, ranking, categories, needsCount: query.hasTotal, opensRecord }
     const proposal = await chart.proposal((dependencies) => proposeFirst(dependencies, asked))
     if (proposal === undefined) return findHits(await chart.listing())
     const { listing, last, unlisted = 0, awaitsPermit = false } = proposal

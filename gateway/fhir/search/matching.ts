@@ -1,7 +1,7 @@
 /** FHIR's rules for comparing tokens and dates (R4 §3.1.1.4). */
 import { parseRange, type Range } from '../../../interop/fhir/date-range.ts'
 import { asList, asObject } from '../../../interop/fhir/json.ts'
-import { tokensOf, type Token } from '../../../interop/fhir/tokens.ts'
+import { isWantedToken, tokensOf, type Token } from '../../../interop/fhir/tokens.ts'
 
 export { parseRange, tokensOf, type Range, type Token }
 
@@ -28,11 +28,7 @@ export function parseToken(text: string): Token | undefined {
 }
 
 export const matchesToken = (wanted: Token, value: unknown): boolean =>
-  tokensOf(value).some(
-    ({ system, code }) =>
-      (wanted.code === undefined || wanted.code === code) &&
-      (wanted.system === undefined || system === undefined || wanted.system === system),
-  )
+  tokensOf(value).some((each) => isWantedToken(wanted, each))
 
 /** The time zone at the end of a time. A URL turns an unescaped `+` into a space. */
 const ZONE = /(?:Z|[ +-]\d\d:\d\d)$/

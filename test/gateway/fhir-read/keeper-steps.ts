@@ -19,6 +19,10 @@ const LONG = { timeout: 1_800_000 }
 const KEEPER = 2
 const ANY = { type: 'Observation', codes: null, identifiers: null, names: null, ranking: null }
 
+const categoryOf = (n) => ({
+  category: [{ coding: [{ system: SYSTEM, code: n % 2 === 0 ? 'laboratory' : 'vital-signs' }] }],
+})
+
 export async function testKeeper(t, { net, startGateway, newPatient, send, storeRaw }) {
   const { client: reader, purpose, details: who } = await startGateway().caller()
   const inputFor = ({ subject }) => ({
@@ -28,7 +32,11 @@ export async function testKeeper(t, { net, startGateway, newPatient, send, store
     records: [reader.random.bytes(32)],
   })
   const ask = (permit, question) =>
-    askKeeper(reader, { permit, kind: 'search', question: { ...ANY, ...question } })
+    askKeeper(reader, {
+      permit,
+      kind: 'search',
+      question: { ...ANY, categories: null, ...question },
+    })
   // On a busy machine, an answer may come too late. These three then try again.
   const answerTo = (permit) => eventually(() => ask(permit), Boolean)
   const proposalTo = (...asked) => eventually(async () => (await ask(...asked))?.proposal, Boolean)
@@ -48,7 +56,7 @@ export async function testKeeper(t, { net, startGateway, newPatient, send, store
     const { id, observation, add } = first
     let size = 0
     for (const added of [30, SIZE.larger]) {
-      await add(range(added, size).map((n) => observation(n)))
+      await add(range(added, size).map((n) => observation(n, categoryOf(n))))
       size += added
       await indexed(first)
       const path = `Observation?patient=${id}&_sort=-date&_count=10`
@@ -59,6 +67,12 @@ export async function testKeeper(t, { net, startGateway, newPatient, send, store
       t.same([page.total, values], [size, range(10).map((n) => `n${size - 1 - n}`)])
       const work = ['tx_send', 'keeper_ask', 'volume_next'].map((name) => count(name))
       t.same([probe.judged, ...work], [11, 2, 1, 0], 'and asking again adds none')
+
+      const labs = await unlisted((gateway) => gateway.get(`${path}&category=laboratory`))
+      const { total, entry } = await labs.get(`${path}&category=laboratory`)
+      const numbers = entry.map(({ resource }) => resource.identifier[0].value)
+      t.same([total, numbers], [size / 2, range(10).map((n) => `n${size - 2 - 2 * n}`)])
+      t.same([labs.probe.judged, labs.count('tx_send')], [11, 2], 'also of one category')
     }
   })
 
@@ -69,6 +83,7 @@ export async function testKeeper(t, { net, startGateway, newPatient, send, store
   const varied = (n) =>
     observation(n, {
       ...dateOf(n),
+      ...(n % 7 !== 0 && categoryOf(n)),
       ...(isRestricted(n) && { meta: RESTRICTED }),
       ...(n === 26 && { encounter: { reference: 'Encounter/stay' } }),
     })
@@ -95,7 +110,15 @@ export async function testKeeper(t, { net, startGateway, newPatient, send, store
     const searches = fc.tuple(
       fc.constantFrom('', '&_sort=-date', '&_sort=date', '&_sort=status'),
       fc.constantFrom('&_count=2', '&_count=7'),
-      fc.constantFrom('', '', '&code=c0', '&identifier=n3,n4', '&_total=none&status=final'),
+      fc.constantFrom(
+        '',
+        '',
+        '&code=c0',
+        '&identifier=n3,n4',
+        '&_total=none&status=final',
+        '&category=laboratory',
+        `&category=${SYSTEM}|vital-signs,|laboratory`,
+      ),
     )
     const property = fc.asyncProperty(searches, (parts) => compareShort(all + parts.join('')))
     const put = (n, more) =>
@@ -108,6 +131,7 @@ export async function testKeeper(t, { net, startGateway, newPatient, send, store
     for (const [seed, change] of changes.entries()) {
       await change()
       await compareShort(latest)
+      await compareShort(`${latest}&category=laboratory`)
       await fc.assert(property, { seed, numRuns: SIZE.searches })
     }
     t.ok(listing.count('volume_next') > 0)
