@@ -28,6 +28,8 @@ const VERSION_BYTES = 64
 const WAIT_MS_MAX = 1_500
 /** Further questions about one chart are not queued, so that readers cannot pile up work. */
 const WAITING_MAX = 4
+/** Work goes on in the background for only so many charts, because each holds its records in memory. */
+const LATE_CHARTS_MAX = 4
 
 /** A choice serves for this long, which is well within the difference of clocks that it allows for. */
 const CHOICE_MS = 5 * 60_000
@@ -61,7 +63,11 @@ interface Job {
   readonly name: string
   isErased: boolean
   isLate: boolean
+  /** It is late, and found no room in the background. What it has read stays in the cache. */
+  isDropped: boolean
 }
+
+const hasEnded = ({ isErased, isDropped }: Job): boolean => isErased || isDropped
 
 const answers = (choice: Choice, among: readonly Entry[], nowMs: number): boolean =>
   Math.abs(nowMs - choice.nowMs) <= CHOICE_MS &&
@@ -111,7 +117,7 @@ export class SummaryRecords {
     permitted: readonly ChartEntry[],
     nowMs: number,
   ): Promise<ChartEntry[] | undefined> {
-    const job = { name: toHex(subject), isErased: false, isLate: false }
+    const job = { name: toHex(subject), isErased: false, isLate: false, isDropped: false }
     if ([...this.#jobs].filter(({ name }) => name === job.name).length >= WAITING_MAX)
       return undefined
     this.#jobs.add(job)
@@ -121,6 +127,7 @@ export class SummaryRecords {
     let timer: NodeJS.Timeout | undefined
     const timeout = new Promise<undefined>((resolve) => {
       timer = setTimeout(() => {
+        job.isDropped = !this.#hasRoomInBackground(job.name)
         job.isLate = true
         work.catch((error: unknown) => this.#parts.signal.aborted || this.#parts.onError(error))
         resolve(undefined)
@@ -134,6 +141,11 @@ export class SummaryRecords {
     const names = new Set(subjects.map((subject) => toHex(subject)))
     for (const name of names) this.#charts.delete(name)
     for (const job of this.#jobs) job.isErased ||= names.has(job.name)
+  }
+
+  #hasRoomInBackground(name: string): boolean {
+    const late = [...this.#jobs].filter(({ isLate, isDropped }) => isLate && !isDropped)
+    return new Set([name, ...late.map((job) => job.name)]).size <= LATE_CHARTS_MAX
   }
 
   async #answer(
@@ -156,17 +168,17 @@ export class SummaryRecords {
     const among = [...entryOf.keys()]
     let choice = chart.choices.find((each) => answers(each, among, nowMs))
     const steps = chooseInSteps(among, { nowMs, convert: await loadUnits() })
-    while (choice === undefined && !job.isErased) {
+    while (choice === undefined && !hasEnded(job)) {
       const step = steps.next()
       if (step.done) {
         choice = { nowMs, among, chosen: step.value.entries }
         chart.choices = [choice, ...chart.choices].slice(0, CHOICES_MAX)
       } else await pause()
     }
-    return job.isErased ? undefined : choice!.chosen.map((each) => entryOf.get(each)!)
+    return hasEnded(job) ? undefined : choice!.chosen.map((each) => entryOf.get(each)!)
   }
 
-  /** Opens the versions that the cache lacks. Returns undefined if the chart was erased, or is too large. */
+  /** Opens the versions that the cache lacks. Returns undefined if the job has ended, or the chart is too large. */
   async #load(
     job: Job,
     subject: Uint8Array,
@@ -186,7 +198,7 @@ export class SummaryRecords {
         const parsed = parse(subject, read)
         chart.versions.set(versionKey(read.entry), parsed)
         chart.bytes += VERSION_BYTES + (parsed ? read.bytes!.length : 0)
-        if (job.isErased || chart.bytes >= this.#charts.maxSize) return undefined
+        if (hasEnded(job) || chart.bytes >= this.#charts.maxSize) return undefined
         await pause()
       }
     } finally {

@@ -82,3 +82,20 @@ t.test('an erasure drops what was read, also in the middle of a question', async
   await choose()
   t.equal(world.reads, ENTRIES.length)
 })
+
+t.test('late work goes on for only a few charts at once', async (t) => {
+  const { world, parts, records } = setUp({ waitMsMax: 1 })
+  const gate = Promise.withResolvers()
+  world.gate = gate.promise
+  const subjects = Array.from({ length: 12 }, (_, n) => new Uint8Array(32).fill(n))
+  const chooseIn = (entries) =>
+    Promise.all(subjects.map((subject) => records.choose(subject, entries, NOW_MS)))
+  await chooseIn(ENTRIES)
+  gate.resolve()
+  parts.waitMsMax = 600_000
+  // These wait behind the late work, and open nothing themselves.
+  await chooseIn([])
+  t.equal(world.reads, 4 * ENTRIES.length + 8 * 2)
+  for (const chosen of await chooseIn(ENTRIES)) t.same(chosen, ENTRIES.slice(3))
+  t.equal(world.reads, subjects.length * ENTRIES.length, 'what was read is kept')
+})
