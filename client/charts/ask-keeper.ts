@@ -44,6 +44,8 @@ export type KeeperAnswer<K extends KeeperKind> =
   | { readonly proposal: null }
 
 const NO_PROPOSAL = { proposal: null } as const
+/** These concern only one reader or question, so the keeper may still answer others. */
+const REFUSALS = ['RELEASE_REFUSED', 'RPC_RATE_LIMITED', 'RPC_UNAUTHENTICATED']
 
 /** Finds the institution that enrolled a patient, or its successor. Undefined for other accounts. */
 export async function findKeeper(
@@ -59,9 +61,9 @@ export async function findKeeper(
 }
 
 /**
- * Returns the keeper's verified answer, whose proposal is null if the keeper declines or refuses
- * this question. Returns undefined if no valid answer comes within two seconds, as when a node or
- * the custodian is down or runs 0.5.0. It throws only if `signal` aborts.
+ * Returns the keeper's verified answer, whose proposal is null if the keeper declines or a node
+ * refuses this question. Returns undefined if no valid answer comes within two seconds, as when a
+ * node or the custodian is down or runs 0.5.0. It throws only if `signal` aborts.
  */
 export async function askKeeper<K extends KeeperKind>(
   client: Client,
@@ -74,7 +76,7 @@ export async function askKeeper<K extends KeeperKind>(
     return await exchange(client, asked, { ...signedOf(options), signal })
   } catch (error) {
     if (options.signal?.aborted || !(timeout.aborted || error instanceof SteleError)) throw error
-    return errorCode(error) === 'RELEASE_REFUSED' ? NO_PROPOSAL : undefined
+    return REFUSALS.includes(errorCode(error) ?? '') ? NO_PROPOSAL : undefined
   }
 }
 

@@ -71,6 +71,16 @@ export class QuestionDesk {
     return account?.kind === 'patient' ? custodianMember(reader, account.member) : undefined
   }
 
+  /**
+   * Checks at any node that the reader signed the question, and has its permit in force. Returns
+   * her member. Throws `RELEASE_REFUSED`.
+   */
+  async screen(question: SignedQuestion): Promise<number> {
+    const member = this.#memberOfSigner(question)
+    await requireInForce(this.#with.parts, await this.#namedPermit(question))
+    return member
+  }
+
   /** Waits for the answer. Null if the custodian is away or too slow. Throws `RELEASE_REFUSED`. */
   async ask(question: SignedQuestion): Promise<SignedAnswer | null> {
     const { parts, signal } = this.#with
@@ -147,9 +157,9 @@ export class QuestionDesk {
     throw releaseRefused(permit, 'QUESTION_NOT_SIGNED')
   }
 
-  async #permitOf({ body }: SignedQuestion): Promise<EntryPermit> {
-    const { parts, requireDetails } = this.#with
-    const permit = await finalPermit(parts, body.permit)
+  /** Returns the final permit that the question names, if it lets its reader read bodies. */
+  async #namedPermit({ body }: SignedQuestion): Promise<EntryPermit> {
+    const permit = await finalPermit(this.#with.parts, body.permit)
     const { decision, opened } = permit
     const fits =
       decision.decision === 'permit' &&
@@ -158,6 +168,13 @@ export class QuestionDesk {
       partOf(decision) === 'body' &&
       opened.capacity !== 'recovery'
     if (!fits) throw releaseRefused(body.permit, 'RELEASE_NO_PERMIT')
+    return permit
+  }
+
+  async #permitOf(question: SignedQuestion): Promise<EntryPermit> {
+    const { parts, requireDetails } = this.#with
+    const { body } = question
+    const permit = await this.#namedPermit(question)
     const keeper = this.keeperOf(body.subject)
     if (keeper === undefined || keeper !== this.member)
       throw releaseRefused(body.permit, 'QUESTION_OTHER_KEEPER')

@@ -1,5 +1,5 @@
 /**
- * Limits the questions that a keeper's node takes from each reader and from each member's readers.
+ * Limits the questions for one keeper from each reader and from each member's readers.
  * They share no limit, so one member cannot use up the room of another.
  */
 export const QUESTION_LIMITS = {

@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { setImmediate as turn } from 'node:timers/promises'
 import t from 'tap'
+import { askKeeper } from '../../../client/charts/ask-keeper.ts'
 import { releaseRefused } from '../../../node/charts/permits.ts'
 import { QuestionDesk } from '../../../node/charts/question-desk.ts'
 import { QUESTION_LIMITS, QuestionQuota } from '../../../node/charts/question-quota.ts'
@@ -70,6 +71,7 @@ function createScene(t) {
     finality,
     hasDetails: true,
     isCutOff: false,
+    relayed: [],
     consent: world.grant(),
   }
   world.store(['a', { name: 'b', confidentiality: 'R' }])
@@ -78,6 +80,7 @@ function createScene(t) {
       handle: (_, handler) => handlers.set(node, handler),
       async request(to, _, body) {
         if (scene.isCutOff) throw new SteleError({ code: 'P2P_UNREACHABLE', message: 'it is down' })
+        scene.relayed.push(body)
         return handlers.get(to)(node, body)
       },
     }
@@ -141,6 +144,7 @@ t.test('a question wakes the custodian, and the call waits for the answer', asyn
   t.same(await asking, scene.answerTo(question))
   await t.rejects(judge(question), refusal('QUESTION_ENDED'))
   await t.rejects(relay.ask(question), refusal('QUESTION_LIMIT'), 'a repeat is refused')
+  await t.rejects(desk.ask(question), refusal('QUESTION_LIMIT'), "also by the keeper's node")
 
   const revoked = relay.ask(late)
   await desk.next(60_000, signal)
@@ -158,7 +162,10 @@ t.test('a question without its own permit in force reaches no custodian', async 
   const good = permit()
   const handedOut = []
   void desk.next(60_000, signal).then((items) => handedOut.push(...items))
-  const refuses = async (asked, reason) => t.rejects(relay.ask(await asked), refusal(reason))
+  async function refuses(asked, reason) {
+    await t.rejects(relay.ask(await asked), refusal(reason))
+    await t.rejects(desk.ask(await asked), refusal(reason), 'if a node relays it all the same')
+  }
   await refuses(question(good, { ...world.doctor, signer: other.signer }), 'QUESTION_NOT_SIGNED')
   await refuses({ ...(await question(good)), signature: new Uint8Array(64) }, 'QUESTION_NOT_SIGNED')
   await refuses(question(good, other), 'RELEASE_NO_PERMIT')
@@ -170,7 +177,7 @@ t.test('a question without its own permit in force reaches no custodian', async 
   scene.finality.finalHeight = 1
   await t.rejects(relay.desk.ask(await question(good)), refusal('QUESTION_OTHER_KEEPER'))
   scene.hasDetails = false
-  await refuses(question(good), 'SHARES_DETAILS_MISSING')
+  await t.rejects(relay.ask(await question(good)), refusal('SHARES_DETAILS_MISSING'))
   scene.hasDetails = true
   scene.isCutOff = true
   t.equal(await relay.ask(await question(good)), null, "the keeper's node is down")
@@ -179,6 +186,44 @@ t.test('a question without its own permit in force reaches no custodian', async 
   await refuses(question(good), 'PERMIT_ENDED')
   await turn()
   t.same(handedOut, [])
+})
+
+t.test("a reader's node relays only what is within her permit and her limit", async (t) => {
+  const { world, desk, relay, signal, permit, question, answerTo, relayed } = createScene(t)
+  const other = world.staff('other')
+  const denied = await question(permit(other), other)
+  await t.rejects(relay.ask(denied), refusal('RELEASE_NO_PERMIT'))
+  t.equal(relayed.length, 0, 'it takes nothing from what her colleagues share')
+
+  const { open } = QUESTION_LIMITS.reader
+  const good = permit()
+  const questions = await Promise.all(Array.from({ length: 3 * open }, () => question(good)))
+  void desk.next(60_000, signal)
+  const asking = Promise.allSettled(questions.map((each) => relay.ask(each)))
+  await turn()
+  for (const each of questions) desk.answer(answerTo(each))
+  await asking
+  t.equal(relayed.length, open)
+})
+
+t.test("a refusal of one reader's call is not the keeper's silence", async (t) => {
+  const chain = { id: bytes32('chain') }
+  const decision = { request: bytes32('p'), subject: bytes32('s') }
+  const fields = ['type', 'codes', 'categories', 'identifiers', 'names', 'ranking']
+  const asked = {
+    permit: { decision, readerKeys },
+    keeper: { operatorKey: operator.publicKey, operatorSealKey: keeperKey },
+    kind: 'search',
+    question: Object.fromEntries(fields.map((name) => [name, null])),
+  }
+  function answerAfter(code) {
+    const signer = () => ({ id: bytes32('r'), signer: signerOf('reader') })
+    const callSigned = () => Promise.reject(new SteleError({ code, message: 'refused' }))
+    return askKeeper({ chain, signer, callSigned }, asked)
+  }
+  for (const code of ['RELEASE_REFUSED', 'RPC_RATE_LIMITED', 'RPC_UNAUTHENTICATED'])
+    t.strictSame(await answerAfter(code), { proposal: null }, code)
+  t.equal(await answerAfter('RPC_METHOD_UNKNOWN'), undefined)
 })
 
 t.test('one reader or member uses up only its own limit', async (t) => {
