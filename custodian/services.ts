@@ -1,5 +1,6 @@
 /** Constructs the custodian's services, connects them, and lists their background tasks. */
 import { equalBytes } from '../primitives/bytes.ts'
+import { errorCode } from '../primitives/error.ts'
 import { VOLUME_LIMITS } from '../primitives/calls/charts/volumes.ts'
 import type { Logger } from '../primitives/ports.ts'
 import type { ChartLog } from '../client/actions/get-chart-log.ts'
@@ -17,6 +18,7 @@ import { Backups } from './backup/backups.ts'
 import { deriveSuccessionKeys } from './backup/succession-keys.ts'
 import { CandidateIndex } from './candidates/candidate-index.ts'
 import { FactStore } from './candidates/fact-store.ts'
+import { SummaryRecords } from './candidates/summary-records.ts'
 import { Compactor } from './compaction/compactor.ts'
 import type { CustodianConfig } from '../custodian-api/config/config.ts'
 import { dueErasuresTask } from './erasure/due-erasures.ts'
@@ -158,7 +160,7 @@ export function createServices(
       },
       async alsoErase(erased) {
         const ofRecords = erased.filter((each) => !erasesOnlyCopies(each))
-        for (const index of [candidates, timeline])
+        for (const index of [candidates, summaries, timeline])
           index.erase(ofRecords.map(({ subject }) => subject))
         await indexer.erase(erased)
       },
@@ -183,7 +185,13 @@ export function createServices(
     rowsFrom: (subject, position) => fetchRows(client, subject, position, { signal }),
     read: (entries) => indexer.read(entries),
   })
-  const answerer = new Answerer({ ...parts, candidates, mayAnswer })
+  const summaries = new SummaryRecords({
+    signal,
+    logOf: (subject) => followChartLog(client, subject, { signal }),
+    read: (entries) => indexer.read(entries),
+    onError: (error) => logger.warn({ code: errorCode(error) }, 'no summary could be prepared'),
+  })
+  const answerer = new Answerer({ ...parts, candidates, summaries, mayAnswer })
   const timeline = new Timeline({
     ...parts,
     openStore: () => new TimelineStore(directory, masterKey),

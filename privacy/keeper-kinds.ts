@@ -4,12 +4,14 @@
  * A released kind never changes, so a new form needs a new name. An answer may hold only what
  * follows from the records that its reader may open.
  */
-import { array, boolean, fixedBytes, optional, struct, text, u32 } from '../primitives/codec.ts'
-import type { Infer, Schema } from '../primitives/codec.ts'
+import { array, boolean, fixedBytes, optional, struct, text } from '../primitives/codec.ts'
+import { u32, u64, type Infer, type Schema } from '../primitives/codec.ts'
 
 export const SEARCH_LIMITS = { values: 10_000, textBytes: 65_536 } as const
 /** A keeper that would name more records than this proposes none. */
 export const PROPOSED_MAX = 2048
+/** The same for a summary. So many fit the largest padded answer. */
+export const CHOSEN_MAX = 7000
 
 const anyText = text({ max: SEARCH_LIMITS.textBytes })
 const some = { max: SEARCH_LIMITS.values }
@@ -64,6 +66,20 @@ const kinds = {
       hasMore: boolean,
       /** The number of permitted matches that neither list has. */
       further: u32,
+    }),
+  },
+  summary: {
+    question: struct({
+      /** The reader's clock. */
+      nowMs: u64,
+      /** The resource types that the reader will read. The choice is made among these only. */
+      types: array(text({ max: 64 }), { max: 256 }),
+    }),
+    answer: struct({
+      /** The records on which the summary rests, in the order in which they were stored. */
+      chosen: array(recordVersion, { max: CHOSEN_MAX }),
+      /** Whether a permitted record cites one that is not among them, as one in a merged account. */
+      citesOthers: boolean,
     }),
   },
 }

@@ -1,5 +1,5 @@
 /** Follows the references among one account's records, to find all that is read with a record. */
-import { listOf, objectOf, textAt, valuesAt } from '../json.ts'
+import { listOf, objectOf, textAt, valuesAt, type Json } from '../json.ts'
 import { Links, type Entry } from '../links.ts'
 import { firstOfEach } from './lines.ts'
 
@@ -10,6 +10,12 @@ const CITING =
   focalDevice.manipulated`.split(/\s+/)
 /** The references by which results belong together. */
 const JOINING = ['result', 'hasMember', 'derivedFrom', 'focus']
+const FOLLOWED = [
+  ...new Set([...CITING.filter((path) => path !== 'subject'), ...JOINING]),
+  ...JOINING.map((key) => `contained.${key}`),
+  'partOf',
+  'diagnosis.condition',
+]
 
 const typeOf = ({ json }: Entry): unknown => json?.['resourceType']
 
@@ -19,6 +25,19 @@ export const isResult = (entry: Entry): boolean =>
 /** What a dispense can add to its order: a schedule. */
 export const scheduleKey = ({ json }: Entry): string =>
   JSON.stringify([json!['status'], valuesAt(json, 'dosageInstruction.timing.code')])
+
+/** Lists the references of a record that may change the summary, apart from those to the patient. */
+export function followedReferences({ json = {} }: Entry): { path: string; holder: Json }[] {
+  return FOLLOWED.flatMap((path) =>
+    valuesAt(json, path).map((each) => ({ path, holder: objectOf(each) })),
+  ).filter(({ holder }) => !textAt(holder, 'reference').startsWith('#'))
+}
+
+/** Whether a record refers to one that `links` lacks. */
+export const citesOthers = (links: Links<Entry>, entry: Entry): boolean =>
+  followedReferences(entry).some(
+    ({ holder }) => ('reference' in holder || 'identifier' in holder) && !links.find(entry, holder),
+  )
 
 export class Citations<T extends Entry> {
   readonly links: Links<T>

@@ -5,10 +5,11 @@
  * from only the entries that its reader may open, and serves again only for exactly those entries.
  */
 import { LRUCache } from 'lru-cache'
-import { resourceOf } from '../../clinical/json.ts'
+import type { ReadOptions } from '../../clinical/flags.ts'
+import { resourceOf, textAt } from '../../clinical/json.ts'
 import type { Entry } from '../../clinical/links.ts'
 import { markIfUnchecked } from '../../clinical/order-marks.ts'
-import { chooseInSteps } from '../../clinical/summary/evidence.ts'
+import { chooseInSteps, type Steps } from '../../clinical/summary/evidence.ts'
 import { isResult } from '../../clinical/summary/citations.ts'
 import { outlineOf } from '../../clinical/summary/result-series.ts'
 import { isSummarized } from '../../clinical/summary/summarize.ts'
@@ -19,6 +20,7 @@ import { bytesToText, toHex } from '../../primitives/bytes.ts'
 import { recordIdOf, type ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import type { CandidateParts } from './candidate-index.ts'
+import { checkReferences } from './served-alike.ts'
 
 /** The JSON of the records in memory, before it is parsed. A chart of 20,000 messages has about 135 MB. */
 const CACHED_BYTES_MAX = 160 * 1024 * 1024
@@ -36,17 +38,32 @@ const CHOICE_MS = 5 * 60_000
 /** The choices kept for one chart, whose readers may see different parts of it. */
 const CHOICES_MAX = 4
 
-export interface SummaryParts extends Pick<CandidateParts, 'read' | 'signal'> {
+export interface SummaryParts extends Pick<CandidateParts, 'logOf' | 'read' | 'signal'> {
   /** Gets the error of work for which no question waits any more. */
   readonly onError: (error: unknown) => void
   readonly waitMsMax?: number
   readonly cachedBytesMax?: number
 }
 
+export interface SummaryQuestion {
+  readonly nowMs: number
+  /** The resource types that the reader will read. */
+  readonly types: readonly string[]
+}
+
+export interface ChosenRecords {
+  /** In the order of the permitted entries. */
+  readonly entries: ChartEntry[]
+  /** Whether a permitted record cites one that is not among them. */
+  readonly citesOthers: boolean
+}
+
 interface Choice {
   readonly nowMs: number
   readonly among: readonly Entry[]
-  readonly chosen: readonly Entry[]
+  /** Undefined if a gateway could read these records otherwise than the keeper does. */
+  readonly chosen: ReadonlySet<Entry> | undefined
+  readonly citesOthers: boolean
 }
 
 /** One chart's versions in memory. */
@@ -93,7 +110,14 @@ function parse(subject: Uint8Array, { entry, descriptor, bytes }: ReadEntry): En
   return parsed
 }
 
+function* makeChoice(among: readonly Entry[], options: ReadOptions): Steps<Choice> {
+  const { isAlike, citesOthers } = yield* checkReferences(among)
+  const chosen = isAlike ? new Set((yield* chooseInSteps(among, options)).entries) : undefined
+  return { nowMs: options.nowMs, among, chosen, citesOthers }
+}
+
 export class SummaryRecords {
+  readonly logOf: SummaryParts['logOf']
   readonly #parts: SummaryParts
   readonly #lock = new KeyedLock()
   /** By subject. Each is boxed, because the cache takes a new size only with a new value. */
@@ -102,6 +126,7 @@ export class SummaryRecords {
 
   constructor(parts: SummaryParts) {
     this.#parts = parts
+    this.logOf = parts.logOf
     this.#charts = new LRUCache({
       maxSize: parts.cachedBytesMax ?? CACHED_BYTES_MAX,
       sizeCalculation: ({ chart }) => 1 + chart.bytes,
@@ -110,19 +135,20 @@ export class SummaryRecords {
 
   /**
    * Chooses among a chart's live entries that the reader may open. Returns undefined if the reader
-   * must list the chart: an entry did not open, the time ran out, or the chart is too large to keep.
+   * must list the chart: an entry did not open, the time ran out, the chart is too large to keep, or
+   * a gateway could read it otherwise.
    */
   async choose(
     subject: Uint8Array,
     permitted: readonly ChartEntry[],
-    nowMs: number,
-  ): Promise<ChartEntry[] | undefined> {
+    question: SummaryQuestion,
+  ): Promise<ChosenRecords | undefined> {
     const job = { name: toHex(subject), isErased: false, isLate: false, isDropped: false }
     if ([...this.#jobs].filter(({ name }) => name === job.name).length >= WAITING_MAX)
       return undefined
     this.#jobs.add(job)
     const work = this.#lock
-      .run(job.name, () => this.#answer(job, subject, permitted, nowMs))
+      .run(job.name, () => this.#answer(job, subject, permitted, question))
       .finally(() => this.#jobs.delete(job))
     let timer: NodeJS.Timeout | undefined
     const timeout = new Promise<undefined>((resolve) => {
@@ -152,8 +178,8 @@ export class SummaryRecords {
     job: Job,
     subject: Uint8Array,
     permitted: readonly ChartEntry[],
-    nowMs: number,
-  ): Promise<ChartEntry[] | undefined> {
+    { nowMs, types }: SummaryQuestion,
+  ): Promise<ChosenRecords | undefined> {
     const hurried = gently(this.#parts.signal, FULL_SPEED)
     const unhurried = gently(this.#parts.signal)
     const pause = (): Promise<void> => (job.isLate ? unhurried() : hurried())
@@ -163,19 +189,22 @@ export class SummaryRecords {
     for (const entry of permitted) {
       const parsed = chart.versions.get(versionKey(entry))
       if (parsed === undefined) return undefined
-      if (parsed !== null) entryOf.set(parsed, entry)
+      if (parsed && types.includes(textAt(parsed.json, 'resourceType'))) entryOf.set(parsed, entry)
     }
     const among = [...entryOf.keys()]
     let choice = chart.choices.find((each) => answers(each, among, nowMs))
-    const steps = chooseInSteps(among, { nowMs, convert: await loadUnits() })
+    const steps = makeChoice(among, { nowMs, convert: await loadUnits() })
     while (choice === undefined && !hasEnded(job)) {
       const step = steps.next()
       if (step.done) {
-        choice = { nowMs, among, chosen: step.value.entries }
+        choice = step.value
         chart.choices = [choice, ...chart.choices].slice(0, CHOICES_MAX)
       } else await pause()
     }
-    return hasEnded(job) ? undefined : choice!.chosen.map((each) => entryOf.get(each)!)
+    if (hasEnded(job) || choice?.chosen === undefined) return undefined
+    const { chosen, citesOthers } = choice
+    const entries = among.filter((each) => chosen.has(each)).map((each) => entryOf.get(each)!)
+    return { entries, citesOthers }
   }
 
   /** Opens the versions that the cache lacks. Returns undefined if the job has ended, or the chart is too large. */

@@ -41,6 +41,7 @@ export interface AnswererParts {
   /** Signs as the institution, and holds its seal key. */
   readonly client: Client
   readonly candidates: CandidateIndex
+  readonly summaries: ProposerParts['summaries']
   /** Resolves once the custodian may give anything out. Else throws. */
   readonly mayAnswer: () => Promise<void>
   /** Whether this is an inherited chart that is still being restored. */
@@ -157,6 +158,7 @@ export class Answerer {
     return proposeAs(kind, value, {
       subject,
       candidates,
+      summaries: this.#parts.summaries,
       permitted: (log, entries) => permittedEntries(judge, log, entries),
     })
   }

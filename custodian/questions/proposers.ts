@@ -3,16 +3,21 @@ import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import { compareBytes } from '../../primitives/bytes.ts'
 import { placeNumberOf, recordIdOf } from '../../primitives/calls/charts/chart-log.ts'
 import type { ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
-import { PROPOSED_MAX } from '../../privacy/keeper-kinds.ts'
+import { CHOSEN_MAX, PROPOSED_MAX } from '../../privacy/keeper-kinds.ts'
 import type { KeeperKind, ProposalOf, QuestionOf } from '../../privacy/keeper-kinds.ts'
 import type { RecordVersion } from '../../privacy/keeper-kinds.ts'
 import type { CandidateIndex } from '../candidates/candidate-index.ts'
 import { isCandidate } from '../candidates/facts.ts'
 import { pickFirst, type Match } from '../candidates/rank.ts'
+import type { SummaryRecords } from '../candidates/summary-records.ts'
+
+/** A summary's choice serves only a reader whose clock is this close to the keeper's. */
+const CLOCKS_APART_MS_MAX = 10 * 60_000
 
 export interface ProposerParts {
   readonly subject: Uint8Array
   readonly candidates: CandidateIndex
+  readonly summaries: SummaryRecords
   /**
    * Returns those of a log's entries that the question's reader may open. Call it before any
    * ranking, count or choice.
@@ -64,4 +69,20 @@ const search: Proposer<'search'> = async ({ ranking, categories, ...fields }, pa
   }
 }
 
-export const PROPOSERS: { readonly [K in KeeperKind]: Proposer<K> } = { search }
+const summary: Proposer<'summary'> = async ({ nowMs: readerMs, types }, parts) => {
+  const { subject, summaries, permitted } = parts
+  const nowMs = Date.now()
+  if (Math.abs(Number(readerMs) - nowMs) > CLOCKS_APART_MS_MAX) return null
+  const log = await summaries.logOf(subject)
+  const open = await permitted(log, log.chart.entries.filter(isCandidate))
+  if (await hasPermittedLoss(log, parts)) return null
+  const choice = await summaries.choose(subject, open, { nowMs, types })
+  if (choice === undefined || choice.entries.length > CHOSEN_MAX) return null
+  const chosen = choice.entries.map((entry) => ({
+    record: recordIdOf({ subject }, entry),
+    version: entry.version,
+  }))
+  return { chosen, citesOthers: choice.citesOthers }
+}
+
+export const PROPOSERS: { readonly [K in KeeperKind]: Proposer<K> } = { search, summary }

@@ -4,6 +4,8 @@ import { SummaryRecords } from '../../custodian/candidates/summary-records.ts'
 
 const SUBJECT = new Uint8Array(32)
 const NOW_MS = Date.UTC(2024, 5, 1)
+const TYPES = ['Observation', 'DiagnosticReport', 'Encounter']
+const QUESTION = { nowMs: NOW_MS, types: TYPES }
 
 const potassium = (day) => ({
   resourceType: 'Observation',
@@ -32,7 +34,8 @@ function setUp(limits = {}) {
   const signal = new AbortController().signal
   const parts = { read, signal, onError: t.error, waitMsMax: 600_000, ...limits }
   const records = new SummaryRecords(parts)
-  const choose = (entries = ENTRIES) => records.choose(SUBJECT, entries, NOW_MS)
+  const choose = async (entries = ENTRIES, types = TYPES) =>
+    (await records.choose(SUBJECT, entries, { nowMs: NOW_MS, types }))?.entries
   return { world, parts, records, choose }
 }
 
@@ -43,6 +46,33 @@ t.test('it chooses only among the permitted entries, and opens each version once
   t.equal(world.reads, ENTRIES.length)
   const corrected = { ...ENTRIES[1], version: 2, json: potassium(20) }
   t.same(await choose(ENTRIES.with(1, corrected)), [corrected, ...ENTRIES.slice(4)])
+})
+
+t.test('it chooses only among the types that the reader will read', async (t) => {
+  const { choose } = setUp()
+  const flag = entryOf({ resourceType: 'Flag', status: 'active', code: { text: 'Falls' } }, 9)
+  t.same(await choose([...ENTRIES, flag], [...TYPES, 'Flag']), [...ENTRIES.slice(3), flag])
+  t.same(await choose([...ENTRIES, flag]), ENTRIES.slice(3))
+})
+
+t.test('there is no choice if a gateway could read the records otherwise', async (t) => {
+  const choose = (...resources) => setUp().choose(resources.map(entryOf))
+  const stay = { resourceType: 'Encounter', id: 'stay' }
+  const during = (reference) => ({ ...potassium(11), encounter: { reference } })
+  t.ok(await choose(stay, during('Encounter/stay')))
+  t.notOk(await choose(stay, stay, during('Encounter/stay')), 'two records have the name')
+  t.notOk(await choose(stay, during(`Encounter/${'0'.repeat(64)}`)), 'an id on the ledger')
+  t.notOk(await choose(stay, during('https://a.example/Encounter/stay')), "a server's address")
+  const issued = '2024-01-12T08:00:00Z'
+  const result = { ...potassium(11), id: 'k' }
+  const report = {
+    resourceType: 'DiagnosticReport',
+    status: 'cancelled',
+    issued,
+    result: [{ reference: 'Observation/k' }],
+  }
+  t.ok(await choose(report, { ...result, issued }))
+  t.notOk(await choose(report, result), 'the time of storage decides whether it is withdrawn')
 })
 
 t.test(
@@ -89,13 +119,13 @@ t.test('late work goes on for only a few charts at once', async (t) => {
   world.gate = gate.promise
   const subjects = Array.from({ length: 12 }, (_, n) => new Uint8Array(32).fill(n))
   const chooseIn = (entries) =>
-    Promise.all(subjects.map((subject) => records.choose(subject, entries, NOW_MS)))
+    Promise.all(subjects.map((subject) => records.choose(subject, entries, QUESTION)))
   await chooseIn(ENTRIES)
   gate.resolve()
   parts.waitMsMax = 600_000
   // These wait behind the late work, and open nothing themselves.
   await chooseIn([])
   t.equal(world.reads, 4 * ENTRIES.length + 8 * 2)
-  for (const chosen of await chooseIn(ENTRIES)) t.same(chosen, ENTRIES.slice(3))
+  for (const chosen of await chooseIn(ENTRIES)) t.same(chosen.entries, ENTRIES.slice(3))
   t.equal(world.reads, subjects.length * ENTRIES.length, 'what was read is kept')
 })

@@ -7,6 +7,7 @@ import type { FhirJson } from '../json.ts'
 import { locate } from '../locate.ts'
 import type { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
+import { limitToSummary } from '../read/summary-choice.ts'
 import { refuseOtherParameters } from '../search/query.ts'
 import { isPatientHit, JOIN_PARAMETERS, selectMerged } from './everything.ts'
 import { joinHospitals, joinIdentified } from './hospitals.ts'
@@ -65,6 +66,7 @@ export async function summary(
     ...OPTIONAL_TYPES.filter((type) => !typesOutOfScope.includes(type)),
   ]
   const subject = await findAndJoinCharts(reading, id, params)
+  await limitToSummary(reading, subject, types)
   const selection = await selectMerged(reading, subject, { types })
   // The caller sees nothing of her. That is a 404, unless an outage or a loss may be the cause.
   if (selection === undefined) {

@@ -40,7 +40,7 @@ import { collect, DECISIONS_AT_ONCE, NEWEST_VERSION, Permits, unavailable } from
 import { rowsIn, type Opened, type Permitted } from './permits.ts'
 import { askForPlan } from './planned-pages.ts'
 import { proposeAll, type Propose } from './proposals.ts'
-import { Names, type ReferenceTarget } from './references.ts'
+import { Names, type ReferenceTarget } from '../../../interop/fhir/record-references.ts'
 import type { UnlinkedChart } from './scope-links.ts'
 import { servedOf, withOnePatient, type Served } from './served.ts'
 import { askOwnNode, checkedFrom, type ChartParts, type Checked } from './session-check.ts'
@@ -151,6 +151,20 @@ export class Chart implements UnlinkedChart {
     const withheld = await this.#options.links?.withheldRows(this.hex, rows)
     if (!withheld?.size) return found
     return { ...found, listing: new Listing(rows.filter(({ id }) => !withheld.has(id))) }
+  }
+
+  /**
+   * Lets a proposal stand for the whole chart in this request, so that references and the Patient
+   * are looked for in it alone.
+   */
+  limitTo(listing: Listing): void {
+    this.#listing = Promise.resolve(listing)
+  }
+
+  /** Forgets the bodies and gaps of a proposal that was given up, before the chart is listed. */
+  forgetOpened(): void {
+    this.#opened.clear()
+    if (!this.isListed) this.missing.clear()
   }
 
   /** Returns the rows of those records that the ledger and the granular scopes permit. */

@@ -3,7 +3,7 @@ import type { Descriptor } from '../../../client/packs/descriptor.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
 import { PAGE_LIMITS } from '../../../primitives/calls/charts/chart-requests.ts'
 import { groupBy } from '../../../primitives/collections/group-by.ts'
-import type { Names } from './references.ts'
+import type { Names } from '../../../interop/fhir/record-references.ts'
 
 /** The newest version of a record. */
 export interface Row {

@@ -6,7 +6,10 @@ import { asList, asObject, asText, valuesAt, type JsonObject } from '../../../in
 import { linksOf, type Link } from '../../../interop/fhir/links.ts'
 import { RESOURCE_TYPES } from '../../../primitives/terminology/resource-types.ts'
 import type { FhirJson } from '../json.ts'
-import { typedIdentifiersOf, type TypedIdentifier } from './references.ts'
+import {
+  typedIdentifiersOf,
+  type TypedIdentifier,
+} from '../../../interop/fhir/record-references.ts'
 
 /** Marks a `reference` that the gateway has added. Its value shows whether a client has changed that. */
 const RESOLVED_EXTENSION_URL = 'urn:stele:resolved-reference'

@@ -23,6 +23,10 @@ export class OpenedBodies {
     return { row: body.row, size: body.bytes.length, content: body.bytes }
   }
 
+  clear(): void {
+    this.#byId.clear()
+  }
+
   /** Keeps the items that have a body, for this request only. */
   add(items: readonly Opened[]): void {
     for (const item of items) if (item.content) this.#byId.set(item.row.id, item)

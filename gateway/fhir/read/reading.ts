@@ -179,6 +179,11 @@ export class RequestReading {
     return this.#joined.has(merged[0]!) ? [...this.#joined.keys()] : merged
   }
 
+  /** The charts of the accounts that are merged with this one, which is among them. */
+  mergedWith(chart: Chart): Promise<readonly Chart[]> {
+    return this.#mergedWith(chart)
+  }
+
   /** Reads the account's Patient, with what merges add. It is not linked yet. */
   async patient(subject: Uint8Array): Promise<Served | undefined> {
     const chart = this.chart(subject)

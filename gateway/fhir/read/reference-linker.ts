@@ -26,7 +26,7 @@ import {
   subjectIn,
   typeOfReference,
   type Reference,
-} from './references.ts'
+} from '../../../interop/fhir/record-references.ts'
 import { nameRecords } from './record-names.ts'
 import { Resolver, type Unresolved, type Sought } from './resolve.ts'
 import type { ScopeLinks } from './scope-links.ts'

@@ -11,8 +11,12 @@ import { forEachBounded } from '../../../primitives/bounded.ts'
 import type { Aliases } from '../aliases.ts'
 import type { Chart } from './chart.ts'
 import { collect, DECISIONS_AT_ONCE } from './permits.ts'
-import { firstRivals, Names, namesSought } from './references.ts'
-import type { Reference, ReferenceTarget, TypedIdentifier } from './references.ts'
+import { firstRivals, Names, namesSought } from '../../../interop/fhir/record-references.ts'
+import type {
+  Reference,
+  ReferenceTarget,
+  TypedIdentifier,
+} from '../../../interop/fhir/record-references.ts'
 
 /** A reference, and the `fullUrl` and the writer's account of the resource that holds it. */
 export interface Unresolved {

@@ -8,7 +8,7 @@ import { asList, asObject, asText, valuesAt } from '../../../interop/fhir/json.t
 import { toHex } from '../../../primitives/bytes.ts'
 import { Refusal } from '../../core/refusal.ts'
 import { parseFhirJson, type FhirJson } from '../json.ts'
-import type { ReferenceTarget } from './references.ts'
+import type { ReferenceTarget } from '../../../interop/fhir/record-references.ts'
 
 /** An opened version of a record: its FHIR resource, and where it is on the ledger. */
 export interface Served {

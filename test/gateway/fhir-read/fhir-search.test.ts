@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { parseFhirJson } from '../../../gateway/fhir/json.ts'
 import { Listing } from '../../../gateway/fhir/read/listing.ts'
-import { Names, referencesIn, subjectIn } from '../../../gateway/fhir/read/references.ts'
+import { Names, referencesIn, subjectIn } from '../../../interop/fhir/record-references.ts'
 import { servedOf, withOnePatient } from '../../../gateway/fhir/read/served.ts'
 import {
   dateTest,

@@ -13,6 +13,7 @@ import { signedAnswer, signedQuestion } from '../../../privacy/keeper-messages.t
 import { eventually } from '../../helpers/dev.ts'
 import { bySize } from '../../helpers/runner/size.ts'
 import { range, RESTRICTED, SYSTEM } from './candidates-scene.ts'
+import { testKeeperSummary } from './keeper-summary-steps.ts'
 
 const SIZE = bySize({ usual: { larger: 120, searches: 5 }, full: { larger: 1000, searches: 100 } })
 const LONG = { timeout: 1_800_000 }
@@ -169,21 +170,29 @@ export async function testKeeper(t, { net, startGateway, newPatient, send, store
     t.same(after[1], { first: [], unranked: [], hasMore: false, further: 0 })
   })
 
-  await t.test('with the custodian stopped, the search is the same', LONG, async (t) => {
-    const { custodians } = net.network
-    await custodians[KEEPER - 1].stop()
-    try {
-      const gateway = startGateway()
-      await compare(latest, gateway)
-      t.equal(
-        (await gateway.get(`Observation?patient=${first.id}&_count=1`)).total,
-        30 + SIZE.larger,
-      )
-      t.same([gateway.count('keeper_ask'), gateway.count('volume_next') > 0], [1, true])
-    } finally {
-      custodians[KEEPER - 1] = await startCustodian(net.folderOf(KEEPER), undefined, net.launch)
-    }
-  })
+  const scene = { net, startGateway, newPatient, send, reader, inputFor, keeper: KEEPER }
+  const summaries = await testKeeperSummary(t, scene)
+
+  await t.test(
+    'with the custodian stopped, searches and summaries are the same',
+    LONG,
+    async (t) => {
+      const { custodians } = net.network
+      await custodians[KEEPER - 1].stop()
+      try {
+        const gateway = startGateway()
+        await compare(latest, gateway)
+        t.equal(
+          (await gateway.get(`Observation?patient=${first.id}&_count=1`)).total,
+          30 + SIZE.larger,
+        )
+        t.same([gateway.count('keeper_ask'), gateway.count('volume_next') > 0], [1, true])
+        await summaries.compare(startGateway())
+      } finally {
+        custodians[KEEPER - 1] = await startCustodian(net.folderOf(KEEPER), undefined, net.launch)
+      }
+    },
+  )
 
   await t.test('a question needs its details, and a revocation stops it', LONG, async (t) => {
     const { decided: permit, deposit } = await decideChart(reader, inputFor(patient), {})

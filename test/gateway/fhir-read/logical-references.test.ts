@@ -7,7 +7,7 @@ import {
   logicalReferencesIn,
   resolvedMembers,
 } from '../../../gateway/fhir/read/logical-references.ts'
-import { firstRivals, Names, onlyTarget } from '../../../gateway/fhir/read/references.ts'
+import { firstRivals, Names, onlyTarget } from '../../../interop/fhir/record-references.ts'
 import { servedOf } from '../../../gateway/fhir/read/served.ts'
 
 const identifier = { system: 'urn:example:numbers', value: '1' }

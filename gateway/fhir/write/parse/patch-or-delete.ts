@@ -12,7 +12,7 @@ import { badRequest, forbidden, notFound, Refusal, tooLarge } from '../../../cor
 import { isFhirId } from '../../ids.ts'
 import { notFoundOrGone, readAsStored } from '../../interactions/instance.ts'
 import type { RequestReading } from '../../read/reading.ts'
-import { referencesIn } from '../../read/references.ts'
+import { referencesIn } from '../../../../interop/fhir/record-references.ts'
 import type { Served } from '../../read/served.ts'
 import type { ConditionScans } from '../../search/list-condition.ts'
 import { parseProvenanceId } from '../../us-core/provenance.ts'

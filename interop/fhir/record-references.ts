@@ -1,9 +1,10 @@
 /** Finds the references in a resource, and indexes records by the names that references use. */
-import { asList, asObject, valuesAt } from '../../../interop/fhir/json.ts'
-import { citesOwnDocument } from '../../../interop/fhir/links.ts'
-import { areTwoServers, fullName, localName } from '../../../interop/fhir/references.ts'
-import { identifiersOf, parseSearch, type Identifier } from '../../../interop/fhir/search.ts'
-import type { FhirJson } from '../json.ts'
+import { asList, asObject, valuesAt } from './json.ts'
+import { citesOwnDocument } from './links.ts'
+import { areTwoServers, fullName, localName } from './references.ts'
+import { identifiersOf, parseSearch, type Identifier } from './search.ts'
+
+type FhirJson = Record<string, unknown>
 
 export interface Reference {
   reference: string
