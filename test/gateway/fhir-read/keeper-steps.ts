@@ -57,7 +57,7 @@ export async function testKeeper(t, { net, startGateway, newPatient, send, store
     const { id, observation, add } = first
     let size = 0
     for (const added of [30, SIZE.larger]) {
-      await add(range(added, size).map((n) => observation(n, categoryOf(n))))
+      await add(range(added, size).map((n) => ({ ...observation(n), ...categoryOf(n) })))
       size += added
       await indexed(first)
       const path = `Observation?patient=${id}&_sort=-date&_count=10`
