@@ -64,7 +64,8 @@ export class Citations<T extends Entry> {
   }
 
   #join(one: T, other: T): void {
-    const [a, b] = [this.familyOf(one), this.familyOf(other)]
+    const a = this.familyOf(one)
+    const b = this.familyOf(other)
     if (a === b) return
     const [larger, smaller] = a.length < b.length ? [b, a] : [a, b]
     for (const each of smaller) {

@@ -11,7 +11,7 @@ import { waitForReceipt } from '../../client/actions/wait-for-receipt.ts'
 import type { Client } from '../../client/create-client.ts'
 import { bytesOf } from '../../client/hex.ts'
 import { partOf } from '../../contracts/access/chart-decision.ts'
-import { Tasks, type Task } from '../../host/tasks.ts'
+import type { Task } from '../../host/tasks.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import type { DecisionEvent } from '../../primitives/calls/access.ts'
 import { decode, encode } from '../../primitives/codec.ts'
@@ -65,30 +65,39 @@ async function proposeAs<K extends KeeperKind>(
 export class Answerer {
   readonly background: readonly Task[]
   readonly #parts: AnswererParts
-  readonly #work: Tasks
+  /** The work on questions that has not ended. None of it rejects. */
+  readonly #underWay = new Set<Promise<unknown>>()
   readonly #atWork = new Map<number, number>()
   readonly #permits = new LRUCache<string, DecisionEvent>({ max: PERMITS_MAX })
 
   constructor(parts: AnswererParts) {
     this.#parts = parts
-    this.#work = new Tasks(parts.logger, { signal: parts.signal })
     const schedule = { firstMs: 0, intervalMs: 0, retryMs: PAUSE_MS.retryable }
     const failure = "readers' questions could not be fetched"
     this.background = [{ schedule, failure, pass: () => this.#takeQuestions() }]
   }
 
   /** Waits for the answers that are under way. */
-  close(): Promise<void> {
-    return this.#work.stop()
+  async close(): Promise<void> {
+    while (this.#underWay.size > 0) await Promise.all(this.#underWay)
+  }
+
+  #track<T>(work: Promise<T>): Promise<T> {
+    const tracked = work.finally(() => this.#underWay.delete(tracked))
+    this.#underWay.add(tracked)
+    return tracked
   }
 
   /** Waits at the node for questions, and starts to answer them. */
   async #takeQuestions(): Promise<void> {
     const { client, logger, signal } = this.#parts
     const options = { signal, retries: 0, timeoutMs: WAIT_MS + CALL_MS }
+    function report(error: unknown): void {
+      if (!signal.aborted) logger.warn({ code: errorCode(error) }, 'a reader was not answered')
+    }
     try {
       const { items } = await client.callSigned('keeper_questions', { waitMs: WAIT_MS }, options)
-      for (const item of items) this.#work.spawn('answer a reader', () => this.#answer(item))
+      for (const item of items) void this.#track(this.#answer(item).catch(report))
     } catch (error) {
       const code = errorCode(error)
       // Readers then list the chart, and the other tasks report a node that is down.
@@ -133,15 +142,13 @@ export class Answerer {
     const count = (): number => this.#atWork.get(member) ?? 0
     if (count() >= AT_WORK_MAX) return null
     this.#atWork.set(member, count() + 1)
-    const done = new AbortController()
     const proposing = this.#propose(question)
       .catch((error: unknown) => {
         this.#parts.logger.debug({ code: errorCode(error) }, 'no records were proposed to a reader')
         return null
       })
       .finally(() => this.#atWork.set(member, count() - 1))
-    const late = sleep(WORK_MS_MAX, null, { signal: done.signal })
-    return Promise.race([this.#work.track(proposing), late]).finally(() => done.abort())
+    return Promise.race([this.#track(proposing), sleep(WORK_MS_MAX, null, { ref: false })])
   }
 
   async #propose(question: SignedQuestion): Promise<Uint8Array | null> {

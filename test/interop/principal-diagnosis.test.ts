@@ -62,7 +62,8 @@ t.test('a sender of snapshots removes a priority by leaving it out', async (t) =
 })
 
 t.test('no other record tells of the principal diagnosis', async (t) => {
-  const [ranked, unranked] = [new MemoryChart(), new MemoryChart()]
+  const ranked = new MemoryChart()
+  const unranked = new MemoryChart()
   await ranked.send(adt('A01', 2, {}, asthma('2'), gout('1', { 18: 'Y' })))
   await unranked.send(adt('A01', 2, {}, asthma('')))
   t.same(ranked.list('Encounter'), unranked.list('Encounter'))

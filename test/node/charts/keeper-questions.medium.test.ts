@@ -132,7 +132,8 @@ t.test('a question wakes the custodian, and the call waits for the answer', asyn
   const { world, desk, relay, signal, consent, ...scene } = createScene(t)
   const permit = scene.permit()
   t.equal(await relay.ask(await scene.question(permit)), null, 'no custodian has listened')
-  const [question, late] = [await scene.question(permit), await scene.question(permit)]
+  const question = await scene.question(permit)
+  const late = await scene.question(permit)
   const listening = desk.next(60_000, signal)
   const asking = relay.ask(question)
   t.match(await listening, [{ member: 2, question }])
