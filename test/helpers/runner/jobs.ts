@@ -19,11 +19,11 @@ const ENDINGS = {
  */
 const FILES_PER_PROCESS_MAX = { short: 50, medium: 20 }
 /**
- * Files of those tiers that get a process of their own: slow ones, two that patch a library,
- * and one that starts nodes although its neighbours run in the spare lane.
+ * Files of those tiers that get a process of their own: slow ones, two that patch a library, one that
+ * patches the product as it loads, and one that starts nodes although its neighbours run in the spare lane.
  */
 const ALONE =
-  /^test\/(?:e2e|sim|compat|package)\/|\/(?:yamux-windows|outgoing-proxy|announcer\.medium)\.test\.ts$/
+  /^test\/(?:e2e|sim|compat|package)\/|\/(?:yamux-windows|outgoing-proxy|hospital\/rules\.medium|announcer\.medium)\.test\.ts$/
 
 /**
  * The files of a group run in this order in one process, and share its sample network, its browser
