@@ -397,6 +397,8 @@ export class Backups {
         ? await replaceCopies(writer, log, copyContents, tags)
         : await storeCopy(writer, log, copyContents, tags)
     const copies = [...(base ?? []), ...stored.map(toHex)]
+    // If she was erased meanwhile, the mark would begin a new log of her labels.
+    if ((await keys.tagKey(subject)) === undefined) return true
     await keys.patients.labels.backedUp(subject, snapshot, {
       digest,
       revision: log.head.revision,

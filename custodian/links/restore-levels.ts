@@ -69,7 +69,8 @@ export async function restoreLevels(
   const guessedLevels = await guessDanglingLevels(services, currentChart, logs, resources)
   const knownLevels = Array.from(erasedLevels, ([name, level]) => ({ name, level }))
   const levels = [...knownLevels, ...guessedLevels]
-  if (levels.length === 0) return
+  // If she was erased meanwhile, the verdicts would begin a new log of her labels.
+  if (levels.length === 0 || (await services.keys.tagKey(subject)) === undefined) return
   const verdicts = levels.map(({ name, level }) => verdictUnder(hashName(name), level))
   await labels.add(subject, { verdicts, resources: [] }, 'unsaved')
   await run.raiseCitingRecords(route)
