@@ -4,6 +4,7 @@
 /** These mostly wait, for as long as a service or connection lives. Nothing hurries, awaits or holds them. */
 const ENDLESS = new Set([
   'the node could not be watched',
+  "readers' questions could not be fetched",
   'an MLLP connection',
   'delivering notifications',
   'recovering queued messages',
