@@ -27,9 +27,12 @@ export const searchFields = {
   names: optional(array(u32, some)),
 }
 
-/** A place in the order. The time is in decimal, because the codec has no negative numbers. */
+/** In decimal, because the codec has no negative numbers. */
+const timeMs = text({ max: 20, pattern: /^-?\d+$/ })
+
+/** A place in the order. */
 export const place = struct({
-  timeMs: text({ max: 20, pattern: /^-?\d+$/ }),
+  timeMs,
   record: fixedBytes(32),
 })
 
@@ -45,6 +48,9 @@ export const rankingFields = {
 const recordVersion = struct({ record: fixedBytes(32), version: u32 })
 export type RecordVersion = Infer<typeof recordVersion>
 export const recordVersions = array(recordVersion, { max: PROPOSED_MAX })
+
+const chosenVersions = array(recordVersion, { max: CHOSEN_MAX })
+const resourceTypes = array(text({ max: 64 }), { max: 256 })
 
 /** A null part matches anything. */
 const token = struct({ system: optional(anyText), code: optional(anyText) })
@@ -72,14 +78,32 @@ const kinds = {
     question: struct({
       /** The reader's clock. */
       nowMs: u64,
-      /** The resource types that the reader will read. The choice is made among these only. */
-      types: array(text({ max: 64 }), { max: 256 }),
+      /** The resource types that the reader will read. The choice is made among these only. Null: all. */
+      types: optional(resourceTypes),
     }),
     answer: struct({
       /** The records on which the summary rests, in the order in which they were stored. */
-      chosen: array(recordVersion, { max: CHOSEN_MAX }),
+      chosen: chosenVersions,
       /** Whether a permitted record cites one that is not among them, as one in a merged account. */
       citesOthers: boolean,
+    }),
+  },
+  page: {
+    question: struct({
+      /** The types to list. A plain file counts as a DocumentReference. Null: all. */
+      types: optional(resourceTypes),
+      /** Unless it is empty, only records of the same test or drug as one of these are listed. */
+      like: array(fixedBytes(32), { max: PROPOSED_MAX }),
+      /** The `sinceMs` of the previous page. The first page also has all undated records. */
+      beforeMs: optional(timeMs),
+      /** The page has the newest so many, and all others of the last one's instant. */
+      count: u32,
+    }),
+    answer: struct({
+      /** The page's records and all that is read with them, in the order in which they were stored. */
+      chosen: chosenVersions,
+      /** The pages so far have every listed record whose date starts at or after this. Null: none is left. */
+      sinceMs: optional(timeMs),
     }),
   },
 }

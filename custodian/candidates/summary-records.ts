@@ -48,7 +48,7 @@ export interface SummaryParts extends Pick<CandidateParts, 'logOf' | 'read' | 's
 export interface SummaryQuestion {
   readonly nowMs: number
   /** The resource types that the reader will read. */
-  readonly types: readonly string[]
+  readonly types: readonly string[] | null
 }
 
 export interface ChosenRecords {
@@ -189,7 +189,7 @@ export class SummaryRecords {
     for (const entry of permitted) {
       const parsed = chart.versions.get(versionKey(entry))
       if (parsed === undefined) return undefined
-      if (parsed && types.includes(textAt(parsed.json, 'resourceType'))) entryOf.set(parsed, entry)
+      if (parsed && (types?.includes(textAt(parsed.json, 'resourceType')) ?? true)) entryOf.set(parsed, entry)
     }
     const among = [...entryOf.keys()]
     let choice = chart.choices.find((each) => answers(each, among, nowMs))
