@@ -7,9 +7,9 @@
 import { statusOf } from '../../clinical/course.ts'
 import { compare, textAt, type Json } from '../../clinical/json.ts'
 import type { Entry } from '../../clinical/links.ts'
-import { Citations, citesOthers } from '../../clinical/summary/citations.ts'
-import { followedReferences, isResult } from '../../clinical/summary/citations.ts'
-import type { Steps } from '../../clinical/summary/evidence.ts'
+import { Citations, citesOthers } from '../../clinical/evidence/citations.ts'
+import { followedReferences, isResult } from '../../clinical/evidence/citations.ts'
+import type { Steps } from '../../clinical/evidence/evidence.ts'
 import { Names, onlyTarget, typedIdentifiersOf } from '../../interop/fhir/record-references.ts'
 import type { ReferenceTarget } from '../../interop/fhir/record-references.ts'
 

@@ -1,5 +1,5 @@
 /**
- * Names the records of a chart that a reader must open for its summary (`clinical/summary/evidence.ts`).
+ * Names the records of a chart that a reader must open for its summary (`clinical/evidence/evidence.ts`).
  *
  * A version never changes, so what was parsed is kept in memory, and never on disk. A choice is made
  * from only the entries that its reader may open, and serves again only for exactly those entries.
@@ -9,9 +9,9 @@ import type { ReadOptions } from '../../clinical/flags.ts'
 import { resourceOf, textAt } from '../../clinical/json.ts'
 import type { Entry } from '../../clinical/links.ts'
 import { markIfUnchecked } from '../../clinical/order-marks.ts'
-import { chooseInSteps, type Steps } from '../../clinical/summary/evidence.ts'
-import { isResult } from '../../clinical/summary/citations.ts'
-import { outlineOf } from '../../clinical/summary/result-series.ts'
+import { chooseInSteps, type Steps } from '../../clinical/evidence/evidence.ts'
+import { isResult } from '../../clinical/evidence/citations.ts'
+import { outlineOf } from '../../clinical/evidence/result-series.ts'
 import { isSummarized } from '../../clinical/summary/summarize.ts'
 import { loadUnits } from '../../clinical/units/load.ts'
 import { FULL_SPEED, gently, type Pause } from '../../host/gently.ts'

@@ -1,6 +1,6 @@
 // Compares the summary of the records that each account's keeper chooses with that of all records.
 import type { Entry } from '../../clinical/links.ts'
-import { chooseEvidence } from '../../clinical/summary/evidence.ts'
+import { chooseEvidence } from '../../clinical/evidence/evidence.ts'
 import { ipsOf } from '../../clinical/summary/ips.ts'
 import { summarize } from '../../clinical/summary/summarize.ts'
 import { MemoryChart } from './worlds/memory-chart.ts'

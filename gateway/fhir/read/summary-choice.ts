@@ -6,7 +6,7 @@
  * doubt the chart is left to be listed, which also reports the records that do not open.
  */
 import { Links } from '../../../clinical/links.ts'
-import { citesOthers } from '../../../clinical/summary/citations.ts'
+import { citesOthers } from '../../../clinical/evidence/citations.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { Aliases } from '../aliases.ts'
 import type { Chart } from './chart.ts'

@@ -9,9 +9,9 @@ import { compare, textOf } from '../json.ts'
 import { summaryKindOf } from '../lasting-devices.ts'
 import type { Entry } from '../links.ts'
 import { Citations, isResult } from './citations.ts'
-import { isDoubtedOrder } from './doubted-orders.ts'
+import { isDoubtedOrder } from '../summary/doubted-orders.ts'
 import { describeMedicine, latestMedicines, type Described } from './like-medicines.ts'
-import { indexRecords, selectEvidence } from './line-evidence.ts'
+import { indexRecords, selectEvidence } from '../summary/line-evidence.ts'
 import {
   byMoment,
   findSharedCodes,
@@ -20,7 +20,7 @@ import {
   MOMENTS_SHOWN,
   outlineOf,
 } from './result-series.ts'
-import { buildSummary, isSummarized, readAll } from './summarize.ts'
+import { buildSummary, isSummarized, readAll } from '../summary/summarize.ts'
 
 export interface Evidence<T extends Entry> {
   readonly entries: T[]

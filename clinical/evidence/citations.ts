@@ -1,7 +1,7 @@
 /** Follows the references among one account's records, to find all that is read with a record. */
 import { listOf, objectOf, textAt, valuesAt, type Json } from '../json.ts'
 import { Links, type Entry } from '../links.ts'
-import { firstOfEach } from './lines.ts'
+import { firstOfEach } from '../summary/lines.ts'
 
 /** The references that the summary follows, apart from those among results. */
 const CITING =

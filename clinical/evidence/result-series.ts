@@ -12,10 +12,10 @@ import type { Entry, Links } from '../links.ts'
 import { isOfFormerOrganism, observationWords, subIdsOf } from '../observation.ts'
 import { instantOf } from '../values.ts'
 import { isResult, type Citations } from './citations.ts'
-import { ResultTree } from './family.ts'
-import { codeKeys, firstOfEach } from './lines.ts'
-import { hasValidValue } from './results.ts'
-import { groupByTest } from './rows.ts'
+import { ResultTree } from '../summary/family.ts'
+import { codeKeys, firstOfEach } from '../summary/lines.ts'
+import { hasValidValue } from '../summary/results.ts'
+import { groupByTest } from '../summary/rows.ts'
 
 /** A test's line shows its latest result, and three before it. */
 export const MOMENTS_SHOWN = 4

@@ -13,12 +13,12 @@ import { standingOf } from '../standing.ts'
 import { drugOf, withoutStrength } from '../terminology/drugs.ts'
 import { instantOf } from '../values.ts'
 import { scheduleKey, type Citations } from './citations.ts'
-import { listedOn } from './home-lists.ts'
-import { renewalKey } from './line-evidence.ts'
-import { firstOfEach } from './lines.ts'
-import { routeWords } from './same-medicines.ts'
-import { isType } from './stated.ts'
-import { orderOf, placeOf } from './ward-use.ts'
+import { listedOn } from '../summary/home-lists.ts'
+import { renewalKey } from '../summary/line-evidence.ts'
+import { firstOfEach } from '../summary/lines.ts'
+import { routeWords } from '../summary/same-medicines.ts'
+import { isType } from '../summary/stated.ts'
+import { orderOf, placeOf } from '../summary/ward-use.ts'
 
 /** What the choice needs to know of a medicine's record. */
 interface Likeness {
