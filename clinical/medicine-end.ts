@@ -89,7 +89,7 @@ const allWords = (concepts: unknown[]): string =>
   concepts.flatMap((each) => [...codesOf(each), conceptWords(each)]).join(' ')
 
 /** Whether a visit is a stay in hospital: by its class, or as a hospitalization of a day or more. */
-function isStay(visit: Json): boolean {
+export function isStay(visit: Json): boolean {
   const lengthMs = instantOf(textAt(visit, 'period.end')) - instantOf(textAt(visit, 'period.start'))
   if (STAY.test(allWords([visit['class']]))) return true
   return 'hospitalization' in visit && lengthMs >= DAY_MS

@@ -5,7 +5,7 @@ import { hasFlag, type RecordFacts } from './facts.ts'
 import { isSpentDose } from './medicine-end.ts'
 import { DAY_MS, instantOf } from './values.ts'
 
-const RECENT_MS = 90 * DAY_MS
+export const RECENT_MS = 90 * DAY_MS
 const OVER = /^(?:entered-in-error|refuted|cancelled|declined|not-\w+|stopped|discontinued|ended)$/
 
 /**

@@ -187,7 +187,6 @@ export function createServices(
   })
   const summaries = new SummaryRecords({
     signal,
-    logOf: (subject) => followChartLog(client, subject, { signal }),
     read: (entries) => indexer.read(entries),
     onError: (error) => logger.warn({ code: errorCode(error) }, 'no summary could be prepared'),
   })
@@ -210,7 +209,7 @@ export function createServices(
     // Only a large chart gets an index of candidates.
     if (head.bytes <= VOLUME_LIMITS.undividedBytes) return timeline.learner()
     candidates.changed(subject)
-    const learners = [timeline.learner(), candidates.learner()]
+    const learners = [timeline.learner(), candidates.learner(subject)]
     return (read) => learners.forEach((learn) => learn(read))
   }
   const indexer: Indexer = new Indexer(

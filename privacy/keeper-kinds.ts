@@ -86,13 +86,15 @@ const kinds = {
       chosen: chosenVersions,
       /** Whether a permitted record cites one that is not among them, as one in a merged account. */
       citesOthers: boolean,
+      /** False if a gateway, which rewrites references, could need other records than the SDK does. */
+      isServedAlike: boolean,
     }),
   },
   page: {
     question: struct({
       /** The types to list. A plain file counts as a DocumentReference. Null: all. */
       types: optional(resourceTypes),
-      /** Unless it is empty, only records of the same test or drug as one of these are listed. */
+      /** Unless it is empty, only records of the same test, drug or visit as one of these are listed. */
       like: array(fixedBytes(32), { max: PROPOSED_MAX }),
       /** The `sinceMs` of the previous page. The first page also has all undated records. */
       beforeMs: optional(timeMs),

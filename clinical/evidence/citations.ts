@@ -33,6 +33,22 @@ export function followedReferences({ json = {} }: Entry): { path: string; holder
   ).filter(({ holder }) => !textAt(holder, 'reference').startsWith('#'))
 }
 
+/** Lists the references by which a result, or one that it contains, joins others. */
+export const joinedReferences = (json: Json): unknown[] =>
+  [json, ...listOf(json['contained']).map(objectOf)].flatMap((owner) =>
+    JOINING.flatMap((key) => listOf(owner[key])),
+  )
+
+/** Lists the references to what is read with a record. */
+export function citedReferences(json: Json): unknown[] {
+  const references = CITING.flatMap((path) => valuesAt(json, path))
+  if (json['resourceType'] === 'Encounter') references.push(json['partOf'])
+  // A bare code takes its name from the Medication that has this code as its identifier.
+  const [coding] = valuesAt(json, 'medicationCodeableConcept.coding')
+  const identifier = { system: textAt(coding, 'system'), value: textAt(coding, 'code') }
+  return coding ? [...references, { identifier }] : references
+}
+
 /** Whether a record refers to one that `links` lacks. */
 export const citesOthers = (links: Links<Entry>, entry: Entry): boolean =>
   followedReferences(entry).some(
@@ -54,13 +70,10 @@ export class Citations<T extends Entry> {
   }
 
   #addResult(entry: T): void {
-    const { json = {} } = entry
-    for (const owner of [json, ...listOf(json['contained']).map(objectOf)])
-      for (const key of JOINING)
-        for (const reference of listOf(owner[key])) {
-          const target = this.find(entry, reference)
-          if (target && isResult(target)) this.#join(entry, target)
-        }
+    for (const reference of joinedReferences(entry.json ?? {})) {
+      const target = this.find(entry, reference)
+      if (target && isResult(target)) this.#join(entry, target)
+    }
   }
 
   #join(one: T, other: T): void {
@@ -114,13 +127,7 @@ export class Citations<T extends Entry> {
 
   /** Lists what a record cites. An order counts as citing its dispenses. */
   citedBy(entry: T): T[] {
-    const { json = {} } = entry
-    const references = CITING.flatMap((path) => valuesAt(json, path))
-    if (typeOf(entry) === 'Encounter') references.push(json['partOf'])
-    // A bare code takes its name from the Medication that has this code as its identifier.
-    const [coding] = valuesAt(json, 'medicationCodeableConcept.coding')
-    const identifier = { system: textAt(coding, 'system'), value: textAt(coding, 'code') }
-    if (coding) references.push({ identifier })
+    const references = citedReferences(entry.json ?? {})
     return [
       ...references.flatMap((each) => this.find(entry, each) ?? []),
       ...this.dispensesOf(entry),

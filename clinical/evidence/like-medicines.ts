@@ -13,6 +13,7 @@ import { standingOf } from '../standing.ts'
 import { drugOf, withoutStrength } from '../terminology/drugs.ts'
 import { instantOf } from '../values.ts'
 import { scheduleKey, type Citations } from './citations.ts'
+import { dosageShape } from './medicine-outline.ts'
 import { listedOn } from '../summary/home-lists.ts'
 import { renewalKey } from '../summary/line-evidence.ts'
 import { firstOfEach } from '../summary/lines.ts'
@@ -61,7 +62,7 @@ function timesOf(one: RecordFacts, order: RecordFacts | undefined): number[] {
 }
 
 /** Keeps the first record, and each that is later in some respect than all before it. */
-function unsurpassed<T extends { readonly times: readonly number[] }>(all: readonly T[]): T[] {
+export function unsurpassed<T extends { readonly times: readonly number[] }>(all: readonly T[]): T[] {
   let latest: number[] | undefined
   return all.filter(({ times }) => {
     const before = latest
@@ -70,14 +71,6 @@ function unsurpassed<T extends { readonly times: readonly number[] }>(all: reado
   })
 }
 
-/** Writes a dosage without its amounts and dates, which change from dose to dose. */
-const dosageShape = ({ json }: RecordFacts): string =>
-  JSON.stringify(dosagesOf(json!), (key, value: unknown) => {
-    if (key === 'count') return value === 1
-    if (typeof value === 'number') return 0
-    return typeof value === 'string' ? value.replaceAll(/\d[\d.,]*/g, '0') : value
-  })
-
 /** Builds a key that is equal for the records of a drug that the rules treat alike, but for their times. */
 function likenessKey(one: RecordFacts, orders: Links<RecordFacts>, nowMs: number): string {
   const { json = {}, type, title, concept, strength, flags, visit } = one
@@ -85,7 +78,7 @@ function likenessKey(one: RecordFacts, orders: Links<RecordFacts>, nowMs: number
   const isStopped = hasFlag(one, 'stopped', 'discontinued', 'not-taken')
   return JSON.stringify([
     [type, title, concept, strength, textsAt(one.drug, 'identifier.value')],
-    [orderOf(one, orders)?.title, routeWords(one), dosageShape(one)],
+    [orderOf(one, orders)?.title, routeWords(one), dosageShape(json)],
     [standing, flags.map(({ code }) => code), standing === 'past' ? '' : renewalKey(one)],
     [placeOf(one, orders), wardUse(json, title, visit), visit === undefined],
     instantOf(expiryOf(json)) < instantOf(textAt(json, 'dispenseRequest.validityPeriod.start')),
@@ -183,24 +176,13 @@ function findListEntries<T>(all: readonly Described<T>[]): Described<T>[] {
 
 /**
  * Chooses the newest of each drug's like records. So it has each drug's newest stop for each reason,
- * and its last dose in each form, route and place. `spare` has what a check of this choice should see
- * besides: all that is not past, all home lists, and the second newest of like records.
+ * and its last dose in each form, route and place.
  */
-export function latestMedicines<T extends Entry>(
-  described: readonly Described<T>[],
-): {
-  latest: T[]
-  spare: T[]
-} {
+export function latestMedicines<T extends Entry>(described: readonly Described<T>[]): T[] {
   const all = described.toSorted((a, b) => compare(b.times[0], a.times[0]))
   const alike = [...groupBy(all, ({ key }) => key).values()]
   const newest = alike.flatMap(unsurpassed)
   const shown = new Set(withParts(newest, all).map(({ record }) => record))
   const others = alike.flatMap((same) => underOtherOrders(same, shown))
-  const latest = [...newest, ...others, ...findListEntries(all)]
-  const spare = [
-    ...all.filter(({ isPast, list }) => !isPast || list !== ''),
-    ...alike.flatMap((same) => same.slice(1, 2)),
-  ]
-  return { latest: withParts(latest, all), spare: withParts(spare, all) }
+  return withParts([...newest, ...others, ...findListEntries(all)], all)
 }

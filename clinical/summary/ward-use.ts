@@ -15,7 +15,7 @@ export type Place = 'ward' | 'stay' | 'doubt' | 'home'
 
 const ANY_STAY = { class: { code: 'IMP' } }
 /** A prescription for home is valid for longer than this. */
-const WARD_ORDER_MS = 28 * DAY_MS
+export const WARD_ORDER_MS = 28 * DAY_MS
 
 /** The order that a dose cites as `request`, or a dispense as `authorizingPrescription`. */
 export const orderOf = (one: RecordFacts, orders: Links<RecordFacts>): RecordFacts | undefined =>

@@ -29,7 +29,7 @@ import { extractFacts, isCandidate, mayBeServed, outlinerFor, type Facts } from 
 import type { FactQuestion } from './facts.ts'
 import { rank, type Match } from './rank.ts'
 
-/** The facts in memory. Each takes about 600 bytes. */
+/** The facts in memory. Each takes about 1.2 kB. */
 const CACHED_ENTRIES_MAX = 200_000
 /** A question that has worked this long leaves the rest to the background, and gets no proposal. */
 const WORK_MS_MAX = 4_000
@@ -51,6 +51,14 @@ interface ChartIndex {
   readonly times: (number | undefined)[]
   /** The starts of the blocks that differ from those on disk. */
   readonly unsaved: Set<number>
+}
+
+/** A candidate with its facts, which are null if it did not open. */
+export interface Indexed {
+  readonly entry: ChartEntry
+  readonly facts: Facts | null
+  /** The start of its date. */
+  readonly timeMs: number | undefined
 }
 
 interface Found {
@@ -92,6 +100,7 @@ const noProposal = (): RankedRecords => unrankedAnswer(0, undefined)
 
 export class CandidateIndex {
   readonly background: readonly Task[]
+  readonly logOf: CandidateParts['logOf']
   readonly #services: CandidateParts
   readonly #lock = new KeyedLock()
   /**
@@ -110,6 +119,7 @@ export class CandidateIndex {
 
   constructor(services: CandidateParts) {
     this.#services = services
+    this.logOf = services.logOf
     const failure = 'the index of a large chart could not be updated'
     const pass = (): Promise<void> => this.catchUp()
     this.background = [{ schedule: SCHEDULE, failure, pass, changes: this.#changes }]
@@ -125,10 +135,10 @@ export class CandidateIndex {
    * Returns a callback for entries that were opened for another purpose, so that the index need not
    * fetch them again. What the callback gets after an erasure is not used.
    */
-  learner(): (read: ReadEntry) => void {
+  learner(subject: Uint8Array): (read: ReadEntry) => void {
     const learned = this.#learnedFacts
-    return ({ entry, descriptor, bytes }) => {
-      learned.set(entry, extractFacts(descriptor, bytes))
+    return (read) => {
+      learned.set(read.entry, extractFacts(subject, read))
     }
   }
 
@@ -188,28 +198,34 @@ export class CandidateIndex {
     question: FactQuestion,
     { despiteLosses = false } = {},
   ): Promise<Found | undefined> {
-    const deadline = performance.now() + WORK_MS_MAX
     const log = await this.#services.logOf(subject)
-    const { chart, lost } = log
-    if (lost !== undefined && !despiteLosses) return undefined
-    const chartIndex = this.#getOrCreateIndex(chart)
-    const { facts, unsaved } = chartIndex
-    const end = chart.entries.length
-    const pause = gently(this.#services.signal, FULL_SPEED)
-    while (facts.length < end && performance.now() < deadline)
-      await this.#extend(chartIndex).then(pause)
-    if (facts.length < end || unsaved.size > 0) this.changed(subject)
-    if (facts.length < end) return undefined
-
+    if (log.lost !== undefined && !despiteLosses) return undefined
+    const candidates = await this.candidatesIn(log)
+    if (candidates === undefined) return undefined
     const outlineOf = outlinerFor(question)
     const matches: Match[] = []
-    // The log advances in place, so it may have entries beyond `end` by now.
-    chart.entries.forEach((entry, at) => {
-      if (!isCandidate(entry)) return
-      const outline = outlineOf(facts[at] ?? null)
-      if (outline !== undefined) matches.push({ entry, outline, timeMs: chartIndex.times[at] })
-    })
+    for (const { entry, facts, timeMs } of candidates) {
+      const outline = outlineOf(facts)
+      if (outline !== undefined) matches.push({ entry, outline, timeMs })
+    }
     return { log, matches }
+  }
+
+  /** Updates the index, and lists all the log's candidates. Undefined if the time runs out. */
+  async candidatesIn({ chart }: ChartLog): Promise<Indexed[] | undefined> {
+    const deadline = performance.now() + WORK_MS_MAX
+    const chartIndex = this.#getOrCreateIndex(chart)
+    const { facts, times, unsaved } = chartIndex
+    const pause = gently(this.#services.signal, FULL_SPEED)
+    // The log advances in place. It must not have replaced a version by one that is not indexed.
+    const isBehind = (): boolean => facts.length < chart.entries.length
+    while (isBehind() && performance.now() < deadline) await this.#extend(chartIndex).then(pause)
+    if (isBehind() || unsaved.size > 0) this.changed(chart.subject)
+    if (isBehind()) return undefined
+    const candidates: Indexed[] = []
+    for (const [at, entry] of chart.entries.entries())
+      if (isCandidate(entry)) candidates.push({ entry, facts: facts[at]!, timeMs: times[at] })
+    return candidates
   }
 
   /**
@@ -278,8 +294,8 @@ export class CandidateIndex {
       const knownFacts = entries.map((entry, at) => stored[at] ?? this.#learnedFacts.get(entry))
       const entriesToOpen = entries.filter((entry, at) => !knownFacts[at] && mayBeServed(entry))
       const opened = new Map<ChartEntry, Facts>()
-      for await (const { entry, descriptor, bytes } of read(entriesToOpen))
-        opened.set(entry, extractFacts(descriptor, bytes))
+      for await (const each of read(entriesToOpen))
+        opened.set(each.entry, extractFacts(chart.subject, each))
       entries.forEach((entry, at) => {
         const foundFacts = knownFacts[at] ?? opened.get(entry)
         const entryFacts = entry.state === 'erased' || !foundFacts ? null : foundFacts

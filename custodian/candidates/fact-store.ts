@@ -13,7 +13,7 @@ import { IndexDb } from '../../storage/index-db.ts'
 import { summarizeFacts, type Facts } from './facts.ts'
 
 const LAYOUT = {
-  version: 3,
+  version: 4,
   schema: `
     CREATE TABLE blocks (patient BLOB, start INT, summary BLOB, facts BLOB, PRIMARY KEY (patient, start));
     CREATE TABLE checkpoints (patient BLOB PRIMARY KEY, value BLOB)`,

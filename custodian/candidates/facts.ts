@@ -2,7 +2,10 @@
  * Extracts the facts that the index of candidates keeps about a record's version, and tests them
  * against a search.
  */
-import type { Descriptor } from '../../client/packs/descriptor.ts'
+import { traceOf, type Trace } from '../../clinical/evidence/trace.ts'
+import { resourceOf } from '../../clinical/json.ts'
+import type { Entry } from '../../clinical/links.ts'
+import { markIfUnchecked } from '../../clinical/order-marks.ts'
 import {
   checksumOf,
   IDENTIFIER_ELEMENTS,
@@ -10,16 +13,18 @@ import {
   type Candidate,
   type Question,
 } from '../../custodian-api/messages/candidates.ts'
+import type { ReadEntry } from '../../institution/charts/read-entries.ts'
 import { asList, type JsonObject } from '../../interop/fhir/json.ts'
 import { isWantedToken, tokensOf, type Token } from '../../interop/fhir/tokens.ts'
-import { flagsOf, newestOf, type ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { flagsOf, newestOf, recordIdOf, type ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
 import { isInternal } from '../../primitives/calls/charts/pack-labels.ts'
 import { groupBy } from '../../primitives/collections/group-by.ts'
 import { resourceIn } from '../search/item-terms.ts'
 
 /**
- * A version's type, date, codes, categories and identifiers. Stored as JSON. A change needs a new version of
- * the layout in `fact-store.ts`.
+ * A version's type, date, codes, categories, identifiers and trace. Stored as JSON. A change needs a new
+ * version of the layout in `fact-store.ts`.
  */
 export interface Facts extends NonNullable<Candidate['outline']> {
   readonly type: string
@@ -31,6 +36,8 @@ export interface Facts extends NonNullable<Candidate['outline']> {
   readonly categories: readonly Token[] | null
   /** Checksums of the resource's id and `fullUrl`. */
   readonly names: readonly number[]
+  /** Null if it may be a resource that a summary needs, but is too large or too deep to read. */
+  readonly trace: Trace | null
 }
 
 /** A question that may also ask for one of these categories. */
@@ -56,7 +63,33 @@ const identifiersIn = (json: JsonObject): number[] =>
     .flatMap((key) => asList(json[key]).flatMap(tokensOf))
     .map(({ code }) => checksumOf(code!))
 
-export function extractFacts(descriptor: Descriptor, content: Uint8Array | undefined): Facts {
+/** Parses a version as a reader does. */
+export function parseVersion(subject: Uint8Array, { entry, descriptor, bytes }: ReadEntry): Entry {
+  const resource = resourceIn(bytes, descriptor.resourceType ?? '') ?? resourceOf(bytes)
+  return {
+    json: resource && markIfUnchecked(resource, descriptor.writer),
+    source: '',
+    record: toHex(recordIdOf({ subject }, entry)),
+    fullUrl: descriptor.fullUrl,
+  }
+}
+
+function extractTrace(subject: Uint8Array, read: ReadEntry): Trace | null {
+  const { resourceType = '', id } = read.descriptor
+  const isFile = /^(?:Binary|DocumentReference|Media|)$/.test(resourceType)
+  if (read.bytes === undefined && !isFile) return null
+  const parsed = parseVersion(subject, read)
+  try {
+    // A file that was not downloaded is still cited by its id.
+    return traceOf(read.bytes ? parsed : { ...parsed, json: { resourceType, id } })
+  } catch (error) {
+    if (error instanceof RangeError) return null
+    throw error
+  }
+}
+
+export function extractFacts(subject: Uint8Array, read: ReadEntry): Facts {
+  const { descriptor, bytes: content } = read
   const { resourceType: type = '', codes, date = null, elements, id, fullUrl } = descriptor
   const json = resourceIn(content, type)
   // Without a type, or any field that a FHIR import sets, the record may be a plain file.
@@ -70,6 +103,7 @@ export function extractFacts(descriptor: Descriptor, content: Uint8Array | undef
     identifiers: json === undefined ? null : identifiersIn(json),
     categories: json === undefined ? null : asList(json['category']).flatMap(tokensOf),
     names: [id, fullUrl].filter((name) => name !== undefined).map(nameChecksumOf),
+    trace: extractTrace(subject, read),
   }
 }
 
@@ -90,6 +124,7 @@ export function summarizeFacts(versions: readonly (Facts | null)[]): Facts[] {
       : null,
     categories: null,
     names: sameType.flatMap(({ names }) => names),
+    trace: null,
   }))
 }
 

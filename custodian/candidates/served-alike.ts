@@ -2,14 +2,14 @@
  * Tells whether a gateway reads a chart's records as the keeper does when it chooses among them.
  *
  * The keeper follows references as the SDK does. A gateway first rewrites them by its own rules, and
- * sets `meta.lastUpdated`. Where that could change the summary, the keeper must name no records.
+ * sets `meta.lastUpdated`. Where that could change the summary, a gateway must list the chart.
  */
 import { statusOf } from '../../clinical/course.ts'
-import { compare, textAt, type Json } from '../../clinical/json.ts'
+import { textAt, type Json } from '../../clinical/json.ts'
 import type { Entry } from '../../clinical/links.ts'
-import { Citations, citesOthers } from '../../clinical/evidence/citations.ts'
+import { Citations } from '../../clinical/evidence/citations.ts'
 import { followedReferences, isResult } from '../../clinical/evidence/citations.ts'
-import type { Steps } from '../../clinical/evidence/evidence.ts'
+import type { Steps } from '../../clinical/evidence/chooser.ts'
 import { Names, onlyTarget, typedIdentifiersOf } from '../../interop/fhir/record-references.ts'
 import type { ReferenceTarget } from '../../interop/fhir/record-references.ts'
 
@@ -21,12 +21,6 @@ const IMPLIED_TYPES: Readonly<Record<string, string>> = {
   context: 'Encounter',
   request: 'MedicationRequest',
   authorizingPrescription: 'MedicationRequest',
-}
-
-interface Findings {
-  readonly isAlike: boolean
-  /** Whether a record cites one that is not among them. */
-  readonly citesOthers: boolean
 }
 
 const targetOf = ({ json, record, fullUrl }: Entry): ReferenceTarget => ({
@@ -46,9 +40,9 @@ function dependsOnStorageTime(entry: Entry, citations: Citations<Entry>): boolea
   return citations.familyOf(entry).some((each) => textAt(each.json, 'issued') === '')
 }
 
-/** Compares the two readings of one account's records. */
-export function* checkReferences(entries: readonly Entry[]): Steps<Findings> {
-  const citations = new Citations(entries.toSorted((a, b) => compare(a.record, b.record)))
+/** Compares the two readings of some records, which are in the summary's order, with all that they may cite. */
+export function* isServedAlike(entries: readonly Entry[]): Steps<boolean> {
+  const citations = new Citations(entries)
   yield
   const names = new Names(entries.map(targetOf))
   const records = new Set(entries.map(({ record }) => record))
@@ -69,14 +63,12 @@ export function* checkReferences(entries: readonly Entry[]): Steps<Findings> {
     return reference.includes('?') || citations.find(from, { reference }) === undefined
   }
 
-  let hasOthers = false
   for (const [at, entry] of entries.entries()) {
     if (at % RECORDS_PER_STEP === 0) yield
     const isAlike =
       !dependsOnStorageTime(entry, citations) &&
       followedReferences(entry).every(({ path, holder }) => leadsAlike(entry, path, holder))
-    if (!isAlike) return { isAlike, citesOthers: hasOthers }
-    hasOthers ||= citesOthers(citations.links, entry)
+    if (!isAlike) return false
   }
-  return { isAlike: true, citesOthers: hasOthers }
+  return true
 }

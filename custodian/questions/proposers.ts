@@ -1,15 +1,17 @@
 /** Answers each kind of question from the records that its reader may open. */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
-import { compareBytes } from '../../primitives/bytes.ts'
+import { choosePage, type Listed } from '../../clinical/evidence/page.ts'
+import { bytesToText, compareBytes } from '../../primitives/bytes.ts'
 import { placeNumberOf, recordIdOf } from '../../primitives/calls/charts/chart-log.ts'
 import type { ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
+import { firstHalf } from '../../primitives/calls/charts/pack-labels.ts'
 import { CHOSEN_MAX, PROPOSED_MAX } from '../../privacy/keeper-kinds.ts'
 import type { KeeperKind, ProposalOf, QuestionOf } from '../../privacy/keeper-kinds.ts'
 import type { RecordVersion } from '../../privacy/keeper-kinds.ts'
 import type { CandidateIndex } from '../candidates/candidate-index.ts'
-import { isCandidate } from '../candidates/facts.ts'
+import { isCandidate, type Facts } from '../candidates/facts.ts'
 import { pickFirst, type Match } from '../candidates/rank.ts'
-import type { SummaryRecords } from '../candidates/summary-records.ts'
+import type { SummaryRecords, TracedEntry } from '../candidates/summary-records.ts'
 
 /** A summary's choice serves only a reader whose clock is this close to the keeper's. */
 const CLOCKS_APART_MS_MAX = 10 * 60_000
@@ -69,34 +71,58 @@ const search: Proposer<'search'> = async ({ ranking, categories, ...fields }, pa
   }
 }
 
-const summary: Proposer<'summary'> = async ({ nowMs: readerMs, types }, parts) => {
-  const { subject, summaries, permitted } = parts
-  const nowMs = Date.now()
-  if (Math.abs(Number(readerMs) - nowMs) > CLOCKS_APART_MS_MAX) return null
-  const log = await summaries.logOf(subject)
-  const open = await permitted(log, log.chart.entries.filter(isCandidate))
-  if (await hasPermittedLoss(log, parts)) return null
-  const choice = await summaries.choose(subject, open, { nowMs, types })
-  if (choice === undefined || choice.entries.length > CHOSEN_MAX) return null
-  const chosen = choice.entries.map((entry) => ({
-    record: recordIdOf({ subject }, entry),
-    version: entry.version,
-  }))
-  return { chosen, citesOthers: choice.citesOthers }
+type OpenRecord = TracedEntry & Listed & Pick<Facts, 'type' | 'mayBeFile'>
+
+/** Lists the records that the reader may open. Undefined if one of them is lost, or has no trace. */
+async function permittedRecords(parts: ProposerParts): Promise<OpenRecord[] | undefined> {
+  const { subject, candidates, permitted } = parts
+  const log = await candidates.logOf(subject)
+  const all = await candidates.candidatesIn(log)
+  if (all === undefined || (await hasPermittedLoss(log, parts))) return undefined
+  const entries = all.map(({ entry }) => entry)
+  const open = new Set(await permitted(log, entries))
+  const records: OpenRecord[] = []
+  for (const { entry, facts, timeMs } of all) {
+    if (!open.has(entry)) continue
+    if (!facts?.trace) return undefined
+    const { trace, type, mayBeFile } = facts
+    records.push({ entry, timeMs, trace, type, mayBeFile })
+  }
+  return records
 }
 
-const page: Proposer<'page'> = async (question, parts) => {
-  const { subject, candidates, permitted } = parts
-  const found = await candidates.matches(subject, { type: null, codes: null, identifiers: null, names: null })
-  if (found === undefined || (await hasPermittedLoss(found.log, parts))) return null
-  const open = new Set(await permitted(found.log, found.matches.map(({ entry }) => entry)))
-  const typed = await Promise.all((question.types ?? [null]).map((type) => candidates.matches(subject, { type, codes: null, identifiers: null, names: null })))
-  const before = question.beforeMs === null ? Infinity : Number(question.beforeMs)
-  const all = typed.flatMap((each) => each!.matches).filter(({ entry, timeMs }) => open.has(entry) && (timeMs === undefined ? before === Infinity : timeMs < before))
-  const times = all.flatMap(({ timeMs }) => timeMs ?? []).sort((a, b) => b - a)
-  const since = times[question.count - 1] ?? -Infinity
-  const chosen = [...new Set(all.filter(({ timeMs = Infinity }) => timeMs >= since).map(({ entry }) => entry))].map((entry) => ({ record: recordIdOf({ subject }, entry), version: entry.version }))
-  return { chosen, sinceMs: times.some((ms) => ms < since) ? String(since) : null }
+const versionsOf = (subject: Uint8Array, entries: readonly ChartEntry[]): RecordVersion[] =>
+  entries.map((entry) => ({ record: recordIdOf({ subject }, entry), version: entry.version }))
+
+const summary: Proposer<'summary'> = async ({ nowMs: readerMs, types }, parts) => {
+  const { subject, summaries } = parts
+  const nowMs = Date.now()
+  if (Math.abs(Number(readerMs) - nowMs) > CLOCKS_APART_MS_MAX) return null
+  const read = types && new Set(types)
+  const records = (await permittedRecords(parts))?.filter(({ type }) => read?.has(type) ?? true)
+  const choice = records && (await summaries.choose(subject, records, nowMs))
+  if (choice === undefined || choice.entries.length > CHOSEN_MAX) return null
+  const { entries, citesOthers, isServedAlike } = choice
+  return { chosen: versionsOf(subject, entries), citesOthers, isServedAlike }
+}
+
+const page: Proposer<'page'> = async ({ types, like, beforeMs, count }, parts) => {
+  const { subject } = parts
+  const all = await permittedRecords(parts)
+  if (all === undefined) return null
+  const listed = types && new Set(types)
+  // An example that the reader may not open counts as one that does not exist.
+  const examples = new Set(like.map((record) => bytesToText(firstHalf(record))))
+  const { records, sinceMs } = choosePage(all, {
+    isListed: ({ type, mayBeFile }) =>
+      !listed || listed.has(type) || (mayBeFile && listed.has('DocumentReference')),
+    like: like.length > 0 ? all.filter(({ entry }) => examples.has(bytesToText(entry.key))) : undefined,
+    beforeMs: beforeMs === null ? undefined : Number(beforeMs),
+    count,
+  })
+  if (records.size > CHOSEN_MAX) return null
+  const entries = all.filter((each) => records.has(each)).map(({ entry }) => entry)
+  return { chosen: versionsOf(subject, entries), sinceMs: sinceMs?.toString() ?? null }
 }
 
 export const PROPOSERS: { readonly [K in KeeperKind]: Proposer<K> } = { search, summary, page }

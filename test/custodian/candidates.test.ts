@@ -81,7 +81,7 @@ function createScene(directory) {
       scene.add(count)
     },
     sql(statement) {
-      const db = IndexDb.open(join(directory, 'search', 'candidates.db'), { version: 3 })
+      const db = IndexDb.open(join(directory, 'search', 'candidates.db'), { version: 4 })
       const rows = db.all(statement)
       db.close()
       return rows
@@ -159,7 +159,7 @@ t.test('after a restart, the log is read only if the checkpoint does not hold', 
 t.test('what the search indexer has read is not opened again', async (t) => {
   const [scene] = await savedScene(t)
   scene.add(20)
-  for (const entry of scene.chart.entries.slice(300)) scene.index.learner()(opened(entry))
+  for (const entry of scene.chart.entries.slice(300)) scene.index.learner(subject)(opened(entry))
   await scene.check()
   t.equal(scene.opened, 300)
   scene.index.close()

@@ -1,11 +1,10 @@
 // The custodian's choice of a summary's records: its cache, its time limit and erasure.
 import t from 'tap'
+import { extractFacts } from '../../custodian/candidates/facts.ts'
 import { SummaryRecords } from '../../custodian/candidates/summary-records.ts'
 
 const SUBJECT = new Uint8Array(32)
 const NOW_MS = Date.UTC(2024, 5, 1)
-const TYPES = ['Observation', 'DiagnosticReport', 'Encounter']
-const QUESTION = { nowMs: NOW_MS, types: TYPES }
 
 const potassium = (day) => ({
   resourceType: 'Observation',
@@ -21,42 +20,42 @@ const entryOf = (json, at) => ({
   json,
 })
 const ENTRIES = [{ resourceType: 'Claim' }, ...[11, 12, 13, 14, 15, 16].map(potassium)].map(entryOf)
+/** The four newest results. Nothing else needs to be opened. */
+const NEWEST = ENTRIES.slice(3)
+
+const opened = (entry) => ({ entry, descriptor: {}, bytes: Buffer.from(JSON.stringify(entry.json)) })
+const traced = (entries) =>
+  entries.map((entry) => ({ entry, trace: extractFacts(SUBJECT, opened(entry)).trace }))
 
 function setUp(limits = {}) {
   const world = { reads: 0, gate: Promise.resolve(), damaged: undefined }
   async function* read(entries) {
     for (const entry of entries.filter((each) => each !== world.damaged)) {
       world.reads += 1
-      yield { entry, descriptor: {}, bytes: Buffer.from(JSON.stringify(entry.json)) }
+      yield opened(entry)
       await world.gate
     }
   }
   const signal = new AbortController().signal
   const parts = { read, signal, onError: t.error, waitMsMax: 600_000, ...limits }
   const records = new SummaryRecords(parts)
-  const choose = async (entries = ENTRIES, types = TYPES) =>
-    (await records.choose(SUBJECT, entries, { nowMs: NOW_MS, types }))?.entries
+  const choose = async (entries = ENTRIES) =>
+    (await records.choose(SUBJECT, traced(entries), NOW_MS))?.entries
   return { world, parts, records, choose }
 }
 
-t.test('it chooses only among the permitted entries, and opens each version once', async (t) => {
+t.test('it chooses only among the permitted entries, and opens only the newest, once', async (t) => {
   const { world, choose } = setUp()
   t.same(await choose(), ENTRIES.slice(3))
   t.same(await choose(ENTRIES.slice(0, -1)), ENTRIES.slice(2, -1), 'the newest is withheld')
-  t.equal(world.reads, ENTRIES.length)
+  t.equal(world.reads, NEWEST.length + 1)
   const corrected = { ...ENTRIES[1], version: 2, json: potassium(20) }
   t.same(await choose(ENTRIES.with(1, corrected)), [corrected, ...ENTRIES.slice(4)])
 })
 
-t.test('it chooses only among the types that the reader will read', async (t) => {
-  const { choose } = setUp()
-  const flag = entryOf({ resourceType: 'Flag', status: 'active', code: { text: 'Falls' } }, 9)
-  t.same(await choose([...ENTRIES, flag], [...TYPES, 'Flag']), [...ENTRIES.slice(3), flag])
-  t.same(await choose([...ENTRIES, flag]), ENTRIES.slice(3))
-})
-
-t.test('there is no choice if a gateway could read the records otherwise', async (t) => {
-  const choose = (...resources) => setUp().choose(resources.map(entryOf))
+t.test('the choice tells whether a gateway could read the records otherwise', async (t) => {
+  const choose = async (...resources) =>
+    (await setUp().records.choose(SUBJECT, traced(resources.map(entryOf)), NOW_MS)).isServedAlike
   const stay = { resourceType: 'Encounter', id: 'stay' }
   const during = (reference) => ({ ...potassium(11), encounter: { reference } })
   t.ok(await choose(stay, during('Encounter/stay')))
@@ -79,7 +78,7 @@ t.test(
   'there is no choice while an entry does not open, or if the chart is too large',
   async (t) => {
     const { world, choose } = setUp()
-    world.damaged = ENTRIES[1]
+    world.damaged = NEWEST[1]
     t.equal(await choose(), undefined)
     world.damaged = undefined
     t.same(await choose(), ENTRIES.slice(3))
@@ -94,7 +93,7 @@ t.test('the work of a late question serves the next', async (t) => {
   t.equal(await choose(), undefined)
   gate.resolve()
   parts.waitMsMax = 600_000
-  t.same([await choose(), world.reads], [ENTRIES.slice(3), ENTRIES.length])
+  t.same([await choose(), world.reads], [NEWEST, NEWEST.length])
 })
 
 t.test('an erasure drops what was read, also in the middle of a question', async (t) => {
@@ -110,7 +109,7 @@ t.test('an erasure drops what was read, also in the middle of a question', async
   t.equal(await asked, undefined)
   world.reads = 0
   await choose()
-  t.equal(world.reads, ENTRIES.length)
+  t.equal(world.reads, NEWEST.length)
 })
 
 t.test('late work goes on for only a few charts at once', async (t) => {
@@ -119,13 +118,13 @@ t.test('late work goes on for only a few charts at once', async (t) => {
   world.gate = gate.promise
   const subjects = Array.from({ length: 12 }, (_, n) => new Uint8Array(32).fill(n))
   const chooseIn = (entries) =>
-    Promise.all(subjects.map((subject) => records.choose(subject, entries, QUESTION)))
+    Promise.all(subjects.map((subject) => records.choose(subject, traced(entries), NOW_MS)))
   await chooseIn(ENTRIES)
   gate.resolve()
   parts.waitMsMax = 600_000
   // These wait behind the late work, and open nothing themselves.
   await chooseIn([])
-  t.equal(world.reads, 4 * ENTRIES.length + 8 * 2)
+  t.equal(world.reads, 4 * NEWEST.length + 8 * 2)
   for (const chosen of await chooseIn(ENTRIES)) t.same(chosen.entries, ENTRIES.slice(3))
-  t.equal(world.reads, subjects.length * ENTRIES.length, 'what was read is kept')
+  t.equal(world.reads, subjects.length * NEWEST.length, 'what was read is kept')
 })

@@ -1,6 +1,7 @@
 // Compares the summary of the records that each account's keeper chooses with that of all records.
 import type { Entry } from '../../clinical/links.ts'
 import { chooseEvidence } from '../../clinical/evidence/evidence.ts'
+import { traceOf } from '../../clinical/evidence/trace.ts'
 import { ipsOf } from '../../clinical/summary/ips.ts'
 import { summarize } from '../../clinical/summary/summarize.ts'
 import { MemoryChart } from './worlds/memory-chart.ts'
@@ -19,15 +20,31 @@ function shownOf(entries: readonly Entry[], nowMs: number): string[] {
   ]
 }
 
+/** Chooses as a keeper does: from stored traces, and with only the records that it asked to open. */
+export function chooseAmong(entries: readonly Entry[], nowMs: number) {
+  const traced = entries.map((entry) => ({
+    entry,
+    trace: JSON.parse(JSON.stringify(traceOf(entry))),
+  }))
+  const opened = new Map()
+  const steps = chooseEvidence(traced, (each) => opened.get(each), { nowMs })
+  for (;;) {
+    const { done, value } = steps.next()
+    if (done) return { ...value, entries: value.records.map(({ entry }) => entry) }
+    for (const each of value ?? []) opened.set(each, each.entry)
+  }
+}
+
 /** Lets each account choose alone. `difference` is the first thing that the reader sees otherwise. */
 export function compareChoice(entries: readonly Entry[], nowMs: number, readerMs = nowMs) {
   const accounts = Map.groupBy(entries, ({ account, source }) => account ?? source)
-  const choices = [...accounts.values()].map((own) => chooseEvidence(own, { nowMs }))
+  const choices = [...accounts.values()].map((own) => chooseAmong(own, nowMs))
   const chosen = choices.flatMap((each) => each.entries)
   const [whole, short] = [entries, chosen].map((each) => shownOf(each, readerMs))
   const at = [...whole, undefined].findIndex((line, i) => line !== short[i])
   return {
     chosen: chosen.length,
+    opened: choices.flatMap(({ opened }) => opened).length,
     widened: choices.filter(({ widened }) => widened.length > 0).length,
     difference: at < 0 ? undefined : { whole: whole[at], short: short[at] },
   }

@@ -40,7 +40,7 @@ async function openChoice(parts: ProposalParts, types: string[]): Promise<Choice
     const question = { nowMs: BigInt(Date.now()), types }
     const answer = await context.service(OtherKeepers).ask(parts, 'summary', question)
     // Only a listing tells an empty summary from a chart of which the caller sees nothing.
-    if (answer === undefined || answer.chosen.length === 0) return undefined
+    if (!answer?.isServedAlike || answer.chosen.length === 0) return undefined
     const versions = new Map(answer.chosen.map(({ record, version }) => [toHex(record), version]))
     const ids = [...versions.keys()]
     const cached = ids.flatMap((id) => session.body(id)?.row ?? [])
