@@ -16,6 +16,7 @@ import { createAddOnServices, type CustodianAddOn } from './server/add-on.ts'
 import { announceTask } from './server/announcer.ts'
 import { Backups } from './backup/backups.ts'
 import { deriveSuccessionKeys } from './backup/succession-keys.ts'
+import { backfillTask } from './candidates/backfill.ts'
 import { CandidateIndex } from './candidates/candidate-index.ts'
 import { FactStore } from './candidates/fact-store.ts'
 import { SummaryRecords } from './candidates/summary-records.ts'
@@ -178,9 +179,10 @@ export function createServices(
   const tombstones = new Tombstones({ client, keys, member, backups, mayAnswer, logger, signal })
 
   // The three indexes: within a large chart, across charts by time, and for the network's search.
+  const facts = new FactStore(directory, masterKey)
   const candidates = new CandidateIndex({
     ...parts,
-    store: new FactStore(directory, masterKey),
+    store: facts,
     logOf: (subject) => followChartLog(client, subject, { signal }),
     rowsFrom: (subject, position) => fetchRows(client, subject, position, { signal }),
     read: (entries) => indexer.read(entries),
@@ -270,6 +272,7 @@ export function createServices(
   const tasksNeedingCustody: readonly Task[] = [
     ...servicesWithTasks.flatMap((service) => service.background),
     ...candidates.background,
+    backfillTask({ client, store: facts, index: candidates, signal }),
     ...timeline.background,
     ...identity.background,
     ...confirmation.background,

@@ -1420,6 +1420,8 @@ export interface RpcIndexCharts {
     readonly revision: number
     /** format 1 records */
     readonly originals: number
+    /** present if the chart is read by volumes */
+    readonly isLong?: boolean
   } | null>
 }
 

@@ -1,5 +1,5 @@
 /** Applies the summary's rules to a shortlist of one account's records, and chooses those that it needs. */
-import type { RecordFacts } from '../facts.ts'
+import { read, type RecordFacts } from '../facts.ts'
 import type { ReadOptions } from '../flags.ts'
 import { textOf } from '../json.ts'
 import type { Entry } from '../links.ts'
@@ -47,15 +47,31 @@ interface Choice {
   readonly widened: readonly Kind[]
 }
 
+/** Returns a `read` that reads each record once. It serves one time, and sets that have all that they cite. */
+export function readingOnce(): typeof read {
+  const known = new Map<Entry, RecordFacts>()
+  return (entry, links, options) => {
+    if (!known.has(entry)) known.set(entry, read(entry, links, options))
+    return known.get(entry)!
+  }
+}
+
 export class Chooser {
   readonly #entries: readonly Entry[]
   readonly #lasting: readonly Entry[]
   readonly #byRecord: ReadonlyMap<string, Entry>
   readonly #citations: Citations<Entry>
   readonly #options: ReadOptions
+  readonly #read: typeof read
 
   /** `entries` are in the summary's order. Those in `lasting` are chosen whatever their age. */
-  constructor(entries: readonly Entry[], lasting: readonly Entry[], options: ReadOptions) {
+  constructor(
+    entries: readonly Entry[],
+    lasting: readonly Entry[],
+    options: ReadOptions,
+    readOne: typeof read,
+  ) {
+    this.#read = readOne
     this.#entries = entries
     this.#lasting = lasting
     this.#byRecord = new Map(entries.map((each) => [each.record, each]))
@@ -69,7 +85,7 @@ export class Chooser {
   }
 
   *#try(records: Iterable<Entry>): Steps<Trial> {
-    const chart = readAll([...records], this.#options)
+    const chart = readAll([...records], this.#options, this.#read)
     yield
     const summary = buildSummary(chart, this.#options)
     yield
@@ -89,11 +105,16 @@ export class Chooser {
     return this.#try(this.#entries)
   }
 
-  *#describe(medicines: readonly Entry[], nowMs: number): Steps<Described<Entry>[]> {
+  *#describe(
+    medicines: readonly Entry[],
+    nowMs: number,
+    readOne: typeof read,
+  ): Steps<Described<Entry>[]> {
     const options = { ...this.#options, nowMs }
+    const reading = (entry: Entry): RecordFacts => readOne(entry, this.#citations.links, options)
     const described: Described<Entry>[] = []
     for (const entry of medicines) {
-      described.push(describeMedicine(entry, this.#citations, options))
+      described.push(describeMedicine(entry, this.#citations, reading, nowMs))
       if (described.length % RECORDS_PER_STEP === 0) yield
     }
     return described
@@ -102,9 +123,13 @@ export class Chooser {
   /** Chooses among the medicines, and again among those that may change for a reader whose clock is ahead. */
   *#chooseMedicines(): Steps<Entry[]> {
     const { nowMs } = this.#options
-    const described = yield* this.#describe(this.#entries.filter(KINDS.medicines), nowMs)
+    const described = yield* this.#describe(
+      this.#entries.filter(KINDS.medicines),
+      nowMs,
+      this.#read,
+    )
     const open = described.filter(({ isPast }) => !isPast).map(({ entry }) => entry)
-    const later = yield* this.#describe(open, nowMs + 2 * CLOCK_SLACK_MS)
+    const later = yield* this.#describe(open, nowMs + 2 * CLOCK_SLACK_MS, readingOnce())
     return [...latestMedicines(described), ...latestMedicines(later)]
   }
 

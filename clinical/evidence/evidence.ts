@@ -9,7 +9,7 @@
 import type { ReadOptions } from '../flags.ts'
 import { compare } from '../json.ts'
 import type { Entry } from '../links.ts'
-import { Chooser, CLOCK_SLACK_MS, type Kind, type Steps } from './chooser.ts'
+import { Chooser, CLOCK_SLACK_MS, readingOnce, type Kind, type Steps } from './chooser.ts'
 import { shortlistMedicines } from './medicine-series.ts'
 import { findSharedCodes, groupSeries, shortlistResults } from './result-series.ts'
 import type { CutSeries, Shortlist } from './series.ts'
@@ -71,11 +71,12 @@ export function* chooseEvidence<T extends Traced>(
   const citesOthers = all.some((each) => graph.citesOthers(each))
   yield
   const { lasting, kept, cut } = yield* shortlist(all, graph, options.nowMs)
+  const readOne = readingOnce()
   let listed = graph.complete(kept)
-  for (let pending = cut; ; ) {
+  for (let pending = cut; ;) {
     yield [...listed]
     const opened = Array.from(listed, entryOf).sort((a, b) => compare(a.record, b.record))
-    const chooser = new Chooser(opened, lasting.map(entryOf), options)
+    const chooser = new Chooser(opened, lasting.map(entryOf), options, readOne)
     const trial = yield* chooser.tryAll()
     const isUnending = ({ oldestKept }: CutSeries<T>): boolean =>
       oldestKept.some((each) => trial.shown.has(entryOf(each)))

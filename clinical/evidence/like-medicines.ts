@@ -4,9 +4,8 @@
  */
 import { groupBy } from '../../primitives/collections/group-by.ts'
 import { dosagesOf, expiryOf, lastDayOf, startOf } from '../course.ts'
-import { hasFlag, read, type RecordFacts } from '../facts.ts'
-import type { ReadOptions } from '../flags.ts'
-import { compare, listOf, textAt, textsAt, valuesAt, type Json } from '../json.ts'
+import { hasFlag, type RecordFacts } from '../facts.ts'
+import { compare, listOf, textAt, textsAt, valuesAt } from '../json.ts'
 import { Links, type Entry } from '../links.ts'
 import { wardUse } from '../medicine-end.ts'
 import { standingOf } from '../standing.ts'
@@ -22,7 +21,8 @@ import { isType } from '../summary/stated.ts'
 import { orderOf, placeOf } from '../summary/ward-use.ts'
 
 /** What the choice needs to know of a medicine's record. */
-interface Likeness {
+export interface Described<T> {
+  readonly entry: T
   /** Equal for the records that the rules treat alike, but for their times. */
   readonly key: string
   /** Its date first, and the day of its list second. */
@@ -35,10 +35,6 @@ interface Likeness {
   readonly list: string
   /** The record of the order under which it was given or handed out. */
   readonly order: string | undefined
-}
-
-export interface Described<T> extends Likeness {
-  readonly entry: T
 }
 
 /** The last two home lists decide what is no longer listed. An emergency visit and its stay have one. */
@@ -62,7 +58,9 @@ function timesOf(one: RecordFacts, order: RecordFacts | undefined): number[] {
 }
 
 /** Keeps the first record, and each that is later in some respect than all before it. */
-export function unsurpassed<T extends { readonly times: readonly number[] }>(all: readonly T[]): T[] {
+export function unsurpassed<T extends { readonly times: readonly number[] }>(
+  all: readonly T[],
+): T[] {
   let latest: number[] | undefined
   return all.filter(({ times }) => {
     const before = latest
@@ -98,48 +96,31 @@ function momentsOf({ json = {}, type, concept, title, date, visit }: RecordFacts
   return moments.map((each) => `${type} ${drug} ${each}`)
 }
 
-function buildLikeness(entry: Entry, citations: Citations<Entry>, options: ReadOptions): Likeness {
-  const one = read(entry, citations.links, options)
+/** Describes a record. `read` gives the facts of it, and of its order, as of `nowMs`. */
+export function describeMedicine<T extends Entry>(
+  entry: T,
+  citations: Citations<T>,
+  read: (entry: T) => RecordFacts,
+  nowMs: number,
+): Described<T> {
+  const one = read(entry)
   const { json = {} } = one
   const cited = citations.find(entry, json['request'] ?? listOf(json['authorizingPrescription'])[0])
-  const order = cited && read(cited, citations.links, options)
+  const order = cited && read(cited)
   const orders = new Links(order ? [order] : [])
   const times = timesOf(one, order)
   const schedules = citations.dispensesOf(entry).map(scheduleKey).sort()
   const isListed = isType(one, 'MedicationStatement') && 'context' in json
   return {
-    key: `${likenessKey(one, orders, options.nowMs)} ${schedules} ${times.map(Number.isFinite)}`,
+    entry,
+    key: `${likenessKey(one, orders, nowMs)} ${schedules} ${times.map(Number.isFinite)}`,
     times,
-    isPast: standingOf(one, options.nowMs) === 'past',
+    isPast: standingOf(one, nowMs) === 'past',
     renewal: renewalKey(one),
     moments: momentsOf(one),
     order: order?.record,
     list: isListed ? JSON.stringify(json['context']) : '',
   }
-}
-
-/** The records that are over, each with the time when that was seen and the records that it was read with. */
-const settled = new WeakMap<Json, { likeness: Likeness; sinceMs: number; cited: unknown[] }>()
-
-/** Describes a record. What is over stays so, and is read again only if a record that it cites changes. */
-export function describeMedicine<T extends Entry>(
-  entry: T,
-  citations: Citations<T>,
-  options: ReadOptions,
-): Described<T> {
-  const { nowMs } = options
-  const cited = citations.citedBy(entry).map(({ json }) => json)
-  const known = settled.get(entry.json!)
-  const isKnown =
-    known !== undefined &&
-    known.sinceMs <= nowMs &&
-    known.cited.length === cited.length &&
-    known.cited.every((each, at) => each === cited[at])
-  const likeness = isKnown ? known.likeness : buildLikeness(entry, citations, options)
-  // A dose that is dated far ahead counts as past only until its day comes near.
-  if (!isKnown && likeness.isPast && likeness.times[0]! <= nowMs)
-    settled.set(entry.json!, { likeness, sinceMs: nowMs, cited })
-  return { ...likeness, entry }
 }
 
 /** Adds to some records the other parts of their doses, such as a second tablet or an evening dose. */

@@ -95,7 +95,10 @@ export function outlineMedicine(entry: Entry): MedicineOutline {
 /** Lists the names and codes of the drug that a medicine's record, or a Medication, states itself. */
 export function medicineTopics(entry: Entry): string[] {
   const json = entry.json!
-  const citing = { medicationReference: { reference: '#drug' }, contained: [{ ...json, id: 'drug' }] }
+  const citing = {
+    medicationReference: { reference: '#drug' },
+    contained: [{ ...json, id: 'drug' }],
+  }
   const stating = { ...entry, json: json['resourceType'] === 'Medication' ? citing : json }
   const { name, concept = json['medicationCodeableConcept'] } = citedDrug(stating, NO_LINKS)
   const names = [drugOf(concept, name)?.key ?? '', withoutStrength(name), ...ingredientsIn(name)]

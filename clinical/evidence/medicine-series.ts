@@ -96,8 +96,12 @@ class Describer<T extends Traced> {
       .flatMap((key) => this.#graph.targetsOf(key)[0]?.trace.visitEnd ?? [])
       .at(0)
     const times = [...dates, visitEnd ?? ''].map(this.#instantOf)
-    const days = [...dates, visitEnd ?? ''].map((date) => this.#instantOf(date.slice(0, DAY_LENGTH)))
-    const toVisit = dates.map((date, at) => date && visitEnd && standingTo(days.at(-1)!, days[at]!, times[at]!))
+    const days = [...dates, visitEnd ?? ''].map((date) =>
+      this.#instantOf(date.slice(0, DAY_LENGTH)),
+    )
+    const toVisit = dates.map(
+      (date, at) => date && visitEnd && standingTo(days.at(-1)!, days[at]!, times[at]!),
+    )
     const schedules = this.#graph.dispensesOf(record).map((each) => medicineOf(each).schedule)
     const series = [
       isPast ? trace.shape : exactShape,
@@ -140,7 +144,9 @@ export function shortlistMedicines<T extends Traced>(
     .sort((a, b) => compare(b.times[DATE_AT.own], a.times[DATE_AT.own]))
   function withParts(some: readonly Member<T>[]): T[] {
     const moments = new Set(some.flatMap((each) => each.moments))
-    return all.filter((one) => one.moments.some((each) => moments.has(each))).map(({ record }) => record)
+    return all
+      .filter((one) => one.moments.some((each) => moments.has(each)))
+      .map(({ record }) => record)
   }
   const series = [...groupBy(all, (each) => each.series).values()]
   const shortened = series.map(keptOf)

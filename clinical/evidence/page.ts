@@ -33,10 +33,15 @@ function topicsOf<T extends Traced>({ trace }: T, graph: TraceGraph<T>, depth: n
 }
 
 /** Returns a test of whether a record is of the same test, drug or visit as one of the examples. */
-function likenessTo<T extends Traced>(like: readonly T[], graph: TraceGraph<T>): (one: T) => boolean {
+function likenessTo<T extends Traced>(
+  like: readonly T[],
+  graph: TraceGraph<T>,
+): (one: T) => boolean {
   const examples = new Set(like)
   const topics = new Set(like.flatMap((each) => topicsOf(each, graph, CITATIONS_DEEP)))
-  const visits = new Set(like.flatMap(({ trace }) => (trace.visitEnd === undefined ? [] : trace.names)))
+  const visits = new Set(
+    like.flatMap(({ trace }) => (trace.visitEnd === undefined ? [] : trace.names)),
+  )
   return (one) =>
     examples.has(one) ||
     [...one.trace.cites, ...(one.trace.attaches ?? [])].some((key) => visits.has(key)) ||
@@ -44,7 +49,11 @@ function likenessTo<T extends Traced>(like: readonly T[], graph: TraceGraph<T>):
 }
 
 /** Adds what the records cite and attach. A file also gets the records that show it, which give it its name. */
-function completed<T extends Traced>(page: readonly T[], all: readonly T[], graph: TraceGraph<T>): Set<T> {
+function completed<T extends Traced>(
+  page: readonly T[],
+  all: readonly T[],
+  graph: TraceGraph<T>,
+): Set<T> {
   const files = new Set(page.flatMap(({ trace }) => (trace.role === 'unread' ? trace.names : [])))
   const showing = all.filter(({ trace }) => trace.attaches?.some((key) => files.has(key)))
   const records = [...graph.complete([...page, ...showing])]
@@ -53,7 +62,10 @@ function completed<T extends Traced>(page: readonly T[], all: readonly T[], grap
 }
 
 /** Chooses the newest `count` listed records before a time, and all others of the last one's instant. */
-export function choosePage<T extends Listed>(all: readonly T[], question: PageQuestion<T>): Page<T> {
+export function choosePage<T extends Listed>(
+  all: readonly T[],
+  question: PageQuestion<T>,
+): Page<T> {
   const { isListed, like, beforeMs, count } = question
   const graph = new TraceGraph(all)
   const isLike = like ? likenessTo(like, graph) : () => true

@@ -16,7 +16,9 @@ const resultOf = ({ trace }: Traced): ResultTrace => trace.result!
 const momentOf = (one: Traced): number => resultOf(one).moment ?? -Infinity
 
 /** Keeps the results of each series' newest moments. */
-export function shortlistResults<T extends Traced>(series: readonly (readonly T[])[]): Shortlist<T> {
+export function shortlistResults<T extends Traced>(
+  series: readonly (readonly T[])[],
+): Shortlist<T> {
   const newest = series.map((all) => greatestGroups(all, momentOf, MOMENTS_SHOWN))
   const cut = series.flatMap((all, at) => {
     const isCut = newest[at]!.flat().length < all.length
@@ -73,11 +75,13 @@ export function findSharedCodes<T extends Traced>(series: readonly (readonly T[]
     if (new Set(sharing.map(({ all }) => titleOf(all[0]!))).size < 2) return []
     const results = sharing.flatMap(({ all }) => all)
     const moments = [...groupBy(results, momentOf)].sort(([a], [b]) => compare(b, a))
-    const clashes = moments.map(([, same]) => same).filter(
-      (same) =>
-        new Set(same.map(titleOf)).size > 1 &&
-        new Set(same.map((one) => resultOf(one).value)).size > 1,
-    )
+    const clashes = moments
+      .map(([, same]) => same)
+      .filter(
+        (same) =>
+          new Set(same.map(titleOf)).size > 1 &&
+          new Set(same.map((one) => resultOf(one).value)).size > 1,
+      )
     const byNames = groupBy(clashes, (same) => [...new Set(same.map(titleOf))].sort().join('\n'))
     return [...byNames.values()].flatMap(([newest]) => newest!)
   })

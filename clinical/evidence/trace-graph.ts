@@ -71,7 +71,7 @@ export class TraceGraph<T extends Traced> {
   /** Lists one of an order's dispenses for each schedule. */
   dispensesOf({ trace }: T): readonly T[] {
     if (trace.medicine === undefined || this.#dispenses.size === 0) return NONE
-    return trace.names.flatMap((key) => this.#dispenses.get(key) ?? NONE)
+    return trace.names.flatMap((key) => this.#dispenses.get(key) ?? [])
   }
 
   /** Whether a record has a reference that leads to none of the records. */

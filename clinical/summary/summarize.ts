@@ -67,15 +67,19 @@ function withVisits(records: readonly RecordFacts[]): RecordFacts[] {
   return records.map((each) => (visits.has(each) ? { ...each, visit: visits.get(each) } : each))
 }
 
-/** Extracts the facts of every record that the summary uses. */
-export function readAll(records: readonly Entry[], options: ReadOptions): ReadChart {
+/** Extracts the facts of every record that the summary uses, each with `readOne`. */
+export function readAll(
+  records: readonly Entry[],
+  options: ReadOptions,
+  readOne = read,
+): ReadChart {
   const stored = records
     .filter(isSummarized)
     .sort((a, b) => compare(a.source, b.source) || compare(a.record, b.record))
     .flatMap(withContained)
   const entries = [...stored, ...imagingReportsOf(stored)]
   const links = new Links(entries, isCited)
-  const readings = withVitalMarks(entries.map((one) => read(one, links, options)))
+  const readings = withVitalMarks(entries.map((one) => readOne(one, links, options)))
   return { readings: withVisits(readings), links }
 }
 

@@ -240,26 +240,30 @@ export class CandidateIndex {
 
   /** Indexes and saves the charts that have changed. One that fails waits for its next use. */
   async catchUp(): Promise<void> {
+    for (const name of Array.from(this.#changedCharts)) await this.update(fromHex(name))
+  }
+
+  /** Indexes and saves one chart, at the pace of background work. */
+  async update(subject: Uint8Array): Promise<void> {
     const { store, logOf, erasuresApplied, signal } = this.#services
+    const name = toHex(subject)
     const pause = gently(signal)
-    for (const name of Array.from(this.#changedCharts)) {
-      await erasuresApplied()
-      this.#changedCharts.delete(name)
-      const log = await logOf(fromHex(name))
-      const { chart, head } = log
-      if (head.erased) continue
-      const chartIndex = this.#getOrCreateIndex(chart)
-      const end = chart.entries.length
-      // An erasure drops the chart from the cache. What was read before it must not be saved.
-      while (this.#cachedIndexes.get(name)?.chartIndex === chartIndex) {
-        this.#save(chartIndex)
-        if (chartIndex.facts.length >= end) {
-          const checkpoint = buildCheckpoint(log, chartIndex.facts)
-          if (checkpoint) store.putCheckpoint(chart.subject, checkpoint)
-          break
-        }
-        await this.#extend(chartIndex).then(pause)
+    await erasuresApplied()
+    this.#changedCharts.delete(name)
+    const log = await logOf(subject)
+    const { chart, head } = log
+    if (head.erased) return
+    const chartIndex = this.#getOrCreateIndex(chart)
+    const end = chart.entries.length
+    // An erasure drops the chart from the cache. What was read before it must not be saved.
+    while (this.#cachedIndexes.get(name)?.chartIndex === chartIndex) {
+      this.#save(chartIndex)
+      if (chartIndex.facts.length >= end) {
+        const checkpoint = buildCheckpoint(log, chartIndex.facts)
+        if (checkpoint) store.putCheckpoint(subject, checkpoint)
+        return
       }
+      await this.#extend(chartIndex).then(pause)
     }
   }
 

@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { recordIdOf, type ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
 import { errorCode } from '../../primitives/error.ts'
+import type { RpcSubjectPlace } from '../../primitives/rpc-types.ts'
 import { fileExists } from '../../storage/disk.ts'
 import { fileCipher } from '../../storage/file-cipher.ts'
 import { IndexDb } from '../../storage/index-db.ts'
@@ -16,7 +17,8 @@ const LAYOUT = {
   version: 4,
   schema: `
     CREATE TABLE blocks (patient BLOB, start INT, summary BLOB, facts BLOB, PRIMARY KEY (patient, start));
-    CREATE TABLE checkpoints (patient BLOB PRIMARY KEY, value BLOB)`,
+    CREATE TABLE checkpoints (patient BLOB PRIMARY KEY, value BLOB);
+    CREATE TABLE notes (name BLOB PRIMARY KEY, value BLOB)`,
 }
 export const BLOCK_ENTRIES = 256
 const BLOCK_BYTES_MAX = 256 * 1024 * 1024
@@ -54,6 +56,13 @@ export interface Checkpoint {
   /** The numbers of the entries that were no candidates. */
   readonly closed: readonly number[]
 }
+
+/** How far `backfill.ts` has come: the account at which its next page starts, or null at the end. */
+export interface Backfill {
+  readonly from: RpcSubjectPlace | null
+}
+
+const BACKFILL_NAME = utf8Bytes('backfill')
 
 const selectBlockSql = (column: 'summary' | 'facts'): string =>
   `SELECT ${column} AS value FROM blocks WHERE patient = ? AND start = ?`
@@ -137,6 +146,20 @@ export class FactStore {
     )
   }
 
+  backfill(): Backfill | undefined {
+    return this.#read('SELECT value FROM notes WHERE name = ?', BACKFILL_NAME)
+  }
+
+  /** Notes nothing while the institution has no large chart, and so no file. */
+  putBackfill(backfill: Backfill): void {
+    const name = this.#cipher.mac('name', BACKFILL_NAME)
+    this.#openIfExists()?.run(
+      'REPLACE INTO notes VALUES (?, ?)',
+      name,
+      this.#seal(BACKFILL_NAME, backfill),
+    )
+  }
+
   /** Deletes the charts' rows. They are overwritten on disk when this returns. */
   destroy(subjects: readonly Uint8Array[]): void {
     if (subjects.length === 0) return
@@ -154,7 +177,7 @@ export class FactStore {
     this.#db?.close()
   }
 
-  #seal(subject: Uint8Array, value: StoredBlock | Summary | Checkpoint): Uint8Array {
+  #seal(subject: Uint8Array, value: StoredBlock | Summary | Checkpoint | Backfill): Uint8Array {
     return this.#cipher.encrypt(subject, utf8Bytes(JSON.stringify(value)))
   }
 

@@ -17,7 +17,12 @@ import type { ReadEntry } from '../../institution/charts/read-entries.ts'
 import { asList, type JsonObject } from '../../interop/fhir/json.ts'
 import { isWantedToken, tokensOf, type Token } from '../../interop/fhir/tokens.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { flagsOf, newestOf, recordIdOf, type ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
+import {
+  flagsOf,
+  newestOf,
+  recordIdOf,
+  type ChartEntry,
+} from '../../primitives/calls/charts/chart-log.ts'
 import { isInternal } from '../../primitives/calls/charts/pack-labels.ts'
 import { groupBy } from '../../primitives/collections/group-by.ts'
 import { resourceIn } from '../search/item-terms.ts'

@@ -114,7 +114,7 @@ export class SummaryRecords {
     this.#charts = new LRUCache({
       maxSize: parts.cachedBytesMax ?? CACHED_BYTES_MAX,
       sizeCalculation: ({ chart: { bytes, choices } }) =>
- choices.reduce((sum, { among }) => sum + among.length * AMONG_BYTES, 1 + bytes),
+        choices.reduce((sum, { among }) => sum + among.length * AMONG_BYTES, 1 + bytes),
     })
   }
 

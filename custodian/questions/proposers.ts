@@ -116,7 +116,8 @@ const page: Proposer<'page'> = async ({ types, like, beforeMs, count }, parts) =
   const { records, sinceMs } = choosePage(all, {
     isListed: ({ type, mayBeFile }) =>
       !listed || listed.has(type) || (mayBeFile && listed.has('DocumentReference')),
-    like: like.length > 0 ? all.filter(({ entry }) => examples.has(bytesToText(entry.key))) : undefined,
+    like:
+      like.length > 0 ? all.filter(({ entry }) => examples.has(bytesToText(entry.key))) : undefined,
     beforeMs: beforeMs === null ? undefined : Number(beforeMs),
     count,
   })

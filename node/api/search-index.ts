@@ -1,6 +1,7 @@
 /** The `index` methods: what this node's custodian needs to keep its search index. */
 import { compactionOf } from '../../contracts/charts/placement.ts'
 import { custodianMember } from '../../contracts/charts/read.ts'
+import { isDivided } from '../../contracts/charts/volumes/volumes.ts'
 import { heads, packs, type PackRow } from '../../contracts/charts/tables.ts'
 import { readAccount, readerOf, recordCount } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
@@ -130,7 +131,8 @@ export class NodeIndex implements IndexPort {
       const subject = fromHex(hex)
       if (indexedPatient(reader, caller.member, subject) === undefined) return null
       const revision = reader.get(heads, subject)?.revision ?? 0
-      return { revision, originals: recordCount(reader, subject) }
+      const originals = recordCount(reader, subject)
+      return { revision, originals, ...(isDivided(reader, subject) && { isLong: true }) }
     })
     return { items }
   }

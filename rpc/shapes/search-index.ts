@@ -37,7 +37,13 @@ export type IndexState = Static<typeof indexState>
 export const indexCharts = record({
   items: Type.Array(
     Type.Union([
-      record({ revision: count('of the chart'), originals: count('format 1 records') }),
+      record({
+        revision: count('of the chart'),
+        originals: count('format 1 records'),
+        isLong: Type.Optional(
+          Type.Boolean({ description: 'present if the chart is read by volumes' }),
+        ),
+      }),
       Type.Null(),
     ]),
   ),

@@ -168,14 +168,14 @@ const listed = fc
 const event = fc.record({
   make: fc.oneof(result, result, medicine, medicine, medicine, finding, listed),
   account: one(...ACCOUNTS),
-  repeats: fc.array(fc.oneof(one(0, 1), fc.integer({ min: 1, max: 300 })), { maxLength: 7 }),
+  repeats: fc.array(fc.oneof(one(0, 1), fc.integer({ min: 1, max: 300 })), { maxLength: 15, size: 'max' }),
   isHidden: one(false, false, true),
 })
 
 function buildHistory(events) {
   const entries = events.flatMap(({ make, account, repeats, isHidden }, at) =>
     [0, ...repeats].flatMap((days, repeat) => {
-      const earlier = JSON.stringify(make(`${(repeat * 5) % 8}-${at}`))
+      const earlier = JSON.stringify(make(`${(repeat * 5) % 16}-${at}`))
         .replaceAll(/\d{4}-\d\d-\d\d/g, (date) =>
           new Date(Date.parse(date) - days * DAY_MS).toISOString().slice(0, 10),
         )
@@ -187,18 +187,21 @@ function buildHistory(events) {
 }
 
 t.test('generated histories', { timeout: 0 }, async (t) => {
-  const total = { runs: 0, widened: 0 }
-  const history = fc.array(event, { maxLength: 14, size: 'max' }).map(buildHistory)
+  const total = { runs: 0, widened: 0, records: 0, opened: 0 }
+  const history = fc.array(event, { maxLength: 10, size: 'max' }).map(buildHistory)
   const property = fc.property(history, one(0, -600_000, 600_000), (entries, skewMs) => {
-    const { difference, widened } = compareChoice(entries, NOW_MS, NOW_MS + skewMs)
+    const { difference, widened, opened } = compareChoice(entries, NOW_MS, NOW_MS + skewMs)
     total.runs += 1
     total.widened += widened
+    total.records += entries.length
+    total.opened += opened
     if (difference) throw new Error(JSON.stringify(difference))
   })
   const numRuns = bySize({ usual: 100, full: 1000 })
   fc.assert(property, { seed: SEED, numRuns, includeErrorInReport: true })
   t.comment(total)
   t.ok(total.widened <= total.runs / 20, 'a choice is rarely widened')
+  t.ok(total.opened < total.records * 0.9, 'series are long enough to be cut')
 })
 
 t.test("the simulated hospital's charts, two at a time", { timeout: 0 }, async (t) => {
@@ -225,7 +228,8 @@ t.test("the simulated hospital's charts, two at a time", { timeout: 0 }, async (
 })
 
 t.test('more of the same tests and drugs add nothing to the choice', { timeout: 0 }, async (t) => {
-  const short = compareChoice(entriesOf(await wardResources(120)), wardMs(120))
-  const long = compareChoice(entriesOf(await wardResources(240)), wardMs(240))
-  t.same(long, { ...short, widened: 0, difference: undefined })
+  const charts = await Promise.all([120, 240].map(wardResources))
+  const [short, long] = charts.map((each, at) => compareChoice(entriesOf(each), wardMs(120 * (at + 1))))
+  t.same({ ...long, opened: 0 }, { ...short, opened: 0, widened: 0, difference: undefined })
+  t.ok(long.opened < short.opened * 1.25, `${short.opened} and ${long.opened} records are opened`)
 })

@@ -23,7 +23,11 @@ const ENTRIES = [{ resourceType: 'Claim' }, ...[11, 12, 13, 14, 15, 16].map(pota
 /** The four newest results. Nothing else needs to be opened. */
 const NEWEST = ENTRIES.slice(3)
 
-const opened = (entry) => ({ entry, descriptor: {}, bytes: Buffer.from(JSON.stringify(entry.json)) })
+const opened = (entry) => ({
+  entry,
+  descriptor: {},
+  bytes: Buffer.from(JSON.stringify(entry.json)),
+})
 const traced = (entries) =>
   entries.map((entry) => ({ entry, trace: extractFacts(SUBJECT, opened(entry)).trace }))
 
@@ -44,14 +48,17 @@ function setUp(limits = {}) {
   return { world, parts, records, choose }
 }
 
-t.test('it chooses only among the permitted entries, and opens only the newest, once', async (t) => {
-  const { world, choose } = setUp()
-  t.same(await choose(), ENTRIES.slice(3))
-  t.same(await choose(ENTRIES.slice(0, -1)), ENTRIES.slice(2, -1), 'the newest is withheld')
-  t.equal(world.reads, NEWEST.length + 1)
-  const corrected = { ...ENTRIES[1], version: 2, json: potassium(20) }
-  t.same(await choose(ENTRIES.with(1, corrected)), [corrected, ...ENTRIES.slice(4)])
-})
+t.test(
+  'it chooses only among the permitted entries, and opens only the newest, once',
+  async (t) => {
+    const { world, choose } = setUp()
+    t.same(await choose(), ENTRIES.slice(3))
+    t.same(await choose(ENTRIES.slice(0, -1)), ENTRIES.slice(2, -1), 'the newest is withheld')
+    t.equal(world.reads, NEWEST.length + 1)
+    const corrected = { ...ENTRIES[1], version: 2, json: potassium(20) }
+    t.same(await choose(ENTRIES.with(1, corrected)), [corrected, ...ENTRIES.slice(4)])
+  },
+)
 
 t.test('the choice tells whether a gateway could read the records otherwise', async (t) => {
   const choose = async (...resources) =>
