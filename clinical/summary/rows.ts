@@ -219,13 +219,13 @@ function identifyVariant(all: readonly RecordFacts[], family: ResultTree): TestV
   }
 }
 
-/** Whether a source gives one code to several names and values at once, as with a panel's code. */
+/** Whether one account has a code with several names and values at once, as with a panel's code. */
 function isOverused(variants: readonly TestVariant[]): boolean {
   if (new Set(variants.map(({ localKey }) => localKey)).size < 2) return false
   const results = variants.flatMap(({ all }) => all)
   const resultsByMoment = groupBy(
     results,
-    (each) => `${each.source} ${each.ms} ${codeTokens(each.concept).filter(isExact)}`,
+    (each) => `${each.account ?? each.source} ${each.ms} ${codeTokens(each.concept).filter(isExact)}`,
   )
   return [...resultsByMoment.values()].some(([first, ...others]) =>
     others.some(

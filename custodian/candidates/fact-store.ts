@@ -13,7 +13,7 @@ import { fileCipher } from '../../storage/file-cipher.ts'
 import { IndexDb } from '../../storage/index-db.ts'
 import { summarizeFacts, type Facts } from './facts.ts'
 
-const LAYOUT = {
+export const LAYOUT = {
   version: 4,
   schema: `
     CREATE TABLE blocks (patient BLOB, start INT, summary BLOB, facts BLOB, PRIMARY KEY (patient, start));

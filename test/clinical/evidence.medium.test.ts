@@ -1,8 +1,13 @@
 // Goal: the records that two hospitals choose, each alone, give the summary of their whole charts.
+import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import t from 'tap'
+import { choosePage } from '../../clinical/evidence/page.ts'
+import { traceOf } from '../../clinical/evidence/trace.ts'
+import { writtenDate } from '../../clinical/facts.ts'
+import { readAll, summarize } from '../../clinical/summary/summarize.ts'
 import { bySize } from '../helpers/runner/size.ts'
-import { compareChoice, entriesOf, wardMs, wardResources } from '../helpers/summary-choice.ts'
+import { chooseAmong, compareChoice, entriesOf, wardMs, wardResources } from '../helpers/summary-choice.ts'
 import { MemoryChart } from '../helpers/worlds/memory-chart.ts'
 import { needsNetwork } from '../hospital/in-process.ts'
 import { simulate } from '../hospital/model/hospital.ts'
@@ -186,9 +191,10 @@ function buildHistory(events) {
   return [...new Map(entries.map((each) => [each.record, each])).values()]
 }
 
+const history = fc.array(event, { maxLength: 10, size: 'max' }).map(buildHistory)
+
 t.test('generated histories', { timeout: 0 }, async (t) => {
   const total = { runs: 0, widened: 0, records: 0, opened: 0 }
-  const history = fc.array(event, { maxLength: 10, size: 'max' }).map(buildHistory)
   const property = fc.property(history, one(0, -600_000, 600_000), (entries, skewMs) => {
     const { difference, widened, opened } = compareChoice(entries, NOW_MS, NOW_MS + skewMs)
     total.runs += 1
@@ -202,6 +208,70 @@ t.test('generated histories', { timeout: 0 }, async (t) => {
   t.comment(total)
   t.ok(total.widened <= total.runs / 20, 'a choice is rarely widened')
   t.ok(total.opened < total.records * 0.9, 'series are long enough to be cut')
+})
+
+/** Lists the pages of one account, each with the records that have been loaded so far. */
+function pagesOf(entries, question) {
+  const all = entries.map((entry) => ({
+    entry,
+    trace: traceOf(entry),
+    timeMs: Date.parse(writtenDate(entry.json)) || undefined,
+  }))
+  const like = question.like && all.filter(({ entry }) => question.like.has(entry.record))
+  const loaded = new Set()
+  const pages = []
+  for (let beforeMs; pages.length === 0 || beforeMs !== undefined;) {
+    const { records, sinceMs } = choosePage(all, { ...question, like, beforeMs })
+    for (const { entry } of records) loaded.add(entry)
+    pages.push({ loaded: [...loaded], sinceMs: sinceMs ?? -Infinity })
+    beforeMs = sinceMs
+  }
+  return pages
+}
+
+const oneAccount = history.map((all) => all.filter(({ account }) => account === 'city'))
+
+t.test('pages lose no record, and each reads as in the whole chart', { timeout: 0 }, async (t) => {
+  const factsOf = (entries) =>
+    new Map(
+      readAll(entries, { nowMs: NOW_MS }).readings.map(({ record, title, flags, visit }) => [
+        record,
+        { title, flags, visit },
+      ]),
+    )
+  let laterPages = 0
+  const type = one('Observation', 'DiagnosticReport', 'MedicationRequest', 'Encounter')
+  const property = fc.property(oneAccount, type, one(1, 5), (entries, type, count) => {
+    const whole = factsOf(entries)
+    const listed = entries.filter(({ json }) => json.resourceType === type)
+    const pages = pagesOf(entries, { isListed: ({ entry }) => listed.includes(entry), count })
+    for (const { loaded, sinceMs } of pages) {
+      const due = listed.filter(({ json }) => Date.parse(writtenDate(json)) >= sinceMs)
+      assert.ok(due.every((each) => loaded.includes(each)))
+      for (const [record, facts] of factsOf(loaded)) assert.deepEqual(facts, whole.get(record))
+    }
+    laterPages += pages.length - 1
+  })
+  fc.assert(property, { seed: SEED, numRuns: bySize({ usual: 40, full: 400 }) })
+  t.ok(laterPages > 10, `${laterPages} later pages`)
+})
+
+t.test("the records like a line's give its whole history", { timeout: 0 }, async (t) => {
+  const linesOf = (entries) => {
+    const { medicines, results } = summarize(entries, { nowMs: NOW_MS })
+    return [...medicines, ...results].map(({ records }) => records.map(({ record }) => record))
+  }
+  let found = 0
+  const property = fc.property(oneAccount, (entries) => {
+    const whole = linesOf(entries)
+    for (const [at, records] of linesOf(chooseAmong(entries, NOW_MS).entries).entries()) {
+      const [{ loaded }] = pagesOf(entries, { isListed: () => true, like: new Set(records), count: 999 })
+      assert.ok(whole[at].every((id) => loaded.some(({ record }) => record === id)))
+      found += whole[at].length - records.length
+    }
+  })
+  fc.assert(property, { seed: SEED, numRuns: bySize({ usual: 20, full: 200 }) })
+  t.ok(found > 10, `${found} records came only with the history`)
 })
 
 t.test("the simulated hospital's charts, two at a time", { timeout: 0 }, async (t) => {

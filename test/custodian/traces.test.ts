@@ -1,0 +1,105 @@
+// The traces in a custodian's index: what they cover, and that stored ones stay true.
+import t from 'tap'
+import { choosePage } from '../../clinical/evidence/page.ts'
+import { backfillTask } from '../../custodian/candidates/backfill.ts'
+import { extractFacts } from '../../custodian/candidates/facts.ts'
+import { FactStore, LAYOUT } from '../../custodian/candidates/fact-store.ts'
+import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
+import { sha256Hex } from '../../primitives/hash.ts'
+import { testDirectory } from '../helpers/directory.ts'
+
+const SUBJECT = new Uint8Array(32)
+
+const traceOfText = (text, descriptor = {}) =>
+  extractFacts(SUBJECT, {
+    entry: { original: new Uint8Array(32) },
+    descriptor,
+    bytes: text === undefined ? undefined : utf8Bytes(text),
+  }).trace
+
+t.test('a change in the traces comes with a new layout of the index', async (t) => {
+  const drug = { medicationCodeableConcept: { text: 'Warfarin 5 MG Oral Tablet' } }
+  const when = { effectiveDateTime: '2024-01-11T08:00:00Z', status: 'completed' }
+  const result = (code, more) => ({
+    resourceType: 'Observation',
+    code: { coding: [{ system: 'http://loinc.org', code }] },
+    ...when,
+    ...more,
+  })
+  const traces = [
+    result('2823-3', { id: 'k', valueQuantity: { value: 4, unit: 'mmol/L' } }),
+    result('882-1', { valueCodeableConcept: { text: 'O positive' } }),
+    result('82810-3', { valueCodeableConcept: { text: 'Pregnant' } }),
+    { resourceType: 'DiagnosticReport', ...when, result: [{ reference: 'Observation/k' }] },
+    { resourceType: 'MedicationRequest', ...drug, status: 'stopped', authoredOn: '2024-01-10' },
+    { resourceType: 'MedicationAdministration', ...drug, ...when, dosage: { text: '5 mg' } },
+    { resourceType: 'MedicationStatement', ...drug, ...when, context: { reference: 'Encounter/a' } },
+    { resourceType: 'MedicationDispense', ...drug, whenHandedOver: '2024-01-10' },
+    { resourceType: 'Medication', code: drug.medicationCodeableConcept },
+    { resourceType: 'Encounter', id: 'a', class: { code: 'IMP' }, period: { end: '2024-01-12' } },
+    { resourceType: 'Condition', code: { text: 'Asthma' }, identifier: [{ value: '7' }] },
+    { resourceType: 'Claim' },
+  ].map((json) => traceOfText(JSON.stringify(json)))
+  const digest = sha256Hex(utf8Bytes(JSON.stringify(traces))).slice(0, 16)
+  t.same({ layout: LAYOUT.version, digest }, { layout: 4, digest: 'ce781fcd4bc89598' })
+  t.equal(new Set(traces.map(({ role }) => role)).size, 5, 'the sample has every role')
+})
+
+t.test('a resource that cannot be read has no trace, and a file has one', async (t) => {
+  const deep = `{"resourceType":"Observation","note":${'['.repeat(99_999)}${']'.repeat(99_999)}}`
+  t.equal(traceOfText(deep), null)
+  t.equal(traceOfText(undefined, { resourceType: 'Observation' }), null)
+  t.equal(traceOfText(undefined, { resourceType: 'Binary' }).role, 'unread')
+  t.equal(traceOfText('%PDF-1.7').role, 'unread')
+})
+
+t.test('a page has the files and visits of its documents', async (t) => {
+  const visit = { reference: 'Encounter/stay' }
+  const all = [
+    { resourceType: 'Encounter', id: 'stay' },
+    { resourceType: 'Binary', id: 'scan' },
+    { resourceType: 'Binary', id: 'other' },
+    { resourceType: 'Procedure', id: 'operation', encounter: visit },
+    {
+      resourceType: 'DocumentReference',
+      id: 'letter',
+      context: { encounter: [visit] },
+      content: [{ attachment: { url: 'Binary/scan' } }],
+    },
+  ].map((json) => ({ id: json.id, timeMs: 1, trace: traceOfText(JSON.stringify(json)) }))
+  const idsOf = (question) =>
+    Array.from(choosePage(all, { count: 9, ...question }).records, ({ id }) => id).sort()
+  for (const listed of ['letter', 'scan'])
+    t.same(idsOf({ isListed: ({ id }) => id === listed }), ['letter', 'scan', 'stay'], listed)
+  const ofVisit = idsOf({ isListed: () => true, like: [all[0]] })
+  t.same(ofVisit, ['letter', 'operation', 'scan', 'stay'])
+})
+
+t.test('quiet long charts are indexed once, also across a restart and a failure', async (t) => {
+  const directory = testDirectory(t)
+  const store = new FactStore(directory, new Uint8Array(32))
+  t.teardown(() => store.close())
+  const accounts = Array.from({ length: 6 }, (_, n) => toHex(new Uint8Array(32).fill(n)))
+  const answers = {
+    custody_subjects: ({ from: { at } = { at: 0 } }) => ({
+      items: accounts.slice(at, at + 2),
+      next: at < 4 ? { at: at + 2 } : null,
+    }),
+    index_charts: ({ subjects }) => ({
+      items: subjects.map((each) => (each === accounts[1] ? null : { isLong: each !== accounts[2] })),
+    }),
+  }
+  const client = { callSigned: async (method, params) => answers[method](params) }
+  const updated = []
+  async function update(subject) {
+    updated.push(subject[0])
+    if (subject[0] === 5) throw new Error('its log cannot be read')
+    store.putCheckpoint(subject, { revision: 1 })
+  }
+  const start = () => backfillTask({ client, store, index: { update } })
+  const first = start()
+  while (updated.length < 2) await first.pass()
+  let failures = 0
+  for (const task of [start(), start()]) while (!task.isDone()) await task.pass().catch(() => failures++)
+  t.same([updated, failures], [[0, 3, 5, 4], 1])
+})
