@@ -225,7 +225,8 @@ function isOverused(variants: readonly TestVariant[]): boolean {
   const results = variants.flatMap(({ all }) => all)
   const resultsByMoment = groupBy(
     results,
-    (each) => `${each.account ?? each.source} ${each.ms} ${codeTokens(each.concept).filter(isExact)}`,
+    (each) =>
+      `${each.account ?? each.source} ${each.ms} ${codeTokens(each.concept).filter(isExact)}`,
   )
   return [...resultsByMoment.values()].some(([first, ...others]) =>
     others.some(

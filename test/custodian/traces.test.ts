@@ -33,7 +33,12 @@ t.test('a change in the traces comes with a new layout of the index', async (t) 
     { resourceType: 'DiagnosticReport', ...when, result: [{ reference: 'Observation/k' }] },
     { resourceType: 'MedicationRequest', ...drug, status: 'stopped', authoredOn: '2024-01-10' },
     { resourceType: 'MedicationAdministration', ...drug, ...when, dosage: { text: '5 mg' } },
-    { resourceType: 'MedicationStatement', ...drug, ...when, context: { reference: 'Encounter/a' } },
+    {
+      resourceType: 'MedicationStatement',
+      ...drug,
+      ...when,
+      context: { reference: 'Encounter/a' },
+    },
     { resourceType: 'MedicationDispense', ...drug, whenHandedOver: '2024-01-10' },
     { resourceType: 'Medication', code: drug.medicationCodeableConcept },
     { resourceType: 'Encounter', id: 'a', class: { code: 'IMP' }, period: { end: '2024-01-12' } },
@@ -86,7 +91,9 @@ t.test('quiet long charts are indexed once, also across a restart and a failure'
       next: at < 4 ? { at: at + 2 } : null,
     }),
     index_charts: ({ subjects }) => ({
-      items: subjects.map((each) => (each === accounts[1] ? null : { isLong: each !== accounts[2] })),
+      items: subjects.map((each) =>
+        each === accounts[1] ? null : { isLong: each !== accounts[2] },
+      ),
     }),
   }
   const client = { callSigned: async (method, params) => answers[method](params) }
@@ -100,6 +107,7 @@ t.test('quiet long charts are indexed once, also across a restart and a failure'
   const first = start()
   while (updated.length < 2) await first.pass()
   let failures = 0
-  for (const task of [start(), start()]) while (!task.isDone()) await task.pass().catch(() => failures++)
+  for (const task of [start(), start()])
+    while (!task.isDone()) await task.pass().catch(() => failures++)
   t.same([updated, failures], [[0, 3, 5, 4], 1])
 })
