@@ -40,7 +40,7 @@ import { sizeOf } from '../charts/volumes/volumes.ts'
 import { unrestrictedRepresentatives } from '../guardians/oversight.ts'
 import { accounts } from '../identity/accounts.ts'
 import type { StateView } from '../runtime/ports.ts'
-import { readerOf } from '../runtime/table.ts'
+import { readerOf, type Reader } from '../runtime/table.ts'
 import { authorityFor } from './authority.ts'
 import type { Authority, ChartUse, UseSources } from './authority.ts'
 import type { GoneCode } from './recheck.ts'
@@ -220,9 +220,45 @@ export function grantOf(
   }
 }
 
+/** A permit that still holds. Its entries read the state when they are used, so use them at once. */
+export interface OpenPermit {
+  readonly authority: Authority
+  /** In the order of the permit's packs and slots. */
+  readonly entries: readonly ChartEntry[]
+}
+
+/** Judges every entry of a permit at a newer state and time, on the grounds that the permit named. */
+export function judgePermit(
+  reader: Reader,
+  permit: DecisionEvent,
+  opened: OpenedEvent,
+  timeMs: bigint,
+): OpenPermit | { readonly gone: GoneCode } {
+  if (permit.decision !== 'permit') return { gone: 'PERMIT_NONE' }
+  if (timeMs >= permit.until) return { gone: 'PERMIT_ENDED' }
+  const { capacity, localPurpose } = opened
+  const use = { ...permit, part: partOf(permit), capacity, localPurpose }
+  const authority = authorityFor(sourcesAt(reader, timeMs), use, opened.bases)
+  if (typeof authority === 'string')
+    return { gone: authority === 'CONSENT' ? 'BASIS_GONE' : authority }
+  const chart = new IndexedEntries(new ChartIndex(reader, permit.subject))
+  const entries: ChartEntry[] = []
+  for (const { pack, slots } of opened.packs) {
+    const origins = originsOf(reader, pack)
+    for (const slot of slots) {
+      const place = origins?.of(slot)
+      const entry = place && chart.inSlot(place.position, place.slot)
+      if (entry === undefined || authority.groundFor(entry) === undefined)
+        return { gone: 'ENTRY_CLOSED' }
+      entries.push(entry)
+    }
+  }
+  return { authority, entries }
+}
+
 /**
- * Whether every entry of a permit still passes at a newer state and time, on the grounds that the
- * permit named. If one does not, nothing is released and the reader asks again.
+ * Whether every entry of a permit still passes (`judgePermit`). If one does not, nothing is released
+ * and the reader asks again.
  */
 export function recheckEntries(
   view: StateView,
@@ -230,22 +266,6 @@ export function recheckEntries(
   opened: OpenedEvent,
   timeMs: bigint,
 ): 'ok' | { readonly gone: GoneCode } {
-  if (permit.decision !== 'permit') return { gone: 'PERMIT_NONE' }
-  if (timeMs >= permit.until) return { gone: 'PERMIT_ENDED' }
-  const reader = readerOf(view)
-  const { capacity, localPurpose } = opened
-  const use = { ...permit, part: partOf(permit), capacity, localPurpose }
-  const authority = authorityFor(sourcesAt(reader, timeMs), use, opened.bases)
-  if (typeof authority === 'string')
-    return { gone: authority === 'CONSENT' ? 'BASIS_GONE' : authority }
-  const chart = new IndexedEntries(new ChartIndex(reader, permit.subject))
-  const isOpen = ({ pack, slots }: OpenedPack): boolean => {
-    const origins = originsOf(reader, pack)
-    return slots.every((slot) => {
-      const place = origins?.of(slot)
-      const entry = place && chart.inSlot(place.position, place.slot)
-      return entry !== undefined && authority.groundFor(entry) !== undefined
-    })
-  }
-  return opened.packs.every(isOpen) ? 'ok' : { gone: 'ENTRY_CLOSED' }
+  const outcome = judgePermit(readerOf(view), permit, opened, timeMs)
+  return 'gone' in outcome ? outcome : 'ok'
 }

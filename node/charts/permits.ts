@@ -11,17 +11,17 @@
  * thing awaited, or a revocation could arrive between the check and the answer.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { recheckEntries } from '../../contracts/access/chart-decision.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { decisionEvent } from '../../primitives/calls/access.ts'
-import type { DecisionEvent } from '../../primitives/calls/access.ts'
 import { openedEvent } from '../../primitives/calls/charts/chart-requests.ts'
-import type { OpenedEvent } from '../../primitives/calls/charts/chart-requests.ts'
 import { decode } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { Receipt } from '../../primitives/receipt.ts'
 import { committedReceipt } from '../chain/chain-store.ts'
 import type { NodeParts } from '../runtime/node-parts.ts'
+import { PermitChecks, type EntryPermit } from './permit-checks.ts'
+
+export type { EntryPermit }
 
 export type PermitParts = Pick<
   NodeParts,
@@ -32,9 +32,13 @@ export type PermitParts = Pick<
 const CATCH_UP_MS = 2_000
 const POLL_MS = 5
 
-export interface EntryPermit {
-  readonly decision: DecisionEvent
-  readonly opened: OpenedEvent
+const checksByState = new WeakMap<PermitParts['world'], PermitChecks>()
+
+/** Returns this node's checks of permits, which all its services share. */
+export function permitChecks({ world }: Pick<PermitParts, 'world'>): PermitChecks {
+  const checks = checksByState.get(world) ?? new PermitChecks()
+  checksByState.set(world, checks)
+  return checks
 }
 
 /** `reason` says why nothing is released. */
@@ -103,9 +107,10 @@ export async function finalPermit(parts: PermitParts, request: Uint8Array): Prom
  */
 export async function requireInForce(
   parts: PermitParts,
-  { decision, opened }: EntryPermit,
+  permit: EntryPermit,
 ): Promise<void> {
   const { clock, executor, ledger, world } = parts
+  const { decision } = permit
   const wanted = ledger.lastHeight()
   const deadline = performance.now() + CATCH_UP_MS
   while (executor.tip.height < Math.min(wanted, ledger.lastHeight())) {
@@ -113,11 +118,7 @@ export async function requireInForce(
       throw releaseRefused(decision.request, 'SHARES_NODE_BEHIND', true)
     await sleep(POLL_MS)
   }
-  const verdict = recheckEntries(
-    executor.tip.layer ?? world.view(),
-    decision,
-    opened,
-    BigInt(clock.nowMs()),
-  )
+  const newest = executor.tip.layer ?? world.view()
+  const verdict = permitChecks(parts).recheck(newest, permit, BigInt(clock.nowMs()))
   if (verdict !== 'ok') throw releaseRefused(decision.request, verdict.gone)
 }

@@ -22,6 +22,7 @@ import type { StateView } from '../../contracts/runtime/ports.ts'
 import { bytesToText, equalBytes, toHex } from '../../primitives/bytes.ts'
 import { recordIdOf, tagsOf, type ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
 import { isLinkTag, marksOf } from '../../primitives/calls/charts/link-tags.ts'
+import { textToBytes } from '../../state/tree/digest.ts'
 import { keysOf, revisionOf, rowAt } from './chart-walk.ts'
 import { RightsWatch } from './rights-watch.ts'
 
@@ -39,8 +40,11 @@ export class ReadSessionWatch {
   readonly #rights: RightsWatch
   /** The entry keys that the gateway has been given. Only their closing is told. */
   readonly #held = new Set<string>()
-  /** An entry key or a citation tag → the keys of the held entries that its change may close. */
-  readonly #dependants = new Map<string, Map<string, Uint8Array>>()
+  /**
+   * An entry key or a citation tag → the keys of the held entries that its change may close. Most
+   * have one, which needs no set.
+   */
+  readonly #dependants = new Map<string, string | Set<string>>()
   #revision: number
 
   private constructor(use: ChartUse, rights: RightsWatch, revision: number) {
@@ -72,21 +76,36 @@ export class ReadSessionWatch {
   }
 
   /** For the entries of a permit. False if one is closed, or depends on a chart that is not watched. */
-  hold(entries: readonly ChartEntry[], { links, groundFor }: Authority): boolean {
+  hold(entries: readonly ChartEntry[], authority: Authority): boolean {
+    const isOpen = (entry: ChartEntry): boolean => authority.groundFor(entry) !== undefined
+    return entries.every(isOpen) && this.holdJudged(entries, authority)
+  }
+
+  /** As `hold`, for the very objects on which `authority` has just given a ground. */
+  holdJudged(entries: readonly ChartEntry[], { links }: Authority): boolean {
     for (const entry of entries) {
-      if (groundFor(entry) === undefined) return false
       const relied = links?.reliedOn(entry) ?? []
       if (relied.some(({ chart }) => !equalBytes(chart.subject, this.#use.subject))) return false
       const name = bytesToText(entry.key)
       this.#held.add(name)
+      for (const each of relied) this.#addDependant(each.entry.key, name)
       // A drug that stood alone closes when a closed record is the first to cite it.
-      const causes = [...relied.map((each) => each.entry.key), ...(marksOf(entry)?.citedBy ?? [])]
-      for (const cause of causes.map(bytesToText)) {
-        const known = this.#dependants.get(cause) ?? new Map<string, Uint8Array>()
-        this.#dependants.set(cause, known.set(name, new Uint8Array(entry.key)))
-      }
+      for (const tag of marksOf(entry)?.citedBy ?? []) this.#addDependant(tag, name)
     }
     return true
+  }
+
+  #addDependant(cause: Uint8Array, name: string): void {
+    const causeName = bytesToText(cause)
+    const known = this.#dependants.get(causeName)
+    if (known === undefined) this.#dependants.set(causeName, name)
+    else if (typeof known !== 'string') known.add(name)
+    else if (known !== name) this.#dependants.set(causeName, new Set([known, name]))
+  }
+
+  #dependantsOf(cause: Uint8Array): Uint8Array[] {
+    const known = this.#dependants.get(bytesToText(cause)) ?? []
+    return (typeof known === 'string' ? [known] : [...known]).map((name) => textToBytes(name))
   }
 
   /**
@@ -102,7 +121,7 @@ export class ReadSessionWatch {
       return entry && authority.groundFor(entry) && entry
     })
     const permitted = entries.filter((entry) => entry !== undefined)
-    return this.hold(permitted, authority) ? entries.map((entry) => entry?.version ?? 0) : undefined
+    return this.holdJudged(permitted, authority) ? entries.map((entry) => entry?.version ?? 0) : undefined
   }
 
   /** Catches up with `view`. After false, the watch must be dropped. */
@@ -128,9 +147,7 @@ export class ReadSessionWatch {
     const changed = newestOf(keys)
     if (this.#mayOpenOthers(changed.filter(isOpen))) return false
     const dependants = newestOf(
-      [...keys, ...changed.flatMap(citationsOf)].flatMap((cause) => [
-        ...(this.#dependants.get(bytesToText(cause))?.values() ?? []),
-      ]),
+      [...keys, ...changed.flatMap(citationsOf)].flatMap((cause) => this.#dependantsOf(cause)),
     )
     // One that was closed and is open again must be listed again.
     const isAsBefore = (entry: ChartEntry): boolean =>

@@ -5,12 +5,12 @@ import { readerOf, sourcesAt, type Reader } from '../../contracts/index.ts'
 import { compile } from '../../contracts/policy/compiled.ts'
 import { policyInForce } from '../../contracts/policy/in-force.ts'
 import type { StateView } from '../../contracts/runtime/ports.ts'
-import { bytesToText, equalBytes, toHex } from '../../primitives/bytes.ts'
+import { bytesToText, toHex } from '../../primitives/bytes.ts'
 import { NO_END } from '../../primitives/calls/directives/directives.ts'
 import { isClosedByMerge } from '../../contracts/identity/merges/erasures.ts'
 import { groupOf } from '../../contracts/identity/merges/groups.ts'
+import { fieldsIn, isUnchanged, nextMinute, type ReadRow } from './read-rows.ts'
 
-const MINUTE_MS = 60_000n
 const TAG_BYTES = 16
 
 /**
@@ -22,7 +22,7 @@ export class RightsWatch {
   bytes = 0
   /** In hex: at least the tags that the reader's consents and the patient's refusals name. */
   readonly tags = new Set<string>()
-  readonly #rows = new Map<string, readonly [key: Uint8Array, value: Uint8Array | undefined]>()
+  readonly #rows = new Map<string, ReadRow>()
   #untilMs: bigint = NO_END
   /** Set if the account is merged. The other accounts' erasures show only in their heads. */
   #merged: { readonly subject: Uint8Array; readonly protocol: number } | undefined
@@ -37,18 +37,14 @@ export class RightsWatch {
     const { subject } = use
     if (groupOf(readerOf(view), subject).length > 1) watch.#merged = { subject, protocol }
     const asksPolicy = authority.policyVersion !== null
-    // A policy sees the time in whole minutes.
     if (asksPolicy && compile(policyInForce(reader, parameters).policy).uses('time'))
-      watch.#note(nowMs - (nowMs % MINUTE_MS) + MINUTE_MS, nowMs)
+      watch.#note(nextMinute(nowMs), nowMs)
     return watch
   }
 
   /** The chart's head changes with every write, so the caller must check it for an erasure. */
   holds(view: StateView, nowMs: bigint): boolean {
-    for (const [key, was] of this.#rows.values()) {
-      const now = view.get(key)
-      if (now !== was && !(now && was && equalBytes(now, was))) return false
-    }
+    for (const row of this.#rows.values()) if (!isUnchanged(view, row)) return false
     const merged = this.#merged
     if (merged && isClosedByMerge(readerOf(view), merged.protocol, merged.subject)) return false
     return nowMs < this.#untilMs
@@ -65,7 +61,7 @@ export class RightsWatch {
         const bytes = view.get(key)
         this.#rows.set(name, [key, bytes])
         this.bytes += 400 + 8 * (bytes?.length ?? 0)
-        this.#note(value, nowMs)
+        for (const field of fieldsIn(value)) this.#note(field, nowMs)
         return value
       },
     }
@@ -78,7 +74,5 @@ export class RightsWatch {
   #note(value: unknown, nowMs: bigint): void {
     if (typeof value === 'bigint' && value > nowMs && value < this.#untilMs) this.#untilMs = value
     if (value instanceof Uint8Array && value.length === TAG_BYTES) this.tags.add(toHex(value))
-    if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return
-    for (const each of Object.values(value)) this.#note(each, nowMs)
   }
 }

@@ -4,11 +4,9 @@
  */
 import { LRUCache } from 'lru-cache'
 import { authorityFor, type ChartUse } from '../../../contracts/access/authority.ts'
-import { partOf } from '../../../contracts/access/chart-decision.ts'
-import { readEntries } from '../../../contracts/charts/excerpt.ts'
-import { originsOf } from '../../../contracts/charts/placement.ts'
+import type { GoneCode } from '../../../contracts/access/recheck.ts'
 import { isDivided } from '../../../contracts/charts/volumes/volumes.ts'
-import { recordCount, type Reader } from '../../../contracts/index.ts'
+import { readerOf, recordCount, type Reader } from '../../../contracts/index.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { recordIdOf } from '../../../primitives/calls/charts/chart-log.ts'
 import { SteleError } from '../../../primitives/error.ts'
@@ -23,7 +21,7 @@ import type { VisitLinks, VisitRows, VisitState, VisitVersions } from '../../../
 import { isOneImport, revisionOf, rowAt } from '../../charts/chart-walk.ts'
 import { mergedField, mergedForReader } from '../../charts/merged-accounts.ts'
 import { permittedOlderRecords } from '../../charts/older-records.ts'
-import { finalPermit, releaseRefused, type PermitParts } from '../../charts/permits.ts'
+import { finalPermit, permitChecks, releaseRefused, type PermitParts } from '../../charts/permits.ts'
 import { planPages } from '../../charts/plan-pages.ts'
 import { versionLinks } from '../../charts/version-links.ts'
 import { ReadSessionWatch } from '../../charts/read-session-watch.ts'
@@ -41,6 +39,12 @@ const ANY_KEY = new Uint8Array(32)
 
 const nameOf = (use: Pick<ChartUse, 'requester' | 'subject' | 'purpose'>): string =>
   `${toHex(use.requester)} ${toHex(use.subject)} ${use.purpose}`
+
+/** `visit_add` tells only whether the permit, its ground or one of its entries has ended. */
+function reasonToRefuse(gone: GoneCode): GoneCode {
+  if (gone === 'PERMIT_NONE' || gone === 'PERMIT_ENDED') return 'PERMIT_ENDED'
+  return gone === 'ENTRY_CLOSED' ? gone : 'BASIS_GONE'
+}
 
 export class NodeReadSessions implements VisitPort {
   readonly #node: ReadSessionsNode
@@ -94,32 +98,22 @@ export class NodeReadSessions implements VisitPort {
 
   async add(request: string, session: string | undefined, caller: Caller): Promise<VisitVersions> {
     this.#requireOwnInstitution(caller)
-    const { decision, opened } = await finalPermit(this.#node.parts, fromHex(request))
-    const sources = presentSources(this.#node.parts)
-    if (decision.decision !== 'permit' || sources.timeMs >= decision.until)
-      throw releaseRefused(decision.request, 'PERMIT_ENDED')
-    const { capacity, localPurpose, bases, packs } = opened
-    const use = { ...decision, part: partOf(decision), capacity, localPurpose }
-    const authority = authorityFor(sources, use, bases)
-    if (typeof authority === 'string') throw releaseRefused(decision.request, 'BASIS_GONE')
-    const chart = readEntries(sources.reader, decision.subject)
-    const entries = packs.flatMap(({ pack, slots }) => {
-      const origins = originsOf(sources.reader, pack)
-      return slots.map((slot) => {
-        const place = origins?.of(slot)
-        const entry = place && chart.inSlot(place.position, place.slot)
-        if (entry !== undefined && authority.groundFor(entry) !== undefined) return entry
-        throw releaseRefused(decision.request, 'ENTRY_CLOSED')
-      })
-    })
+    const { parts } = this.#node
+    const permit = await finalPermit(parts, fromHex(request))
+    const { decision } = permit
+    const { capacity, localPurpose } = permit.opened
+    const view = parts.world.view()
+    const judged = permitChecks(parts).judge(view, permit, BigInt(parts.clock.nowMs()))
+    if ('gone' in judged) throw releaseRefused(decision.request, reasonToRefuse(judged.gone))
+    const { authority, entries } = judged
 
     // A read-back is asked for as `self`.
     const isWatchedUse =
-      use.action === 'read' && localPurpose === null && ['self', 'custodian'].includes(capacity)
-    const watch = isWatchedUse ? this.#current(nameOf(use)) : undefined
-    const kept = watch !== undefined && watch.id === session && watch.hold(entries, authority)
-    if (kept) this.#watches.set(nameOf(use), { watch })
-    const timeOf = visibleTimes(sources.reader, decision.subject)
+      decision.action === 'read' && localPurpose === null && ['self', 'custodian'].includes(capacity)
+    const watch = isWatchedUse ? this.#current(nameOf(decision)) : undefined
+    const kept = watch !== undefined && watch.id === session && watch.holdJudged(entries, authority)
+    if (kept) this.#watches.set(nameOf(decision), { watch })
+    const timeOf = visibleTimes(readerOf(view), decision.subject)
     const items = entries.map((entry) => ({
       record: toHex(recordIdOf(decision, entry)),
       version: entry.version,
