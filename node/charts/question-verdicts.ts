@@ -1,7 +1,9 @@
 /** Tells a custodian which entries of a chart the reader of a permit may open. */
 import { authorityFor, type ChartUse } from '../../contracts/access/authority.ts'
 import { partOf } from '../../contracts/access/chart-decision.ts'
-import { readEntries } from '../../contracts/charts/excerpt.ts'
+import { ChartIndex } from '../../contracts/charts/volumes/chart-index.ts'
+import { IndexedEntries } from '../../contracts/charts/volumes/entries.ts'
+import { openEmergency } from '../../contracts/emergency/tables.ts'
 import { readerOf, sourcesAt, type Reader } from '../../contracts/index.ts'
 import type { StateView } from '../../contracts/runtime/ports.ts'
 import { toHex } from '../../primitives/bytes.ts'
@@ -13,10 +15,15 @@ import { RightsWatch } from './rights-watch.ts'
 export interface Verdicts {
   /** Parallel to the entries that were asked about. */
   readonly open: boolean[]
-  /** When one entry can stand for others. Null if each must be judged by itself. */
+  /** Which entries need no verdict of their own. Null if each must be judged by itself. */
   readonly alike: {
-    /** In hex: no other tag changes the verdict on an entry that has no link marks. */
-    readonly tags: string[]
+    /**
+     * In hex: no other tag changes the verdict on an entry that has no link marks. Null in an
+     * emergency, where no open entry stands for another.
+     */
+    readonly tags: string[] | null
+    /** Every entry without the emergency flag is closed. */
+    readonly needsFlag: boolean
     /** In hex: the entry keys whose labels or state may differ from the custodian's. */
     readonly changed: string[]
   } | null
@@ -29,6 +36,19 @@ function changedSince(reader: Reader, subject: Uint8Array, revision: number): st
   if (changesOthers || revision + rows.length !== newest) return undefined
   return keys.map((key) => toHex(key))
 }
+
+/** The tags that count for this use. Null if the reader's rights may not name them all. */
+function tagsThatCount(view: StateView, use: ChartUse, nowMs: bigint): string[] | null {
+  // An emergency also reads the marks of allergies and current items, which no consent names.
+  const isPlain = use.action === 'read' && use.purpose !== 'BTG'
+  if (!isPlain || !['self', 'custodian', 'guardian'].includes(use.capacity)) return null
+  const rights = RightsWatch.start(view, use, nowMs)
+  return rights ? [...rights.tags] : null
+}
+
+const isFirstStep = (reader: Reader, use: ChartUse, nowMs: bigint): boolean =>
+  use.capacity === 'emergency' &&
+  openEmergency(reader, use.requester, use.subject, nowMs)?.full === false
 
 /**
  * Judges the entries for the permit's purpose and capacity. `revision` is that of the custodian's
@@ -47,14 +67,14 @@ export function judgeEntries(
   const use: ChartUse = { ...decision, part: partOf(decision), capacity, localPurpose }
   const authority = authorityFor(sourcesAt(reader, nowMs), use)
   if (typeof authority === 'string') throw releaseRefused(decision.request, 'BASIS_GONE')
-  const chart = readEntries(reader, use.subject)
+  const chart = new IndexedEntries(new ChartIndex(reader, use.subject))
   const open = entries.map(({ record, version }) => {
-    const entry = chart.byId(record)?.history.find((each) => each.version === version)
+    const entry = chart.byId(record)?.version(version)
     return entry !== undefined && authority.groundFor(entry) !== undefined
   })
-  // The rights name every tag that counts only in a plain read, as a read session follows it.
-  const isPlain = use.action === 'read' && use.purpose !== 'BTG' && capacity === 'self'
-  const rights = isPlain ? RightsWatch.start(view, use, nowMs) : undefined
-  const changed = rights && changedSince(reader, use.subject, revision)
-  return { open, alike: rights && changed ? { tags: [...rights.tags], changed } : null }
+  const tags = tagsThatCount(view, use, nowMs)
+  const needsFlag = isFirstStep(reader, use, nowMs)
+  const changed = changedSince(reader, use.subject, revision)
+  const savesVerdicts = changed !== undefined && (tags !== null || needsFlag)
+  return { open, alike: savesVerdicts ? { tags, needsFlag, changed } : null }
 }

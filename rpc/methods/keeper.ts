@@ -71,7 +71,7 @@ const judge = defineMethod({
   name: 'keeper_judge',
   summary: 'Tells which versions the reader of a waiting question may open.',
   description:
-    "For the node's own institution. The node judges at its newest block, with the purpose and capacity of the question's permit. If `alike` is null, no entry can stand for another.",
+    "For the node's own institution. The node judges at its newest block, with the purpose and capacity of the question's permit. If `alike` is null, each entry needs its own verdict. If its `tags` are null, no open entry can stand for another.",
   params: {
     question: hash('the id of the question'),
     revision: Type.Integer({ minimum: 0, description: "of the caller's copy of the chart's log" }),
@@ -91,7 +91,7 @@ const judge = defineMethod({
         entries: [{ record: SAMPLE.record, version: 1 }],
         auth: SAMPLE.auth,
       },
-      result: { open: [true], alike: { tags: [], changed: [] } },
+      result: { open: [true], alike: { tags: [], needsFlag: false, changed: [] } },
     },
   ],
   access: 'signed',

@@ -25,7 +25,10 @@ export const keeperVerdicts = record({
   open: Type.Array(Type.Boolean(), { description: 'in the order of `entries`' }),
   alike: nullable(
     record({
-      tags: Type.Array(Type.String(), { description: "the tags that the reader's rights name" }),
+      tags: nullable(
+        Type.Array(Type.String(), { description: "the tags that the reader's rights name" }),
+      ),
+      needsFlag: Type.Boolean({ description: 'every entry without the emergency flag is closed' }),
       changed: Type.Array(Type.String(), { description: 'entry keys changed since `revision`' }),
     }),
   ),
