@@ -44,6 +44,8 @@ export interface RankedQuestion {
   readonly needsCount: boolean
   /** The caller opens a listed record if there is one, and that decision shows in the trail. */
   readonly opensRecord: boolean
+  /** The caller serves the ranked records as one page, all but the last. */
+  readonly fillsPage: boolean
 }
 
 /** Lists the first matches by date. Returns null if the whole chart must be listed instead. */
@@ -75,7 +77,7 @@ export async function proposeFirst(
 /** Lists the records that another keeper ranks first. The own node watches them. */
 async function rankElsewhere(
   dependencies: ProposalParts,
-  { question, ranking, categories, opensRecord }: RankedQuestion,
+  { question, ranking, categories, opensRecord, fillsPage }: RankedQuestion,
 ): Promise<Proposal | 'list the chart'> {
   for (let attempt = 0; attempt < SPOILED_MAX; attempt++) {
     const ranked = await askOtherKeeper(dependencies, question, ranking, categories)
@@ -89,9 +91,12 @@ async function rankElsewhere(
     // A record that has changed since the answer may have another place in the order.
     if (candidates.some(({ version }, at) => versions[at] !== version)) continue
     const draft = draftFrom(dependencies.session, question, candidates, versions)
+    const areFew = candidates.length <= Math.min(2 * ranking.count, BODIES_AT_ONCE)
+    // A record that the keeper cannot rank comes with every answer, also after its own page.
+    const areOnePage =
+      candidates.length <= ranking.count && (ranking.after === null || ranked.unranked.length === 0)
     const needsBodies =
-      (opensRecord || categories !== undefined) &&
-      candidates.length <= Math.min(2 * ranking.count, BODIES_AT_ONCE)
+      (fillsPage && areOnePage) || ((opensRecord || categories !== undefined) && areFew)
     const listing = await completeDraft(dependencies, { ...draft, needsBodies })
     if (listing === undefined) break
     const rows = candidates.map(({ record }) => listing.byId.get(toHex(record)))

@@ -84,11 +84,14 @@ export async function firstHitsByDate(
   if (reading.scopeLinks && mayHaveLinks(query.type)) return undefined
 
   const opensRecord = isOnlyPlace && !isFiltered && after === undefined
+  const servesEveryMatch = isOnlyPlace && (!isFiltered || categories !== undefined)
   const isAfter = (key: SortKey, other: SortKey | undefined): boolean =>
     other === undefined || compareKeys(key, other, [order.isDescending]) > 0
   for (let count = query.count + 1; ; count *= GROWTH) {
     const ranking = { ...order, after: cursor, count }
-    const asked = { question, ranking, categories, needsCount: query.hasTotal, opensRecord }
+    const fillsPage = servesEveryMatch && count === query.count + 1
+    const needsCount = query.hasTotal
+    const asked = { question, ranking, categories, needsCount, opensRecord, fillsPage }
     const proposal = await chart.proposal((dependencies) => proposeFirst(dependencies, asked))
     if (proposal === undefined) return findHits(await chart.listing())
     const { listing, last, unlisted = 0, awaitsPermit = false } = proposal

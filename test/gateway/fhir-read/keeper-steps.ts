@@ -77,6 +77,13 @@ export async function testKeeper(t, { net, startGateway, newPatient, send, store
     }
   })
 
+  await t.test('each page of any length takes one decision', LONG, async (t) => {
+    const path = `Observation?patient=${first.id}&_sort=-date&_count=130`
+    const { search, count } = await unlisted((gateway) => gateway.search(path, 2))
+    t.equal(count('tx_send'), 3, 'with the one that lets the gateway ask')
+    t.same(await search(path, 2), await startGateway('old keeper').search(path, 2))
+  })
+
   const patient = await newPatient(KEEPER)
   const { id, client, tags, terms, consent, observation, add } = patient
   const dateOf = (n) => (n % 9 === 5 ? {} : { effectiveDateTime: `${1960 + (n >> 1)}` })
