@@ -1108,7 +1108,9 @@ export interface RpcKeeperVerdicts {
   readonly open: readonly boolean[]
   readonly alike: {
     /** the tags that the reader's rights name */
-    readonly tags: readonly string[]
+    readonly tags: readonly string[] | null
+    /** every entry without the emergency flag is closed */
+    readonly needsFlag: boolean
     /** entry keys changed since `revision` */
     readonly changed: readonly string[]
   } | null

@@ -10,7 +10,7 @@
  * 1. `entryFilter` or `permittedEntries` drops the entries that the reader may not open. This comes
  *    before paging, so that withheld entries take up no room on a page.
  * 2. `grantOf` makes the permit for the first page. It trusts that its entries have passed step 1.
- * 3. Each holder calls `recheckEntries` before it releases shares. One closed entry fails the whole
+ * 3. Each holder calls `judgePermit` before it releases shares. One closed entry fails the whole
  *    permit, and a consent that the permit does not name cannot replace one that has ended.
  *
  * Steps 1 and 2 run inside a block, so their results under a released protocol must never change.

@@ -12,6 +12,7 @@
  * Otherwise every entry is judged anew. A refusal is never kept, and neither is a check in any
  * capacity that a read session does not follow.
  */
+import { setImmediate } from 'node:timers/promises'
 import { LRUCache } from 'lru-cache'
 import { judgePermit, recheckEntries } from '../../contracts/access/chart-decision.ts'
 import { origins } from '../../contracts/charts/compaction-tables.ts'
@@ -32,7 +33,7 @@ export interface EntryPermit {
 /** A smaller permit costs about as much to judge as to keep. */
 const ENTRIES_MIN = 16
 /** The checks of one page follow each other within moments. */
-const KEPT = { maxSize: 16 * 1024 * 1024, ttl: 10_000, ttlAutopurge: true } as const
+const KEPT = { maxSize: 16 * 1024 * 1024, ttl: 30_000, ttlAutopurge: true } as const
 /** What a kept row counts for beside its value. */
 const ROW_BYTES = 250
 /** The bulk of what a check reads. No verdict compares a value of these tables with the clock. */
@@ -78,15 +79,28 @@ class Check {
   }
 }
 
-/** In other capacities a ground may end at a time that no row names, as a guardian's does. */
-const mayBeKept = ({ capacity, packs }: OpenedEvent): boolean =>
-  (capacity === 'self' || capacity === 'custodian') &&
+const isLarge = ({ packs }: OpenedEvent): boolean =>
   packs.reduce((count, { slots }) => count + slots.length, 0) >= ENTRIES_MIN
+
+/** In other capacities a ground may end at a time that no row names, as a guardian's does. */
+const mayBeKept = (opened: OpenedEvent): boolean =>
+  (opened.capacity === 'self' || opened.capacity === 'custodian') && isLarge(opened)
 
 /** Give it only final permits, so that a request's id stands for one permit. */
 export class PermitChecks {
   /** The checks that passed, by request. */
   readonly #passed = new LRUCache<string, Check>({ ...KEPT, sizeCalculation: ({ bytes }) => bytes })
+  #lastTurn = Promise.resolve()
+
+  /**
+   * Gives a large permit a turn of the event loop for itself. One block makes many permits final,
+   * and their checks in a row would hold up the node's heartbeats.
+   */
+  async awaitTurn({ opened }: EntryPermit): Promise<void> {
+    if (!isLarge(opened)) return
+    this.#lastTurn = this.#lastTurn.then(() => setImmediate())
+    await this.#lastTurn
+  }
 
   /** As `judgePermit`. It always judges every entry, and keeps the check if it passes. */
   judge(

@@ -105,12 +105,11 @@ export async function finalPermit(parts: PermitParts, request: Uint8Array): Prom
  * Checks the permit at this node's newest block, committed or not, and by its own clock. A node
  * that attested a revocation has executed it, and so refuses. Throws `RELEASE_REFUSED`.
  */
-export async function requireInForce(
-  parts: PermitParts,
-  permit: EntryPermit,
-): Promise<void> {
+export async function requireInForce(parts: PermitParts, permit: EntryPermit): Promise<void> {
   const { clock, executor, ledger, world } = parts
   const { decision } = permit
+  const checks = permitChecks(parts)
+  await checks.awaitTurn(permit)
   const wanted = ledger.lastHeight()
   const deadline = performance.now() + CATCH_UP_MS
   while (executor.tip.height < Math.min(wanted, ledger.lastHeight())) {
@@ -119,6 +118,6 @@ export async function requireInForce(
     await sleep(POLL_MS)
   }
   const newest = executor.tip.layer ?? world.view()
-  const verdict = permitChecks(parts).recheck(newest, permit, BigInt(clock.nowMs()))
+  const verdict = checks.recheck(newest, permit, BigInt(clock.nowMs()))
   if (verdict !== 'ok') throw releaseRefused(decision.request, verdict.gone)
 }

@@ -121,7 +121,9 @@ export class ReadSessionWatch {
       return entry && authority.groundFor(entry) && entry
     })
     const permitted = entries.filter((entry) => entry !== undefined)
-    return this.holdJudged(permitted, authority) ? entries.map((entry) => entry?.version ?? 0) : undefined
+    return this.holdJudged(permitted, authority)
+      ? entries.map((entry) => entry?.version ?? 0)
+      : undefined
   }
 
   /** Catches up with `view`. After false, the watch must be dropped. */

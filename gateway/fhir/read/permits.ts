@@ -275,9 +275,10 @@ export class Permits {
     const { request, decision } = decided
     const params = { request: toHex(request), ...(session && { visit: session }) }
     const ownNode = decision.decision === 'permit' ? this.#context.service(OwnNode) : undefined
-    const [{ entries, missing = [] }, nodeAnswer] = await Promise.all([
-      openChartPage(this.#client, decided, { ...this.#options, partial }),
+    // `visit_add` goes first, because the node's other checks of this page can reuse its verdicts.
+    const [nodeAnswer, { entries, missing = [] }] = await Promise.all([
       ownNode?.ask((node, options) => node.callSigned('visit_add', params, options)),
+      openChartPage(this.#client, decided, { ...this.#options, partial }),
     ])
     const checkedByNode = new Map(
       nodeAnswer?.items.map((each) => [versionKey(each.record, each.version), each]),

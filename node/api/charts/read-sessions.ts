@@ -21,7 +21,12 @@ import type { VisitLinks, VisitRows, VisitState, VisitVersions } from '../../../
 import { isOneImport, revisionOf, rowAt } from '../../charts/chart-walk.ts'
 import { mergedField, mergedForReader } from '../../charts/merged-accounts.ts'
 import { permittedOlderRecords } from '../../charts/older-records.ts'
-import { finalPermit, permitChecks, releaseRefused, type PermitParts } from '../../charts/permits.ts'
+import {
+  finalPermit,
+  permitChecks,
+  releaseRefused,
+  type PermitParts,
+} from '../../charts/permits.ts'
 import { planPages } from '../../charts/plan-pages.ts'
 import { versionLinks } from '../../charts/version-links.ts'
 import { ReadSessionWatch } from '../../charts/read-session-watch.ts'
@@ -49,6 +54,7 @@ function reasonToRefuse(gone: GoneCode): GoneCode {
 export class NodeReadSessions implements VisitPort {
   readonly #node: ReadSessionsNode
   readonly #turns = new Turns(32)
+  readonly #volumeTurns = new Turns(1)
   /** Boxed, because the cache takes a new size only with a new value. */
   readonly #watches = new LRUCache<string, { readonly watch: ReadSessionWatch }>({
     ...WATCHES,
@@ -82,7 +88,7 @@ export class NodeReadSessions implements VisitPort {
     const versions =
       isResumed && question.records && watch.holdPermitted(present(), question.records.map(fromHex))
     if (watch !== undefined) this.#watches.set(name, { watch })
-    return {
+    const state = {
       visit: watch?.id ?? null,
       count: watch?.changes.length ?? 0,
       changed: isResumed ? watch.changes.slice(question.seen) : [],
@@ -91,9 +97,12 @@ export class NodeReadSessions implements VisitPort {
       ...(watch && { revision: revisionOf(present().reader, subject) }),
       ...(versions && { versions }),
       ...(isResumed && question.tags && { tags: [...watch.tags] }),
-      ...(isResumed && question.pages && { pages: planPages(sourcesOfNextBlock(parts), use) }),
       ...mergedField(subject, mergedForReader(present(), use)),
     }
+    if (!isResumed || !question.pages) return state
+    // The count is from before the plan, so the gateway learns of any change while it was made.
+    const nextBlock = () => sourcesOfNextBlock(parts)
+    return { ...state, pages: await planPages(nextBlock, use, () => this.#volumeTurns.next()) }
   }
 
   async add(request: string, session: string | undefined, caller: Caller): Promise<VisitVersions> {
@@ -102,14 +111,18 @@ export class NodeReadSessions implements VisitPort {
     const permit = await finalPermit(parts, fromHex(request))
     const { decision } = permit
     const { capacity, localPurpose } = permit.opened
+    const checks = permitChecks(parts)
+    await checks.awaitTurn(permit)
     const view = parts.world.view()
-    const judged = permitChecks(parts).judge(view, permit, BigInt(parts.clock.nowMs()))
+    const judged = checks.judge(view, permit, BigInt(parts.clock.nowMs()))
     if ('gone' in judged) throw releaseRefused(decision.request, reasonToRefuse(judged.gone))
     const { authority, entries } = judged
 
     // A read-back is asked for as `self`.
     const isWatchedUse =
-      decision.action === 'read' && localPurpose === null && ['self', 'custodian'].includes(capacity)
+      decision.action === 'read' &&
+      localPurpose === null &&
+      ['self', 'custodian'].includes(capacity)
     const watch = isWatchedUse ? this.#current(nameOf(decision)) : undefined
     const kept = watch !== undefined && watch.id === session && watch.holdJudged(entries, authority)
     if (kept) this.#watches.set(nameOf(decision), { watch })

@@ -126,9 +126,12 @@ function checkProbes(w, d, reader) {
 }
 
 /** A node predicts where the ledger begins each page. `volumes` has undefined for the whole chart. */
-function checkPlan(w, [actor, use], volumes) {
+async function checkPlan(w, [actor, use], volumes) {
   const asked = { ...w.requestArgs(use), requester: actor.account }
-  const planned = planPages(sourcesAt(w.reader, w.timeMs), asked)
+  let pauses = 0
+  const pause = async () => void pauses++
+  const planned = await planPages(() => sourcesAt(w.reader, w.timeMs), asked, pause)
+  assert.ok(pauses >= new Set(planned.map(({ volume }) => volume)).size, 'a pause for each volume')
   const decided = []
   for (const volume of volumes) {
     let after = null
@@ -143,7 +146,7 @@ function checkPlan(w, [actor, use], volumes) {
   assert.deepEqual(planned, decided.slice(0, 8))
 }
 
-function play(seed) {
+async function play(seed) {
   const w = new ModelledChart()
   const d = new Draw(`readers ${seed}`)
   const check = (checks) => {
@@ -159,7 +162,7 @@ function play(seed) {
     times(packs, () => 1),
   )
   for (let step = 0; step < 30; step++) anyOf(d, CHANGES)(w, d)
-  checkPlan(w, w.readers.patient, [undefined])
+  await checkPlan(w, w.readers.patient, [undefined])
   // Until the next write, all of the log is backlog.
   w.divide(volumeBytes)
   for (let step = 0; step < STEPS; step++) {
@@ -167,14 +170,14 @@ function play(seed) {
     note('an index and a backlog', step > 50 && backlogBytes(w.reader, w.subject) > 0)
     check([checkSelection, d.of(checkVersions, checkVersions, checkProbes, checkMovingChart)])
     for (const reader of step % 25 === 0 ? [w.readers.doctor, w.readers.patient] : [])
-      checkPlan(w, reader, w.volumesFor(...reader))
+      await checkPlan(w, reader, w.volumesFor(...reader))
     if (w.model.isClosed) CHANGES.settleErasure(w, d)
     anyOf(d, CHANGES)(w, d)
   }
 }
 
 t.setTimeout(600_000)
-for (let seed = 0; seed < SEEDS; seed++) t.doesNotThrow(() => play(seed), `seed ${seed}`)
+for (let seed = 0; seed < SEEDS; seed++) await t.resolves(play(seed), `seed ${seed}`)
 
 t.strictSame(
   [...reached].sort(),

@@ -78,7 +78,8 @@ export class ChangingChart extends ConsentWorld {
       this.revoke(this.consent)
       this.consent = this.grant({ confidentialityMax: this.draw.of('N', 'R') })
     },
-    grant: () => this.grant({ confidentialityMax: 'V', requires: [[tagOf(this.draw.of(...TAGS))]] }),
+    grant: () =>
+      this.grant({ confidentialityMax: 'V', requires: [[tagOf(this.draw.of(...TAGS))]] }),
     refuse: () => this.#refuse(),
     refuseSoon: () => this.#refuse({ from: this.timeMs + 500n }),
     endRoleSoon: () =>

@@ -59,7 +59,10 @@ t.test('a page is judged once while nothing that it has read changes', async (t)
   const { world, ask } = start(1)
   const { count, permit } = counted(ask())
   const checks = new PermitChecks()
-  const recheck = (nowMs = world.timeMs) => [checks.recheck(world.state, permit, nowMs), count.judged]
+  const recheck = (nowMs = world.timeMs) => [
+    checks.recheck(world.state, permit, nowMs),
+    count.judged,
+  ]
   checks.judge(world.state, permit, world.timeMs)
   world.staff('a newcomer')
   t.strictSame(recheck(), ['ok', 1], 'a block about others costs nothing')
@@ -78,4 +81,14 @@ t.test('a permit in an emergency or of a guardian is judged every time', async (
     const outcomes = times(2, () => checks.recheck(world.state, permit, world.timeMs))
     t.strictSame([...outcomes, count.judged], ['ok', 'ok', 2], reader)
   }
+})
+
+t.test('pages that become final together are checked in separate turns', async (t) => {
+  const permit = start(0).ask()
+  const checks = new PermitChecks()
+  let turns = 0
+  const countTurn = () => ++turns < 10 && setImmediate(countTurn)
+  setImmediate(countTurn)
+  const seen = await Promise.all(times(4, () => checks.awaitTurn(permit).then(() => turns)))
+  t.equal(new Set(seen).size, 4)
 })
