@@ -20,6 +20,8 @@ export interface Page<T> {
   readonly records: ReadonlySet<T>
   /** The pages so far have every listed record from this time on. Undefined if none is left. */
   readonly sinceMs: number | undefined
+  /** The newest of the listed records that are left. */
+  readonly next: T | undefined
 }
 
 /** A dose may name its drug through its order, that through a Medication, and that through an ingredient. */
@@ -28,7 +30,9 @@ const CITATIONS_DEEP = 3
 function topicsOf<T extends Traced>({ trace }: T, graph: TraceGraph<T>, depth: number): number[] {
   const { topics = [], result, cites } = trace
   if (depth === 0 || result !== undefined) return [...topics]
-  const cited = cites.flatMap((key) => graph.targetsOf(key))
+  const cited = cites
+    .flatMap((key) => graph.targetsOf(key))
+    .filter((each) => each.trace.role !== 'unread')
   return [...topics, ...cited.flatMap((each) => topicsOf(each, graph, depth - 1))]
 }
 
@@ -74,8 +78,7 @@ export function choosePage<T extends Listed>(
   const times = Float64Array.from(left.flatMap(({ timeMs }) => timeMs ?? [])).sort()
   const sinceMs = times.at(-Math.max(1, count)) ?? -Infinity
   const page = left.filter(({ timeMs = Infinity }) => timeMs >= sinceMs)
-  return {
-    records: completed(page, all, graph),
-    sinceMs: page.length < left.length ? sinceMs : undefined,
-  }
+  const nextMs = times.findLast((ms) => ms < sinceMs)
+  const next = nextMs === undefined ? undefined : left.find(({ timeMs }) => timeMs === nextMs)
+  return { records: completed(page, all, graph), sinceMs: next && sinceMs, next }
 }

@@ -1,6 +1,6 @@
 /** Answers each kind of question from the records that its reader may open. */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
-import { choosePage, type Listed } from '../../clinical/evidence/page.ts'
+import type { PageQuestion } from '../../clinical/evidence/page.ts'
 import { bytesToText, compareBytes } from '../../primitives/bytes.ts'
 import { placeNumberOf, recordIdOf } from '../../primitives/calls/charts/chart-log.ts'
 import type { ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
@@ -9,9 +9,11 @@ import { CHOSEN_MAX, PROPOSED_MAX } from '../../privacy/keeper-kinds.ts'
 import type { KeeperKind, ProposalOf, QuestionOf } from '../../privacy/keeper-kinds.ts'
 import type { RecordVersion } from '../../privacy/keeper-kinds.ts'
 import type { CandidateIndex } from '../candidates/candidate-index.ts'
-import { isCandidate, type Facts } from '../candidates/facts.ts'
+import { isCandidate } from '../candidates/facts.ts'
 import { pickFirst, type Match } from '../candidates/rank.ts'
-import type { SummaryRecords, TracedEntry } from '../candidates/summary-records.ts'
+import type { SummaryRecords } from '../candidates/summary-records.ts'
+import { permittedPage, withoutWithheldClinical } from './traced-records.ts'
+import type { Permitted, TracedRecord } from './traced-records.ts'
 
 /** A summary's choice serves only a reader whose clock is this close to the keeper's. */
 const CLOCKS_APART_MS_MAX = 10 * 60_000
@@ -71,24 +73,17 @@ const search: Proposer<'search'> = async ({ ranking, categories, ...fields }, pa
   }
 }
 
-type OpenRecord = TracedEntry & Listed & Pick<Facts, 'type' | 'mayBeFile'>
-
-/** Lists the records that the reader may open. Undefined if one of them is lost, or has no trace. */
-async function permittedRecords(parts: ProposerParts): Promise<OpenRecord[] | undefined> {
-  const { subject, candidates, permitted } = parts
+/** Reads a chart's index as `withoutWithheldClinical` does. Undefined if the reader must list the chart. */
+async function tracedChart(
+  parts: ProposerParts,
+): Promise<{ records: TracedRecord[]; permitted: Permitted } | undefined> {
+  const { subject, candidates } = parts
   const log = await candidates.logOf(subject)
   const all = await candidates.candidatesIn(log)
   if (all === undefined || (await hasPermittedLoss(log, parts))) return undefined
-  const entries = all.map(({ entry }) => entry)
-  const open = new Set(await permitted(log, entries))
-  const records: OpenRecord[] = []
-  for (const { entry, facts, timeMs } of all) {
-    if (!open.has(entry)) continue
-    if (!facts?.trace) return undefined
-    const { trace, type, mayBeFile } = facts
-    records.push({ entry, timeMs, trace, type, mayBeFile })
-  }
-  return records
+  const permitted: Permitted = (entries) => parts.permitted(log, entries)
+  const records = await withoutWithheldClinical(all, permitted)
+  return records && { records, permitted }
 }
 
 const versionsOf = (subject: Uint8Array, entries: readonly ChartEntry[]): RecordVersion[] =>
@@ -99,7 +94,9 @@ const summary: Proposer<'summary'> = async ({ nowMs: readerMs, types }, parts) =
   const nowMs = Date.now()
   if (Math.abs(Number(readerMs) - nowMs) > CLOCKS_APART_MS_MAX) return null
   const read = types && new Set(types)
-  const records = (await permittedRecords(parts))?.filter(({ type }) => read?.has(type) ?? true)
+  const records = (await tracedChart(parts))?.records.filter(
+    ({ type, trace }) => trace.role !== 'unread' && (read?.has(type) ?? true),
+  )
   const choice = records && (await summaries.choose(subject, records, nowMs))
   if (choice === undefined || choice.entries.length > CHOSEN_MAX) return null
   const { entries, citesOthers, isServedAlike } = choice
@@ -108,19 +105,21 @@ const summary: Proposer<'summary'> = async ({ nowMs: readerMs, types }, parts) =
 
 const page: Proposer<'page'> = async ({ types, like, beforeMs, count }, parts) => {
   const { subject } = parts
-  const all = await permittedRecords(parts)
-  if (all === undefined) return null
+  const chart = await tracedChart(parts)
+  if (chart === undefined) return null
+  const all = chart.records
   const listed = types && new Set(types)
   // An example that the reader may not open counts as one that does not exist.
   const examples = new Set(like.map((record) => bytesToText(firstHalf(record))))
-  const { records, sinceMs } = choosePage(all, {
+  const question: PageQuestion<TracedRecord> = {
     isListed: ({ type, mayBeFile }) =>
       !listed || listed.has(type) || (mayBeFile && listed.has('DocumentReference')),
     like:
       like.length > 0 ? all.filter(({ entry }) => examples.has(bytesToText(entry.key))) : undefined,
     beforeMs: beforeMs === null ? undefined : Number(beforeMs),
     count,
-  })
+  }
+  const { records, sinceMs } = await permittedPage(all, question, chart.permitted)
   if (records.size > CHOSEN_MAX) return null
   const entries = all.filter((each) => records.has(each)).map(({ entry }) => entry)
   return { chosen: versionsOf(subject, entries), sinceMs: sinceMs?.toString() ?? null }

@@ -1,9 +1,12 @@
 // The traces in a custodian's index: what they cover, and that stored ones stay true.
+import assert from 'node:assert/strict'
+import fc from 'fast-check'
 import t from 'tap'
 import { choosePage } from '../../clinical/evidence/page.ts'
 import { backfillTask } from '../../custodian/candidates/backfill.ts'
 import { extractFacts } from '../../custodian/candidates/facts.ts'
 import { FactStore, LAYOUT } from '../../custodian/candidates/fact-store.ts'
+import { permittedPage } from '../../custodian/questions/traced-records.ts'
 import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { sha256Hex } from '../../primitives/hash.ts'
 import { testDirectory } from '../helpers/directory.ts'
@@ -78,6 +81,55 @@ t.test('a page has the files and visits of its documents', async (t) => {
     t.same(idsOf({ isListed: ({ id }) => id === listed }), ['letter', 'scan', 'stay'], listed)
   const ofVisit = idsOf({ isListed: () => true, like: [all[0]] })
   t.same(ofVisit, ['letter', 'operation', 'scan', 'stay'])
+})
+
+t.test('a page is that of the permitted records alone, and takes few verdicts', async (t) => {
+  const document = (file, visit) => ({
+    resourceType: 'DocumentReference',
+    content: [{ attachment: { url: `Binary/r${file}` } }],
+    context: { encounter: [{ reference: `Encounter/r${visit}` }] },
+  })
+  const near = fc.nat(12)
+  const record = fc.record({
+    json: fc.oneof(
+      fc.tuple(near, near).map((cited) => document(...cited)),
+      fc.constantFrom({ resourceType: 'Binary' }, { resourceType: 'Encounter' }),
+    ),
+    timeMs: fc.option(fc.nat(20), { nil: undefined }),
+    isWithheld: fc.boolean(),
+  })
+  const asked = fc.record({
+    type: fc.constantFrom('DocumentReference', 'Binary'),
+    like: fc.option(near, { nil: undefined, freq: 2 }),
+    beforeMs: fc.option(fc.nat(20), { nil: undefined }),
+    count: fc.nat(3),
+  })
+  const seen = { withheld: 0, unjudged: 0 }
+  async function compare(drawn, { type, like, ...question }) {
+    const all = drawn
+      .map((each, at) => {
+        const trace = traceOfText(JSON.stringify({ ...each.json, id: `r${at}` }))
+        return { ...each, at, entry: { isWithheld: each.isWithheld }, trace }
+      })
+      .filter(({ trace, isWithheld }) => trace.role === 'unread' || !isWithheld)
+    const questionAmong = (records) => ({
+      ...question,
+      isListed: ({ json }) => json.resourceType === type,
+      like: like === undefined ? undefined : records.filter(({ at }) => at === like),
+    })
+    const judged = []
+    const page = await permittedPage(all, questionAmong(all), async (entries) => {
+      judged.push(...entries)
+      return entries.filter(({ isWithheld }) => !isWithheld)
+    })
+    const open = all.filter(({ isWithheld }) => !isWithheld)
+    assert.deepEqual(page, choosePage(open, questionAmong(open)))
+    if (judged.some(({ isWithheld }) => isWithheld)) seen.withheld++
+    if (judged.length < all.length / 2) seen.unjudged++
+  }
+  const records = fc.array(record, { minLength: 12, maxLength: 30, size: 'max' })
+  await fc.assert(fc.asyncProperty(records, asked, compare), { seed: 95, numRuns: 200 })
+  t.ok(seen.withheld > 40 && seen.unjudged > 40, JSON.stringify(seen))
 })
 
 t.test('quiet long charts are indexed once, also across a restart and a failure', async (t) => {
