@@ -8,7 +8,7 @@ import { PAGE_LIMITS } from '../../primitives/calls/charts/chart-requests.ts'
 import type { EntryPart } from '../../primitives/calls/charts/chart-requests.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { openChartPage } from '../actions/request-chart.ts'
-import type { ChartDecision, ChartRequestInput } from '../packs/request-types.ts'
+import type { ChartCursor, ChartDecision, ChartRequestInput } from '../packs/request-types.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
 import type { ShareFault } from '../packs/collect-keys.ts'
@@ -26,7 +26,7 @@ import { CHART_READ_DEFAULTS } from './types.ts'
 import type { ChartContents, ChartInput, ChartOptions, ChartResource } from './types.ts'
 import type { ChartSource, MissingRecord } from './types.ts'
 
-type Selection = Pick<ChartRequestInput, 'records'> & { readonly part: EntryPart }
+export type Selection = Pick<ChartRequestInput, 'records' | 'after'> & { readonly part: EntryPart }
 
 interface OlderAndSource {
   readonly older: OlderRecord[]
@@ -46,8 +46,26 @@ export const newestFirst = (resources: readonly ChartResource[]): ChartResource[
     )
     .map(({ resource }) => resource)
 
-/** One reading of one chart. Iterate `pages` once. */
+/** Builds the request for a selection from a chart. */
+export function requestOf(input: ChartInput, selection: Selection): ChartRequestInput {
+  const { subject, purpose, localPurpose, details } = input
+  const { action = 'read', auditors = [], capacity = 'self' } = input
+  return {
+    subject,
+    purpose,
+    details,
+    action,
+    auditors,
+    capacity,
+    ...(localPurpose && { localPurpose }),
+    ...selection,
+  }
+}
+
+/** One reading of one chart. It lists the chart once, or opens named records any number of times. */
 export class ChartReading {
+  /** The newest decision. */
+  decided: ChartDecision | undefined
   readonly #client: Client
   readonly #input: ChartInput
   readonly #options: ChartOptions
@@ -79,10 +97,27 @@ export class ChartReading {
     this.#sourceOf = sourceFinder(client, this.#signed)
   }
 
-  /** Yields each page, with the missing records, faults and requests since the one before. */
-  async *pages(): AsyncGenerator<ChartContents> {
+  /** Whether the reader may open format 1 records. The first decision tells. */
+  get hasOlder(): boolean {
+    return this.#olderRecords!.size > 0
+  }
+
+  /**
+   * Yields each page, with the missing records, faults and requests since the one before. `start` is
+   * where a reading without a filter begins, if a node has been asked already.
+   */
+  pages(start: ChartCursor | null = null): AsyncGenerator<ChartContents> {
     const { action, part = action === 'query' ? 'descriptor' : 'body' } = this.#input
-    const pages = isNarrowed(this.#input) ? this.#readFiltered(part) : this.#readAll(part)
+    const isFiltered = isNarrowed(this.#input)
+    return this.#withReports(isFiltered ? this.#readFiltered(part) : this.#readAll(part, start))
+  }
+
+  /** Yields only these packed records, as `pages` does. */
+  named(records: readonly Uint8Array[], part: EntryPart): AsyncGenerator<ChartContents> {
+    return this.#withReports(this.#readNamed(records, part))
+  }
+
+  async *#withReports(pages: AsyncGenerator<ChartResource[]>): AsyncGenerator<ChartContents> {
     for await (const resources of pages) {
       const faults = [...this.#faults.values()]
       this.#faults.clear()
@@ -96,8 +131,8 @@ export class ChartReading {
     }
   }
 
-  async *#readAll(part: EntryPart): AsyncGenerator<ChartResource[]> {
-    yield* this.#readPacked({ part })
+  async *#readAll(part: EntryPart, after: ChartCursor | null = null): AsyncGenerator<ChartResource[]> {
+    yield* this.#readPacked({ part, after })
     const older = [...this.#olderRecords!.values()]
     if (older.length > 0)
       yield await this.#readOlder(part === 'body' ? older : descriptorsOf(older))
@@ -131,13 +166,15 @@ export class ChartReading {
       return keepMatching(page.filter(({ record }) => wantedIds.has(toHex(record))))
     }
     const records = asked.filter(({ format }) => format === 2).map(({ record }) => record)
-    for (let at = 0; at < records.length; at += PAGE_LIMITS.entriesMax) {
-      const batch = records.slice(at, at + PAGE_LIMITS.entriesMax)
-      // A record may have been corrected since its descriptor was read, so it is filtered again.
-      for await (const page of this.#readPacked({ part, records: batch })) yield divertReports(page)
-    }
+    // A record may have been corrected since its descriptor was read, so it is filtered again.
+    for await (const page of this.#readNamed(records, part)) yield divertReports(page)
     const older = asked.flatMap(({ record }) => this.#olderRecords!.get(toHex(record)) ?? [])
     if (older.length > 0) yield divertReports(await this.#readOlder(older))
+  }
+
+  async *#readNamed(records: readonly Uint8Array[], part: EntryPart): AsyncGenerator<ChartResource[]> {
+    for (let at = 0; at < records.length; at += PAGE_LIMITS.entriesMax)
+      yield* this.#readPacked({ part, records: records.slice(at, at + PAGE_LIMITS.entriesMax) })
   }
 
   /** Returns the format 1 records that open, and adds the others to `#missing`. */
@@ -174,26 +211,8 @@ export class ChartReading {
 
   /** Requests and opens the pages, and notes the requests and the surviving account on the way. */
   #entries(selection: Selection): AsyncGenerator<OpenedEntry[]> {
-    const {
-      subject,
-      purpose,
-      localPurpose,
-      details,
-      action = 'read',
-      auditors = [],
-      capacity = 'self',
-    } = this.#input
-    const asked = {
-      subject,
-      purpose,
-      details,
-      action,
-      auditors,
-      capacity,
-      ...(localPurpose && { localPurpose }),
-      ...selection,
-    }
-    return readPages(this.#client, asked, this.#options, {
+    const { subject } = this.#input
+    return readPages(this.#client, requestOf(this.#input, selection), this.#options, {
       pagesMax: this.#options.pagesMax,
       repeatsClosed: true,
       onAccounts: (accounts) => {
@@ -201,7 +220,9 @@ export class ChartReading {
         this.#mergedInto = equalBytes(survivor, subject) ? undefined : survivor
         this.#options.onAccounts?.(accounts)
       },
-      onDecided: ({ request, decision }) => {
+      onDecided: (decided) => {
+        const { request, decision } = decided
+        this.decided = decided
         this.#requests.push(request)
         const isFirstPermit = decision.decision === 'permit' && !this.#olderRecords
         this.#firstPermitFetch = isFirstPermit ? this.#fetchOlderAndSource(request) : undefined

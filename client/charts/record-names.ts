@@ -42,6 +42,13 @@ export const fillNarrative = (text: string, findName: FindName): string =>
 export const hasPlaceholders = (bytes: Uint8Array | undefined): boolean =>
   bytes?.[0] === 0x7b && bytes.length < 2 ** 28 && new TextDecoder().decode(bytes).includes(NAME_OF)
 
+/** Lists the records whose names a stored resource lacks, by their ids in hex. */
+export const namedIn = (bytes: Uint8Array): string[] =>
+  Array.from(
+    new TextDecoder().decode(bytes).matchAll(/urn:stele:name-of(?::|","valueString":")([0-9a-f]{64})/g),
+    ([, record]) => record!,
+  )
+
 /** Returns a stored resource with its placeholders filled in. No other byte changes. */
 export function fillNames(bytes: Uint8Array, findName: FindName): Uint8Array {
   const text = new TextDecoder()

@@ -22,7 +22,7 @@ import { explainMissingVote, resultOf } from '../failed-call.ts'
 import { nextVolume, type OnAccounts } from './next-volume.ts'
 
 /** The cursor at the beginning of a volume. Its empty pack id means that nothing was read yet. */
-const START = { pack: new Uint8Array(0), slot: 0 }
+export const START = { pack: new Uint8Array(0), slot: 0 }
 /** Stands in if no volume has a permitted entry. The request opens nothing, but is still audited. */
 const NO_VOLUME = new Uint8Array(32)
 
@@ -59,7 +59,7 @@ async function afterVolume(...asked: Parameters<typeof nextVolume>): Promise<Cha
 }
 
 /** Builds the arguments of the ledger call, with the reader's key pair and the salt of its details. */
-function buildRequest(
+export function buildRequest(
   client: Client,
   input: ChartRequestInput,
 ): { args: ChartRequest; readerKeys: SealKeyPair; salt: Uint8Array } {

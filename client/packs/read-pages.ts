@@ -42,7 +42,7 @@ interface PageSteps<Page> {
  */
 export async function* readPages<Page>(
   client: Client,
-  input: Omit<ChartRequestInput, 'after'>,
+  input: ChartRequestInput,
   options: SendOptions & WaitOptions,
   { atOnce = 1, pagesMax = Infinity, decide = decideChart, ...steps }: PageSteps<Page>,
 ): AsyncGenerator<Page> {
@@ -59,7 +59,7 @@ export async function* readPages<Page>(
     return decided.next
   }
   try {
-    let after: ChartDecision['next'] = null
+    let after = input.after ?? null
     for (let count = 0; count < pagesMax; count++) {
       let next = await startPage(after)
       const mustRepeat = steps.repeatsClosed && (await failsAsClosed(inFlight.at(-1)!))

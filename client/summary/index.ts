@@ -1,5 +1,7 @@
 /** The entry `stele/summary`: a chart's reconciled summary, and the words for its single records. */
 export { ipsOfChart, summarizeChart } from './chart.ts'
+export { openChart } from '../actions/open-chart.ts'
+export type { ChartPart, OpenChartInput, OpenedChart } from '../actions/open-chart.ts'
 export { summarize } from '../../clinical/summary/summarize.ts'
 export { loadUnits } from '../../clinical/units/load.ts'
 export { bundleEntries, ipsOf, type IpsOptions } from '../../clinical/summary/ips.ts'

@@ -1,0 +1,267 @@
+/**
+ * Loads one account's chart in parts (ADR 0182). A long chart is limited to the records that its
+ * keeper names, and the ledger decides each of them. In any doubt the account is read whole.
+ *
+ * A load returns a new `Held` and changes no earlier one, so a failed load leaves nothing behind.
+ */
+import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
+import { SteleError } from '../../primitives/error.ts'
+import type { Client } from '../create-client.ts'
+import { buildRequest, START } from '../packs/decide-chart.ts'
+import { nextVolume } from '../packs/next-volume.ts'
+import type { ChartCursor, ChartDecision } from '../packs/request-types.ts'
+import { askKeeper, findKeeper, type Keeper } from './ask-keeper.ts'
+import { ChartReading, requestOf } from './chart-reading.ts'
+import { collectPages, joined, type Report } from './collect-pages.ts'
+import { chooseAnew, NO_CHOICE, withPages } from './keeper-choice.ts'
+import type { Ask, Choice, Listed } from './keeper-choice.ts'
+import { hasPlaceholders, namedIn, type FindName } from './record-names.ts'
+import { signedOf } from './sources.ts'
+import type { ChartContents, ChartInput, ChartResource, WholeChartOptions } from './types.ts'
+
+/** A chart is read whole if the named records fail to open in their versions so many times. */
+const ATTEMPTS = 3
+/** A permit that ends sooner than this is not used for further questions. */
+const PERMIT_LEFT_MS = 15_000
+
+/** What has been read of an account. */
+export interface Held extends ChartContents {
+  /** By record id in hex. A record that was asked for and did not open has no name. */
+  readonly names: ReadonlyMap<string, string | undefined>
+  /** For each record with placeholders: the records whose names it needs. */
+  readonly cited: ReadonlyMap<string, readonly string[]>
+  /** Absent once the account has been read whole. */
+  readonly choice?: Choice
+  /** The requests that opened the records. Each holds until one of its records is closed. */
+  readonly permits: readonly Uint8Array[]
+}
+
+/** What the accounts of one opened chart share. */
+export interface Shared {
+  readonly client: Client
+  readonly findName: FindName
+  /** The operator keys, in hex, of the keepers that did not answer. They are not asked again. */
+  readonly silent: Set<string>
+}
+
+const NOTHING: Held = {
+  resources: [],
+  missing: [],
+  faults: [],
+  requests: [],
+  names: new Map(),
+  cited: new Map(),
+  permits: [],
+}
+
+/** Returns `fallback` if the work fails, unless that is an abort or a bug. */
+const orElse = <T, F>(work: Promise<T>, fallback: F, { signal }: WholeChartOptions): Promise<T | F> =>
+  work.catch((error: unknown) => {
+    if (signal?.aborted === true || !(error instanceof SteleError)) throw error
+    return fallback
+  })
+
+/** One load's reading, and all that it has opened beside what was held before. */
+class Load {
+  readonly reading: ChartReading
+  readonly options: WholeChartOptions
+  readonly names: Map<string, string | undefined>
+  readonly cited: Map<string, readonly string[]>
+  readonly reports: Report[]
+  readonly #findName: FindName
+
+  constructor({ client, findName }: Shared, input: ChartInput, options: WholeChartOptions, held: Held) {
+    this.options = options
+    this.names = new Map(held.names)
+    this.cited = new Map(held.cited)
+    this.reports = [held]
+    this.reading = new ChartReading(client, input, options, this.names)
+    this.#findName = findName
+  }
+
+  async collect(pages: AsyncIterable<ChartContents>, mergedInto?: Uint8Array): Promise<ChartContents> {
+    const { keep = (resource) => resource } = this.options
+    const noteCited = (resource: ChartResource): ChartResource => {
+      const { record, bytes } = resource
+      if (hasPlaceholders(bytes)) this.cited.set(toHex(record), namedIn(bytes!))
+      return keep(mergedInto ? { mergedInto, ...resource } : resource)
+    }
+    const contents = await collectPages(pages, noteCited, this.#findName)
+    this.reports.push(contents)
+    return contents
+  }
+}
+
+export class AccountLoads {
+  readonly subject: Uint8Array
+  /** The patient's accounts that the reader may open at this hospital, the survivor of a merge first. */
+  merged: readonly Uint8Array[]
+  readonly #shared: Shared
+  readonly #input: ChartInput
+  /** What every load inherits from the opening. */
+  readonly #defaults: WholeChartOptions
+  #keeper: Keeper | undefined
+  /** The permit under which the keeper is asked. */
+  #standing: ChartDecision | undefined
+
+  constructor(shared: Shared, input: ChartInput, defaults: WholeChartOptions) {
+    this.subject = input.subject
+    this.merged = [input.subject]
+    this.#shared = shared
+    this.#input = input
+    this.#defaults = defaults
+  }
+
+  get #mergedInto(): Uint8Array | undefined {
+    const [survivor = this.subject] = this.merged
+    return equalBytes(survivor, this.subject) ? undefined : survivor
+  }
+
+  #startLoad(held: Held, options: WholeChartOptions): Load {
+    // Each account is read as the account that opened it.
+    const { account } = this.#defaults
+    const all = { ...this.#defaults, ...options, ...(account && { account }) }
+    return new Load(this.#shared, this.#input, all, held)
+  }
+
+  /** Reads what the summary needs. A short chart costs the same calls as in `readChart`. */
+  async open(options: WholeChartOptions): Promise<Held> {
+    const load = this.#startLoad(NOTHING, options)
+    const onAccounts = (accounts: readonly Uint8Array[]): void => {
+      this.merged = accounts
+      options.onAccounts?.(accounts)
+    }
+    const volume = await orElse(this.#findVolume(load, 0, onAccounts), null, options)
+    if (volume === undefined) return this.readWhole(NOTHING, options, START)
+    // A question needs a permit to read bodies.
+    if (volume === null || this.#input.action === 'query') return this.readWhole(NOTHING, options)
+    return this.#choose(load, NOTHING)
+  }
+
+  /** Reads the next page of a part. */
+  readMore(held: Held, listed: Listed, options: WholeChartOptions): Promise<Held> {
+    return this.#choose(this.#startLoad(held, options), held, listed)
+  }
+
+  /** Reads the whole account, which replaces all that was held. */
+  async readWhole(
+    { faults, requests }: Report,
+    options: WholeChartOptions,
+    start?: ChartCursor,
+  ): Promise<Held> {
+    const load = this.#startLoad({ ...NOTHING, faults, requests }, options)
+    const { resources } = await load.collect(load.reading.pages(start), this.#mergedInto)
+    return { resources, ...joined(load.reports), names: load.names, cited: load.cited, permits: [] }
+  }
+
+  /** Reads the descriptors of records whose names others need. */
+  async readNames(held: Held, records: string[], options: WholeChartOptions): Promise<Held> {
+    const load = this.#startLoad(held, { ...options, keep: (resource) => resource })
+    for (const record of records) load.names.set(record, undefined)
+    const ids = records.map((record) => fromHex(record))
+    const { missing, requests } = await load.collect(load.reading.named(ids, 'descriptor'))
+    const report = joined(load.reports)
+    if (missing.length > 0) return this.readWhole(report, options)
+    return { ...held, ...report, names: load.names, permits: [...held.permits, ...requests] }
+  }
+
+  /**
+   * Asks a node for the first volume with a record that the reader may open, and that has changed
+   * above a height. That costs no decision. Returns null if there is none, and undefined if the
+   * chart is short or the reader would be denied.
+   */
+  #findVolume(
+    { options }: Load,
+    changedAfter: number,
+    onAccounts?: WholeChartOptions['onAccounts'],
+  ): ReturnType<typeof nextVolume> {
+    const { client } = this.#shared
+    const part = this.#input.action === 'query' ? 'descriptor' : 'body'
+    const { args } = buildRequest(client, { ...requestOf(this.#input, { part }), changedAfter })
+    return nextVolume(client, args, undefined, signedOf(options), onAccounts)
+  }
+
+  /** Returns the function that asks the keeper, or undefined if the account must be read whole. */
+  async #prepareQuestions(load: Load): Promise<Ask | undefined> {
+    const { client, silent } = this.#shared
+    const { reading, options } = load
+    const signed = signedOf(options)
+    const leftMs = Number(this.#standing?.decision.until ?? 0) - client.nowMs()
+    // A random id opens no record, so the trail claims none, and no later change ends the permit.
+    const [keeper] = await Promise.all([
+      this.#keeper ?? orElse(findKeeper(client, this.subject, signed), undefined, options),
+      leftMs < PERMIT_LEFT_MS && load.collect(reading.named([client.random.bytes(32)], 'body')),
+    ])
+    if (keeper === undefined || (reading.decided && reading.hasOlder)) return undefined
+    this.#keeper = keeper
+    const permit = (this.#standing = reading.decided ?? this.#standing!)
+    const name = toHex(keeper.operatorKey)
+    return async (kind, question) => {
+      if (silent.has(name)) return undefined
+      const answer = await askKeeper(client, { permit, keeper, kind, question }, signed)
+      if (answer === undefined) silent.add(name)
+      // The keeper has seen the permit's block, so a true answer is not older.
+      const isFresh = answer?.proposal && answer.height >= permit.receipt.height
+      return isFresh ? answer : undefined
+    }
+  }
+
+  /** Whether no record of these permits has been closed since. One that has expired cannot tell. */
+  async #areInForce({ options }: Load, permits: readonly Uint8Array[]): Promise<boolean> {
+    const { client } = this.#shared
+    const check = (permit: Uint8Array): Promise<unknown> =>
+      client.callSigned('chart_records', { request: toHex(permit) }, signedOf(options))
+    return (await orElse(Promise.all(permits.map(check)), undefined, options)) !== undefined
+  }
+
+  /**
+   * Opens the records that the keeper names, with the next page of `listed`.
+   *
+   * After any change, all questions are repeated, because a correction can make an older result the
+   * latest. The second answers stand even if the chart changes again: they show it as it was during
+   * this load, and a patient on a live feed would otherwise never get the short way.
+   */
+  async #choose(load: Load, held: Held, listed?: Listed): Promise<Held> {
+    const { client } = this.#shared
+    const readWhole = (): Promise<Held> => this.readWhole(joined(load.reports), load.options)
+    const ask = await this.#prepareQuestions(load)
+    if (ask === undefined) return readWhole()
+    const askAnew = (earlier: Choice): Promise<Choice | undefined> =>
+      chooseAnew(ask, earlier, { nowMs: client.nowMs(), isMerged: this.merged.length > 1 })
+    const opened = new Map(held.resources.map((each) => [toHex(each.record), each]))
+    const permits = [...held.permits]
+    let choice = await (listed ? withPages(ask, held.choice!, listed) : askAnew(NO_CHOICE))
+    for (let attempt = 1; choice !== undefined; attempt++) {
+      const { records, height } = choice
+      const findLacking = (): Uint8Array[] =>
+        [...records].flatMap(([id, { record, version }]) =>
+          opened.get(id)?.version === version ? [] : [record],
+        )
+      const [page, isInForce] = await Promise.all([
+        load.collect(load.reading.named(findLacking(), 'body'), this.#mergedInto),
+        attempt > 1 || this.#areInForce(load, held.permits),
+      ])
+      if (page.missing.length > 0 || (load.reading.decided && load.reading.hasOlder)) break
+      for (const each of page.resources) opened.set(toHex(each.record), each)
+      permits.push(...page.requests)
+      const stands =
+        findLacking().length === 0 &&
+        isInForce &&
+        (attempt > 1 || (await orElse(this.#findVolume(load, height), false, load.options)) === null)
+      if (stands) {
+        const isKept = ([id]: readonly [string, unknown]): boolean => records.has(id)
+        return {
+          resources: [...records.keys()].map((id) => opened.get(id)!),
+          ...joined(load.reports),
+          // After a change, the names of records that are not held are read again.
+          names: attempt > 1 ? new Map([...load.names].filter(isKept)) : load.names,
+          cited: new Map([...load.cited].filter(isKept)),
+          choice,
+          permits,
+        }
+      }
+      choice = attempt < ATTEMPTS ? await askAnew(choice) : undefined
+    }
+    return readWhole()
+  }
+}

@@ -1,0 +1,47 @@
+/** Joins the pages of a reading, so that each record counts once, in its last version. */
+import { toHex } from '../../primitives/bytes.ts'
+import { fillNames, hasPlaceholders, type FindName } from './record-names.ts'
+import type { ChartContents, ChartResource, WholeChartOptions } from './types.ts'
+
+/** What a reading tells beside its resources. */
+export type Report = Omit<ChartContents, 'resources'>
+
+export function joined(reports: readonly Report[]): Report {
+  const faults = reports.flatMap((each) => each.faults)
+  return {
+    missing: reports.flatMap((each) => each.missing),
+    faults: [...new Map(faults.map((each) => [`${each.node} ${each.code}`, each])).values()],
+    requests: reports.flatMap((each) => each.requests),
+  }
+}
+
+/** Returns what `keep` makes of each resource, in no order, with other records' names filled in. */
+export async function collectPages(
+  pages: AsyncIterable<ChartContents>,
+  keep: WholeChartOptions['keep'] = (resource) => resource,
+  findName: FindName,
+): Promise<ChartContents> {
+  const keepWithNames = (resource: ChartResource): ChartResource => {
+    const kept = keep(resource)
+    if (!hasPlaceholders(resource.bytes)) return kept
+    return {
+      ...kept,
+      // The named record may be on a later page, and `keep` may have moved the content to a disk.
+      get bytes() {
+        const { bytes } = kept
+        return (bytes && fillNames(bytes, findName))!
+      },
+    }
+  }
+  const found = new Map<string, ChartResource>()
+  const reports: Report[] = []
+  for await (const { resources, ...report } of pages) {
+    // An earlier page may have had an older version of a record that is missing now.
+    for (const { record } of report.missing)
+      for (const section of [0, 1]) found.delete(`${toHex(record)} ${section}`)
+    for (const each of resources)
+      found.set(`${toHex(each.record)} ${each.section}`, keepWithNames(each))
+    reports.push(report)
+  }
+  return { resources: [...found.values()], ...joined(reports) }
+}
