@@ -68,10 +68,14 @@ function lackingNames(accounts: Accounts, account: AccountLoads, held: Held): st
   if (held.choice === undefined) return []
   // An id goes on the ledger, so it must not reach an account at another hospital.
   const merged = [...accounts]
-    .filter(([{ subject }]) => [account.subject, ...account.merged].some((id) => equalBytes(id, subject)))
+    .filter(([{ subject }]) =>
+      [account.subject, ...account.merged].some((id) => equalBytes(id, subject)),
+    )
     .map(([, each]) => each)
   const cited = new Set(merged.flatMap((each) => [...each.cited.values()].flat()))
-  return [...cited].filter((id) => !held.names.has(id) && !merged.some(({ names }) => names.get(id)))
+  return [...cited].filter(
+    (id) => !held.names.has(id) && !merged.some(({ names }) => names.get(id)),
+  )
 }
 
 class ChartInParts implements OpenedChart {

@@ -55,7 +55,11 @@ const NOTHING: Held = {
 }
 
 /** Returns `fallback` if the work fails, unless that is an abort or a bug. */
-const orElse = <T, F>(work: Promise<T>, fallback: F, { signal }: WholeChartOptions): Promise<T | F> =>
+const orElse = <T, F>(
+  work: Promise<T>,
+  fallback: F,
+  { signal }: WholeChartOptions,
+): Promise<T | F> =>
   work.catch((error: unknown) => {
     if (signal?.aborted === true || !(error instanceof SteleError)) throw error
     return fallback
@@ -70,7 +74,12 @@ class Load {
   readonly reports: Report[]
   readonly #findName: FindName
 
-  constructor({ client, findName }: Shared, input: ChartInput, options: WholeChartOptions, held: Held) {
+  constructor(
+    { client, findName }: Shared,
+    input: ChartInput,
+    options: WholeChartOptions,
+    held: Held,
+  ) {
     this.options = options
     this.names = new Map(held.names)
     this.cited = new Map(held.cited)
@@ -79,7 +88,10 @@ class Load {
     this.#findName = findName
   }
 
-  async collect(pages: AsyncIterable<ChartContents>, mergedInto?: Uint8Array): Promise<ChartContents> {
+  async collect(
+    pages: AsyncIterable<ChartContents>,
+    mergedInto?: Uint8Array,
+  ): Promise<ChartContents> {
     const { keep = (resource) => resource } = this.options
     const noteCited = (resource: ChartResource): ChartResource => {
       const { record, bytes } = resource
@@ -200,9 +212,9 @@ export class AccountLoads {
       if (silent.has(name)) return undefined
       const answer = await askKeeper(client, { permit, keeper, kind, question }, signed)
       if (answer === undefined) silent.add(name)
+      if (answer === undefined || !('height' in answer)) return undefined
       // The keeper has seen the permit's block, so a true answer is not older.
-      const isFresh = answer?.proposal && answer.height >= permit.receipt.height
-      return isFresh ? answer : undefined
+      return answer.height >= permit.receipt.height ? answer : undefined
     }
   }
 
@@ -247,7 +259,8 @@ export class AccountLoads {
       const stands =
         findLacking().length === 0 &&
         isInForce &&
-        (attempt > 1 || (await orElse(this.#findVolume(load, height), false, load.options)) === null)
+        (attempt > 1 ||
+          (await orElse(this.#findVolume(load, height), false, load.options)) === null)
       if (stands) {
         const isKept = ([id]: readonly [string, unknown]): boolean => records.has(id)
         return {

@@ -131,7 +131,10 @@ export class ChartReading {
     }
   }
 
-  async *#readAll(part: EntryPart, after: ChartCursor | null = null): AsyncGenerator<ChartResource[]> {
+  async *#readAll(
+    part: EntryPart,
+    after: ChartCursor | null = null,
+  ): AsyncGenerator<ChartResource[]> {
     yield* this.#readPacked({ part, after })
     const older = [...this.#olderRecords!.values()]
     if (older.length > 0)
@@ -172,7 +175,10 @@ export class ChartReading {
     if (older.length > 0) yield divertReports(await this.#readOlder(older))
   }
 
-  async *#readNamed(records: readonly Uint8Array[], part: EntryPart): AsyncGenerator<ChartResource[]> {
+  async *#readNamed(
+    records: readonly Uint8Array[],
+    part: EntryPart,
+  ): AsyncGenerator<ChartResource[]> {
     for (let at = 0; at < records.length; at += PAGE_LIMITS.entriesMax)
       yield* this.#readPacked({ part, records: records.slice(at, at + PAGE_LIMITS.entriesMax) })
   }

@@ -81,7 +81,10 @@ export async function withPages(
 }
 
 /** Asks again for the pages of a part, until they go back as far as before. */
-async function repeatPages(ask: Ask, { listed, pages, sinceMs }: Paged): Promise<Choice | undefined> {
+async function repeatPages(
+  ask: Ask,
+  { listed, pages, sinceMs }: Paged,
+): Promise<Choice | undefined> {
   let choice = await withPages(ask, NO_CHOICE, listed, pages)
   while (choice !== undefined && chosenSinceMs(choice, listed) > sinceMs)
     choice = await withPages(ask, choice, listed)

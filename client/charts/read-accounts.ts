@@ -23,7 +23,10 @@ export async function readAccounts<T>(
   const failed: MergedChart['failed'][number][] = []
   const added: AddedAccount[] = []
   const seen = new Set(accounts.map(({ subject }) => toHex(subject)))
-  async function read({ subject, account }: (typeof accounts)[number], via = subject): Promise<T[]> {
+  async function read(
+    { subject, account }: (typeof accounts)[number],
+    via = subject,
+  ): Promise<T[]> {
     const own = { ...options, ...(account && { account }) }
     const fail = (error: unknown): [] => {
       if (options.signal?.aborted === true || !(error instanceof SteleError)) throw error

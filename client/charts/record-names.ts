@@ -45,7 +45,9 @@ export const hasPlaceholders = (bytes: Uint8Array | undefined): boolean =>
 /** Lists the records whose names a stored resource lacks, by their ids in hex. */
 export const namedIn = (bytes: Uint8Array): string[] =>
   Array.from(
-    new TextDecoder().decode(bytes).matchAll(/urn:stele:name-of(?::|","valueString":")([0-9a-f]{64})/g),
+    new TextDecoder()
+      .decode(bytes)
+      .matchAll(/urn:stele:name-of(?::|","valueString":")([0-9a-f]{64})/g),
     ([, record]) => record!,
   )
 

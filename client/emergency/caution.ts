@@ -16,4 +16,8 @@ export const SUMMARY_CAUTION =
 export const OLDER_CAUTION =
   'Older (format 1) records open only with the full chart, even allergies, medication and code status.'
 
+/** Shown while a long chart has been read only in part. */
+export const HISTORY_CAUTION =
+  'This chart is long, so older history, such as past medicines and earlier doses, is left out until you load it or read the full chart.'
+
 export const MISSING_CAUTION = 'Some records could not be opened, and are missing here.'

@@ -189,7 +189,8 @@ export class SummaryRecords {
     for (const entry of permitted) {
       const parsed = chart.versions.get(versionKey(entry))
       if (parsed === undefined) return undefined
-      if (parsed && (types?.includes(textAt(parsed.json, 'resourceType')) ?? true)) entryOf.set(parsed, entry)
+      if (parsed && (types?.includes(textAt(parsed.json, 'resourceType')) ?? true))
+        entryOf.set(parsed, entry)
     }
     const among = [...entryOf.keys()]
     let choice = chart.choices.find((each) => answers(each, among, nowMs))

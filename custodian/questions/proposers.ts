@@ -87,15 +87,36 @@ const summary: Proposer<'summary'> = async ({ nowMs: readerMs, types }, parts) =
 
 const page: Proposer<'page'> = async (question, parts) => {
   const { subject, candidates, permitted } = parts
-  const found = await candidates.matches(subject, { type: null, codes: null, identifiers: null, names: null })
+  const found = await candidates.matches(subject, {
+    type: null,
+    codes: null,
+    identifiers: null,
+    names: null,
+  })
   if (found === undefined || (await hasPermittedLoss(found.log, parts))) return null
-  const open = new Set(await permitted(found.log, found.matches.map(({ entry }) => entry)))
-  const typed = await Promise.all((question.types ?? [null]).map((type) => candidates.matches(subject, { type, codes: null, identifiers: null, names: null })))
+  const open = new Set(
+    await permitted(
+      found.log,
+      found.matches.map(({ entry }) => entry),
+    ),
+  )
+  const typed = await Promise.all(
+    (question.types ?? [null]).map((type) =>
+      candidates.matches(subject, { type, codes: null, identifiers: null, names: null }),
+    ),
+  )
   const before = question.beforeMs === null ? Infinity : Number(question.beforeMs)
-  const all = typed.flatMap((each) => each!.matches).filter(({ entry, timeMs }) => open.has(entry) && (timeMs === undefined ? before === Infinity : timeMs < before))
+  const all = typed
+    .flatMap((each) => each!.matches)
+    .filter(
+      ({ entry, timeMs }) =>
+        open.has(entry) && (timeMs === undefined ? before === Infinity : timeMs < before),
+    )
   const times = all.flatMap(({ timeMs }) => timeMs ?? []).sort((a, b) => b - a)
   const since = times[question.count - 1] ?? -Infinity
-  const chosen = [...new Set(all.filter(({ timeMs = Infinity }) => timeMs >= since).map(({ entry }) => entry))].map((entry) => ({ record: recordIdOf({ subject }, entry), version: entry.version }))
+  const chosen = [
+    ...new Set(all.filter(({ timeMs = Infinity }) => timeMs >= since).map(({ entry }) => entry)),
+  ].map((entry) => ({ record: recordIdOf({ subject }, entry), version: entry.version }))
   return { chosen, sinceMs: times.some((ms) => ms < since) ? String(since) : null }
 }
 

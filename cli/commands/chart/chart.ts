@@ -53,6 +53,9 @@ interface ChartCommandOptions extends AnonymousFlags {
   readonly wait?: number
 }
 
+/** A terminal is told of progress after each so many records. */
+const PROGRESS_RECORDS = 2_000
+
 const HELP = `
 Examples:
   stele chart ana --as rao --reason follow-up --type Observation --latest
@@ -204,6 +207,8 @@ async function run(words: string[], options: ChartCommandOptions, command: Comma
     const opened: ChartResource[] = []
     const keep = (each: ChartResource): ChartResource => {
       opened.push(spool.keep(each))
+      if (process.stderr.isTTY && opened.length % PROGRESS_RECORDS === 0)
+        say(`read ${opened.length} records so far`)
       return opened.at(-1)!
     }
     const chart = await readMergedChart(

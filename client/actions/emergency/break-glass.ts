@@ -1,28 +1,12 @@
 /** Break-glass for a clinician: the emergency summary, then the rest (docs/clinicians/emergency.md). */
-import { equalBytes, toHex } from '../../../primitives/bytes.ts'
-import { SteleError } from '../../../primitives/error.ts'
-import { DETAILS_LIMITS } from '../../../privacy/audit-details.ts'
-import { checkFilter } from '../../charts/filter.ts'
-import type { ChartFilter } from '../../charts/filter.ts'
-import type { ChartInput, ChartOptions, ChartResource } from '../../charts/types.ts'
+import { isNarrowed, type ChartFilter } from '../../charts/filter.ts'
+import type { ChartInput, ChartOptions, WholeChartOptions } from '../../charts/types.ts'
 import type { Client } from '../../create-client.ts'
-import { CARD_ACCOUNTS_MAX } from '../../emergency/card.ts'
-import {
-  EMERGENCY_CAUTION,
-  MEDICINES_CAUTION,
-  MISSING_CAUTION,
-  OLDER_CAUTION,
-  SUMMARY_CAUTION,
-} from '../../emergency/caution.ts'
-import { catchUp, firstStep, secondStep } from '../../emergency/declaration.ts'
-import type { Declaration } from '../../emergency/declaration.ts'
-import { identityConflictOf } from '../../emergency/identity-conflict.ts'
+import { firstStep, secondStep, type Declaration } from '../../emergency/declaration.ts'
+import { EmergencyReading } from '../../emergency/emergency-reading.ts'
 import type { IdentityConflict } from '../../emergency/identity-conflict.ts'
-import { invalidCall } from '../../invalid.ts'
-import { mergedAccounts } from '../on-demand.ts'
-import { readMergedChart } from '../read-chart.ts'
-import type { AddedAccount, MergedChart } from '../read-chart.ts'
-import { checkAuditors } from '../request-access.ts'
+import type { OpenedChart } from '../open-chart.ts'
+import type { MergedChart } from '../read-chart.ts'
 
 export interface BreakGlassInput extends ChartFilter, Pick<ChartInput, 'details' | 'auditors'> {
   /** The accounts of one patient, for example from `parseEmergencyCard`. */
@@ -47,124 +31,45 @@ export interface BreakGlassOptions extends Omit<ChartOptions, 'onOlderAtSecondSt
  * a retry is safe. `details.reason` must not be empty. Check `identityConflict`, `failed` and
  * `missing`. Only if no account could be read, it throws as `readChart`, or `CLIENT_TX_FAILED` for
  * the declaration.
+ *
+ * Of a long chart it opens only what the current entries rest on, if the keeper answers. The caution
+ * then says so. With a filter, it searches all records of the first step.
  */
-export function breakGlass(
+export async function breakGlass(
   client: Client,
   input: BreakGlassInput,
   options: BreakGlassOptions = {},
 ): Promise<EmergencyChart> {
-  return readAfter(firstStep, client, input, options)
+  const reading = await EmergencyReading.after(firstStep, client, input, options)
+  return isNarrowed(input) || reading.isAnyFull ? reading.readAll() : (await reading.open()).chart
 }
 
 /**
  * The second step: reads the rest of the chart too, and notifies everyone again. It is safe to
  * repeat. Throws as `breakGlass`, and `CLIENT_NO_EMERGENCY` without the first step.
  */
-export function extendBreakGlass(
+export async function extendBreakGlass(
   client: Client,
   input: BreakGlassInput,
   options: BreakGlassOptions = {},
 ): Promise<EmergencyChart> {
-  return readAfter(secondStep, client, input, options)
+  return (await EmergencyReading.after(secondStep, client, input, options)).readAll()
 }
 
-/** A declaration cannot be taken back, so all input is checked before it. */
-function checkInput(input: BreakGlassInput): void {
-  const { subjects, details } = input
-  const fits = subjects.length > 0 && subjects.length <= CARD_ACCOUNTS_MAX
-  if (!fits || subjects.some(({ length }) => length !== 32))
-    throw invalidCall('subjects', `must be 1 to ${CARD_ACCOUNTS_MAX} account ids`)
-  for (const field of ['who', 'device', 'reason'] as const) {
-    const text = details[field]
-    const max = DETAILS_LIMITS[`${field}Max`]
-    if (typeof text !== 'string' || text.length > max || /\p{Cs}/u.test(text))
-      throw invalidCall(`details.${field}`, `must be text of at most ${max} characters`)
-  }
-  if (!/[\p{L}\p{N}]/u.test(details.reason))
-    throw invalidCall('details.reason', 'must state why this is an emergency')
-  checkFilter(input)
-  checkAuditors(input)
+export interface OpenBreakGlassInput extends Omit<BreakGlassInput, keyof ChartFilter> {
+  /** `summary` is the step of `breakGlass`, and `full` that of `extendBreakGlass`. */
+  readonly step: 'summary' | 'full'
 }
 
-/** A care plan is in the summary only for its code status, so the rest waits for the second step. */
-async function trimCarePlans(
-  resources: MergedChart['resources'],
-  emergencies: readonly Declaration[],
-): Promise<MergedChart['resources']> {
-  const isDue = ({ subject, descriptor }: ChartResource): boolean =>
-    descriptor.resourceType === 'CarePlan' &&
-    !emergencies.some((each) => each.full && equalBytes(each.subject, subject))
-  if (!resources.some(isDue)) return resources
-  const { withOnlyCodeStatus } = await import('../../emergency/care-plans.ts')
-  return resources.map((each) => (isDue(each) ? withOnlyCodeStatus(each) : each))
-}
-
-async function readAfter(
-  step: typeof firstStep,
+/**
+ * Takes a step of break-glass, and opens the chart as `openChart` does. Each load gets only what the
+ * step allows, and renews `caution` and `identityConflict`. Throws as the step's own function.
+ */
+export async function openBreakGlass(
   client: Client,
-  input: BreakGlassInput,
-  { onDeclared, ...options }: BreakGlassOptions,
-): Promise<EmergencyChart> {
-  checkInput(input)
-  const { subjects, ...asked } = input
-  await catchUp(client, options)
-  const failed: MergedChart['failed'][number][] = []
-  const distinct = new Map(subjects.map((subject) => [toHex(subject), subject]))
-  const attempt = <T>(subject: Uint8Array, work: Promise<T>): Promise<T | undefined> =>
-    work.catch((error: unknown) => {
-      if (options.signal?.aborted === true || !(error instanceof SteleError)) throw error
-      return void failed.push({ subject, error })
-    })
-  const results = await Promise.all(
-    [...distinct.values()].map((subject) => attempt(subject, step(client, subject, options))),
-  )
-  // A node names merged accounts only to a clinician who has declared.
-  const added: AddedAccount[] = []
-  for (const { subject: via } of results.filter((each) => each !== undefined)) {
-    const merged = await attempt(via, mergedAccounts(client, via, { ...options, purpose: 'BTG' }))
-    for (const subject of merged?.accounts.filter((id) => !distinct.has(toHex(id))) ?? []) {
-      distinct.set(toHex(subject), subject)
-      added.push({ subject, via })
-      // The merge may have come after the first step.
-      const declared = await attempt(subject, firstStep(client, subject, options))
-      const isDone = declared === undefined || step === firstStep
-      results.push(isDone ? declared : await attempt(subject, step(client, subject, options)))
-    }
-  }
-  const emergencies = results.filter((each) => each !== undefined)
-  if (emergencies.length === 0) throw failed[0]!.error
-  for (const each of emergencies) onDeclared?.(each)
-  const accounts = emergencies.map(({ subject }) => ({ subject }))
-  const use = { action: 'read', purpose: 'BTG', capacity: 'emergency' } as const
-  let hasOlder = false
-  const chart = await readMergedChart(
-    client,
-    { ...asked, ...use, accounts },
-    { partial: true, ...options, onOlderAtSecondStep: () => (hasOlder = true) },
-  )
-  const isFull = emergencies.every(({ full }) => full)
-  const later = isFull ? [] : [SUMMARY_CAUTION, hasOlder && OLDER_CAUTION]
-  const identityConflict = identityConflictOf(chart.resources)
-  const gap = chart.missing.length > 0 && MISSING_CAUTION
-  const caution = [
-    identityConflict?.warning,
-    gap,
-    !isFull && MEDICINES_CAUTION,
-    EMERGENCY_CAUTION,
-    ...later,
-  ]
-    .filter(Boolean)
-    .join(' ')
-  for (const each of chart.failed)
-    if (!failed.some(({ subject }) => equalBytes(subject, each.subject))) failed.push(each)
-  added.push(...(chart.added ?? []).filter(({ subject }) => !distinct.has(toHex(subject))))
-  return {
-    ...chart,
-    resources: await trimCarePlans(chart.resources, emergencies),
-    failed,
-    ...(added.length > 0 && { added }),
-    emergencies,
-    caution,
-    identityConflict,
-  }
+  { step, ...input }: OpenBreakGlassInput,
+  options: BreakGlassOptions & Pick<WholeChartOptions, 'keep'> = {},
+): Promise<OpenedChart<EmergencyChart>> {
+  const declare = step === 'full' ? secondStep : firstStep
+  return (await EmergencyReading.after(declare, client, input, options)).open()
 }
