@@ -1,6 +1,6 @@
 /** Opens what a chart's summary needs, and loads the rest when it is asked for (ADR 0182). */
 import { equalBytes } from '../../primitives/bytes.ts'
-import { errorCode, type SteleError } from '../../primitives/error.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
 import { AccountLoads, type Held, type Shared } from '../charts/account-loads.ts'
 import { newestFirst } from '../charts/chart-reading.ts'
 import { joined } from '../charts/collect-pages.ts'
@@ -82,6 +82,7 @@ class ChartInParts implements OpenedChart {
   chart: MergedChart = { resources: [], missing: [], faults: [], requests: [], failed: [] }
   #accounts: Accounts = new Map()
   #lastLoad: Promise<unknown> = Promise.resolve()
+  #isOpening = true
 
   get isWhole(): boolean {
     return [...this.#accounts.values()].every(({ choice }) => choice === undefined)
@@ -111,6 +112,7 @@ class ChartInParts implements OpenedChart {
     this.#accounts = new Map(found)
     this.chart = { ...this.chart, ...outcome }
     await this.#load((_, held) => held, options)
+    this.#isOpening = false
   }
 
   async loadMore(part: ChartPart, options: WholeChartOptions = {}): Promise<void> {
@@ -175,9 +177,14 @@ class ChartInParts implements OpenedChart {
         next.set(account, await step(account, held))
       } catch (error) {
         next.delete(account)
-        if (errorCode(error) !== 'CLIENT_ACCESS_DENIED') return void errors.push(error)
+        // At the opening, one hospital's failure must not hide the others.
+        const endsAccount = this.#isOpening || errorCode(error) === 'CLIENT_ACCESS_DENIED'
+        if (!endsAccount || !(error instanceof SteleError)) {
+          errors.push(error)
+          return
+        }
         const { subject } = account
-        const failed = [...this.chart.failed, { subject, error: error as SteleError }]
+        const failed = [...this.chart.failed, { subject, error }]
         this.chart = { ...this.chart, failed }
         this.forget(subject)
         if (this.#accounts.size === 0) errors.push(error)

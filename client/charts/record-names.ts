@@ -20,6 +20,8 @@ export type FindName = (record: string) => string | undefined
 const NARRATIVE = /"div"\s*:\s*"[^"\\]*(?:\\.[^"\\]*)*/g
 const IN_REFERENCE =
   /"_display"(\s*:\s*)\{"extension":\[\{"url":"urn:stele:name-of","valueString":"(\w{64})"\}\]\}/g
+/** The id in either kind of placeholder. Zeros stand for an unknown record. */
+const KNOWN_ID = /urn:stele:name-of(?::|","valueString":")(?!0{64})([\da-f]{64})/g
 
 export const nameInDescriptor = ({ title, codes, resourceType }: Descriptor): string | undefined =>
   title ?? codes[0]?.code ?? resourceType
@@ -44,12 +46,7 @@ export const hasPlaceholders = (bytes: Uint8Array | undefined): boolean =>
 
 /** Lists the records whose names a stored resource lacks, by their ids in hex. */
 export const namedIn = (bytes: Uint8Array): string[] =>
-  Array.from(
-    new TextDecoder()
-      .decode(bytes)
-      .matchAll(/urn:stele:name-of(?::|","valueString":")([0-9a-f]{64})/g),
-    ([, record]) => record!,
-  )
+  Array.from(new TextDecoder().decode(bytes).matchAll(KNOWN_ID), ([, record]) => record!)
 
 /** Returns a stored resource with its placeholders filled in. No other byte changes. */
 export function fillNames(bytes: Uint8Array, findName: FindName): Uint8Array {

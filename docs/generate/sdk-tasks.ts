@@ -59,12 +59,13 @@ export const TASKS: readonly Task[] = [
   {
     title: 'Read and search',
     files:
-      /^client\/(charts|search|health-links)\/|actions\/(read-(chart|record)|request-|search|list-records|get-chart|find-institutions|.*aggregate)|copies/,
+      /^client\/(charts|search|health-links)\/|actions\/(read-(chart|record)|open-chart|request-|search|list-records|get-chart|find-institutions|.*aggregate)|copies/,
     everyday: {
       listPatients: 'Lists the patients who share with the signing clinician, with their accounts.',
       readChart: 'Reads and decrypts the permitted records of one account. Check `missing`.',
       readMergedChart:
         "Reads a patient's accounts at several hospitals. Check `missing` and `failed`.",
+      openChart: "Opens what a chart's summary needs, and loads the rest on request.",
       chartBundle: 'Turns a chart into the bytes of a FHIR Bundle.',
       search: 'Searches the encrypted index for records that the signer may read.',
       watchChart: 'Reports changes to a chart. It needs `webSocket`.',

@@ -61,6 +61,7 @@ const GROUPS = [
     'fhir-read/fhir-joins',
     'fhir-read/read-sessions',
     'fhir-read/merged',
+    'fhir-read/open-chart',
     'fhir-read/hospitals',
     'fhir-read/ihe',
     'auth/people',
