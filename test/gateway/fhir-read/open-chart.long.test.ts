@@ -105,7 +105,10 @@ await t.test('pages lose nothing, and neither does an abort', LONG, async (t) =>
       const sinceMs = opened.loadedSinceMs(RESULTS)
       const due = results.filter(({ descriptor }) => Date.parse(descriptor.date) >= sinceMs)
       const held = idsOf(opened.chart)
-      t.same(idsOf({ resources: due }).filter((id) => !held.includes(id)), [])
+      t.same(
+        idsOf({ resources: due }).filter((id) => !held.includes(id)),
+        [],
+      )
       assertPartOf(opened.chart, whole)
     }
     return { opened, pages }
@@ -162,7 +165,12 @@ await t.test('a change after the answer counts, also on a live feed', LONG, asyn
 
 await t.test('break-glass takes the short way, and says so', LONG, async (t) => {
   const detail = { code: { text: 'Do not resuscitate' }, status: 'in-progress' }
-  const plan = { resourceType: 'CarePlan', status: 'active', intent: 'plan', subject: far.reference }
+  const plan = {
+    resourceType: 'CarePlan',
+    status: 'active',
+    intent: 'plan',
+    subject: far.reference,
+  }
   await far.add({ ...plan, note: [{ text: 'Private note' }], activity: [{ detail }] })
   const { client } = await enrolPhysician(net, 1)
   const input = { subjects: [near.subject, far.subject], details }
@@ -175,7 +183,9 @@ await t.test('break-glass takes the short way, and says so', LONG, async (t) => 
     kept.push(resource)
     return resource
   }
-  const open = async (step) => ({ opened: await openBreakGlass(client, { ...input, step }, { keep }) })
+  const open = async (step) => ({
+    opened: await openBreakGlass(client, { ...input, step }, { keep }),
+  })
   const { opened } = await shortly(() => open('summary'))
   const first = opened.chart
   await opened.loadMore({ types: ['CarePlan', 'Observation'] }, { keep })
