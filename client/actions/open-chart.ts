@@ -1,11 +1,12 @@
 /** Opens what a chart's summary needs, and loads the rest when it is asked for (ADR 0182). */
 import { equalBytes } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
-import { AccountLoads, type Held, type Shared } from '../charts/account-loads.ts'
+import { AccountLoads } from '../charts/account-loads.ts'
 import { newestFirst } from '../charts/chart-reading.ts'
 import { joined } from '../charts/collect-pages.ts'
 import { checkFilter, type ChartFilter } from '../charts/filter.ts'
 import { chosenSinceMs, type Listed } from '../charts/keeper-choice.ts'
+import type { Held, Shared } from '../charts/load.ts'
 import { readAccounts } from '../charts/read-accounts.ts'
 import type { ChartResource, WholeChartOptions } from '../charts/types.ts'
 import type { Client } from '../create-client.ts'

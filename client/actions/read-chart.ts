@@ -1,13 +1,13 @@
 /** Reads everything that a reader may see of a chart (docs/clinicians/charts.md). */
-import type { SteleError } from '../../primitives/error.ts'
-import type { Account } from '../account.ts'
 import { ChartReading, newestFirst } from '../charts/chart-reading.ts'
 import { collectPages, joined } from '../charts/collect-pages.ts'
 import { applyFilter, checkFilter } from '../charts/filter.ts'
 import { readAccounts } from '../charts/read-accounts.ts'
 import type { ChartContents, ChartInput, ChartOptions } from '../charts/types.ts'
-import type { WholeChartOptions } from '../charts/types.ts'
+import type { MergedChart, MergedChartInput, WholeChartOptions } from '../charts/types.ts'
 import type { Client } from '../create-client.ts'
+
+export type { AddedAccount, MergedChart, MergedChartInput } from '../charts/types.ts'
 
 /**
  * Reads the chart of one account page by page, in no order. The next decision is requested only
@@ -48,23 +48,6 @@ async function readWithNames(
   const pages = new ChartReading(client, input, options, names).pages()
   const chart = await collectPages(pages, keep, (record) => names.get(record))
   return { ...chart, resources: newestFirst(applyFilter(chart.resources, input)) }
-}
-
-export interface MergedChartInput extends Omit<ChartInput, 'subject'> {
-  /** The accounts of one person. A patient reads each of their own as that `account`. */
-  readonly accounts: readonly { readonly subject: Uint8Array; readonly account?: Account }[]
-}
-
-/** An account that was not asked for, and that its hospital has merged with the account `via`. */
-export interface AddedAccount {
-  readonly subject: Uint8Array
-  readonly via: Uint8Array
-}
-
-export interface MergedChart extends ChartContents {
-  readonly added?: readonly AddedAccount[]
-  /** The accounts that could not be read. If this is not empty, the chart is incomplete. */
-  readonly failed: readonly { readonly subject: Uint8Array; readonly error: SteleError }[]
 }
 
 /**

@@ -6,53 +6,22 @@
  */
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
-import type { Client } from '../create-client.ts'
 import { buildRequest, START } from '../packs/decide-chart.ts'
 import { nextVolume } from '../packs/next-volume.ts'
 import type { ChartCursor, ChartDecision } from '../packs/request-types.ts'
 import { askKeeper, findKeeper, type Keeper } from './ask-keeper.ts'
-import { ChartReading, requestOf } from './chart-reading.ts'
-import { collectPages, joined, type Report } from './collect-pages.ts'
+import { requestOf } from './chart-reading.ts'
+import { joined, type Report } from './collect-pages.ts'
 import { chooseAnew, NO_CHOICE, withPages } from './keeper-choice.ts'
 import type { Ask, Choice, Listed } from './keeper-choice.ts'
-import { hasPlaceholders, namedIn, type FindName } from './record-names.ts'
+import { Load, NOTHING, type Held, type Shared } from './load.ts'
 import { signedOf } from './sources.ts'
-import type { ChartContents, ChartInput, ChartResource, WholeChartOptions } from './types.ts'
+import type { ChartInput, WholeChartOptions } from './types.ts'
 
 /** A chart is read whole if the named records fail to open in their versions so many times. */
 const ATTEMPTS = 3
 /** A permit that ends sooner than this is not used for further questions. */
 const PERMIT_LEFT_MS = 15_000
-
-/** What has been read of an account. */
-export interface Held extends ChartContents {
-  /** By record id in hex. A record that was asked for and did not open has no name. */
-  readonly names: ReadonlyMap<string, string | undefined>
-  /** For each record with placeholders: the records whose names it needs. */
-  readonly cited: ReadonlyMap<string, readonly string[]>
-  /** Absent once the account has been read whole. */
-  readonly choice?: Choice
-  /** The requests that opened the records. Each holds until one of its records is closed. */
-  readonly permits: readonly Uint8Array[]
-}
-
-/** What the accounts of one opened chart share. */
-export interface Shared {
-  readonly client: Client
-  readonly findName: FindName
-  /** The operator keys, in hex, of the keepers that did not answer. They are not asked again. */
-  readonly silent: Set<string>
-}
-
-const NOTHING: Held = {
-  resources: [],
-  missing: [],
-  faults: [],
-  requests: [],
-  names: new Map(),
-  cited: new Map(),
-  permits: [],
-}
 
 /** Returns `fallback` if the work fails, unless that is an abort or a bug. */
 const orElse = <T, F>(
@@ -64,45 +33,6 @@ const orElse = <T, F>(
     if (signal?.aborted === true || !(error instanceof SteleError)) throw error
     return fallback
   })
-
-/** One load's reading, and all that it has opened beside what was held before. */
-class Load {
-  readonly reading: ChartReading
-  readonly options: WholeChartOptions
-  readonly names: Map<string, string | undefined>
-  readonly cited: Map<string, readonly string[]>
-  readonly reports: Report[]
-  readonly #findName: FindName
-
-  constructor(
-    { client, findName }: Shared,
-    input: ChartInput,
-    options: WholeChartOptions,
-    held: Held,
-  ) {
-    this.options = options
-    this.names = new Map(held.names)
-    this.cited = new Map(held.cited)
-    this.reports = [held]
-    this.reading = new ChartReading(client, input, options, this.names)
-    this.#findName = findName
-  }
-
-  async collect(
-    pages: AsyncIterable<ChartContents>,
-    mergedInto?: Uint8Array,
-  ): Promise<ChartContents> {
-    const { keep = (resource) => resource } = this.options
-    const noteCited = (resource: ChartResource): ChartResource => {
-      const { record, bytes } = resource
-      if (hasPlaceholders(bytes)) this.cited.set(toHex(record), namedIn(bytes!))
-      return keep(mergedInto ? { mergedInto, ...resource } : resource)
-    }
-    const contents = await collectPages(pages, noteCited, this.#findName)
-    this.reports.push(contents)
-    return contents
-  }
-}
 
 export class AccountLoads {
   readonly subject: Uint8Array

@@ -2,10 +2,9 @@
 import { toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { mergedAccounts } from '../actions/on-demand.ts'
-import type { AddedAccount, MergedChart, MergedChartInput } from '../actions/read-chart.ts'
 import type { Client } from '../create-client.ts'
 import { invalidCall } from '../invalid.ts'
-import type { WholeChartOptions } from './types.ts'
+import type { AddedAccount, MergedChart, MergedChartInput, WholeChartOptions } from './types.ts'
 
 /**
  * Returns what `readOne` makes of each account. Its options name the reading account, and have the

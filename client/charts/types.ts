@@ -1,4 +1,6 @@
 /** What a reader asks of a chart, and what it gets. */
+import type { SteleError } from '../../primitives/error.ts'
+import type { Account } from '../account.ts'
 import type { ChartRequestInput } from '../packs/request-types.ts'
 import type { SendOptions } from '../actions/send-transaction.ts'
 import type { WaitOptions } from '../actions/wait-for-receipt.ts'
@@ -94,4 +96,21 @@ export interface ChartContents {
   readonly faults: readonly ShareFault[]
   /** The chart decisions, which are in the patient's audit trail. */
   readonly requests: readonly Uint8Array[]
+}
+
+export interface MergedChartInput extends Omit<ChartInput, 'subject'> {
+  /** The accounts of one person. A patient reads each of their own as that `account`. */
+  readonly accounts: readonly { readonly subject: Uint8Array; readonly account?: Account }[]
+}
+
+/** An account that was not asked for, and that its hospital has merged with the account `via`. */
+export interface AddedAccount {
+  readonly subject: Uint8Array
+  readonly via: Uint8Array
+}
+
+export interface MergedChart extends ChartContents {
+  readonly added?: readonly AddedAccount[]
+  /** The accounts that could not be read. If this is not empty, the chart is incomplete. */
+  readonly failed: readonly { readonly subject: Uint8Array; readonly error: SteleError }[]
 }

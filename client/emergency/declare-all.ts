@@ -2,7 +2,6 @@
 import { toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { DETAILS_LIMITS } from '../../privacy/audit-details.ts'
-import type { BreakGlassInput, BreakGlassOptions } from '../actions/emergency/break-glass.ts'
 import { mergedAccounts } from '../actions/on-demand.ts'
 import type { AddedAccount, MergedChart } from '../actions/read-chart.ts'
 import { checkAuditors } from '../actions/request-access.ts'
@@ -11,6 +10,7 @@ import type { Client } from '../create-client.ts'
 import { invalidCall } from '../invalid.ts'
 import { CARD_ACCOUNTS_MAX } from './card.ts'
 import { catchUp, firstStep, type Declaration } from './declaration.ts'
+import type { BreakGlassInput, BreakGlassOptions } from './types.ts'
 
 export interface Declared extends Required<Pick<MergedChart, 'failed' | 'added'>> {
   readonly emergencies: readonly Declaration[]

@@ -1,7 +1,5 @@
 /** Reads a patient's accounts after a step of break-glass, and adds the cautions to what was read. */
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
-import type { BreakGlassInput, BreakGlassOptions } from '../actions/emergency/break-glass.ts'
-import type { EmergencyChart } from '../actions/emergency/break-glass.ts'
 import { openChart, type OpenedChart } from '../actions/open-chart.ts'
 import { readMergedChart, type MergedChart, type MergedChartInput } from '../actions/read-chart.ts'
 import type { ChartResource, WholeChartOptions } from '../charts/types.ts'
@@ -11,6 +9,7 @@ import { MISSING_CAUTION, OLDER_CAUTION, SUMMARY_CAUTION } from './caution.ts'
 import type { firstStep } from './declaration.ts'
 import { declareAll, type Declared } from './declare-all.ts'
 import { identityConflictOf } from './identity-conflict.ts'
+import type { BreakGlassInput, BreakGlassOptions, EmergencyChart } from './types.ts'
 
 const USE = { action: 'read', purpose: 'BTG', capacity: 'emergency' } as const
 

@@ -1,30 +1,13 @@
 /** Break-glass for a clinician: the emergency summary, then the rest (docs/clinicians/emergency.md). */
 import { isNarrowed, type ChartFilter } from '../../charts/filter.ts'
-import type { ChartInput, ChartOptions, WholeChartOptions } from '../../charts/types.ts'
+import type { WholeChartOptions } from '../../charts/types.ts'
 import type { Client } from '../../create-client.ts'
-import { firstStep, secondStep, type Declaration } from '../../emergency/declaration.ts'
+import { firstStep, secondStep } from '../../emergency/declaration.ts'
 import { EmergencyReading } from '../../emergency/emergency-reading.ts'
-import type { IdentityConflict } from '../../emergency/identity-conflict.ts'
+import type { BreakGlassInput, BreakGlassOptions, EmergencyChart } from '../../emergency/types.ts'
 import type { OpenedChart } from '../open-chart.ts'
-import type { MergedChart } from '../read-chart.ts'
 
-export interface BreakGlassInput extends ChartFilter, Pick<ChartInput, 'details' | 'auditors'> {
-  /** The accounts of one patient, for example from `parseEmergencyCard`. */
-  readonly subjects: readonly Uint8Array[]
-}
-
-export interface EmergencyChart extends MergedChart {
-  readonly emergencies: readonly Declaration[]
-  /** Show this with the resources, also when there are none. It starts with a conflict's warning. */
-  readonly caution: string
-  /** If set, the accounts may be of different people: show `resources` apart, by `subject`. */
-  readonly identityConflict: IdentityConflict | null
-}
-
-export interface BreakGlassOptions extends Omit<ChartOptions, 'onOlderAtSecondStep'> {
-  /** Called before the reading, which may still be denied. */
-  readonly onDeclared?: (emergency: Declaration) => void
-}
+export type { BreakGlassInput, BreakGlassOptions, EmergencyChart }
 
 /**
  * Declares an emergency at each account and reads the summary. An open emergency is used again, so

@@ -42,7 +42,8 @@ const readWhole = (input = both) => stele.readMergedChart(doctor.client, input)
 await t.test('a short chart costs what reading it whole does', LONG, async (t) => {
   const patient = await newPatient(2, null)
   await patient.add(...range(10).map((n) => patient.result(n)))
-  const [opening, reading] = [counting(doctor.client), counting(doctor.client)]
+  const opening = counting(doctor.client)
+  const reading = counting(doctor.client)
   const opened = await openChart(opening.client, inputFor(patient))
   const whole = await stele.readMergedChart(reading.client, inputFor(patient))
   await opened.loadMore(RESULTS)
