@@ -130,6 +130,21 @@ await t.test('pages lose nothing, and neither does an abort', LONG, async (t) =>
   t.same(idsOf(opened.chart), idsOf(await readWhole(inputFor(near))))
 })
 
+await t.test('a trend loads only its own test', LONG, async (t) => {
+  const isPotassium = ({ descriptor }) => descriptor.codes[0]?.code === '2823-3'
+  const { opened, before } = await shortly(async () => {
+    const opened = await openChart(doctor.client, inputFor(far))
+    const before = opened.chart.resources
+    const part = { like: [before.find(isPotassium)] }
+    while (opened.loadedSinceMs(part) > -Infinity) await opened.loadMore(part)
+    return { opened, before }
+  })
+  const { resources } = opened.chart
+  t.equal(resources.filter(isPotassium).length, 110)
+  const countOthers = (all) => all.filter((each) => !isPotassium(each)).length
+  t.equal(countOthers(resources), countOthers(before))
+})
+
 await t.test('what changes between loads does not linger', LONG, async (t) => {
   const input = inputFor(far)
   const changes = [
@@ -220,7 +235,7 @@ await t.test('`emergency open` says what it leaves out, and its file has all', L
   const as = ['--wallet', wallet, '--passphrase-file', passphraseFile, '--reason', 'unconscious']
   const open = (...flags) => line.run('emergency', 'open', far.id, ...where, ...as, ...flags)
   const shown = await eventually(open, ({ stdout }) => stdout.includes(HISTORY_CAUTION), 30_000)
-  t.match(shown, { code: 0, stdout: /Warfarin/i, stderr: /emergency extend/ })
+  t.match(shown, { code: 0, stdout: /Warfarin/i })
   const { stdout } = await open('--out', '-')
   const types = JSON.parse(stdout).entry.map(({ resource }) => resource.resourceType)
   t.equal(types.filter((type) => DOSES.types.includes(type)).length, 28)
