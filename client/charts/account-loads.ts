@@ -169,7 +169,7 @@ export class AccountLoads {
     const ask = await this.#prepareQuestions(load)
     if (ask === undefined) return readWhole()
     const askAnew = (earlier: Choice): Promise<Choice | undefined> =>
-      chooseAnew(ask, earlier, { nowMs: client.nowMs(), isMerged: this.merged.length > 1 })
+      chooseAnew(ask, earlier, client.nowMs())
     const opened = new Map(held.resources.map((each) => [toHex(each.record), each]))
     const permits = [...held.permits]
     let choice = await (listed ? withPages(ask, held.choice!, listed) : askAnew(NO_CHOICE))

@@ -98,7 +98,7 @@ async function repeatPages(
 export async function chooseAnew(
   ask: Ask,
   earlier: Choice,
-  { nowMs, isMerged }: { readonly nowMs: number; readonly isMerged: boolean },
+  nowMs: number,
 ): Promise<Choice | undefined> {
   const parts: Choice[] = []
   let isDeclined = false
@@ -112,7 +112,5 @@ export async function chooseAnew(
   const answer = await ask('summary', { nowMs: BigInt(Math.floor(nowMs)), types: null })
   // Only a listing tells an empty summary from a chart of which the reader sees nothing.
   if (answer === undefined || answer.proposal.chosen.length === 0) return undefined
-  // References cross between merged accounts, but a keeper chooses within one.
-  if (isMerged && answer.proposal.citesOthers) return undefined
   return union(choiceOf(answer.proposal.chosen, answer.height), ...parts)
 }

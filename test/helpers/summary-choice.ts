@@ -7,7 +7,7 @@ import { summarize } from '../../clinical/summary/summarize.ts'
 import { MemoryChart } from './worlds/memory-chart.ts'
 
 /** Lists the current lines without their history, the conflicts, and the IPS without its random ids. */
-function shownOf(entries: readonly Entry[], nowMs: number): string[] {
+export function shownOf(entries: readonly Entry[], nowMs: number): string[] {
   const { past: _, conflicts, ...lists } = summarize(entries, { nowMs })
   const ips = ipsOf(entries, { nowMs })
   const prefix = ips['identifier'].value.slice(0, -6).replace('urn:uuid:', '')

@@ -6,8 +6,7 @@ import type { EmergencyChart } from '../../../client/actions/emergency/break-gla
 import { chartBundle } from '../../../client/charts/bundle.ts'
 import type { Client } from '../../../client/create-client.ts'
 import { parseEmergencyCard } from '../../../client/emergency/card.ts'
-import { firstStep, type Declaration } from '../../../client/emergency/declaration.ts'
-import { EmergencyReading } from '../../../client/emergency/emergency-reading.ts'
+import type { Declaration } from '../../../client/emergency/declaration.ts'
 import { causeOf } from '../../../client/failed-call.ts'
 import { summarizeChart } from '../../../client/summary/index.ts'
 import { mustBeWritable } from '../../../host/files.ts'
@@ -92,17 +91,12 @@ async function run(step: typeof breakGlass, words: string[], options: OpenOption
     )
   try {
     const subjects = await subjectsOf(client, words, options)
-    // A file passes for all that the step opens, so it is never read the short way.
-    const read = step === breakGlass && out !== undefined ? readAllOfFirstStep : step
-    const chart = await read(client, { subjects, details }, { onDeclared }).catch(explainDenial)
+    const chart = await step(client, { subjects, details }, { onDeclared }).catch(explainDenial)
     report(chart, options)
   } finally {
     await client.transport.close()
   }
 }
-
-const readAllOfFirstStep: typeof breakGlass = async (client, input, options = {}) =>
-  (await EmergencyReading.after(firstStep, client, input, options)).readAll()
 
 /** The usual advice for a denial is about consents. */
 function explainDenial(cause: unknown): never {

@@ -226,7 +226,7 @@ await t.test('break-glass takes the short way, and says so', LONG, async (t) => 
   t.match(textOf(all), 'Private note')
 })
 
-await t.test('`emergency open` says what it leaves out, and its file has all', LONG, async (t) => {
+await t.test('`emergency open` says what it leaves out, also in its file', LONG, async (t) => {
   const line = new CommandLine(testDirectory(t))
   t.teardown(() => line.stop())
   const { directory, nodes, people } = net.network
@@ -236,10 +236,11 @@ await t.test('`emergency open` says what it leaves out, and its file has all', L
   const open = (...flags) => line.run('emergency', 'open', far.id, ...where, ...as, ...flags)
   const shown = await eventually(open, ({ stdout }) => stdout.includes(HISTORY_CAUTION), 30_000)
   t.match(shown, { code: 0, stdout: /Warfarin/i })
-  const { stdout } = await open('--out', '-')
+  const isCautioned = ({ stdout }) => stdout.includes(HISTORY_CAUTION)
+  const { stdout } = await eventually(() => open('--out', '-'), isCautioned, 30_000)
   const types = JSON.parse(stdout).entry.map(({ resource }) => resource.resourceType)
-  t.equal(types.filter((type) => DOSES.types.includes(type)).length, 28)
-  t.notOk(stdout.includes(HISTORY_CAUTION))
+  const { length } = types.filter((type) => DOSES.types.includes(type))
+  t.ok(length > 0 && length < 28, `${length} of 28 doses`)
 })
 
 await t.test('merged accounts are opened together', LONG, async (t) => {
@@ -260,11 +261,8 @@ await t.test('merged accounts are opened together', LONG, async (t) => {
   t.match(textOf(opened.chart), 'Digoxin')
 
   await kept.add(kept.result(50, { encounter: { reference: `Encounter/${visit}` } }))
-  const whole = await readWhole(inputFor(kept))
-  const { chart } = await openChart(doctor.client, inputFor(kept))
-  const countKept = ({ resources }) => resources.filter(({ mergedInto }) => !mergedInto).length
-  t.equal(countKept(chart), countKept(whole), 'an account that cites the other is read whole')
-  assertPartOf(chart, whole)
+  // The SDK follows no reference into another account, so one does not cost the short way.
+  await openShort(doctor.client, inputFor(kept))
 })
 
 await t.test('without a keeper, or a named record, the chart is read whole', LONG, async (t) => {
