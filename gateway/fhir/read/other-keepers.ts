@@ -46,19 +46,27 @@ export class OtherKeepers {
   ): Promise<ProposalOf<K> | undefined> {
     const { logger, signal } = this.#context
     const member = await keeperOf(parts)
-    const pausedUntilMs = this.#pausedUntilMs.get(member)
-    if (pausedUntilMs !== undefined && performance.now() < pausedUntilMs) return undefined
-    const pause = () => this.#pausedUntilMs.set(member, performance.now() + PAUSE_MS)
-    // After a pause, one request tries the keeper, and the others do not wait with it.
-    if (pausedUntilMs !== undefined) pause()
+    if (this.#isPaused(member)) return undefined
     const standing = await this.#standingOf(parts)
-    if (standing === null) return undefined
+    if (standing === null || this.#isPaused(member)) return undefined
+    // After a pause, one request tries the keeper, and the others do not wait with it. Only a
+    // request that really asks may renew the pause, or a caller without a permit could keep it up.
+    const wasSilent = this.#pausedUntilMs.has(member)
+    if (wasSilent) this.#pause(member)
     const answer = await askKeeper(parts.caller.client, { ...standing, kind, question }, { signal })
     if (answer === undefined) {
-      pause()
+      this.#pause(member)
       logger.info({ member }, "a chart's keeper did not answer, so its charts are listed")
-    } else if (pausedUntilMs !== undefined) this.#pausedUntilMs.delete(member)
+    } else if (wasSilent) this.#pausedUntilMs.delete(member)
     return answer?.proposal ?? undefined
+  }
+
+  #isPaused(member: number): boolean {
+    return performance.now() < (this.#pausedUntilMs.get(member) ?? 0)
+  }
+
+  #pause(member: number): void {
+    this.#pausedUntilMs.set(member, performance.now() + PAUSE_MS)
   }
 
   /** Gets the read session's permit for questions once. The session ends no later than it does. */
