@@ -186,10 +186,30 @@ function buildHistory(events) {
   return [...new Map(entries.map((each) => [each.record, each])).values()]
 }
 
+/** What a history can contain. The gateway's test plays these events on a network (keeper-histories.ts). */
+function featuresOf(events, entries): Record<string, boolean> {
+  const hasStatus = (status) => entries.some(({ json }) => json.status === status)
+  const isAt = (account) => events.some((each) => each.account[1] === account)
+  const isResult = ({ make }) => make('any')[0].resourceType === 'Observation'
+  return {
+    twoHospitals: isAt('city') && isAt('lake'),
+    merge: isAt('city') && isAt('merged'),
+    correction: hasStatus('corrected'),
+    cancellation: hasStatus('cancelled'),
+    stop: hasStatus('stopped'),
+    lateResult: events.some((each) => isResult(each) && !each.isHidden && each.repeats.some(Boolean)),
+    newestResultHidden: events.some((each) => isResult(each) && each.isHidden && each.repeats.length > 0),
+  }
+}
+
 t.test('generated histories', { timeout: 0 }, async (t) => {
   const total = { runs: 0, widened: 0 }
-  const history = fc.array(event, { maxLength: 14, size: 'max' }).map(buildHistory)
-  const property = fc.property(history, one(0, -600_000, 600_000), (entries, skewMs) => {
+  const history = fc.array(event, { maxLength: 14, size: 'max' })
+  const counts: Record<string, number> = {}
+  const property = fc.property(history, one(0, -600_000, 600_000), (events, skewMs) => {
+    const entries = buildHistory(events)
+    for (const [name, isPresent] of Object.entries(featuresOf(events, entries)))
+      counts[name] = (counts[name] ?? 0) + Number(isPresent)
     const { difference, widened } = compareChoice(entries, NOW_MS, NOW_MS + skewMs)
     total.runs += 1
     total.widened += widened
@@ -197,7 +217,8 @@ t.test('generated histories', { timeout: 0 }, async (t) => {
   })
   const numRuns = bySize({ usual: 100, full: 1000 })
   fc.assert(property, { seed: SEED, numRuns, includeErrorInReport: true })
-  t.comment(total)
+  t.comment(total, counts)
+  for (const [name, count] of Object.entries(counts)) t.ok(count >= numRuns / 20, name)
   t.ok(total.widened <= total.runs / 20, 'a choice is rarely widened')
 })
 

@@ -9,6 +9,7 @@ import { NOT_ASKED } from '../../../privacy/search/messages.ts'
 import { startSampleNetwork } from '../../helpers/networks/sample-network.ts'
 import { bySize } from '../../helpers/runner/size.ts'
 import { candidatesScene, range, RESTRICTED, SYSTEM } from './candidates-scene.ts'
+import { testHistories } from './keeper-histories.ts'
 import { testKeeper } from './keeper-steps.ts'
 
 t.setTimeout(0)
@@ -16,7 +17,8 @@ const LONG = { timeout: 1_800_000 }
 const SEARCHES = bySize({ usual: 5, full: 15 })
 const net = await startSampleNetwork(t, { members: 2 })
 const hospital = net.institution(1)
-const { startGateway, newPatient, send, storeRaw } = await candidatesScene(t, net)
+const scene = await candidatesScene(t, net)
+const { startGateway, newPatient } = scene
 
 await t.test('a search across patients gives the same by either path', LONG, async (t) => {
   const patients = []
@@ -101,5 +103,9 @@ await t.test('a search across patients gives the same by either path', LONG, asy
 })
 
 await t.test("a search in another hospital's large chart", LONG, (t) =>
-  testKeeper(t, { net, startGateway, newPatient, send, storeRaw }),
+  testKeeper(t, { net, ...scene }),
+)
+
+await t.test('histories at two hospitals read the same by either way', LONG, (t) =>
+  testHistories(t, { net, ...scene }),
 )

@@ -16,8 +16,10 @@ import { gatewayKeyOf } from '../../../gateway/gateway.ts'
 import { createLogger } from '../../../host/logger.ts'
 import { readText } from '../../../host/yaml.ts'
 import { appendEntries, changeChart } from '../../../institution/writes/chart-writes.ts'
-import { fromHex, toHex, utf8Bytes } from '../../../primitives/bytes.ts'
+import { equalBytes, fromHex, toHex, utf8Bytes } from '../../../primitives/bytes.ts'
+import { chartRequest } from '../../../primitives/calls/charts/chart-requests.ts'
 import { idInChart } from '../../../primitives/calls/charts/pack-labels.ts'
+import { genesisAccountId } from '../../../primitives/genesis.ts'
 import { decode } from '../../../primitives/codec.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { evaluations, signedAnswer } from '../../../privacy/search/messages.ts'
@@ -30,11 +32,19 @@ export const RESTRICTED = {
 }
 export const range = (length, from = 0) => Array.from({ length }, (_, n) => from + n)
 
-export async function candidatesScene(t, net) {
-  const hospital = net.institution(1)
-  const config = { ...loadGatewayConfig(net.gateway(1).config), dataDir: testDirectory(t) }
-  const passphrase = readText(join(net.folderOf(1), 'passphrase')).trim()
-  const masterKey = await gatewayKeyOf(loadGatewayConfig(net.gateway(1).config), passphrase)
+/** Whether a `volume_next` lists a patient's whole chart, and not her Patient or a hospital's providers. */
+function listsWholeChart(chain, { request }) {
+  const { subject, selection } = decode(chartRequest, fromHex(request))
+  const isHospital = range(4, 1).some((member) => equalBytes(subject, genesisAccountId(chain.id, member)))
+  return selection.classes.length === 0 && !isHospital
+}
+
+/** The gateways are those of the member `reader`. */
+export async function candidatesScene(t, net, reader = 1) {
+  const hospital = net.institution(reader)
+  const config = { ...loadGatewayConfig(net.gateway(reader).config), dataDir: testDirectory(t) }
+  const passphrase = readText(join(net.folderOf(reader), 'passphrase')).trim()
+  const masterKey = await gatewayKeyOf(loadGatewayConfig(net.gateway(reader).config), passphrase)
   const profile = profileOf({
     id: 'candidates',
     name: 'Sifter',
@@ -47,18 +57,23 @@ export async function candidatesScene(t, net) {
   function startGateway(fault, afterLookUp) {
     const calls = []
     /**
-     * `judged` counts the records that the node is asked about, and `bytes` most results.
+     * `judged` counts the records that the node is asked about, and `bytes` all results.
      * `before` may hold a call back.
      */
-    const probe = { judged: 0, bytes: 0, before: undefined }
+    const probe = { judged: 0, bytes: 0, hasListed: false, before: undefined }
     const transport = {
       name: 'own',
       nodes: () => [transport],
-      bytes: (...args) => hospital.client.transport.bytes(...args),
+      async bytes(...args) {
+        const result = await hospital.client.transport.bytes(...args)
+        probe.bytes += result.length
+        return result
+      },
       async request(method, params, ...rest) {
         calls.push(method)
         await probe.before?.(method, params)
         if (method === 'visit_check') probe.judged += (await params()).records?.length ?? 0
+        if (method === 'volume_next' && listsWholeChart(hospital.client.chain, await params())) probe.hasListed = true
         if (fault === 'old node' && method === 'volume_next' && (await params()).minHeight)
           throw new SteleError({ code: 'RPC_PARAMS_INVALID', message: 'an older release' })
         if (fault === 'old node' && method === 'visit_check' && (await params()).records)
@@ -150,6 +165,17 @@ export async function candidatesScene(t, net) {
     }
   }
 
+  /**
+   * Returns the gateway that did the work without listing a chart. On a busy machine a keeper's
+   * answer may come too late, so new gateways try again.
+   */
+  async function unlisted(work, gateway = startGateway(), attempts = 4) {
+    await work(gateway)
+    if (gateway.count('volume_next') === 0) return gateway
+    assert.ok(attempts > 1, 'the chart was listed')
+    return unlisted(work, startGateway(), attempts - 1)
+  }
+
   const account = (await startGateway().caller()).client.signer().id
 
   async function send(method, path, body, member = 1) {
@@ -203,5 +229,5 @@ export async function candidatesScene(t, net) {
     return toHex(record)
   }
 
-  return { startGateway, send, newPatient, storeRaw }
+  return { account, startGateway, unlisted, send, newPatient, storeRaw }
 }

@@ -4,18 +4,20 @@ import fc from 'fast-check'
 import { startCustodian } from '../../../cli/demo/start-custodian.ts'
 import { eraseRecords, grantConsent, revokeConsent } from '../../../client/actions/all.ts'
 import { requestChart } from '../../../client/actions/request-chart.ts'
-import { askKeeper, findKeeper } from '../../../client/charts/ask-keeper.ts'
+import { askKeeper } from '../../../client/charts/ask-keeper.ts'
 import { decideChart } from '../../../client/packs/decide-chart.ts'
+import { OtherKeepers } from '../../../gateway/fhir/read/other-keepers.ts'
+import { ReadSession } from '../../../gateway/fhir/read/read-sessions.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
-import { decode, encode } from '../../../primitives/codec.ts'
-import { openAnswer, sealQuestion } from '../../../privacy/keeper-messages.ts'
-import { signedAnswer, signedQuestion } from '../../../privacy/keeper-messages.ts'
+import { SteleError } from '../../../primitives/error.ts'
+import { askSealed, keeperQuestions } from '../../helpers/clients/keeper-questions.ts'
 import { eventually } from '../../helpers/dev.ts'
 import { bySize } from '../../helpers/runner/size.ts'
+import { enrolPatient } from '../../helpers/scenes/gateway-patient.ts'
 import { range, RESTRICTED, SYSTEM } from './candidates-scene.ts'
 import { testKeeperSummary } from './keeper-summary-steps.ts'
 
-const SIZE = bySize({ usual: { larger: 120, searches: 5 }, full: { larger: 1000, searches: 100 } })
+const SIZE = bySize({ usual: { small: 24, searches: 5 }, full: { small: 100, searches: 100 } })
 const LONG = { timeout: 1_800_000 }
 const KEEPER = 2
 const ANY = { type: 'Observation', codes: null, identifiers: null, names: null, ranking: null }
@@ -24,7 +26,7 @@ const categoryOf = (n) => ({
   category: [{ coding: [{ system: SYSTEM, code: n % 2 === 0 ? 'laboratory' : 'vital-signs' }] }],
 })
 
-export async function testKeeper(t, { net, startGateway, newPatient, send, storeRaw }) {
+export async function testKeeper(t, { net, startGateway, unlisted, newPatient, send, storeRaw }) {
   const { client: reader, purpose, details: who } = await startGateway().caller()
   const inputFor = ({ subject }) => ({
     subject,
@@ -38,31 +40,25 @@ export async function testKeeper(t, { net, startGateway, newPatient, send, store
       kind: 'search',
       question: { ...ANY, categories: null, ...question },
     })
-  // On a busy machine, an answer may come too late. These three then try again.
+  // On a busy machine, an answer may come too late. These two then try again.
   const answerTo = (permit) => eventually(() => ask(permit), Boolean)
   const proposalTo = (...asked) => eventually(async () => (await ask(...asked))?.proposal, Boolean)
-  /** Returns the gateway that did the work without listing the chart. */
-  async function unlisted(work, gateway = startGateway(), attempts = 4) {
-    await work(gateway)
-    if (gateway.count('volume_next') === 0) return gateway
-    assert.ok(attempts > 1, 'the chart was listed')
-    return unlisted(work, startGateway(), attempts - 1)
-  }
   /** Waits until the keeper has indexed the chart, so that no answer is late. */
   const indexed = ({ subject }) =>
     eventually(() => net.institution(KEEPER).door.proposeRecords(subject, ANY), Boolean)
 
   const first = await newPatient(KEEPER)
-  await t.test('the latest ten take two decisions at any size', LONG, async (t) => {
+  await t.test('the latest ten cost the same at ten times the size', LONG, async (t) => {
     const { id, observation, add } = first
     let size = 0
-    for (const added of [30, SIZE.larger]) {
+    const bytes = { latest: [], labs: [], listed: [] }
+    for (const added of [SIZE.small, 9 * SIZE.small]) {
       await add(range(added, size).map((n) => ({ ...observation(n), ...categoryOf(n) })))
       size += added
       await indexed(first)
       const path = `Observation?patient=${id}&_sort=-date&_count=10`
       const { get, count, probe } = await unlisted((gateway) => gateway.get(path))
-      t.comment(`${size} records: ${probe.bytes} bytes`)
+      bytes.latest.push(probe.bytes)
       const page = await get(path)
       const values = page.entry.map(({ resource }) => resource.identifier[0].value)
       t.same([page.total, values], [size, range(10).map((n) => `n${size - 1 - n}`)])
@@ -70,11 +66,19 @@ export async function testKeeper(t, { net, startGateway, newPatient, send, store
       t.same([probe.judged, ...work], [11, 2, 1, 0], 'and asking again adds none')
 
       const labs = await unlisted((gateway) => gateway.get(`${path}&category=laboratory`))
+      bytes.labs.push(labs.probe.bytes)
       const { total, entry } = await labs.get(`${path}&category=laboratory`)
       const numbers = entry.map(({ resource }) => resource.identifier[0].value)
       t.same([total, numbers], [size / 2, range(10).map((n) => `n${size - 2 - 2 * n}`)])
       t.same([labs.probe.judged, labs.count('tx_send')], [11, 2], 'also of one category')
+
+      const listing = startGateway('old keeper')
+      await listing.get(path)
+      bytes.listed.push(listing.probe.bytes)
     }
+    t.comment(JSON.stringify(bytes))
+    const growing = Object.keys(bytes).filter((name) => bytes[name][1] > 2 * bytes[name][0])
+    t.same(growing, ['listed'], 'only the bytes of a listing more than double')
   })
 
   const patient = await newPatient(KEEPER)
@@ -140,18 +144,8 @@ export async function testKeeper(t, { net, startGateway, newPatient, send, store
 
   await t.test('the keeper sends nothing of a withheld record', LONG, async (t) => {
     const permit = await requestChart(reader, inputFor(patient))
-    const { operatorKey, operatorSealKey: keeperKey } = await findKeeper(reader, patient.subject)
-    const { id: account, signer } = reader.signer()
-    const asker = { permit: permit.request, subject: patient.subject, reader: account }
-    const content = { kind: 'future', value: new Uint8Array(3) }
-    const question = await sealQuestion(net.chain.id, asker, content, { signer, keeperKey })
-    const params = { question: toHex(encode(signedQuestion, question)) }
-    const sent = decode(
-      signedAnswer,
-      fromHex((await reader.callSigned('keeper_ask', params)).answer),
-    )
-    const keys = { operatorKey, readerKeys: permit.readerKeys }
-    const opened = await openAnswer(net.chain.id, question, sent, keys)
+    const unknown = { kind: 'future', value: new Uint8Array(3) }
+    const opened = await eventually(() => askSealed(reader, permit, unknown), Boolean)
     t.equal(opened.value, null, 'a kind that it does not know gets no proposal')
 
     const proposal = await proposalTo(permit)
@@ -160,17 +154,37 @@ export async function testKeeper(t, { net, startGateway, newPatient, send, store
       proposal.unranked.map(({ record }) => toHex(record)),
       open.sort(),
     )
-    const ranking = { isDescending: true, elements: null, after: null, count: 2 }
-    const marked = { codes: ['marker'], ranking }
-    const before = [await proposalTo(permit, { ranking }), await proposalTo(permit, marked)]
+
     const code = { coding: [{ system: SYSTEM, code: 'marker' }] }
-    await add([observation(31, { code, effectiveDateTime: '2024', meta: RESTRICTED })])
-    const after = [await proposalTo(permit, { ranking }), await proposalTo(permit, marked)]
-    t.strictSame(after, before)
-    t.same(after[1], { first: [], unranked: [], hasMore: false, further: 0 })
+    const hidden = { meta: RESTRICTED, valueQuantity: { value: 1 }, ...categoryOf(0) }
+    const questions = keeperQuestions({ code: 'marker', like: [fromHex(ids[0])] })
+    const answerAll = () =>
+      Array.fromAsync(questions, async (question) => {
+        const asking = () => askSealed(reader, permit, question)
+        const { value, sealedBytes } = await eventually(asking, (answer) => answer?.value)
+        return { name: question.name, value: toHex(value), sealedBytes }
+      })
+    const before = await answerAll()
+    // They are the newest, the oldest and undated, and more than fit the smallest padded answer.
+    const dates = [{ effectiveDateTime: '2024' }, { effectiveDateTime: '1950' }, {}]
+    const more = (n) => ({ ...hidden, ...dates[n % 3], ...(n % 2 === 0 && { code }) })
+    const added = await add(range(120, 31).map((n) => observation(n, more(n))))
+    t.strictSame(await answerAll(), before, 'new ones change no byte of any answer')
+    await send('PUT', `Observation/${ids[4]}`, { ...varied(4), ...more(0), id: ids[4] }, KEEPER)
+    await eraseRecords(client, [fromHex(added[0])])
+    t.strictSame(await answerAll(), before, 'nor does a correction or an erasure')
+
+    const likeWithheld = keeperQuestions({ code: 'marker', like: [fromHex(ids[9])] })
+    const likeUnknown = keeperQuestions({ code: 'marker', like: [reader.random.bytes(32)] })
+    const pages = await Array.fromAsync([likeWithheld, likeUnknown], async (each) => {
+      const question = each.find(({ name }) => name === 'a page of like records')
+      const asking = () => askSealed(reader, permit, question)
+      return (await eventually(asking, (answer) => answer?.value)).value
+    })
+    t.strictSame(pages[0], pages[1], 'a question that names one is like that for an unknown id')
   })
 
-  const scene = { net, startGateway, newPatient, send, reader, inputFor, keeper: KEEPER }
+  const scene = { net, startGateway, unlisted, newPatient, send, reader, inputFor, keeper: KEEPER }
   const summaries = await testKeeperSummary(t, scene)
 
   await t.test(
@@ -184,7 +198,7 @@ export async function testKeeper(t, { net, startGateway, newPatient, send, store
         await compare(latest, gateway)
         t.equal(
           (await gateway.get(`Observation?patient=${first.id}&_count=1`)).total,
-          30 + SIZE.larger,
+          10 * SIZE.small,
         )
         t.same([gateway.count('keeper_ask'), gateway.count('volume_next') > 0], [1, true])
         await summaries.compare(startGateway())
@@ -194,6 +208,31 @@ export async function testKeeper(t, { net, startGateway, newPatient, send, store
     },
   )
 
+  await t.test('only a caller who can ask renews the pause for a keeper', LONG, async (t) => {
+    const gateway = startGateway()
+    gateway.probe.before = (method) => {
+      if (method === 'keeper_ask')
+        throw new SteleError({ code: 'RPC_METHOD_UNKNOWN', message: 'it is silent' })
+    }
+    await gateway.get(latest)
+    gateway.probe.before = undefined
+    const stranger = await enrolPatient(net, KEEPER, 256)
+    // The pause is then over.
+    const now = performance.now.bind(performance)
+    t.capture(performance, 'now', () => now() + 31_000)
+    const parts = {
+      context: gateway.context,
+      caller: await gateway.caller(),
+      subject: stranger.subject,
+      session: new ReadSession('refused', 0),
+    }
+    const question = { ...ANY, categories: null }
+    t.equal(await gateway.context.service(OtherKeepers).ask(parts, 'search', question), undefined)
+    t.equal(gateway.count('keeper_ask'), 1, 'without a permit, it puts no question')
+    await gateway.get(`Observation?patient=${first.id}&_sort=-date&_count=1`)
+    t.equal(gateway.count('keeper_ask'), 2, 'the next caller tries the keeper')
+  })
+
   await t.test('a question needs its details, and a revocation stops it', LONG, async (t) => {
     const { decided: permit, deposit } = await decideChart(reader, inputFor(patient), {})
     t.strictSame(await answerTo(permit), { proposal: null })
@@ -201,6 +240,8 @@ export async function testKeeper(t, { net, startGateway, newPatient, send, store
     await proposalTo(permit)
     await revokeConsent(client, consent)
     t.strictSame(await answerTo(permit), { proposal: null })
+    for (const question of keeperQuestions({ code: 'c0', like: [fromHex(ids[0])] }))
+      await t.rejects(askSealed(reader, permit, question), { code: 'RELEASE_REFUSED' }, question.name)
 
     for (const code of ['c0', 'c1'])
       await grantConsent(client, { ...terms, codes: [{ system: SYSTEM, code }] }, tags)
