@@ -1,6 +1,7 @@
 // What a patient closes stays closed, by every way in and out (docs/contributors/testing.md#marker-test).
 import assert from 'node:assert/strict'
 import t from 'tap'
+import { KEEPER_KINDS } from '../../privacy/keeper-kinds.ts'
 import { bySize } from '../helpers/runner/size.ts'
 import { planCases } from './cases.ts'
 import { compareRuns } from './history-runs.ts'
@@ -56,6 +57,7 @@ await t.test(`${plans.length} cases of seed ${seed}`, LONG, async (t) => {
       t.comment(`repeat with STELE_TEST_SEED=${seed} STELE_MARKER_ONLY=${plan.index}`)
     }
   }
+  if (!isChosen) t.same(scene.answeredKinds, new Set(Object.keys(KEEPER_KINDS)), 'the keeper answered')
   const { unopened } = await searchSettled(scene.searchStores, [])
   t.same(unopened, [], 'stores.ts knows every file of the custodians and gateways')
 })

@@ -9,6 +9,7 @@ import { createHealthLink, findOwnPatients, ordinaryResources } from '../../main
 import { ipsOfChart, partOfChart } from '../../client/summary/index.ts'
 import { flushIndex } from '../../institution/ingest/flush-index.ts'
 import { eventually } from '../helpers/dev.ts'
+import { askAboutChart } from './keeper.ts'
 import { isPolled, listsOf, readLists, typesIn, WARD_LISTS } from './lists.ts'
 import { Sightings } from './words.ts'
 
@@ -142,6 +143,15 @@ export const READERS = {
       for (const { hit } of holders)
         inChart(await unlessDenied(fetchHits(doctor, { hits: [hit], ...TREATMENT })), seen)
       return seen
+    },
+  },
+  "the keeper's answers": {
+    party: 'hospital',
+    covers: ['keeper_ask', 'keeper_questions', 'keeper_judge', 'keeper_answer'],
+    async read(scene, story) {
+      const input = { subject: stele.fromHex(story.account), ...TREATMENT }
+      const opened = await unlessDenied(stele.readChart(story.doctor, input))
+      return askAboutChart(scene, story, input, opened)
     },
   },
   'the application': {

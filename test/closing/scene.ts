@@ -98,8 +98,10 @@ export async function startScene(t, { members = 2 } = {}) {
       doctor: await provider({ resourceType: 'Practitioner', name: [{ family: 'Lind' }] }),
     },
     receiver: await startReceiver(t),
-    /** The portal takes only two uploads at once. */
+    /** The portal takes only two uploads at once, and a keeper only a few questions. */
     turns: new KeyedLock(),
+    /** The kinds of question that a keeper has answered about a chart with a closed fact. */
+    answeredKinds: new Set(),
     command,
     ok,
     file,

@@ -61,9 +61,6 @@ export const EXCUSED = {
     stele custody losses, stele custody accept-loss, stele custody add-gateway, stele custody cancel,
     stele custody vote-successor, stele custody compactions, stele custody undo-compaction`,
 
-  'It names records by id. gateway/fhir-read/keeper-steps.ts checks that it names no withheld one.': `
-    keeper_ask, keeper_questions, keeper_judge, keeper_answer`,
-
   'It is another form of a request that the test makes.': `
     GET /fhir/:type/_search, POST /fhir/:type/_search, GET /fhir/Patient/:id/:type/_search,
     POST /fhir/Patient/:id/:type/_search, POST /fhir/Patient/:id/$everything, GET /fhir/Patient/$summary,
