@@ -12,12 +12,15 @@ import { hex } from './fixture.ts'
 import { CUSTODIAN_CONFIG, MEMBERS, Stele, waitUntil, waitUntilReady } from './network.ts'
 import { THIS_CHECKOUT } from './release.ts'
 import { createReleasedNetwork } from './released-hospital.ts'
+import { testReleasedKeeper } from './released-keeper.ts'
 import { hasRelease, installRelease, LAST_RELEASE, RELEASE_ABSENT } from './released.ts'
 
 /** By node number. With four nodes, every quorum has both versions. */
 const NODES = { released: [1, 2], current: [3, 4] }
 /** A restart of the leader passes the lead to the other version more often than not. */
 const ELECTIONS_MAX = 30
+
+const READER_CUSTODIAN = `${MEMBERS[2]}/custodian.yaml`
 
 const configOf = (node) => `${MEMBERS[node - 1]}/config.yaml`
 const seed = () => new Uint8Array(randomBytes(32))
@@ -49,9 +52,17 @@ async function startMixedNetwork(t) {
     const { metrics } = await programOf(node).start('start', configOf(node))
     await waitUntilReady(metrics)
   }
-  await released.stop([CUSTODIAN_CONFIG, ...NODES.current.map(configOf)])
+  await released.stop(NODES.current.map(configOf))
   await Promise.all(NODES.current.map(start))
-  return { clients, start, stop: (node) => programOf(node).stop([configOf(node)]) }
+  current.configure(READER_CUSTODIAN, { rpc: addresses[2].rpc })
+  await current.start('custodian', READER_CUSTODIAN)
+  return {
+    folder,
+    clients,
+    start,
+    stop: (node) => programOf(node).stop([configOf(node)]),
+    stopCustodians: () => Promise.all([released.stop([CUSTODIAN_CONFIG]), current.stop([READER_CUSTODIAN])]),
+  }
 }
 
 /** Enrols an account through this node. Returns it with the proposer of its final block. */
@@ -87,6 +98,11 @@ t.test(`nodes of ${LAST_RELEASE} and of this checkout form one network`, options
     const { software } = (await client.call('node_info', {})).versions
     t.equal(software === STELE_VERSION, NODES.current.includes(node), `node ${node}: ${software}`)
   }
+
+  await t.test("a reader lists the chart of a released keeper", options, (t) =>
+    testReleasedKeeper(t, network.folder),
+  )
+  await network.stopCustodians()
 
   const writes = []
   // The last turn makes sure that the lead has passed in both directions.

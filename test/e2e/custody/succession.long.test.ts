@@ -45,6 +45,7 @@ import { enrolPatient, observationsAt } from '../../helpers/scenes/gateway-patie
 import { passphraseOf } from '../../helpers/institutions.ts'
 import { startOwnNetwork } from '../../helpers/networks/sample-network.ts'
 import { ServiceHosts } from '../../helpers/networks/service-hosts.ts'
+import { startKeptChart } from './keeper-steps.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 300_000 }
@@ -133,6 +134,7 @@ async function run(...args) {
   if (code !== 0) throw new Error(stderr)
 }
 
+const kept = await startKeptChart(t, net, 4)
 const ivyNumber = newNumber()
 const ivy = pid(ivyNumber, 'Inherited^Ivy', '19700101')
 const erin = pid(newNumber(), 'Early^Erin', '19710202')
@@ -162,6 +164,8 @@ const { json: visit } = await fhir(4, 'POST', 'Encounter', {
 await write(4, wanda, 1)
 const erinErasure = await eraseAll(4, erinId)
 const unsaved = { tagKey: new Uint8Array(randomBytes(32)) }
+
+t.test('a large chart opens while its keeper is away', LONG, kept.testOutages)
 
 t.test('a leaving member confirms only when nothing would be lost with it', LONG, async (t) => {
   const formatOne = ['record', 'put', '--subject', wanda.id, '--file', configOf(4), '--format', '1']
@@ -231,7 +235,7 @@ t.test('with the key it restores the charts, and an erasure meanwhile holds', LO
     async () => waiting,
     (count) => count >= 5,
   )
-  t.match(await write(3, wanda, 3), { status: 503, text: /1 of 6 charts are restored/ })
+  t.match(await write(3, wanda, 3), { status: 503, text: /1 of 7 charts are restored/ })
   relay.calls.length = 0
   const doraErasure = await eraseAll(3, doraId)
   const isNoticed = ({ names, params }) =>
@@ -248,6 +252,8 @@ t.test('with the key it restores the charts, and an erasure meanwhile holds', LO
   t.equal(await door.tagKey(institution(4).client.signer().id), undefined, 'it is no patient')
   t.same(await door.tagKey(unsaved.subject), unsaved.tagKey)
 })
+
+t.test('the successor proposes the records of an inherited chart', LONG, kept.testProposals)
 
 t.test(
   'held messages find her account, and a second successor inherits it all',
