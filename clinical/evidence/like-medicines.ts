@@ -4,24 +4,25 @@
  */
 import { groupBy } from '../../primitives/collections/group-by.ts'
 import { dosagesOf, expiryOf, lastDayOf, startOf } from '../course.ts'
-import { hasFlag, read, type RecordFacts } from '../facts.ts'
-import type { ReadOptions } from '../flags.ts'
-import { compare, listOf, textAt, textsAt, valuesAt, type Json } from '../json.ts'
+import { hasFlag, type RecordFacts } from '../facts.ts'
+import { compare, listOf, textAt, textsAt, valuesAt } from '../json.ts'
 import { Links, type Entry } from '../links.ts'
 import { wardUse } from '../medicine-end.ts'
 import { standingOf } from '../standing.ts'
 import { drugOf, withoutStrength } from '../terminology/drugs.ts'
 import { instantOf } from '../values.ts'
 import { scheduleKey, type Citations } from './citations.ts'
-import { listedOn } from './home-lists.ts'
-import { renewalKey } from './line-evidence.ts'
-import { firstOfEach } from './lines.ts'
-import { routeWords } from './same-medicines.ts'
-import { isType } from './stated.ts'
-import { orderOf, placeOf } from './ward-use.ts'
+import { dosageShape } from './medicine-outline.ts'
+import { listedOn } from '../summary/home-lists.ts'
+import { renewalKey } from '../summary/line-evidence.ts'
+import { firstOfEach } from '../summary/lines.ts'
+import { routeWords } from '../summary/same-medicines.ts'
+import { isType } from '../summary/stated.ts'
+import { orderOf, placeOf } from '../summary/ward-use.ts'
 
 /** What the choice needs to know of a medicine's record. */
-interface Likeness {
+export interface Described<T> {
+  readonly entry: T
   /** Equal for the records that the rules treat alike, but for their times. */
   readonly key: string
   /** Its date first, and the day of its list second. */
@@ -34,10 +35,6 @@ interface Likeness {
   readonly list: string
   /** The record of the order under which it was given or handed out. */
   readonly order: string | undefined
-}
-
-export interface Described<T> extends Likeness {
-  readonly entry: T
 }
 
 /** The last two home lists decide what is no longer listed. An emergency visit and its stay have one. */
@@ -61,7 +58,9 @@ function timesOf(one: RecordFacts, order: RecordFacts | undefined): number[] {
 }
 
 /** Keeps the first record, and each that is later in some respect than all before it. */
-function unsurpassed<T extends { readonly times: readonly number[] }>(all: readonly T[]): T[] {
+export function unsurpassed<T extends { readonly times: readonly number[] }>(
+  all: readonly T[],
+): T[] {
   let latest: number[] | undefined
   return all.filter(({ times }) => {
     const before = latest
@@ -70,14 +69,6 @@ function unsurpassed<T extends { readonly times: readonly number[] }>(all: reado
   })
 }
 
-/** Writes a dosage without its amounts and dates, which change from dose to dose. */
-const dosageShape = ({ json }: RecordFacts): string =>
-  JSON.stringify(dosagesOf(json!), (key, value: unknown) => {
-    if (key === 'count') return value === 1
-    if (typeof value === 'number') return 0
-    return typeof value === 'string' ? value.replaceAll(/\d[\d.,]*/g, '0') : value
-  })
-
 /** Builds a key that is equal for the records of a drug that the rules treat alike, but for their times. */
 function likenessKey(one: RecordFacts, orders: Links<RecordFacts>, nowMs: number): string {
   const { json = {}, type, title, concept, strength, flags, visit } = one
@@ -85,7 +76,7 @@ function likenessKey(one: RecordFacts, orders: Links<RecordFacts>, nowMs: number
   const isStopped = hasFlag(one, 'stopped', 'discontinued', 'not-taken')
   return JSON.stringify([
     [type, title, concept, strength, textsAt(one.drug, 'identifier.value')],
-    [orderOf(one, orders)?.title, routeWords(one), dosageShape(one)],
+    [orderOf(one, orders)?.title, routeWords(one), dosageShape(json)],
     [standing, flags.map(({ code }) => code), standing === 'past' ? '' : renewalKey(one)],
     [placeOf(one, orders), wardUse(json, title, visit), visit === undefined],
     instantOf(expiryOf(json)) < instantOf(textAt(json, 'dispenseRequest.validityPeriod.start')),
@@ -105,48 +96,31 @@ function momentsOf({ json = {}, type, concept, title, date, visit }: RecordFacts
   return moments.map((each) => `${type} ${drug} ${each}`)
 }
 
-function buildLikeness(entry: Entry, citations: Citations<Entry>, options: ReadOptions): Likeness {
-  const one = read(entry, citations.links, options)
+/** Describes a record. `read` gives the facts of it, and of its order, as of `nowMs`. */
+export function describeMedicine<T extends Entry>(
+  entry: T,
+  citations: Citations<T>,
+  read: (entry: T) => RecordFacts,
+  nowMs: number,
+): Described<T> {
+  const one = read(entry)
   const { json = {} } = one
   const cited = citations.find(entry, json['request'] ?? listOf(json['authorizingPrescription'])[0])
-  const order = cited && read(cited, citations.links, options)
+  const order = cited && read(cited)
   const orders = new Links(order ? [order] : [])
   const times = timesOf(one, order)
   const schedules = citations.dispensesOf(entry).map(scheduleKey).sort()
   const isListed = isType(one, 'MedicationStatement') && 'context' in json
   return {
-    key: `${likenessKey(one, orders, options.nowMs)} ${schedules} ${times.map(Number.isFinite)}`,
+    entry,
+    key: `${likenessKey(one, orders, nowMs)} ${schedules} ${times.map(Number.isFinite)}`,
     times,
-    isPast: standingOf(one, options.nowMs) === 'past',
+    isPast: standingOf(one, nowMs) === 'past',
     renewal: renewalKey(one),
     moments: momentsOf(one),
     order: order?.record,
     list: isListed ? JSON.stringify(json['context']) : '',
   }
-}
-
-/** The records that are over, each with the time when that was seen and the records that it was read with. */
-const settled = new WeakMap<Json, { likeness: Likeness; sinceMs: number; cited: unknown[] }>()
-
-/** Describes a record. What is over stays so, and is read again only if a record that it cites changes. */
-export function describeMedicine<T extends Entry>(
-  entry: T,
-  citations: Citations<T>,
-  options: ReadOptions,
-): Described<T> {
-  const { nowMs } = options
-  const cited = citations.citedBy(entry).map(({ json }) => json)
-  const known = settled.get(entry.json!)
-  const isKnown =
-    known !== undefined &&
-    known.sinceMs <= nowMs &&
-    known.cited.length === cited.length &&
-    known.cited.every((each, at) => each === cited[at])
-  const likeness = isKnown ? known.likeness : buildLikeness(entry, citations, options)
-  // A dose that is dated far ahead counts as past only until its day comes near.
-  if (!isKnown && likeness.isPast && likeness.times[0]! <= nowMs)
-    settled.set(entry.json!, { likeness, sinceMs: nowMs, cited })
-  return { ...likeness, entry }
 }
 
 /** Adds to some records the other parts of their doses, such as a second tablet or an evening dose. */
@@ -183,24 +157,13 @@ function findListEntries<T>(all: readonly Described<T>[]): Described<T>[] {
 
 /**
  * Chooses the newest of each drug's like records. So it has each drug's newest stop for each reason,
- * and its last dose in each form, route and place. `spare` has what a check of this choice should see
- * besides: all that is not past, all home lists, and the second newest of like records.
+ * and its last dose in each form, route and place.
  */
-export function latestMedicines<T extends Entry>(
-  described: readonly Described<T>[],
-): {
-  latest: T[]
-  spare: T[]
-} {
+export function latestMedicines<T extends Entry>(described: readonly Described<T>[]): T[] {
   const all = described.toSorted((a, b) => compare(b.times[0], a.times[0]))
   const alike = [...groupBy(all, ({ key }) => key).values()]
   const newest = alike.flatMap(unsurpassed)
   const shown = new Set(withParts(newest, all).map(({ record }) => record))
   const others = alike.flatMap((same) => underOtherOrders(same, shown))
-  const latest = [...newest, ...others, ...findListEntries(all)]
-  const spare = [
-    ...all.filter(({ isPast, list }) => !isPast || list !== ''),
-    ...alike.flatMap((same) => same.slice(1, 2)),
-  ]
-  return { latest: withParts(latest, all), spare: withParts(spare, all) }
+  return withParts([...newest, ...others, ...findListEntries(all)], all)
 }

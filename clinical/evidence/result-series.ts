@@ -1,0 +1,88 @@
+/**
+ * Sorts results into series by their traces, so that the summary's rules need only see the newest of
+ * each. The results of a series differ in nothing but ids, times and numbers, and their reports list
+ * the same tests.
+ */
+import { groupBy } from '../../primitives/collections/group-by.ts'
+import { compare } from '../json.ts'
+import { greatestGroups, type Shortlist } from './series.ts'
+import type { TraceGraph } from './trace-graph.ts'
+import type { ResultTrace, Traced } from './trace.ts'
+
+/** A test's line shows its latest result, and three before it. */
+export const MOMENTS_SHOWN = 4
+
+const resultOf = ({ trace }: Traced): ResultTrace => trace.result!
+const momentOf = (one: Traced): number => resultOf(one).moment ?? -Infinity
+
+/** Keeps the results of each series' newest moments. */
+export function shortlistResults<T extends Traced>(
+  series: readonly (readonly T[])[],
+): Shortlist<T> {
+  const newest = series.map((all) => greatestGroups(all, momentOf, MOMENTS_SHOWN))
+  const cut = series.flatMap((all, at) => {
+    const isCut = newest[at]!.flat().length < all.length
+    return isCut ? [{ oldestKept: newest[at]!.at(-1)!, whole: () => all }] : []
+  })
+  return { kept: newest.flat(2), cut }
+}
+
+/** Groups an account's results into series. */
+export function groupSeries<T extends Traced>(results: readonly T[], graph: TraceGraph<T>): T[][] {
+  const numbers = new Map<string, number>()
+  function numberOf(text: string): number {
+    if (!numbers.has(text)) numbers.set(text, numbers.size)
+    return numbers.get(text)!
+  }
+  /** Writes what a result's specimen or device means. Its visit does not count. */
+  function citedBy({ trace }: T): string {
+    let shapes = ''
+    for (const key of trace.cites)
+      for (const { trace: cited } of graph.targetsOf(key))
+        if (cited.visitEnd === undefined) shapes += cited.shape ?? ''
+    return shapes
+  }
+  function describe(family: readonly T[]): { number: number; cancelled: ResultTrace[] } {
+    const members = family.map((one) => {
+      const { joins, shape, kind } = resultOf(one)
+      return (joins ? shape : kind) + citedBy(one)
+    })
+    const cancelled = family.map(resultOf).filter(({ isCancelled, joins }) => isCancelled && joins)
+    return { number: numberOf(members.sort().join()), cancelled }
+  }
+  const families = new Map<readonly T[], ReturnType<typeof describe>>()
+  function keyOf(one: T): string {
+    const { shape, issuedMs } = resultOf(one)
+    const family = graph.familyOf(one)
+    if (family === undefined) return shape + citedBy(one)
+    if (!families.has(family)) families.set(family, describe(family))
+    const { number, cancelled } = families.get(family)!
+    // A cancelled report withdraws only the results that were issued up to then.
+    const isLater = cancelled.map((each) => (issuedMs ?? -Infinity) > (each.issuedMs ?? Infinity))
+    return `${shape}${citedBy(one)} ${number} ${isLater}`
+  }
+  return [...groupBy(results, keyOf).values()]
+}
+
+/**
+ * Finds the newest results that show a code to stand for several tests: they have one code and time,
+ * and differ in name and value. Such a code joins no results, however old these are.
+ */
+export function findSharedCodes<T extends Traced>(series: readonly (readonly T[])[]): T[] {
+  const titleOf = (one: T): string => resultOf(one).title
+  const uses = series.flatMap((all) => resultOf(all[0]!).codes.map((code) => ({ code, all })))
+  return [...groupBy(uses, ({ code }) => code).values()].flatMap((sharing) => {
+    if (new Set(sharing.map(({ all }) => titleOf(all[0]!))).size < 2) return []
+    const results = sharing.flatMap(({ all }) => all)
+    const moments = [...groupBy(results, momentOf)].sort(([a], [b]) => compare(b, a))
+    const clashes = moments
+      .map(([, same]) => same)
+      .filter(
+        (same) =>
+          new Set(same.map(titleOf)).size > 1 &&
+          new Set(same.map((one) => resultOf(one).value)).size > 1,
+      )
+    const byNames = groupBy(clashes, (same) => [...new Set(same.map(titleOf))].sort().join('\n'))
+    return [...byNames.values()].flatMap(([newest]) => newest!)
+  })
+}
