@@ -7,7 +7,13 @@ import { traceOf } from '../../clinical/evidence/trace.ts'
 import { writtenDate } from '../../clinical/facts.ts'
 import { readAll, summarize } from '../../clinical/summary/summarize.ts'
 import { bySize } from '../helpers/runner/size.ts'
-import { chooseAmong, compareChoice, entriesOf, wardMs, wardResources } from '../helpers/summary-choice.ts'
+import {
+  chooseAmong,
+  compareChoice,
+  entriesOf,
+  wardMs,
+  wardResources,
+} from '../helpers/summary-choice.ts'
 import { MemoryChart } from '../helpers/worlds/memory-chart.ts'
 import { needsNetwork } from '../hospital/in-process.ts'
 import { simulate } from '../hospital/model/hospital.ts'
@@ -173,7 +179,10 @@ const listed = fc
 const event = fc.record({
   make: fc.oneof(result, result, medicine, medicine, medicine, finding, listed),
   account: one(...ACCOUNTS),
-  repeats: fc.array(fc.oneof(one(0, 1), fc.integer({ min: 1, max: 300 })), { maxLength: 15, size: 'max' }),
+  repeats: fc.array(fc.oneof(one(0, 1), fc.integer({ min: 1, max: 300 })), {
+    maxLength: 15,
+    size: 'max',
+  }),
   isHidden: one(false, false, true),
 })
 
@@ -202,8 +211,12 @@ function featuresOf(events, entries): Record<string, boolean> {
     correction: hasStatus('corrected'),
     cancellation: hasStatus('cancelled'),
     stop: hasStatus('stopped'),
-    lateResult: events.some((each) => isResult(each) && !each.isHidden && each.repeats.some(Boolean)),
-    newestResultHidden: events.some((each) => isResult(each) && each.isHidden && each.repeats.length > 0),
+    lateResult: events.some(
+      (each) => isResult(each) && !each.isHidden && each.repeats.some(Boolean),
+    ),
+    newestResultHidden: events.some(
+      (each) => isResult(each) && each.isHidden && each.repeats.length > 0,
+    ),
   }
 }
 
@@ -287,7 +300,11 @@ t.test("the records like a line's give its whole history", { timeout: 0 }, async
   const property = fc.property(oneAccount, (entries) => {
     const whole = linesOf(entries)
     for (const [at, records] of linesOf(chooseAmong(entries, NOW_MS).entries).entries()) {
-      const [{ loaded }] = pagesOf(entries, { isListed: () => true, like: new Set(records), count: 999 })
+      const [{ loaded }] = pagesOf(entries, {
+        isListed: () => true,
+        like: new Set(records),
+        count: 999,
+      })
       assert.ok(whole[at].every((id) => loaded.some(({ record }) => record === id)))
       found += whole[at].length - records.length
     }
@@ -321,7 +338,9 @@ t.test("the simulated hospital's charts, two at a time", { timeout: 0 }, async (
 
 t.test('more of the same tests and drugs add nothing to the choice', { timeout: 0 }, async (t) => {
   const charts = await Promise.all([120, 240].map(wardResources))
-  const [short, long] = charts.map((each, at) => compareChoice(entriesOf(each), wardMs(120 * (at + 1))))
+  const [short, long] = charts.map((each, at) =>
+    compareChoice(entriesOf(each), wardMs(120 * (at + 1))),
+  )
   t.same({ ...long, opened: 0 }, { ...short, opened: 0, widened: 0, difference: undefined })
   t.ok(long.opened < short.opened * 1.25, `${short.opened} and ${long.opened} records are opened`)
 })

@@ -27,7 +27,8 @@ async function getPermit(doctor, input) {
 
 /** Returns the bytes of the proposal, or undefined. The stories take turns, to stay within the limits. */
 async function proposalTo({ turns }, doctor, permit, question) {
-  const ask = async () => (await turns.run('keeper', () => askSealed(doctor, permit, question)))?.value
+  const ask = async () =>
+    (await turns.run('keeper', () => askSealed(doctor, permit, question)))?.value
   if (question.kind === 'search') return eventually(ask, Boolean)
   for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
     const value = await ask()

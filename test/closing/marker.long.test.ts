@@ -57,7 +57,8 @@ await t.test(`${plans.length} cases of seed ${seed}`, LONG, async (t) => {
       t.comment(`repeat with STELE_TEST_SEED=${seed} STELE_MARKER_ONLY=${plan.index}`)
     }
   }
-  if (!isChosen) t.same(scene.answeredKinds, new Set(Object.keys(KEEPER_KINDS)), 'the keeper answered')
+  if (!isChosen)
+    t.same(scene.answeredKinds, new Set(Object.keys(KEEPER_KINDS)), 'the keeper answered')
   const { unopened } = await searchSettled(scene.searchStores, [])
   t.same(unopened, [], 'stores.ts knows every file of the custodians and gateways')
 })

@@ -61,7 +61,8 @@ async function startMixedNetwork(t) {
     clients,
     start,
     stop: (node) => programOf(node).stop([configOf(node)]),
-    stopCustodians: () => Promise.all([released.stop([CUSTODIAN_CONFIG]), current.stop([READER_CUSTODIAN])]),
+    stopCustodians: () =>
+      Promise.all([released.stop([CUSTODIAN_CONFIG]), current.stop([READER_CUSTODIAN])]),
   }
 }
 
@@ -99,7 +100,7 @@ t.test(`nodes of ${LAST_RELEASE} and of this checkout form one network`, options
     t.equal(software === STELE_VERSION, NODES.current.includes(node), `node ${node}: ${software}`)
   }
 
-  await t.test("a reader lists the chart of a released keeper", options, (t) =>
+  await t.test('a reader lists the chart of a released keeper', options, (t) =>
     testReleasedKeeper(t, network.folder),
   )
   await network.stopCustodians()

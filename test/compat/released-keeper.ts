@@ -34,7 +34,8 @@ async function openMembers(t, folder: string) {
 export async function testReleasedKeeper(t, folder: string): Promise<void> {
   const net = await openMembers(t, folder)
   // The gateways run in this process, and listen on no port.
-  const gateway = 'version: 1\ncustodian: custodian.yaml\nfhir: { port: 8080, url: "http://127.0.0.1" }\n'
+  const gateway =
+    'version: 1\ncustodian: custodian.yaml\nfhir: { port: 8080, url: "http://127.0.0.1" }\n'
   writeFileSync(net.gateway(READER).config, gateway)
   const { account, startGateway, storeRaw } = await candidatesScene(t, net, READER)
 

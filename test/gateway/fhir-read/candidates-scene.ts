@@ -35,7 +35,9 @@ export const range = (length, from = 0) => Array.from({ length }, (_, n) => from
 /** Whether a `volume_next` lists a patient's whole chart, and not her Patient or a hospital's providers. */
 function listsWholeChart(chain, { request }) {
   const { subject, selection } = decode(chartRequest, fromHex(request))
-  const isHospital = range(4, 1).some((member) => equalBytes(subject, genesisAccountId(chain.id, member)))
+  const isHospital = range(4, 1).some((member) =>
+    equalBytes(subject, genesisAccountId(chain.id, member)),
+  )
   return selection.classes.length === 0 && !isHospital
 }
 
@@ -73,7 +75,8 @@ export async function candidatesScene(t, net, reader = 1) {
         calls.push(method)
         await probe.before?.(method, params)
         if (method === 'visit_check') probe.judged += (await params()).records?.length ?? 0
-        if (method === 'volume_next' && listsWholeChart(hospital.client.chain, await params())) probe.hasListed = true
+        if (method === 'volume_next' && listsWholeChart(hospital.client.chain, await params()))
+          probe.hasListed = true
         if (fault === 'old node' && method === 'volume_next' && (await params()).minHeight)
           throw new SteleError({ code: 'RPC_PARAMS_INVALID', message: 'an older release' })
         if (fault === 'old node' && method === 'visit_check' && (await params()).records)

@@ -62,7 +62,10 @@ const EVENTS = {
     withoutNewest(account, view, ({ id, report }) => {
       // Merged accounts are listed if a report cites a result that is gone, so there it goes too.
       const records = account.member === HOME ? [id] : [id, report]
-      return stele.eraseRecords(account.client, records.map((each) => stele.fromHex(each)))
+      return stele.eraseRecords(
+        account.client,
+        records.map((each) => stele.fromHex(each)),
+      )
     }),
   [REFUSAL]: (account, view) =>
     withoutNewest(account, view, async ({ date }) => {
@@ -117,10 +120,12 @@ async function openAccount(scene, member: number, index: number) {
 }
 
 async function merge({ send }, duplicate, survivor) {
-  const parameter = Object.entries({ source: duplicate, target: survivor }).map(([name, { id }]) => ({
-    name: `${name}-patient`,
-    valueReference: { reference: `Patient/${id}` },
-  }))
+  const parameter = Object.entries({ source: duplicate, target: survivor }).map(
+    ([name, { id }]) => ({
+      name: `${name}-patient`,
+      valueReference: { reference: `Patient/${id}` },
+    }),
+  )
   await send('POST', 'Patient/$merge', { resourceType: 'Parameters', parameter }, survivor.member)
   await stele.agreeToMerge(duplicate.client, { other: survivor.subject })
   await stele.agreeToMerge(survivor.client, { other: duplicate.subject })
@@ -140,7 +145,13 @@ async function viewOf(listing, accounts) {
     .map(({ id, valueQuantity: { value }, effectiveDateTime }) => {
       const date = effectiveDateTime.slice(0, 10)
       const report = resources.find(({ result }) => result?.[0].reference.endsWith(id))?.id
-      return { id, report, value, date, day: (Date.parse(date) - Date.UTC(2024, 0, 1)) / 86_400_000 }
+      return {
+        id,
+        report,
+        value,
+        date,
+        day: (Date.parse(date) - Date.UTC(2024, 0, 1)) / 86_400_000,
+      }
     })
   const isStopped = ({ status }) => status === 'stopped'
   return { results, stopped: resources.filter(isStopped).map(({ id }) => id) }
@@ -195,7 +206,8 @@ async function play(scene, { kinds, steps }): Promise<string[]> {
     ]
     view = await viewOf(listing, [home, away])
     for (const [index, { member }] of accounts.entries())
-      if (wereShort.every(Boolean) && checks[index](view)) counted.push(`${kind} at hospital ${member}`)
+      if (wereShort.every(Boolean) && checks[index](view))
+        counted.push(`${kind} at hospital ${member}`)
     if (kind !== REFUSAL) continue
     // A refusal closes the whole of a merged account, which would hide the later events there.
     await stele.revokeConsent(away.client, away.refusal)
@@ -211,7 +223,11 @@ export async function testHistories(t, scene): Promise<void> {
     counted.push(...(await play(scene, history)))
   })
   await fc.assert(property, { seed: SEED, numRuns: HISTORIES, endOnFailure: true })
-  const wanted = Object.keys(EVENTS).flatMap((kind) => [HOME, AWAY].map((n) => `${kind} at hospital ${n}`))
-  const missing = [...wanted, `${MERGE} at hospital ${AWAY}`].filter((name) => !counted.includes(name))
+  const wanted = Object.keys(EVENTS).flatMap((kind) =>
+    [HOME, AWAY].map((n) => `${kind} at hospital ${n}`),
+  )
+  const missing = [...wanted, `${MERGE} at hospital ${AWAY}`].filter(
+    (name) => !counted.includes(name),
+  )
   t.same(missing, [], 'every event took effect, and was read the short way')
 }

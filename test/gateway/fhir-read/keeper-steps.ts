@@ -248,7 +248,11 @@ export async function testKeeper(t, { net, startGateway, unlisted, newPatient, s
     await revokeConsent(client, consent)
     t.strictSame(await answerTo(permit), { proposal: null })
     for (const question of keeperQuestions({ code: 'c0', like: [fromHex(ids[0])] }))
-      await t.rejects(askSealed(reader, permit, question), { code: 'RELEASE_REFUSED' }, question.name)
+      await t.rejects(
+        askSealed(reader, permit, question),
+        { code: 'RELEASE_REFUSED' },
+        question.name,
+      )
 
     for (const code of ['c0', 'c1'])
       await grantConsent(client, { ...terms, codes: [{ system: SYSTEM, code }] }, tags)
