@@ -65,7 +65,8 @@ export async function testReleasedKeeper(t, folder: string): Promise<void> {
   }
 
   const id = sdk.toHex(subject)
-  const [searching, summarizing] = [startGateway(), startGateway()]
+  const searching = startGateway()
+  const summarizing = startGateway()
   const { total, entry } = await searching.get(`Observation?patient=${id}&_sort=-date&_count=2`)
   t.same([total, entry.map(({ resource }) => resource.valueQuantity.value)], [RESULTS, [11, 10]])
   const summary = await summarizing.get(`Patient/${id}/$summary`)
