@@ -12,6 +12,7 @@ import { openStores, searchSettled } from './stores.ts'
 import { playLevelCases } from './levels.ts'
 import { testClosedLinks } from './links.ts'
 
+const USUAL_CASES = 30
 const CASES_PER_ROUND = 100
 const LONG = { timeout: 3_600_000 }
 
@@ -32,7 +33,7 @@ function chosen(prefix, plan, usual) {
   return plan(seed, count)
 }
 
-const plans = chosen('STELE_MARKER', planCases, 30)
+const plans = chosen('STELE_MARKER', planCases, USUAL_CASES)
 const histories = chosen('STELE_HISTORY', planHistories, 8)
 
 t.setTimeout(0)
@@ -57,7 +58,7 @@ await t.test(`${plans.length} cases of seed ${seed}`, LONG, async (t) => {
       t.comment(`repeat with STELE_TEST_SEED=${seed} STELE_MARKER_ONLY=${plan.index}`)
     }
   }
-  if (!isChosen)
+  if (plans.length >= USUAL_CASES)
     t.same(scene.answeredKinds, new Set(Object.keys(KEEPER_KINDS)), 'the keeper answered')
   const { unopened } = await searchSettled(scene.searchStores, [])
   t.same(unopened, [], 'stores.ts knows every file of the custodians and gateways')
