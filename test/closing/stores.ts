@@ -4,6 +4,7 @@ import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } fr
 import { basename, join, relative } from 'node:path'
 import { inflateRawSync } from 'node:zlib'
 import { entryContent } from '../../client/packs/open-entries.ts'
+import { LAYOUT } from '../../custodian/candidates/fact-store.ts'
 import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
 import { LogFiles } from '../../custodian/labels/log-files.ts'
 import { Lookup } from '../../custodian/lookup/lookup.ts'
@@ -66,7 +67,7 @@ async function searchFolder(seen, root, keyOf, special = {}, folder = root) {
 /** SQLite also reads the rows that are still in its write-ahead log. */
 function searchCandidates(seen, path, masterKey) {
   const { decrypt } = fileCipher(masterKey, valueBytesMax)
-  const db = IndexDb.read(path, { version: 2 })
+  const db = IndexDb.read(path, LAYOUT)
   const sealed = `SELECT patient, facts FROM blocks UNION ALL SELECT patient, summary FROM blocks
     UNION ALL SELECT patient, value FROM checkpoints`
   try {
