@@ -128,6 +128,7 @@ export function createServices(
       if (isInstitutionChart(client, subject)) await tombstones.reopen()
       await settleLeftovers({ ...parts, erasures }, subject)
       indexer.restored(subject)
+      candidates.restored(subject)
       timeline.restored(subject)
       backups.changed(subject)
       tombstones.changes.notify()

@@ -238,6 +238,11 @@ export class CandidateIndex {
     this.#services.store.destroy(subjects)
   }
 
+  /** Indexes an inherited chart anew if it was indexed before its keys came, when nothing opened. */
+  restored(subject: Uint8Array): void {
+    if (this.#cachedIndexes.delete(toHex(subject))) this.changed(subject)
+  }
+
   /** Indexes and saves the charts that have changed. One that fails waits for its next use. */
   async catchUp(): Promise<void> {
     for (const name of Array.from(this.#changedCharts)) await this.update(fromHex(name))
