@@ -201,11 +201,36 @@ function buildHistory(events) {
   return [...new Map(entries.map((each) => [each.record, each])).values()]
 }
 
-const history = fc.array(event, { maxLength: 10, size: 'max' }).map(buildHistory)
+/** What a history can contain. The gateway's test plays these events on a network (keeper-histories.ts). */
+function featuresOf(events, entries): Record<string, boolean> {
+  const hasStatus = (status) => entries.some(({ json }) => json.status === status)
+  const isAt = (account) => events.some((each) => each.account[1] === account)
+  const isResult = ({ make }) => make('any')[0].resourceType === 'Observation'
+  return {
+    twoHospitals: isAt('city') && isAt('lake'),
+    merge: isAt('city') && isAt('merged'),
+    correction: hasStatus('corrected'),
+    cancellation: hasStatus('cancelled'),
+    stop: hasStatus('stopped'),
+    lateResult: events.some(
+      (each) => isResult(each) && !each.isHidden && each.repeats.some(Boolean),
+    ),
+    newestResultHidden: events.some(
+      (each) => isResult(each) && each.isHidden && each.repeats.length > 0,
+    ),
+  }
+}
+
+const someEvents = fc.array(event, { maxLength: 10, size: 'max' })
+const history = someEvents.map(buildHistory)
 
 t.test('generated histories', { timeout: 0 }, async (t) => {
   const total = { runs: 0, widened: 0, records: 0, opened: 0 }
-  const property = fc.property(history, one(0, -600_000, 600_000), (entries, skewMs) => {
+  const counts: Record<string, number> = {}
+  const property = fc.property(someEvents, one(0, -600_000, 600_000), (events, skewMs) => {
+    const entries = buildHistory(events)
+    for (const [name, isPresent] of Object.entries(featuresOf(events, entries)))
+      counts[name] = (counts[name] ?? 0) + Number(isPresent)
     const { difference, widened, opened } = compareChoice(entries, NOW_MS, NOW_MS + skewMs)
     total.runs += 1
     total.widened += widened
@@ -215,7 +240,8 @@ t.test('generated histories', { timeout: 0 }, async (t) => {
   })
   const numRuns = bySize({ usual: 100, full: 1000 })
   fc.assert(property, { seed: SEED, numRuns, includeErrorInReport: true })
-  t.comment(total)
+  t.comment(total, counts)
+  for (const [name, count] of Object.entries(counts)) t.ok(count >= numRuns / 20, name)
   t.ok(total.widened <= total.runs / 20, 'a choice is rarely widened')
   t.ok(total.opened < total.records * 0.9, 'series are long enough to be cut')
 })
