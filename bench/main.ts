@@ -20,6 +20,7 @@ import { measureGateway } from './hospital/gateway.ts'
 import { describeMachine } from './machine.ts'
 import { syncMs } from './measure.ts'
 import { BenchNetwork, NODES } from './network.ts'
+import { measureOpening } from './opening/opening.ts'
 import { readOptions, USAGE } from './options.ts'
 import type { Options } from './options.ts'
 import { writePage } from './page.ts'
@@ -38,7 +39,7 @@ const WITH_ETCD = ['latency', 'throughput']
 /** Progress goes to standard error, so that standard output holds the result alone. */
 const say = (text: string): void => { process.stderr.write(`${text}\n`) }
 
-async function run({ figures, quick, sizes, fhir, etcd: wanted }: Options, cleanup: Cleanup): Promise<Report> {
+async function run({ figures, quick, sizes, fhir, opening, etcd: wanted }: Options, cleanup: Cleanup): Promise<Report> {
   const machine = describeMachine(probeSync())
   const rows: Row[] = []
   const notes: string[] = []
@@ -69,6 +70,10 @@ async function run({ figures, quick, sizes, fhir, etcd: wanted }: Options, clean
     rows.push(...await measureFeed(sizes, cleanup, say))
     await cleanup.run()
   }
+  if (figures.includes('opening')) {
+    rows.push(...await measureOpening(opening, fhir.peer, { cleanup, say, note: (text) => { notes.push(text) } }))
+    await cleanup.run()
+  }
   if (figures.includes('wide-area')) {
     rows.push(...await measureWideArea(sizes, cleanup, say))
     await cleanup.run()
@@ -93,7 +98,7 @@ async function run({ figures, quick, sizes, fhir, etcd: wanted }: Options, clean
     say('recall')
     rows.push(...measureRecall(sizes))
   }
-  const onNodes = figures.filter((name) => name !== 'ceiling' && name !== 'anonymization' && name !== 'chart' && name !== 'search' && name !== 'gateway' && name !== 'feed' && name !== 'wide-area' && name !== 'fhir' && name !== 'capacity' && name !== 'recall' && name !== 'presentation' && name !== 'study')
+  const onNodes = figures.filter((name) => name !== 'ceiling' && name !== 'anonymization' && name !== 'chart' && name !== 'search' && name !== 'gateway' && name !== 'feed' && name !== 'opening' && name !== 'wide-area' && name !== 'fhir' && name !== 'capacity' && name !== 'recall' && name !== 'presentation' && name !== 'study')
   if (onNodes.length === 0) return { machine, quick, rows, notes }
   const version = wanted ? etcdVersion() : undefined
   let etcd: EtcdFigures | undefined

@@ -2,7 +2,7 @@ import type { Machine } from './machine.ts'
 import { machineLine } from './machine.ts'
 import { median } from './measure.ts'
 
-export type Unit = '/s' | 'ms' | 'MiB' | 'bytes' | 's' | '%' | 'transactions' | 'round trips'
+export type Unit = '/s' | 'ms' | 'MiB' | 'bytes' | 's' | '%' | 'transactions' | 'round trips' | 'MB' | 'decisions' | 'elections'
 
 /** What a figure must reach: the ratio to its reference, or the value itself. */
 export type Goal = { readonly ratioAtLeast: number } | { readonly ratioAtMost: number } | { readonly atMost: number } | { readonly atLeast: number }

@@ -33,10 +33,10 @@ const BUNDLE_ENTRIES = 1_000
 export const isPatient = ({ resource }: Entry): boolean => resource.resourceType === 'Patient'
 const isShared = ({ resource }: Entry): boolean =>
   ['Organization', 'Practitioner'].includes(resource.resourceType)
-const letters = (): string =>
+export const letters = (): string =>
   String.fromCharCode(...Array.from({ length: 10 }, () => randomInt(97, 123)))
 
-const posting = (resource: Resource): Entry => ({
+export const posting = (resource: Resource): Entry => ({
   fullUrl: `urn:uuid:${randomUUID()}`,
   resource,
   request: { method: 'POST', url: resource.resourceType },

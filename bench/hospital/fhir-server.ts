@@ -71,24 +71,36 @@ export class FhirServer {
     this.#transport = base.startsWith('https') ? https : http
   }
 
+  get(path: string): Promise<{ ms: number; json: Resource }> {
+    return this.#send(`/${path}`)
+  }
+
   async read(name: string): Promise<Timed> {
     const { ms, json } = await this.#send(`/${name}`)
     return expectSame({ ms, names: [nameOf(json)] }, [name])
   }
 
-  /** Follows `next`, and sums the time of the pages. */
-  async search(query: string, pagesMax = Infinity): Promise<Timed> {
-    const found = { ms: 0, names: [] as string[], warnings: [] as string[] }
+  /** Returns the resources of a bundle. It follows `next`, and sums the time of the pages. */
+  async bundle(query: string, pagesMax = Infinity): Promise<{ ms: number; resources: Resource[] }> {
+    const found = { ms: 0, resources: [] as Resource[] }
     let path: string | undefined = `/${query}`
     for (let page = 0; path !== undefined && page < pagesMax; page++) {
       const { ms, json } = await this.#send(path)
       found.ms += ms
-      for (const { resource } of json.entry ?? [])
-        if (resource.resourceType !== 'OperationOutcome') found.names.push(nameOf(resource))
-        else found.warnings.push(JSON.stringify(resource['issue']))
+      for (const { resource } of json.entry ?? []) found.resources.push(resource)
       path = json.link?.find(({ relation }) => relation === 'next')?.url
     }
     return found
+  }
+
+  async search(query: string, pagesMax = Infinity): Promise<Timed> {
+    const { ms, resources } = await this.bundle(query, pagesMax)
+    const isWarning = ({ resourceType }: Resource): boolean => resourceType === 'OperationOutcome'
+    return {
+      ms,
+      names: resources.filter((each) => !isWarning(each)).map(nameOf),
+      warnings: resources.filter(isWarning).map((each) => JSON.stringify(each['issue'])),
+    }
   }
 
   /** Stores a transaction. With `patient`, the entries count towards that chart. */

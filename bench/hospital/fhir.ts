@@ -43,6 +43,12 @@ export async function measureFhir(
   return [...rows, ...(await idle(pids, sizes))]
 }
 
+/** What a table shows in place of the peer's figure. */
+export const peerFailure = (error: unknown): string =>
+  `peer failed: ${String(error)
+    .replaceAll(/[\s|]+/g, ' ')
+    .slice(0, 200)}`
+
 /** A wrong answer of ours ends the benchmark. One of the peer's stands in place of its figure. */
 export async function inTurns(own: Job, other: Job | undefined, runs: number): Promise<Row> {
   const values: number[] = []
@@ -56,9 +62,7 @@ export async function inTurns(own: Job, other: Job | undefined, runs: number): P
     try {
       others.push(await runRound(other, round, rounds))
     } catch (error) {
-      missing = `peer failed: ${String(error)
-        .replaceAll(/[\s|]+/g, ' ')
-        .slice(0, 200)}`
+      missing = peerFailure(error)
     }
     await sleep(SETTLE_MS)
   }

@@ -29,17 +29,17 @@ export async function startWideNetwork(cleanup: Cleanup): Promise<WideNetwork> {
   const net = await startGatewayNetwork(cleanup, { configure })
   const { leader } = await net.hospital.call('cluster_status', {})
   if (leader !== LEADER) throw new Error(`node ${leader} leads instead of node ${LEADER}`)
-  return {
-    ...net,
-    setLinks(weather) {
-      for (const link of links)
-        for (const way of ['out', 'back'] as const) link.setWeather(way, { ...CLEAR, ...weather })
-    },
-  }
+  return { ...net, setLinks: (weather) => setWeather(links, weather) }
+}
+
+/** Applies to both directions of every link. */
+export function setWeather(links: readonly TcpLink[], weather: Partial<Weather>): void {
+  for (const link of links)
+    for (const way of ['out', 'back'] as const) link.setWeather(way, { ...CLEAR, ...weather })
 }
 
 /** Puts a link between each two nodes, and between each gateway and the other members' nodes. */
-async function routeThroughLinks(folders: readonly string[]): Promise<TcpLink[]> {
+export async function routeThroughLinks(folders: readonly string[]): Promise<TcpLink[]> {
   const links: TcpLink[] = []
   const via = (port: number): Promise<number> => links[links.push(new TcpLink(port)) - 1]!.listen()
   const ends = await Promise.all(

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 
-const idOf = (reference) => reference?.reference.split('/')[1]
+const idOf = (reference?: { reference: string }) => reference?.reference.split('/')[1]
 
 export function readMimicCharts(directory: string) {
   const all = readdirSync(directory)
@@ -23,7 +23,7 @@ export function readMimicCharts(directory: string) {
   return [...charts.values()].map((own) => {
     const chart = new Set(own)
     for (const { medicationReference, ingredient = [] } of chart)
-      for (const cited of [medicationReference, ...ingredient.map((each) => each.itemReference)])
+      for (const cited of [medicationReference, ...ingredient.map((each: { itemReference?: object }) => each.itemReference)])
         if (cited) chart.add(byId.get(idOf(cited)))
     return [...chart]
   })

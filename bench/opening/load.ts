@@ -1,0 +1,143 @@
+/** Stores the charts that a network's folder lacks, and keeps in that folder what each must answer. */
+import { randomBytes } from 'node:crypto'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import * as stele from '../../client/index.ts'
+import { summarize } from '../../clinical/summary/summarize.ts'
+import { loadUnits } from '../../clinical/units/load.ts'
+import { claimAccount } from '../../institution/enrolment/unclaimed.ts'
+import { ed25519KeyId } from '../../primitives/signature.ts'
+import { posting, type Entry } from '../hospital/fhir-data.ts'
+import { FhirServer, type Endpoint } from '../hospital/fhir-server.ts'
+import { countLines, isLaboratory, summaryLines, timeLines } from './answers.ts'
+import { KEEPER, READERS, type OpeningNetwork } from './network.ts'
+import { chartSource, PATIENT, type ChartSource } from './sources.ts'
+
+const CONSENT_DAYS = 365
+
+/** One server's copy of a chart, with the lines of its right answers. */
+export interface StoredChart {
+  readonly patient: string
+  readonly nowMs: number
+  readonly summary: readonly string[]
+  readonly latest: readonly string[]
+  readonly counts: readonly string[]
+}
+
+export class StoredCharts {
+  readonly #path: string
+  /** By the chart's name. For a peer's copy, the peer's address follows. */
+  readonly #charts: Record<string, StoredChart>
+  readonly #say: (text: string) => void
+
+  constructor(directory: string, say: (text: string) => void) {
+    this.#path = join(directory, 'bench-charts.json')
+    this.#charts = existsSync(this.#path) ? JSON.parse(readFileSync(this.#path, 'utf8')) : {}
+    this.#say = say
+  }
+
+  get(name: string, peer?: Endpoint): StoredChart | undefined {
+    return this.#charts[keyOf(name, peer)]
+  }
+
+  /** Returns whether anything was stored. The charts load side by side, so that they share rounds. */
+  async load(net: OpeningNetwork, names: readonly string[]): Promise<boolean> {
+    const lacking = names.filter((name) => this.get(name) === undefined)
+    const keeper = net.endpoint(KEEPER)
+    await Promise.all(
+      lacking.map((name) =>
+        this.#store(name, undefined, async ({ patient, bundles, messages }) => {
+          const id = await storeBundles(keeper, patient, bundles)
+          for (const message of messages) await ingest(keeper, message)
+          await consent(net, stele.fromHex(id))
+          return id
+        }),
+      ),
+    )
+    return lacking.length > 0
+  }
+
+  /** A peer has no feed, so it gets the whole chart in bundles. */
+  async loadPeer(peer: Endpoint, names: readonly string[]): Promise<void> {
+    for (const name of names.filter((each) => this.get(each, peer) === undefined))
+      await this.#store(name, peer, ({ patient, bundles, ofMessages }) =>
+        storeBundles(peer, patient, [...bundles, ofMessages]),
+      )
+  }
+
+  async #store(
+    name: string,
+    peer: Endpoint | undefined,
+    store: (source: ChartSource) => Promise<string>,
+  ): Promise<void> {
+    const key = keyOf(name, peer)
+    this.#say(`loading ${key}`)
+    const nowMs = Date.now()
+    const source = chartSource(name, nowMs)
+    const expected = await rightAnswers(source, nowMs)
+    this.#charts[key] = { patient: await store(source), nowMs, ...expected }
+    writeFileSync(this.#path, `${JSON.stringify(this.#charts, null, 2)}\n`)
+    this.#say(`loaded ${key} in ${Math.round((Date.now() - nowMs) / 1000)} s`)
+  }
+}
+
+const keyOf = (name: string, peer: Endpoint | undefined): string =>
+  peer === undefined ? name : `${name} at ${peer.base}`
+
+/** Works the answers out from the source alone, without a server. */
+async function rightAnswers(
+  { patient, bundles, ofMessages }: ChartSource,
+  nowMs: number,
+): Promise<Omit<StoredChart, 'patient' | 'nowMs'>> {
+  const all = [{ ...posting(patient), fullUrl: PATIENT }, ...bundles.flat(), ...ofMessages]
+  const resources = all.map(({ resource }) => resource)
+  const entries = all.map(({ fullUrl, resource }) => ({
+    json: resource,
+    source: '',
+    record: fullUrl,
+    fullUrl,
+  }))
+  const results = resources
+    .filter(isLaboratory)
+    .sort((a, b) => Date.parse(b.effectiveDateTime!) - Date.parse(a.effectiveDateTime!))
+  return {
+    summary: summaryLines(summarize(entries, { nowMs, convert: await loadUnits() })),
+    latest: timeLines(results),
+    counts: countLines(resources.map(({ resourceType }) => resourceType)),
+  }
+}
+
+/** Returns the new patient's id. */
+async function storeBundles(
+  endpoint: Endpoint,
+  patient: ChartSource['patient'],
+  bundles: readonly (readonly Entry[])[],
+): Promise<string> {
+  const server = new FhirServer(endpoint)
+  const { id } = (await server.admit([posting(patient)])).patient
+  for (const bundle of bundles.filter(({ length }) => length > 0))
+    await server.transact(JSON.parse(JSON.stringify(bundle).replaceAll(PATIENT, `Patient/${id}`)))
+  return id
+}
+
+async function ingest({ base, token }: Endpoint, body: string): Promise<void> {
+  const headers = { authorization: `Bearer ${token}`, 'content-type': 'x-application/hl7-v2+er7' }
+  const response = await fetch(`${base}/$ingest`, { method: 'POST', headers, body })
+  const text = await response.text()
+  if (!response.ok) throw new Error(`a message was refused: ${response.status} ${text}`)
+}
+
+/** Claims the account, and lets the other hospitals read it. */
+async function consent(net: OpeningNetwork, account: Uint8Array): Promise<void> {
+  const { client, custodian } = net.institution(KEEPER)
+  const keys = stele.keysFromSeeds(randomBytes(32), randomBytes(32))
+  const signKey = ed25519KeyId(keys.signer.publicKey)
+  await claimAccount(client, { account, signKey, sealKey: keys.sealKeys.publicKey })
+  const { chain, transport } = client
+  const patient = stele.createClient({ chain, transport, account: { id: account, ...keys } })
+  const tags = stele.createTagDictionary((await custodian.tagKey(account))!)
+  for (const member of READERS) {
+    const terms = { grantee: { member }, purposes: ['TREAT'], days: CONSENT_DAYS } as const
+    await stele.grantConsent(patient, terms, tags)
+  }
+}

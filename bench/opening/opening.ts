@@ -1,0 +1,127 @@
+/**
+ * Measures the first opening of long charts from another hospital (docs/reference/performance.md).
+ *
+ * Each job gets a restart of the whole network. Three hospitals then open each chart in turn, so no
+ * reader has seen it, and only the first finds a keeper and nodes that have nothing of it in memory.
+ */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { Cleanup } from '../cleanup.ts'
+import { FhirServer, type Endpoint } from '../hospital/fhir-server.ts'
+import { peerFailure } from '../hospital/fhir.ts'
+import type { Row } from '../report.ts'
+import { fhirRead, startReader, type Reader } from './jobs.ts'
+import { StoredCharts } from './load.ts'
+import { measureCosts, settle } from './meter.ts'
+import { KEEPER, READERS, startOpeningNetwork, type OpeningNetwork } from './network.ts'
+import type { Condition, JobName, OpeningOptions } from './options.ts'
+import { progressLine, ROUND_TRIP_MS, rowsOf, type Reading } from './rows.ts'
+import { mimicFolder } from './sources.ts'
+
+/** Another patient, whom each reader opens first, so that its account exists and its code is loaded. */
+const WARM_UP_CHART = 'ward:130'
+/** Compaction starts after five quiet seconds, and is looked for every five. */
+const AFTER_LOAD_MS = 12_000
+/** A custodian looks for charts to index once a second. */
+const AFTER_INDEXING_MS = 2_000
+
+interface Reporting {
+  readonly cleanup: Cleanup
+  readonly say: (text: string) => void
+  readonly note: (text: string) => void
+}
+
+interface Run extends OpeningOptions {
+  readonly stored: StoredCharts
+  readonly peer: Endpoint | undefined
+  readonly say: Reporting['say']
+}
+
+export async function measureOpening(
+  options: OpeningOptions,
+  peer: Endpoint | undefined,
+  { cleanup, say, note }: Reporting,
+): Promise<Row[]> {
+  const { data, checkout, profile, runs, jobs } = options
+  const directory = resolve(data ?? mkdtempSync(join(tmpdir(), 'stele-')))
+  if (data === undefined) cleanup.add(() => rmSync(directory, { recursive: true, maxRetries: 5 }))
+  const stored = new StoredCharts(directory, say)
+  const isAbsent = (name: string): boolean => name === 'mimic' && mimicFolder() === undefined
+  const charts = options.charts.filter((name) => !isAbsent(name) || stored.get(name))
+  if (charts.length < options.charts.length)
+    note('The MIMIC-IV chart was skipped, because $STELE_CORPUS/mimic does not exist.')
+  const peerCharts = options.peerCharts.filter((name) => !isAbsent(name))
+  const run: Run = { ...options, charts, stored, peer, say }
+
+  const running = new Cleanup()
+  cleanup.add(() => running.run())
+  const start = (name: string): Promise<OpeningNetwork> =>
+    startOpeningNetwork({ directory, checkout, profile: profile && join(profile, name) }, running)
+  await prepare(await start('load'), run)
+  await running.run()
+  if (peer !== undefined) await stored.loadPeer(peer, [WARM_UP_CHART, ...peerCharts])
+
+  const readings: Reading[] = []
+  for (let round = 0; round < runs; round++) {
+    for (const job of jobs) {
+      readings.push(...(await measureJob(await start(job), job, run, running)))
+      await running.run()
+    }
+  }
+  return rowsOf(readings)
+}
+
+/** Loads the charts, and lets the keeper index them. Other code than last time may index them anew. */
+async function prepare(net: OpeningNetwork, { charts, stored, say }: Run): Promise<void> {
+  const names = [...new Set([WARM_UP_CHART, ...charts])]
+  if (await stored.load(net, names)) await settle(net, AFTER_LOAD_MS)
+  say('waiting for the indexes')
+  const search = fhirRead(new FhirServer(net.endpoint(KEEPER)), 'latest')!
+  for (const name of names) await search(stored.get(name)!)
+  await settle(net, AFTER_INDEXING_MS)
+}
+
+async function measureJob(
+  net: OpeningNetwork,
+  job: JobName,
+  run: Run,
+  cleanup: Cleanup,
+): Promise<Reading[]> {
+  const { charts, conditions, stored, say } = run
+  const { leader } = await net.institution(KEEPER).client.call('cluster_status', {})
+  say(`${job}: node ${leader} leads`)
+  // A reader at the leader saves round trips, so it gets the place where they cost nothing.
+  const followers = READERS.filter((member) => member !== leader)
+  const warm = READERS.find((member) => member === leader) ?? followers[2]!
+  const members: Record<Condition, number> = { cold: followers[0]!, warm, distant: followers[1]! }
+  const readers = new Map<Condition, Reader>()
+  for (const condition of conditions) {
+    const reader = await startReader(net, members[condition], job, cleanup)
+    // A gateway's first two requests enrol its caller and prove its standing.
+    for (let times = 0; times < 2; times++) await reader.read(stored.get(WARM_UP_CHART)!)
+    readers.set(condition, reader)
+  }
+  await askPeer(run, job, WARM_UP_CHART)
+
+  const readings: Reading[] = []
+  for (const chart of charts) {
+    for (const [condition, { pid, read }] of readers) {
+      await settle(net)
+      const isPeerDue = condition === 'cold' && run.peerCharts.includes(chart)
+      const peer = isPeerDue ? await askPeer(run, job, chart) : undefined
+      net.setRoundTrip(condition === 'distant' ? ROUND_TRIP_MS : 0)
+      const costs = await measureCosts(net, pid, () => read(stored.get(chart)!))
+      readings.push({ job, chart, condition, peer, ...costs })
+      say(progressLine(readings.at(-1)!))
+    }
+  }
+  return readings
+}
+
+/** Returns the peer's time, or its failure. Undefined if it lacks the job or the chart. */
+async function askPeer({ peer, stored }: Run, job: JobName, name: string): Promise<Reading['peer']> {
+  const chart = peer && stored.get(name, peer)
+  if (peer === undefined || chart === undefined) return undefined
+  return fhirRead(new FhirServer(peer), job)?.(chart).catch(peerFailure)
+}
