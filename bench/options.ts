@@ -45,7 +45,7 @@ export interface Sizes {
 const FULL: Sizes = { runs: 5, transactions: 20_000, decisions: 10_000, writes: 500, etcdSeconds: 5, readSeconds: 5, ceilingSeconds: 3, idleSeconds: 30, failoverRounds: 7, growth: 1_000_000, capacity: { patients: 100_000, minutes: 60, resources: 3, samples: 40, quietMs: 5000 }, studyPatients: 10_000, chartPatients: 20, searchPatients: 20, fhir: { patients: 19, requests: 50, longChart: 1400, largeChart: 20_000 } }
 const QUICK: Sizes = { runs: 1, transactions: 2000, decisions: 1000, writes: 100, etcdSeconds: 1, readSeconds: 1, ceilingSeconds: 0.1, idleSeconds: 3, failoverRounds: 2, growth: 10_000, capacity: { patients: 30, minutes: 60, resources: 3, samples: 2, quietMs: 250 }, studyPatients: 270, chartPatients: 1, chartVisits: 1, searchPatients: 2, fhir: { patients: 2, requests: 4, longChart: 12, largeChart: 300 } }
 
-export interface Options { readonly figures: readonly FigureName[]; readonly quick: boolean; readonly format: 'table' | 'json' | 'markdown'; readonly write: boolean; readonly etcd: boolean; readonly sizes: Sizes; readonly opening: OpeningOptions; readonly fhir: { readonly groups: readonly FhirGroup[]; readonly peer: Endpoint | undefined } }
+export interface Options { readonly figures: readonly FigureName[]; readonly only: readonly string[] | undefined; readonly quick: boolean; readonly format: 'table' | 'json' | 'markdown'; readonly write: boolean; readonly etcd: boolean; readonly sizes: Sizes; readonly opening: OpeningOptions; readonly fhir: { readonly groups: readonly FhirGroup[]; readonly peer: Endpoint | undefined } }
 
 export const USAGE = `npm run bench -- [--quick] [--only NAME]… [--json | --markdown] [--write] [--no-etcd]
                  [--transactions N] [--runs N] [--growth N]
@@ -102,7 +102,7 @@ export function readOptions(args: readonly string[]): Options {
   return {
     opening: readOpeningOptions(isOpening ? values : { ...values, jobs: undefined }, values.quick, positive('runs', values.runs, 1)),
     fhir: { groups: FHIR_GROUPS.filter((group) => jobs.includes(group)), peer: peer === undefined ? undefined : { base: peer, token } },
-    figures: FIGURES.filter((name) => figures.includes(name)), quick: values.quick, write: values.write, etcd: !values['no-etcd'], format: values.json ? 'json' : values.markdown ? 'markdown' : 'table',
+    figures: FIGURES.filter((name) => figures.includes(name)), only: values.only, quick: values.quick, write: values.write, etcd: !values['no-etcd'], format: values.json ? 'json' : values.markdown ? 'markdown' : 'table',
     sizes: { ...sizes, transactions: count('transactions'), runs: count('runs'), growth: count('growth'), studyPatients: positive('patients', values.patients, sizes.studyPatients), fhir, capacity },
   }
 }

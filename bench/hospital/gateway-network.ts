@@ -8,7 +8,7 @@ import { freePorts } from '../../cli/devnet/free-ports.ts'
 import * as stele from '../../client/index.ts'
 import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
 import { setYamlValue } from '../../host/yaml-writer.ts'
-import { openInstitution } from '../../institution/core/institution.ts'
+import { openInstitution, type Institution } from '../../institution/core/institution.ts'
 import { claimAccount } from '../../institution/enrolment/unclaimed.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
 import type { Cleanup } from '../cleanup.ts'
@@ -58,7 +58,6 @@ export async function startGatewayNetwork(
   const config = loadCustodianConfig(join(network.nodes[0]!.folder, 'custodian.yaml'))
   const hospital = await openInstitution(config, read(config.passphraseFile!))
   cleanup.add(() => hospital.close())
-  const { chain, transport } = hospital.client
   return {
     network,
     hospital: hospital.client,
@@ -71,16 +70,26 @@ export async function startGatewayNetwork(
       if (!response.ok) throw new Error(`${path}: ${response.status} ${text}`)
       return text
     },
-    async consent(account) {
-      const keys = stele.keysFromSeeds(randomBytes(32), randomBytes(32))
-      const signKey = ed25519KeyId(keys.signer.publicKey)
-      const sealKey = keys.sealKeys.publicKey
-      await claimAccount(hospital.client, { account, signKey, sealKey })
-      const patient = stele.createClient({ chain, transport, account: { id: account, ...keys } })
-      const tags = stele.createTagDictionary((await hospital.custodian.tagKey(account))!)
-      const terms = { grantee: { member: 2 }, purposes: ['TREAT'], days: 2 } as const
-      await stele.grantConsent(patient, terms, tags)
-      return patient
-    },
+    consent: (account) => claimAndConsent(hospital, account, [2]),
   }
+}
+
+/** Claims a patient's account, and lets these members read it for a year. Returns her client. */
+export async function claimAndConsent(
+  { client, custodian }: Institution,
+  account: Uint8Array,
+  members: readonly number[],
+): Promise<stele.Client> {
+  const keys = stele.keysFromSeeds(randomBytes(32), randomBytes(32))
+  const signKey = ed25519KeyId(keys.signer.publicKey)
+  const sealKey = keys.sealKeys.publicKey
+  await claimAccount(client, { account, signKey, sealKey })
+  const { chain, transport } = client
+  const patient = stele.createClient({ chain, transport, account: { id: account, ...keys } })
+  const tags = stele.createTagDictionary((await custodian.tagKey(account))!)
+  for (const member of members) {
+    const terms = { grantee: { member }, purposes: ['TREAT'], days: 365 } as const
+    await stele.grantConsent(patient, terms, tags)
+  }
+  return patient
 }

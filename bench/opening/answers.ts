@@ -12,7 +12,7 @@ export function summaryLines({ allergies, medicines, problems, results }: Summar
     ...medicines.map((each) => `medicine ${named(each)}`),
     ...problems.map((each) => `problem ${named(each)}`),
     ...results.map((each) => `result ${named(each)} ${each.date}`),
-  ]
+  ].sort()
 }
 
 export const isLaboratory = ({ resourceType, category = [] }: Resource): boolean =>

@@ -1,19 +1,13 @@
 /** Stores the charts that a network's folder lacks, and keeps in that folder what each must answer. */
-import { randomBytes } from 'node:crypto'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import * as stele from '../../client/index.ts'
 import { summarize } from '../../clinical/summary/summarize.ts'
 import { loadUnits } from '../../clinical/units/load.ts'
-import { claimAccount } from '../../institution/enrolment/unclaimed.ts'
-import { ed25519KeyId } from '../../primitives/signature.ts'
+import { fromHex } from '../../primitives/bytes.ts'
 import { posting, type Entry } from '../hospital/fhir-data.ts'
 import { FhirServer, type Endpoint } from '../hospital/fhir-server.ts'
 import { countLines, isLaboratory, summaryLines, timeLines } from './answers.ts'
-import { KEEPER, READERS, type OpeningNetwork } from './network.ts'
 import { chartSource, PATIENT, type ChartSource } from './sources.ts'
-
-const CONSENT_DAYS = 365
 
 /** One server's copy of a chart, with the lines of its right answers. */
 export interface StoredChart {
@@ -41,15 +35,14 @@ export class StoredCharts {
   }
 
   /** Returns whether anything was stored. The charts load side by side, so that they share rounds. */
-  async load(net: OpeningNetwork, names: readonly string[]): Promise<boolean> {
+  async load(names: readonly string[], keeper: Endpoint, consent: (account: Uint8Array) => Promise<unknown>): Promise<boolean> {
     const lacking = names.filter((name) => this.get(name) === undefined)
-    const keeper = net.endpoint(KEEPER)
     await Promise.all(
       lacking.map((name) =>
         this.#store(name, undefined, async ({ patient, bundles, messages }) => {
           const id = await storeBundles(keeper, patient, bundles)
           for (const message of messages) await ingest(keeper, message)
-          await consent(net, stele.fromHex(id))
+          await consent(fromHex(id))
           return id
         }),
       ),
@@ -85,7 +78,7 @@ const keyOf = (name: string, peer: Endpoint | undefined): string =>
   peer === undefined ? name : `${name} at ${peer.base}`
 
 /** Works the answers out from the source alone, without a server. */
-async function rightAnswers(
+export async function rightAnswers(
   { patient, bundles, ofMessages }: ChartSource,
   nowMs: number,
 ): Promise<Omit<StoredChart, 'patient' | 'nowMs'>> {
@@ -125,19 +118,4 @@ async function ingest({ base, token }: Endpoint, body: string): Promise<void> {
   const response = await fetch(`${base}/$ingest`, { method: 'POST', headers, body })
   const text = await response.text()
   if (!response.ok) throw new Error(`a message was refused: ${response.status} ${text}`)
-}
-
-/** Claims the account, and lets the other hospitals read it. */
-async function consent(net: OpeningNetwork, account: Uint8Array): Promise<void> {
-  const { client, custodian } = net.institution(KEEPER)
-  const keys = stele.keysFromSeeds(randomBytes(32), randomBytes(32))
-  const signKey = ed25519KeyId(keys.signer.publicKey)
-  await claimAccount(client, { account, signKey, sealKey: keys.sealKeys.publicKey })
-  const { chain, transport } = client
-  const patient = stele.createClient({ chain, transport, account: { id: account, ...keys } })
-  const tags = stele.createTagDictionary((await custodian.tagKey(account))!)
-  for (const member of READERS) {
-    const terms = { grantee: { member }, purposes: ['TREAT'], days: CONSENT_DAYS } as const
-    await stele.grantConsent(patient, terms, tags)
-  }
 }

@@ -7,9 +7,13 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
+import { followChartLog } from '../../client/actions/get-chart-log.ts'
+import { fromHex } from '../../primitives/bytes.ts'
+import { VOLUME_LIMITS } from '../../primitives/calls/charts/volumes.ts'
 import { Cleanup } from '../cleanup.ts'
 import { FhirServer, type Endpoint } from '../hospital/fhir-server.ts'
 import { peerFailure } from '../hospital/fhir.ts'
+import { claimAndConsent } from '../hospital/gateway-network.ts'
 import type { Row } from '../report.ts'
 import { fhirRead, startReader, type Reader } from './jobs.ts'
 import { StoredCharts } from './load.ts'
@@ -17,10 +21,8 @@ import { measureCosts, settle } from './meter.ts'
 import { KEEPER, READERS, startOpeningNetwork, type OpeningNetwork } from './network.ts'
 import type { Condition, JobName, OpeningOptions } from './options.ts'
 import { progressLine, ROUND_TRIP_MS, rowsOf, type Reading } from './rows.ts'
-import { mimicFolder } from './sources.ts'
+import { mimicFolder, WARM_UP_CHART } from './sources.ts'
 
-/** Another patient, whom each reader opens first, so that its account exists and its code is loaded. */
-const WARM_UP_CHART = 'ward:130'
 /** Compaction starts after five quiet seconds, and is looked for every five. */
 const AFTER_LOAD_MS = 12_000
 /** A custodian looks for charts to index once a second. */
@@ -74,8 +76,14 @@ export async function measureOpening(
 
 /** Loads the charts, and lets the keeper index them. Other code than last time may index them anew. */
 async function prepare(net: OpeningNetwork, { charts, stored, say }: Run): Promise<void> {
-  const names = [...new Set([WARM_UP_CHART, ...charts])]
-  if (await stored.load(net, names)) await settle(net, AFTER_LOAD_MS)
+  const names = [WARM_UP_CHART, ...charts]
+  const keeper = net.institution(KEEPER)
+  const consent = (account: Uint8Array): Promise<unknown> => claimAndConsent(keeper, account, READERS)
+  if (await stored.load(names, net.endpoint(KEEPER), consent)) await settle(net, AFTER_LOAD_MS)
+  const { head } = await followChartLog(keeper.client, fromHex(stored.get(WARM_UP_CHART)!.patient))
+  console.error('HEAD', head.bytes)
+  if (head.bytes <= VOLUME_LIMITS.undividedBytes)
+    throw new Error('the chart for warming up is too short to be read as a long one')
   say('waiting for the indexes')
   const search = fhirRead(new FhirServer(net.endpoint(KEEPER)), 'latest')!
   for (const name of names) await search(stored.get(name)!)

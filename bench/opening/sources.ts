@@ -12,6 +12,9 @@ import { visitsOf, type Shape } from './messages.ts'
 /** The newest messages go through the feed one by one, but at most half of a chart. */
 const FED_MAX = 200
 const BUNDLE_MESSAGES = 400
+/** Each reader opens this other patient first. It is just long enough to be read as a long chart. */
+export const WARM_UP_CHART = 'warm-up'
+const WARM_UP_MESSAGES = 400
 /** What the resources refer to until the patient has an id. */
 export const PATIENT = 'Patient/unknown'
 const DAY = /\d{4}-\d\d-\d\d(?=[T"])/g
@@ -32,19 +35,21 @@ export function mimicFolder(): string | undefined {
 
 /** `name` is as in `--charts`. The chart's last record is a day older than `nowMs`. */
 export function chartSource(name: string, nowMs: number): ChartSource {
-  if (name === 'mimic') return longestMimicChart(nowMs - DAY_MS)
+  const endMs = nowMs - DAY_MS
+  if (name === 'mimic') return longestMimicChart(endMs)
+  if (name === WARM_UP_CHART) return generatedChart('ward', WARM_UP_MESSAGES, 0, endMs)
   const [shape, count] = name.split(':')
-  return generatedChart(shape as Shape, Number(count), nowMs - DAY_MS)
+  return generatedChart(shape as Shape, Number(count), Math.min(FED_MAX, Number(count) / 2), endMs)
 }
 
 function entryOf(fullUrl: string, { id: _id, meta: _meta, ...resource }: Resource): Entry {
   return { fullUrl, resource, request: { method: 'POST', url: resource.resourceType } }
 }
 
-function generatedChart(shape: Shape, count: number, endMs: number): ChartSource {
+function generatedChart(shape: Shape, count: number, fedMax: number, endMs: number): ChartSource {
   const visits = visitsOf({ shape, count, name: letters(), endMs })
   const visitLength = visits.at(-1)!.length
-  const fedVisits = Math.floor(Math.min(FED_MAX, count / 2) / visitLength)
+  const fedVisits = Math.floor(fedMax / visitLength)
   const messages = visits.splice(visits.length - fedVisits).flat()
   const bundles: Entry[][] = []
   const { patient } = convert(visits[0]!.slice(0, 1))

@@ -1,7 +1,10 @@
 // Between distant hospitals, a job's time is its round trips in a row. ADR 0164 lists each wait.
 import t from 'tap'
 import { Cleanup } from '../../bench/cleanup.ts'
+import { FhirServer } from '../../bench/hospital/fhir-server.ts'
 import { openFeed } from '../../bench/hospital/gateway-network.ts'
+import { fhirRead } from '../../bench/opening/jobs.ts'
+import { StoredCharts } from '../../bench/opening/load.ts'
 import { countersOf } from '../../bench/wide-area/counts.ts'
 import { startWideNetwork } from '../../bench/wide-area/network.ts'
 import { countRoundTrips } from '../../bench/wide-area/round-trips.ts'
@@ -52,3 +55,18 @@ for (const [job, count] of Object.entries(counters)) {
     t.ok(counted >= 1 && counted <= max, `${counted} round trips, of at most ${max}`)
   })
 }
+
+t.test("the openings' benchmark loads a chart once, and notices a wrong answer", async (t) => {
+  net.setLinks({ delayMs: 0 })
+  const [keeper, reader] = net.network.gateways.map(({ fhir, token }) => ({ base: fhir, token }))
+  const open = () => new StoredCharts(net.network.directory, () => {})
+  t.equal(await open().load(['clinic:20'], keeper, net.consent), true)
+  t.equal(await open().load(['clinic:20'], keeper, net.consent), false)
+  const chart = open().get('clinic:20')
+  const wrong = { ...chart, summary: ['allergy 1'], latest: ['1: 0'], counts: ['2 Patient'] }
+  for (const job of ['summary', 'latest', 'whole']) {
+    const read = fhirRead(new FhirServer(reader), job)
+    await t.resolves(read(chart), job)
+    await t.rejects(read(wrong), { message: /^a wrong answer lacks/ }, job)
+  }
+})
