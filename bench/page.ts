@@ -111,7 +111,8 @@ export function withReports(page: string, reports: Readonly<Record<string, Repor
     if (report === undefined) continue
     const start = text.indexOf(`\n## ${section.heading}\n`)
     if (start < 0) throw new RangeError(`the page lacks the heading "${section.heading}"`)
-    const own = originOf(report.machine) === originOf(machine) ? '' : `${machineLine(report.machine)}\n\n`
+    const own =
+      originOf(report.machine) === originOf(machine) ? '' : `${machineLine(report.machine)}\n\n`
     text = text.slice(0, start) + replaceFigures(text.slice(start), own + tableOf(section, report))
   }
   return text

@@ -64,7 +64,10 @@ const isUrgent = (line: string): boolean => /^(allergy|medicine) /.test(line)
 /** Servers differ in what else they put into a summary, so it may have further lines. */
 async function readSummary(server: FhirServer, chart: StoredChart): Promise<number> {
   const { ms, json } = await server.get(`Patient/${chart.patient}/$summary`)
-  const found = summarize(bundleEntries(json, ''), { nowMs: chart.nowMs, convert: await loadUnits() })
+  const found = summarize(bundleEntries(json, ''), {
+    nowMs: chart.nowMs,
+    convert: await loadUnits(),
+  })
   checkLines(summaryLines(found), chart.summary, true)
   return ms
 }

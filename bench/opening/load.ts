@@ -35,7 +35,11 @@ export class StoredCharts {
   }
 
   /** Returns whether anything was stored. The charts load side by side, so that they share rounds. */
-  async load(names: readonly string[], keeper: Endpoint, consent: (account: Uint8Array) => Promise<unknown>): Promise<boolean> {
+  async load(
+    names: readonly string[],
+    keeper: Endpoint,
+    consent: (account: Uint8Array) => Promise<unknown>,
+  ): Promise<boolean> {
     const lacking = names.filter((name) => this.get(name) === undefined)
     await Promise.all(
       lacking.map((name) =>

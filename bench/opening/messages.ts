@@ -82,7 +82,13 @@ function dose(step: Step): Content {
 function note(step: Step): Content {
   const text = `Seen on ${step.timeOf()}. ${'She feels well, and takes her tablets. '.repeat(30)}`
   const header = `TXA|1|11506-3^Progress note^LN|TX|${step.timeOf()}${'|'.repeat(8)}${step.id}^NOTES|||||AU`
-  return ['NOTES', 'MDM^T02', step.visit(), header, `OBX|1|TX|11506-3^Progress note^LN||${text}||||||F`]
+  return [
+    'NOTES',
+    'MDM^T02',
+    step.visit(),
+    header,
+    `OBX|1|TX|11506-3^Progress note^LN||${text}||||||F`,
+  ]
 }
 
 const diagnoses = DIAGNOSES.map((each, at) => `DG1|${at + 1}||${each}^I10|||F`)

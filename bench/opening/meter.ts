@@ -94,7 +94,7 @@ export async function settle(net: OpeningNetwork, quietMs = QUIET_WINDOW_MS): Pr
   const pids = [...nodes, custodians[KEEPER - 1]!].map(({ pid }) => pid)
   const deadline = performance.now() + SETTLE_MS_MAX
   let { height } = await caughtUp(net)
-  for (let idleMs = 0; idleMs < quietMs; ) {
+  for (let idleMs = 0; idleMs < quietMs;) {
     if (performance.now() > deadline) throw new Error('the network does not come to rest')
     const before = { height, threads: pids.map(mainThreadMs) }
     await sleep(QUIET_WINDOW_MS)

@@ -7,7 +7,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { followChartLog } from '../../client/actions/get-chart-log.ts'
+import { getChartLog } from '../../client/actions/get-chart-log.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import { VOLUME_LIMITS } from '../../primitives/calls/charts/volumes.ts'
 import { Cleanup } from '../cleanup.ts'
@@ -78,9 +78,10 @@ export async function measureOpening(
 async function prepare(net: OpeningNetwork, { charts, stored, say }: Run): Promise<void> {
   const names = [WARM_UP_CHART, ...charts]
   const keeper = net.institution(KEEPER)
-  const consent = (account: Uint8Array): Promise<unknown> => claimAndConsent(keeper, account, READERS)
+  const consent = (account: Uint8Array): Promise<unknown> =>
+    claimAndConsent(keeper, account, READERS)
   if (await stored.load(names, net.endpoint(KEEPER), consent)) await settle(net, AFTER_LOAD_MS)
-  const { head } = await followChartLog(keeper.client, fromHex(stored.get(WARM_UP_CHART)!.patient))
+  const { head } = await getChartLog(keeper.client, fromHex(stored.get(WARM_UP_CHART)!.patient))
   console.error('HEAD', head.bytes)
   if (head.bytes <= VOLUME_LIMITS.undividedBytes)
     throw new Error('the chart for warming up is too short to be read as a long one')
@@ -128,7 +129,11 @@ async function measureJob(
 }
 
 /** Returns the peer's time, or its failure. Undefined if it lacks the job or the chart. */
-async function askPeer({ peer, stored }: Run, job: JobName, name: string): Promise<Reading['peer']> {
+async function askPeer(
+  { peer, stored }: Run,
+  job: JobName,
+  name: string,
+): Promise<Reading['peer']> {
   const chart = peer && stored.get(name, peer)
   if (peer === undefined || chart === undefined) return undefined
   return fhirRead(new FhirServer(peer), job)?.(chart).catch(peerFailure)

@@ -39,7 +39,7 @@ async function answer(request: SdkRequest): Promise<Answer> {
   if (missing.length + failed.length > 0) throw new Error('a part of the chart could not be read')
   const lines =
     request.job === 'whole'
-      ? countLines(resources.map(({ descriptor }) => descriptor.resourceType))
+      ? countLines(resources.map(({ descriptor }) => descriptor.resourceType ?? 'file'))
       : summaryLines(summaries.summarizeChart(resources, { nowMs: request.nowMs, convert }))
   return { ms: performance.now() - started, lines }
 }

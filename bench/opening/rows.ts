@@ -33,7 +33,8 @@ export function progressLine(reading: Reading): string {
     return name === unit ? `${pick(reading)} ${unit}` : `${name} ${numbers} ${unit}`
   })
   const { peer } = reading
-  if (peer !== undefined) parts.push(typeof peer === 'string' ? peer : `peer ${formatNumber(peer)} ms`)
+  if (peer !== undefined)
+    parts.push(typeof peer === 'string' ? peer : `peer ${formatNumber(peer)} ms`)
   return `${nameOf(reading)}: ${parts.join('; ')}`
 }
 

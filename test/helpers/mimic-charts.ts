@@ -23,7 +23,10 @@ export function readMimicCharts(directory: string) {
   return [...charts.values()].map((own) => {
     const chart = new Set(own)
     for (const { medicationReference, ingredient = [] } of chart)
-      for (const cited of [medicationReference, ...ingredient.map((each: { itemReference?: object }) => each.itemReference)])
+      for (const cited of [
+        medicationReference,
+        ...ingredient.map((each: { itemReference?: object }) => each.itemReference),
+      ])
         if (cited) chart.add(byId.get(idOf(cited)))
     return [...chart]
   })
