@@ -82,7 +82,6 @@ async function prepare(net: OpeningNetwork, { charts, stored, say }: Run): Promi
     claimAndConsent(keeper, account, READERS)
   if (await stored.load(names, net.endpoint(KEEPER), consent)) await settle(net, AFTER_LOAD_MS)
   const { head } = await getChartLog(keeper.client, fromHex(stored.get(WARM_UP_CHART)!.patient))
-  console.error('HEAD', head.bytes)
   if (head.bytes <= VOLUME_LIMITS.undividedBytes)
     throw new Error('the chart for warming up is too short to be read as a long one')
   say('waiting for the indexes')

@@ -14,7 +14,7 @@ const FED_MAX = 200
 const BUNDLE_MESSAGES = 400
 /** Each reader opens this other patient first. It is just long enough to be read as a long chart. */
 export const WARM_UP_CHART = 'warm-up'
-const WARM_UP_MESSAGES = 400
+const WARM_UP_MESSAGES = 560
 /** What the resources refer to until the patient has an id. */
 export const PATIENT = 'Patient/unknown'
 const DAY = /\d{4}-\d\d-\d\d(?=[T"])/g
