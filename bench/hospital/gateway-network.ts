@@ -74,7 +74,7 @@ export async function startGatewayNetwork(
   }
 }
 
-/** Claims a patient's account, and lets these members read it for a year. Returns her client. */
+/** Claims a patient's account, and lets these members read all of it for a year. Returns her client. */
 export async function claimAndConsent(
   { client, custodian }: Institution,
   account: Uint8Array,
@@ -89,7 +89,7 @@ export async function claimAndConsent(
   const tags = stele.createTagDictionary((await custodian.tagKey(account))!)
   for (const member of members) {
     const terms = { grantee: { member }, purposes: ['TREAT'], days: 365 } as const
-    await stele.grantConsent(patient, terms, tags)
+    await stele.grantConsent(patient, { ...terms, confidentialityMax: 'V' }, tags)
   }
   return patient
 }

@@ -1,8 +1,13 @@
 /** Reduces an answer to lines of text, so that it can be compared with what was stored. */
+import * as ownRules from '../../client/summary/index.ts'
 import type { Fact, Summary } from '../../clinical/summary/types.ts'
 import type { Resource } from '../hospital/fhir-data.ts'
 
 const LATEST = 10
+
+/** The rules of a summary change between releases, so each checkout is checked against its own. */
+export type Rules = Pick<typeof ownRules, 'summarize' | 'loadUnits' | 'bundleEntries'>
+export const OWN_RULES: Rules = ownRules
 
 /** The current allergies, medicines, problems and results. Each line starts with its list. */
 export function summaryLines({ allergies, medicines, problems, results }: Summary): string[] {

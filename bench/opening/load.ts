@@ -1,12 +1,17 @@
 /** Stores the charts that a network's folder lacks, and keeps in that folder what each must answer. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { summarize } from '../../clinical/summary/summarize.ts'
-import { loadUnits } from '../../clinical/units/load.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import { posting, type Entry } from '../hospital/fhir-data.ts'
 import { FhirServer, type Endpoint } from '../hospital/fhir-server.ts'
-import { countLines, isLaboratory, summaryLines, timeLines } from './answers.ts'
+import {
+  countLines,
+  isLaboratory,
+  OWN_RULES,
+  summaryLines,
+  timeLines,
+  type Rules,
+} from './answers.ts'
 import { chartSource, PATIENT, type ChartSource } from './sources.ts'
 
 /** One server's copy of a chart, with the lines of its right answers. */
@@ -23,11 +28,13 @@ export class StoredCharts {
   /** By the chart's name. For a peer's copy, the peer's address follows. */
   readonly #charts: Record<string, StoredChart>
   readonly #say: (text: string) => void
+  readonly rules: Rules
 
-  constructor(directory: string, say: (text: string) => void) {
+  constructor(directory: string, say: (text: string) => void, rules = OWN_RULES) {
     this.#path = join(directory, 'bench-charts.json')
     this.#charts = existsSync(this.#path) ? JSON.parse(readFileSync(this.#path, 'utf8')) : {}
     this.#say = say
+    this.rules = rules
   }
 
   get(name: string, peer?: Endpoint): StoredChart | undefined {
@@ -62,6 +69,13 @@ export class StoredCharts {
       )
   }
 
+  /** Works a chart's answers out again, since other rules may have loaded it. */
+  async revise(name: string): Promise<void> {
+    const chart = this.#charts[name]!
+    const answers = await rightAnswers(chartSource(name, chart.nowMs), chart.nowMs, this.rules)
+    this.#charts[name] = { ...chart, ...answers }
+  }
+
   async #store(
     name: string,
     peer: Endpoint | undefined,
@@ -71,8 +85,10 @@ export class StoredCharts {
     this.#say(`loading ${key}`)
     const nowMs = Date.now()
     const source = chartSource(name, nowMs)
-    const expected = await rightAnswers(source, nowMs)
-    this.#charts[key] = { patient: await store(source), nowMs, ...expected }
+    const expected = await rightAnswers(source, nowMs, this.rules)
+    // Servers differ in which medicines and problems their summaries have.
+    const summary = expected.summary.filter((line) => !peer || /^(allergy|result) /.test(line))
+    this.#charts[key] = { patient: await store(source), nowMs, ...expected, summary }
     writeFileSync(this.#path, `${JSON.stringify(this.#charts, null, 2)}\n`)
     this.#say(`loaded ${key} in ${Math.round((Date.now() - nowMs) / 1000)} s`)
   }
@@ -85,6 +101,7 @@ const keyOf = (name: string, peer: Endpoint | undefined): string =>
 export async function rightAnswers(
   { patient, bundles, ofMessages }: ChartSource,
   nowMs: number,
+  { summarize, loadUnits } = OWN_RULES,
 ): Promise<Omit<StoredChart, 'patient' | 'nowMs'>> {
   const all = [{ ...posting(patient), fullUrl: PATIENT }, ...bundles.flat(), ...ofMessages]
   const resources = all.map(({ resource }) => resource)

@@ -15,10 +15,11 @@ import { FhirServer, type Endpoint } from '../hospital/fhir-server.ts'
 import { peerFailure } from '../hospital/fhir.ts'
 import { claimAndConsent } from '../hospital/gateway-network.ts'
 import type { Row } from '../report.ts'
+import type { Rules } from './answers.ts'
 import { fhirRead, startReader, type Reader } from './jobs.ts'
 import { StoredCharts } from './load.ts'
 import { measureCosts, settle } from './meter.ts'
-import { KEEPER, READERS, startOpeningNetwork, type OpeningNetwork } from './network.ts'
+import { importFrom, KEEPER, READERS, startOpeningNetwork, type OpeningNetwork } from './network.ts'
 import type { Condition, JobName, OpeningOptions } from './options.ts'
 import { progressLine, ROUND_TRIP_MS, rowsOf, type Reading } from './rows.ts'
 import { mimicFolder, WARM_UP_CHART } from './sources.ts'
@@ -48,9 +49,13 @@ export async function measureOpening(
   const { data, checkout, profile, runs, jobs } = options
   const directory = resolve(data ?? mkdtempSync(join(tmpdir(), 'stele-')))
   if (data === undefined) cleanup.add(() => rmSync(directory, { recursive: true, maxRetries: 5 }))
-  const stored = new StoredCharts(directory, say)
+  const stored = new StoredCharts(
+    directory,
+    say,
+    await importFrom<Rules>(checkout, 'client/summary/index.ts'),
+  )
   const isAbsent = (name: string): boolean => name === 'mimic' && mimicFolder() === undefined
-  const charts = options.charts.filter((name) => !isAbsent(name) || stored.get(name))
+  const charts = options.charts.filter((name) => !isAbsent(name))
   if (charts.length < options.charts.length)
     note('The MIMIC-IV chart was skipped, because $STELE_CORPUS/mimic does not exist.')
   const peerCharts = options.peerCharts.filter((name) => !isAbsent(name))
@@ -62,6 +67,8 @@ export async function measureOpening(
     startOpeningNetwork({ directory, checkout, profile: profile && join(profile, name) }, running)
   await prepare(await start('load'), run)
   await running.run()
+  // The generated charts are so plain that all rules agree on them.
+  if (charts.includes('mimic')) await stored.revise('mimic')
   if (peer !== undefined) await stored.loadPeer(peer, [WARM_UP_CHART, ...peerCharts])
 
   const readings: Reading[] = []
@@ -105,7 +112,7 @@ async function measureJob(
   const members: Record<Condition, number> = { cold: followers[0]!, warm, distant: followers[1]! }
   const readers = new Map<Condition, Reader>()
   for (const condition of conditions) {
-    const reader = await startReader(net, members[condition], job, cleanup)
+    const reader = await startReader(net, members[condition], job, stored.rules, cleanup)
     // A gateway's first two requests enrol its caller and prove its standing.
     for (let times = 0; times < 2; times++) await reader.read(stored.get(WARM_UP_CHART)!)
     readers.set(condition, reader)
@@ -135,5 +142,5 @@ async function askPeer(
 ): Promise<Reading['peer']> {
   const chart = peer && stored.get(name, peer)
   if (peer === undefined || chart === undefined) return undefined
-  return fhirRead(new FhirServer(peer), job)?.(chart).catch(peerFailure)
+  return fhirRead(new FhirServer(peer), job, stored.rules)?.(chart).catch(peerFailure)
 }
