@@ -16,11 +16,6 @@ export const JOB_TITLES: Readonly<Record<JobName, string>> = {
   whole: 'the whole chart',
 }
 
-export interface Answer {
-  readonly ms: number
-  readonly lines: readonly string[]
-}
-
 /** Opens a chart, and returns the time that it took. Throws if the answer is wrong. */
 export type Read = (chart: StoredChart) => Promise<number>
 

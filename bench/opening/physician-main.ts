@@ -3,9 +3,8 @@ import type * as Emergency from '../../client/emergency/index.ts'
 import type * as Sdk from '../../client/index.ts'
 import type * as Summaries from '../../client/summary/index.ts'
 import { countLines, summaryLines } from './answers.ts'
-import type { Answer } from './jobs.ts'
 import { importFrom } from './network.ts'
-import type { Identity, SdkRequest } from './physician.ts'
+import type { Answer, Identity, SdkRequest } from './physician.ts'
 
 const { checkout, rpc, chainId, account, seeds } = JSON.parse(process.argv[2]!) as Identity
 const stele = await importFrom<typeof Sdk>(checkout, 'client/index.ts')

@@ -6,7 +6,6 @@ import { join } from 'node:path'
 import * as stele from '../../client/index.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import type { Cleanup } from '../cleanup.ts'
-import type { Answer } from './jobs.ts'
 import { profileFlags, type OpeningNetwork } from './network.ts'
 
 /** What the process needs to act as the physician. Bytes are in hex. */
@@ -22,6 +21,11 @@ export interface SdkRequest {
   readonly job: 'screen' | 'emergency' | 'whole'
   readonly patient: string
   readonly nowMs: number
+}
+
+export interface Answer {
+  readonly ms: number
+  readonly lines: readonly string[]
 }
 
 export interface Physician {
