@@ -33,6 +33,8 @@ import { rank, type Match } from './rank.ts'
 const CACHED_ENTRIES_MAX = 200_000
 /** A question that has worked this long leaves the rest to the background, and gets no proposal. */
 const WORK_MS_MAX = 4_000
+/** A chart's entries that did not open are tried again no more often than this. */
+const RETRY_MS = 30_000
 const SCHEDULE = { firstMs: 1_000, intervalMs: 1_000, retryMs: 5_000 } as const
 
 export interface CandidateParts extends CheckpointParts {
@@ -51,6 +53,8 @@ interface ChartIndex {
   readonly times: (number | undefined)[]
   /** The starts of the blocks that differ from those on disk. */
   readonly unsaved: Set<number>
+  /** When the entries that did not open may be tried again, by `performance.now()`. */
+  retryAtMs: number
 }
 
 /** A candidate with its facts, which are null if it did not open. */
@@ -71,6 +75,9 @@ const blockAt = ({ subject, entries }: Chart, start: number): Block => ({
   start,
   entries: entries.slice(start, start + BLOCK_ENTRIES),
 })
+
+const timeOf = (facts: Facts | null): number | undefined =>
+  facts?.date ? parseRange(facts.date)?.start : undefined
 
 const candidatesFrom = (subject: Uint8Array, matches: readonly Match[]): Candidate[] =>
   matches.map(({ entry, outline }) => ({
@@ -217,6 +224,7 @@ export class CandidateIndex {
     const chartIndex = this.#getOrCreateIndex(chart)
     const { facts, times, unsaved } = chartIndex
     const pause = gently(this.#services.signal, FULL_SPEED)
+    await this.#retryUnopened(chartIndex)
     // The log advances in place. It must not have replaced a version by one that is not indexed.
     const isBehind = (): boolean => facts.length < chart.entries.length
     while (isBehind() && performance.now() < deadline) await this.#extend(chartIndex).then(pause)
@@ -283,7 +291,7 @@ export class CandidateIndex {
     const chartIndex: ChartIndex =
       cachedIndex?.chart === chart
         ? cachedIndex
-        : { chart, facts: [], times: [], unsaved: new Set() }
+        : { chart, facts: [], times: [], unsaved: new Set(), retryAtMs: 0 }
     this.#cachedIndexes.set(name, { chartIndex })
     return chartIndex
   }
@@ -311,9 +319,32 @@ export class CandidateIndex {
         if (entryFacts !== stored[at]) unsaved.add(block.start)
         this.#learnedFacts.delete(entry)
         facts.push(entryFacts)
-        times.push(entryFacts?.date ? parseRange(entryFacts.date)?.start : undefined)
+        times.push(timeOf(entryFacts))
       })
     })
+  }
+
+  /**
+   * Tries again to open some of the candidates that have no facts. A vault may have been away for a
+   * moment, and a chart with such a record gets no summary.
+   */
+  async #retryUnopened(chartIndex: ChartIndex): Promise<void> {
+    const { chart, facts, times, unsaved } = chartIndex
+    if (performance.now() < chartIndex.retryAtMs || !facts.includes(null)) return
+    const places = new Map<ChartEntry, number>()
+    for (const [at, each] of facts.entries())
+      if (each === null && isCandidate(chart.entries[at]!)) places.set(chart.entries[at]!, at)
+    if (places.size === 0) return
+    chartIndex.retryAtMs = performance.now() + RETRY_MS
+    for await (const read of this.#services.read([...places.keys()].slice(0, BLOCK_ENTRIES))) {
+      const at = places.get(read.entry)!
+      if (read.entry.state === 'erased') continue
+      facts[at] = extractFacts(chart.subject, read)
+      times[at] = timeOf(facts[at])
+      unsaved.add(at - (at % BLOCK_ENTRIES))
+      // More may open, so the next question goes on.
+      chartIndex.retryAtMs = 0
+    }
   }
 
   /** Writes the index's unsaved blocks to disk, and takes them out of `unsaved`. */

@@ -133,6 +133,19 @@ t.test('an index that is behind, damaged or of another history misses nothing', 
   scene.index.close()
 })
 
+t.test('an entry that did not open gets its facts once it does', async (t) => {
+  const scene = createScene(testDirectory(t))
+  scene.restart()
+  t.teardown(() => scene.index.close())
+  scene.add(3)
+  scene.addUnreadable()
+  const lacking = async () =>
+    (await scene.index.candidatesIn(logOf(scene.chart))).filter(({ facts }) => !facts).length
+  t.equal(await lacking(), 1)
+  scene.chart.entries.at(-1).isUnreadable = false
+  t.equal(await lacking(), 0)
+})
+
 t.test('after a restart, only the entries since the last save are opened', async (t) => {
   const [scene] = await savedScene(t)
   scene.add(2)
