@@ -23,11 +23,18 @@ export interface StoredChart {
   readonly counts: readonly string[]
 }
 
+interface PlannedChart {
+  readonly source: ChartSource
+  readonly expected: Omit<StoredChart, 'patient'>
+}
+
 export class StoredCharts {
   readonly #path: string
   /** By the chart's name. For a peer's copy, the peer's address follows. */
   readonly #charts: Record<string, StoredChart>
   readonly #say: (text: string) => void
+  /** The charts that are ready to be stored, by the same key. */
+  readonly #planned = new Map<string, PlannedChart>()
   readonly rules: Rules
 
   constructor(directory: string, say: (text: string) => void, rules = OWN_RULES) {
@@ -41,7 +48,21 @@ export class StoredCharts {
     return this.#charts[keyOf(name, peer)]
   }
 
-  /** Returns whether anything was stored. The charts load side by side, so that they share rounds. */
+  /**
+   * Makes the lacking charts, and works out their answers. Call it while no network runs, because this
+   * process carries the links between the members, and would leave them waiting.
+   */
+  async plan(names: readonly string[], peer?: Endpoint): Promise<void> {
+    for (const name of names.filter((each) => this.get(each, peer) === undefined)) {
+      this.#say(`making ${name}`)
+      const nowMs = Date.now()
+      const source = chartSource(name, nowMs)
+      const expected = { nowMs, ...(await rightAnswers(source, nowMs, this.rules)) }
+      this.#planned.set(keyOf(name, peer), { source, expected })
+    }
+  }
+
+  /** Stores the planned charts. Returns whether anything was stored. The charts load side by side, so that they share rounds. */
   async load(
     names: readonly string[],
     keeper: Endpoint,
@@ -63,6 +84,7 @@ export class StoredCharts {
 
   /** A peer has no feed, so it gets the whole chart in bundles. */
   async loadPeer(peer: Endpoint, names: readonly string[]): Promise<void> {
+    await this.plan(names, peer)
     for (const name of names.filter((each) => this.get(each, peer) === undefined))
       await this.#store(name, peer, ({ patient, bundles, ofMessages }) =>
         storeBundles(peer, patient, [...bundles, ofMessages]),
@@ -83,14 +105,14 @@ export class StoredCharts {
   ): Promise<void> {
     const key = keyOf(name, peer)
     this.#say(`loading ${key}`)
-    const nowMs = Date.now()
-    const source = chartSource(name, nowMs)
-    const expected = await rightAnswers(source, nowMs, this.rules)
+    const startMs = Date.now()
+    const { source, expected } = this.#planned.get(key)!
+    this.#planned.delete(key)
     // Servers differ in which medicines and problems their summaries have.
     const summary = expected.summary.filter((line) => !peer || /^(allergy|result) /.test(line))
-    this.#charts[key] = { patient: await store(source), nowMs, ...expected, summary }
+    this.#charts[key] = { patient: await store(source), ...expected, summary }
     writeFileSync(this.#path, `${JSON.stringify(this.#charts, null, 2)}\n`)
-    this.#say(`loaded ${key} in ${Math.round((Date.now() - nowMs) / 1000)} s`)
+    this.#say(`loaded ${key} in ${Math.round((Date.now() - startMs) / 1000)} s`)
   }
 }
 

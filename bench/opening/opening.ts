@@ -65,6 +65,7 @@ export async function measureOpening(
   cleanup.add(() => running.run())
   const start = (name: string): Promise<OpeningNetwork> =>
     startOpeningNetwork({ directory, checkout, profile: profile && join(profile, name) }, running)
+  await stored.plan([WARM_UP_CHART, ...charts])
   await prepare(await start('load'), run)
   await running.run()
   // The generated charts are so plain that all rules agree on them.
