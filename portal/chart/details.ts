@@ -33,6 +33,8 @@ export interface Details {
   readonly codes: readonly Detail[]
   /** The limits left something out. */
   readonly isCut: boolean
+  /** It refers to a record that the chart lacks. */
+  readonly citesUnloaded: boolean
 }
 
 const { cut: _, ...uncut } = documentText.added
@@ -63,6 +65,7 @@ const isReference = (json: Json): boolean =>
 class Reader {
   readonly codes: Detail[] = []
   isCut = false
+  citesUnloaded = false
   readonly #item: Item
   readonly #limits: Limits
   #values = 0
@@ -102,6 +105,7 @@ class Reader {
       // A document added in the portal names its patient by the account, whom the heading shows.
       const isOwner = value['reference'] === `Patient/${toHex(this.#item.resource.subject)}`
       if (!words && key === 'subject' && isOwner) return []
+      if (!target && !isOwner && /^[^#]/.test(textOf(value['reference']))) this.citesUnloaded = true
       return [{ label, words: words || text.notLoaded, target }]
     }
     for (const coding of listOf(value['coding'])) {
@@ -177,12 +181,13 @@ export function detailsOf(item: Item, { isWhole = false } = {}): Details {
   const { json, title } = item
   const files = filesOf(item)
   if (json === undefined || json['resourceType'] === 'Binary')
-    return { facts: [], narrative: [], files, codes: [], isCut: false }
+    return { facts: [], narrative: [], files, codes: [], isCut: false, citesUnloaded: false }
   const { text: written, ...rest } = json
   const reader = new Reader(item, limits)
   const facts = reader
     .fields({ ...rest, ...resultsByGroup(item) }, 0)
     .filter(({ label, words }) => label !== text.fields.code || words !== title)
   const narrative = narrativeOf(textOf(objectOf(written)['div']) || textOf(written), limits.words)
-  return { facts, narrative, files, codes: reader.codes, isCut: reader.isCut }
+  const { codes, isCut, citesUnloaded } = reader
+  return { facts, narrative, files, codes, isCut, citesUnloaded }
 }

@@ -28,6 +28,9 @@ export const NO_FILTER: Filter = {
   until: '',
 }
 
+export const isFiltering = ({ words, kind, member, since, until }: Filter): boolean =>
+  words !== '' || kind !== undefined || member !== undefined || since !== '' || until !== ''
+
 const searchable = new WeakMap<Item, string>()
 
 /** "Warfarin" finds Coumadin, and a test is found by the name that a patient reads. */

@@ -6,13 +6,14 @@ import { text } from '../text/chart/chart.ts'
 import { Button } from '../ui/button.tsx'
 import { Field, Select } from '../ui/form.tsx'
 import { Card } from '../ui/page.tsx'
-import { NO_FILTER, type Filter } from './filter.ts'
+import { isFiltering, NO_FILTER, type Filter } from './filter.ts'
 
 export const KINDS = Object.keys(text.kinds) as Kind[]
 
 export function Filters(props: {
   readonly items: readonly Item[]
-  readonly matching: number
+  /** Undefined while the chart is not whole. */
+  readonly matching: number | undefined
   readonly filter: Filter
   readonly onChange: (filter: Filter) => void
 }): JSX.Element {
@@ -22,8 +23,10 @@ export function Filters(props: {
   const isDated = filter.since !== '' || filter.until !== ''
   const isNarrowed = isDated || filter.kind !== undefined || filter.member !== undefined
   const [startsOpen] = useState(isNarrowed)
-  const isSet = isNarrowed || filter.words !== ''
-  const count = isSet ? text.shown(matching, items.length) : text.records(items.length)
+  const isSet = isFiltering(filter)
+  const countWords = (shown: number): string =>
+    isSet ? text.shown(shown, items.length) : text.records(items.length)
+  const count = matching === undefined ? '' : countWords(matching)
   return (
     <Card>
       <details open={startsOpen}>

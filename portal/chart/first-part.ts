@@ -1,4 +1,7 @@
-/** Shows the lists of a large chart while it is read. This takes no further decision on the ledger. */
+/**
+ * Shows the lists of a large chart while it is read whole, as when its keeper does not answer.
+ * This takes no further decision on the ledger.
+ */
 import { toHex, type ChartResource } from 'stele'
 import type { ShownChart } from './gaps.tsx'
 
@@ -16,23 +19,27 @@ export async function withFirstPart<T>(
   onPart: (chart: ShownChart) => void,
 ): Promise<T> {
   const listed = new Map<string, ChartResource>()
-  let count = 0
+  /** The same array until a listed record comes, so that a new count costs no new summary. */
+  let resources: ChartResource[] | undefined
+  let readCount = 0
   let nextMs = 0
   let isOver = false
   let timer: ReturnType<typeof setTimeout> | undefined
   function show(): void {
     timer = undefined
     nextMs = Date.now() + PAUSE_MS
-    const resources = [...listed.values()]
+    resources ??= [...listed.values()]
     if (!isOver)
-      onPart({ resources, missing: [], failed: [], loadedMs: Date.now(), isLoading: true })
+      onPart({ resources, missing: [], failed: [], loadedMs: Date.now(), isLoading: true, readCount })
   }
   function keep(resource: ChartResource): ChartResource {
     const isListed = LISTED.test(resource.descriptor.resourceType ?? '')
-    if (isListed) listed.set(`${toHex(resource.record)} ${resource.section}`, resource)
-    count++
-    if (count === LARGE || (count > LARGE && isListed))
-      timer ??= setTimeout(show, Math.max(0, nextMs - Date.now()))
+    if (isListed) {
+      listed.set(`${toHex(resource.record)} ${resource.section}`, resource)
+      resources = undefined
+    }
+    readCount++
+    if (readCount >= LARGE) timer ??= setTimeout(show, Math.max(0, nextMs - Date.now()))
     return resource
   }
   return read({ partial: true, keep }).finally(() => (isOver = true))

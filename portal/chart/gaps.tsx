@@ -5,6 +5,7 @@ import { useNetwork } from '../app/session.ts'
 import { text } from '../text/chart/chart.ts'
 import { joinWords } from '../ui/format.ts'
 import { Note } from '../ui/page.tsx'
+import type { Rest } from './held-chart.ts'
 import { withPlaceNames } from './sources.ts'
 
 export interface ShownChart {
@@ -15,6 +16,10 @@ export interface ShownChart {
   readonly loadedMs: number
   /** More pages are on their way. */
   readonly isLoading?: boolean
+  /** While it is loading: the records read so far. */
+  readonly readCount?: number
+  /** It has all that the summary's current lines need, and loads the rest on request. */
+  readonly rest?: Rest
   /** It holds only the hits of a search. */
   readonly isSelection?: boolean
   /** It holds only what the first step of break-glass opens. */

@@ -33,14 +33,16 @@ export interface Paging {
 /** Records of any kinds, such as those of one visit. */
 export function RecordList(props: {
   readonly items: readonly Item[]
+  readonly isPartial: boolean
   readonly onOpen: (item: Item) => void
 }): JSX.Element {
+  const { isPartial, onOpen } = props
   const [shown, setShown] = useState(PAGE_ROWS)
   const paging = { shown, onMore: () => setShown(shown + PAGE_ROWS) }
   return (
     <>
       {[...Map.groupBy(props.items, ({ kind }) => kind)].map(([kind, items]) => (
-        <KindCard key={kind} {...{ kind, items, ...paging }} onOpen={props.onOpen} />
+        <KindCard key={kind} {...{ kind, items, isPartial, onOpen, ...paging }} />
       ))}
     </>
   )
@@ -49,11 +51,13 @@ export function RecordList(props: {
 export function KindCard(
   props: Paging & {
     readonly kind: Kind
+    /** More records of this kind may not have loaded, so they are not counted. */
+    readonly isPartial: boolean
     readonly items: readonly Item[]
     readonly onOpen: (item: Item) => void
   },
 ): JSX.Element {
-  const { kind, items, onMore, onOpen } = props
+  const { kind, items, isPartial, onMore, onOpen } = props
   const shown = usePrinting() ? Infinity : props.shown
   const withTime = kind === 'results' || kind === 'vitals'
   const hasMore = items.length > shown
@@ -68,7 +72,7 @@ export function KindCard(
       ' · ',
     )
   return (
-    <Card title={text.kinds[kind]} lead={lead}>
+    <Card title={text.kinds[kind]} lead={!isPartial && lead}>
       <List>
         {items.slice(0, shown).map((item) => (
           <Row

@@ -5,11 +5,15 @@ import { authorsOf, dateWords, type Item } from 'stele/summary'
 import { FileCard } from '../documents/file-card.tsx'
 import { NoteView } from '../documents/note-view.tsx'
 import { text } from '../text/chart/chart.ts'
+import { text as summaryText } from '../text/chart/summary.ts'
 import { Card, Note } from '../ui/page.tsx'
 import { detailsOf, type Detail } from './details.ts'
 import { Flags } from './flags.tsx'
-import { OverTime } from './over-time.tsx'
+import type { ShownChart } from './gaps.tsx'
+import { TestTrend } from './history.tsx'
+import { completeSinceMs, TAB_PARTS } from './parts.ts'
 import type { ScreenReading } from './reading.ts'
+import { Earlier, NeedsWhole } from './rest.tsx'
 
 const CHARACTERS_MAX = 200_000
 
@@ -18,10 +22,12 @@ interface Opens {
 }
 
 export function RecordView(
-  props: Opens & { readonly item: Item; readonly reading: ScreenReading },
+  props: Opens & { readonly item: Item; readonly chart: ShownChart; readonly reading: ScreenReading },
 ): JSX.Element {
-  const { item, reading, onOpen } = props
-  const { facts, narrative, files, codes, isCut } = useMemo(() => detailsOf(item), [item])
+  const { item, chart, reading, onOpen } = props
+  const details = useMemo(() => detailsOf(item), [item])
+  const { facts, narrative, files, codes, isCut, citesUnloaded } = details
+  const trends = reading.trends().filter(({ items }) => items.includes(item))
   const negation = item.flags.find(({ negates }) => negates)
   const { writer = '' } = item.resource.descriptor
   const authors = authorsOf(item).join(', ')
@@ -36,9 +42,22 @@ export function RecordView(
   ].filter(({ words }) => words)
   // A letter matters more than the fields that describe it.
   const isLetter = item.kind === 'documents' && files.length > 0 && facts.length > 0
-  const cards = files.map((file, at) => (
-    <FileCard key={`${item.key} ${at}`} file={file} owners={owners} />
-  ))
+  const part = TAB_PARTS.documents
+  const sinceMs = completeSinceMs(chart, part)
+  // A file may be a record of its own, so it is not called absent until all documents have loaded.
+  const loadedFiles = files.filter(({ problem }) => problem !== 'elsewhere' || sinceMs === -Infinity)
+  const cards = (
+    <>
+      {loadedFiles.map((file) => (
+        <FileCard key={`${item.key} ${files.indexOf(file)}`} file={file} owners={owners} />
+      ))}
+      {loadedFiles.length < files.length && (
+        <Card title={text.file} lead={summaryText.fileUnloaded}>
+          <Earlier isWanted name={text.kinds.documents} {...{ chart, part, sinceMs }} />
+        </Card>
+      )}
+    </>
+  )
   return (
     <>
       {negation && <Note tone="danger">{text.doesNotApply(negation.words)}</Note>}
@@ -65,7 +84,10 @@ export function RecordView(
           </details>
         )}
       </Card>
-      <OverTime trends={reading.trends().filter(({ items }) => items.includes(item))} />
+      {citesUnloaded && <NeedsWhole chart={chart} words={summaryText.citesUnloaded} />}
+      {trends.length > 0 && (
+        <TestTrend isWanted {...{ chart, trends }} items={trends.flatMap(({ items }) => items)} />
+      )}
       {narrative.length > 0 && (
         <Card title={text.summary}>
           <NoteView note={narrative} />

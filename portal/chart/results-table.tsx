@@ -6,8 +6,10 @@ import type { Item, Panel, PanelCell, PanelRow, Trend } from 'stele/summary'
 import { text as chartText } from '../text/chart/chart.ts'
 import { text } from '../text/chart/summary.ts'
 import { Flags } from './flags.tsx'
+import type { ShownChart } from './gaps.tsx'
+import { TestTrend } from './history.tsx'
 import { whenOf } from './lines.tsx'
-import { OverTime } from './over-time.tsx'
+import { isSince } from './parts.ts'
 import { usePrinting } from './printing.ts'
 
 const COLUMNS = 5
@@ -16,18 +18,33 @@ const MORE_COLUMNS = 24
 /** A row may join several laboratories' names, so clinicians get the common name too. */
 const nameOf = ({ name, plainName }: PanelRow): string => plainName ?? name
 
+const resultsOf = ({ cells }: PanelRow): Item[] =>
+  [...cells.values()].flat().map(({ item }) => item)
+
+/** Lists the dates that may be columns. At an earlier one, an empty cell could be a hole. */
+function completeDates({ dates, rows }: Panel, sinceMs: number): readonly string[] {
+  if (sinceMs === -Infinity) return dates
+  const complete = rows.flatMap(resultsOf).filter((item) => isSince(sinceMs, item))
+  const kept = new Set(complete.map(({ date }) => date))
+  return dates.filter((date) => kept.has(date))
+}
+
 export function ResultsTable(props: {
+  readonly chart: ShownChart
+  /** The chart has every result from this time on, and each test's latest in any case. */
+  readonly sinceMs: number
   readonly panel: Panel
   readonly trends: readonly Trend[]
   readonly everyday: boolean
   readonly onOpen: (items: readonly Item[]) => void
 }): JSX.Element {
-  const { panel, trends, everyday, onOpen } = props
+  const { chart, sinceMs, panel, trends, everyday, onOpen } = props
   const [columns, setColumns] = useState(COLUMNS)
   const [chosen, choose] = useState<string>()
   const isPrinting = usePrinting()
-  const dates = panel.dates.slice(0, columns)
-  const older = panel.dates.slice(columns)
+  const complete = completeDates(panel, sinceMs)
+  const dates = complete.slice(0, columns)
+  const older = complete.slice(columns)
   const graphsOf = ({ key }: PanelRow): Trend[] => trends.filter(({ row }) => row === key)
   const drawable = panel.rows.filter((row) => graphsOf(row).length > 0)
   const drawn =
@@ -71,10 +88,10 @@ export function ResultsTable(props: {
     if (shown.some((date) => cells.has(date)))
       return shown.map((date) => <td key={date}>{cells.get(date)?.map(value)}</td>)
     // An empty row would read as a test that was never done.
-    const last = older.find((date) => cells.has(date)) ?? ''
+    const last = panel.dates.find((date) => cells.has(date)) ?? ''
     const dated = (cell: PanelCell): JSX.Element =>
       value({ ...cell, text: text.lastOn(whenOf(last), cell.text) })
-    return <td colSpan={dates.length}>{cells.get(last)?.map(dated)}</td>
+    return <td colSpan={shown.length || 1}>{cells.get(last)?.map(dated)}</td>
   }
   const table = (shown: readonly string[], rows: readonly PanelRow[]): JSX.Element => (
     <div class="results-table">
@@ -82,6 +99,7 @@ export function ResultsTable(props: {
         <thead>
           <tr>
             <th scope="col">{text.test}</th>
+            {shown.length === 0 && <th scope="col">{text.clinical.results}</th>}
             {shown.map((date) => (
               <th key={date} scope="col">
                 {whenOf(date)}
@@ -114,20 +132,23 @@ export function ResultsTable(props: {
         <header>
           <h2>{panel.name}</h2>
         </header>
-        {isPrinting ? printedTables() : table(dates, panel.rows)}
+        {isPrinting && sinceMs === -Infinity ? printedTables() : table(dates, panel.rows)}
         {!isPrinting && older.length > 0 && (
           <button
             class="line line-more"
             type="button"
             onClick={() => setColumns(columns + MORE_COLUMNS)}
           >
-            {text.earlier(older.length)}
+            {sinceMs === -Infinity ? text.earlier(older.length) : text.someEarlier}
           </button>
         )}
       </section>
       {drawn && (
-        <OverTime
+        <TestTrend
           key={drawn.key}
+          chart={chart}
+          items={resultsOf(drawn)}
+          isWanted={drawn.key === chosen}
           title={chartText.chartOf(nameOf(drawn))}
           trends={graphsOf(drawn)}
         />

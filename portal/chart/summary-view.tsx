@@ -21,6 +21,8 @@ interface Props {
   readonly everyday?: boolean | undefined
   /** Leads to a line's records. Without it, each line names its sources. */
   readonly onOpen?: (line: Line) => void
+  /** Stands in the list of past items, and says what that lacks in a chart that is not whole. */
+  readonly pastNote?: ComponentChildren
 }
 
 type Title = keyof typeof text.clinical
@@ -36,7 +38,7 @@ function row(
   content: ComponentChildren = line.text,
   tone = '',
 ): JSX.Element {
-  const closed = typeof chart?.closed === 'object' && closedWords(line, chart.closed)
+  const closed = typeof chart?.closed === 'object' && closedWords(line, chart.closed, chart.rest !== undefined)
   const mark = closed && (
     <Badge tone="info" icon="lock">
       {closed}
@@ -82,8 +84,11 @@ function noticeOf({ chart }: Props, list: keyof typeof text.none, count: number)
   return count === 0 ? text.none[list] : ''
 }
 
+const partsOf = ({ chart, everyday = false }: Props, fact: Fact, value = ''): JSX.Element =>
+  factParts(fact, everyday, value, chart?.rest !== undefined)
+
 const factRows = (props: Props, facts: readonly Fact[], tone = ''): JSX.Element[] =>
-  facts.map((one) => row(props, one, factParts(one, props.everyday ?? false), tone))
+  facts.map((one) => row(props, one, partsOf(props, one), tone))
 
 function Conflicts(props: Props): JSX.Element {
   const rows = props.summary.conflicts.map((one) => row(props, one))
@@ -116,7 +121,7 @@ function Problems(props: Props): JSX.Element {
 }
 
 const medicineRows = (props: Props, medicines: readonly Medicine[]): JSX.Element[] =>
-  medicines.map((one) => row(props, one, factParts(one, props.everyday ?? false, one.dosage)))
+  medicines.map((one) => row(props, one, partsOf(props, one, one.dosage)))
 
 function Medicines(props: Props): JSX.Element {
   const { medicines, notes } = props.summary
@@ -217,9 +222,10 @@ function Results(props: Props): JSX.Element {
 }
 
 export function SummaryView(props: Props): JSX.Element {
-  const { summary, chart, onOpen } = props
+  const { summary, chart, onOpen, pastNote } = props
   const { medicines, problems, past } = summary
   const closed = chart?.closed
+  const isPartial = chart?.rest !== undefined
   const isPrinting = usePrinting()
   return (
     <div class="summary">
@@ -233,9 +239,10 @@ export function SummaryView(props: Props): JSX.Element {
         <History {...props} />
         <Results {...props} />
       </div>
-      {onOpen && past.length > 0 && (
+      {onOpen && (past.length > 0 || isPartial) && (
         <details class="panel" open={isPrinting || medicines.length + problems.length === 0}>
-          <summary>{text.past(past.length)}</summary>
+          <summary>{isPartial ? text.somePast : text.past(past.length)}</summary>
+          {pastNote}
           <ul>{past.map((one) => row(props, one))}</ul>
         </details>
       )}

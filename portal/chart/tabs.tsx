@@ -1,6 +1,6 @@
 /** The parts of a chart: its summary, results, visits, documents, and all its records. */
 import type { JSX } from 'preact'
-import { useMemo } from 'preact/hooks'
+import { useContext, useMemo } from 'preact/hooks'
 import { chartBundle } from 'stele'
 import type { Item, Kind, Line } from 'stele/summary'
 import { useNoteSearch } from '../documents/search.ts'
@@ -11,11 +11,14 @@ import { download } from '../ui/download.ts'
 import { Card, Note } from '../ui/page.tsx'
 import { Empty } from '../ui/states.tsx'
 import { withoutCitedFiles } from './files.ts'
-import { applyFilter, type Filter } from './filter.ts'
+import { applyFilter, isFiltering, type Filter } from './filter.ts'
 import { Filters, KINDS } from './filters.tsx'
 import type { ShownChart } from './gaps.tsx'
 import { KindCard, PAGE_ROWS, type Paging } from './groups.tsx'
+import { useWhenWhole, WholeContext } from './loading.ts'
+import { completeSinceMs, isSince, TAB_PARTS } from './parts.ts'
 import type { ScreenReading } from './reading.ts'
+import { Earlier, NeedsWhole } from './rest.tsx'
 import { ResultsTable } from './results-table.tsx'
 import { Cultures, Reports, SummaryView } from './summary-view.tsx'
 import { Visits } from './visits.tsx'
@@ -34,6 +37,7 @@ interface Props {
   readonly everyday: boolean | undefined
   readonly onView: (view: View) => void
   readonly onOpen: (items: readonly Item[]) => void
+  readonly onVisit: (items: readonly Item[]) => void
   readonly onLine: (line: Pick<Line, 'records'>) => void
 }
 
@@ -56,7 +60,7 @@ function pagingOf({ view, onView }: Props, kind: Kind, first = PAGE_ROWS): Pagin
 
 export function Tabs(props: Props): JSX.Element {
   const { chart, view, onView } = props
-  if (chart.resources.length === 0 && !chart.isLoading) return nothing(chartText.empty)
+  if (chart.resources.length === 0 && !chart.isLoading && !chart.rest) return nothing(chartText.empty)
   // The summary of a few records would pass for that of the whole.
   const tabs = chart.isSelection ? [] : (Object.keys(text.tabs) as View['tab'][])
   const find = (words: string): void =>
@@ -86,50 +90,88 @@ export function Tabs(props: Props): JSX.Element {
         />
       </div>
       <div class="chart-tab stack">
-        {chart.isSelection ? <AllRecords {...props} /> : <Tab {...props} />}
+        {chart.isSelection ? <AllRecords {...props} /> : <Tab key={view.tab} {...props} />}
       </div>
     </>
   )
 }
 
 function Tab(props: Props): JSX.Element {
-  const { chart, reading, view, everyday = false, onOpen, onLine } = props
+  const { chart, reading, view, everyday = false, onLine } = props
   const { summary } = reading
-  const { isLoading } = chart
   const { tab } = view
-  if (tab === 'summary') return <SummaryView {...{ summary, chart, everyday }} onOpen={onLine} />
-  if (isLoading) return <Note>{text.partPending}</Note>
-  if (tab === 'all') return <AllRecords {...props} />
-  if (chart.isEmergencySummary) return nothing(text.withFullChart[tab])
-  const all = reading.items()
-  if (tab === 'results') {
-    const { results, reports, cultures } = summary
-    if (results.length + reports.length + cultures.length === 0) return nothing(text.none.results)
-    const tables = (group: string): JSX.Element[] =>
-      reading
-        .panels()
-        .filter((panel) => panel.group === group)
-        .map((panel) => (
-          <ResultsTable
-            key={panel.name}
-            trends={reading.trends()}
-            {...{ panel, everyday, onOpen }}
-          />
-        ))
+  if (tab === 'summary') {
+    const pastNote = <NeedsWhole chart={chart} words={text.pastNeedsWhole} />
     return (
       <>
-        {['vitals', 'laboratory'].map(tables)}
-        <Reports {...{ summary, chart, everyday }} onOpen={onLine} />
-        <Cultures {...{ summary, chart, everyday }} onOpen={onLine} />
-        {['survey', 'other'].map(tables)}
+        {chart.rest && <p class="muted">{text.longChart}</p>}
+        <SummaryView {...{ summary, chart, everyday, pastNote }} onOpen={onLine} />
       </>
     )
   }
-  const items = withoutCitedFiles(all).filter(({ kind }) => kind === tab)
-  if (items.length === 0) return nothing(tab === 'visits' ? text.noVisits : text.noDocuments)
-  const paging = pagingOf(props, tab)
-  if (tab === 'visits') return <Visits {...{ items, all, onOpen, ...paging }} />
-  return <KindCard kind={tab} items={items} {...paging} onOpen={(item) => onOpen([item])} />
+  if (chart.isLoading) return <Note>{text.partPending}</Note>
+  if (tab === 'all') return <AllRecords {...props} />
+  if (chart.isEmergencySummary) return nothing(text.withFullChart[tab])
+  return tab === 'results' ? <Results {...props} /> : <OneKind {...props} kind={tab} />
+}
+
+function Results(props: Props): JSX.Element {
+  const { chart, reading, everyday = false, onOpen, onLine } = props
+  const { summary } = reading
+  const { results, reports, cultures } = summary
+  if (results.length + reports.length + cultures.length === 0) return nothing(text.none.results)
+  const part = TAB_PARTS.results
+  const sinceMs = completeSinceMs(chart, part)
+  const tables = (group: string): JSX.Element[] =>
+    reading
+      .panels()
+      .filter((panel) => panel.group === group)
+      .map((panel) => (
+        <ResultsTable
+          key={panel.name}
+          trends={reading.trends()}
+          {...{ chart, sinceMs, panel, everyday, onOpen }}
+        />
+      ))
+  return (
+    <>
+      <Earlier isWanted name={text.tabs.results} {...{ chart, part, sinceMs }} />
+      {['vitals', 'laboratory'].map(tables)}
+      <Reports {...{ summary, chart, everyday }} onOpen={onLine} />
+      <Cultures {...{ summary, chart, everyday }} onOpen={onLine} />
+      {['survey', 'other'].map(tables)}
+    </>
+  )
+}
+
+/** Keeps the records of the stretch that has no holes. */
+function completeItems(items: readonly Item[], sinceMs: number): readonly Item[] {
+  if (sinceMs === -Infinity) return items
+  // A file may belong to a document that has not loaded, and would then stand without its status.
+  return items.filter((item) => isSince(sinceMs, item) && item.json?.['resourceType'] !== 'Binary')
+}
+
+function OneKind(props: Props & { readonly kind: 'visits' | 'documents' }): JSX.Element {
+  const { chart, reading, kind, onOpen, onVisit } = props
+  const all = reading.items()
+  const part = TAB_PARTS[kind]
+  const sinceMs = completeSinceMs(chart, part)
+  const isPartial = sinceMs > -Infinity
+  const items = completeItems(withoutCitedFiles(all), sinceMs).filter((each) => each.kind === kind)
+  const paging = pagingOf(props, kind)
+  function list(): JSX.Element | null {
+    if (items.length === 0 && isPartial) return null
+    if (items.length === 0) return nothing(kind === 'visits' ? text.noVisits : text.noDocuments)
+    if (kind === 'documents')
+      return <KindCard {...{ kind, items, isPartial, ...paging }} onOpen={(one) => onOpen([one])} />
+    return <Visits {...{ items, all, ...paging }} isPartial={!!chart.rest} onOpen={onVisit} />
+  }
+  return (
+    <>
+      {list()}
+      <Earlier isWanted name={text.tabs[kind]} {...{ chart, part, sinceMs }} />
+    </>
+  )
 }
 
 function AllRecords(props: Props): JSX.Element {
@@ -137,24 +179,39 @@ function AllRecords(props: Props): JSX.Element {
   const all = reading.items()
   const { filter } = view
   const items = useMemo(() => withoutCitedFiles(all), [all])
-  const search = useNoteSearch(items, filter.words.trim() !== '')
-  const matching = useMemo(() => applyFilter(items, filter), [items, filter, search])
+  const sinceMs = completeSinceMs(chart)
+  const isPartial = sinceMs > -Infinity
+  const needsWhole = isPartial && isFiltering(filter)
+  const search = useNoteSearch(items, !isPartial && filter.words.trim() !== '')
+  const matching = useMemo(
+    () => (needsWhole ? [] : applyFilter(completeItems(items, sinceMs), filter)),
+    [items, sinceMs, filter, search],
+  )
   const byKind = Map.groupBy(matching, ({ kind }) => kind)
-  const unlisted = chart.resources.length - all.length
+  const unlisted = isPartial ? 0 : chart.resources.length - all.length
+  const downloadAll = useWhenWhole(chart, useContext(WholeContext)!, () =>
+    download('records.json', chartBundle(chart)),
+  )
   return (
     <>
       <Filters
         {...{ items, filter }}
-        matching={matching.length}
+        matching={isPartial ? undefined : matching.length}
         onChange={(next) => onView({ ...view, filter: next })}
       />
+      {isFiltering(filter) ? (
+        <NeedsWhole isWanted={isPartial} chart={chart} words={text.findNeedsWhole} />
+      ) : (
+        <Earlier isWanted name={text.tabs.all} part={TAB_PARTS.all} {...{ chart, sinceMs }} />
+      )}
       {search.notice && <Note>{search.notice}</Note>}
-      {matching.length === 0 && !search.isReading && nothing(chartText.noMatch)}
+      {matching.length === 0 && !isPartial && !search.isReading && nothing(chartText.noMatch)}
       {KINDS.filter((kind) => byKind.has(kind)).map((kind) => (
         <KindCard
           key={kind}
           kind={kind}
           items={byKind.get(kind)!}
+          isPartial={isPartial}
           {...pagingOf(
             props,
             kind,
@@ -165,7 +222,7 @@ function AllRecords(props: Props): JSX.Element {
       ))}
       {unlisted > 0 && <p class="muted">{chartText.deviceRecords(unlisted)}</p>}
       <div class="actions">
-        <Button icon="download" onClick={() => download('records.json', chartBundle(chart))}>
+        <Button icon="download" onClick={downloadAll}>
           {chartText.downloadAll}
         </Button>
         <p class="muted">{chartText.downloadHint}</p>

@@ -1,6 +1,6 @@
 /** The page of a chart, for a patient or a clinician: its tabs, the sources of a line, or one record. */
 import type { ComponentChildren, JSX } from 'preact'
-import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
+import { useContext, useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import type { Item, Line } from 'stele/summary'
 import { useNetwork } from '../app/session.ts'
 import { text } from '../text/chart/chart.ts'
@@ -8,15 +8,18 @@ import { text as summaryText } from '../text/chart/summary.ts'
 import { Button } from '../ui/button.tsx'
 import { download } from '../ui/download.ts'
 import { Note, Page } from '../ui/page.tsx'
-import { Loading } from '../ui/states.tsx'
+import { chosenItems, placeOfLine, type Choice } from './choice.ts'
 import { NO_FILTER } from './filter.ts'
 import { Gaps, type ShownChart } from './gaps.tsx'
-import { RecordList } from './groups.tsx'
-import { OverTime } from './over-time.tsx'
+import { LineHistory, VisitContents } from './history.tsx'
+import { useWhenWhole, useWholeLoading, WholeContext } from './loading.ts'
+import { hasHistory } from './parts.ts'
 import { PatientHeading } from './patient-heading.tsx'
 import { momentWords, printPage, zoneWords } from './printing.ts'
+import { Progress } from './progress.tsx'
 import { useReading } from './reading.ts'
 import { RecordView } from './record.tsx'
+import { WholeStatus } from './rest.tsx'
 import { useSteps } from './steps.ts'
 import { Tabs, type View } from './tabs.tsx'
 import './chart.css'
@@ -44,54 +47,67 @@ const buttons = (): HTMLElement[] => [
 ]
 
 export function ChartViewer(props: Props): JSX.Element {
+  return (
+    <WholeContext.Provider value={useWholeLoading(props.chart)}>
+      <Screen {...props} />
+    </WholeContext.Provider>
+  )
+}
+
+function Screen(props: Props): JSX.Element {
   const { title, tabTitle, lead, back, chart, notices, children, everyday } = props
   const reading = useReading(useNetwork(), chart)
   const [view, setView] = useState<View>({ tab: 'summary', filter: NO_FILTER, shown: {} })
-  // Only keys are kept, so that a record which leaves the chart also leaves the screen and memory.
-  const steps = useSteps<ReadonlySet<string>>()
-  const chosen = useMemo(() => {
-    const keys = steps.current
-    return keys ? reading.items().filter(({ key }) => keys.has(key)) : []
-  }, [reading, steps.current])
+  const whole = useContext(WholeContext)!
+  const printWhole = useWhenWhole(chart, whole, printPage)
+  const steps = useSteps<Choice>()
+  const choice = steps.current
+  const chosen = useMemo(() => (choice ? chosenItems(reading, choice) : []), [reading, choice])
   const [item] = chosen
   const cameFrom = useRef(-1)
   useEffect(() => {
     if (item === undefined) buttons()[cameFrom.current]?.focus()
   }, [item === undefined])
 
-  function open(items: readonly Item[]): void {
+  function open(items: readonly Item[], growth: Omit<Choice, 'keys'> = {}): void {
     if (item === undefined) cameFrom.current = buttons().findIndex((one) => one.matches(':focus'))
-    steps.push(new Set(items.map(({ key }) => key)))
+    steps.push({ keys: new Set(items.map(({ key }) => key)), ...growth })
   }
-  function openLine({ records }: Pick<Line, 'records'>): void {
-    const ids = new Set(records.map(({ record }) => record))
-    open(reading.items().filter(({ record }) => ids.has(record)))
+  function openLine(line: Pick<Line, 'records'>): void {
+    const ids = new Set(line.records.map(({ record }) => record))
+    const items = reading.items().filter(({ record }) => ids.has(record))
+    const place = chart.rest && items.some(hasHistory) && placeOfLine(reading.summary, line)
+    open(items, place ? { line: place } : {})
   }
+  const mayGrow = choice?.line !== undefined || choice?.isVisit === true
+  const isList = chosen.length > 1 || (item !== undefined && mayGrow)
+  // The summary and a single record are complete without the rest of the chart.
+  const printsAll = item === undefined ? view.tab !== 'summary' : isList && mayGrow
   const heading = chart.resources.length > 0 && (
     <PatientHeading summary={reading.summary} fallback={props.owner} isLoading={chart.isLoading} />
   )
   const print = heading && (
-    <Button icon="print" busy={chart.isLoading === true} onClick={printPage}>
+    <Button icon="print" busy={chart.isLoading === true} onClick={printsAll ? printWhole : printPage}>
       {summaryText.print}
     </Button>
   )
   const cautions = (
     <>
       {notices}
-      {chart.isLoading && <Loading label={summaryText.loadingRest} />}
+      {chart.isLoading && <Progress label={summaryText.loadingRest} count={chart.readCount} />}
+      <WholeStatus whole={whole} />
       {reading.lacksUnits && <Note tone="warning">{summaryText.noUnits}</Note>}
     </>
   )
 
-  if (chosen.length > 1) {
-    const isDrawn = ({ key }: Item): boolean => steps.current!.has(key)
+  if (isList) {
+    const list = { chart, reading, items: chosen, onOpen: (next: Item) => open([next]) }
     return (
       <Page key="sources" title={summaryText.sources} actions={print} back={() => history.back()}>
         {heading}
         {cautions}
         <Gaps chart={chart} />
-        <OverTime trends={reading.trends().filter(({ items }) => items.some(isDrawn))} />
-        <RecordList items={chosen} onOpen={(next) => open([next])} />
+        {choice!.isVisit ? <VisitContents {...list} /> : <LineHistory {...list} isPaged={mayGrow} />}
       </Page>
     )
   }
@@ -109,7 +125,7 @@ export function ChartViewer(props: Props): JSX.Element {
         {heading}
         {cautions}
         <Gaps chart={chart} />
-        <RecordView item={item} reading={reading} onOpen={(next) => open([next])} />
+        <RecordView {...{ item, chart, reading }} onOpen={(next) => open([next])} />
         <div class="actions">
           {json && (
             <Button icon="download" onClick={() => download('record.json', resource.bytes!)}>
@@ -138,6 +154,7 @@ export function ChartViewer(props: Props): JSX.Element {
           {...{ chart, reading, view, everyday }}
           onView={setView}
           onOpen={open}
+          onVisit={(items) => open(items, { isVisit: chart.rest !== undefined })}
           onLine={openLine}
         />
         <p class="muted">

@@ -10,7 +10,7 @@ import { Flags } from './flags.tsx'
 import type { Paging } from './groups.tsx'
 import { usePrinting } from './printing.ts'
 
-function visitOf(item: Item): Item | undefined {
+export function visitOf(item: Item): Item | undefined {
   const { encounter, context } = item.json ?? {}
   return item.resolve(listOf(encounter ?? objectOf(context)['encounter'] ?? context)[0])
 }
@@ -26,10 +26,12 @@ export function Visits(
   props: Paging & {
     readonly items: readonly Item[]
     readonly all: readonly Item[]
+    /** The chart is not whole, so a visit's records cannot be counted. */
+    readonly isPartial: boolean
     readonly onOpen: (items: readonly Item[]) => void
   },
 ): JSX.Element {
-  const { items, all, onMore, onOpen } = props
+  const { items, all, isPartial, onMore, onOpen } = props
   const shown = usePrinting() ? Infinity : props.shown
   const byVisit = useMemo(() => Map.groupBy(all, visitOf), [all])
   const wordsOf = useMemo(() => visitWordsOf(all), [all])
@@ -39,7 +41,7 @@ export function Visits(
         {items.slice(0, shown).map((visit) => {
           const own = byVisit.get(visit) ?? []
           const { setting, diagnosis, reason } = wordsOf(visit)
-          const count = own[0] ? chartText.records(own.length + 1) : ''
+          const count = own[0] && !isPartial ? chartText.records(own.length + 1) : ''
           return (
             <li key={visit.key}>
               <button class="line" type="button" onClick={() => onOpen([visit, ...own])}>

@@ -4,6 +4,7 @@ import { useEffect, useState } from 'preact/hooks'
 import { PURPOSE_WORDS } from 'stele/portal'
 import { navigate, usePath } from '../app/router.ts'
 import { useSession } from '../app/session.ts'
+import { useShown } from '../chart/held-chart.ts'
 import { text as chartText } from '../text/chart/chart.ts'
 import { text } from '../text/staff/clinician.ts'
 import { Button } from '../ui/button.tsx'
@@ -81,13 +82,14 @@ function OpenForm(props: Props & { readonly purposes: readonly Use['purpose'][] 
 }
 
 function Opened(props: Props): JSX.Element {
-  const { target, chart, use, ended = [], isChanged, isUnfollowed, back } = props
+  const { target, use, ended = [], isChanged, isUnfollowed, back } = props
+  const chart = useShown(props.chart!)
   const session = useSession()
   const refreshing = useChange('read')
   const actions = (
     <>
       <Button
-        busy={refreshing.isPending || chart!.isLoading === true}
+        busy={refreshing.isPending || chart.isLoading === true}
         onClick={() => refreshing.run(() => readChosen(session, use!))}
       >
         {chartText.refresh}
@@ -105,7 +107,7 @@ function Opened(props: Props): JSX.Element {
     </div>
   )
   return (
-    <PatientChart hasApps chart={chart!} {...{ target, back, actions, notices }}>
+    <PatientChart hasApps {...{ target, chart, back, actions, notices }}>
       <ChangeStatus change={refreshing} pending={chartText.refreshing} />
       <p class="muted">
         {text.openedFor(PURPOSE_WORDS[use!.purpose])}{' '}

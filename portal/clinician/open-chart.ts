@@ -2,14 +2,16 @@
  * The one chart that a clinician has open. It is followed also while another screen shows, so that
  * it leaves memory as soon as the consent ends.
  */
-import { fetchHits, readMergedChart, toHex, watchChart } from 'stele'
+import { fetchHits, toHex, watchChart } from 'stele'
 import type { MergedChart } from 'stele'
 import { errorCode } from 'stele/portal'
+import { openChart as openMergedChart } from 'stele/summary'
 import { navigate } from '../app/router.ts'
 import type { Session } from '../app/session.ts'
 import { withAdded } from '../chart/accounts.ts'
 import { withFirstPart } from '../chart/first-part.ts'
 import type { ShownChart } from '../chart/gaps.tsx'
+import { HeldChart } from '../chart/held-chart.ts'
 import { memory } from '../chart/memory.ts'
 import { forgetHits } from './hits.ts'
 import { explain } from './problems.ts'
@@ -19,7 +21,7 @@ export interface OpenChart {
   readonly target: RequestedPatient
   readonly state: 'chosen' | 'open' | 'refused' | 'ended'
   readonly use?: Use | undefined
-  readonly chart?: ShownChart
+  readonly chart?: HeldChart
   /** The accounts whose consent ended while the chart was open. */
   readonly ended?: readonly PatientAccount[]
   /** Why a reading broke off after its first part was shown. */
@@ -34,6 +36,7 @@ let following = new AbortController()
 export function resetChart(next?: OpenChart): void {
   following.abort()
   following = new AbortController()
+  openChart.get()?.chart?.close()
   openChart.set(next)
 }
 
@@ -50,37 +53,45 @@ export function choosePatient(from: string, target: RequestedPatient, use?: Use)
 
 async function read(
   session: Session,
-  { accounts, hits }: RequestedPatient,
+  target: RequestedPatient,
   use: Use,
-  onPart: (chart: ShownChart) => void,
-): Promise<MergedChart> {
+  { signal, onPart }: { signal: AbortSignal; onPart: (chart: ShownChart) => void },
+): Promise<{ found: MergedChart; chart: HeldChart }> {
   const { client } = session.staff!
+  const { accounts, hits } = target
   const asked = { purpose: use.purpose, details: { ...session.details, reason: use.reason } }
-  if (hits !== undefined) return { ...(await fetchHits(client, { ...asked, hits })), failed: [] }
-  const subjects = accounts.map(({ subject }) => ({ subject }))
-  const input = { ...asked, accounts: subjects }
-  return withFirstPart((options) => readMergedChart(client, input, options), onPart)
+  if (hits !== undefined) {
+    const found = { ...(await fetchHits(client, { ...asked, hits })), failed: [] }
+    return { found, chart: new HeldChart(shownOf(target, found)) }
+  }
+  const input = { ...asked, accounts: accounts.map(({ subject }) => ({ subject })) }
+  const opened = await withFirstPart(
+    (options) => openMergedChart(client, input, { ...options, signal }),
+    onPart,
+  )
+  return { found: opened.chart, chart: HeldChart.of(opened, (found) => shownOf(target, found)) }
 }
 
 /** Reads the chosen chart, or reads it again. */
 export async function readChosen(session: Session, use: Use): Promise<void> {
   const { target, state } = openChart.get()!
   const { signal } = following
-  const onPart = (chart: ShownChart): void => {
-    if (!signal.aborted && state !== 'open') openChart.set({ target, use, state: 'open', chart })
+  const onPart = (part: ShownChart): void => {
+    if (signal.aborted || state === 'open') return
+    openChart.set({ target, use, state: 'open', chart: new HeldChart(part) })
   }
-  const found = await read(session, target, use, onPart).catch((error: unknown) => {
-    if (errorCode(error) === 'CLIENT_ACCESS_DENIED') return undefined
-    if (!signal.aborted && openChart.get()!.chart?.isLoading)
-      resetChart({ target, use, state: 'chosen', error })
+  const result = await read(session, target, use, { signal, onPart }).catch((error: unknown) => {
+    if (signal.aborted || errorCode(error) === 'CLIENT_ACCESS_DENIED') return undefined
+    if (openChart.get()!.chart?.shown.isLoading) resetChart({ target, use, state: 'chosen', error })
     return explain(error)
   })
   // Meanwhile the clinician chose another patient, or a consent ended.
   if (signal.aborted) return
+  const found = result?.found
   const isDenied = ({ code }: { readonly code: string }): boolean => code === 'CLIENT_ACCESS_DENIED'
   if (!found || (target.hits && found.resources.length === 0 && found.missing.every(isDenied)))
     return resetChart({ target: bare(target), use, state: state === 'open' ? 'ended' : 'refused' })
-  resetChart({ target, use, state: 'open', chart: shownOf(target, found) })
+  resetChart({ target, use, state: 'open', chart: result.chart })
   const isRead = ({ subject }: PatientAccount): boolean =>
     target.hits ? found.resources.some(isOf(subject)) : !found.failed.some(isOf(subject))
   const accounts = withAdded(target.accounts, found.added).filter(isRead)
@@ -102,10 +113,10 @@ function follow(session: Session, account: PatientAccount, all: number, { purpos
     const { target, use, chart, ended = [] } = openChart.get()!
     if (ended.length + 1 === all) return resetChart({ target: bare(target), use, state: 'ended' })
     const isKept = (each: { readonly subject: Uint8Array }): boolean => !isOf(account.subject)(each)
+    chart!.forgetAccount(account.subject)
     update({
       ended: [...ended, account],
       target: { ...target, ...(target.hits && { hits: target.hits.filter(isKept) }) },
-      chart: { ...chart!, resources: chart!.resources.filter(isKept) },
     })
   }
   const handlers = { onEvent: () => update({ isChanged: true }), onError }

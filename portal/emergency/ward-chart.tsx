@@ -1,10 +1,11 @@
 /** Lets a contact read a person's chart once emergency access has started. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { readMergedChart, toHex } from 'stele'
+import { toHex } from 'stele'
+import { openChart } from 'stele/summary'
 import { useNetwork, useSession } from '../app/session.ts'
 import { withAdded } from '../chart/accounts.ts'
-import type { ShownChart } from '../chart/gaps.tsx'
+import { HeldChart, useShown } from '../chart/held-chart.ts'
 import { ChartViewer } from '../chart/viewer.tsx'
 import { text } from '../text/contacts.ts'
 import { Button } from '../ui/button.tsx'
@@ -24,7 +25,8 @@ export interface WardAccount extends WalletWard {
   readonly hasAgreed: boolean
 }
 
-export interface WardChart extends ShownChart {
+export interface WardChart {
+  readonly held: HeldChart
   readonly name: string
 }
 
@@ -41,7 +43,7 @@ export function ReadForm(props: {
   const reading = useChange('read')
   const read = (): Promise<boolean> =>
     reading.run(async () => {
-      const { resources, missing, failed, added } = await readMergedChart(
+      const opened = await openChart(
         clientOf(session),
         {
           accounts: accounts.map(({ subject, account }) => ({ subject, account })),
@@ -51,14 +53,16 @@ export function ReadForm(props: {
         },
         { partial: true },
       )
+      const held = HeldChart.of(opened, ({ resources, missing, failed, added }) => {
       const unread = failed.map(({ subject, error }) => {
         const { member } = withAdded(accounts, added).find(
           (each) => toHex(each.subject) === toHex(subject),
         )!
         return { place: network.institution(member).name, code: error.code }
       })
-      const { name } = accounts[0]!
-      onRead({ name, resources, missing, failed: unread, loadedMs: Date.now() })
+      return { resources, missing, failed: unread, loadedMs: Date.now() }
+      })
+      onRead({ name: accounts[0]!.name, held })
     })
   return (
     <Form onSubmit={read}>
@@ -83,12 +87,13 @@ export function WardRecords(props: {
   readonly onClose: () => void
 }): JSX.Element {
   const { chart, onClose } = props
+  const shown = useShown(chart.held)
   return (
     <ChartViewer
       title={text.recordsOf(chart.name)}
       tabTitle={text.recordsTab}
       owner={chart.name}
-      chart={chart}
+      chart={shown}
       everyday
       actions={<Button onClick={onClose}>{text.close}</Button>}
       notices={<Note tone="warning">{text.partial}</Note>}

@@ -6,7 +6,7 @@ import type { Network } from '../app/network.ts'
 import type { Session } from '../app/session.ts'
 import type { ShownChart } from '../chart/gaps.tsx'
 import { withPlaceNames } from '../chart/sources.ts'
-import { ownChart } from '../records/own-chart.ts'
+import { wholeOwnChart } from '../records/own-chart.ts'
 import { text } from '../text/health-links.ts'
 
 export interface Content {
@@ -23,7 +23,7 @@ const linesOf = ({ patient: _patient, past: _past, ...lists }: Summary): string[
     .map((line) => line.text)
 
 export async function loadContent(network: Network, session: Session): Promise<Content> {
-  const [chart, convert] = await Promise.all([ownChart(network, session), loadUnits()])
+  const [chart, convert] = await Promise.all([wholeOwnChart(network, session), loadUnits()])
   const all = withPlaceNames(network, chart.resources)
   const clients = session.patientAccounts.map(({ client }) => client)
   const ordinary = partOfChart(all, await ordinaryResources(clients, all))

@@ -3,6 +3,8 @@ import type { JSX } from 'preact'
 import { useOwnPageHeader } from '../activity/own-header.ts'
 import { useNetwork, useSession } from '../app/session.ts'
 import { Gaps, type ShownChart } from '../chart/gaps.tsx'
+import { useShown } from '../chart/held-chart.ts'
+import { Progress } from '../chart/progress.tsx'
 import { useReading } from '../chart/reading.ts'
 import '../chart/language.ts'
 import { useClosed } from '../records/closed.ts'
@@ -20,8 +22,8 @@ export function OwnSummary(): JSX.Element {
   const { value, error } = useLoad(() => homeChart(network, session), [session])
   useOwnPageHeader()
   const part = useFirstPart(session)
+  const chart = useShown(value) ?? part
   if (error !== undefined) return <Note tone="warning">{homeText.healthUnread}</Note>
-  const chart = value ?? part
   return chart ? <Shown chart={chart} /> : <Loading />
 }
 
@@ -32,7 +34,7 @@ function Shown({ chart }: { readonly chart: ShownChart }): JSX.Element {
     <>
       <Gaps chart={chart} />
       {lacksUnits && <Note tone="warning">{text.noUnits}</Note>}
-      {chart.isLoading && <Note>{text.loadingRest}</Note>}
+      {chart.isLoading && <Progress label={text.loadingRest} count={chart.readCount} />}
       {summary.conflicts.length > 0 && <Note tone="warning">{text.hasConflicts}</Note>}
       <div class="stack tight">
         {shortenSummary(summary, chart.isLoading).map(([heading, words]) => (

@@ -1,15 +1,17 @@
 /** Asks before one record is erased, and shows what goes with it and what stays. */
 import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
 import { toHex } from 'stele'
 import type { ErasurePreview, LinkedRecord } from 'stele/portal'
 import { eraseConfirmed, previewErasure } from 'stele/portal'
 import { dateWords, findRepeating, itemsOf, type Item } from 'stele/summary'
 import { useNetwork, useSession } from '../app/session.ts'
+import { text as summaryText } from '../text/chart/summary.ts'
 import { text } from '../text/records.ts'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Note } from '../ui/page.tsx'
 import { ConfirmErasure } from './confirm.tsx'
-import { forgetChart, forgetRecords, ownChart } from './own-chart.ts'
+import { forgetChart, forgetRecords, wholeOwnChart } from './own-chart.ts'
 
 interface Preview extends ErasurePreview {
   /** By record id in hex. They come from the records' content, which no node can make up. */
@@ -34,10 +36,12 @@ export function EraseRecord(props: {
   const session = useSession()
   const accounts = session.patientAccounts.map(({ account }) => account)
   const own = session.patientAccounts.find(({ account }) => toHex(account.id) === toHex(subject))
+  const [count, setCount] = useState(0)
   const load = useLoad(
     async (signal): Promise<Preview> => {
       const found = await previewErasure(own!.client, [record], { accounts, signal })
-      const items = itemsOf((await ownChart(network, session)).resources)
+      const chart = await wholeOwnChart(network, session, { signal, onCount: setCount })
+      const items = itemsOf(chart.resources)
       const going = new Set([...found.erased, ...found.closed].map((each) => toHex(each.record)))
       const repeating = findRepeating(items, [item.record])
         .filter((each) => !going.has(each.record))
@@ -59,7 +63,7 @@ export function EraseRecord(props: {
     const seen = erased.filter((each) => names.has(toHex(each.record)))
     const { erasures } = await eraseConfirmed(own!.client, [record], seen, accounts)
     if (unread.length > 0) forgetChart(session)
-    else forgetRecords(session, [item.resource, ...erased, ...closed])
+    else await forgetRecords(session, [item.resource, ...erased, ...closed])
     onErased(erasures.some(({ waiting }) => waiting) ? text.recordDelayed : text.recordDone)
   }
   const preview = load.value
@@ -73,6 +77,7 @@ export function EraseRecord(props: {
       <Loaded load={load} label={text.linked.checking}>
         {(value) => <Consequences {...value} />}
       </Loaded>
+      {!preview && count > 0 && <p class="muted">{summaryText.readSoFar(count)}</p>}
       <p>
         {text.linked.otherWords} {text.recordLimits}
       </p>

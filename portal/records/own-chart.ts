@@ -1,11 +1,13 @@
 /** Keeps the patient's chart for a session, because each reading is in the audit trail. */
 import { listErasures, readMergedChart, toHex } from 'stele'
-import type { ChartInput, ChartResource } from 'stele'
+import type { ChartInput, ChartResource, MergedChart, MergedChartInput } from 'stele'
+import { openChart } from 'stele/summary'
 import type { Network } from '../app/network.ts'
 import type { OwnAccount, Session } from '../app/session.ts'
 import { withAdded } from '../chart/accounts.ts'
 import { withFirstPart } from '../chart/first-part.ts'
 import type { ShownChart } from '../chart/gaps.tsx'
+import { HeldChart, type LoadOptions } from '../chart/held-chart.ts'
 import { memory, type Memory } from '../chart/memory.ts'
 import { text } from '../text/records.ts'
 
@@ -15,8 +17,8 @@ export interface OwnChart extends ShownChart {
 }
 
 const PURPOSE = 'PATRQT'
-const charts = new WeakMap<Session, Promise<OwnChart>>()
-const homeCharts = new WeakMap<Session, Promise<OwnChart>>()
+const charts = new WeakMap<Session, Promise<HeldChart<OwnChart>>>()
+const homeCharts = new WeakMap<Session, Promise<HeldChart<OwnChart>>>()
 const parts = new WeakMap<Session, Memory<OwnChart | undefined>>()
 
 function partOf(session: Session): Memory<OwnChart | undefined> {
@@ -36,40 +38,60 @@ async function isErased({ client, account, suspended }: OwnAccount): Promise<boo
   return actions.length === 0 && (await listErasures(client)).some(({ all }) => all)
 }
 
-/** Reads afresh. `marks` say in the trail what the reading is for. */
-export async function readOwnChart(
-  network: Network,
-  session: Session,
-  marks: Partial<Pick<ChartInput, 'details' | 'localPurpose'>> = {},
-): Promise<OwnChart> {
-  const { patientAccounts, details } = session
+interface Request {
+  /** Undefined if everything is erased. */
+  readonly asked: { readonly client: OwnAccount['client']; readonly input: MergedChartInput } | undefined
+  describe(chart?: MergedChart): OwnChart
+}
+
+/** Finds the accounts that can be read, and how to show what they hold. */
+async function prepare(network: Network, session: Session): Promise<Request> {
+  const { patientAccounts } = session
   const gone = session.ward ? [] : await Promise.all(patientAccounts.map(isErased))
   const own = patientAccounts.filter((_, at) => !gone[at])
   const erased = patientAccounts.filter((_, at) => gone[at]).map(({ member }) => member)
-  if (own[0] === undefined)
-    return { resources: [], missing: [], failed: [], erased, loadedMs: Date.now() }
   const accounts = own.map(({ subject, account, member }) => ({ subject, account, member }))
-  const input = {
-    accounts,
-    ...readingAs(session),
-    details: { ...details, reason: text.ownReason },
-    ...marks,
-  } as const
-  const { resources, missing, failed, added } = await withFirstPart(
-    (options) => readMergedChart(own[0]!.client, input, options),
-    (part) => partOf(session).set({ ...part, erased }),
-  )
-  const unread = failed.map(({ subject, error }) => {
-    const { member } = withAdded(accounts, added).find(
-      (each) => toHex(each.subject) === toHex(subject),
-    )!
-    return { place: network.institution(member).name, code: error.code }
-  })
-  return { resources, missing, failed: unread, erased, loadedMs: Date.now() }
+  const details = { ...session.details, reason: text.ownReason }
+  function describe(chart?: MergedChart): OwnChart {
+    const { resources = [], missing = [], failed = [], added } = chart ?? {}
+    const unread = failed.map(({ subject, error }) => {
+      const { member } = withAdded(accounts, added).find(
+        (each) => toHex(each.subject) === toHex(subject),
+      )!
+      return { place: network.institution(member).name, code: error.code }
+    })
+    return { resources, missing, failed: unread, erased, loadedMs: Date.now() }
+  }
+  const input = { accounts, ...readingAs(session), details }
+  return { asked: own[0] && { client: own[0].client, input }, describe }
 }
 
-function start(network: Network, session: Session): Promise<OwnChart> {
-  const reading = readOwnChart(network, session)
+/** Reads the whole chart afresh, and keeps nothing. `marks` say in the trail what that is for. */
+export async function readOwnChart(
+  network: Network,
+  session: Session,
+  marks: Partial<Pick<ChartInput, 'details' | 'localPurpose'>>,
+): Promise<OwnChart> {
+  const { asked, describe } = await prepare(network, session)
+  if (asked === undefined) return describe()
+  const { client, input } = asked
+  return describe(await readMergedChart(client, { ...input, ...marks }, { partial: true }))
+}
+
+function start(network: Network, session: Session): Promise<HeldChart<OwnChart>> {
+  async function open(): Promise<HeldChart<OwnChart>> {
+    const { asked, describe } = await prepare(network, session)
+    if (asked === undefined) return new HeldChart(describe())
+    function onPart(part: ShownChart): void {
+      // A chart that was forgotten meanwhile may have erased records.
+      const isKept = charts.get(session) === reading || homeCharts.get(session) === reading
+      if (isKept) partOf(session).set({ ...describe(), ...part })
+    }
+    const { client, input } = asked
+    const opened = await withFirstPart((options) => openChart(client, input, options), onPart)
+    return HeldChart.of(opened, describe)
+  }
+  const reading = open()
   // The caller gets the error. The next call tries again.
   reading.catch(() => {
     for (const kept of [charts, homeCharts]) if (kept.get(session) === reading) kept.delete(session)
@@ -77,15 +99,27 @@ function start(network: Network, session: Session): Promise<OwnChart> {
   return reading
 }
 
-/** The whole chart. It takes over what Home has read only if that is large, because it may be old. */
-export function ownChart(network: Network, session: Session): Promise<OwnChart> {
+/**
+ * The session's chart, which may not be whole. It takes over what Home has read only if that is
+ * large, because it may be old.
+ */
+export function ownChart(network: Network, session: Session): Promise<HeldChart<OwnChart>> {
   const large = partOf(session).get() && homeCharts.get(session)
   if (!charts.has(session)) charts.set(session, large ?? start(network, session))
   homeCharts.delete(session)
   return charts.get(session)!
 }
 
-export function homeChart(network: Network, session: Session): Promise<OwnChart> {
+/** The session's chart, with every record. */
+export async function wholeOwnChart(
+  network: Network,
+  session: Session,
+  options?: LoadOptions,
+): Promise<OwnChart> {
+  return (await ownChart(network, session)).whole(options)
+}
+
+export function homeChart(network: Network, session: Session): Promise<HeldChart<OwnChart>> {
   const reading = charts.get(session) ?? homeCharts.get(session) ?? start(network, session)
   if (!charts.has(session)) homeCharts.set(session, reading)
   return reading
@@ -100,15 +134,13 @@ export function forgetChart(session: Session): void {
 }
 
 /** Drops erased records without another reading. */
-export function forgetRecords(
+export async function forgetRecords(
   session: Session,
   gone: readonly Pick<ChartResource, 'record'>[],
-): void {
-  const ids = new Set(gone.map(({ record }) => toHex(record)))
+): Promise<void> {
   partOf(session).set(undefined)
-  const without = charts.get(session)?.then((chart) => ({
-    ...chart,
-    resources: chart.resources.filter((each) => !ids.has(toHex(each.record))),
-  }))
-  if (without !== undefined) charts.set(session, without)
+  const held = await charts.get(session)
+  // The next load of a chart that is not whole would show them again.
+  if (held?.shown.rest) forgetChart(session)
+  else held?.forgetRecords(gone)
 }

@@ -3,6 +3,7 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import type { Item } from 'stele/summary'
 import { useNetwork, useSession } from '../app/session.ts'
+import { useShown } from '../chart/held-chart.ts'
 import { ChartViewer } from '../chart/viewer.tsx'
 import { UnheldAccounts } from '../sharing/merges.tsx'
 import { text as chartText } from '../text/chart/chart.ts'
@@ -25,7 +26,7 @@ export default function Records(): JSX.Element {
   const [doomed, setDoomed] = useState<Item>()
   const [erasedText, setErasedText] = useState<string>()
   const part = useFirstPart(session)
-  const chart = load.value ?? (load.error === undefined ? part : undefined)
+  const chart = useShown(load.value) ?? (load.error === undefined ? part : undefined)
   const closed = useClosed(chart)
   if (chart === undefined) {
     return (

@@ -5,7 +5,7 @@ import { checkSharing } from 'stele/portal'
 import type { IncludedRecord, LeftOut, SharingCheck, SharingChoices } from 'stele/portal'
 import { dateWords } from 'stele/summary'
 import { useNetwork, useSession } from '../app/session.ts'
-import { forgetChart, ownChart } from '../records/own-chart.ts'
+import { forgetChart, wholeOwnChart } from '../records/own-chart.ts'
 import { text } from '../text/chart/left-out.ts'
 import { Button } from '../ui/button.tsx'
 import { Check, Group } from '../ui/form.tsx'
@@ -45,7 +45,7 @@ export function useInclusion(choices: SharingChoices): Inclusion {
   const sharer = useSharer()
   const check = useLoad(async () => {
     const run = async (): Promise<SharingCheck> =>
-      checkSharing(sharer, choices, (await ownChart(network, session)).resources)
+      checkSharing(sharer, choices, (await wholeOwnChart(network, session)).resources)
     const first = await run()
     if (!first.isOutdated) return first
     forgetChart(session)

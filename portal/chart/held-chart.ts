@@ -1,0 +1,140 @@
+/** Holds a chart that may be only partly read, and tells its screens when more of it has loaded. */
+import { useLayoutEffect, useState } from 'preact/hooks'
+import { toHex, type ChartResource, type MergedChart } from 'stele'
+import type { ChartPart, OpenedChart } from 'stele/summary'
+import type { ShownChart } from './gaps.tsx'
+
+export interface LoadOptions {
+  readonly signal?: AbortSignal
+  /** Gets the number of records that this load has read so far. */
+  readonly onCount?: (count: number) => void
+}
+
+/** The way to the records that a chart lacks. A load that is stopped, or that fails, rejects. */
+export interface Rest {
+  /** The chart has every record of the part from this time on, and the undated ones. */
+  sinceMs(part: ChartPart): number
+  loadMore(part: ChartPart, options?: LoadOptions): Promise<void>
+  loadAll(options?: LoadOptions): Promise<void>
+}
+
+interface Source<T> {
+  readonly opened: OpenedChart
+  readonly describe: (chart: MergedChart) => T
+}
+
+export class HeldChart<T extends ShownChart = ShownChart> {
+  #shown: T
+  /** Dropped once the chart is whole, so that only `#shown` has its records. */
+  #source: Source<T> | undefined
+  readonly #closing = new AbortController()
+  readonly #listeners = new Set<() => void>()
+
+  /** Holds a chart of which nothing more can be loaded. */
+  constructor(shown: T) {
+    this.#shown = shown
+  }
+
+  /** `describe` turns what has been read into what the screens show. */
+  static of<T extends ShownChart>(
+    opened: OpenedChart,
+    describe: Source<T>['describe'],
+  ): HeldChart<T> {
+    const held = new HeldChart(describe(opened.chart))
+    held.#source = { opened, describe }
+    held.#update()
+    return held
+  }
+
+  get shown(): T {
+    return this.#shown
+  }
+
+  /** Reads the rest, if there is any. */
+  async whole(options?: LoadOptions): Promise<T> {
+    await this.#shown.rest?.loadAll(options)
+    return this.#shown
+  }
+
+  /** Drops an account whose consent has ended. No load brings it back. */
+  forgetAccount(subject: Uint8Array): void {
+    const id = toHex(subject)
+    this.#source?.opened.forget(subject)
+    if (this.#source) this.#update()
+    else this.#keepOnly((each) => toHex(each.subject) !== id)
+  }
+
+  /** Drops erased records from a chart that is whole. */
+  forgetRecords(gone: readonly Pick<ChartResource, 'record'>[]): void {
+    const ids = new Set(gone.map(({ record }) => toHex(record)))
+    this.#keepOnly((each) => !ids.has(toHex(each.record)))
+  }
+
+  /** Stops the loads that are under way, and refuses further ones. */
+  close(): void {
+    this.#closing.abort()
+  }
+
+  /** Calls `listener` after each change, until the returned function is called. */
+  subscribe(listener: () => void): () => void {
+    this.#listeners.add(listener)
+    return () => this.#listeners.delete(listener)
+  }
+
+  #keepOnly(isKept: (resource: ChartResource) => boolean): void {
+    this.#show({ ...this.#shown, resources: this.#shown.resources.filter(isKept) })
+  }
+
+  #show(shown: T): void {
+    this.#shown = shown
+    for (const listener of this.#listeners) listener()
+  }
+
+  #update(): void {
+    if (this.#source === undefined) return
+    const { opened, describe } = this.#source
+    // The screen's time is that of the opening, since the summary is no newer.
+    const shown = { ...describe(opened.chart), loadedMs: this.#shown.loadedMs }
+    if (opened.isWhole) this.#source = undefined
+    this.#show(opened.isWhole ? shown : { ...shown, rest: this.#rest })
+  }
+
+  readonly #rest: Rest = {
+    sinceMs: (part) => this.#source?.opened.loadedSinceMs(part) ?? -Infinity,
+    loadMore: (part, options) => this.#load(part, options),
+    loadAll: (options) => this.#load(undefined, options),
+  }
+
+  async #load(part: ChartPart | undefined, asked: LoadOptions = {}): Promise<void> {
+    const signal = AbortSignal.any([this.#closing.signal, ...(asked.signal ? [asked.signal] : [])])
+    signal.throwIfAborted()
+    const opened = this.#source?.opened
+    if (opened === undefined) return
+    let count = 0
+    function keep(resource: ChartResource): ChartResource {
+      count++
+      asked.onCount?.(count)
+      return resource
+    }
+    const options = { partial: true, signal, keep }
+    const before = opened.chart
+    try {
+      await (part ? opened.loadMore(part, options) : opened.loadAll(options))
+    } catch (error) {
+      // One account's page may have come before the failure, and `sinceMs` counts it.
+      if (opened.chart !== before && !this.#closing.signal.aborted) this.#update()
+      throw error
+    }
+    this.#closing.signal.throwIfAborted()
+    this.#update()
+  }
+}
+
+/** Returns what a held chart has now, and draws the component again when that changes. */
+export function useShown<T extends ShownChart>(held: HeldChart<T>): T
+export function useShown<T extends ShownChart>(held: HeldChart<T> | undefined): T | undefined
+export function useShown<T extends ShownChart>(held: HeldChart<T> | undefined): T | undefined {
+  const [, redraw] = useState({})
+  useLayoutEffect(() => held?.subscribe(() => redraw({})), [held])
+  return held?.shown
+}
