@@ -16,9 +16,12 @@ export interface Choice {
   readonly isVisit?: boolean
 }
 
-/** Finds a line's place. The screen may show a copy of it, which has the same `records`. */
+/**
+ * Finds the place of a line that may gain records. Reports and cultures have all theirs already.
+ * The screen may show a copy of a line, which has the same `records`.
+ */
 export function placeOfLine(summary: Summary, { records }: Pick<Line, 'records'>): Choice['line'] {
-  const { patient: _patient, ...lists } = summary
+  const { patient: _patient, reports: _reports, cultures: _cultures, ...lists } = summary
   for (const [list, lines] of Object.entries(lists) as [List, readonly Line[]][]) {
     const at = lines.findIndex((line) => line.records === records)
     if (at >= 0) return { list, at }

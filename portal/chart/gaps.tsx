@@ -25,7 +25,7 @@ export interface ShownChart {
   /** It holds only what the first step of break-glass opens. */
   readonly isEmergencySummary?: boolean
   /** For the patient: the ids of the records that ordinary sharing does not open. */
-  readonly closed?: ReadonlySet<string> | 'unknown' | undefined
+  readonly closed?: ReadonlySet<string> | 'unknown' | 'later' | undefined
   /** That of break-glass. It goes into the download too. */
   readonly caution?: string
 }

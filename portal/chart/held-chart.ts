@@ -20,7 +20,8 @@ export interface Rest {
 
 interface Source<T> {
   readonly opened: OpenedChart
-  readonly describe: (chart: MergedChart) => T
+  /** Describes what `opened` has now. */
+  describe(): T
 }
 
 export class HeldChart<T extends ShownChart = ShownChart> {
@@ -36,12 +37,12 @@ export class HeldChart<T extends ShownChart = ShownChart> {
   }
 
   /** `describe` turns what has been read into what the screens show. */
-  static of<T extends ShownChart>(
-    opened: OpenedChart,
-    describe: Source<T>['describe'],
+  static of<Chart extends MergedChart, T extends ShownChart>(
+    opened: OpenedChart<Chart>,
+    describe: (chart: Chart) => T,
   ): HeldChart<T> {
     const held = new HeldChart(describe(opened.chart))
-    held.#source = { opened, describe }
+    held.#source = { opened, describe: () => describe(opened.chart) }
     held.#update()
     return held
   }
@@ -94,7 +95,7 @@ export class HeldChart<T extends ShownChart = ShownChart> {
     if (this.#source === undefined) return
     const { opened, describe } = this.#source
     // The screen's time is that of the opening, since the summary is no newer.
-    const shown = { ...describe(opened.chart), loadedMs: this.#shown.loadedMs }
+    const shown = { ...describe(), loadedMs: this.#shown.loadedMs }
     if (opened.isWhole) this.#source = undefined
     this.#show(opened.isWhole ? shown : { ...shown, rest: this.#rest })
   }
@@ -121,7 +122,7 @@ export class HeldChart<T extends ShownChart = ShownChart> {
     try {
       await (part ? opened.loadMore(part, options) : opened.loadAll(options))
     } catch (error) {
-      // One account's page may have come before the failure, and `sinceMs` counts it.
+      // An account that is now denied has lost its records.
       if (opened.chart !== before && !this.#closing.signal.aborted) this.#update()
       throw error
     }

@@ -1,6 +1,7 @@
 /** The records behind a line or a visit, and the graphs of their tests. */
 import type { JSX } from 'preact'
-import type { Item, Trend } from 'stele/summary'
+import { useMemo } from 'preact/hooks'
+import type { ChartPart, Item, Trend } from 'stele/summary'
 import { text as chartText } from '../text/chart/chart.ts'
 import { text } from '../text/chart/summary.ts'
 import type { ShownChart } from './gaps.tsx'
@@ -17,6 +18,10 @@ interface Props {
   readonly onOpen: (item: Item) => void
 }
 
+/** A page may bring another spelling, which must not make it a new part and start the pages again. */
+const usePartLike = ({ rest }: ShownChart, items: readonly Item[]): ChartPart =>
+  useMemo(() => partLike(items), [rest])
+
 function trendsAmong({ reading, items }: Props, sinceMs: number): Trend[] {
   const chosen = new Set(items)
   const own = reading.trends().filter((trend) => trend.items.some((item) => chosen.has(item)))
@@ -26,13 +31,14 @@ function trendsAmong({ reading, items }: Props, sinceMs: number): Trend[] {
 /** A line's records. In a long chart, those of a test or a drug load a page at a time. */
 export function LineHistory(props: Props & { readonly isPaged: boolean }): JSX.Element {
   const { chart, items, isPaged, onOpen } = props
-  const part = partLike(items)
-  const sinceMs = isPaged ? completeSinceMs(chart, part) : -Infinity
+  const part = usePartLike(chart, items)
+  const testSinceMs = completeSinceMs(chart, part)
+  const sinceMs = isPaged ? testSinceMs : -Infinity
   const isPartial = sinceMs > -Infinity
   const older = items.filter((item) => !isSince(sinceMs, item))
   return (
     <>
-      <OverTime trends={trendsAmong(props, sinceMs)} sinceMs={sinceMs} />
+      <OverTime trends={trendsAmong(props, testSinceMs)} sinceMs={testSinceMs} />
       <RecordList
         items={items.filter((item) => isSince(sinceMs, item))}
         {...{ isPartial, onOpen }}
@@ -67,7 +73,7 @@ export function TestTrend(props: {
   readonly isWanted: boolean
 }): JSX.Element {
   const { chart, trends, items, title, isWanted } = props
-  const part = partLike(items)
+  const part = usePartLike(chart, items)
   const sinceMs = completeSinceMs(chart, part, TAB_PARTS.results)
   const complete = trends.flatMap((trend) => trendSince(trend, sinceMs) ?? [])
   return (

@@ -4,7 +4,6 @@ import { chartWords, dateWords, joined } from 'stele/summary'
 import type { Culture, Fact, Line, Report, Result } from 'stele/summary'
 import { text } from '../text/chart/summary.ts'
 import { Flags } from './flags.tsx'
-import { hasHistory } from './parts.ts'
 
 /** The lists that also stand in the patient's heading. */
 export const WARNINGS = ['codeStatus', 'alerts', 'implants', 'pregnancy'] as const
@@ -25,17 +24,11 @@ export function sourcesOf({ records }: Line): string {
   return names && `(${names})`
 }
 
-/** Whether a line may have further records, in a chart that is not whole. */
-export const mayLackRecords = (line: Line | Fact): boolean =>
-  !('remarks' in line) || hasHistory(line)
-
 /** A line with one ordinary record is not closed: others read it there. */
-export function closedWords(line: Line, closed: ReadonlySet<string>, isPartial = false): string {
-  const { records } = line
+export function closedWords({ records }: Line, closed: ReadonlySet<string>): string {
   const count = records.filter(({ record }) => closed.has(record)).length
   if (count === 0) return ''
-  if (count < records.length) return text.partlyClosed
-  return isPartial && mayLackRecords(line) ? text.closedSoFar : text.closed
+  return count === records.length ? text.closed : text.partlyClosed
 }
 
 export function factParts(fact: Fact, everyday: boolean, value = '', isPartial = false): JSX.Element {

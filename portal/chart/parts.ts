@@ -1,5 +1,5 @@
 /** The parts in which a long chart loads, and how much of each is complete. */
-import type { ChartPart, Item, Kind, Trend } from 'stele/summary'
+import type { ChartPart, Item, Trend } from 'stele/summary'
 import type { ShownChart } from './gaps.tsx'
 
 /** What each tab lists. */
@@ -10,14 +10,11 @@ export const TAB_PARTS = {
   all: {},
 } as const satisfies Record<string, ChartPart>
 
-/** The summary reads only the newest records of these kinds, and all of every other line. */
-export const hasHistory = ({ kind }: { readonly kind: Kind }): boolean =>
+/** The summary reads only the newest records of these kinds, and all of any other line. */
+export const hasHistory = ({ kind }: Item): boolean =>
   kind === 'medicines' || kind === 'results' || kind === 'vitals'
 
-/**
- * Names the tests or drugs of some records, by the newest record of each spelling in each account.
- * Older pages therefore leave the part as it is. `items` are newest first.
- */
+/** Names the tests or drugs of some records, by the first of each spelling in each account. */
 export function partLike(items: readonly Item[]): ChartPart {
   const spellingOf = ({ account, type, title, resource }: Item): string =>
     JSON.stringify([account, type, title, resource.descriptor.codes])

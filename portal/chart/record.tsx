@@ -86,7 +86,7 @@ export function RecordView(
       </Card>
       {citesUnloaded && <NeedsWhole chart={chart} words={summaryText.citesUnloaded} />}
       {trends.length > 0 && (
-        <TestTrend isWanted {...{ chart, trends }} items={trends.flatMap(({ items }) => items)} />
+        <TestTrend key={item.key} isWanted {...{ chart, trends }} items={trends.flatMap(({ items }) => items)} />
       )}
       {narrative.length > 0 && (
         <Card title={text.summary}>

@@ -38,7 +38,7 @@ function row(
   content: ComponentChildren = line.text,
   tone = '',
 ): JSX.Element {
-  const closed = typeof chart?.closed === 'object' && closedWords(line, chart.closed, chart.rest !== undefined)
+  const closed = typeof chart?.closed === 'object' && closedWords(line, chart.closed)
   const mark = closed && (
     <Badge tone="info" icon="lock">
       {closed}
@@ -246,6 +246,7 @@ export function SummaryView(props: Props): JSX.Element {
           <ul>{past.map((one) => row(props, one))}</ul>
         </details>
       )}
+      {closed === 'later' && <p class="muted">{text.closedLater}</p>}
       {closed === 'unknown' && <p class="muted">{text.closedUnknown}</p>}
       {typeof closed === 'object' && closed.size > 0 && <p class="muted">{text.closedMeans}</p>}
     </div>

@@ -104,7 +104,7 @@ function Tab(props: Props): JSX.Element {
     const pastNote = <NeedsWhole chart={chart} words={text.pastNeedsWhole} />
     return (
       <>
-        {chart.rest && <p class="muted">{text.longChart}</p>}
+        <NeedsWhole chart={chart} words={text.longChart} />
         <SummaryView {...{ summary, chart, everyday, pastNote }} onOpen={onLine} />
       </>
     )

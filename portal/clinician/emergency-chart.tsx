@@ -5,6 +5,7 @@ import { EMERGENCY_CAUTION } from 'stele/emergency'
 import { SUMMARY_CAUTION } from 'stele/portal'
 import { navigate } from '../app/router.ts'
 import { useSession } from '../app/session.ts'
+import { useShown } from '../chart/held-chart.ts'
 import { usePrinting } from '../chart/printing.ts'
 import { text } from '../text/staff/clinician.ts'
 import { text as common } from '../text/common.ts'
@@ -33,7 +34,8 @@ export default function EmergencyChart(): JSX.Element | null {
 }
 
 function Opened({ open }: { readonly open: Emergency }): JSX.Element {
-  const { target, chart, untilMs, isFull, isUnchecked } = open
+  const { target, untilMs, isFull, isUnchecked } = open
+  const chart = useShown(open.chart)
   const session = useSession()
   const [isAsking, setAsking] = useState(false)
   const extending = useChange()

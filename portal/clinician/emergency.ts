@@ -1,11 +1,12 @@
 /** The chart that break-glass has opened. It leaves memory when its time is over, on any screen. */
 import { toHex } from 'stele'
 import type { Client } from 'stele'
-import { breakGlass, extendBreakGlass, listEmergencies } from 'stele/emergency'
+import { listEmergencies, openBreakGlass, type EmergencyChart } from 'stele/emergency'
 import { errorCode } from 'stele/portal'
 import { peopleIn } from 'stele/summary'
 import type { Session } from '../app/session.ts'
 import type { ShownChart } from '../chart/gaps.tsx'
+import { HeldChart } from '../chart/held-chart.ts'
 import { memory } from '../chart/memory.ts'
 import { text } from '../text/staff/clinician.ts'
 import { UserError } from '../ui/states.tsx'
@@ -20,7 +21,7 @@ export interface Emergency {
   /** When the first of them ends. */
   readonly untilMs: number
   readonly isFull: boolean
-  readonly chart: ShownChart
+  readonly chart: HeldChart
   readonly isUnchecked?: boolean
 }
 
@@ -37,6 +38,8 @@ let timers: ReturnType<typeof setInterval>[] = []
 
 export function closeEmergency(next?: 'over'): void {
   for (const timer of timers.splice(0)) clearInterval(timer)
+  const open = emergency.get()
+  if (typeof open === 'object') open.chart.close()
   emergency.set(next)
 }
 
@@ -47,19 +50,24 @@ export async function openEmergency(
 ): Promise<void> {
   const { client } = session.staff!
   const subjects = target.accounts.map(({ subject }) => subject)
-  const input = { subjects, details: { ...session.details, reason } }
-  const found = await (step === 'full' ? extendBreakGlass : breakGlass)(client, input).catch(
+  const input = { subjects, step, details: { ...session.details, reason } }
+  const opened = await openBreakGlass(client, input).catch(
     (error: unknown) => {
       if (errorCode(error) === 'CLIENT_ACCESS_DENIED') throw new UserError(text.emergencyDenied)
       return explain(error)
     },
   )
-  const { emergencies, caution } = found
+  const { emergencies, resources } = opened.chart
   const isFull = emergencies.every(({ full }) => full)
   for (const subject of subjects) {
-    const [person] = peopleIn(found.resources.filter(isOf(subject)))
+    const [person] = peopleIn(resources.filter(isOf(subject)))
     if (person !== undefined) emergencyNames.set(toHex(subject), personWords(person))
   }
+  const describe = (found: EmergencyChart): ShownChart => ({
+    ...shownOf({ accounts: target.accounts }, found),
+    caution: found.caution,
+    isEmergencySummary: !isFull,
+  })
   closeEmergency()
   emergency.set({
     target,
@@ -67,11 +75,7 @@ export async function openEmergency(
     ids: emergencies.map(({ id }) => toHex(id)),
     untilMs: Math.min(...emergencies.map(({ untilMs }) => untilMs)),
     isFull,
-    chart: {
-      ...shownOf({ accounts: target.accounts }, found),
-      caution,
-      isEmergencySummary: !isFull,
-    },
+    chart: HeldChart.of(opened, describe),
   })
   // One long timer would run late after the device has slept.
   timers = [

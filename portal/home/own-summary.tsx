@@ -42,6 +42,7 @@ function Shown({ chart }: { readonly chart: ShownChart }): JSX.Element {
             <b>{heading}:</b> <bdi>{words}</bdi>
           </p>
         ))}
+        {closed === 'later' && <p class="muted">{text.maybeClosed}</p>}
         {closed === 'unknown' && <p class="muted">{text.closedUnknown}</p>}
         {typeof closed === 'object' && closed.size > 0 && <p class="muted">{text.someClosed}</p>}
       </div>

@@ -11,6 +11,8 @@ export function useClosed(chart: ShownChart | undefined): ShownChart['closed'] {
     if (chart === undefined || chart.isLoading) return undefined
     // Nodes show such a representative no labels.
     if (ward && (ward.level !== 'V' || ward.isRestricted)) return undefined
+    // The check reads every label, and a record that has not loaded may tell others of a line.
+    if (chart.rest) return 'later'
     const clients = patientAccounts.map(({ client }) => client)
     const sensitive = await sensitiveResources(
       clients,

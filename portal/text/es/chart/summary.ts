@@ -50,7 +50,8 @@ export const text: typeof en.text = {
   sources: 'Registros de origen',
   closed: 'Cerrado salvo que lo comparta',
   partlyClosed: 'Sensible, pero otros pueden verlo',
-  closedSoFar: 'Sensible. Cargue todo el expediente para ver si está cerrado.',
+  closedLater: 'Cargue todo el expediente para ver qué datos están cerrados a otras personas.',
+  maybeClosed: 'Puede que las personas con quienes comparte no vean todo esto.',
   closedMeans:
     '«Cerrado» significa que las personas con quienes comparte solo lo ven si usted incluye ese dato o su tema. «Otros pueden verlo» significa que un registro común también lo menciona. Su hospital puede usar ambos. Una carta, o sus opciones de emergencia, también pueden mostrarlos.',
   someClosed: 'Puede que las personas con quienes comparte no vean los datos sensibles.',
