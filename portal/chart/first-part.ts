@@ -30,7 +30,14 @@ export async function withFirstPart<T>(
     nextMs = Date.now() + PAUSE_MS
     resources ??= [...listed.values()]
     if (!isOver)
-      onPart({ resources, missing: [], failed: [], loadedMs: Date.now(), isLoading: true, readCount })
+      onPart({
+        resources,
+        missing: [],
+        failed: [],
+        loadedMs: Date.now(),
+        isLoading: true,
+        readCount,
+      })
   }
   function keep(resource: ChartResource): ChartResource {
     const isListed = LISTED.test(resource.descriptor.resourceType ?? '')

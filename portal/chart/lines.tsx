@@ -31,7 +31,12 @@ export function closedWords({ records }: Line, closed: ReadonlySet<string>): str
   return count === records.length ? text.closed : text.partlyClosed
 }
 
-export function factParts(fact: Fact, everyday: boolean, value = '', isPartial = false): JSX.Element {
+export function factParts(
+  fact: Fact,
+  everyday: boolean,
+  value = '',
+  isPartial = false,
+): JSX.Element {
   const { kind, records, remarks } = fact
   const name = nameOf(fact, everyday)
   const isCounted = kind === 'medicines' && records.length > 1 && !isPartial

@@ -22,7 +22,11 @@ interface Opens {
 }
 
 export function RecordView(
-  props: Opens & { readonly item: Item; readonly chart: ShownChart; readonly reading: ScreenReading },
+  props: Opens & {
+    readonly item: Item
+    readonly chart: ShownChart
+    readonly reading: ScreenReading
+  },
 ): JSX.Element {
   const { item, chart, reading, onOpen } = props
   const details = useMemo(() => detailsOf(item), [item])
@@ -45,7 +49,9 @@ export function RecordView(
   const part = TAB_PARTS.documents
   const sinceMs = completeSinceMs(chart, part)
   // A file may be a record of its own, so it is not called absent until all documents have loaded.
-  const loadedFiles = files.filter(({ problem }) => problem !== 'elsewhere' || sinceMs === -Infinity)
+  const loadedFiles = files.filter(
+    ({ problem }) => problem !== 'elsewhere' || sinceMs === -Infinity,
+  )
   const cards = (
     <>
       {loadedFiles.map((file) => (
@@ -86,7 +92,12 @@ export function RecordView(
       </Card>
       {citesUnloaded && <NeedsWhole chart={chart} words={summaryText.citesUnloaded} />}
       {trends.length > 0 && (
-        <TestTrend key={item.key} isWanted {...{ chart, trends }} items={trends.flatMap(({ items }) => items)} />
+        <TestTrend
+          key={item.key}
+          isWanted
+          {...{ chart, trends }}
+          items={trends.flatMap(({ items }) => items)}
+        />
       )}
       {narrative.length > 0 && (
         <Card title={text.summary}>

@@ -60,7 +60,8 @@ function pagingOf({ view, onView }: Props, kind: Kind, first = PAGE_ROWS): Pagin
 
 export function Tabs(props: Props): JSX.Element {
   const { chart, view, onView } = props
-  if (chart.resources.length === 0 && !chart.isLoading && !chart.rest) return nothing(chartText.empty)
+  if (chart.resources.length === 0 && !chart.isLoading && !chart.rest)
+    return nothing(chartText.empty)
   // The summary of a few records would pass for that of the whole.
   const tabs = chart.isSelection ? [] : (Object.keys(text.tabs) as View['tab'][])
   const find = (words: string): void =>

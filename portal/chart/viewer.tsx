@@ -87,7 +87,11 @@ function Screen(props: Props): JSX.Element {
     <PatientHeading summary={reading.summary} fallback={props.owner} isLoading={chart.isLoading} />
   )
   const print = heading && (
-    <Button icon="print" busy={chart.isLoading === true} onClick={printsAll ? printWhole : printPage}>
+    <Button
+      icon="print"
+      busy={chart.isLoading === true}
+      onClick={printsAll ? printWhole : printPage}
+    >
       {summaryText.print}
     </Button>
   )
@@ -107,7 +111,11 @@ function Screen(props: Props): JSX.Element {
         {heading}
         {cautions}
         <Gaps chart={chart} />
-        {choice!.isVisit ? <VisitContents {...list} /> : <LineHistory {...list} isPaged={mayGrow} />}
+        {choice!.isVisit ? (
+          <VisitContents {...list} />
+        ) : (
+          <LineHistory {...list} isPaged={mayGrow} />
+        )}
       </Page>
     )
   }

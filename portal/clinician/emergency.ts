@@ -51,12 +51,10 @@ export async function openEmergency(
   const { client } = session.staff!
   const subjects = target.accounts.map(({ subject }) => subject)
   const input = { subjects, step, details: { ...session.details, reason } }
-  const opened = await openBreakGlass(client, input).catch(
-    (error: unknown) => {
-      if (errorCode(error) === 'CLIENT_ACCESS_DENIED') throw new UserError(text.emergencyDenied)
-      return explain(error)
-    },
-  )
+  const opened = await openBreakGlass(client, input).catch((error: unknown) => {
+    if (errorCode(error) === 'CLIENT_ACCESS_DENIED') throw new UserError(text.emergencyDenied)
+    return explain(error)
+  })
   const { emergencies, resources } = opened.chart
   const isFull = emergencies.every(({ full }) => full)
   for (const subject of subjects) {

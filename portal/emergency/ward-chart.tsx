@@ -54,13 +54,13 @@ export function ReadForm(props: {
         { partial: true },
       )
       const held = HeldChart.of(opened, ({ resources, missing, failed, added }) => {
-      const unread = failed.map(({ subject, error }) => {
-        const { member } = withAdded(accounts, added).find(
-          (each) => toHex(each.subject) === toHex(subject),
-        )!
-        return { place: network.institution(member).name, code: error.code }
-      })
-      return { resources, missing, failed: unread, loadedMs: Date.now() }
+        const unread = failed.map(({ subject, error }) => {
+          const { member } = withAdded(accounts, added).find(
+            (each) => toHex(each.subject) === toHex(subject),
+          )!
+          return { place: network.institution(member).name, code: error.code }
+        })
+        return { resources, missing, failed: unread, loadedMs: Date.now() }
       })
       onRead({ name: accounts[0]!.name, held })
     })

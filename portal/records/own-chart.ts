@@ -40,7 +40,9 @@ async function isErased({ client, account, suspended }: OwnAccount): Promise<boo
 
 interface Request {
   /** Undefined if everything is erased. */
-  readonly asked: { readonly client: OwnAccount['client']; readonly input: MergedChartInput } | undefined
+  readonly asked:
+    | { readonly client: OwnAccount['client']; readonly input: MergedChartInput }
+    | undefined
   describe(chart?: MergedChart): OwnChart
 }
 

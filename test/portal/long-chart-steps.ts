@@ -1,0 +1,324 @@
+// Ben's chart grows long. It then opens by its summary, and loads the rest on request.
+import { readFileSync } from 'node:fs'
+import { startCustodian } from '../../cli/demo/start-custodian.ts'
+import { grantConsentEverywhere, listAudit, sendAndWait } from '../../client/index.ts'
+import { revokeConsentEverywhere } from '../../client/index.ts'
+import { checkScreen, DESKTOP, goTo, PHONE, see, signInAs } from '../helpers/clients/browser.ts'
+import { button, card, heading, shown, tab } from './records-page.ts'
+
+const LONG = { timeout: 600_000 }
+/** The chart has about this many records at first, and then ten times as many. */
+const SHORT_DAYS = 30
+const DOSES_A_DAY = 2
+const TESTS = [
+  ['2951-2', 'Sodium'],
+  ['2075-0', 'Chloride'],
+  ['2028-9', 'Carbon dioxide'],
+  ['1863-0', 'Anion gap'],
+]
+const LETTER = 'Letter on the pacemaker'
+
+const timeOf = (day, hour) => new Date(Date.UTC(2024, 11, 31 - day, hour)).toISOString()
+const sequence = (from, to) => Array.from({ length: to - from }, (_, at) => from + at)
+
+/** The results and doses of one day. Days count backwards, so more of them change no current line. */
+function recordsOfDay(day) {
+  const results = TESTS.flatMap(([code, display]) =>
+    [8, 20].map((hour) => ({
+      resourceType: 'Observation',
+      id: `long-${code}-${day}-${hour}`,
+      status: 'final',
+      code: { coding: [{ system: 'http://loinc.org', code, display }] },
+      effectiveDateTime: timeOf(day, hour),
+      valueQuantity: { value: 100 + (day % 9), unit: 'mmol/L' },
+    })),
+  )
+  const doses = sequence(0, DOSES_A_DAY).map((at) => ({
+    resourceType: 'MedicationAdministration',
+    id: `long-dose-${day}-${at}`,
+    status: 'completed',
+    medicationCodeableConcept: { text: 'Furosemide' },
+    effectiveDateTime: timeOf(day, 9 + at),
+  }))
+  return [...results, ...doses]
+}
+
+const LASTING = [
+  {
+    resourceType: 'MedicationRequest',
+    id: 'long-order',
+    status: 'active',
+    intent: 'order',
+    authoredOn: timeOf(400, 0),
+    medicationCodeableConcept: { text: 'Furosemide' },
+  },
+  { resourceType: 'AllergyIntolerance', id: 'long-allergy', code: { text: 'Latex' } },
+  {
+    resourceType: 'Encounter',
+    id: 'long-visit',
+    status: 'finished',
+    class: { code: 'AMB' },
+    type: [{ text: 'Pacemaker check' }],
+    period: { start: timeOf(200, 8), end: timeOf(200, 9) },
+  },
+  {
+    resourceType: 'Binary',
+    id: 'long-file',
+    contentType: 'text/plain',
+    data: btoa('The battery is good.'),
+  },
+  {
+    resourceType: 'DocumentReference',
+    id: 'long-letter',
+    status: 'current',
+    description: LETTER,
+    date: timeOf(190, 8),
+    context: { encounter: [{ reference: 'Encounter/long-visit' }] },
+    content: [{ attachment: { contentType: 'text/plain', url: 'Binary/long-file' } }],
+  },
+]
+
+/** Counts the bytes that a page gets from nodes, and can hold back or spoil its reads of records. */
+async function watchTraffic(page) {
+  const traffic = { bytes: 0, held: undefined, isBroken: false }
+  const hold = () => (traffic.held = Promise.withResolvers())
+  page.on('response', async (response) => {
+    if (response.request().resourceType() === 'fetch')
+      traffic.bytes += Number(response.headers()['content-length'] ?? 0)
+  })
+  await page.routeWebSocket(/\/ws$/, (socket) => {
+    const server = socket.connectToServer()
+    socket.onMessage(async (frame) => {
+      const isRead = frame.includes('"chart_entries"')
+      if (isRead) await traffic.held?.promise
+      server.send(isRead && traffic.isBroken ? frame.replace('chart_entries', 'chart_none') : frame)
+    })
+    server.onMessage((frame) => {
+      traffic.bytes += frame.length
+      socket.send(frame)
+    })
+  })
+  await page.reload()
+  return Object.assign(traffic, { hold })
+}
+
+/** The heading and the current lines, without the counts of their records. */
+async function currentLines(page) {
+  const texts = await page.locator('.patient, .summary section').allInnerTexts()
+  return texts.map((text) =>
+    text
+      .replaceAll(/(?:; )?\d+ records/g, '')
+      .replaceAll(/\s+/g, ' ')
+      .trim(),
+  )
+}
+
+export async function longChartSteps(t, scene) {
+  const { net, ben, rao, store, openDevice } = scene
+  const grantee = { account: rao.id }
+  const holder = { name: 'Ben Okafor' }
+  const share = () =>
+    grantConsentEverywhere(
+      ben.client,
+      ben.wallet,
+      { grantee, purposes: ['TREAT'], days: 2, confidentialityMax: 'V' },
+      { holder },
+    )
+  const topHeight = async () => (await listAudit(ben.client, { limit: 1 })).entries[0]?.height ?? 0
+  async function measure(traffic, work) {
+    const before = { height: await topHeight(), bytes: traffic.bytes }
+    await work()
+    const { entries } = await listAudit(ben.client, { limit: 50 })
+    const decisions = entries.filter(({ height }) => height > before.height).length
+    return { bytes: traffic.bytes - before.bytes, decisions }
+  }
+
+  const doctor = await openDevice(net.gateway(2).portal, DESKTOP)
+  const traffic = await watchTraffic(doctor)
+  await signInAs(doctor, 'Dr Rao')
+  const isShort = () => doctor.getByText('This chart is long').isVisible()
+  async function openChart() {
+    if (await button(doctor, 'Close the chart').isVisible())
+      await button(doctor, 'Close the chart').click()
+    await goTo(doctor, '/find')
+    await goTo(doctor, '/patients')
+    await button(doctor, 'Ben Okafor').click()
+    return measure(traffic, async () => {
+      await doctor.getByRole('button', { name: 'Open', exact: true }).click()
+      await button(doctor, /^Sodium/).waitFor()
+    })
+  }
+  /** A keeper that has not read the chart yet may answer too late, and the chart then comes whole. */
+  async function openShort() {
+    for (let attempt = 0; attempt < 10; attempt++) {
+      const cost = await openChart()
+      if (await isShort()) return cost
+    }
+    throw new Error('the chart never opened by its summary')
+  }
+  const loaded = () => doctor.waitForFunction(() => !document.querySelector('.loading'))
+  const results = () => card(doctor, 'Test results').getByRole('listitem')
+  const days = 10 * SHORT_DAYS
+  let lines
+
+  await t.test('the first screen costs no more when the chart is long', LONG, async (t) => {
+    const args = { subject: ben.id, volumeBytes: null }
+    await sendAndWait(net.institution(1).client, { contract: 'charts', call: 'advanceIndex', args })
+    await share()
+    await store(ben.id, ...LASTING, ...sequence(0, SHORT_DAYS).flatMap(recordsOfDay))
+    const small = await openShort()
+    await store(ben.id, ...sequence(SHORT_DAYS, 2 * days).flatMap(recordsOfDay))
+    const large = await openShort()
+    t.comment(JSON.stringify({ small, large }))
+    t.ok(large.bytes <= 2 * small.bytes, `${large.bytes} bytes against ${small.bytes}`)
+    t.ok(large.decisions <= 2 * small.decisions, `${large.decisions} decisions`)
+    lines = await currentLines(doctor)
+    t.match(lines.join(), /Latex[^]*Furosemide[^]*Sodium/)
+    t.notMatch(await shown(doctor), /\d+ records/, 'nothing is counted from a part')
+    await checkScreen(t, doctor, 'long-summary')
+  })
+
+  await t.test('tabs, a trend and a history load a page at a time', LONG, async (t) => {
+    const since = doctor.getByText(/^Complete from/).first()
+    await tab(doctor, 'Results')
+    await since.waitFor()
+    t.match(
+      await button(doctor, /^Potassium/)
+        .locator('../..')
+        .innerText(),
+      'last done',
+    )
+    const graph = card(doctor, 'Sodium over time')
+    async function points() {
+      await loaded()
+      const table = graph.locator('figure details')
+      if ((await table.getAttribute('open')) === null) await table.locator('summary').click()
+      await graph.locator('tbody tr').first().waitFor()
+      return graph.locator('tbody tr').count()
+    }
+    await doctor.getByTitle('Sodium over time').click()
+    await graph
+      .getByText('Complete from Nov 12')
+      .or(graph.getByText(/from 12 Nov/))
+      .waitFor()
+    t.equal(await points(), 100, 'a trend loads its own test')
+    await checkScreen(t, doctor, 'long-results')
+
+    await tab(doctor, 'All records')
+    await since.waitFor()
+    const first = await since.innerText()
+    await button(doctor, 'Load earlier records').click()
+    await doctor.getByText(first).waitFor({ state: 'hidden' })
+    t.match(await doctor.evaluate(() => document.activeElement.textContent), 'Load earlier')
+    t.notMatch(await shown(doctor), /\d+ records|Potassium/, 'older records would leave a hole')
+    await checkScreen(t, doctor, 'long-all')
+
+    await tab(doctor, 'Summary')
+    await button(doctor, /^Furosemide/)
+      .first()
+      .click()
+    await since.waitFor()
+    t.match(await shown(doctor), /Complete from[^]*Others may lie between[^]*Furosemide/)
+    await checkScreen(t, doctor, 'long-history')
+    await doctor.goBack()
+
+    await tab(doctor, 'Documents')
+    await button(doctor, LETTER).click()
+    await see(doctor, 'The battery is good.')
+    await doctor.goBack()
+    await tab(doctor, 'Summary')
+    t.strictSame(await currentLines(doctor), lines)
+  })
+
+  await t.test('finding reads the whole chart, which can stop, fail and go on', LONG, async (t) => {
+    traffic.hold()
+    await doctor.getByLabel('Find in these records').fill('chloride')
+    await see(doctor, 'Loading the whole chart')
+    await button(doctor, 'Stop loading').click()
+    traffic.held.resolve()
+    await see(doctor, 'Nothing has been searched yet')
+    t.notMatch(await shown(doctor), /No records match|\d+ records/)
+    await checkScreen(t, doctor, 'long-stopped')
+
+    traffic.isBroken = true
+    await button(doctor, 'Load the whole chart').click()
+    await doctor.getByRole('alert').waitFor()
+    await checkScreen(t, doctor, 'long-failed')
+    traffic.isBroken = false
+    const whole = await measure(traffic, async () => {
+      await button(doctor, 'Try again').click()
+      await see(doctor, new RegExp(`^${4 * days} of \\d+ records`))
+    })
+    t.comment(JSON.stringify({ whole }))
+    t.equal(await results().count(), 25)
+    await tab(doctor, 'Summary')
+    t.strictSame(await currentLines(doctor), lines, 'the whole chart has the same lines')
+  })
+
+  await t.test('a visit is listed from the whole chart', LONG, async (t) => {
+    await openShort()
+    await tab(doctor, 'Visits')
+    await button(doctor, 'Pacemaker check').click()
+    await button(doctor, LETTER).waitFor()
+    await doctor.goBack()
+    t.match(await button(doctor, 'Pacemaker check').innerText(), '2 records')
+  })
+
+  await t.test('a load does not outlast the consent', LONG, async (t) => {
+    await openShort()
+    traffic.hold()
+    await button(doctor, 'Load the whole chart').first().click()
+    await see(doctor, 'Loading the whole chart')
+    await revokeConsentEverywhere(ben.client, ben.wallet, { grantee })
+    await heading(doctor, 'Your access has ended').waitFor()
+    traffic.held.resolve()
+    await checkScreen(t, doctor, 'long-ended')
+    t.notMatch(await shown(doctor), /Latex|Sodium/)
+    await share()
+  })
+
+  await t.test('without its custodian, the chart comes whole and is the same', LONG, async (t) => {
+    const { custodians } = net.network
+    await custodians[0].stop()
+    try {
+      await openChart()
+      t.notOk(await isShort())
+      t.strictSame(await currentLines(doctor), lines)
+    } finally {
+      custodians[0] = await startCustodian(net.folderOf(1), undefined, net.launch)
+    }
+    await openShort()
+    t.strictSame(doctor.faults, [])
+    await doctor.context().close()
+  })
+
+  await t.test('the patient reads it in the same way, on a phone', LONG, async (t) => {
+    const page = await openDevice(net.gateway(1).portal, PHONE)
+    await signInAs(page, 'Ben Okafor')
+    await see(page, 'Those you share with may not see all of this.')
+    t.match(await shown(page), /Allergies: [^\n]*Latex[^]*Furosemide/)
+    await checkScreen(t, page, 'long-home')
+
+    await goTo(page, '/activity')
+    const visits = page.getByRole('listitem').filter({ hasText: /Dr .*Rao.* for treatment/ })
+    await visits.first().waitFor()
+    t.equal(await visits.count(), 1, 'all those decisions are one visit')
+    t.match(await visits.innerText(), / read \d+ records/)
+    t.notMatch(await shown(page), 'No record matched')
+
+    await goTo(page, '/records')
+    await see(page, 'This chart is long')
+    await checkScreen(t, page, 'long-own')
+    await tab(page, 'All records')
+    const [saved] = await Promise.all([
+      page.waitForEvent('download'),
+      button(page, 'Download all records').click(),
+    ])
+    const { entry } = JSON.parse(readFileSync(await saved.path(), 'utf8'))
+    t.equal(
+      entry.filter(({ resource }) => resource.id?.startsWith('long-')).length,
+      20 * days + LASTING.length,
+    )
+    await page.context().close()
+  })
+}
