@@ -23,7 +23,7 @@ interface State {
 /** A load ends with its component. `run` does nothing while one is under way. */
 export function useLoading(): Loading & { run(work: Work): void } {
   const [state, setState] = useState<State>({})
-  const running = useRef<AbortController>()
+  const running = useRef<AbortController | undefined>(undefined)
   useLayoutEffect(() => () => running.current?.abort(), [])
   function end(next: State): void {
     running.current?.abort()

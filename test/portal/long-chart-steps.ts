@@ -7,8 +7,8 @@ import { checkScreen, DESKTOP, goTo, PHONE, see, signInAs } from '../helpers/cli
 import { button, card, heading, shown, tab } from './records-page.ts'
 
 const LONG = { timeout: 600_000 }
-/** The chart has about this many records at first, and then ten times as many. */
-const SHORT_DAYS = 30
+/** With Ben's 300 potassium results, the chart has about 350 records, and then ten times as many. */
+const DAYS = { small: 5, large: 320 }
 const DOSES_A_DAY = 2
 const TESTS = [
   ['2951-2', 'Sodium'],
@@ -158,16 +158,22 @@ export async function longChartSteps(t, scene) {
   }
   const loaded = () => doctor.waitForFunction(() => !document.querySelector('.loading'))
   const results = () => card(doctor, 'Test results').getByRole('listitem')
-  const days = 10 * SHORT_DAYS
+  const setVolumeBytes = (volumeBytes) =>
+    sendAndWait(net.institution(1).client, {
+      contract: 'charts',
+      call: 'advanceIndex',
+      args: { subject: ben.id, volumeBytes },
+    })
   let lines
 
   await t.test('the first screen costs no more when the chart is long', LONG, async (t) => {
-    const args = { subject: ben.id, volumeBytes: null }
-    await sendAndWait(net.institution(1).client, { contract: 'charts', call: 'advanceIndex', args })
+    // A chart counts as long once it has a second volume.
+    await setVolumeBytes(4096)
     await share()
-    await store(ben.id, ...LASTING, ...sequence(0, SHORT_DAYS).flatMap(recordsOfDay))
+    await store(ben.id, ...LASTING, ...sequence(0, DAYS.small).flatMap(recordsOfDay))
     const small = await openShort()
-    await store(ben.id, ...sequence(SHORT_DAYS, 2 * days).flatMap(recordsOfDay))
+    await setVolumeBytes(256 * 1024)
+    await store(ben.id, ...sequence(DAYS.small, DAYS.large).flatMap(recordsOfDay))
     const large = await openShort()
     t.comment(JSON.stringify({ small, large }))
     t.ok(large.bytes <= 2 * small.bytes, `${large.bytes} bytes against ${small.bytes}`)
@@ -247,7 +253,7 @@ export async function longChartSteps(t, scene) {
     traffic.isBroken = false
     const whole = await measure(traffic, async () => {
       await button(doctor, 'Try again').click()
-      await see(doctor, new RegExp(`^${4 * days} of \\d+ records`))
+      await see(doctor, new RegExp(`^${2 * DAYS.large} of \\d+ records`))
     })
     t.comment(JSON.stringify({ whole }))
     t.equal(await results().count(), 25)
@@ -317,7 +323,7 @@ export async function longChartSteps(t, scene) {
     const { entry } = JSON.parse(readFileSync(await saved.path(), 'utf8'))
     t.equal(
       entry.filter(({ resource }) => resource.id?.startsWith('long-')).length,
-      20 * days + LASTING.length,
+      10 * DAYS.large + LASTING.length,
     )
     await page.context().close()
   })
