@@ -2,7 +2,7 @@
  * What the reader has opened from a tab. It has only ids, so that a record which leaves the chart
  * also leaves the screen and memory, and one that loads later joins its line or visit.
  */
-import type { Item, Line, Summary } from 'stele/summary'
+import type { ChartPart, Item, Line, Summary } from 'stele/summary'
 import type { ScreenReading } from './reading.ts'
 import { visitOf } from './visits.tsx'
 
@@ -12,8 +12,8 @@ export interface Choice {
   readonly keys: ReadonlySet<string>
   /** The line of a test or a drug, if the chart was not whole when it was opened. */
   readonly line?: { readonly list: List; readonly at: number }
-  /** It is a visit, and the chart was not whole when it was opened. */
-  readonly isVisit?: boolean
+  /** Names a visit's records, if the chart was not whole when it was opened. */
+  readonly visit?: ChartPart
 }
 
 /**
@@ -30,9 +30,9 @@ export function placeOfLine(summary: Summary, { records }: Pick<Line, 'records'>
 }
 
 /** Lists the chosen records, with those of the same line or visit that have loaded since. */
-export function chosenItems(reading: ScreenReading, { keys, line, isVisit }: Choice): Item[] {
+export function chosenItems(reading: ScreenReading, { keys, line, visit }: Choice): Item[] {
   const all = reading.items()
-  if (isVisit) return all.filter((item) => keys.has(item.key) || keys.has(visitOf(item)?.key ?? ''))
+  if (visit) return all.filter((item) => keys.has(item.key) || keys.has(visitOf(item)?.key ?? ''))
   const chosen = all.filter(({ key }) => keys.has(key))
   if (line === undefined) return chosen
   const ids = new Set(chosen.map(({ record }) => record))

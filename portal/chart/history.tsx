@@ -4,12 +4,13 @@ import { useMemo } from 'preact/hooks'
 import type { ChartPart, Item, Trend } from 'stele/summary'
 import { text as chartText } from '../text/chart/chart.ts'
 import { text } from '../text/chart/summary.ts'
+import type { Choice } from './choice.ts'
 import type { ShownChart } from './gaps.tsx'
 import { RecordList } from './groups.tsx'
 import { OverTime } from './over-time.tsx'
-import { completeSinceMs, isSince, partLike, TAB_PARTS, trendSince } from './parts.ts'
+import { completeSinceMs, historyPart, isSince, TAB_PARTS, trendSince } from './parts.ts'
 import type { ScreenReading } from './reading.ts'
-import { Earlier, NeedsWhole } from './rest.tsx'
+import { Earlier } from './rest.tsx'
 
 interface Props {
   readonly chart: ShownChart
@@ -19,8 +20,8 @@ interface Props {
 }
 
 /** A page may bring another spelling, which must not make it a new part and start the pages again. */
-const usePartLike = ({ rest }: ShownChart, items: readonly Item[]): ChartPart =>
-  useMemo(() => partLike(items), [rest])
+const useHistoryPart = ({ rest }: ShownChart, items: readonly Item[]): ChartPart =>
+  useMemo(() => historyPart(items), [rest])
 
 function trendsAmong({ reading, items }: Props, sinceMs: number): Trend[] {
   const chosen = new Set(items)
@@ -28,37 +29,24 @@ function trendsAmong({ reading, items }: Props, sinceMs: number): Trend[] {
   return own.flatMap((trend) => trendSince(trend, sinceMs) ?? [])
 }
 
-/** A line's records. In a long chart, those of a test or a drug load a page at a time. */
-export function LineHistory(props: Props & { readonly isPaged: boolean }): JSX.Element {
-  const { chart, items, isPaged, onOpen } = props
-  const part = usePartLike(chart, items)
-  const testSinceMs = completeSinceMs(chart, part)
-  const sinceMs = isPaged ? testSinceMs : -Infinity
+/** A line's or a visit's records. In a long chart, they load a page at a time. */
+export function History(props: Props & { readonly choice: Choice }): JSX.Element {
+  const { chart, items, choice, onOpen } = props
+  const history = useHistoryPart(chart, items)
+  const part = choice.visit ?? history
+  const sinceMs = choice.line || choice.visit ? completeSinceMs(chart, part) : -Infinity
+  // A graph also has the results of other visits.
+  const graphSinceMs = completeSinceMs(chart, TAB_PARTS.results, ...(choice.visit ? [] : [history]))
   const isPartial = sinceMs > -Infinity
+  const complete = items.filter((item) => isSince(sinceMs, item))
   const older = items.filter((item) => !isSince(sinceMs, item))
   return (
     <>
-      <OverTime trends={trendsAmong(props, testSinceMs)} sinceMs={testSinceMs} />
-      <RecordList
-        items={items.filter((item) => isSince(sinceMs, item))}
-        {...{ isPartial, onOpen }}
-      />
+      <OverTime trends={trendsAmong(props, graphSinceMs)} sinceMs={graphSinceMs} />
+      <RecordList items={complete} {...{ isPartial, onOpen }} />
       <Earlier isWanted name={text.sources} {...{ chart, part, sinceMs }} />
       {older.length > 0 && <p class="muted">{text.someOlder}</p>}
       <RecordList items={older} {...{ isPartial, onOpen }} />
-    </>
-  )
-}
-
-/** A record of any date may cite a visit, so only the whole chart tells what belongs to it. */
-export function VisitContents(props: Props): JSX.Element {
-  const { chart, items, onOpen } = props
-  const isPartial = chart.rest !== undefined
-  return (
-    <>
-      <NeedsWhole isWanted chart={chart} words={text.visitNeedsWhole} />
-      {!isPartial && <OverTime trends={trendsAmong(props, -Infinity)} />}
-      <RecordList {...{ items, isPartial, onOpen }} />
     </>
   )
 }
@@ -73,7 +61,7 @@ export function TestTrend(props: {
   readonly isWanted: boolean
 }): JSX.Element {
   const { chart, trends, items, title, isWanted } = props
-  const part = usePartLike(chart, items)
+  const part = useHistoryPart(chart, items)
   const sinceMs = completeSinceMs(chart, part, TAB_PARTS.results)
   const complete = trends.flatMap((trend) => trendSince(trend, sinceMs) ?? [])
   return (

@@ -14,17 +14,17 @@ export const TAB_PARTS = {
 export const hasHistory = ({ kind }: Item): boolean =>
   kind === 'medicines' || kind === 'results' || kind === 'vitals'
 
+/** Names the records of the same test, drug or visit as some records, and the files that they show. */
+export const partLike = (items: readonly Item[]): ChartPart => ({
+  like: items.map(({ resource: { subject, record } }) => ({ subject, record })),
+})
+
 /** Names the tests or drugs of some records, by the first of each spelling in each account. */
-export function partLike(items: readonly Item[]): ChartPart {
+export function historyPart(items: readonly Item[]): ChartPart {
   const spellingOf = ({ account, type, title, resource }: Item): string =>
     JSON.stringify([account, type, title, resource.descriptor.codes])
-  const spellings = [...Map.groupBy(items.filter(hasHistory), spellingOf).values()]
-  return {
-    like: spellings.map(([newest]) => {
-      const { subject, record } = newest!.resource
-      return { subject, record }
-    }),
-  }
+  const spellings = Map.groupBy(items.filter(hasHistory), spellingOf)
+  return partLike([...spellings.values()].map(([first]) => first!))
 }
 
 /**

@@ -11,7 +11,7 @@ import { detailsOf, type Detail } from './details.ts'
 import { Flags } from './flags.tsx'
 import type { ShownChart } from './gaps.tsx'
 import { TestTrend } from './history.tsx'
-import { completeSinceMs, TAB_PARTS } from './parts.ts'
+import { completeSinceMs, partLike } from './parts.ts'
 import type { ScreenReading } from './reading.ts'
 import { Earlier, NeedsWhole } from './rest.tsx'
 
@@ -46,9 +46,9 @@ export function RecordView(
   ].filter(({ words }) => words)
   // A letter matters more than the fields that describe it.
   const isLetter = item.kind === 'documents' && files.length > 0 && facts.length > 0
-  const part = TAB_PARTS.documents
+  const part = partLike([item])
   const sinceMs = completeSinceMs(chart, part)
-  // A file may be a record of its own, so it is not called absent until all documents have loaded.
+  // A file may be a record of its own, so it is not called absent until the keeper has been asked.
   const loadedFiles = files.filter(
     ({ problem }) => problem !== 'elsewhere' || sinceMs === -Infinity,
   )
@@ -58,8 +58,8 @@ export function RecordView(
         <FileCard key={`${item.key} ${files.indexOf(file)}`} file={file} owners={owners} />
       ))}
       {loadedFiles.length < files.length && (
-        <Card title={text.file} lead={summaryText.fileUnloaded}>
-          <Earlier isWanted name={text.kinds.documents} {...{ chart, part, sinceMs }} />
+        <Card key={item.key} title={text.file}>
+          <Earlier isWanted name={text.file} {...{ chart, part, sinceMs }} />
         </Card>
       )}
     </>

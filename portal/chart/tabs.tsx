@@ -145,20 +145,15 @@ function Results(props: Props): JSX.Element {
   )
 }
 
-/** Keeps the records of the stretch that has no holes. */
-function completeItems(items: readonly Item[], sinceMs: number): readonly Item[] {
-  if (sinceMs === -Infinity) return items
-  // A file may belong to a document that has not loaded, and would then stand without its status.
-  return items.filter((item) => isSince(sinceMs, item) && item.json?.['resourceType'] !== 'Binary')
-}
-
 function OneKind(props: Props & { readonly kind: 'visits' | 'documents' }): JSX.Element {
   const { chart, reading, kind, onOpen, onVisit } = props
   const all = reading.items()
   const part = TAB_PARTS[kind]
   const sinceMs = completeSinceMs(chart, part)
   const isPartial = sinceMs > -Infinity
-  const items = completeItems(withoutCitedFiles(all), sinceMs).filter((each) => each.kind === kind)
+  const items = withoutCitedFiles(all).filter(
+    (each) => each.kind === kind && isSince(sinceMs, each),
+  )
   const paging = pagingOf(props, kind)
   function list(): JSX.Element | null {
     if (items.length === 0 && isPartial) return null
@@ -185,7 +180,7 @@ function AllRecords(props: Props): JSX.Element {
   const needsWhole = isPartial && isFiltering(filter)
   const search = useNoteSearch(items, !isPartial && filter.words.trim() !== '')
   const matching = useMemo(
-    () => (needsWhole ? [] : applyFilter(completeItems(items, sinceMs), filter)),
+    () => (needsWhole ? [] : applyFilter(items, filter).filter((each) => isSince(sinceMs, each))),
     [items, sinceMs, filter, search],
   )
   const byKind = Map.groupBy(matching, ({ kind }) => kind)

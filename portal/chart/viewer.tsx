@@ -11,9 +11,9 @@ import { Note, Page } from '../ui/page.tsx'
 import { chosenItems, placeOfLine, type Choice } from './choice.ts'
 import { NO_FILTER } from './filter.ts'
 import { Gaps, type ShownChart } from './gaps.tsx'
-import { LineHistory, VisitContents } from './history.tsx'
+import { History } from './history.tsx'
 import { useWhenWhole, useWholeLoading, WholeContext } from './loading.ts'
-import { hasHistory } from './parts.ts'
+import { hasHistory, partLike } from './parts.ts'
 import { PatientHeading } from './patient-heading.tsx'
 import { momentWords, printPage, zoneWords } from './printing.ts'
 import { Progress } from './progress.tsx'
@@ -79,7 +79,7 @@ function Screen(props: Props): JSX.Element {
     const place = chart.rest && items.some(hasHistory) && placeOfLine(reading.summary, line)
     open(items, place ? { line: place } : {})
   }
-  const mayGrow = choice?.line !== undefined || choice?.isVisit === true
+  const mayGrow = choice?.line !== undefined || choice?.visit !== undefined
   const isList = chosen.length > 1 || (item !== undefined && mayGrow)
   // The summary and a single record are complete without the rest of the chart.
   const printsAll = item === undefined ? view.tab !== 'summary' : isList && mayGrow
@@ -105,17 +105,17 @@ function Screen(props: Props): JSX.Element {
   )
 
   if (isList) {
-    const list = { chart, reading, items: chosen, onOpen: (next: Item) => open([next]) }
     return (
       <Page key="sources" title={summaryText.sources} actions={print} back={() => history.back()}>
         {heading}
         {cautions}
         <Gaps chart={chart} />
-        {choice!.isVisit ? (
-          <VisitContents {...list} />
-        ) : (
-          <LineHistory {...list} isPaged={mayGrow} />
-        )}
+        <History
+          {...{ chart, reading }}
+          choice={choice!}
+          items={chosen}
+          onOpen={(next) => open([next])}
+        />
       </Page>
     )
   }
@@ -162,7 +162,7 @@ function Screen(props: Props): JSX.Element {
           {...{ chart, reading, view, everyday }}
           onView={setView}
           onOpen={open}
-          onVisit={(items) => open(items, { isVisit: chart.rest !== undefined })}
+          onVisit={(items) => open(items, chart.rest && { visit: partLike(items.slice(0, 1)) })}
           onLine={openLine}
         />
         <p class="muted">

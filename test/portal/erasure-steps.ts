@@ -5,7 +5,8 @@ import { promisify } from 'node:util'
 import { listErasures, toHex } from '../../client/index.ts'
 import { checkScreen, goTo, handOn, see } from '../helpers/clients/browser.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
-import { button, card, heading, NAME, shown, tab } from './records-page.ts'
+import { LETTER } from './long-chart-steps.ts'
+import { button, heading, NAME, shown, tab } from './records-page.ts'
 
 const LONG = { timeout: 600_000 }
 
@@ -157,17 +158,18 @@ export async function erasureSteps(t, scene) {
     )
   })
 
-  await t.test('a long chart comes in pages, and is then erased', LONG, async (t) => {
-    const page = await open('Ben Okafor', 1, '/erase')
-    await button(page, 'Erase everything').waitFor()
-    await goTo(page, '/records')
-    await tab(page, 'Results')
-    t.match(await shown(page), 'usual range: 3.5 to 5.1 mmol/L')
+  await t.test('a long chart loses one record, and is then erased', LONG, async (t) => {
+    const page = await open('Ben Okafor', 1, '/records')
+    await see(page, 'This chart is long')
+    await tab(page, 'Documents')
+    await button(page, LETTER).click()
+    await button(page, 'Erase this record').click()
+    await page.getByLabel('Type ERASE').fill('ERASE')
+    await button(page, 'Erase for good').click()
+    await see(page, 'The record is erased.')
+    t.equal(await button(page, LETTER).count(), 0)
     await tab(page, 'All records')
-    await see(page, /^3\d\d records$/)
-    await button(page, 'Show more: Test results').click()
-    await see(page, /^30 of 3\d\d records/)
-    t.equal(await card(page, 'Test results').getByRole('listitem').count(), 30)
+    await see(page, /^3\d{3} records$/)
 
     await goTo(page, '/erase')
     await button(page, 'Erase everything').click()

@@ -5,7 +5,7 @@ import { withFirstPart } from '../../portal/chart/first-part.ts'
 
 const results = (length) => Array.from({ length }, () => 'Observation')
 
-/** The types in each part that is shown. */
+/** The count of records read, and the types, in each part that is shown. */
 async function partsOf(pauseMs, ...pages) {
   const parts = []
   let n = 0
@@ -16,8 +16,8 @@ async function partsOf(pauseMs, ...pages) {
         keep({ record: Uint8Array.of(++n >> 8, n), section: 1, descriptor: { resourceType } })
     }
   }
-  await withFirstPart(read, ({ resources }) =>
-    parts.push(resources.map(({ descriptor }) => descriptor.resourceType).join()),
+  await withFirstPart(read, ({ resources, readCount }) =>
+    parts.push(`${readCount}: ${resources.map(({ descriptor }) => descriptor.resourceType)}`),
   )
   await nextTurn()
   return parts
@@ -26,7 +26,9 @@ async function partsOf(pauseMs, ...pages) {
 t.test('lists grow between pages, and hold no result', async (t) => {
   const later = ['Condition', 'Flag', 'Consent', 'Device', 'Encounter', 'Procedure']
   const pages = [['Patient', ...results(600)], later, ['DiagnosticReport']]
-  t.strictSame(await partsOf(600, ...pages), ['Patient', `Patient,${later}`])
+  t.strictSame(await partsOf(600, ...pages), ['601: Patient', `607: Patient,${later}`])
+  const counting = [results(500), results(7), []]
+  t.strictSame(await partsOf(600, ...counting), ['500: ', '507: '], 'results only count')
   t.strictSame(await partsOf(1, ['Patient'], ['Condition']), [], 'a small chart comes whole')
   t.strictSame(await partsOf(1, ['Patient', ...results(600)]), [], 'no part follows the whole')
 })

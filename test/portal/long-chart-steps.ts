@@ -16,7 +16,7 @@ const TESTS = [
   ['2028-9', 'Carbon dioxide'],
   ['1863-0', 'Anion gap'],
 ]
-const LETTER = 'Letter on the pacemaker'
+export const LETTER = 'Letter on the pacemaker'
 
 const timeOf = (day, hour) => new Date(Date.UTC(2024, 11, 31 - day, hour)).toISOString()
 const sequence = (from, to) => Array.from({ length: to - from }, (_, at) => from + at)
@@ -261,13 +261,16 @@ export async function longChartSteps(t, scene) {
     t.strictSame(await currentLines(doctor), lines, 'the whole chart has the same lines')
   })
 
-  await t.test('a visit is listed from the whole chart', LONG, async (t) => {
+  await t.test('a visit loads its own records', LONG, async (t) => {
     await openShort()
     await tab(doctor, 'Visits')
     await button(doctor, 'Pacemaker check').click()
     await button(doctor, LETTER).waitFor()
+    await button(doctor, LETTER).click()
+    await see(doctor, 'The battery is good.')
     await doctor.goBack()
-    t.match(await button(doctor, 'Pacemaker check').innerText(), '2 records')
+    await doctor.goBack()
+    t.notMatch(await button(doctor, 'Pacemaker check').innerText(), 'records')
   })
 
   await t.test('a load does not outlast the consent', LONG, async (t) => {

@@ -21,6 +21,7 @@ import {
 } from '../helpers/clients/browser.ts'
 import { startSampleNetwork } from '../helpers/networks/sample-network.ts'
 import { erasureSteps } from './erasure-steps.ts'
+import { longChartSteps } from './long-chart-steps.ts'
 import { button, card, checkHostile, heading, HOSTILE, shown, tab } from './records-page.ts'
 
 t.setTimeout(0)
@@ -36,8 +37,8 @@ const potassium = (at) => ({
 })
 
 t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
-  const { chain, fhir, folderOf, network, gateway, institution, person } =
-    await startSampleNetwork(t)
+  const net = await startSampleNetwork(t)
+  const { chain, fhir, folderOf, network, gateway, institution, person } = net
   const openDevice = await startBrowser(t)
   const [ana, ben, rao, weber] = await Promise.all(['ana', 'ben', 'rao', 'weber'].map(person))
   const folder = t.testdir()
@@ -318,5 +319,18 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
     await page.context().close()
   })
 
+  await t.test('a list of many records shows more of them on request', LONG, async (t) => {
+    const page = await open('Ben Okafor', 1, '/records')
+    await tab(page, 'Results')
+    t.match(await shown(page), 'usual range: 3.5 to 5.1 mmol/L')
+    await tab(page, 'All records')
+    await see(page, /^3\d\d records$/)
+    await button(page, 'Show more: Test results').click()
+    await see(page, /^30 of 3\d\d records/)
+    t.equal(await card(page, 'Test results').getByRole('listitem').count(), 30)
+    await handOn(page)
+  })
+
+  await longChartSteps(t, { net, ben, rao, store, openDevice })
   await erasureSteps(t, { fhir, folderOf, network, ana, folder, store, open, patient })
 })

@@ -112,10 +112,8 @@ export const text = {
   loadingWhole: 'Loading the whole chart…',
   stop: 'Stop loading',
   pastNeedsWhole: 'This list may lack entries until the whole chart has loaded.',
-  visitNeedsWhole: 'This visit may have more records. They show once the whole chart has loaded.',
   findNeedsWhole: 'Finding and filtering need the whole chart. Nothing has been searched yet.',
   citesUnloaded: 'This record refers to others, which may not have loaded yet.',
-  fileUnloaded: 'This file may be among the documents that have not loaded yet.',
   reportUnchecked: 'Not checked against its report',
   noUnits: 'We could not convert units, so some trends and marks are missing.',
 }

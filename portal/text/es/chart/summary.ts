@@ -112,11 +112,8 @@ export const text: typeof en.text = {
   loadingWhole: 'Cargando todo el expediente…',
   stop: 'Detener la carga',
   pastNeedsWhole: 'Esta lista puede estar incompleta hasta que se cargue todo el expediente.',
-  visitNeedsWhole:
-    'Esta visita puede tener más registros. Aparecerán cuando se cargue todo el expediente.',
   findNeedsWhole: 'Para buscar o filtrar hace falta todo el expediente. Aún no se ha buscado nada.',
   citesUnloaded: 'Este registro menciona otros, que quizá aún no se han cargado.',
-  fileUnloaded: 'Este archivo puede estar entre los documentos que aún no se han cargado.',
   reportUnchecked: 'Sin comparar con el informe',
   noUnits: 'No pudimos convertir las unidades, así que faltan algunas tendencias y marcas.',
 }
