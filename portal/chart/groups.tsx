@@ -3,6 +3,7 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { dateWords, joined, type Item, type Kind } from 'stele/summary'
 import { text } from '../text/chart/chart.ts'
+import { text as summaryText } from '../text/chart/summary.ts'
 import { Button } from '../ui/button.tsx'
 import type { IconName } from '../ui/icon.tsx'
 import { List, Row } from '../ui/list.tsx'
@@ -72,7 +73,7 @@ export function KindCard(
       ' · ',
     )
   return (
-    <Card title={text.kinds[kind]} lead={!isPartial && lead}>
+    <Card title={text.kinds[kind]} lead={isPartial ? summaryText.partList : lead}>
       <List>
         {items.slice(0, shown).map((item) => (
           <Row

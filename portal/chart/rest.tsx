@@ -3,6 +3,7 @@ import type { ComponentChildren, JSX } from 'preact'
 import { useContext, useEffect, useLayoutEffect, useRef } from 'preact/hooks'
 import type { ChartPart } from 'stele/summary'
 import { text } from '../text/chart/summary.ts'
+import { text as common } from '../text/common.ts'
 import { Button } from '../ui/button.tsx'
 import { Problem } from '../ui/states.tsx'
 import type { ShownChart } from './gaps.tsx'
@@ -121,7 +122,7 @@ export function WholeStatus({ whole }: { readonly whole: WholeLoading }): JSX.El
       ) : (
         <Problem error={error} onRetry={start} />
       )}
-      <Button onClick={stop}>{text.stop}</Button>
+      <Button onClick={stop}>{isPending ? text.stop : common.cancel}</Button>
     </div>
   )
 }

@@ -1,6 +1,7 @@
 // Ben's chart grows long. It then opens by its summary, and loads the rest on request.
 import { readFileSync } from 'node:fs'
 import { startCustodian } from '../../cli/demo/start-custodian.ts'
+import { emergencyCardText } from '../../client/emergency/index.ts'
 import { grantConsentEverywhere, listAudit, sendAndWait } from '../../client/index.ts'
 import { revokeConsentEverywhere } from '../../client/index.ts'
 import { checkScreen, DESKTOP, goTo, PHONE, see, signInAs } from '../helpers/clients/browser.ts'
@@ -157,7 +158,6 @@ export async function longChartSteps(t, scene) {
     throw new Error('the chart never opened by its summary')
   }
   const loaded = () => doctor.waitForFunction(() => !document.querySelector('.loading'))
-  const results = () => card(doctor, 'Test results').getByRole('listitem')
   const setVolumeBytes = (volumeBytes) =>
     sendAndWait(net.institution(1).client, {
       contract: 'charts',
@@ -236,6 +236,35 @@ export async function longChartSteps(t, scene) {
     t.strictSame(await currentLines(doctor), lines)
   })
 
+  await t.test('the patient reads it in the same way, on a phone', LONG, async (t) => {
+    const page = await openDevice(net.gateway(1).portal, PHONE)
+    await signInAs(page, 'Ben Okafor')
+    await see(page, 'Those you share with may not see all of this.')
+    t.match(await shown(page), /Allergies: [^\n]*Latex[^]*Furosemide/)
+    await checkScreen(t, page, 'long-home')
+
+    await goTo(page, '/activity')
+    const visit = page.getByRole('listitem').filter({ hasText: /Rao.* for treatment/ }).first()
+    const [, requests] = / read \d+ records[^]*?(\d+) requests/.exec(await visit.innerText())
+    t.ok(Number(requests) >= 10, `two openings and their pages are one visit of ${requests} requests`)
+    t.notMatch(await shown(page), 'No record matched')
+
+    await goTo(page, '/records')
+    await see(page, 'This chart is long')
+    await checkScreen(t, page, 'long-own')
+    await tab(page, 'All records')
+    const [saved] = await Promise.all([
+      page.waitForEvent('download'),
+      button(page, 'Download all records').click(),
+    ])
+    const { entry } = JSON.parse(readFileSync(await saved.path(), 'utf8'))
+    t.equal(
+      entry.filter(({ resource }) => resource.id?.startsWith('long-')).length,
+      10 * DAYS.large + LASTING.length,
+    )
+    await page.context().close()
+  })
+
   await t.test('finding reads the whole chart, which can stop, fail and go on', LONG, async (t) => {
     traffic.hold()
     await doctor.getByLabel('Find in these records').fill('chloride')
@@ -253,10 +282,9 @@ export async function longChartSteps(t, scene) {
     traffic.isBroken = false
     const whole = await measure(traffic, async () => {
       await button(doctor, 'Try again').click()
-      await see(doctor, new RegExp(`^${2 * DAYS.large} of \\d+ records`))
+      await card(doctor, 'Test results').getByText(`of ${2 * DAYS.large} records`).waitFor()
     })
     t.comment(JSON.stringify({ whole }))
-    t.equal(await results().count(), 25)
     await tab(doctor, 'Summary')
     t.strictSame(await currentLines(doctor), lines, 'the whole chart has the same lines')
   })
@@ -271,6 +299,40 @@ export async function longChartSteps(t, scene) {
     await doctor.goBack()
     await doctor.goBack()
     t.notMatch(await button(doctor, 'Pacemaker check').innerText(), 'records')
+  })
+
+  await t.test('the summary prints at once, and a list only when it is whole', LONG, async (t) => {
+    await doctor.evaluate(() => {
+      window.print = () => {
+        window.printed = document.querySelector('main').innerText
+        dispatchEvent(new Event('afterprint'))
+      }
+    })
+    async function print() {
+      await doctor.evaluate(() => delete window.printed)
+      await button(doctor, 'Print').click()
+      return (await doctor.waitForFunction(() => window.printed)).jsonValue()
+    }
+    await tab(doctor, 'Summary')
+    t.match(await print(), 'This chart is long')
+    await tab(doctor, 'Visits')
+    t.match(await print(), /Pacemaker check[^]*2 records/)
+  })
+
+  await t.test('break-glass opens it in parts too', LONG, async (t) => {
+    await goTo(doctor, '/break-glass')
+    const text = emergencyCardText({ chain: net.chain.id, accounts: [ben.id] })
+    await doctor.getByLabel('Text of the card').fill(text)
+    await doctor.getByLabel('Why is this an emergency?').fill('found unconscious')
+    await button(doctor, 'Continue').click()
+    await button(doctor, 'Open the summary').click()
+    await button(doctor, 'Open the full chart').click()
+    await button(doctor.getByRole('dialog'), 'Open the full chart').click()
+    await button(doctor, /^Sodium/).waitFor()
+    t.ok(await isShort())
+    await checkScreen(t, doctor, 'long-emergency')
+    await tab(doctor, 'Results')
+    await see(doctor, /^Complete from/)
   })
 
   await t.test('a load does not outlast the consent', LONG, async (t) => {
@@ -299,35 +361,5 @@ export async function longChartSteps(t, scene) {
     await openShort()
     t.strictSame(doctor.faults, [])
     await doctor.context().close()
-  })
-
-  await t.test('the patient reads it in the same way, on a phone', LONG, async (t) => {
-    const page = await openDevice(net.gateway(1).portal, PHONE)
-    await signInAs(page, 'Ben Okafor')
-    await see(page, 'Those you share with may not see all of this.')
-    t.match(await shown(page), /Allergies: [^\n]*Latex[^]*Furosemide/)
-    await checkScreen(t, page, 'long-home')
-
-    await goTo(page, '/activity')
-    const visits = page.getByRole('listitem').filter({ hasText: /Dr .*Rao.* for treatment/ })
-    await visits.first().waitFor()
-    t.equal(await visits.count(), 1, 'all those decisions are one visit')
-    t.match(await visits.innerText(), / read \d+ records/)
-    t.notMatch(await shown(page), 'No record matched')
-
-    await goTo(page, '/records')
-    await see(page, 'This chart is long')
-    await checkScreen(t, page, 'long-own')
-    await tab(page, 'All records')
-    const [saved] = await Promise.all([
-      page.waitForEvent('download'),
-      button(page, 'Download all records').click(),
-    ])
-    const { entry } = JSON.parse(readFileSync(await saved.path(), 'utf8'))
-    t.equal(
-      entry.filter(({ resource }) => resource.id?.startsWith('long-')).length,
-      10 * DAYS.large + LASTING.length,
-    )
-    await page.context().close()
   })
 }

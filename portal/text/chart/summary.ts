@@ -100,9 +100,10 @@ export const text = {
   loadingRest: 'Loading the rest of this chart…',
   readSoFar: (n: number): string => `Records read so far: ${n}`,
   longChart:
-    'This chart is long. The summary has all that is current. Past items and each line’s history load when you ask for them.',
+    'This chart is long, so past items and each line’s history load when you ask for them.',
   unloaded: 'These records have not loaded yet.',
   since: (when: string): string => `Complete from ${when}. Earlier records have not loaded yet.`,
+  partList: 'This list may have more records.',
   someOlder: 'These records have loaded too. Others may lie between them.',
   nothingEarlier: 'Nothing more is left to load here.',
   loadPart: 'Load them',

@@ -100,9 +100,10 @@ export const text: typeof en.text = {
   loadingRest: 'Cargando el resto del expediente…',
   readSoFar: (n) => `Registros leídos hasta ahora: ${n}`,
   longChart:
-    'Este expediente es largo. El resumen tiene todo lo actual. Los datos pasados y el historial de cada línea se cargan cuando usted los pide.',
+    'Este expediente es largo, así que los datos pasados y el historial de cada línea se cargan cuando usted los pide.',
   unloaded: 'Estos registros aún no se han cargado.',
   since: (when) => `Completo desde el ${when}. Los registros anteriores aún no se han cargado.`,
+  partList: 'Esta lista puede tener más registros.',
   someOlder: 'Estos registros también se han cargado. Puede haber otros entre ellos.',
   nothingEarlier: 'Aquí no queda nada por cargar.',
   loadPart: 'Cargarlos',
