@@ -42,7 +42,8 @@ const readWhole = (input = both) => stele.readMergedChart(doctor.client, input)
 await t.test('a short chart costs what reading it whole does', LONG, async (t) => {
   const patient = await newPatient(2, null)
   await patient.add(...range(10).map((n) => patient.result(n)))
-  const [opening, reading] = [counting(doctor.client), counting(doctor.client)]
+  const opening = counting(doctor.client)
+  const reading = counting(doctor.client)
   const opened = await openChart(opening.client, inputFor(patient))
   const whole = await stele.readMergedChart(reading.client, inputFor(patient))
   await opened.loadMore(RESULTS)
@@ -105,7 +106,10 @@ await t.test('pages lose nothing, and neither does an abort', LONG, async (t) =>
       const sinceMs = opened.loadedSinceMs(RESULTS)
       const due = results.filter(({ descriptor }) => Date.parse(descriptor.date) >= sinceMs)
       const held = idsOf(opened.chart)
-      t.same(idsOf({ resources: due }).filter((id) => !held.includes(id)), [])
+      t.same(
+        idsOf({ resources: due }).filter((id) => !held.includes(id)),
+        [],
+      )
       assertPartOf(opened.chart, whole)
     }
     return { opened, pages }
@@ -162,7 +166,12 @@ await t.test('a change after the answer counts, also on a live feed', LONG, asyn
 
 await t.test('break-glass takes the short way, and says so', LONG, async (t) => {
   const detail = { code: { text: 'Do not resuscitate' }, status: 'in-progress' }
-  const plan = { resourceType: 'CarePlan', status: 'active', intent: 'plan', subject: far.reference }
+  const plan = {
+    resourceType: 'CarePlan',
+    status: 'active',
+    intent: 'plan',
+    subject: far.reference,
+  }
   await far.add({ ...plan, note: [{ text: 'Private note' }], activity: [{ detail }] })
   const { client } = await enrolPhysician(net, 1)
   const input = { subjects: [near.subject, far.subject], details }
@@ -175,7 +184,9 @@ await t.test('break-glass takes the short way, and says so', LONG, async (t) => 
     kept.push(resource)
     return resource
   }
-  const open = async (step) => ({ opened: await openBreakGlass(client, { ...input, step }, { keep }) })
+  const open = async (step) => ({
+    opened: await openBreakGlass(client, { ...input, step }, { keep }),
+  })
   const { opened } = await shortly(() => open('summary'))
   const first = opened.chart
   await opened.loadMore({ types: ['CarePlan', 'Observation'] }, { keep })
