@@ -244,9 +244,15 @@ export async function longChartSteps(t, scene) {
     await checkScreen(t, page, 'long-home')
 
     await goTo(page, '/activity')
-    const visit = page.getByRole('listitem').filter({ hasText: /Rao.* for treatment/ }).first()
+    const visit = page
+      .getByRole('listitem')
+      .filter({ hasText: /Rao.* for treatment/ })
+      .first()
     const [, requests] = / read \d+ records[^]*?(\d+) requests/.exec(await visit.innerText())
-    t.ok(Number(requests) >= 10, `two openings and their pages are one visit of ${requests} requests`)
+    t.ok(
+      Number(requests) >= 10,
+      `two openings and their pages are one visit of ${requests} requests`,
+    )
     t.notMatch(await shown(page), 'No record matched')
 
     await goTo(page, '/records')
@@ -282,7 +288,9 @@ export async function longChartSteps(t, scene) {
     traffic.isBroken = false
     const whole = await measure(traffic, async () => {
       await button(doctor, 'Try again').click()
-      await card(doctor, 'Test results').getByText(`of ${2 * DAYS.large} records`).waitFor()
+      await card(doctor, 'Test results')
+        .getByText(`of ${2 * DAYS.large} records`)
+        .waitFor()
     })
     t.comment(JSON.stringify({ whole }))
     await tab(doctor, 'Summary')
@@ -320,6 +328,7 @@ export async function longChartSteps(t, scene) {
   })
 
   await t.test('break-glass opens it in parts too', LONG, async (t) => {
+    await button(doctor, 'Close the chart').click()
     await goTo(doctor, '/break-glass')
     const text = emergencyCardText({ chain: net.chain.id, accounts: [ben.id] })
     await doctor.getByLabel('Text of the card').fill(text)
