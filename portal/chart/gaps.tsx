@@ -5,7 +5,7 @@ import { useNetwork } from '../app/session.ts'
 import { text } from '../text/chart/chart.ts'
 import { joinWords } from '../ui/format.ts'
 import { Note } from '../ui/page.tsx'
-import type { Rest } from './held-chart.ts'
+import type { Rest } from './load-types.ts'
 import { withPlaceNames } from './sources.ts'
 
 export interface ShownChart {

@@ -3,20 +3,7 @@ import { useLayoutEffect, useState } from 'preact/hooks'
 import { toHex, type ChartResource, type MergedChart } from 'stele'
 import type { ChartPart, OpenedChart } from 'stele/summary'
 import type { ShownChart } from './gaps.tsx'
-
-export interface LoadOptions {
-  readonly signal?: AbortSignal
-  /** Gets the number of records that this load has read so far. */
-  readonly onCount?: (count: number) => void
-}
-
-/** The way to the records that a chart lacks. A load that is stopped, or that fails, rejects. */
-export interface Rest {
-  /** The chart has every record of the part from this time on, and the undated ones. */
-  sinceMs(part: ChartPart): number
-  loadMore(part: ChartPart, options?: LoadOptions): Promise<void>
-  loadAll(options?: LoadOptions): Promise<void>
-}
+import type { LoadOptions, Rest } from './load-types.ts'
 
 interface Source<T> {
   readonly opened: OpenedChart

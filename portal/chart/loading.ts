@@ -2,7 +2,7 @@
 import { createContext } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { ShownChart } from './gaps.tsx'
-import type { LoadOptions } from './held-chart.ts'
+import type { LoadOptions } from './load-types.ts'
 
 type Work = (options: LoadOptions) => Promise<unknown>
 
