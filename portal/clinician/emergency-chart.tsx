@@ -1,7 +1,7 @@
 /** What break-glass has opened, with its caution, its countdown and the second step. */
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import { EMERGENCY_CAUTION } from 'stele/emergency'
+import { EMERGENCY_CAUTION, HISTORY_CAUTION } from 'stele/emergency'
 import { SUMMARY_CAUTION } from 'stele/portal'
 import { navigate } from '../app/router.ts'
 import { useSession } from '../app/session.ts'
@@ -82,9 +82,11 @@ function Opened({ open }: { readonly open: Emergency }): JSX.Element {
   )
 }
 
-/** Shows the urgent cautions, and folds away the long ones that every chart has. */
+/** Shows the urgent cautions, and folds away the long ones that most charts have. */
 function Caution({ words }: { readonly words: string }): JSX.Element {
-  const standing = [EMERGENCY_CAUTION, SUMMARY_CAUTION].filter((each) => words.includes(each))
+  const standing = [EMERGENCY_CAUTION, SUMMARY_CAUTION, HISTORY_CAUTION].filter((each) =>
+    words.includes(each),
+  )
   const urgent = standing.reduce((rest, each) => rest.replace(each, ''), words).trim()
   return (
     <>

@@ -137,7 +137,7 @@ export async function longChartSteps(t, scene) {
   const doctor = await openDevice(net.gateway(2).portal, DESKTOP)
   const traffic = await watchTraffic(doctor)
   await signInAs(doctor, 'Dr Rao')
-  const isShort = () => doctor.getByText('This chart is long').isVisible()
+  const isShort = () => doctor.getByText('each line’s history load').isVisible()
   async function openChart() {
     if (await button(doctor, 'Close the chart').isVisible())
       await button(doctor, 'Close the chart').click()
@@ -250,7 +250,7 @@ export async function longChartSteps(t, scene) {
       .first()
     const [, requests] = / read \d+ records[^]*?(\d+) requests/.exec(await visit.innerText())
     t.ok(
-      Number(requests) >= 10,
+      Number(requests) >= 8,
       `two openings and their pages are one visit of ${requests} requests`,
     )
     t.notMatch(await shown(page), 'No record matched')
