@@ -31,10 +31,16 @@ export function closedWords({ records }: Line, closed: ReadonlySet<string>): str
   return count === records.length ? text.closed : text.partlyClosed
 }
 
-export function factParts(fact: Fact, everyday: boolean, value = ''): JSX.Element {
+export function factParts(
+  fact: Fact,
+  everyday: boolean,
+  value = '',
+  isPartial = false,
+): JSX.Element {
   const { kind, records, remarks } = fact
   const name = nameOf(fact, everyday)
-  const history = kind === 'medicines' && records.length > 1 ? text.history(records.length) : ''
+  const isCounted = kind === 'medicines' && records.length > 1 && !isPartial
+  const history = isCounted ? text.history(records.length) : ''
   const details = joined([...remarks, history], '; ')
   return (
     <>

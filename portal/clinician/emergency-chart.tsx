@@ -1,10 +1,11 @@
 /** What break-glass has opened, with its caution, its countdown and the second step. */
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import { EMERGENCY_CAUTION } from 'stele/emergency'
+import { EMERGENCY_CAUTION, HISTORY_CAUTION } from 'stele/emergency'
 import { SUMMARY_CAUTION } from 'stele/portal'
 import { navigate } from '../app/router.ts'
 import { useSession } from '../app/session.ts'
+import { useShown } from '../chart/held-chart.ts'
 import { usePrinting } from '../chart/printing.ts'
 import { text } from '../text/staff/clinician.ts'
 import { text as common } from '../text/common.ts'
@@ -33,7 +34,8 @@ export default function EmergencyChart(): JSX.Element | null {
 }
 
 function Opened({ open }: { readonly open: Emergency }): JSX.Element {
-  const { target, chart, untilMs, isFull, isUnchecked } = open
+  const { target, untilMs, isFull, isUnchecked } = open
+  const chart = useShown(open.chart)
   const session = useSession()
   const [isAsking, setAsking] = useState(false)
   const extending = useChange()
@@ -80,9 +82,11 @@ function Opened({ open }: { readonly open: Emergency }): JSX.Element {
   )
 }
 
-/** Shows the urgent cautions, and folds away the long ones that every chart has. */
+/** Shows the urgent cautions, and folds away the long ones that most charts have. */
 function Caution({ words }: { readonly words: string }): JSX.Element {
-  const standing = [EMERGENCY_CAUTION, SUMMARY_CAUTION].filter((each) => words.includes(each))
+  const standing = [EMERGENCY_CAUTION, SUMMARY_CAUTION, HISTORY_CAUTION].filter((each) =>
+    words.includes(each),
+  )
   const urgent = standing.reduce((rest, each) => rest.replace(each, ''), words).trim()
   return (
     <>
