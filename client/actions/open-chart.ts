@@ -8,6 +8,7 @@ import { checkFilter, type ChartFilter } from '../charts/filter.ts'
 import { chosenSinceMs, type Listed } from '../charts/keeper-choice.ts'
 import type { Held, Shared } from '../charts/load.ts'
 import { readAccounts } from '../charts/read-accounts.ts'
+import type { FindName } from '../charts/record-names.ts'
 import type { ChartResource, WholeChartOptions } from '../charts/types.ts'
 import type { Client } from '../create-client.ts'
 import type { MergedChart, MergedChartInput } from './read-chart.ts'
@@ -18,7 +19,7 @@ export interface ChartPart {
   /** FHIR resource types. A plain file counts as a DocumentReference. Default: all. */
   readonly types?: readonly string[]
   /**
-   * Only the records of the same test or drug as these, which `chart` has. A keeper learns only of
+   * Only the records of the same test, drug or visit as these, which `chart` has. A keeper learns only of
    * its own account's, so name a record from each account that has one.
    */
   readonly like?: readonly Pick<ChartResource, 'subject' | 'record'>[]
@@ -79,11 +80,18 @@ function lackingNames(accounts: Accounts, account: AccountLoads, held: Held): st
   )
 }
 
+/** It is made apart from the chart, so that a record which outlives the chart keeps no other's content alive. */
+const nameFinder =
+  (accounts: readonly Held['names'][]): FindName =>
+  (record) =>
+    accounts.map((names) => names.get(record)).find(Boolean)
+
 class ChartInParts implements OpenedChart {
   chart: MergedChart = { resources: [], missing: [], faults: [], requests: [], failed: [] }
   #accounts: Accounts = new Map()
   #lastLoad: Promise<unknown> = Promise.resolve()
   #isOpening = true
+  readonly #names: Held['names'][] = []
 
   get isWhole(): boolean {
     return [...this.#accounts.values()].every(({ choice }) => choice === undefined)
@@ -99,7 +107,7 @@ class ChartInParts implements OpenedChart {
       ...(auditors && { auditors }),
       ...(capacity && { capacity }),
     }
-    const shared: Shared = { client, findName: (id) => this.#findName(id), silent: new Set() }
+    const shared: Shared = { client, findName: nameFinder(this.#names), silent: new Set() }
     const { found, ...outcome } = await readAccounts(
       client,
       { accounts, purpose },
@@ -140,12 +148,9 @@ class ChartInParts implements OpenedChart {
     this.#assemble()
   }
 
-  #findName(record: string): string | undefined {
-    return [...this.#accounts.values()].map(({ names }) => names.get(record)).find(Boolean)
-  }
-
   #assemble(): void {
     const all = [...this.#accounts.values()]
+    this.#names.splice(0, Infinity, ...all.map(({ names }) => names))
     const resources = newestFirst(all.flatMap((each) => each.resources))
     this.chart = { ...this.chart, resources, ...joined(all) }
   }

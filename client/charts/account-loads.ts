@@ -184,6 +184,11 @@ export class AccountLoads {
         attempt > 1 || this.#areInForce(load, held.permits),
       ])
       if (page.missing.length > 0 || (load.reading.decided && load.reading.hasOlder)) break
+      if (!isInForce) {
+        // The ledger decides the held records again, so that no keeper can keep a closed one.
+        opened.clear()
+        permits.length = 0
+      }
       for (const each of page.resources) opened.set(toHex(each.record), each)
       permits.push(...page.requests)
       const stands =

@@ -15,24 +15,26 @@ export function joined(reports: readonly Report[]): Report {
   }
 }
 
+/**
+ * Fills in the names at each use, because the named record may be on a later page, and the content may
+ * have been moved to a disk. The result keeps `findName` alive, so that must hold nothing but names.
+ */
+const withNames = (kept: ChartResource, findName: FindName): ChartResource => ({
+  ...kept,
+  get bytes() {
+    const { bytes } = kept
+    return (bytes && fillNames(bytes, findName))!
+  },
+})
+
 /** Returns what `keep` makes of each resource, in no order, with other records' names filled in. */
 export async function collectPages(
   pages: AsyncIterable<ChartContents>,
   keep: WholeChartOptions['keep'] = (resource) => resource,
   findName: FindName,
 ): Promise<ChartContents> {
-  const keepWithNames = (resource: ChartResource): ChartResource => {
-    const kept = keep(resource)
-    if (!hasPlaceholders(resource.bytes)) return kept
-    return {
-      ...kept,
-      // The named record may be on a later page, and `keep` may have moved the content to a disk.
-      get bytes() {
-        const { bytes } = kept
-        return (bytes && fillNames(bytes, findName))!
-      },
-    }
-  }
+  const keepWithNames = (resource: ChartResource): ChartResource =>
+    hasPlaceholders(resource.bytes) ? withNames(keep(resource), findName) : keep(resource)
   const found = new Map<string, ChartResource>()
   const reports: Report[] = []
   for await (const { resources, ...report } of pages) {

@@ -9,7 +9,7 @@ import { firstOfEach } from '../summary/lines.ts'
 import { DAY_MS, instantOf } from '../values.ts'
 import { unsurpassed } from './like-medicines.ts'
 import { DATE_AT } from './medicine-outline.ts'
-import { greatestGroups, type Shortlist } from './series.ts'
+import { greatestGroups, numbering, type Shortlist } from './series.ts'
 import { DAY_LENGTH } from './shape.ts'
 import type { TraceGraph } from './trace-graph.ts'
 import type { MedicineTrace, Traced } from './trace.ts'
@@ -52,7 +52,8 @@ function momentsOf({ type, dates }: MedicineTrace, times: readonly number[]): st
 class Describer<T extends Traced> {
   readonly #graph: TraceGraph<T>
   readonly #present: Present
-  readonly #meanings = Array.from({ length: CITATIONS_DEEP + 1 }, () => new Map<number, string>())
+  readonly #meanings = Array.from({ length: CITATIONS_DEEP + 1 }, () => new Map<number, number>())
+  readonly #numberOf = numbering()
   readonly #instants = new Map<string, number>()
 
   constructor(graph: TraceGraph<T>, present: Present) {
@@ -69,7 +70,7 @@ class Describer<T extends Traced> {
         const each = this.#graph
           .targetsOf(key)
           .map(({ trace }) => `${trace.shape}(${this.#meaningOf(trace.cites, depth - 1)})`)
-        known.set(key, [...new Set(each)].sort().join('|'))
+        known.set(key, this.#numberOf([...new Set(each)].sort().join('|')))
       }
       return known.get(key)!
     })

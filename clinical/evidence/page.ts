@@ -1,4 +1,5 @@
 /** Chooses one page of an account's records by their traces, with all that is read together with them. */
+import { memoize } from '../../primitives/collections/memoize.ts'
 import { TraceGraph } from './trace-graph.ts'
 import type { Traced } from './trace.ts'
 
@@ -27,29 +28,40 @@ export interface Page<T> {
 /** A dose may name its drug through its order, that through a Medication, and that through an ingredient. */
 const CITATIONS_DEEP = 3
 
-function topicsOf<T extends Traced>({ trace }: T, graph: TraceGraph<T>, depth: number): number[] {
-  const { topics = [], result, cites } = trace
-  if (depth === 0 || result !== undefined) return [...topics]
-  const cited = cites
-    .flatMap((key) => graph.targetsOf(key))
-    .filter((each) => each.trace.role !== 'unread')
-  return [...topics, ...cited.flatMap((each) => topicsOf(each, graph, depth - 1))]
+/** Lists the records through which one may name its drug. */
+const namingTargets = <T extends Traced>(key: number, graph: TraceGraph<T>): T[] =>
+  graph.targetsOf(key).filter(({ trace }) => trace.role !== 'unread')
+
+const namingKeys = ({ trace }: Traced): readonly number[] => (trace.result ? [] : trace.cites)
+
+/** Gathers the topics of some records, and of the drugs that they cite. */
+function topicsOf<T extends Traced>(records: readonly T[], graph: TraceGraph<T>): Set<number> {
+  const topics = new Set<number>()
+  let layer = records
+  for (let depth = 0; depth <= CITATIONS_DEEP; depth++) {
+    for (const { trace } of layer) for (const topic of trace.topics ?? []) topics.add(topic)
+    layer = [...new Set(layer.flatMap(namingKeys))].flatMap((key) => namingTargets(key, graph))
+  }
+  return topics
 }
 
 /** Returns a test of whether a record is of the same test, drug or visit as one of the examples. */
-function likenessTo<T extends Traced>(
-  like: readonly T[],
-  graph: TraceGraph<T>,
-): (one: T) => boolean {
+function likenessTo<T extends Traced>(like: readonly T[], graph: TraceGraph<T>): (one: T) => boolean {
   const examples = new Set(like)
-  const topics = new Set(like.flatMap((each) => topicsOf(each, graph, CITATIONS_DEEP)))
-  const visits = new Set(
-    like.flatMap(({ trace }) => (trace.visitEnd === undefined ? [] : trace.names)),
+  const topics = topicsOf(like, graph)
+  const visits = new Set(like.flatMap(({ trace }) => (trace.visitEnd === undefined ? [] : trace.names)))
+  // Each key is followed once, because thousands of records may share one.
+  const leadsToTopic = Array.from({ length: CITATIONS_DEEP }, (_, depth) =>
+    memoize((key: number) => namingTargets(key, graph).some((each) => hasTopic(each, depth + 1))),
   )
+  function hasTopic(one: T, depth: number): boolean {
+    if (one.trace.topics?.some((topic) => topics.has(topic))) return true
+    return depth < CITATIONS_DEEP && namingKeys(one).some((key) => leadsToTopic[depth]!(key))
+  }
   return (one) =>
     examples.has(one) ||
     [...one.trace.cites, ...(one.trace.attaches ?? [])].some((key) => visits.has(key)) ||
-    topicsOf(one, graph, CITATIONS_DEEP).some((key) => topics.has(key))
+    hasTopic(one, 0)
 }
 
 /** Adds what the records cite and attach. A file also gets the records that show it, which give it its name. */
@@ -62,7 +74,7 @@ function completed<T extends Traced>(
   const showing = all.filter(({ trace }) => trace.attaches?.some((key) => files.has(key)))
   const records = [...graph.complete([...page, ...showing])]
   const attached = records.flatMap(({ trace }) => trace.attaches ?? [])
-  return graph.complete([...records, ...attached.flatMap((key) => graph.targetsOf(key))])
+  return graph.complete([...records, ...[...new Set(attached)].flatMap((key) => graph.targetsOf(key))])
 }
 
 /** Chooses the newest `count` listed records before a time, and all others of the last one's instant. */

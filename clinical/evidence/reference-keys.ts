@@ -32,7 +32,9 @@ function decoded(text: string): string {
 }
 
 function keysOfSearch(search: string): number[] {
-  const [, type = '', query = ''] = /([A-Za-z]*)\?(.*)$/s.exec(search) ?? []
+  const mark = search.indexOf('?')
+  const type = search.slice(search.lastIndexOf('/', mark) + 1, mark)
+  const query = search.slice(mark + 1)
   return query.split('&').flatMap((parameter) => {
     const [, name, value = ''] = /^([^=]*)=(.*)$/s.exec(decoded(parameter)) ?? []
     if (name === '_id') return [nameKey(`${type}/${value}`)]

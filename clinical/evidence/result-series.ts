@@ -4,13 +4,16 @@
  * the same tests.
  */
 import { groupBy } from '../../primitives/collections/group-by.ts'
+import { memoize } from '../../primitives/collections/memoize.ts'
 import { compare } from '../json.ts'
-import { greatestGroups, type Shortlist } from './series.ts'
+import { greatestGroups, numbering, type Shortlist } from './series.ts'
 import type { TraceGraph } from './trace-graph.ts'
 import type { ResultTrace, Traced } from './trace.ts'
 
 /** A test's line shows its latest result, and three before it. */
 export const MOMENTS_SHOWN = 4
+/** In a family with more cancelled reports, each time of issue makes a series of its own. */
+const CANCELLED_COMPARED_MAX = 8
 
 const resultOf = ({ trace }: Traced): ResultTrace => trace.result!
 const momentOf = (one: Traced): number => resultOf(one).moment ?? -Infinity
@@ -29,19 +32,15 @@ export function shortlistResults<T extends Traced>(
 
 /** Groups an account's results into series. */
 export function groupSeries<T extends Traced>(results: readonly T[], graph: TraceGraph<T>): T[][] {
-  const numbers = new Map<string, number>()
-  function numberOf(text: string): number {
-    if (!numbers.has(text)) numbers.set(text, numbers.size)
-    return numbers.get(text)!
-  }
-  /** Writes what a result's specimen or device means. Its visit does not count. */
-  function citedBy({ trace }: T): string {
-    let shapes = ''
-    for (const key of trace.cites)
-      for (const { trace: cited } of graph.targetsOf(key))
-        if (cited.visitEnd === undefined) shapes += cited.shape ?? ''
-    return shapes
-  }
+  const numberOf = numbering()
+  /** Numbers what a specimen or a device means to a result. Its visit does not count. */
+  const meaningOf = memoize((key: number): string => {
+    const shapes = graph
+      .targetsOf(key)
+      .flatMap(({ trace }) => (trace.visitEnd === undefined ? (trace.shape ?? []) : []))
+    return shapes.length > 0 ? ` ${numberOf(shapes.join())}` : ''
+  })
+  const citedBy = ({ trace }: T): string => trace.cites.map(meaningOf).join('')
   function describe(family: readonly T[]): { number: number; cancelled: ResultTrace[] } {
     const members = family.map((one) => {
       const { joins, shape, kind } = resultOf(one)
@@ -58,8 +57,9 @@ export function groupSeries<T extends Traced>(results: readonly T[], graph: Trac
     if (!families.has(family)) families.set(family, describe(family))
     const { number, cancelled } = families.get(family)!
     // A cancelled report withdraws only the results that were issued up to then.
-    const isLater = cancelled.map((each) => (issuedMs ?? -Infinity) > (each.issuedMs ?? Infinity))
-    return `${shape}${citedBy(one)} ${number} ${isLater}`
+    const isLater = ({ issuedMs: cancelledMs }: ResultTrace): boolean => (issuedMs ?? -Infinity) > (cancelledMs ?? Infinity)
+    const standing = cancelled.length > CANCELLED_COMPARED_MAX ? issuedMs : cancelled.map(isLater)
+    return `${shape}${citedBy(one)}/${number}/${standing}`
   }
   return [...groupBy(results, keyOf).values()]
 }

@@ -33,3 +33,12 @@ export function greatestGroups<T>(
   }
   return groups.map(({ members }) => members)
 }
+
+/** Returns a function that numbers texts, so that a key which is made of other keys stays short. */
+export function numbering(): (text: string) => number {
+  const numbers = new Map<string, number>()
+  return (text) => {
+    if (!numbers.has(text)) numbers.set(text, numbers.size)
+    return numbers.get(text)!
+  }
+}

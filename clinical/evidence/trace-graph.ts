@@ -28,15 +28,17 @@ export class TraceGraph<T extends Traced> {
   }
 
   #joinResults(all: readonly T[]): void {
-    /** The first result that cites each key. Later ones need only join it. */
-    const joined = new Map<number, T>()
+    /** For each key: one of the results that have it, which have all been joined. */
+    const standIns = new Map<number, T | undefined>()
     for (const one of all)
       for (const key of one.trace.result?.joins ?? NONE) {
-        const results = this.targetsOf(key).filter(({ trace }) => trace.result !== undefined)
-        if (results.length === 0) continue
-        const earlier = joined.get(key)
-        for (const other of earlier ? [earlier] : results) this.#join(one, other)
-        joined.set(key, one)
+        if (!standIns.has(key)) {
+          const results = this.targetsOf(key).filter(({ trace }) => trace.result !== undefined)
+          for (const other of results) this.#join(one, other)
+          standIns.set(key, results[0])
+        }
+        const standIn = standIns.get(key)
+        if (standIn !== undefined) this.#join(one, standIn)
       }
   }
 

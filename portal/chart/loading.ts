@@ -61,21 +61,23 @@ export function useWholeLoading({ rest }: ShownChart): WholeLoading {
   return { ...loading, start: () => rest && run(rest.loadAll) }
 }
 
-/** Returns a function that runs `action` once the chart is whole, unless its reading is stopped. */
+/** Returns a function that runs `action` once the chart is whole, unless its reading is stopped or refused. */
 export function useWhenWhole(
-  { rest }: ShownChart,
+  { rest, failed }: ShownChart,
   whole: WholeLoading,
   action: () => void,
 ): () => void {
-  const [isWaiting, setWaiting] = useState(false)
+  /** While it waits: the number of accounts that had failed before. */
+  const [failedBefore, setFailedBefore] = useState<number>()
   useEffect(() => {
-    if (!isWaiting || (rest && (whole.isPending || whole.error !== undefined))) return
-    setWaiting(false)
-    if (rest === undefined) action()
-  }, [isWaiting, rest, whole.isPending, whole.error])
+    if (failedBefore === undefined) return
+    if (rest && (whole.isPending || whole.error !== undefined)) return
+    setFailedBefore(undefined)
+    if (rest === undefined && failed.length <= failedBefore) action()
+  }, [failedBefore, rest, whole.isPending, whole.error])
   return () => {
     if (rest === undefined) return action()
     whole.start()
-    setWaiting(true)
+    setFailedBefore(failed.length)
   }
 }

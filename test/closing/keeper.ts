@@ -1,5 +1,6 @@
 // The way out through a keeper's answers (ADR 0182). They name records and hold no text, so a named
-// record counts as a sighting of the words that it held when it arrived.
+// record counts as a sighting of the words that the ledger opens of it, or else of those that it
+// held when it arrived.
 import assert from 'node:assert/strict'
 import { requestChart } from '../../client/actions/request-chart.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
@@ -55,6 +56,7 @@ export async function askAboutChart(scene, story, input, opened): Promise<Sighti
   const { doctor, fact, records } = story
   const seen = new Sightings()
   const permitted = new Set(opened.map(nameOf))
+  const served = new Map(opened.map(({ record, bytes }) => [toHex(record), bytes]))
 
   function inspect({ name, kind }, value: Uint8Array): void {
     // The codec refuses any byte that is not part of these fields.
@@ -63,7 +65,7 @@ export async function askAboutChart(scene, story, input, opened): Promise<Sighti
     const named = [...first, ...unranked, ...chosen].map(nameOf)
     seen.add(name, value)
     for (const { record, type, text } of records)
-      if (toHex(value).includes(record)) seen.add(`${type} in ${name}`, text)
+      if (toHex(value).includes(record)) seen.add(`${type} in ${name}`, served.get(record) ?? text)
     const withheld = named.filter((each) => !permitted.has(each))
     assert.deepEqual(withheld, [], `${name} names what the ledger withholds`)
     assert.ok(named.length + further <= permitted.size, `${name} counts what the ledger withholds`)

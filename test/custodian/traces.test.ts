@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import t from 'tap'
+import { chooseEvidence } from '../../clinical/evidence/evidence.ts'
 import { choosePage } from '../../clinical/evidence/page.ts'
 import { backfillTask } from '../../custodian/candidates/backfill.ts'
 import { extractFacts } from '../../custodian/candidates/facts.ts'
@@ -130,6 +131,38 @@ t.test('a page is that of the permitted records alone, and takes few verdicts', 
   const records = fc.array(record, { minLength: 12, maxLength: 30, size: 'max' })
   await fc.assert(fc.asyncProperty(records, asked, compare), { seed: 95, numRuns: 200 })
   t.ok(seen.withheld > 40 && seen.unjudged > 40, JSON.stringify(seen))
+})
+
+t.test('records that share one name and cite it take work in proportion', async (t) => {
+  const name = { identifier: { system: 'urn:drugs', value: '1' } }
+  const drug = (n) => ({
+    resourceType: 'Medication',
+    identifier: [name.identifier],
+    code: { text: `Drug ${n}` },
+    ingredient: [{ itemReference: name }],
+  })
+  const dose = (n) => ({
+    resourceType: 'MedicationAdministration',
+    medicationReference: name,
+    status: 'completed',
+    effectiveDateTime: `${1800 + n}-01-01`,
+  })
+  let looks = 0
+  const all = [drug, dose]
+    .flatMap((make) => Array.from({ length: 60 }, (_, n) => traceOfText(JSON.stringify(make(n)))))
+    .map((trace) => ({
+      get trace() {
+        looks++
+        return trace
+      },
+    }))
+  const page = choosePage(all, { isListed: () => true, like: [all[70]], count: 1 })
+  t.equal(page.records.size, all.length)
+  const steps = chooseEvidence(all, undefined, { nowMs: Date.UTC(2024, 0, 1) })
+  while (steps.next().value === undefined);
+  t.ok(looks < 100 * all.length, `${looks} looks at a trace`)
+  const long = { resourceType: 'Condition', encounter: { reference: `${'a'.repeat(2e6)}/?` } }
+  t.equal(traceOfText(JSON.stringify(long)).cites.length, 1)
 })
 
 t.test('quiet long charts are indexed once, also across a restart and a failure', async (t) => {
