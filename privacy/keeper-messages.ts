@@ -7,7 +7,7 @@
  * padded, so that their lengths tell no code.
  */
 import { concatBytes, u32Bytes } from '../primitives/bytes.ts'
-import { bytes, decode, encode, fixedBytes, optional } from '../primitives/codec.ts'
+import { boolean, bytes, decode, encode, fixedBytes, optional } from '../primitives/codec.ts'
 import { struct, text, u64, type Infer } from '../primitives/codec.ts'
 import { domainBytes, hash } from '../primitives/hash.ts'
 import { ed25519KeyId, KEY_ID_BYTES, keyIdToPublicKey, verify } from '../primitives/signature.ts'
@@ -60,6 +60,8 @@ const answerContent = struct({
   height: u64,
   /** Null if the keeper proposes nothing. */
   value: optional(bytes({ max: PADDED.answer.max })),
+  /** The keeper has no proposal yet, and goes on working. The same question may soon get one. */
+  isAtWork: boolean,
 })
 export type AnswerContent = Infer<typeof answerContent>
 

@@ -19,6 +19,11 @@ import type { ChartDecision } from '../packs/request-types.ts'
 import { provenAccount, provenCustodian, signedOf } from './sources.ts'
 
 const WAIT_MS = 2_000
+/**
+ * A keeper that is still at work is asked so many times in all. That takes about six seconds, and
+ * listing a chart that needs so long takes about ten times that.
+ */
+const ATTEMPTS = 5
 
 /** The proven keys of the institution that keeps a chart. */
 export interface Keeper {
@@ -44,6 +49,7 @@ export type KeeperAnswer<K extends KeeperKind> =
   | { readonly proposal: null }
 
 const NO_PROPOSAL = { proposal: null } as const
+const AT_WORK = { proposal: null } as const
 /** These concern only one reader or question, so the keeper may still answer others. */
 const REFUSALS = ['RELEASE_REFUSED', 'RPC_RATE_LIMITED', 'RPC_UNAUTHENTICATED']
 
@@ -61,14 +67,25 @@ export async function findKeeper(
 }
 
 /**
- * Returns the keeper's verified answer, whose proposal is null if the keeper declines or a node
- * refuses this question. Returns undefined if no valid answer comes within two seconds, as when a
+ * Returns the keeper's verified answer, whose proposal is null if the keeper declines or takes too
+ * long, or a node refuses this question. Returns undefined if no valid answer comes within two seconds, as when a
  * node or the custodian is down or runs 0.5.0. It throws only if `signal` aborts.
  */
 export async function askKeeper<K extends KeeperKind>(
   client: Client,
   asked: KeeperQuestion<K>,
   options: SignedOptions = {},
+): Promise<KeeperAnswer<K> | undefined> {
+  for (let attempt = 1; ; attempt++) {
+    const answer = await askOnce(client, asked, options)
+    if (answer !== AT_WORK || attempt === ATTEMPTS) return answer
+  }
+}
+
+async function askOnce<K extends KeeperKind>(
+  client: Client,
+  asked: KeeperQuestion<K>,
+  options: SignedOptions,
 ): Promise<KeeperAnswer<K> | undefined> {
   const timeout = AbortSignal.timeout(WAIT_MS)
   const signal = options.signal ? AbortSignal.any([options.signal, timeout]) : timeout
@@ -107,7 +124,7 @@ async function exchange<K extends KeeperKind>(
   const { operatorKey } = keeper
   const content = await openAnswer(chain, question, answer, { operatorKey, readerKeys })
   if (content === undefined) return undefined
-  if (content.value === null) return NO_PROPOSAL
+  if (content.value === null) return content.isAtWork ? AT_WORK : NO_PROPOSAL
   const proposal = decode(KEEPER_KINDS[kind].answer, content.value)
   return { proposal, height: Number(content.height) }
 }

@@ -17,7 +17,6 @@ import type { RankedRecords, Ranking } from '../../custodian-api/messages/rankin
 import { Changes } from '../../host/changes.ts'
 import { FULL_SPEED, gently } from '../../host/gently.ts'
 import type { Task } from '../../host/tasks.ts'
-import { parseRange } from '../../interop/fhir/date-range.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { recordIdOf } from '../../primitives/calls/charts/chart-log.ts'
 import type { Chart, ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
@@ -49,8 +48,6 @@ interface ChartIndex {
   readonly chart: Chart
   /** Parallel to the chart's first entries. Null for one that was not opened. */
   readonly facts: (Facts | null)[]
-  /** Parallel to `facts`: the start of each date, in ms. */
-  readonly times: (number | undefined)[]
   /** The starts of the blocks that differ from those on disk. */
   readonly unsaved: Set<number>
   /** When the entries that did not open may be tried again, by `performance.now()`. */
@@ -61,8 +58,6 @@ interface ChartIndex {
 export interface Indexed {
   readonly entry: ChartEntry
   readonly facts: Facts | null
-  /** The start of its date. */
-  readonly timeMs: number | undefined
 }
 
 interface Found {
@@ -75,9 +70,6 @@ const blockAt = ({ subject, entries }: Chart, start: number): Block => ({
   start,
   entries: entries.slice(start, start + BLOCK_ENTRIES),
 })
-
-const timeOf = (facts: Facts | null): number | undefined =>
-  facts?.date ? parseRange(facts.date)?.start : undefined
 
 const candidatesFrom = (subject: Uint8Array, matches: readonly Match[]): Candidate[] =>
   matches.map(({ entry, outline }) => ({
@@ -211,9 +203,9 @@ export class CandidateIndex {
     if (candidates === undefined) return undefined
     const outlineOf = outlinerFor(question)
     const matches: Match[] = []
-    for (const { entry, facts, timeMs } of candidates) {
+    for (const { entry, facts } of candidates) {
       const outline = outlineOf(facts)
-      if (outline !== undefined) matches.push({ entry, outline, timeMs })
+      if (outline !== undefined) matches.push({ entry, outline, timeMs: facts?.timeMs })
     }
     return { log, matches }
   }
@@ -222,7 +214,7 @@ export class CandidateIndex {
   async candidatesIn({ chart }: ChartLog): Promise<Indexed[] | undefined> {
     const deadline = performance.now() + WORK_MS_MAX
     const chartIndex = this.#getOrCreateIndex(chart)
-    const { facts, times, unsaved } = chartIndex
+    const { facts, unsaved } = chartIndex
     const pause = gently(this.#services.signal, FULL_SPEED)
     await this.#retryUnopened(chartIndex)
     // The log advances in place. It must not have replaced a version by one that is not indexed.
@@ -232,7 +224,7 @@ export class CandidateIndex {
     if (isBehind()) return undefined
     const candidates: Indexed[] = []
     for (const [at, entry] of chart.entries.entries())
-      if (isCandidate(entry)) candidates.push({ entry, facts: facts[at]!, timeMs: times[at] })
+      if (isCandidate(entry)) candidates.push({ entry, facts: facts[at]! })
     return candidates
   }
 
@@ -291,7 +283,7 @@ export class CandidateIndex {
     const chartIndex: ChartIndex =
       cachedIndex?.chart === chart
         ? cachedIndex
-        : { chart, facts: [], times: [], unsaved: new Set(), retryAtMs: 0 }
+        : { chart, facts: [], unsaved: new Set(), retryAtMs: 0 }
     this.#cachedIndexes.set(name, { chartIndex })
     return chartIndex
   }
@@ -299,7 +291,7 @@ export class CandidateIndex {
   /**
    * Extends a chart's index to the end of the next block: from the disk, or else from the packs.
    */
-  #extend({ chart, facts, times, unsaved }: ChartIndex): Promise<void> {
+  #extend({ chart, facts, unsaved }: ChartIndex): Promise<void> {
     const { store, read } = this.#services
     return this.#lock.run(toHex(chart.subject), async () => {
       // The last block may be partly indexed. Only a block that is begun anew is read from the
@@ -319,7 +311,6 @@ export class CandidateIndex {
         if (entryFacts !== stored[at]) unsaved.add(block.start)
         this.#learnedFacts.delete(entry)
         facts.push(entryFacts)
-        times.push(timeOf(entryFacts))
       })
     })
   }
@@ -329,7 +320,7 @@ export class CandidateIndex {
    * moment, and a chart with such a record gets no summary.
    */
   async #retryUnopened(chartIndex: ChartIndex): Promise<void> {
-    const { chart, facts, times, unsaved } = chartIndex
+    const { chart, facts, unsaved } = chartIndex
     if (performance.now() < chartIndex.retryAtMs || !facts.includes(null)) return
     const places = new Map<ChartEntry, number>()
     for (const [at, each] of facts.entries())
@@ -340,7 +331,6 @@ export class CandidateIndex {
       const at = places.get(read.entry)!
       if (read.entry.state === 'erased') continue
       facts[at] = extractFacts(chart.subject, read)
-      times[at] = timeOf(facts[at])
       unsaved.add(at - (at % BLOCK_ENTRIES))
       // More may open, so the next question goes on.
       chartIndex.retryAtMs = 0

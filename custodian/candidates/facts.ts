@@ -14,6 +14,7 @@ import {
   type Question,
 } from '../../custodian-api/messages/candidates.ts'
 import type { ReadEntry } from '../../institution/charts/read-entries.ts'
+import { parseRange } from '../../interop/fhir/date-range.ts'
 import { asList, type JsonObject } from '../../interop/fhir/json.ts'
 import { isWantedToken, tokensOf, type Token } from '../../interop/fhir/tokens.ts'
 import { toHex } from '../../primitives/bytes.ts'
@@ -33,6 +34,8 @@ import { resourceIn } from '../search/item-terms.ts'
  */
 export interface Facts extends NonNullable<Candidate['outline']> {
   readonly type: string
+  /** The start of its date. */
+  readonly timeMs?: number | undefined
   /** It may be a plain file, which is served as a DocumentReference whatever its type. */
   readonly mayBeFile: boolean
   /** Checksums of its identifiers' values. Null if the body was not read as a resource of this type. */
@@ -103,6 +106,7 @@ export function extractFacts(subject: Uint8Array, read: ReadEntry): Facts {
     type,
     mayBeFile: type === '' || !hasFhirFields,
     date,
+    timeMs: date ? parseRange(date)?.start : undefined,
     elements: [...(elements ?? [])],
     codes: elements?.includes('code') ? codes.map(({ system, code }) => ({ system, code })) : [],
     identifiers: json === undefined ? null : identifiersIn(json),

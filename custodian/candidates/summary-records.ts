@@ -25,10 +25,10 @@ const CACHED_BYTES_MAX = 64 * 1024 * 1024
 const VERSION_BYTES = 64
 /** What a choice counts for, for each record among which it was made. */
 const AMONG_BYTES = 8
-/** A question that has waited this long gets no proposal, and its work goes on in the background. */
-const WAIT_MS_MAX = 1_500
+/** A reader asks for about this long. Her question then gets no proposal, and its work goes on in the background. */
+const WAIT_MS_MAX = 6_000
 /** Further questions about one chart are not queued, so that readers cannot pile up work. */
-const WAITING_MAX = 4
+const WAITING_MAX = 16
 /** Work goes on in the background for only so many charts, because each holds its records in memory. */
 const LATE_CHARTS_MAX = 4
 

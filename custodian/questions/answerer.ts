@@ -31,8 +31,8 @@ const WAIT_MS = 20_000
 const CALL_MS = 5_000
 /** The pause after the node gave no questions: it is down, older, or another institution's. */
 const PAUSE_MS = { retryable: 1_000, lasting: 30_000 } as const
-/** Work that takes longer gets "no proposal", so that its reader does not take the keeper for away. */
-const WORK_MS_MAX = 1_500
+/** After this long the reader is told to ask again, so that she does not take the keeper for away. */
+const WORK_MS_MAX = 1_200
 /** The questions of one member that may be at work, with those whose readers have given up. */
 const AT_WORK_MAX = 32
 const PERMITS_MAX = 1024
@@ -112,7 +112,7 @@ export class Answerer {
     const question = decode(signedQuestion, bytesOf('question', hex))
     const { readerKey } = await this.#provenPermit(question)
     const value = await this.#proposeInTime(question, member)
-    const content = { height: BigInt(height), value }
+    const content = { height: BigInt(height), value: value ?? null, isAtWork: value === undefined }
     const keys = { operator: client.signer().signer, readerKey }
     const sealed = await sealAnswer(client.chain.id, question, content, keys)
     const answer = toHex(encode(signedAnswer, sealed))
@@ -137,8 +137,8 @@ export class Answerer {
     return decision
   }
 
-  /** Gives null for any failure, so that the reader cannot tell their causes apart. */
-  async #proposeInTime(question: SignedQuestion, member: number): Promise<Uint8Array | null> {
+  /** Gives null for any failure, so that the reader cannot tell their causes apart. Undefined if the work goes on. */
+  async #proposeInTime(question: SignedQuestion, member: number): Promise<Uint8Array | null | undefined> {
     const count = (): number => this.#atWork.get(member) ?? 0
     if (count() >= AT_WORK_MAX) return null
     this.#atWork.set(member, count() + 1)
@@ -148,7 +148,7 @@ export class Answerer {
         return null
       })
       .finally(() => this.#atWork.set(member, count() - 1))
-    return Promise.race([this.#track(proposing), sleep(WORK_MS_MAX, null, { ref: false })])
+    return Promise.race([this.#track(proposing), sleep(WORK_MS_MAX, undefined, { ref: false })])
   }
 
   async #propose(question: SignedQuestion): Promise<Uint8Array | null> {

@@ -27,10 +27,10 @@ export async function withoutWithheldClinical(
   )
   const records: TracedRecord[] = []
   for (const each of all) {
-    const { entry, facts, timeMs } = each
+    const { entry, facts } = each
     if (!isUnread(each) && !open.has(entry)) continue
     if (!facts?.trace) return undefined
-    const { trace, type, mayBeFile } = facts
+    const { trace, type, mayBeFile, timeMs } = facts
     records.push({ entry, timeMs, trace, type, mayBeFile })
   }
   return records

@@ -3,15 +3,18 @@ import { randomBytes } from 'node:crypto'
 import { setImmediate as turn } from 'node:timers/promises'
 import t from 'tap'
 import { askKeeper } from '../../../client/charts/ask-keeper.ts'
+import { askKeeper } from '../../../client/charts/ask-keeper.ts'
 import { releaseRefused } from '../../../node/charts/permits.ts'
 import { QuestionDesk } from '../../../node/charts/question-desk.ts'
 import { QUESTION_LIMITS, QuestionQuota } from '../../../node/charts/question-quota.ts'
 import { QuestionRelay } from '../../../node/charts/question-relay.ts'
-import { toHex, utf8Bytes } from '../../../primitives/bytes.ts'
-import { encode } from '../../../primitives/codec.ts'
+import { fromHex, toHex, utf8Bytes } from '../../../primitives/bytes.ts'
+import { decode, encode } from '../../../primitives/codec.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { silentLogger } from '../../../primitives/ports.ts'
 import { receiptSchema } from '../../../primitives/receipt.ts'
+import { KEEPER_KINDS } from '../../../privacy/keeper-kinds.ts'
+import { signedAnswer, signedQuestion } from '../../../privacy/keeper-messages.ts'
 import { isSigned, openAnswer, openQuestion } from '../../../privacy/keeper-messages.ts'
 import { questionId, sealAnswer, sealQuestion } from '../../../privacy/keeper-messages.ts'
 import { createSealKeyPair } from '../../../privacy/seal.ts'
@@ -44,16 +47,47 @@ t.test('messages are bound to their parties, and their lengths tell no code', as
     sealAnswer(
       chain,
       short,
-      { height: 7n, value },
+      { height: 7n, value, isAtWork: false },
       { operator: signer, readerKey: readerKeys.publicKey },
     )
   const [none, some] = await Promise.all([answerWith(null), answerWith(new Uint8Array(3000))])
   t.equal(none.body.sealed.length, some.body.sealed.length)
   const opening = { operatorKey: operator.publicKey, readerKeys }
-  t.same(await openAnswer(chain, short, none, opening), { height: 7n, value: null })
+  t.same(await openAnswer(chain, short, none, opening), { height: 7n, value: null, isAtWork: false })
   t.equal(await openAnswer(chain, long, none, opening), undefined, 'to another question')
   const forged = await answerWith(null, signerOf('relay'))
   t.equal(await openAnswer(chain, short, forged, opening), undefined, 'by another signer')
+})
+
+t.test('a reader asks again only while the keeper is at work, and not for ever', async (t) => {
+  const chain = bytes32('chain')
+  const operator = signerOf('operator')
+  const page = { chosen: [], sinceMs: null }
+  async function askWith(...answers) {
+    let asked = 0
+    async function callSigned(_, params) {
+      const given = answers[asked++] ?? answers.at(-1)
+      const value = given === page ? encode(KEEPER_KINDS.page.answer, page) : null
+      const content = { height: 7n, value, isAtWork: given === 'at work' }
+      const question = decode(signedQuestion, fromHex(params.question))
+      const keys = { operator, readerKey: readerKeys.publicKey }
+      return { answer: toHex(encode(signedAnswer, await sealAnswer(chain, question, content, keys))) }
+    }
+    const signer = () => ({ id: bytes32('reader'), signer: signerOf('reader') })
+    const { proposal } = await askKeeper(
+      { chain: { id: chain }, signer, callSigned },
+      {
+        permit: { decision: { request: bytes32('permit'), subject: bytes32('chart') }, readerKeys },
+        keeper: { operatorKey: operator.publicKey, operatorSealKey: keeperKeys.publicKey },
+        kind: 'page',
+        question: { types: null, like: [], beforeMs: null, count: 1 },
+      },
+    )
+    return [proposal, asked]
+  }
+  t.same(await askWith('at work', 'at work', page), [page, 3])
+  t.same(await askWith('at work', 'declined', page), [null, 2])
+  t.same(await askWith('at work'), [null, 5])
 })
 
 /** The nodes of the keeper, member 1, and of the reader, member 2, over one world. */
