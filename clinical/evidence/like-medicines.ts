@@ -13,12 +13,12 @@ import { drugOf, withoutStrength } from '../terminology/drugs.ts'
 import { instantOf } from '../values.ts'
 import { scheduleKey, type Citations } from './citations.ts'
 import { dosageShape } from './medicine-outline.ts'
-import { listedOn } from '../summary/home-lists.ts'
+import { listedOn } from '../summary/medicines/home-lists.ts'
 import { renewalKey } from '../summary/line-evidence.ts'
 import { firstOfEach } from '../summary/lines.ts'
-import { routeWords } from '../summary/same-medicines.ts'
+import { routeWords } from '../summary/medicines/same-medicines.ts'
 import { isType } from '../summary/stated.ts'
-import { orderOf, placeOf } from '../summary/ward-use.ts'
+import { orderOf, placeOf } from '../summary/medicines/ward-use.ts'
 
 /** What the choice needs to know of a medicine's record. */
 export interface Described<T> {

@@ -46,10 +46,15 @@ function topicsOf<T extends Traced>(records: readonly T[], graph: TraceGraph<T>)
 }
 
 /** Returns a test of whether a record is of the same test, drug or visit as one of the examples. */
-function likenessTo<T extends Traced>(like: readonly T[], graph: TraceGraph<T>): (one: T) => boolean {
+function likenessTo<T extends Traced>(
+  like: readonly T[],
+  graph: TraceGraph<T>,
+): (one: T) => boolean {
   const examples = new Set(like)
   const topics = topicsOf(like, graph)
-  const visits = new Set(like.flatMap(({ trace }) => (trace.visitEnd === undefined ? [] : trace.names)))
+  const visits = new Set(
+    like.flatMap(({ trace }) => (trace.visitEnd === undefined ? [] : trace.names)),
+  )
   // Each key is followed once, because thousands of records may share one.
   const leadsToTopic = Array.from({ length: CITATIONS_DEEP }, (_, depth) =>
     memoize((key: number) => namingTargets(key, graph).some((each) => hasTopic(each, depth + 1))),
@@ -74,7 +79,10 @@ function completed<T extends Traced>(
   const showing = all.filter(({ trace }) => trace.attaches?.some((key) => files.has(key)))
   const records = [...graph.complete([...page, ...showing])]
   const attached = records.flatMap(({ trace }) => trace.attaches ?? [])
-  return graph.complete([...records, ...[...new Set(attached)].flatMap((key) => graph.targetsOf(key))])
+  return graph.complete([
+    ...records,
+    ...[...new Set(attached)].flatMap((key) => graph.targetsOf(key)),
+  ])
 }
 
 /** Chooses the newest `count` listed records before a time, and all others of the last one's instant. */

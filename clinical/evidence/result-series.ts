@@ -57,7 +57,8 @@ export function groupSeries<T extends Traced>(results: readonly T[], graph: Trac
     if (!families.has(family)) families.set(family, describe(family))
     const { number, cancelled } = families.get(family)!
     // A cancelled report withdraws only the results that were issued up to then.
-    const isLater = ({ issuedMs: cancelledMs }: ResultTrace): boolean => (issuedMs ?? -Infinity) > (cancelledMs ?? Infinity)
+    const isLater = ({ issuedMs: cancelledMs }: ResultTrace): boolean =>
+      (issuedMs ?? -Infinity) > (cancelledMs ?? Infinity)
     const standing = cancelled.length > CANCELLED_COMPARED_MAX ? issuedMs : cancelled.map(isLater)
     return `${shape}${citedBy(one)}/${number}/${standing}`
   }

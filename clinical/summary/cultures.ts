@@ -17,7 +17,7 @@ import {
   resultWords,
 } from '../values.ts'
 import { text } from '../words/words.ts'
-import type { DrugLines } from './drug-lines.ts'
+import type { DrugLines } from './medicines/drug-lines.ts'
 import { isVoid, type ResultTree } from './family.ts'
 import { findIsolates, isComponent, isInDoubt, type Isolate } from './isolates.ts'
 import { buildFact, firstOfEach, flagWords, recordLine, whenWords } from './lines.ts'

@@ -9,7 +9,7 @@ import { ANTIMICROBIAL, hasOrganismCode, isCulture, isSusceptibility } from '../
 import { MICROBE, SUSCEPTIBILITY_TEST, susceptibilityCategoryOf } from '../microbiology.ts'
 import { codeWords, conceptWords, resultWords } from '../values.ts'
 import { text } from '../words/words.ts'
-import { pairDrugLines, type DrugLines } from './drug-lines.ts'
+import { pairDrugLines, type DrugLines } from './medicines/drug-lines.ts'
 import type { ResultTree } from './family.ts'
 
 export interface Isolate {

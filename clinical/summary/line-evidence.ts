@@ -8,7 +8,7 @@ import { instantOf } from '../values.ts'
 import { isVoid } from './family.ts'
 import { codeKeys, firstOfEach, displayName, toSource } from './lines.ts'
 import { hasValidValue } from './results.ts'
-import { groupByProduct } from './same-medicines.ts'
+import { groupByProduct } from './medicines/same-medicines.ts'
 import { groupSameConcept } from './same.ts'
 import type { Fact, Result, Source, Summary } from './types.ts'
 

@@ -138,7 +138,10 @@ export class Answerer {
   }
 
   /** Gives null for any failure, so that the reader cannot tell their causes apart. Undefined if the work goes on. */
-  async #proposeInTime(question: SignedQuestion, member: number): Promise<Uint8Array | null | undefined> {
+  async #proposeInTime(
+    question: SignedQuestion,
+    member: number,
+  ): Promise<Uint8Array | null | undefined> {
     const count = (): number => this.#atWork.get(member) ?? 0
     if (count() >= AT_WORK_MAX) return null
     this.#atWork.set(member, count() + 1)

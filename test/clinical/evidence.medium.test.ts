@@ -292,20 +292,30 @@ t.test('pages lose no record, and each reads as in the whole chart', { timeout: 
   t.ok(laterPages > 10, `${laterPages} later pages`)
 })
 
-t.test('a page that is loaded beside the choice changes no current line', { timeout: 0 }, async (t) => {
-  let added = 0
-  const types = fc.subarray(['Observation', 'MedicationRequest', 'MedicationStatement', 'MedicationAdministration', 'MedicationDispense'])
-  const property = fc.property(oneAccount, types, one(3, 12), (entries, types, count) => {
-    const isListed = ({ entry }) => types.includes(entry.json.resourceType)
-    const [{ loaded }] = pagesOf(entries, { isListed, count })
-    const chosen = chooseAmong(entries, NOW_MS).entries
-    const held = [...new Set([...chosen, ...loaded])]
-    assert.deepEqual(shownOf(held, NOW_MS), shownOf(entries, NOW_MS))
-    if (held.length > chosen.length && held.length < entries.length) added++
-  })
-  fc.assert(property, { seed: SEED, numRuns: bySize({ usual: 30, full: 500 }) })
-  t.ok(added > 0, `${added} pages added to the choice, and left a rest`)
-})
+t.test(
+  'a page that is loaded beside the choice changes no current line',
+  { timeout: 0 },
+  async (t) => {
+    let added = 0
+    const types = fc.subarray([
+      'Observation',
+      'MedicationRequest',
+      'MedicationStatement',
+      'MedicationAdministration',
+      'MedicationDispense',
+    ])
+    const property = fc.property(oneAccount, types, one(3, 12), (entries, types, count) => {
+      const isListed = ({ entry }) => types.includes(entry.json.resourceType)
+      const [{ loaded }] = pagesOf(entries, { isListed, count })
+      const chosen = chooseAmong(entries, NOW_MS).entries
+      const held = [...new Set([...chosen, ...loaded])]
+      assert.deepEqual(shownOf(held, NOW_MS), shownOf(entries, NOW_MS))
+      if (held.length > chosen.length && held.length < entries.length) added++
+    })
+    fc.assert(property, { seed: SEED, numRuns: bySize({ usual: 30, full: 500 }) })
+    t.ok(added > 0, `${added} pages added to the choice, and left a rest`)
+  },
+)
 
 t.test("the records like a line's give its whole history", { timeout: 0 }, async (t) => {
   const linesOf = (entries) => {

@@ -199,7 +199,7 @@ export const FIXES = {
   'drug-lines': {
     bug: 'the summary parts a verdict from its antibiotic',
     episode: 'susceptibility corrected',
-    file: 'clinical/summary/drug-lines.ts',
+    file: 'clinical/summary/medicines/drug-lines.ts',
     find: 'drugLines.size === 0',
     put: 'true',
   },

@@ -6,7 +6,7 @@ import { signedAnswer, signedQuestion } from '../../../privacy/keeper-messages.t
 import type { KeeperPort } from '../../../rpc/methods/keeper.ts'
 import type { Caller } from '../../../rpc/ports.ts'
 import { releaseRefused } from '../../charts/permits.ts'
-import type { QuestionRelay } from '../../charts/question-relay.ts'
+import type { QuestionRelay } from '../../charts/questions/question-relay.ts'
 
 export function nodeKeeper(relay: QuestionRelay): KeeperPort {
   const { desk } = relay

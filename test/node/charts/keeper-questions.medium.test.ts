@@ -5,9 +5,9 @@ import t from 'tap'
 import { askKeeper } from '../../../client/charts/ask-keeper.ts'
 import { askKeeper } from '../../../client/charts/ask-keeper.ts'
 import { releaseRefused } from '../../../node/charts/permits.ts'
-import { QuestionDesk } from '../../../node/charts/question-desk.ts'
-import { QUESTION_LIMITS, QuestionQuota } from '../../../node/charts/question-quota.ts'
-import { QuestionRelay } from '../../../node/charts/question-relay.ts'
+import { QuestionDesk } from '../../../node/charts/questions/question-desk.ts'
+import { QUESTION_LIMITS, QuestionQuota } from '../../../node/charts/questions/question-quota.ts'
+import { QuestionRelay } from '../../../node/charts/questions/question-relay.ts'
 import { fromHex, toHex, utf8Bytes } from '../../../primitives/bytes.ts'
 import { decode, encode } from '../../../primitives/codec.ts'
 import { SteleError } from '../../../primitives/error.ts'
@@ -53,7 +53,11 @@ t.test('messages are bound to their parties, and their lengths tell no code', as
   const [none, some] = await Promise.all([answerWith(null), answerWith(new Uint8Array(3000))])
   t.equal(none.body.sealed.length, some.body.sealed.length)
   const opening = { operatorKey: operator.publicKey, readerKeys }
-  t.same(await openAnswer(chain, short, none, opening), { height: 7n, value: null, isAtWork: false })
+  t.same(await openAnswer(chain, short, none, opening), {
+    height: 7n,
+    value: null,
+    isAtWork: false,
+  })
   t.equal(await openAnswer(chain, long, none, opening), undefined, 'to another question')
   const forged = await answerWith(null, signerOf('relay'))
   t.equal(await openAnswer(chain, short, forged, opening), undefined, 'by another signer')
@@ -71,7 +75,9 @@ t.test('a reader asks again only while the keeper is at work, and not for ever',
       const content = { height: 7n, value, isAtWork: given === 'at work' }
       const question = decode(signedQuestion, fromHex(params.question))
       const keys = { operator, readerKey: readerKeys.publicKey }
-      return { answer: toHex(encode(signedAnswer, await sealAnswer(chain, question, content, keys))) }
+      return {
+        answer: toHex(encode(signedAnswer, await sealAnswer(chain, question, content, keys))),
+      }
     }
     const signer = () => ({ id: bytes32('reader'), signer: signerOf('reader') })
     const { proposal } = await askKeeper(

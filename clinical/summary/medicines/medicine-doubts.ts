@@ -1,15 +1,15 @@
 /** Finds the medicines whose line would mislead: old ones, those with two names, and those with none. */
-import { expiryOf, lastDayOf, startOf } from '../course.ts'
-import { hasFlag, type RecordFacts } from '../facts.ts'
-import type { Flag } from '../flags.ts'
-import { compare, textAt, textsAt, valuesAt } from '../json.ts'
-import { standingOf } from '../standing.ts'
-import { drugIndex, drugNamed, ingredientsIn, rxNormCodings } from '../terminology/drugs.ts'
-import { codesOf, codeWords, dateWords, DAY_MS, hasPassed, instantOf } from '../values.ts'
-import { text } from '../words/words.ts'
-import { recordWords, toSource } from './lines.ts'
-import type { CurrentItem } from './reconcile.ts'
-import type { Conflict } from './types.ts'
+import { expiryOf, lastDayOf, startOf } from '../../course.ts'
+import { hasFlag, type RecordFacts } from '../../facts.ts'
+import type { Flag } from '../../flags.ts'
+import { compare, textAt, textsAt, valuesAt } from '../../json.ts'
+import { standingOf } from '../../standing.ts'
+import { drugIndex, drugNamed, ingredientsIn, rxNormCodings } from '../../terminology/drugs.ts'
+import { codesOf, codeWords, dateWords, DAY_MS, hasPassed, instantOf } from '../../values.ts'
+import { text } from '../../words/words.ts'
+import { recordWords, toSource } from '../lines.ts'
+import type { CurrentItem } from '../reconcile.ts'
+import type { Conflict } from '../types.ts'
 
 /** The age at which a medicine is flagged as old: two years, so one missed yearly renewal is not. */
 const OLD_MS = 731 * DAY_MS

@@ -2,20 +2,20 @@
  * Groups medicine records by product, such as one strength and form of a drug, and relates the
  * products of one drug. Records are grouped only if their names or codes prove them the same.
  */
-import { groupBy } from '../../primitives/collections/group-by.ts'
-import { dosagesOf } from '../course.ts'
-import type { RecordFacts } from '../facts.ts'
-import { compare, distinct, textAt, textsAt, valuesAt } from '../json.ts'
-import { drugIndex, drugOf, ingredientsIn, rxNormCodings } from '../terminology/drugs.ts'
+import { groupBy } from '../../../primitives/collections/group-by.ts'
+import { dosagesOf } from '../../course.ts'
+import type { RecordFacts } from '../../facts.ts'
+import { compare, distinct, textAt, textsAt, valuesAt } from '../../json.ts'
+import { drugIndex, drugOf, ingredientsIn, rxNormCodings } from '../../terminology/drugs.ts'
 import {
   siteIn,
   strengthsIn,
   withoutStrength,
   type Drug,
   type Variant,
-} from '../terminology/drugs.ts'
-import { codesOf, codeWords, conceptWords, folded } from '../values.ts'
-import { codeKeys, nameKey } from './lines.ts'
+} from '../../terminology/drugs.ts'
+import { codesOf, codeWords, conceptWords, folded } from '../../values.ts'
+import { codeKeys, nameKey } from '../lines.ts'
 
 /** The records of one line, in their order. */
 export interface Product<T> {

@@ -5,17 +5,17 @@
  * entry in the patient's trail. The permit is checked again for each verdict, and before the answer
  * leaves. Questions are kept in memory only, and never logged.
  */
-import { partOf } from '../../contracts/access/chart-decision.ts'
-import { custodianMember } from '../../contracts/charts/read.ts'
-import { isActiveSignKey, readAccount, readerOf } from '../../contracts/index.ts'
-import type { StateView } from '../../contracts/runtime/ports.ts'
-import { Changes } from '../../host/changes.ts'
-import { equalBytes, toHex } from '../../primitives/bytes.ts'
-import { isSigned, questionId } from '../../privacy/keeper-messages.ts'
-import type { SignedAnswer, SignedQuestion } from '../../privacy/keeper-messages.ts'
-import type { NodeParts } from '../runtime/node-parts.ts'
-import { finalPermit, releaseRefused, requireInForce } from './permits.ts'
-import type { EntryPermit, PermitParts } from './permits.ts'
+import { partOf } from '../../../contracts/access/chart-decision.ts'
+import { custodianMember } from '../../../contracts/charts/read.ts'
+import { isActiveSignKey, readAccount, readerOf } from '../../../contracts/index.ts'
+import type { StateView } from '../../../contracts/runtime/ports.ts'
+import { Changes } from '../../../host/changes.ts'
+import { equalBytes, toHex } from '../../../primitives/bytes.ts'
+import { isSigned, questionId } from '../../../privacy/keeper-messages.ts'
+import type { SignedAnswer, SignedQuestion } from '../../../privacy/keeper-messages.ts'
+import type { NodeParts } from '../../runtime/node-parts.ts'
+import { finalPermit, releaseRefused, requireInForce } from '../permits.ts'
+import type { EntryPermit, PermitParts } from '../permits.ts'
 import { QuestionQuota } from './question-quota.ts'
 import { judgeEntries, type Verdicts } from './question-verdicts.ts'
 

@@ -3,14 +3,14 @@
  * records in such a case, and mark them as possible duplicates. A change that has reached its order,
  * but may not overrule the prescriber, is a note on it.
  */
-import { hasFlag, type RecordFacts } from '../facts.ts'
-import { textAt, textsAt, valuesAt } from '../json.ts'
-import { DISPUTE_NOTE_PREFIX, orderNumberOf } from '../order-marks.ts'
-import { standingOf } from '../standing.ts'
-import { ingredientsIn } from '../terminology/drugs.ts'
-import { text } from '../words/words.ts'
-import { buildConflict, nameKey, recordWords, toSource } from './lines.ts'
-import type { Conflict } from './types.ts'
+import { hasFlag, type RecordFacts } from '../../facts.ts'
+import { textAt, textsAt, valuesAt } from '../../json.ts'
+import { DISPUTE_NOTE_PREFIX, orderNumberOf } from '../../order-marks.ts'
+import { standingOf } from '../../standing.ts'
+import { ingredientsIn } from '../../terminology/drugs.ts'
+import { text } from '../../words/words.ts'
+import { buildConflict, nameKey, recordWords, toSource } from '../lines.ts'
+import type { Conflict } from '../types.ts'
 
 /** The most marked orders that are compared with each one in force. */
 const COMPARED_MAX = 200

@@ -2,10 +2,10 @@
  * Decides whether two records may name one ingredient, under any brand, salt or combination. It errs
  * towards yes, so it can keep a drug current, and never joins lines.
  */
-import type { RecordFacts } from '../facts.ts'
-import { distinct, textsAt } from '../json.ts'
-import { ingredientWords } from '../medication.ts'
-import { drugNames, drugOf, ingredientsIn, namingWords } from '../terminology/drugs.ts'
+import type { RecordFacts } from '../../facts.ts'
+import { distinct, textsAt } from '../../json.ts'
+import { ingredientWords } from '../../medication.ts'
+import { drugNames, drugOf, ingredientsIn, namingWords } from '../../terminology/drugs.ts'
 import { medicineCodes } from './same-medicines.ts'
 
 /** One record may name another's ingredient if it `offers` a key that the other `seeks`. */

@@ -1,9 +1,9 @@
 /** Pairs the lines of a laboratory that sends a drug as one result, and its verdict as another. */
-import { groupBy } from '../../primitives/collections/group-by.ts'
-import type { RecordFacts } from '../facts.ts'
-import { ANTIMICROBIAL, susceptibilityCategoryOf } from '../microbiology.ts'
-import { subIdsOf } from '../observation.ts'
-import { isVoid, type ResultTree } from './family.ts'
+import { groupBy } from '../../../primitives/collections/group-by.ts'
+import type { RecordFacts } from '../../facts.ts'
+import { ANTIMICROBIAL, susceptibilityCategoryOf } from '../../microbiology.ts'
+import { subIdsOf } from '../../observation.ts'
+import { isVoid, type ResultTree } from '../family.ts'
 
 const DRUG_HEADING = /^(?:antibiotic|antimicrobial|antifungal|abx|drug|agent)\b/i
 /** A line with such a name may mention a drug that was not tested. */

@@ -4,15 +4,15 @@
  * All readers at this node share its connection to the keeper, as do their requests for key shares.
  * So this node checks a question's permit and limits before it sends anything.
  */
-import { toHex } from '../../primitives/bytes.ts'
-import { decode, encode, optional, text, variant, type Infer } from '../../primitives/codec.ts'
-import { errorCode, SteleError } from '../../primitives/error.ts'
-import type { Logger } from '../../primitives/ports.ts'
-import { KEEPER_BYTES_MAX, questionId } from '../../privacy/keeper-messages.ts'
-import { signedAnswer, signedQuestion } from '../../privacy/keeper-messages.ts'
-import type { SignedAnswer, SignedQuestion } from '../../privacy/keeper-messages.ts'
-import type { NodeParts } from '../runtime/node-parts.ts'
-import { releaseRefused } from './permits.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import { decode, encode, optional, text, variant, type Infer } from '../../../primitives/codec.ts'
+import { errorCode, SteleError } from '../../../primitives/error.ts'
+import type { Logger } from '../../../primitives/ports.ts'
+import { KEEPER_BYTES_MAX, questionId } from '../../../privacy/keeper-messages.ts'
+import { signedAnswer, signedQuestion } from '../../../privacy/keeper-messages.ts'
+import type { SignedAnswer, SignedQuestion } from '../../../privacy/keeper-messages.ts'
+import type { NodeParts } from '../../runtime/node-parts.ts'
+import { releaseRefused } from '../permits.ts'
 import { ANSWER_WAIT_MS, type QuestionDesk } from './question-desk.ts'
 import { QUESTION_LIMITS, QuestionQuota } from './question-quota.ts'
 

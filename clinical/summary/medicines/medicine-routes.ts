@@ -1,8 +1,8 @@
 /** Tells whether two records of one drug are taken in the same way, as a tablet and an infusion are not. */
-import type { RecordFacts } from '../facts.ts'
-import { dosagesOf } from '../course.ts'
-import { textsAt } from '../json.ts'
-import { ingredientsIn } from '../terminology/drugs.ts'
+import type { RecordFacts } from '../../facts.ts'
+import { dosagesOf } from '../../course.ts'
+import { textsAt } from '../../json.ts'
+import { ingredientsIn } from '../../terminology/drugs.ts'
 import { routeWords } from './same-medicines.ts'
 
 /** The first that fits counts, so "PO/IV" is not surely by mouth. */

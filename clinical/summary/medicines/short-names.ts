@@ -1,11 +1,11 @@
 /** Joins a name without a strength, such as "warfarin", to its drug's only fuller name. */
-import { groupBy } from '../../primitives/collections/group-by.ts'
-import type { RecordFacts } from '../facts.ts'
-import { distinct, textsAt } from '../json.ts'
-import { wardUse } from '../medicine-end.ts'
-import { standingOf } from '../standing.ts'
-import { drugNamed, strengthsIn, withoutStrength, type Variant } from '../terminology/drugs.ts'
-import { nameKey, sourceAndDate } from './lines.ts'
+import { groupBy } from '../../../primitives/collections/group-by.ts'
+import type { RecordFacts } from '../../facts.ts'
+import { distinct, textsAt } from '../../json.ts'
+import { wardUse } from '../../medicine-end.ts'
+import { standingOf } from '../../standing.ts'
+import { drugNamed, strengthsIn, withoutStrength, type Variant } from '../../terminology/drugs.ts'
+import { nameKey, sourceAndDate } from '../lines.ts'
 import { likelyRoute, statedRoute } from './medicine-routes.ts'
 import type { Product } from './same-medicines.ts'
 

@@ -1,9 +1,9 @@
 /** Keeps one record of a dose from reading as the whole, where a ward records each tablet or vial. */
-import { groupBy } from '../../primitives/collections/group-by.ts'
-import type { RecordFacts } from '../facts.ts'
-import { drugOf } from '../terminology/drugs.ts'
-import { text } from '../words/words.ts'
-import { isType } from './stated.ts'
+import { groupBy } from '../../../primitives/collections/group-by.ts'
+import type { RecordFacts } from '../../facts.ts'
+import { drugOf } from '../../terminology/drugs.ts'
+import { text } from '../../words/words.ts'
+import { isType } from '../stated.ts'
 
 /** Whether a record is of a dose that was given at a known time of day. */
 const isTimedDose = (one: RecordFacts): boolean =>

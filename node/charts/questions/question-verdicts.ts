@@ -1,16 +1,16 @@
 /** Tells a custodian which entries of a chart the reader of a permit may open. */
-import { authorityFor, type ChartUse } from '../../contracts/access/authority.ts'
-import { partOf } from '../../contracts/access/chart-decision.ts'
-import { ChartIndex } from '../../contracts/charts/volumes/chart-index.ts'
-import { IndexedEntries } from '../../contracts/charts/volumes/entries.ts'
-import { openEmergency } from '../../contracts/emergency/tables.ts'
-import { readerOf, sourcesAt, type Reader } from '../../contracts/index.ts'
-import type { StateView } from '../../contracts/runtime/ports.ts'
-import { toHex } from '../../primitives/bytes.ts'
-import type { RecordVersion } from '../../privacy/keeper-kinds.ts'
-import { revisionOf, stepAt } from './chart-walk.ts'
-import { releaseRefused, type EntryPermit } from './permits.ts'
-import { RightsWatch } from './rights-watch.ts'
+import { authorityFor, type ChartUse } from '../../../contracts/access/authority.ts'
+import { partOf } from '../../../contracts/access/chart-decision.ts'
+import { ChartIndex } from '../../../contracts/charts/volumes/chart-index.ts'
+import { IndexedEntries } from '../../../contracts/charts/volumes/entries.ts'
+import { openEmergency } from '../../../contracts/emergency/tables.ts'
+import { readerOf, sourcesAt, type Reader } from '../../../contracts/index.ts'
+import type { StateView } from '../../../contracts/runtime/ports.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import type { RecordVersion } from '../../../privacy/keeper-kinds.ts'
+import { revisionOf, stepAt } from '../chart-walk.ts'
+import { releaseRefused, type EntryPermit } from '../permits.ts'
+import { RightsWatch } from '../rights-watch.ts'
 
 export interface Verdicts {
   /** Parallel to the entries that were asked about. */

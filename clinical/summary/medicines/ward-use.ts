@@ -2,13 +2,13 @@
  * Judges whether a past order or a dispense was a ward's, also where it cites no visit. This only
  * qualifies what a line says: `wardUse` decides what ends with a stay.
  */
-import { expiryOf } from '../course.ts'
-import type { RecordFacts } from '../facts.ts'
-import { textAt, valuesAt } from '../json.ts'
-import type { Links } from '../links.ts'
-import { wardUse } from '../medicine-end.ts'
-import { DAY_MS, instantOf } from '../values.ts'
-import { isType } from './stated.ts'
+import { expiryOf } from '../../course.ts'
+import type { RecordFacts } from '../../facts.ts'
+import { textAt, valuesAt } from '../../json.ts'
+import type { Links } from '../../links.ts'
+import { wardUse } from '../../medicine-end.ts'
+import { DAY_MS, instantOf } from '../../values.ts'
+import { isType } from '../stated.ts'
 
 /** `stay`: it was written during a stay, for the ward or for home. `doubt`: it may be of a stay. */
 export type Place = 'ward' | 'stay' | 'doubt' | 'home'

@@ -2,20 +2,20 @@
  * Compares the lists of home medicines that a hospital takes at its visits. An entry of an earlier
  * list is marked, and is no longer listed once two later lists omit its drug.
  */
-import { groupBy } from '../../primitives/collections/group-by.ts'
-import { hasFlag, type RecordFacts } from '../facts.ts'
-import { compare, textAt } from '../json.ts'
-import type { Links } from '../links.ts'
-import { wardUse } from '../medicine-end.ts'
-import { standingOf } from '../standing.ts'
-import { drugOf, ingredientsIn, namingWords } from '../terminology/drugs.ts'
-import { dateWords, DAY_MS, instantOf } from '../values.ts'
-import { text } from '../words/words.ts'
+import { groupBy } from '../../../primitives/collections/group-by.ts'
+import { hasFlag, type RecordFacts } from '../../facts.ts'
+import { compare, textAt } from '../../json.ts'
+import type { Links } from '../../links.ts'
+import { wardUse } from '../../medicine-end.ts'
+import { standingOf } from '../../standing.ts'
+import { drugOf, ingredientsIn, namingWords } from '../../terminology/drugs.ts'
+import { dateWords, DAY_MS, instantOf } from '../../values.ts'
+import { text } from '../../words/words.ts'
 import { mentionReader, type Mention } from './drug-mentions.ts'
 import { withFlag } from './medicine-doubts.ts'
 import { hasName } from './same-medicines.ts'
-import { isType } from './stated.ts'
-import type { Fact } from './types.ts'
+import { isType } from '../stated.ts'
+import type { Fact } from '../types.ts'
 import { orderOf, placeOf } from './ward-use.ts'
 
 const ABBREVIATION_LETTERS_MAX = 3
