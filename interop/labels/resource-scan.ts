@@ -166,6 +166,8 @@ export class ResourceScan {
       }
       const labelsOnly = parent.labelsOnly || isUnread(name, value, owner, extensionUrl)
       this.#enqueue({ value, key: name, path, owner, labelsOnly })
+      if (name === 'identifier' && owner.type === 'Medication')
+        this.#enqueue({ ...parent, value: drugNamesIn(value), key: 'value', path: `${path}.value` })
     }
   }
 
@@ -361,3 +363,10 @@ function parseJsonValues(text: string): unknown[] {
   }
   return values
 }
+
+/** Lists the identifiers that are a drug's name, as the summary reads them. Some hospitals give it nowhere else. */
+const drugNamesIn = (identifiers: unknown): string[] =>
+  asList(identifiers).flatMap((each) => {
+    const { system, value } = asObject(each) ?? {}
+    return /name$/i.test(asText(system) ?? '') ? (asText(value) ?? []) : []
+  })

@@ -32,6 +32,13 @@ t.test('a drug test closes under its local name, and the medicine stays open', a
   t.equal(worded('Sedated with fentanyl. Urine output is good.'), 'N')
 })
 
+t.test("a drug's name counts also where it is given as an identifier", async (t) => {
+  const level = (system) =>
+    createLabeller().judge('Medication', { identifier: [{ system, value: 'Paroxetine' }] })
+      .confidentiality
+  t.same([level('urn:drugs:medication-name'), level('urn:drugs:batch')], ['R', 'N'])
+})
+
 t.test('words close at word boundaries, and harmless phrases do not', async (t) => {
   const table = `
     HIV1 RNA detected => V hiv

@@ -7,6 +7,8 @@ import { toHex } from '../../../primitives/bytes.ts'
 import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { chartTable } from '../../support/text/chart-text.ts'
 import { bad, plain } from '../../support/output.ts'
+import { HISTORY_CAUTION } from '../../../client/emergency/caution.ts'
+import type { Medicine, Summary } from '../../../clinical/summary/types.ts'
 import { summaryPage } from '../../support/text/summary-page.ts'
 
 const SUMMARIZED = /^(?:Patient$|AllergyIntolerance$|Condition$|Medication)/
@@ -34,16 +36,28 @@ export function emergencyChartText(
   resources: readonly ChartResource[],
   conflict: IdentityConflict | null = null,
   isFirstStep = false,
+  isPartial = false,
 ): string {
-  if (conflict === null) return summaryText(resources, isFirstStep)
+  const textOf = (own: readonly ChartResource[]): string => summaryText(own, isFirstStep, isPartial)
+  if (conflict === null) return textOf(resources)
   const accounts = [...groupBy(resources, (each) => toHex(each.mergedInto ?? each.subject))].map(
     ([id, own]) =>
-      `===== Account ${id} at ${plain(own[0]!.source.name)} =====\n${summaryText(own, isFirstStep)}`,
+      `===== Account ${id} at ${plain(own[0]!.source.name)} =====\n${textOf(own)}`,
   )
   return [bad(conflict.warning), ...accounts].join('\n\n')
 }
 
-function summaryText(resources: readonly ChartResource[], isFirstStep: boolean): string {
+/** Keeps only the sources of each medicine, since a part of its history would pass for its newest records. */
+function withoutHistory(summary: Summary): Summary {
+  const bare = (line: Medicine): Medicine => ({
+    ...line,
+    records: line.records.map((each) => ({ ...each, text: '' })),
+  })
+  const { medicines, noLongerListed } = summary
+  return { ...summary, medicines: medicines.map(bare), noLongerListed: noLongerListed.map(bare) }
+}
+
+function summaryText(resources: readonly ChartResource[], isFirstStep: boolean, isPartial: boolean): string {
   const typeOf = ({ descriptor }: ChartResource): string => descriptor.resourceType ?? ''
   const patients = resources.filter((each) => typeOf(each) === 'Patient')
   const summary = summarizeChart(resources, { nowMs: Date.now() })
@@ -67,7 +81,8 @@ function summaryText(resources: readonly ChartResource[], isFirstStep: boolean):
   ]
   return [
     people.join('\n') || 'No personal details were opened to compare.',
-    summaryPage(summary, isFirstStep ? RESULTS_LATER : undefined),
+    ...(isPartial ? [bad(HISTORY_CAUTION)] : []),
+    summaryPage(isPartial ? withoutHistory(summary) : summary, isFirstStep ? RESULTS_LATER : undefined),
     ...(others.length === 0 ? [] : [`Other records\n${chartTable(others, resources)}`]),
   ].join('\n\n')
 }

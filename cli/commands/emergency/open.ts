@@ -6,6 +6,7 @@ import type { EmergencyChart } from '../../../client/actions/emergency/break-gla
 import { chartBundle } from '../../../client/charts/bundle.ts'
 import type { Client } from '../../../client/create-client.ts'
 import { parseEmergencyCard } from '../../../client/emergency/card.ts'
+import { HISTORY_CAUTION } from '../../../client/emergency/caution.ts'
 import type { Declaration } from '../../../client/emergency/declaration.ts'
 import { causeOf } from '../../../client/failed-call.ts'
 import { summarizeChart } from '../../../client/summary/index.ts'
@@ -138,7 +139,10 @@ function report(chart: EmergencyChart, { out, json }: OpenOptions): void {
   } else if (json === true) {
     const summary = identityConflict ? null : summarizeChart(resources, { nowMs: Date.now() })
     printJson({ ...outcome, summary, resources: chartRows(resources) })
-  } else print(`${emergencyChartText(resources, identityConflict, isFirstStep)}\n`)
+  } else {
+    const isPartial = caution.includes(HISTORY_CAUTION)
+    print(`${emergencyChartText(resources, identityConflict, isFirstStep, isPartial)}\n`)
+  }
   // They go with the table, so that a printed or piped copy has them too.
   const warn = out === undefined && json !== true ? print : say
   for (const line of [...problems, caution]) warn(bad(line))

@@ -236,6 +236,7 @@ await t.test('`emergency open` says what it leaves out, also in its file', LONG,
   const open = (...flags) => line.run('emergency', 'open', far.id, ...where, ...as, ...flags)
   const shown = await eventually(open, ({ stdout }) => stdout.includes(HISTORY_CAUTION), 30_000)
   t.match(shown, { code: 0, stdout: /Warfarin/i })
+  t.notMatch(shown.stdout, /history \(/, 'no part of a history is counted')
   const isCautioned = ({ stdout }) => stdout.includes(HISTORY_CAUTION)
   const { stdout } = await eventually(() => open('--out', '-'), isCautioned, 30_000)
   const types = JSON.parse(stdout).entry.map(({ resource }) => resource.resourceType)
