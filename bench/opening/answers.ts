@@ -1,4 +1,5 @@
 /** Reduces an answer to lines of text, so that it can be compared with what was stored. */
+import { ingredientsIn, withoutStrength } from '../../clinical/terminology/drugs.ts'
 import * as ownRules from '../../client/summary/index.ts'
 import type { Fact, Summary } from '../../clinical/summary/types.ts'
 import type { Resource } from '../hospital/fhir-data.ts'
@@ -11,10 +12,12 @@ export const OWN_RULES: Rules = ownRules
 
 /** The current allergies, medicines, problems and results. Each line starts with its list. */
 export function summaryLines({ allergies, medicines, problems, results }: Summary): string[] {
+  // Of two records of one instant, their random ids decide which gives a medicine its name and codes.
+  const drugOf = ({ name }: Fact): string => ingredientsIn(name).join() || withoutStrength(name)
   const named = ({ codes, name }: Fact): string => codes[0]?.code ?? name
   return [
     ...allergies.map((each) => `allergy ${named(each)}`),
-    ...medicines.map((each) => `medicine ${named(each)}`),
+    ...medicines.map((each) => `medicine ${drugOf(each)}`),
     ...problems.map((each) => `problem ${named(each)}`),
     ...results.map((each) => `result ${named(each)} ${each.date}`),
   ].sort()

@@ -15,6 +15,9 @@ export type Steps<T> = Generator<undefined, T, undefined>
 /** The choice also serves a reader whose clock is this much ahead or behind. */
 export const CLOCK_SLACK_MS = 15 * 60_000
 const RECORDS_PER_STEP = 64
+/** A large sample is taken whole if the choice is over this share of it, since the check would cost more than it saves. */
+const NEARLY_ALL = 0.8
+const LARGE_SAMPLE = 1000
 
 const typeOf = ({ json }: Entry): string => textOf(json?.['resourceType'])
 
@@ -25,7 +28,7 @@ const KINDS = {
     /^(?:Medication|Encounter|Specimen|Device|BodyStructure)$/.test(typeOf(entry)),
 }
 export type Kind = keyof typeof KINDS
-/** Each is tried in turn. The last takes every record. */
+/** Each is tried in turn. The last takes the whole sample. */
 const WIDENINGS: readonly (readonly Kind[])[] = [
   [],
   ['medicines'],
@@ -42,13 +45,13 @@ interface Trial {
   readonly outcome: string
 }
 
-interface Choice {
+interface Choice extends Pick<Trial, 'shown'> {
   readonly entries: ReadonlySet<Entry>
   readonly widened: readonly Kind[]
 }
 
 /** Returns a `read` that reads each record once. It serves one time, and sets that have all that they cite. */
-export function readingOnce(): typeof read {
+function readingOnce(): typeof read {
   const known = new Map<Entry, RecordFacts>()
   return (entry, links, options) => {
     if (!known.has(entry)) known.set(entry, read(entry, links, options))
@@ -62,16 +65,14 @@ export class Chooser {
   readonly #byRecord: ReadonlyMap<string, Entry>
   readonly #citations: Citations<Entry>
   readonly #options: ReadOptions
-  readonly #read: typeof read
+  readonly #read = readingOnce()
 
   /** `entries` are in the summary's order. Those in `lasting` are chosen whatever their age. */
   constructor(
     entries: readonly Entry[],
     lasting: readonly Entry[],
     options: ReadOptions,
-    readOne: typeof read,
   ) {
-    this.#read = readOne
     this.#entries = entries
     this.#lasting = lasting
     this.#byRecord = new Map(entries.map((each) => [each.record, each]))
@@ -100,11 +101,6 @@ export class Chooser {
     return { chart, shown: new Set([...cited, ...this.#entriesOf(doses)]), outcome }
   }
 
-  /** Summarizes the whole shortlist. */
-  tryAll(): Steps<Trial> {
-    return this.#try(this.#entries)
-  }
-
   *#describe(
     medicines: readonly Entry[],
     nowMs: number,
@@ -120,39 +116,45 @@ export class Chooser {
     return described
   }
 
-  /** Chooses among the medicines, and again among those that may change for a reader whose clock is ahead. */
-  *#chooseMedicines(): Steps<Entry[]> {
+  /**
+   * Chooses among the medicines, and again among those that may change for a reader whose clock is ahead.
+   * `spare` has what a check of this choice should see besides: all that is not past, and all home lists.
+   */
+  *#chooseMedicines(): Steps<{ latest: Entry[]; spare: Entry[] }> {
     const { nowMs } = this.#options
-    const described = yield* this.#describe(
-      this.#entries.filter(KINDS.medicines),
-      nowMs,
-      this.#read,
-    )
+    const described = yield* this.#describe(this.#entries.filter(KINDS.medicines), nowMs, this.#read)
     const open = described.filter(({ isPast }) => !isPast).map(({ entry }) => entry)
     const later = yield* this.#describe(open, nowMs + 2 * CLOCK_SLACK_MS, readingOnce())
-    return [...latestMedicines(described), ...latestMedicines(later)]
+    const listed = described.filter(({ list }) => list !== '').map(({ entry }) => entry)
+    const latest = [...latestMedicines(described), ...latestMedicines(later)]
+    return { latest, spare: [...open, ...listed] }
   }
 
-  /** Chooses records that give the outcome of `tryAll`. */
-  *choose({ chart, shown, outcome }: Trial): Steps<Choice> {
-    const medicines = yield* this.#chooseMedicines()
+  /** Summarizes a generous sample, and chooses records that give the same outcome. */
+  *choose(): Steps<Choice> {
+    const { latest, spare } = yield* this.#chooseMedicines()
+    const others = this.#entries.filter((each) => !KINDS.medicines(each))
+    const sample = this.#citations.complete([...others, ...this.#lasting, ...latest, ...spare])
+    const { chart, shown, outcome } = yield* this.#try(sample)
     // A visit may list a diagnosis that does not cite it.
     const visits = new Set(
       chart.readings.filter(({ kind }) => kind === 'conditions').map(({ visit }) => visit),
     )
     const first = [
       ...this.#lasting,
-      ...medicines,
+      ...latest,
       ...shown,
       ...this.#entriesOf(latestResults(chart.readings, chart.links)),
       ...this.#entries.filter(({ json }) => visits.has(json)),
     ]
     for (const widened of WIDENINGS.slice(0, -1)) {
       yield
-      const whole = this.#entries.filter((each) => widened.some((kind) => KINDS[kind](each)))
+      const whole = [...sample].filter((each) => widened.some((kind) => KINDS[kind](each)))
       const entries = this.#citations.complete([...first, ...whole])
-      if ((yield* this.#try(entries)).outcome === outcome) return { entries, widened }
+      const isNearlyAll = sample.size > LARGE_SAMPLE && entries.size > sample.size * NEARLY_ALL
+      if (isNearlyAll) return { entries: sample, shown, widened }
+      if ((yield* this.#try(entries)).outcome === outcome) return { entries, shown, widened }
     }
-    return { entries: new Set(this.#entries), widened: WIDENINGS.at(-1)! }
+    return { entries: sample, shown, widened: WIDENINGS.at(-1)! }
   }
 }

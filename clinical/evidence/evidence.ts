@@ -9,10 +9,10 @@
 import type { ReadOptions } from '../flags.ts'
 import { compare } from '../json.ts'
 import type { Entry } from '../links.ts'
-import { Chooser, CLOCK_SLACK_MS, readingOnce, type Kind, type Steps } from './chooser.ts'
+import { Chooser, CLOCK_SLACK_MS, type Kind, type Steps } from './chooser.ts'
 import { shortlistMedicines } from './medicine-series.ts'
 import { findSharedCodes, groupSeries, shortlistResults } from './result-series.ts'
-import type { CutSeries, Shortlist } from './series.ts'
+import type { Shortlist } from './series.ts'
 import { TraceGraph } from './trace-graph.ts'
 import type { Trace, Traced } from './trace.ts'
 
@@ -23,7 +23,7 @@ export interface Evidence<T> {
   readonly opened: readonly Entry[]
   /** Whether a record cites one that is not among the given ones. */
   readonly citesOthers: boolean
-  /** The kinds of which the whole shortlist was taken, because the first choice gave other lines. Nearly always none. */
+  /** The kinds of which the whole sample was taken, because the first choice gave other lines. Nearly always none. */
   readonly widened: readonly Kind[]
 }
 
@@ -71,22 +71,16 @@ export function* chooseEvidence<T extends Traced>(
   const citesOthers = all.some((each) => graph.citesOthers(each))
   yield
   const { lasting, kept, cut } = yield* shortlist(all, graph, options.nowMs)
-  const readOne = readingOnce()
-  let listed = graph.complete(kept)
-  for (let pending = cut; ;) {
-    yield [...listed]
-    const opened = Array.from(listed, entryOf).sort((a, b) => compare(a.record, b.record))
-    const chooser = new Chooser(opened, lasting.map(entryOf), options, readOne)
-    const trial = yield* chooser.tryAll()
-    const isUnending = ({ oldestKept }: CutSeries<T>): boolean =>
-      oldestKept.some((each) => trial.shown.has(entryOf(each)))
-    const unending = pending.filter(isUnending)
-    if (unending.length === 0) {
-      const { entries, widened } = yield* chooser.choose(trial)
-      const chosen = all.filter((each) => listed.has(each) && entries.has(entryOf(each)))
-      return { records: chosen, opened, citesOthers, widened }
-    }
-    pending = pending.filter((each) => !isUnending(each))
-    listed = graph.complete([...listed, ...unending.flatMap((each) => each.whole())])
-  }
+  const listed = graph.complete(kept)
+  yield [...listed]
+  const inOrder = (some: Iterable<T>): Entry[] =>
+    Array.from(some, entryOf).sort((a, b) => compare(a.record, b.record))
+  const chooser = new Chooser(inOrder(listed), lasting.map(entryOf), options)
+  const { entries, shown, widened } = yield* chooser.choose()
+  const unending = cut.filter(({ oldestKept }) => oldestKept.some((each) => shown.has(entryOf(each))))
+  const whole = graph.complete(unending.flatMap((each) => each.whole()))
+  yield [...whole]
+  const isChosen = (one: T): boolean => whole.has(one) || (listed.has(one) && entries.has(entryOf(one)))
+  const opened = inOrder(new Set([...listed, ...whole]))
+  return { records: all.filter(isChosen), opened, citesOthers, widened }
 }

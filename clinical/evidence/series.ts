@@ -4,7 +4,7 @@
 export interface CutSeries<T> {
   /** If the summary shows one of these, later records do not replace earlier ones, as with cultures. */
   readonly oldestKept: readonly T[]
-  /** Lists what must be opened then. */
+  /** Lists what must be chosen then. */
   readonly whole: () => readonly T[]
 }
 

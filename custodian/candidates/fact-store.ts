@@ -11,12 +11,13 @@ import type { RpcSubjectPlace } from '../../primitives/rpc-types.ts'
 import { fileExists } from '../../storage/disk.ts'
 import { fileCipher } from '../../storage/file-cipher.ts'
 import { IndexDb } from '../../storage/index-db.ts'
+import { fromRows, toRows, type FactRows } from './fact-rows.ts'
 import { summarizeFacts, type Facts } from './facts.ts'
 
 export const LAYOUT = {
   version: 4,
   schema: `
-    CREATE TABLE blocks (patient BLOB, start INT, summary BLOB, facts BLOB, PRIMARY KEY (patient, start));
+    CREATE TABLE blocks (patient BLOB, start INT, summary BLOB, facts BLOB, places BLOB, PRIMARY KEY (patient, start));
     CREATE TABLE checkpoints (patient BLOB PRIMARY KEY, value BLOB);
     CREATE TABLE notes (name BLOB PRIMARY KEY, value BLOB)`,
 }
@@ -30,15 +31,19 @@ export interface Block {
   readonly entries: readonly ChartEntry[]
 }
 
-interface StoredBlock {
-  /** The `hashEntries` of the entries that these facts are about. */
+interface Stamped {
+  /** The `hashEntries` of the entries that this is about. */
   readonly stamp: string
-  readonly facts: (Facts | null)[]
-  /** Parallel to `facts`: each entry's record id, version and position in the chart's log. */
+}
+
+type StoredFacts = Stamped & FactRows
+
+interface StoredPlaces extends Stamped {
+  /** Parallel to the facts: each entry's record id, version and position in the chart's log. */
   readonly places: (readonly [record: string, version: number, position: number])[]
 }
 
-interface Summary extends Pick<StoredBlock, 'stamp'> {
+interface Summary extends Stamped {
   readonly start: number
   readonly count: number
   readonly facts: readonly Facts[]
@@ -64,7 +69,7 @@ export interface Backfill {
 
 const BACKFILL_NAME = utf8Bytes('backfill')
 
-const selectBlockSql = (column: 'summary' | 'facts'): string =>
+const selectBlockSql = (column: 'summary' | 'facts' | 'places'): string =>
   `SELECT ${column} AS value FROM blocks WHERE patient = ? AND start = ?`
 
 /**
@@ -92,10 +97,10 @@ export class FactStore {
    * other entries.
    */
   get({ subject, start, entries }: Block): (Facts | null)[] {
-    const stored = this.#read<StoredBlock>(selectBlockSql('facts'), subject, start)
+    const stored = this.#read<StoredFacts>(selectBlockSql('facts'), subject, start)
     if (stored === undefined) return []
-    const { stamp, facts = [] } = stored
-    return stamp === hashEntries(entries.slice(0, facts.length)) ? facts : []
+    const { stamp, rows } = stored
+    return rows && stamp === hashEntries(entries.slice(0, rows.length)) ? fromRows(stored) : []
   }
 
   /**
@@ -105,12 +110,14 @@ export class FactStore {
   search(
     { subject, start, count }: Omit<Block, 'entries'> & { readonly count: number },
     mayFit: (summary: Facts) => boolean,
-  ): Omit<StoredBlock, 'stamp'> | undefined {
+  ): { facts: (Facts | null)[]; places: StoredPlaces['places'] } | undefined {
     const summary = this.#read<Summary>(selectBlockSql('summary'), subject, start)
     if (summary?.start !== start || summary.count !== count) return undefined
     if (!summary.facts.some(mayFit)) return { facts: [], places: [] }
-    const stored = this.#read<StoredBlock>(selectBlockSql('facts'), subject, start)
-    return stored?.stamp === summary.stamp ? stored : undefined
+    const stored = this.#read<StoredFacts>(selectBlockSql('facts'), subject, start)
+    const placed = this.#read<StoredPlaces>(selectBlockSql('places'), subject, start)
+    if (stored?.stamp !== summary.stamp || placed?.stamp !== summary.stamp) return undefined
+    return stored.rows && placed.places && { facts: fromRows(stored), places: placed.places }
   }
 
   /** Stores a block, and deletes the chart's checkpoint, which no longer holds. */
@@ -126,11 +133,12 @@ export class FactStore {
       count: facts.length,
       facts: summarizeFacts(facts),
     })
-    const value = this.#seal(subject, { stamp, facts, places })
+    const rows = this.#seal(subject, { stamp, ...toRows(facts) })
+    const placed = this.#seal(subject, { stamp, places })
     const patient = this.#cipher.mac('name', subject)
     const db = this.#open()
     db.run('DELETE FROM checkpoints WHERE patient = ?', patient)
-    db.run('REPLACE INTO blocks VALUES (?, ?, ?, ?)', patient, start, summary, value)
+    db.run('REPLACE INTO blocks VALUES (?, ?, ?, ?, ?)', patient, start, summary, rows, placed)
   }
 
   checkpoint(subject: Uint8Array): Checkpoint | undefined {
@@ -177,7 +185,7 @@ export class FactStore {
     this.#db?.close()
   }
 
-  #seal(subject: Uint8Array, value: StoredBlock | Summary | Checkpoint | Backfill): Uint8Array {
+  #seal(subject: Uint8Array, value: StoredFacts | StoredPlaces | Summary | Checkpoint | Backfill): Uint8Array {
     return this.#cipher.encrypt(subject, utf8Bytes(JSON.stringify(value)))
   }
 

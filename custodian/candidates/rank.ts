@@ -9,9 +9,9 @@ import type { RankedRecords, Ranking } from '../../custodian-api/messages/rankin
 import { bytesToText, compareBytes } from '../../primitives/bytes.ts'
 import { flagsOf, recordIdOf } from '../../primitives/calls/charts/chart-log.ts'
 import type { Chart, ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
-import { marksOf } from '../../primitives/calls/charts/link-tags.ts'
 import type { PackLabels } from '../../primitives/calls/charts/pack-labels.ts'
 import { memoize } from '../../primitives/collections/memoize.ts'
+import { hasMarks, outlineOfPack } from './pack-outline.ts'
 
 /** A live entry that may fit a question. */
 export interface Match {
@@ -64,7 +64,7 @@ export function pickFirst(
  * opens only with other records, so no sample can stand for it.
  */
 function canBeRanked({ entry, outline, timeMs }: Match, { elements }: Order): boolean {
-  if (outline === null || timeMs === undefined || marksOf(entry) !== undefined) return false
+  if (outline === null || timeMs === undefined || hasMarks(entry)) return false
   return elements === null || outline.elements.some((name) => elements.includes(name))
 }
 
@@ -97,14 +97,13 @@ function takeFirst(
  */
 export function labelGrouper(tags: readonly Uint8Array[]): (entry: ChartEntry) => string {
   const numberByTag = new Map(tags.map((tag, number) => [bytesToText(tag), number]))
-  const readPack = memoize((labels: PackLabels) => ({
-    kinds: labels.kinds.join(),
-    tagNumbers:
-      numberByTag.size === 0 ? [] : labels.tags.map((tag) => numberByTag.get(bytesToText(tag))),
-  }))
+  const tagNumbersOf = memoize((labels: PackLabels) =>
+    labels.tags.map((tag) => numberByTag.get(bytesToText(tag))),
+  )
   return (entry) => {
-    const { kinds, tagNumbers } = readPack(entry.labels)
-    let groupKey = `${flagsOf(entry)} ${kinds}`
+    let groupKey = `${flagsOf(entry)} ${outlineOfPack(entry.labels).kinds}`
+    if (numberByTag.size === 0) return groupKey
+    const tagNumbers = tagNumbersOf(entry.labels)
     for (const index of entry.labels.indexes[entry.at]!)
       if (tagNumbers[index] !== undefined) groupKey += ` ${tagNumbers[index]}`
     return groupKey

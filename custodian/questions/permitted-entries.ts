@@ -9,11 +9,11 @@
 import { bytesToText, fromHex, toHex } from '../../primitives/bytes.ts'
 import { flagsOf, newestOf, recordIdOf } from '../../primitives/calls/charts/chart-log.ts'
 import type { ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
-import { marksOf } from '../../primitives/calls/charts/link-tags.ts'
 import { decodeFlags } from '../../primitives/calls/charts/pack-labels.ts'
 import { memoize } from '../../primitives/collections/memoize.ts'
 import type { RpcParams, RpcResult } from '../../primitives/rpc-types.ts'
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
+import { hasMarks } from '../candidates/pack-outline.ts'
 import { labelGrouper } from '../candidates/rank.ts'
 
 /** The entries of one call. The node's main thread does nothing else while it judges them. */
@@ -54,7 +54,7 @@ function groupsOf(entries: readonly ChartEntry[], alike: Alike): Grouping {
   const changed = new Set(alike.changed.map((key) => bytesToText(fromHex(key))))
   const isFlagged = memoize((flags: number) => decodeFlags(flags).summary)
   const canStandIn = (entry: ChartEntry): boolean =>
-    entry.state === 'live' && newestOf(entry) === entry && marksOf(entry) === undefined
+    entry.state === 'live' && newestOf(entry) === entry && !hasMarks(entry)
   const groups = new Map<string, number[]>()
   const singles: number[] = []
   for (const [at, entry] of entries.entries()) {

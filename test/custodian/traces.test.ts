@@ -5,6 +5,7 @@ import t from 'tap'
 import { chooseEvidence } from '../../clinical/evidence/evidence.ts'
 import { choosePage } from '../../clinical/evidence/page.ts'
 import { backfillTask } from '../../custodian/candidates/backfill.ts'
+import { fromRows, toRows } from '../../custodian/candidates/fact-rows.ts'
 import { extractFacts } from '../../custodian/candidates/facts.ts'
 import { FactStore, LAYOUT } from '../../custodian/candidates/fact-store.ts'
 import { permittedPage } from '../../custodian/questions/traced-records.ts'
@@ -14,12 +15,13 @@ import { testDirectory } from '../helpers/directory.ts'
 
 const SUBJECT = new Uint8Array(32)
 
-const traceOfText = (text, descriptor = {}) =>
+const factsOfText = (text, descriptor = {}) =>
   extractFacts(SUBJECT, {
     entry: { original: new Uint8Array(32) },
     descriptor,
     bytes: text === undefined ? undefined : utf8Bytes(text),
-  }).trace
+  })
+const traceOfText = (text, descriptor) => factsOfText(text, descriptor).trace
 
 t.test('a change in the traces comes with a new layout of the index', async (t) => {
   const drug = { medicationCodeableConcept: { text: 'Warfarin 5 MG Oral Tablet' } }
@@ -30,7 +32,7 @@ t.test('a change in the traces comes with a new layout of the index', async (t) 
     ...when,
     ...more,
   })
-  const traces = [
+  const resources = [
     result('2823-3', { id: 'k', valueQuantity: { value: 4, unit: 'mmol/L' } }),
     result('882-1', { valueCodeableConcept: { text: 'O positive' } }),
     result('82810-3', { valueCodeableConcept: { text: 'Pregnant' } }),
@@ -48,10 +50,15 @@ t.test('a change in the traces comes with a new layout of the index', async (t) 
     { resourceType: 'Encounter', id: 'a', class: { code: 'IMP' }, period: { end: '2024-01-12' } },
     { resourceType: 'Condition', code: { text: 'Asthma' }, identifier: [{ value: '7' }] },
     { resourceType: 'Claim' },
-  ].map((json) => traceOfText(JSON.stringify(json)))
+  ]
+  const facts = resources.map((json) => factsOfText(JSON.stringify(json), { ...json, codes: [], date: json.effectiveDateTime }))
+  const traces = facts.map(({ trace }) => trace)
   const digest = sha256Hex(utf8Bytes(JSON.stringify(traces))).slice(0, 16)
   t.same({ layout: LAYOUT.version, digest }, { layout: 4, digest: 'ce781fcd4bc89598' })
   t.equal(new Set(traces.map(({ role }) => role)).size, 5, 'the sample has every role')
+  const block = [...facts, null, factsOfText(undefined, { resourceType: 'Condition' }), ...facts]
+  const plain = (value) => JSON.parse(JSON.stringify(value))
+  t.strictSame(plain(fromRows(plain(toRows(block)))), plain(block), 'its rows lose nothing')
 })
 
 t.test('a resource that cannot be read has no trace, and a file has one', async (t) => {

@@ -70,10 +70,18 @@ function neverBegan(one: RecordFacts): boolean {
 }
 
 /** Whether a record says how much was taken, and nothing denies it. */
-function givesDose(one: RecordFacts): boolean {
+function statesDose(one: RecordFacts): boolean {
   if (one.value === '' || isNegated(one)) return false
   if (hasFlag(one, ...UNPROVEN) || neverBegan(one)) return false
   return dosagesOf(one.json!).some(statesAmount) && !lacksDose(dosageWords(one.json!))
+}
+
+/** Many lines ask about the same records, and putting a dosage into words takes long. */
+const doseFindings = new WeakMap<RecordFacts, boolean>()
+
+function givesDose(one: RecordFacts): boolean {
+  if (!doseFindings.has(one)) doseFindings.set(one, statesDose(one))
+  return doseFindings.get(one)!
 }
 
 const lacksDose = (dosage: string): boolean => dosage === '' || dosage.endsWith(words.noDose)
