@@ -68,11 +68,7 @@ export class Chooser {
   readonly #read = readingOnce()
 
   /** `entries` are in the summary's order. Those in `lasting` are chosen whatever their age. */
-  constructor(
-    entries: readonly Entry[],
-    lasting: readonly Entry[],
-    options: ReadOptions,
-  ) {
+  constructor(entries: readonly Entry[], lasting: readonly Entry[], options: ReadOptions) {
     this.#entries = entries
     this.#lasting = lasting
     this.#byRecord = new Map(entries.map((each) => [each.record, each]))
@@ -122,7 +118,11 @@ export class Chooser {
    */
   *#chooseMedicines(): Steps<{ latest: Entry[]; spare: Entry[] }> {
     const { nowMs } = this.#options
-    const described = yield* this.#describe(this.#entries.filter(KINDS.medicines), nowMs, this.#read)
+    const described = yield* this.#describe(
+      this.#entries.filter(KINDS.medicines),
+      nowMs,
+      this.#read,
+    )
     const open = described.filter(({ isPast }) => !isPast).map(({ entry }) => entry)
     const later = yield* this.#describe(open, nowMs + 2 * CLOCK_SLACK_MS, readingOnce())
     const listed = described.filter(({ list }) => list !== '').map(({ entry }) => entry)

@@ -77,10 +77,13 @@ export function* chooseEvidence<T extends Traced>(
     Array.from(some, entryOf).sort((a, b) => compare(a.record, b.record))
   const chooser = new Chooser(inOrder(listed), lasting.map(entryOf), options)
   const { entries, shown, widened } = yield* chooser.choose()
-  const unending = cut.filter(({ oldestKept }) => oldestKept.some((each) => shown.has(entryOf(each))))
+  const unending = cut.filter(({ oldestKept }) =>
+    oldestKept.some((each) => shown.has(entryOf(each))),
+  )
   const whole = graph.complete(unending.flatMap((each) => each.whole()))
   yield [...whole]
-  const isChosen = (one: T): boolean => whole.has(one) || (listed.has(one) && entries.has(entryOf(one)))
+  const isChosen = (one: T): boolean =>
+    whole.has(one) || (listed.has(one) && entries.has(entryOf(one)))
   const opened = inOrder(new Set([...listed, ...whole]))
   return { records: all.filter(isChosen), opened, citesOthers, widened }
 }

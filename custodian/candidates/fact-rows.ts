@@ -90,7 +90,17 @@ export function toRows(all: readonly (Facts | null)[]): FactRows {
 function resultFrom(common: NonNullable<Kind['result']>, row: ResultRow): ResultTrace {
   const { shape, kind, title, codes, isCancelled } = common
   const [value, moment, issuedMs, joins] = row
-  return { shape, kind, title, value, codes, moment, issuedMs, joins: joins ?? undefined, isCancelled }
+  return {
+    shape,
+    kind,
+    title,
+    value,
+    codes,
+    moment,
+    issuedMs,
+    joins: joins ?? undefined,
+    isCancelled,
+  }
 }
 
 function medicineFrom(common: NonNullable<Kind['medicine']>, row: MedicineRow): MedicineTrace {

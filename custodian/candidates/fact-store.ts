@@ -185,7 +185,10 @@ export class FactStore {
     this.#db?.close()
   }
 
-  #seal(subject: Uint8Array, value: StoredFacts | StoredPlaces | Summary | Checkpoint | Backfill): Uint8Array {
+  #seal(
+    subject: Uint8Array,
+    value: StoredFacts | StoredPlaces | Summary | Checkpoint | Backfill,
+  ): Uint8Array {
     return this.#cipher.encrypt(subject, utf8Bytes(JSON.stringify(value)))
   }
 

@@ -24,4 +24,5 @@ export function outlineOfPack(labels: PackLabels): PackOutline {
 }
 
 /** Whether an entry has link marks, so that it opens only with other records. */
-export const hasMarks = ({ labels, at }: ChartEntry): boolean => outlineOfPack(labels).marked[at] !== '0'
+export const hasMarks = ({ labels, at }: ChartEntry): boolean =>
+  outlineOfPack(labels).marked[at] !== '0'

@@ -51,7 +51,9 @@ t.test('a change in the traces comes with a new layout of the index', async (t) 
     { resourceType: 'Condition', code: { text: 'Asthma' }, identifier: [{ value: '7' }] },
     { resourceType: 'Claim' },
   ]
-  const facts = resources.map((json) => factsOfText(JSON.stringify(json), { ...json, codes: [], date: json.effectiveDateTime }))
+  const facts = resources.map((json) =>
+    factsOfText(JSON.stringify(json), { ...json, codes: [], date: json.effectiveDateTime }),
+  )
   const traces = facts.map(({ trace }) => trace)
   const digest = sha256Hex(utf8Bytes(JSON.stringify(traces))).slice(0, 16)
   t.same({ layout: LAYOUT.version, digest }, { layout: 4, digest: 'ce781fcd4bc89598' })

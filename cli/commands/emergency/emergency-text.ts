@@ -41,8 +41,7 @@ export function emergencyChartText(
   const textOf = (own: readonly ChartResource[]): string => summaryText(own, isFirstStep, isPartial)
   if (conflict === null) return textOf(resources)
   const accounts = [...groupBy(resources, (each) => toHex(each.mergedInto ?? each.subject))].map(
-    ([id, own]) =>
-      `===== Account ${id} at ${plain(own[0]!.source.name)} =====\n${textOf(own)}`,
+    ([id, own]) => `===== Account ${id} at ${plain(own[0]!.source.name)} =====\n${textOf(own)}`,
   )
   return [bad(conflict.warning), ...accounts].join('\n\n')
 }
@@ -57,7 +56,11 @@ function withoutHistory(summary: Summary): Summary {
   return { ...summary, medicines: medicines.map(bare), noLongerListed: noLongerListed.map(bare) }
 }
 
-function summaryText(resources: readonly ChartResource[], isFirstStep: boolean, isPartial: boolean): string {
+function summaryText(
+  resources: readonly ChartResource[],
+  isFirstStep: boolean,
+  isPartial: boolean,
+): string {
   const typeOf = ({ descriptor }: ChartResource): string => descriptor.resourceType ?? ''
   const patients = resources.filter((each) => typeOf(each) === 'Patient')
   const summary = summarizeChart(resources, { nowMs: Date.now() })
@@ -82,7 +85,10 @@ function summaryText(resources: readonly ChartResource[], isFirstStep: boolean, 
   return [
     people.join('\n') || 'No personal details were opened to compare.',
     ...(isPartial ? [bad(HISTORY_CAUTION)] : []),
-    summaryPage(isPartial ? withoutHistory(summary) : summary, isFirstStep ? RESULTS_LATER : undefined),
+    summaryPage(
+      isPartial ? withoutHistory(summary) : summary,
+      isFirstStep ? RESULTS_LATER : undefined,
+    ),
     ...(others.length === 0 ? [] : [`Other records\n${chartTable(others, resources)}`]),
   ].join('\n\n')
 }
