@@ -84,7 +84,7 @@ export function openingCells(rows: readonly Row[]): string[][] {
         JOB_TITLES[job],
         chartTitle(chart),
         ...CONDITIONS.map((condition) => cellOf(row(condition, 'time'))),
-        cold.reference ? withSpread(cold.reference.values, 'ms') : (cold.missing ?? ''),
+        cold.reference ? withSpread(cold.reference.values, 'ms') : cold.missing ? 'incomplete' : '',
         cellOf(row('cold', 'received')),
         [...new Set(row('cold', 'decisions')!.values)].join(', '),
         `${formatNumber(Math.max(...row('cold', "each node's main thread")!.values))} ms`,

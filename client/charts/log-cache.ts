@@ -23,6 +23,8 @@ const CACHE_BYTES = 256 * 1024 * 1024
 const COUNTED_BYTES_MAX = CACHE_BYTES / 4
 /** An encoded row is mostly tags. A writer's index of them lives as long as the log, and is larger. */
 const BYTES_PER = { log: 4096, row: 1000, entry: 500, encodedByte: 4 } as const
+/** The encoded rows that are decoded and folded without a pause. */
+const SLICE_BYTES = 256 * 1024
 /** Callers that fetch one chart's new rows at the same time. Each gets all of those rows. */
 const CONCURRENT_FETCHES_MAX = 4
 
@@ -87,7 +89,38 @@ class FollowedLog {
       this.#rows = []
       this.#revision = 0
     }
-    return this.#append(await fetch(0))
+    const whole = await fetch(0)
+    await this.#foldInSlices(whole)
+    return this.#append({ ...whole, rows: whole.rows.slice(this.#revision) })
+  }
+
+  /**
+   * Starts with the rows in force of a long log, and pauses between slices of them. A service then
+   * answers others meanwhile, and each pack is folded while it is still decoded.
+   */
+  async #foldInSlices({ head, rows: encoded }: FetchedRows): Promise<void> {
+    if (head.bytes <= SLICE_BYTES || head.revision === 0) return
+    let fold = startFold(this.#subject, compactEntry)
+    const rows: ChartRow[] = []
+    let wasFolded = true
+    while (rows.length < head.revision) {
+      const from = rows.length
+      for (let bytes = 0; bytes < SLICE_BYTES && rows.length < head.revision; ) {
+        const row = bytesOf('rows', encoded[rows.length])
+        bytes += row.length
+        rows.push(compactRow(row))
+      }
+      wasFolded &&= fold.add(rows.slice(from))
+      await new Promise((resolve) => setTimeout(resolve, 0))
+    }
+    if (!wasFolded) {
+      fold = startFold(this.#subject, compactEntry)
+      fold.add(rows)
+    }
+    this.#fold = fold
+    this.#rows = rows
+    this.#revision = head.revision
+    this.#lastRowInForce = encoded[head.revision - 1]
   }
 
   /** Puts the fetched rows after those in force, updates the fold, and returns the whole log. */

@@ -17,6 +17,7 @@ import {
   foldChart,
   tagsOf,
 } from '../../../primitives/calls/charts/chart-log.ts'
+import { chartRow } from '../../../primitives/calls/charts/chart-row.ts'
 import { idInChart } from '../../../primitives/calls/charts/pack-labels.ts'
 import { encode } from '../../../primitives/codec.ts'
 
@@ -163,6 +164,29 @@ t.test('a followed log equals the whole log, folded at once', async (t) => {
     },
   )
   await t.resolves(fc.assert(property, { seed: 1, numRuns: 150 }))
+})
+
+t.test('a long log that is folded in slices equals one folded at once', async (t) => {
+  const { node } = ledger()
+  const ballast = (n) => {
+    const { value } = packOf([9], n)
+    const tags = Array.from({ length: 2000 }, () => bytes(16, n))
+    return rowOf({ kind: 'pack', value: { ...value, labels: { ...value.labels, tags } } }, n)
+  }
+  for (const [at, kind] of ['pack', 'withdraw', 'undo', 'pending'].entries()) {
+    for (let n = 0; n < 10; n++) node.rows.push(ballast(100 + 10 * at + n))
+    play(node, { kind, keys: [1], pick: 1 }, at + 1)
+    const all = [...node.rows, ...node.pending]
+    const head = { revision: node.rows.length, bytes: 1e6 }
+    const encoded = all.map((row) => toHex(encode(chartRow, row)))
+    const fetch = async (from) => ({ head, rows: encoded.slice(from) })
+    const client = {}
+    for (const turn of ['first', 'next']) {
+      const { chart, rows } = await followWith(client, subject, fetch)
+      assert.deepEqual(plain(chart), plain(foldChart(subject, node.rows)))
+      t.equal(rows.length, all.length, `${kind}, ${turn} reading`)
+    }
+  }
 })
 
 t.test('overlapping reads ask at once, and a late answer never takes the log back', async (t) => {
