@@ -105,7 +105,7 @@ class FollowedLog {
     let wasFolded = true
     while (rows.length < head.revision) {
       const from = rows.length
-      for (let bytes = 0; bytes < SLICE_BYTES && rows.length < head.revision; ) {
+      for (let bytes = 0; bytes < SLICE_BYTES && rows.length < head.revision;) {
         const row = bytesOf('rows', encoded[rows.length])
         bytes += row.length
         rows.push(compactRow(row))
