@@ -60,7 +60,9 @@ t.test("the openings' benchmark loads a chart once, and notices a wrong answer",
   net.setLinks({ delayMs: 0 })
   const [keeper, reader] = net.network.gateways.map(({ fhir, token }) => ({ base: fhir, token }))
   const open = () => new StoredCharts(net.network.directory, () => {})
-  t.equal(await open().load(['clinic:20'], keeper, net.consent), true)
+  const first = open()
+  await first.plan(['clinic:20'])
+  t.equal(await first.load(['clinic:20'], keeper, net.consent), true)
   t.equal(await open().load(['clinic:20'], keeper, net.consent), false)
   const chart = open().get('clinic:20')
   const wrong = { ...chart, summary: ['allergy 1'], latest: ['1: 0'], counts: ['2 Patient'] }
