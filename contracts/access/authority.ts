@@ -192,7 +192,8 @@ function judgementFor(
 ): Judgement | Denial {
   const { reader } = sources
   const { capacity, localPurpose = null } = use
-  const asked = { ...use, localPurpose, custodian: custodianMember(reader, subject.member) }
+  const enroller = subject.member
+  const asked = { ...use, localPurpose, enroller, custodian: custodianMember(reader, enroller) }
   if (requester.kind === 'anonymous' && subject.kind === 'patient') {
     if (capacity !== 'self' && capacity !== 'anonymous') return deny('no-capacity')
     if (subject.suspended) return deny('subject-suspended')

@@ -11,7 +11,8 @@ import { allowsReadBack } from '../../primitives/calls/read-back.ts'
 import { LICENCES } from '../../primitives/calls/attributes.ts'
 import { hash } from '../../primitives/hash.ts'
 import { memoize } from '../../primitives/collections/memoize.ts'
-import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
+import { AUTHORITY_PROTOCOL, SUCCESSOR_REFUSAL_PROTOCOL } from '../../primitives/protocol.ts'
+import { formerKeepersOf } from '../charts/read.ts'
 import { openEmergency } from '../emergency/tables.ts'
 import { guardianAccessOf } from '../guardians/access.ts'
 import { appointmentOf } from '../guardians/levels.ts'
@@ -40,6 +41,8 @@ export interface Use extends Pick<
 > {
   readonly localPurpose: Uint8Array | null
   readonly custodian: number
+  /** The member that enrolled the subject. It differs from `custodian` after a succession. */
+  readonly enroller: number
 }
 
 type Only = readonly Uint8Array[] | undefined
@@ -193,7 +196,17 @@ export function asCustodian(
     isAmong(only, READ_BACK_VERDICT.ground!) &&
     groupsOf(sources.reader, use.requester, sources.timeMs).some((id) => equalBytes(id, READ_BACK))
   if (!isReadBack || !mayReadBack(sources, use.requester, member)) return undefined
-  return unlessNamed(sources, use, { overall: READ_BACK_VERDICT, opens: () => true })
+  const asked = { ...use, formerKeepers: bindingFormerKeepers(sources, use) }
+  return unlessNamed(sources, asked, { overall: READ_BACK_VERDICT, opens: () => true })
+}
+
+/**
+ * Lists the chart's former keepers, which makes her refusals of a successor bind its read-back.
+ * Blocks of older protocols permit such a read, but key holders release nothing for it.
+ */
+function bindingFormerKeepers(sources: UseSources, { enroller, custodian }: Use): number[] {
+  const isBound = sources.protocol >= SUCCESSOR_REFUSAL_PROTOCOL || sources.isOutsideBlock === true
+  return isBound && enroller !== custodian ? formerKeepersOf(sources.reader, enroller) : []
 }
 
 /** Blocks of older protocols ask for neither, but key holders refuse a removed member even then. */
@@ -207,10 +220,10 @@ function mayReadBack(
   return takesPart(reader, member) && allowsReadBack(standing)
 }
 
-/** Only a refusal that names the requester's account closes what `access` opens. */
+/** Only a refusal of the requester's account, or of a successor, closes what `access` opens. */
 function unlessNamed(
   sources: UseSources,
-  use: Use,
+  use: Use & Pick<ConsentUse, 'formerKeepers'>,
   access: { readonly overall: Verdict; readonly opens: (item: Labelled) => boolean },
 ): Judgement {
   const asked = { ...use, implicit: 'deny', emergency: undefined, scope: 'personal' } as const

@@ -50,7 +50,10 @@ const CLINICAL_ROLES: readonly (number | undefined)[] = (
   ['physician', 'nurse', 'pharmacist', 'therapist', 'midwife', 'dentist', 'paramedic'] as const
 ).map((role) => ROLES[role])
 
-export interface ConsentUse extends Pick<RuleUse, 'purpose' | 'localPurpose' | 'scope'> {
+export interface ConsentUse extends Pick<
+  RuleUse,
+  'purpose' | 'localPurpose' | 'scope' | 'formerKeepers'
+> {
   /** Only a directive that allows anonymous requests is a ground for one. */
   readonly isAnonymous?: boolean
   readonly subject: Uint8Array

@@ -40,6 +40,12 @@ export function custodianMember(reader: Reader, member: number): number {
   }
 }
 
+/** The members that kept those charts before `custodianMember`, from `member` on. */
+export function formerKeepersOf(reader: Reader, member: number): number[] {
+  const next = reader.get(successors, member)
+  return next === undefined ? [] : [member, ...formerKeepersOf(reader, next)]
+}
+
 /** Patients have charts. So do institutions, for resources that are about no patient. */
 export const hasChart = ({ kind }: Account): boolean => kind === 'patient' || kind === 'institution'
 

@@ -2,7 +2,11 @@
 import { recheckEntries } from '../../contracts/access/chart-decision.ts'
 import * as runtime from '../../contracts/index.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { AUTHORITY_PROTOCOL, NEWEST_PROTOCOL } from '../../primitives/protocol.ts'
+import {
+  AUTHORITY_PROTOCOL,
+  NEWEST_PROTOCOL,
+  SUCCESSOR_REFUSAL_PROTOCOL,
+} from '../../primitives/protocol.ts'
 import { undocumented } from '../helpers/worlds/documented-outcomes.ts'
 import { registeredBy } from '../helpers/worlds/round-args.ts'
 import { demand } from './finding.ts'
@@ -152,7 +156,13 @@ export class Checks {
       if (facts.protocol >= AUTHORITY_PROTOCOL)
         this.#within(steps.count - start, cost || this.#limit, what)
       // Holders refuse a removed member's accounts, even where protocol 2 still permits them.
-      const isOwed = cost && !facts.departed.has(by.member)
+      // They also refuse a successor that the patient has refused, which only protocol 6 denies.
+      const enroller = facts.accounts.get(toHex(decision.subject)).member
+      const mayBeRefused =
+        facts.protocol < SUCCESSOR_REFUSAL_PROTOCOL &&
+        event?.capacity === 'custodian' &&
+        enroller !== by.member
+      const isOwed = cost && !facts.departed.has(by.member) && !mayBeRefused
       demand(!isOwed || verdict === 'ok', 'denial', () => `${what} failed at once: ${verdict.gone}`)
       permit.cost = undefined
       this.#tally.recheck(verdict === 'ok')

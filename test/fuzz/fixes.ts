@@ -114,6 +114,19 @@ export const FIXES = {
       },
     ],
   },
+  'refused-successor': {
+    bug: 'A successor reads back a chart whose patient has refused it.',
+    check: 'permit',
+    seed: 63,
+    keep: [0, 30, 39, 50],
+    edits: [
+      {
+        file: 'contracts/access/capacities.ts',
+        find: 'formerKeepersOf(sources.reader, enroller)',
+        put: '[]',
+      },
+    ],
+  },
   'removed-member': {
     bug: "A removed member's read-back accounts keep reading.",
     check: 'permit',

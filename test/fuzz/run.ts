@@ -26,6 +26,7 @@ import { volumes } from './moves/volumes.ts'
 import { DAY, HOUR, MINUTE, Scene } from './scene.ts'
 import { onPaper } from './moves/paper.ts'
 import { inviting } from './moves/inviters.ts'
+import { inheriting } from './moves/successions.ts'
 
 const STEPS_PER_THEME = 60
 
@@ -110,6 +111,7 @@ export function planOf(seed) {
   if (seed % 17 === 13 || seed % 17 === 7) themes.push(rounds)
   if (seed % 9 === 4) themes.push(appointing)
   if (seed % 37 === 20) themes.push(inviting, onPaper, appointing)
+  if (seed % 16 === 15) themes.push(inheriting)
   const isDivided = seed % 3 === 0
   if (isDivided) themes.push(volumes)
   const choices = (moves) =>

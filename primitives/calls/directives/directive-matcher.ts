@@ -23,6 +23,11 @@ export interface RuleUse {
    * refusals that name the requester's account. `personal`: only those refusals.
    */
   readonly scope: 'all' | 'emergency' | 'personal'
+  /**
+   * The members that kept the chart before the requester's institution inherited it. If there are
+   * any, refusals of that institution count in every scope.
+   */
+  readonly formerKeepers?: readonly number[]
   readonly requester: {
     readonly account: Uint8Array
     readonly member: number
@@ -169,7 +174,7 @@ export function treeOf(rules: readonly Rule[], use: RuleUse): Node | undefined {
         ? mayOpen && (use.scope === 'all' || (use.scope === 'emergency' && isForEmergencies))
         : use.action === 'collect'
           ? path.some(({ actions }) => actions.includes('collect'))
-          : isInScope || isPersonal
+          : isInScope || isPersonal || refusesSuccessor(rules, position, path, use)
     const onlyCancels =
       parent?.rule.effect === 'deny' &&
       rule.labels === null &&
@@ -182,6 +187,29 @@ export function treeOf(rules: readonly Rule[], use: RuleUse): Node | undefined {
     nodes.push(node)
   })
   return nodes[0]
+}
+
+/**
+ * Whether the deny rule at `position` sets the successor apart from the hospital that the patient
+ * chose: it or a rule above it names the successor, or it has an exception for a former keeper.
+ */
+function refusesSuccessor(
+  rules: readonly Rule[],
+  position: number,
+  path: readonly Rule[],
+  { formerKeepers = [], requester }: RuleUse,
+): boolean {
+  if (formerKeepers.length === 0) return false
+  const isSuccessor = ({ kind, value }: Actor): boolean =>
+    (kind === 'member' && value === requester.member) ||
+    (kind === 'group' && value.member === requester.member)
+  const isFormerKeeper = ({ kind, value }: Actor): boolean =>
+    kind === 'member' && formerKeepers.includes(value)
+  const exemptsFormerKeeper = ({ parent, effect, actors }: Rule): boolean =>
+    parent === position && effect === 'permit' && actors.some(isFormerKeeper)
+  return (
+    path.some(({ actors }) => actors.some(isSuccessor)) || rules.slice(1).some(exemptsFormerKeeper)
+  )
 }
 
 function isActor(actor: Actor, requester: RuleUse['requester']): boolean {

@@ -144,9 +144,22 @@ export const isEverNamed = (facts, subject, id) =>
 export const isPaused = (facts, subject, height = 0n) =>
   height <= facts.families.get(subject)?.pausedUpTo
 
+/** Whether a deny rule names the requester's institution, or spares one that kept the chart before. */
+function isAgainstSuccessor({ account, formerKeepers = [] }, path, all) {
+  const named = (rule, kinds) =>
+    rule.actors.filter(({ kind }) => kinds.includes(kind)).map(({ value }) => value.member ?? value)
+  const exceptions = all.filter((each) => each.path.at(-2) === path.at(-1))
+  const isSpared = (member) =>
+    exceptions.some(
+      ({ rule }) => rule.effect === 'permit' && named(rule, ['member']).includes(member),
+    )
+  const isNamed = path.some((rule) => named(rule, ['member', 'group']).includes(account.member))
+  return formerKeepers.some((member) => isNamed || isSpared(member))
+}
+
 /**
  * `scope` says which refusals hold: `all`, those for an `emergency`, or only the `personal` ones,
- * which name the requester's account.
+ * which name the requester's account. With `use.formerKeepers`, those of a successor hold too.
  */
 export function rulings(facts, use, labels, scope, bound) {
   const isAnonymous = use.account.kind === 'anonymous'
@@ -191,7 +204,8 @@ export function rulings(facts, use, labels, scope, bound) {
     const permits = all.filter(({ rule }) => rule.effect === 'permit')
     for (const { rule, path, match } of all) {
       if (rule.effect === 'deny') {
-        const holds = match !== NO && (isInScope || path.some(names('account')))
+        const isAimed = path.some(names('account')) || isAgainstSuccessor(use, path, all)
+        const holds = match !== NO && (isInScope || isAimed)
         const hasException = permits.some((each) => each.own === YES && each.path.includes(rule))
         isRefused ||= holds && (bound === 'must' || !hasException)
       } else if (mayPermit && !isLimited && !isPaused(facts, use.subject, height)) {

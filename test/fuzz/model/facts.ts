@@ -29,6 +29,8 @@ function write(facts, { by, call }, id, patient, terms) {
   if (before !== undefined && before.patient !== patient) return
   const isLift = call === 'consent.liftLimits'
   if (isLift && before?.stoppedAt === undefined) return
+  // A refusal that was carried over as stopped ends only by `revoke` or `liftLimits`.
+  if (call === 'consent.revokeFor' && before?.stoppedAt === Infinity) return
   const isStop =
     facts.protocol >= 4 &&
     terms === undefined &&

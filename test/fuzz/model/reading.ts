@@ -132,6 +132,14 @@ function readsBack(facts, use) {
   )
 }
 
+/** Before protocol 6, a successor that she has refused may get a permit, but is owed nothing. */
+function formerKeepersOf(facts, { patient }, bound) {
+  if (facts.protocol < 6 && bound === 'may') return []
+  const from = (member) =>
+    facts.successors.has(member) ? [member, ...from(facts.successors.get(member))] : []
+  return from(patient.member)
+}
+
 function inRecovery(facts, { account, patient, readerKey }) {
   const recovery = facts.recoveries.get(account.member)
   return (
@@ -153,7 +161,13 @@ function opensLabels(facts, use, labels, bound) {
   if (capacity === 'emergency') return inEmergency(facts, use, labels, bound)
   if (patient.suspended || capacity === 'anonymous') return false
   if (capacity === 'guardian') return asFamily(facts, use, labels, bound)
-  if (readsBack(facts, use)) return !isNamed(facts, use, labels, bound)
+  if (readsBack(facts, use))
+    return !isNamed(
+      facts,
+      { ...use, formerKeepers: formerKeepersOf(facts, use, bound) },
+      labels,
+      bound,
+    )
   if (capacity === 'custodian') return false
   if (patient.kind === 'institution')
     return !facts.departed.has(account.member) && labels.level === 'U'

@@ -22,6 +22,7 @@ import { volumes } from './volumes.ts'
 import { planning } from './plans.ts'
 import { onPaper } from './paper.ts'
 import { inviting } from './inviters.ts'
+import { inheriting } from './successions.ts'
 
 /** Each theme with the share of the runs that have it. The dear ones are rarer. */
 export const THEMES = [
@@ -55,6 +56,7 @@ export const MOVES = Object.assign(
   carrying,
   compacting,
   disputes,
+  inheriting,
   inviting,
   merging,
   onPaper,
