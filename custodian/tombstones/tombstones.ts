@@ -106,6 +106,8 @@ export class Tombstones {
    */
   #lastTriedProtocol = 0
   #hasCarriedAll = false
+  /** Whether the folder is known to have the key of the blocks, which it then backs up. */
+  #isKeyKept = false
 
   constructor(services: TombstoneServices) {
     this.#services = services
@@ -405,11 +407,10 @@ export class Tombstones {
   async #backUpToLedger(): Promise<void> {
     const { client, keys, member, signal } = this.#services
     await this.#indexNewTombstones()
-    if (this.#notOnLedger.size === 0) return
-    // A fingerprint key alone waits until something else has begun the institution's own chart.
-    const hasOnlyKeys = [...this.#notOnLedger.values()].flat().every(isKeyBlock)
-    if (hasOnlyKeys && (await keys.tagKey(client.signer().id)) === undefined) return
+    if (this.#byAccount.size === 0 || (this.#isKeyKept && this.#notOnLedger.size === 0)) return
+    // Until it is kept, the key follows from the operator key, which may be lost with the folder.
     const key = await this.#keepInstitutionKey()
+    this.#isKeyKept = true
     for (const [name, blocksToStore] of this.#notOnLedger) {
       const account = fromHex(name)
       const tags = sealBlocks(key, account, inStoringOrder(blocksToStore))
