@@ -7,6 +7,7 @@
  */
 import { join } from 'node:path'
 import { takeLock } from '../host/lock.ts'
+import { AFRESH_KEY } from './clients/mark.ts'
 import type { GatewayConfig } from './config/config.ts'
 import { Store } from './core/store.ts'
 import { deriveSecret, gatewayKeyOf } from './database/key.ts'
@@ -18,6 +19,7 @@ export async function startAfresh(config: GatewayConfig, passphrase: string): Pr
   const folder = config.file(config.dataDir)
   const declareDataOwn = async (storage: Storage): Promise<void> => {
     const store = await Store.open({ directory: 'mark', storage }, key)
+    await store.put(AFRESH_KEY, Date.now())
     await store.put('state', 'own')
   }
   if (config.database)

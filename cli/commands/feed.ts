@@ -23,6 +23,9 @@ See docs/operators/backup.md#a-gap-in-the-queue.`
 const RESEND =
   'Have the senders repeat their messages from before the failure, in order. None is stored twice.'
 
+const KEY_LOST =
+  "The members hold the queue of your former gateway, which only that gateway's key opens. Nobody can tell whether messages were still waiting in it. Unless you find a backup, they are lost."
+
 export function register(program: Command): void {
   const parent = program
     .command('feed')
@@ -82,9 +85,9 @@ export function adviseOnGap(gap: FeedGap, { config, gateway }: OwnGatewayOptions
   const files = ['--config', config, ...(gateway === undefined ? [] : ['--gateway', gateway])]
   const lines = [
     'the queue has a gap, so the gateway takes no HL7 v2 message and no FHIR write',
-    ...describeGap(gap),
+    ...(gap.isKeyLost ? [KEY_LOST] : describeGap(gap)),
   ]
-  if (gap.silent.length > 0)
+  if (!gap.isKeyLost && gap.silent.length > 0)
     lines.push('Ask those members to bring their nodes back. The gap may then close by itself.')
   return [
     ...lines,

@@ -66,6 +66,8 @@ export interface FeedGap {
   readonly isTailUnknown: boolean
   /** The members that did not answer, or have no sound record of the queue. */
   readonly silent: readonly { readonly member: number; readonly name: string }[]
+  /** The gateway has started afresh, and only its lost key would open the members' copies. */
+  readonly isKeyLost?: true
 }
 
 /** The messages that are acknowledged, but not yet in a chart or held for review. */

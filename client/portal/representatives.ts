@@ -96,7 +96,7 @@ export interface OwnAppointment extends Partial<Pick<ApprovalProgress, 'needed' 
   readonly endsMs?: number
 }
 
-/** An appointment that ends after a notice, or that came with a departed member's charts. */
+/** An appointment that ends after a notice, or whose age limits stayed at a departed member or are lost. */
 export type AppointmentToReview = {
   readonly patient: string
   readonly patientName: string | undefined
@@ -108,6 +108,7 @@ export type AppointmentToReview = {
 } & (
   | { readonly kind: 'noticed'; readonly name: string; readonly endsMs: number }
   | { readonly kind: 'inherited'; readonly from: string }
+  | { readonly kind: 'lost' }
 )
 
 export interface AppointmentsToReview {

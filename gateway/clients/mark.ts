@@ -234,6 +234,13 @@ export class GatewayMark {
   }
 }
 
+/** The key in the store `mark` of the time at which an operator accepted the loss of the data. */
+export const AFRESH_KEY = 'afresh'
+
+/** When this gateway's data began in place of lost data. Undefined if it never did. */
+export const readAfreshMs = async (context: GatewayContext): Promise<number | undefined> =>
+  (await context.store<number>('mark', NO_PATIENTS)).get(AFRESH_KEY)
+
 /** Whether a gateway has served requests with this data, as a row in `REQUEST_STORES` shows. */
 export async function hasWorked(rows: Rows): Promise<boolean> {
   // A request may have written a row just after the database was emptied, so rows count only beside

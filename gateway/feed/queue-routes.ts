@@ -2,6 +2,7 @@
 import { Type } from 'typebox'
 import type { FeedGap, FeedQueueStatus } from '../../client/portal/feed.ts'
 import { CLOSED } from '../../primitives/closed-object.ts'
+import { readAfreshMs } from '../clients/mark.ts'
 import type { PortalApi } from '../core/api.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { forbidden } from '../core/refusal.ts'
@@ -41,13 +42,13 @@ export function serveFeedQueue(api: PortalApi, context: GatewayContext): void {
   })
 }
 
-async function describeGap(
-  { institution, signal }: GatewayContext,
-  gap: KnownGap,
-): Promise<FeedGap> {
+async function describeGap(context: GatewayContext, gap: KnownGap): Promise<FeedGap> {
+  const { institution, signal } = context
+  const isKeyLost =
+    !context.service(QueueCopies).isKnownToExist && (await readAfreshMs(context)) !== undefined
   const { members } = await institution.client.call('cluster_membership', {}, { signal })
   const silent = members
     .filter(({ member }) => gap.silent.includes(member))
     .map(({ member, name }) => ({ member, name }))
-  return { ...gap, lost: gap.lost.length, silent }
+  return { ...gap, lost: gap.lost.length, silent, ...(isKeyLost && { isKeyLost }) }
 }

@@ -1,4 +1,4 @@
-/** On the desk's first page: the appointments that end after a notice, or that the hospital has inherited. */
+/** On the desk's first page: the appointments that end after a notice, or whose age limits are lost. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import {
@@ -21,8 +21,10 @@ import { Problem } from '../ui/states.tsx'
 function explain(item: AppointmentToReview): string {
   if (item.kind === 'noticed') return text.review.noticed(item.name, formatDate(item.endsMs))
   const isMinor = item.birthDate !== undefined && isYoungerThan(ADULT_AGE, item.birthDate)
-  const inherited = text.review.inherited(item.from, shared.levels[item.level])
-  return isMinor ? `${inherited} ${text.review.isMinor}` : inherited
+  const level = shared.levels[item.level]
+  const origin =
+    item.kind === 'lost' ? text.review.lost(level) : text.review.inherited(item.from, level)
+  return isMinor ? `${origin} ${text.review.isMinor}` : origin
 }
 
 export function ReviewCard(props: {

@@ -25,6 +25,7 @@ import { callerOf } from '../signed.ts'
 
 export interface InheritedQuery {
   readonly departed: number
+  readonly withEnded?: boolean | undefined
   readonly after?: string | undefined
 }
 
@@ -93,9 +94,10 @@ const inherited = defineMethod({
   name: 'family_inherited',
   summary: "Lists the appointments that a departed member's staff made, and that are in force.",
   description:
-    "For the institution that now keeps that member's charts. A page can be empty although more follow.",
+    "For the institution that now keeps that member's charts, which may also name itself. A page can be empty although more follow.",
   params: {
     departed: memberNumber,
+    withEnded: Type.Optional(Type.Boolean({ description: 'also list those that have ended' })),
     after: Type.Optional(hexBytes(14, '`next` of the previous response')),
     auth,
     consistency,

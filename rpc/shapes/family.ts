@@ -1,7 +1,17 @@
 /** Results of the `family` methods. */
 import { Type } from 'typebox'
 import type { Static } from 'typebox'
-import { accountId, asOf, nullable, oneOf, record, transactionId } from '../schema.ts'
+import { APPOINTMENT_LEVELS } from '../../primitives/calls/guardians.ts'
+import {
+  accountId,
+  asOf,
+  described,
+  nullable,
+  oneOf,
+  record,
+  timeMs,
+  transactionId,
+} from '../schema.ts'
 
 export const petitionList = record({
   items: Type.Array(transactionId, { description: 'petitions, newest first' }),
@@ -30,7 +40,14 @@ export const wardList = record({
 export type WardList = Static<typeof wardList>
 
 export const inheritedAppointments = record({
-  items: Type.Array(record({ subject: accountId, representative: accountId })),
+  items: Type.Array(
+    record({
+      subject: accountId,
+      representative: accountId,
+      level: oneOf(APPOINTMENT_LEVELS),
+      askedMs: described(timeMs, 'when staff asked for it'),
+    }),
+  ),
   next: nullable(Type.String({ description: 'pass it as `after`; null on the last page' })),
 })
 export type InheritedAppointments = Static<typeof inheritedAppointments>

@@ -1,7 +1,6 @@
 /**
- * Lists the appointments that the desk must look at: those that end after a notice, and those that
- * came with a departed member's charts. The gateway has no names or proofs for the second kind, and
- * applies no age limits to it.
+ * Lists the appointments that the desk must look at: those that end after a notice, and those whose
+ * age limits are lost. The gateway has no names or proofs for the second kind.
  */
 import type {
   AppointmentsToReview,
@@ -11,11 +10,11 @@ import { readShownIdentity } from '../../../institution/identity/name-in-use.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { closedAmong } from '../../core/contract-calls.ts'
-import { Successors } from '../../core/successors.ts'
 import { findNoticedEndMs } from './age-watch.ts'
 import { AppointmentLog, type LoggedAppointment } from './appointment-log.ts'
 import { EndNotices, needsNotice } from './end-notices.ts'
 import { readAppointment } from './ledger.ts'
+import { LostLimits } from './lost-limits.ts'
 
 const PAGE_ITEMS_MAX = 20
 
@@ -27,7 +26,7 @@ interface Parties {
 type Candidate = Parties &
   (
     | { readonly kind: 'noticed'; readonly entry: LoggedAppointment }
-    | { readonly kind: 'inherited'; readonly from: string }
+    | { readonly kind: 'unlogged'; readonly from: string | undefined }
   )
 
 /** Orders the list, with the notices first. It is also the cursor. */
@@ -36,8 +35,6 @@ const sortKey = ({ kind, patient, account }: Candidate): string =>
 
 export class AppointmentReview {
   readonly #context: GatewayContext
-  /** By departed member, which appoints nobody any more. */
-  readonly #inherited = new Map<number, readonly Parties[]>()
   /** The sort keys of the appointments that were found ended, so that no list reads them again. */
   readonly #ended = new Set<string>()
 
@@ -47,7 +44,7 @@ export class AppointmentReview {
 
   /** Returns the page that follows the cursor `after`. */
   async list(after = ''): Promise<AppointmentsToReview> {
-    const all = [...(await this.#listNoticed()), ...(await this.#listInherited())]
+    const all = [...(await this.#listNoticed()), ...(await this.#listUnlogged())]
     const candidates = all
       .map((candidate) => ({ candidate, key: sortKey(candidate) }))
       .filter(({ key }) => key > after && !this.#ended.has(key))
@@ -74,31 +71,9 @@ export class AppointmentReview {
     return noticed
   }
 
-  async #listInherited(): Promise<Candidate[]> {
-    const context = this.#context
-    const inherited: Candidate[] = []
-    for (const { member, name, successor } of context.service(Successors).departed) {
-      if (successor !== context.institution.member) continue
-      if (!this.#inherited.has(member)) this.#inherited.set(member, await this.#fetchFrom(member))
-      for (const parties of this.#inherited.get(member)!)
-        inherited.push({ ...parties, kind: 'inherited', from: name })
-    }
-    return inherited
-  }
-
-  async #fetchFrom(departed: number): Promise<Parties[]> {
-    const { institution, signal } = this.#context
-    const found: Parties[] = []
-    let after: string | null = null
-    do {
-      const cursor: { after?: string } = after === null ? {} : { after }
-      const params = { departed, ...cursor, consistency: 'linearizable' } as const
-      const page = await institution.client.callSigned('family_inherited', params, { signal })
-      for (const { subject, representative } of page.items)
-        found.push({ patient: subject, account: representative })
-      after = page.next
-    } while (after !== null)
-    return found
+  async #listUnlogged(): Promise<Candidate[]> {
+    const unlogged = await this.#context.service(LostLimits).list()
+    return unlogged.map((each) => ({ ...each, kind: 'unlogged' }))
   }
 
   /** Returns undefined if there is nothing to review any more. */
@@ -118,7 +93,10 @@ export class AppointmentReview {
     // Of several birth dates on file, the age limits go by the earliest.
     const [birthDate] = birthDates.toSorted()
     const about = { patient, patientName: names[0], birthDate, account, level }
-    if (candidate.kind === 'inherited') return { ...about, kind: 'inherited', from: candidate.from }
+    if (candidate.kind === 'unlogged') {
+      const { from } = candidate
+      return from === undefined ? { ...about, kind: 'lost' } : { ...about, kind: 'inherited', from }
+    }
     const endsMs = await findNoticedEndMs(context, candidate.entry)
     if (endsMs === undefined) return undefined
     return { ...about, kind: 'noticed', name: candidate.entry.name, endsMs }

@@ -24,6 +24,7 @@ import {
   requireUnrefused,
 } from './grounds.ts'
 import { readLedger } from './ledger.ts'
+import { LostLimits } from './lost-limits.ts'
 import { findRefusedPeople } from './refused-people.ts'
 import { resumeRequests } from './requests.ts'
 import { AppointmentReview } from './review.ts'
@@ -73,6 +74,9 @@ async function requireOwnPatient({ institution }: GatewayContext, patient: strin
 export function serveRepresentatives(api: PortalApi, context: GatewayContext): void {
   context.keepSwept(context.service(AppointmentLog).store())
   context.every('applying age limits', PAUSE_MS, () => context.service(AgeWatch).checkNext())
+  context.every('lowering appointments without age limits', PAUSE_MS, () =>
+    context.service(LostLimits).lowerAll(),
+  )
   context.every(
     'resuming appointments',
     PAUSE_MS,

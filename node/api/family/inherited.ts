@@ -1,6 +1,7 @@
 /** Lists the appointments that a departed member's staff made, for the member that succeeds it. */
 import { custodianMember } from '../../../contracts/charts/read.ts'
 import { representationOf } from '../../../contracts/guardians/read.ts'
+import { appointments, nominations } from '../../../contracts/guardians/tables.ts'
 import { readerOf } from '../../../contracts/index.ts'
 import { members } from '../../../contracts/membership/tables.ts'
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
@@ -14,10 +15,10 @@ import type { InheritedAppointments } from '../../../rpc/shapes/family.ts'
 import { PAGE_LIMITS, readPage } from '../../../state/db/indexes.ts'
 import type { NodeView } from '../node-view.ts'
 
-/** Reads one page of the departed member's notices, and returns the appointments still in force. */
+/** Reads one page of the departed member's notices, and returns the appointments that they tell of. */
 export async function listInherited(
   { parts: { world, clock } }: NodeView<'clock' | 'world'>,
-  { departed, after }: InheritedQuery,
+  { departed, withEnded, after }: InheritedQuery,
   caller: Caller,
 ): Promise<InheritedAppointments> {
   const reader = readerOf(world.view())
@@ -41,8 +42,11 @@ export async function listInherited(
     if (contract !== 'guardians' || name !== 'installed') return []
     const { subject, representative, petition } = decode(guardiansEvents.installed, data)
     const acting = representationOf(present, subject, representative, BigInt(clock.nowMs()))
-    if (acting === undefined || !equalBytes(acting.basis, petition)) return []
-    return [{ subject: toHex(subject), representative: toHex(representative) }]
+    const isInForce = acting !== undefined && equalBytes(acting.basis, petition)
+    if (!isInForce && withEnded !== true) return []
+    const { level } = present.get(appointments, subject, representative)!
+    const askedMs = Number(present.get(nominations, petition)!.startedMs)
+    return [{ subject: toHex(subject), representative: toHex(representative), level, askedMs }]
   })
   return { items, next }
 }

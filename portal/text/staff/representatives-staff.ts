@@ -106,7 +106,7 @@ export const text = {
   endsOn: (when: string): string =>
     `This appointment was made for a child, and ends on ${when}. If the patient cannot decide as an adult, invite this person again before then.`,
   noGrounds:
-    'This hospital has no record of who this is, or of the proof. The level does not fall with age, and the appointment does not end by itself. Invite the person again if they should go on, and end this appointment.',
+    'This hospital has no record of who this is, or of the proof. The appointment therefore covers only ordinary records, and does not end by itself. Invite the person again if they should go on, and end this appointment.',
   review: {
     title: 'Appointments to review',
     lead: 'Open each patient. If the person should go on acting, invite them again.',
@@ -115,7 +115,9 @@ export const text = {
       `${name} was appointed for a child, and has been given notice that this ends on ${when}.`,
     inherited: (from: string, level: string): string =>
       `${from} appointed someone (${level}). This does not end by itself.`,
-    isMinor: 'The patient is a child, and the level does not fall with age.',
+    lost: (level: string): string =>
+      `This hospital appointed someone (${level}), and has lost the details. This does not end by itself.`,
+    isMinor: 'The patient is a child.',
     first: 'Back to the first',
     next: 'Show the next',
   },

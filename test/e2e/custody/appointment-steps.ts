@@ -32,11 +32,11 @@ export async function appointBeforeLeaving(net, leaver) {
   return async function testInherited(t, { successor, other }) {
     const heir = await newClerk(net.institution(successor))
     const list = () => sdk.listAppointmentsToReview(heir, portalOf(successor))
-    const { items } = await eventually(list, (page) => page.items.length > 0)
+    const { items } = await eventually(list, (page) => page.items[0]?.level === 'N')
     const { name: patientName, birthDate } = CHILD
     const from = net.network.nodes[leaver - 1].name
     t.same(items, [
-      { kind: 'inherited', from, patient, patientName, birthDate, account, level: 'V' },
+      { kind: 'inherited', from, patient, patientName, birthDate, account, level: 'N' },
     ])
     const byOther = net
       .institution(other)
