@@ -36,10 +36,11 @@ import { identityV4 } from './identity/version-4.ts'
 import { identityV5 } from './identity/version-5.ts'
 import { identityV6 } from './identity/version-6.ts'
 import { announce } from './membership/announce.ts'
-import { MEMBERSHIP_V5_CODES } from './membership/codes.ts'
+import { MEMBERSHIP_V5_CODES, MEMBERSHIP_V6_CODES } from './membership/codes.ts'
 import { membership } from './membership/contract.ts'
 import { addresses, parameters, rosterTable } from './membership/tables.ts'
 import { fifthCalls } from './membership/version-5.ts'
+import { sixthCalls } from './membership/version-6.ts'
 import { policy } from './policy/contract.ts'
 import { recordsV2 } from './records/version-2.ts'
 import type { Contract, ProofRight } from './runtime/contract.ts'
@@ -135,7 +136,13 @@ const fifth = {
   brings: over(fourth.brings, FIFTH),
 } satisfies Contract
 
-const sixth = { ...fifth, version: 6, brings: over(fifth.brings, SIXTH) } satisfies Contract
+const sixth = {
+  ...fifth,
+  version: 6,
+  codes: { ...fifth.codes, ...MEMBERSHIP_V6_CODES },
+  calls: { ...fifth.calls, ...sixthCalls },
+  brings: over(fifth.brings, SIXTH),
+} satisfies Contract
 
 export const PROTOCOLS: readonly Contract[] = [
   { ...membership, version: 2, proofRights, brings: SECOND },

@@ -8,7 +8,7 @@ export const DOMAINS = [
   'genesis', 'genesis-account', 'node-keys', 'member-set', 'parameters',
   'tx-id', 'tx-sign', 'block-header', 'header-sign', 'attestation', 'vote',
   'storage-receipt', 'blob', 'section', 'details', 'signed-head', 'rpc-request', 'record-key', 'deny-basis', 'replay-minute', 'snapshot',
-  'ballot', 'join', 'recovery', 'proof-bundle',
+  'ballot', 'rebuild', 'join', 'recovery', 'proof-bundle',
   'selection', 'original-row', 'row-opening', 'joint-session', 'joint-message', 'aggregate', 'release-document', 'dataset-definition', 'anonymized-release', 'overlap-part', 'contribution', 'aggregate-query', 'aggregate-mask', 'linkage',
   'study',
   'account-card', 'staff-directory', 'account-link', 'account-unlink', 'staff-directory-part',

@@ -72,6 +72,9 @@ export const SAFEGUARDS_PROTOCOL = 6
 /** The first protocol whose blocks deny a successor's read-back where the patient has refused it. */
 export const SUCCESSOR_REFUSAL_PROTOCOL = 6
 
+/** The first protocol in which one vote replaces a member's node and its operator key. */
+export const REBUILD_PROTOCOL = 6
+
 /** From protocol 5, a proposal of a protocol with this height switches after its deciding vote. */
 export const AFTER_DECIDING_VOTE = 0n
 

@@ -593,6 +593,8 @@ export interface RpcMembership {
     readonly node: number | null
     /** governance key */
     readonly governanceKey: string
+    /** the number of its open key recovery, or else of its next one */
+    readonly keyRecovery?: number
   }>
   readonly nodes: readonly RpcMembershipNode[]
   /** contract versions that the members have activated, with the height of their first block */
@@ -701,6 +703,13 @@ export interface RpcProposal {
   /** JSON form of `membershipChange` (primitives/calls/membership.ts) */
   readonly change: unknown
   readonly terms?: RpcChangeTerms
+  /** of a rebuild: the keys that the member gets with its new node */
+  readonly operator?: {
+    /** operator key */
+    readonly operatorKey: string
+    /** operator seal key */
+    readonly operatorSealKey: string
+  }
   readonly ballots: ReadonlyArray<{
     /** member institution, from 1 */
     readonly member: number
@@ -1004,12 +1013,15 @@ export interface RpcFinding {
 }
 
 export interface RpcInheritedAppointments {
-  readonly items: readonly {
+  readonly items: ReadonlyArray<{
     /** account id */
     readonly subject: string
     /** account id */
     readonly representative: string
-  }[]
+    readonly level: 'N' | 'R' | 'V'
+    /** when staff asked for it */
+    readonly askedMs: number
+  }>
   /** pass it as `after`; null on the last page */
   readonly next: string | null
 }
@@ -2151,6 +2163,8 @@ export interface SignedMethods {
     readonly params: {
       /** member institution, from 1 */
       readonly departed: number
+      /** also list those that have ended */
+      readonly withEnded?: boolean
       /** `next` of the previous response */
       readonly after?: string
       /** `local` (default): this node's current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum */

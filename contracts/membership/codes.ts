@@ -30,3 +30,8 @@ export const MEMBERSHIP_V5_CODES = {
   SUCCESSOR_KEY_MISSING: 'the ballot of the successor must name its recovery key; vote with `stele member vote` while your custodian runs',
   PLAN_CHANGED: 'this proposal is no planned change that waits, or the confirmation is out of date; see `stele member list`',
 } as const
+
+export const MEMBERSHIP_V6_CODES = {
+  REBUILD_INVALID: 'a rebuild needs at least four members, and another member must send it',
+  REQUEST_USED: 'this request has been proposed before; the member must run `stele restore` again, which signs a new one',
+} as const

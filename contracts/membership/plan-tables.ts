@@ -1,6 +1,7 @@
-/** The state that protocol 5 adds to `membership`. */
+/** The state that protocols 5 and 6 add to `membership`. */
 import { changeTerms, planRow, type Plan } from '../../primitives/calls/planned-change.ts'
-import { array, u32, u64, type Schema } from '../../primitives/codec.ts'
+import { operatorKeys } from '../../primitives/calls/rebuild.ts'
+import { array, fixedBytes, u32, u64, type Schema } from '../../primitives/codec.ts'
 import { defineTable, idPart, u32Part, type KeyPart, type Table } from '../runtime/table.ts'
 import { changeUnderWay, type ChangeUnderWay } from './tables.ts'
 
@@ -32,3 +33,7 @@ export const overtaken = table<[], ChangeUnderWay[]>(
 )
 /** Single leaf: the block time of the last vote that gave a node a new attestation key. */
 export const lastRekey = table<[], bigint>('lastRekey', 18, [], u64)
+/** proposal → the operator keys that its member gets with the new node, if it is a rebuild. */
+export const proposedOperators = table('proposedOperators', 19, [idPart], operatorKeys)
+/** hash of a rebuild's request → its proposal. A request is proposed only once. */
+export const usedRequests = table('usedRequests', 20, [idPart], fixedBytes(32))

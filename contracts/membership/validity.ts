@@ -137,7 +137,7 @@ function allMembers(reader: Reader) {
 }
 
 /** New keys are distinct from each other and from every key a member or node of this chain has. */
-function keysFault(reader: Reader, fresh: readonly Uint8Array[]): Fault | undefined {
+export function keysFault(reader: Reader, fresh: readonly Uint8Array[]): Fault | undefined {
   const { nextNode } = reader.get(governanceTable)!
   const known = new Set(allMembers(reader).flatMap(({ governanceKey, operatorKey }) => [String(governanceKey), String(operatorKey)]))
   for (let id = 1; id < nextNode; id++) {

@@ -159,6 +159,7 @@ export const PERMISSIONS = {
   },
   membership: {
     'membership.plan': 'write', 'membership.terms': 'write', 'membership.confirmations': 'write', 'membership.riskVotes': 'write',
+    'membership.proposedOperators': 'write', 'membership.usedRequests': 'write',
     'membership.overtaken': 'write', 'membership.lastRekey': 'write', 'charts.subjectCounts': 'read', 'charts.lateDealings': 'read',
     // Only to pass custody to the successor that a removal names.
     'charts.successors': 'write', 'charts.successionKeys': 'write', 'charts.openSuccessions': 'write', 'charts.recoveries': 'write',

@@ -8,7 +8,8 @@ import type { Reader } from '../../contracts/index.ts'
 import type { AsOf } from '../../rpc/schema.ts'
 import type { Membership } from '../../rpc/shapes/cluster.ts'
 import type { NodeParts } from '../runtime/node-parts.ts'
-import { proposalTerms } from '../../contracts/membership/plan-tables.ts'
+import { recoveries } from '../../contracts/charts/tables.ts'
+import { proposalTerms, proposedOperators } from '../../contracts/membership/plan-tables.ts'
 import type { Survey } from '../charts/survey.ts'
 import { describePlan, listOpenSuccessions } from './planned-change.ts'
 
@@ -33,7 +34,9 @@ export function membershipOf({ world, driver, network, config, executor, presenc
     epoch: roster.epoch, voters: [...roster.nodes], learners: [...roster.learners], outgoing: [...roster.outgoing], needed: certificateQuorum(roster.members.length), nextMember, nextNode,
     members: Array.from({ length: nextMember - 1 }, (_, i) => {
       const { name, nodes, governanceKey } = readMember(reader, i + 1)!
-      return { member: i + 1, name, active: roster.members.includes(i + 1), node: nodes[0] ?? null, governanceKey: toHex(governanceKey) }
+      const { number = 0, until = 0n } = reader.get(recoveries, i + 1) ?? {}
+      const keyRecovery = clock.nowMs() < until ? number : number + 1
+      return { member: i + 1, name, active: roster.members.includes(i + 1), node: nodes[0] ?? null, governanceKey: toHex(governanceKey), keyRecovery }
     }),
     nodes: ids.map((node) => {
       const { member, transportKey, attestationKey, addresses } = readNode(reader, node)!
@@ -56,8 +59,10 @@ export function membershipOf({ world, driver, network, config, executor, presenc
 function proposalJson(reader: Reader, id: Uint8Array, isOver: boolean): Membership['proposals'][number] {
   const { member, state, until, height, change, ballots } = readProposal(reader, id)!
   const terms = reader.get(proposalTerms, id)
+  const operator = reader.get(proposedOperators, id)
   return {
     ...(terms && { terms }),
+    ...(operator && { operator: { operatorKey: toHex(operator.operatorKey), operatorSealKey: toHex(operator.operatorSealKey) } }),
     proposal: toHex(id), member, state: isOver ? 'expired' : state, until: Number(until), height: Number(height), change: toJson(membershipChange, change),
     ballots: ballots.map(({ member: voter, yes, reason, text, height: at }) => ({ member: voter, vote: yes ? 'yes' : 'no', reason, text: text === null ? null : toHex(text), height: Number(at) })),
   }

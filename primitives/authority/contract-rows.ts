@@ -156,6 +156,7 @@ export const contracts: Rows = {
 
   'membership.propose': ['member'],
   'membership.proposeWithTerms': ['member'],
+  'membership.proposeRebuild': ['member', '(for another member, whose governance key has signed)'],
   'membership.confirmDealt': ['member'],
   'membership.acceptRisk': ['governance'],
   'membership.vote': ['governance'],

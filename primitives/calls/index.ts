@@ -13,12 +13,13 @@ import { guardiansCalls, guardiansEvents } from './guardians.ts'
 import { identityCalls, identityEvents } from './identity.ts'
 import { membershipCalls, membershipEvents } from './membership.ts'
 import { policyCalls, policyEvents } from './policy.ts'
+import { signedRebuild } from './rebuild.ts'
 import { recordsCalls, recordsEvents } from './records.ts'
 import { searchCalls, searchEvents } from './search.ts'
 import { trialsCalls, trialsEvents } from './trials.ts'
 
 /** Every call of every contract: contract → call → schema of its arguments. What is not here cannot be said on the ledger. */
-export const CALLS = { identity: identityCalls, consent: consentCalls, records: recordsCalls, access: accessCalls, anonymization: anonymizationCalls, membership: membershipCalls, charts: chartsCalls, policy: policyCalls, emergency: emergencyCalls, guardians: guardiansCalls, search: searchCalls, trials: trialsCalls, features: featuresCalls, credentials: credentialsCalls, coin: coinCalls, claims: claimsCalls, drugs: drugsCalls } as const
+export const CALLS = { identity: identityCalls, consent: consentCalls, records: recordsCalls, access: accessCalls, anonymization: anonymizationCalls, membership: { ...membershipCalls, proposeRebuild: signedRebuild }, charts: chartsCalls, policy: policyCalls, emergency: emergencyCalls, guardians: guardiansCalls, search: searchCalls, trials: trialsCalls, features: featuresCalls, credentials: credentialsCalls, coin: coinCalls, claims: claimsCalls, drugs: drugsCalls } as const
 
 /** Every event: contract → event → schema of its data. */
 export const EVENTS = { identity: identityEvents, consent: consentEvents, records: recordsEvents, access: accessEvents, anonymization: anonymizationEvents, membership: membershipEvents, charts: chartsEvents, policy: policyEvents, emergency: emergencyEvents, guardians: guardiansEvents, search: searchEvents, trials: trialsEvents, features: featuresEvents, credentials: credentialsEvents, coin: coinEvents, claims: claimsEvents, drugs: drugsEvents } as const

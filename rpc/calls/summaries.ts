@@ -185,6 +185,8 @@ export const SUMMARIES: Readonly<Record<string, string>> = {
     'Proposes a `change` of members, nodes, parameters or contract versions. Voting may last at most 30 days.',
   'membership.proposeWithTerms':
     "Proposes a `change` whose `terms` make it wait for new key shares, or name a removed member's successor.",
+  'membership.proposeRebuild':
+    'Proposes a new node and operator key for another member. The `signature` is that member\'s governance("rebuild", canonical request), and counts as its yes ballot.',
   'membership.vote':
     'Casts a `ballot`, which cannot be changed. The `signature` is governance("ballot", canonical ballot).',
   'membership.withdraw':

@@ -59,13 +59,14 @@ export const membershipNode = record({
 export const proposal = record({
   proposal: transactionId, member: memberNumber, state: oneOf(['open', 'passed', 'rejected', 'withdrawn', 'expired']), until: timeMs, height, change,
   terms: Type.Optional(changeTerms),
+  operator: Type.Optional(described(record({ operatorKey: key('operator key'), operatorSealKey: key('operator seal key') }), 'of a rebuild: the keys that the member gets with its new node')),
   ballots: Type.Array(record({ member: memberNumber, vote: oneOf(['yes', 'no']), reason: Type.String(), text: nullable(hash('hash of a text kept elsewhere')), height })),
 })
 
 export const membership = record({
   epoch: count, voters: Type.Array(nodeNumber), learners: Type.Array(nodeNumber), outgoing: Type.Array(nodeNumber), needed: described(count, 'votes needed to accept a proposal'),
   nextMember: memberNumber, nextNode: nodeNumber,
-  members: Type.Array(record({ member: memberNumber, name: Type.String({ maxLength: 64 }), active: Type.Boolean(), node: nullable(nodeNumber), governanceKey: key('governance key') })),
+  members: Type.Array(record({ member: memberNumber, name: Type.String({ maxLength: 64 }), active: Type.Boolean(), node: nullable(nodeNumber), governanceKey: key('governance key'), keyRecovery: Type.Optional(described(count, 'the number of its open key recovery, or else of its next one')) })),
   nodes: Type.Array(membershipNode),
   activations: Type.Array(record({ contract: text, version: count, height }), { description: 'contract versions that the members have activated, with the height of their first block' }),
   parameters: Type.Unknown({ description: 'chain parameters in force, as in a genesis file' }),

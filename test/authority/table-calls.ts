@@ -6,6 +6,7 @@
 // The `yield` returns the id of the transaction by which the story went on.
 import { successionBytes } from '../../primitives/calls/charts/charts.ts'
 import { DAY_MS } from '../helpers/worlds/chart-world.ts'
+import { rebuildRequest } from '../helpers/worlds/rebuild-request.ts'
 import { announceRecovery, voteOnReplacement } from '../helpers/worlds/replacement-vote.ts'
 import { trials, coin, claims, drugs, studies } from './calls/add-ons.ts'
 import { reading, charts } from './calls/charts.ts'
@@ -52,6 +53,11 @@ export function* contractCases(world) {
     [1, 2, 3].map((voter) => [voter, approval]),
   )
   yield ['charts.endRecoveryDelay', { proposal }, orElse('RECOVERY_NOT_WAITING')]
+  const rebuild = yield [
+    'membership.proposeRebuild',
+    ({ member }) => rebuildRequest(world, member === 2 ? 3 : 2),
+  ]
+  world.must(world.hospital, 'membership.withdraw', { proposal: rebuild })
   world.remove(4)
   const succession = successionBytes(world.chain, 4, 2)
   yield [

@@ -17,6 +17,7 @@ const VARIABLE_BYTES: Readonly<Record<string, { readonly max: number, readonly w
 const MACHINE_TEXT: ReadonlySet<string> = new Set([
   ...['add.name', 'add.node.addresses[]', 'replace.node.addresses[]', 'rotateNode.addresses[]', 'parameters.policy[].purpose', 'parameters.policy[].roles[]', 'activate.contract', 'deactivate.contract']
     .flatMap((field) => [`membership.propose.change|${field}`, `membership.proposeWithTerms.change|${field}`]),
+  'membership.proposeRebuild.request.replacement.node.addresses[]',
   'membership.announce.record.node', 'membership.announce.record.portal',
   'features.vote.change.settings|drugs.manufacturers[].prefixes[]',
   'features.vote.change.settings|drugs.wholesalers[].prefixes[]', 'features.vote.change.settings|drugs.pharmacies[].prefixes[]',

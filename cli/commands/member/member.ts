@@ -31,6 +31,8 @@ import { removeMember, type RemovalOptions } from './remove-member.ts'
 import { chooseTerms, describeTerms, successorBallotText, termsOptions, type TermsOptions } from './terms.ts'
 import { waitForChange, type WaitOptions } from './wait.ts'
 import { ballotText, type DelayOptions } from './recovery-vote.ts'
+import { registerRebuild } from './rebuild-vote.ts'
+import { fingerprintOfRebuild } from '../../support/rebuild-request.ts'
 import { registerUpgrade } from './member-upgrade.ts'
 import { memberNumber, proposalId } from '../../support/names/references.ts'
 import type { Step } from '../../support/text/steps.ts'
@@ -94,7 +96,7 @@ Examples:
     .addHelpText('after', EXAMPLES)
     .action(propose)
   governanceOption(institutionOptions(lossOption(member.command('vote')).description('vote on a proposal with the governance key').argument('<proposal>', 'proposal id or its prefix', proposalId)))
-    .option('--fingerprint <digits>', 'vote only if the proposal adds a member with this fingerprint', typedFingerprint)
+    .option('--fingerprint <digits>', 'vote only if the proposal adds or rebuilds a member with this fingerprint', typedFingerprint)
     .option('--network <digits>', 'vote only if this is the network that the newcomer sees', typedFingerprint)
     .option('--against', 'vote no')
     .addOption(new Option('--end-delay', 'for a replacement: also end the delay of that member\'s key recovery').conflicts(['against', 'keepDelay', 'textHash']))
@@ -106,6 +108,7 @@ Examples:
   stele member vote 6b1f… --config lake-clinic/custodian.yaml --governance governance.json
   stele member vote 6b1f… --config lake-clinic/custodian.yaml --governance governance.json --against --reason security`)
     .action(vote)
+  registerRebuild(governanceOption(institutionOptions(member.command('rebuild'))), { openGovernanceKey: governanceSigner, voteYes: (desk, signer, proposal, options) => checkAndVote(desk, signer, proposal, { ...options, reason: 'agreed' }) })
   institutionOptions(member.command('withdraw').description('withdraw your own proposal, or cancel a planned change or the addition of a node that does not catch up').argument('<proposal>', 'proposal id or its prefix', proposalId)).addHelpText('after', `
 Examples:
   stele member withdraw 6b1f… --config city-hospital/custodian.yaml`).action(withdraw)
@@ -329,7 +332,9 @@ async function checkAndVote(desk: Institution, signer: ReturnType<typeof createS
   mustBeVotable(found, desk.member)
   const change = fromJson(membershipChange, found.change as never)
   if (network !== undefined) mustMatch(network, networkFingerprint(desk.client.chain.id))
-  if (fingerprint !== undefined) mustMatch(fingerprint, change.kind === 'add' ? shortFingerprint(cardHash(change.value)) : 'no new member')
+  const ofRebuild = fingerprintOfRebuild(found)
+  if (fingerprint !== undefined) mustMatch(fingerprint, change.kind === 'add' ? shortFingerprint(cardHash(change.value)) : ofRebuild ?? 'no new member')
+  else if (ofRebuild !== undefined && against !== true) throw new SteleError({ code: 'USAGE_MEMBERSHIP', message: 'the proposal also gives that member a new operator key. Call the member on a number that you already have, and give the fingerprint that it reads out with --fingerprint', details: {} })
   mustBeGovernanceKey(signer.publicKey, desk.member, membership)
   say(`voting ${against === true ? 'no' : 'yes'} on: ${describeProposal(found, membership)}`)
   let text = textHash ?? null
@@ -338,7 +343,7 @@ async function checkAndVote(desk: Institution, signer: ReturnType<typeof createS
     // Up to 30 days after the proposal: it is the last vote that puts the change in force, and nodes may have gone since.
     const terms = found.terms ?? NO_TERMS
     await requireAcceptable(desk, { change, terms, membership: { ...membership, open: null } }, options)
-    text = await successorBallotText(desk, change, terms, textHash) ?? await ballotText(desk, change, found.ballots, { ...options, textHash })
+    text = await successorBallotText(desk, change, terms, textHash) ?? await ballotText(desk, change, found.ballots, { ...options, textHash, isRebuild: ofRebuild !== undefined })
   }
   await castVote(desk, signer, { proposal, vote: against === true ? 'no' : 'yes', reason, text })
 }

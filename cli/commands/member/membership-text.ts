@@ -9,7 +9,7 @@ import { shortFingerprint } from '../../support/fingerprint.ts'
 import { cardHash } from '../../support/membership-change.ts'
 import { planProgress } from '../../support/membership-progress.ts'
 import type { ChangeReport } from './check-change.ts'
-import { describeTerms } from './terms.ts'
+import { describeRebuild, describeTerms } from './terms.ts'
 import { NO_TERMS } from '../../../institution/core/preflight.ts'
 import { bad, good, table } from '../../support/output.ts'
 import { askedApproval, ENDS_DELAY } from './recovery-vote.ts'
@@ -40,11 +40,12 @@ function formatProposal(found: RpcProposal, membership: RpcMembership): string[]
  * In words, what a proposal changes, so that nobody votes on an id alone; of open ones about parameters, what differs from those in force. New keys that another member brings
  * would hand it a vote or a node that is not its own: that is said.
  */
-export function describeProposal({ change, state, member: proposer, ballots, terms = NO_TERMS }: RpcProposal, membership: RpcMembership): string {
+export function describeProposal(found: RpcProposal, membership: RpcMembership): string {
+  const { change, state, member: proposer, ballots, terms = NO_TERMS } = found
   const known = fromJson(membershipChange, change as never)
   if (known.kind === 'parameters' && state !== 'open') return 'change parameters'
   if (known.kind === 'add') return `${describeChange(known, membership)}, fingerprint ${shortFingerprint(cardHash(known.value))}`
-  const described = `${describeChange(known, membership)}${describeTerms(known, terms, membership)}`
+  const described = `${describeChange(known, membership)}${describeTerms(known, terms, membership)}${describeRebuild(found, known, membership)}`
   if (askedApproval(known, ballots) !== undefined) return `${described}; that member also asks to ${ENDS_DELAY}`
   const owner = known.kind === 'rotateMember' ? known.value.member : known.kind === 'rotateNode' ? membership.nodes.find(({ node }) => node === known.value.node)?.member : proposer
   return `${described}${owner === proposer ? '' : `, PROPOSED BY MEMBER ${proposer}, not by member ${owner ?? 'unknown'} itself: check with that member before you vote yes`}`

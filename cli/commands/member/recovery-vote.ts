@@ -29,23 +29,33 @@ export function askedApproval(change: MembershipChange, ballots: Ballots): strin
     : undefined
 }
 
-/** The text of a yes ballot. A vote cannot be repeated, so a voter who is asked must choose. */
+/** A vote cannot be repeated, so a voter who is asked for an approval must choose. */
+export function requireDelayChoice(asked: string | undefined, options: DelayOptions): void {
+  if (asked === undefined || options.endDelay || options.keepDelay) return
+  throw usage(
+    `the member also asks to ${ENDS_DELAY}. Confirm the proposal's id with it by telephone, and vote with --end-delay; or vote with --keep-delay`,
+  )
+}
+
+/** The text of a yes ballot. `isRebuild`: the member can announce its recovery only after the vote. */
 export async function ballotText(
   { client, member: voter }: Pick<Institution, 'client' | 'member'>,
   change: MembershipChange,
   ballots: Ballots,
-  { endDelay, keepDelay, textHash }: DelayOptions,
+  options: DelayOptions & { readonly isRebuild?: boolean },
 ): Promise<Uint8Array | null> {
+  const { endDelay, textHash, isRebuild } = options
   if (textHash !== undefined && isRecoveryApproval(textHash))
     throw usage('this --text-hash is no explanation: it would approve a key recovery')
   const asked = askedApproval(change, ballots)
-  if (asked !== undefined && !endDelay && !keepDelay)
-    throw usage(
-      `the member also asks to ${ENDS_DELAY}. Confirm the proposal's id with it by telephone, and vote with --end-delay; or vote with --keep-delay`,
-    )
+  requireDelayChoice(asked, options)
   if (!endDelay) return textHash ?? null
   if (change.kind !== 'replace') throw usage('--end-delay is only for the replacement of a node')
   const { member } = change.value
+  if (isRebuild && asked !== undefined) {
+    say(`this vote also lets member ${member} ${ENDS_DELAY}`)
+    return fromHex(asked)
+  }
   const recovery = await newestRecovery(client, member)
   if (!isOpen(recovery, client.nowMs())) {
     say(`member ${member} has no open key recovery, so this vote ends no delay`)

@@ -7,7 +7,7 @@ import type { ChangeTerms } from '../../../primitives/calls/planned-change.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { PLANS_PROTOCOL, runsProtocol } from '../../../primitives/protocol.ts'
 import { poll } from '../../../primitives/async/retry.ts'
-import type { RpcMembership } from '../../../primitives/rpc-types.ts'
+import type { RpcMembership, RpcProposal } from '../../../primitives/rpc-types.ts'
 import { memberText } from '../../support/membership-progress.ts'
 import { say } from '../../support/output.ts'
 import { memberNumber } from '../../support/names/references.ts'
@@ -107,6 +107,21 @@ export function describeTerms(
     : '; immediate: the old node is cut off before the key shares are dealt again'
   if (successor === null) return when
   return `${when}; ${memberText(membership, successor)} succeeds it, and gets the keys of all its charts`
+}
+
+/** The words that set a rebuild apart from another replacement. The fingerprint is not among them, because a voter must hear it. */
+export function describeRebuild(
+  { operator, state }: RpcProposal,
+  change: MembershipChange,
+  { nodes }: RpcMembership,
+): string {
+  if (operator === undefined || change.kind !== 'replace') return ''
+  const isRunning = nodes.some(({ node, connected }) => node === change.value.old && connected)
+  const alarm =
+    state === 'open' && isRunning
+      ? '; ITS OLD NODE STILL ANSWERS, so the request may come from a thief of its offline folder'
+      : ''
+  return `; a rebuild without a backup, which also replaces its operator key${alarm}`
 }
 
 /** The key that the successor's yes ballot must hold. Undefined for any other voter. */

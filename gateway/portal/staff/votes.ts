@@ -49,6 +49,8 @@ const ballotParams = Type.Object(
 )
 
 const PROPOSAL_MS = 7 * DAY_MS
+const REBUILD_NOTE =
+  "this also replaces that member's operator key, so a yes vote needs the fingerprint from a telephone call, and the command `stele member rebuild`"
 
 const noParams = Type.Object({}, CLOSED)
 const reviewParams = Type.Object({ proposal: hex32 }, CLOSED)
@@ -139,7 +141,7 @@ async function reviewProposal(institution: Institution, id: string): Promise<Pro
   const text = await yesBallotText(institution, target)
   return {
     losses: lossTexts(losses),
-    warnings: [...risks, ...notes],
+    warnings: [...(target.operator ? [REBUILD_NOTE] : []), ...risks, ...notes],
     ballotText: text && toHex(text),
   }
 }
@@ -217,6 +219,7 @@ async function requireSafeChange(
   proposal: RpcProposal,
   membership: RpcMembership,
 ): Promise<void> {
+  if (proposal.operator !== undefined) throw voteRefused(REBUILD_NOTE)
   const change = decodeChange(proposal)
   if (change.kind === 'activate') {
     // Only the node's software knows whether such a version can run without its protocol.

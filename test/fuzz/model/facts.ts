@@ -93,6 +93,12 @@ const propose = (facts, { id, args }) => facts.proposals.set(id, args)
 const GOVERNANCE_EFFECTS = {
   'membership.propose': propose,
   'membership.proposeWithTerms': propose,
+  'membership.proposeRebuild'(facts, { id, member, args: { request } }) {
+    const { replacement: value, operator, text } = request
+    demand(value.member !== member, 'authority', () => 'a member sent its own rebuild')
+    const ballots = [{ member: value.member, vote: 'yes', text }]
+    facts.proposals.set(id, { change: { kind: 'replace', value }, operator, ballots })
+  },
   'policy.propose': propose,
   'charts.endRecoveryDelay'(facts, { member, args }) {
     const recovery = facts.recoveries.get(member)
@@ -121,6 +127,9 @@ const GOVERNANCE_EFFECTS = {
     const { change } = facts.proposals.get(decided.proposal)
     const height = change.kind === 'activate' ? change.value.height : facts.height + 1n
     facts.changes.push({ ...change, height })
+    if (proposal.operator === undefined) return
+    const value = { member: change.value.member, ...proposal.operator }
+    facts.changes.push({ kind: 'rotateMember', value, height })
   },
   'policy.vote'(facts, { events: { decided } }) {
     if (decided?.state === 'passed') facts.policy = facts.proposals.get(decided.proposal).policy

@@ -3,8 +3,10 @@ import { readGovernance, readNode } from '../../../contracts/index.ts'
 import { recoveries } from '../../../contracts/charts/tables.ts'
 import { features } from '../../../contracts/features/tables.ts'
 import { versionInForce } from '../../../contracts/policy/in-force.ts'
+import { keyRecoveryBytes } from '../../../primitives/calls/charts/charts.ts'
 import { changeId, yesBallot } from '../../../primitives/calls/features.ts'
 import { ballotBytes } from '../../../primitives/calls/index.ts'
+import { rebuildBytes } from '../../../primitives/calls/rebuild.ts'
 import { recoveryApproval } from '../../../primitives/calls/recovery-approval.ts'
 import {
   DEFAULT_PARAMETERS,
@@ -16,6 +18,7 @@ import { NEWEST_PROTOCOL, PROTOCOL_CONTRACT } from '../../../primitives/protocol
 import { SETTINGS } from '../../helpers/worlds/coin-world.ts'
 import { DEALT } from '../../helpers/worlds/credential-world.ts'
 import { sampleSettings } from '../../helpers/worlds/drug-world.ts'
+import { demand } from '../finding.ts'
 import { POLICIES } from '../model/reading.ts'
 import { DAY, keyOf } from '../scene.ts'
 import { custody } from './charts.ts'
@@ -142,7 +145,50 @@ export const membership = {
   'the members decide a change': (s, d) => decide(s, institution(s, d), changeOf(s, d)),
 }
 
+/** Now and then, the request is signed by its sender, or altered after it was signed. */
+function rebuild(s, d, lost, text) {
+  const by = institution(s, d)
+  const operator = {
+    operatorKey: keyOf(`operator of step ${s.step}`).publicKey,
+    operatorSealKey: d.bytes(),
+  }
+  const request = { replacement: changeOf(s, d, lost).value, operator, text, until: s.now + DAY }
+  const signer = s.governanceKey(d.chance(0.9) ? lost.member : by.member)
+  const signature = signer.sign(rebuildBytes(s.chain, request))
+  const isAltered = d.chance(0.1)
+  if (isAltered) operator.operatorKey = keyOf(`sender of step ${s.step}`).publicKey
+  const isForged = isAltered || signer !== s.governanceKey(lost.member)
+  return {
+    call: 'membership.proposeRebuild',
+    by,
+    args: { request, signature },
+    isExact: true,
+    done({ id }) {
+      demand(!isForged, 'authority', () => 'a rebuild was proposed without its governance key')
+      s.add('proposal', { id, by, change: { kind: 'replace', value: request.replacement } })
+    },
+  }
+}
+
 export const restoring = {
+  'membership.proposeRebuild': often(0.3, (s, d) => rebuild(s, d, institution(s, d), null)),
+  'the members vote on a rebuild'(s, d) {
+    const lost = d.pick(voters(s))
+    const oldKey = s.row(lost).signKeys[0].key
+    const number = (s.reader.get(recoveries, lost.member)?.number ?? 0) + 1
+    const key = d.bytes()
+    const text = recoveryApproval(s.chain, lost.member, number, key)
+    const { id, code } = s.send(rebuild(s, d, lost, d.chance(0.8) ? text : null))
+    for (const by of code === 'OK' ? voters(s) : []) {
+      const args = ballot(s, by, id, d.chance(0.9) ? 'yes' : 'no', d.chance(0.9) ? text : null)
+      s.send({ call: 'membership.vote', by, args })
+    }
+    s.send({ call: 'membership.announce', by: lost, args: { record: null }, signKey: oldKey })
+    const statement = keyRecoveryBytes(s.chain, lost.member, number, key)
+    const signature = s.governanceKey(lost.member).sign(statement)
+    s.send({ call: 'charts.startRecovery', by: lost, args: { number, key, signature } })
+    s.send({ call: 'charts.endRecoveryDelay', by: lost, args: { proposal: id } })
+  },
   'charts.startRecovery': custody['charts.startRecovery'],
   'charts.endRecovery': custody['charts.endRecovery'],
   'the members vote on a restore'(s, d) {
