@@ -97,7 +97,7 @@ function fromSystem(error: unknown): unknown {
 function exitCodeOf(error: unknown): number {
   const code = error instanceof SteleError ? error.code : ''
   if (code.startsWith('USAGE_') || code === 'SEARCH_TERM_INVALID' || code === 'SEARCH_CURSOR_INVALID') return EXIT.usage
-  if (code === 'NO_LEADER' || code === 'CLIENT_UNREACHABLE' || code === 'CLIENT_TIMED_OUT' || code === 'CLIENT_SEARCH_UNANSWERED') return EXIT.notReady
+  if (code === 'NO_LEADER' || code === 'CLIENT_UNREACHABLE' || code === 'CLIENT_TIMED_OUT' || code === 'CLIENT_NETWORK_DOWN' || code === 'CLIENT_SEARCH_UNANSWERED') return EXIT.notReady
   if (code.startsWith('PROOF_') || code.startsWith('CERTIFICATE_') || code === 'VERIFY_DAMAGED' || code === 'BACKUP_DAMAGED' || code === 'BACKUP_INCOMPLETE' || code === 'DEVICE_PROOF_INVALID') return EXIT.verificationFailed
   return EXIT.failure
 }

@@ -5,6 +5,7 @@ import type { Account } from './account.ts'
 import type { Chain } from './chain.ts'
 import { clientError } from './errors.ts'
 import { platformNow, webRandom, type NowMs } from './platform.ts'
+import { requestUnlessDown } from './transports/outage.ts'
 import type { RequestOptions, Transport } from './transports/transport.ts'
 
 export interface ClientOptions {
@@ -54,10 +55,10 @@ export function createClient({ transport, chain, account, random = webRandom, no
   const client: Client = {
     transport, chain, account, random, nowMs, signer,
     // The node checked its answer against the schema that these types are compared with; what matters for trust is verified where it is used.
-    call: (method, params, options) => transport.request(method, params, options) as Promise<RpcResult<typeof method>>,
+    call: (method, params, options) => requestUnlessDown(transport, { method, params: params as object }, options) as Promise<RpcResult<typeof method>>,
     callSigned: async (method, params, { account: own, ...options } = {}) => {
       const as = signer(own)
-      return (await transport.request(method, () => ({ ...params, auth: sign(method, params, as) }), options)) as RpcResult<typeof method>
+      return (await requestUnlessDown(transport, { method, params: params as object, source: () => ({ ...params, auth: sign(method, params, as) }) }, options)) as RpcResult<typeof method>
     },
     signedHeaders: (method, params, own) => ({ 'stele-auth': sign(method, params, signer(own)) }),
     extend: (actions) => ({ ...client, ...actions(client) }),

@@ -4,6 +4,7 @@ import { errorCode, SteleError, type SteleErrorInit } from '../primitives/error.
 export const CLIENT_ERRORS = {
   CLIENT_UNREACHABLE: 'no node could be reached, or the connection was lost; check the URL and that the node is running, then send the same request again',
   CLIENT_TIMED_OUT: 'the request timed out, so its outcome is unknown; check the status of the same id, or send the same bytes again',
+  CLIENT_NETWORK_DOWN: 'the network is down: too few nodes are connected, or your node is cut off from them; follow the downtime procedure, and try again later. The outcome of a change is unknown: it may still take effect, and details.id names its transaction if there is one',
   CLIENT_RESPONSE_INVALID: 'the response is not from a Stele node of a version that this client understands; check the URL and the versions',
   CLIENT_REFUSED: 'the node rejected the request without a Stele error code; the details give the JSON-RPC error number',
   CLIENT_CHAIN_MISMATCH: 'the node is on a different chain than the client; check the URL and the genesis file',
@@ -98,13 +99,13 @@ export function toBaseError(error: unknown, metaMessages: readonly string[] = []
 }
 
 /**
- * Rejects with what `work` rejects with; where a node was lost or did not answer, with the id of the transaction besides: its outcome is unknown then, and only by its id can anybody ask for it.
+ * Rejects with what `work` rejects with; where a node was lost or did not answer, or the network is down, with the id of the transaction besides: its outcome is unknown then, and only by its id can anybody ask for it.
  */
 export async function namingTransaction<T>(id: string, work: () => Promise<T>): Promise<T> {
   try {
     return await work()
   } catch (error) {
-    if (!(error instanceof BaseError) || error.details['id'] !== undefined || (error.code !== 'CLIENT_UNREACHABLE' && error.code !== 'CLIENT_TIMED_OUT')) throw error
+    if (!(error instanceof BaseError) || error.details['id'] !== undefined || !['CLIENT_UNREACHABLE', 'CLIENT_TIMED_OUT', 'CLIENT_NETWORK_DOWN'].includes(error.code)) throw error
     throw new BaseError({ code: error.code, message: error.shortMessage, retryable: error.retryable, details: { ...error.details, id }, metaMessages: [...error.metaMessages, `Transaction: ${id} (its outcome is unknown: ask for its status at any node)`], cause: error.cause })
   }
 }

@@ -29,7 +29,11 @@ async function loadProgram() {
   if (compiled !== undefined) modules.enableCompileCache(`${compiled}/${name}`)
   return importProgram(url)
 }
-loadProgram().then(async ({ runCli }) => { process.exitCode = await runCli(process.argv) }).catch((error) => {
+loadProgram().then(async ({ runCli }) => {
+  process.exitCode = await runCli(process.argv)
+  // Code 3 says that the network is not ready. Requests to frozen nodes may then still be open, and would delay the exit.
+  if (process.exitCode === 3) process.stdout.write('', () => setTimeout(() => process.exit(), 100).unref())
+}).catch((error) => {
   process.stderr.write(`stele: ${error.message}\n`)
   process.exit(1)
 })

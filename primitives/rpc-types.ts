@@ -686,6 +686,13 @@ export interface RpcNodeInfo {
   readonly asOf: AsOf
   /** the names of the checks of /readyz that fail */
   readonly unready?: readonly string[]
+  /** set while the network is down, or this node is cut off from it */
+  readonly outage?: {
+    /** the first thing for which too few voters work */
+    readonly lacks: 'commits' | 'finality' | 'shares'
+    /** ms since the epoch, UTC */
+    readonly sinceMs: number
+  }
 }
 
 export type NodeRole = 'leader' | 'follower' | 'candidate' | 'learner'

@@ -1,6 +1,6 @@
 import { InvalidArgumentError } from 'commander'
 import type { Command } from 'commander'
-import type { RequestOptions } from '../../client/transports/transport.ts'
+import type { RequestOptions, Transport } from '../../client/transports/transport.ts'
 import { nodeTransports } from '../../institution/core/node-transports.ts'
 import type { RpcMethod, RpcParams, RpcResult } from '../../primitives/rpc-types.ts'
 import { contextOptions, RPC_VARIABLE } from './contexts/context-options.ts'
@@ -23,8 +23,8 @@ export interface NodeConnection {
 }
 
 /** A node over HTTP. A command answers soon, so a node that is down is told after about a second, not after an election's time. `foreign`: the certificates for another member's node, which gets no token. */
-export function connect(rpc: string | undefined, foreign?: Parameters<typeof nodeTransports>[1]): NodeConnection {
+export function connect(rpc: string | undefined, foreign?: Parameters<typeof nodeTransports>[1]): NodeConnection & { readonly transport: Transport } {
   const url = rpc ?? process.env[RPC_VARIABLE] ?? DEFAULT_RPC
   const transport = nodeTransports([url], foreign && { ...foreign, statusTokenFile: null }, { retry: { retries: 3, firstDelayMs: 100, delayMsMax: 500 } })[0]!
-  return { url, call: (method, params, options) => transport.request(method, params, options) as Promise<RpcResult<typeof method>> }
+  return { url, transport, call: (method, params, options) => transport.request(method, params, options) as Promise<RpcResult<typeof method>> }
 }

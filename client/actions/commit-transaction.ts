@@ -2,6 +2,7 @@
 import { toHex } from '../../primitives/bytes.ts'
 import type { Transaction } from '../../primitives/transaction.ts'
 import type { Client } from '../create-client.ts'
+import { namingTransaction } from '../errors.ts'
 import { waitForReceipt } from './wait-for-receipt.ts'
 
 export const COMMIT_WAIT_MS = 10_000
@@ -13,10 +14,12 @@ export async function commitTransaction(
   signal?: AbortSignal,
 ): Promise<number> {
   const abort = signal === undefined ? {} : { signal }
-  const { status, height } = await client.call(
-    'tx_send',
-    { transaction: toHex(transaction.bytes), wait: 'committed', timeoutMs: COMMIT_WAIT_MS },
-    { timeoutMs: 2 * COMMIT_WAIT_MS, ...abort },
+  const { status, height } = await namingTransaction(toHex(transaction.id), () =>
+    client.call(
+      'tx_send',
+      { transaction: toHex(transaction.bytes), wait: 'committed', timeoutMs: COMMIT_WAIT_MS },
+      { timeoutMs: 2 * COMMIT_WAIT_MS, ...abort },
+    ),
   )
   if ((status === 'committed' || status === 'final') && height !== null) return height
   const waiting = { until: 'committed', resend: transaction, ...abort } as const

@@ -16,6 +16,7 @@ import { beginningWith } from '../node-order.ts'
 import { institutionChartOf as directoryOf, readInstitutionRecord as readDirectoryRecord } from '../packs/institution-record.ts'
 import { entryContent } from '../packs/open-entries.ts'
 import { sleep } from '../platform.ts'
+import { unlessDown } from '../transports/outage.ts'
 import { getStateProofs } from './get-state-proofs.ts'
 import { openedOf, requestAccess, type AccessDecision, type AccessInput } from './request-access.ts'
 import { openChartPage } from './request-chart.ts'
@@ -58,7 +59,7 @@ async function openPermitted(client: Client, access: AccessDecision, options: Re
   for (const section of decision.sections) {
     const stored = onLedger.get(section)!
     const hashes = await fetchChunkHashes(client, stored, signed)
-    const opened = await waitForKey(client, access, section, (key) => openSection({ record: decision.record, version: decision.version, section }, stored, key, hashes), options)
+    const opened = await unlessDown(client.transport, 'shares', options, (watched) => waitForKey(client, access, section, (key) => openSection({ record: decision.record, version: decision.version, section }, stored, key, hashes), watched))
     const plaintext = await collectBytes(opened.decrypt(fetchChunks(client, stored, opened, signed)), plaintextBytesMax)
     sections.push({ section, plaintext })
   }

@@ -11,6 +11,7 @@ import { bytesOf } from '../hex.ts'
 import { beginningWith } from '../node-order.ts'
 import { sleep } from '../platform.ts'
 import { decodeEvents, type DecodedEvent } from '../transaction.ts'
+import { unlessDown } from '../transports/outage.ts'
 import type { RequestOptions } from '../transports/transport.ts'
 import { provenReceipt } from './follow-members.ts'
 import { sendEverywhere, sendTransaction, type SendOptions } from './send-transaction.ts'
@@ -41,10 +42,11 @@ export interface ConfirmedReceipt {
  * Waits until a transaction is committed or final (the default) and returns its receipt; a final one is verified offline before it is returned.
  * Long polls `tx_wait`, on whichever node answers, so it survives the loss of a node or a leader; and on the next one when a node has nothing new to tell for a while, since it may be holding the transaction back,
  * refuses, or gives no proof that holds.
- * Throws `CLIENT_TX_FAILED` (details.result), `CLIENT_TX_EXPIRED`, `CLIENT_TIMED_OUT`, `CLIENT_UNREACHABLE` (both with details.id: the outcome is unknown), PROOF_* or CERTIFICATE_*.
+ * Throws `CLIENT_TX_FAILED` (details.result), `CLIENT_TX_EXPIRED`, `CLIENT_TIMED_OUT`, `CLIENT_UNREACHABLE`, `CLIENT_NETWORK_DOWN` (these three with details.id: the outcome is unknown), PROOF_* or CERTIFICATE_*.
  */
 export function waitForReceipt(client: Client, id: Uint8Array, options?: WaitOptions): Promise<ConfirmedReceipt> {
-  return namingTransaction(toHex(id), () => awaitReceipt(client, id, options))
+  const needed = options?.until === 'committed' ? 'commits' : 'finality'
+  return namingTransaction(toHex(id), () => unlessDown(client.transport, needed, options ?? {}, (watched) => awaitReceipt(client, id, watched)))
 }
 
 async function awaitReceipt(client: Client, id: Uint8Array, { until = 'final', waitMs = WAIT_DEFAULTS.waitMs, resend, ...options }: WaitOptions = {}): Promise<ConfirmedReceipt> {

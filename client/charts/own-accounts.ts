@@ -6,6 +6,7 @@ import type { Account } from '../account.ts'
 import { checkAccount } from '../actions/check-account.ts'
 import type { Client } from '../create-client.ts'
 import { clientError, isRetryable } from '../errors.ts'
+import { isOutage } from '../transports/outage.ts'
 import type { Wallet } from '../wallet.ts'
 import { provenAccount } from './sources.ts'
 
@@ -29,7 +30,7 @@ export async function attempt<T>(
   { signal, attempts = 3 }: Retrying,
 ): Promise<T | SteleError> {
   const when = (error: unknown): boolean =>
-    isRetryable(error) || errorCode(error) === 'CLIENT_TX_EXPIRED'
+    (isRetryable(error) && !isOutage(error)) || errorCode(error) === 'CLIENT_TX_EXPIRED'
   try {
     return await retry(step, { when, attempts, pauseMs: (n) => n * RETRY_MS, signal })
   } catch (error) {

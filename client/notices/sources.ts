@@ -10,6 +10,7 @@ import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
 import { invalidCall } from '../invalid.ts'
 import { LIST_ITEMS_MAX } from '../pages.ts'
+import { isOutage } from '../transports/outage.ts'
 import type { Wallet } from '../wallet.ts'
 import { noticeOf } from './notice.ts'
 import type { Notice } from './notice.ts'
@@ -76,7 +77,7 @@ export async function allOf(
 ): Promise<{ readonly notices: Notice[]; readonly stale: boolean }> {
   let page = await pageOf(source, { sinceMs, consistency: 'linearizable' }, signal).catch(
     (error: unknown) => {
-      if (errorCode(error) !== 'NO_LEADER') throw error
+      if (errorCode(error) !== 'NO_LEADER' && !isOutage(error)) throw error
       return pageOf(source, { sinceMs }, signal)
     },
   )

@@ -17,6 +17,7 @@ import type { WaitOptions } from '../actions/wait-for-receipt.ts'
 import { signedOf } from '../charts/sources.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
+import { isOutage } from '../transports/outage.ts'
 import { invalidCall } from '../invalid.ts'
 import { explainMissingVote, resultOf } from '../failed-call.ts'
 import { nextVolume, type OnAccounts } from './next-volume.ts'
@@ -43,6 +44,7 @@ async function firstVolume(
     return { volume: volume === null ? NO_VOLUME : volume }
   } catch (failure) {
     if (signed.signal?.aborted === true || !(failure instanceof SteleError)) throw failure
+    if (isOutage(failure)) throw failure
     return { failure }
   }
 }

@@ -17,6 +17,7 @@ import { clientError, isRetryable } from '../errors.ts'
 import { bytesOf } from '../hex.ts'
 import { beginningWith } from '../node-order.ts'
 import { sleep } from '../platform.ts'
+import { unlessDown } from '../transports/outage.ts'
 
 /** A reader that can do without some packs waits less for them than for an answer at all. */
 const OPEN_DEFAULTS = { waitMs: 10_000, gapWaitMs: 3_000, pauseMs: 250 } as const
@@ -93,8 +94,15 @@ export class Gaps {
   /**
    * Fills a collection as far as it can. A node may be faulty, so each gets a turn. The rounds go on
    * until the time is up, or until another cannot help. The packs that still lack are then noted.
+   * Throws `CLIENT_NETWORK_DOWN` if too few nodes work to give shares.
    */
-  async fill(collection: Collection): Promise<void> {
+  fill(collection: Collection): Promise<void> {
+    return unlessDown(this.#client.transport, 'shares', this.#signed, (signed) =>
+      this.#fill(collection, signed),
+    )
+  }
+
+  async #fill(collection: Collection, signed: SignedOptions): Promise<void> {
     const client = this.#client
     const nodes = client.transport.nodes()
     const startMs = client.nowMs()
@@ -108,9 +116,9 @@ export class Gaps {
       for (let turn = 0; turn < nodes.length; turn++) {
         try {
           const node = turn === 0 ? client : beginningWith(client, nodes, turn)
-          return await collection.collect(node, this.#signed)
+          return await collection.collect(node, signed)
         } catch (error) {
-          if (this.#signed.signal?.aborted === true || !(error instanceof SteleError)) throw error
+          if (signed.signal?.aborted === true || !(error instanceof SteleError)) throw error
           errors.push(error)
           // A frozen holder delays every node's answer. So once the time is up, a reader that can
           // do without some packs stops after the second node.
@@ -123,7 +131,7 @@ export class Gaps {
       const isLossAccepted =
         isPackFault(error) && (await this.#areLossesAccepted(collection.lacking))
       if (isLossAccepted) return this.add(collection.lacking, error)
-      await sleep(OPEN_DEFAULTS.pauseMs, this.#signed.signal)
+      await sleep(OPEN_DEFAULTS.pauseMs, signed.signal)
     }
   }
 

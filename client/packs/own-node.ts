@@ -3,6 +3,7 @@ import { errorCode } from '../../primitives/error.ts'
 import { withTransport } from '../create-client.ts'
 import type { Client } from '../create-client.ts'
 import { isRetryable } from '../errors.ts'
+import { findOutage, isOutage } from '../transports/outage.ts'
 import { unlessSilent } from '../transports/silence.ts'
 
 /**
@@ -20,6 +21,8 @@ export async function atOwnNode<T>(client: Client, ask: (node: Client) => Promis
       return await unlessSilent(client.transport, transport, asked)
     } catch (error) {
       if (!isRetryable(error) && errorCode(error) !== 'RPC_FORBIDDEN') throw error
+      // One node's word is not enough, since it may be another member's node that is cut off.
+      if (isOutage(error) && (await findOutage(client.transport))) throw error
       if (candidates.length === 0) failure = error
       if (isRetryable(error)) candidates.push(asked)
     }

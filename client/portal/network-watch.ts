@@ -1,13 +1,18 @@
 /** Tells a network that is down from one that holds an election. The portal and the gateway use it. */
 import { errorCode } from '../../primitives/error.ts'
+import { stops } from '../../primitives/outage.ts'
 import type { RpcResult } from '../../primitives/rpc-types.ts'
-import { SILENCE_MS } from '../transports/silence.ts'
+import { findOutage } from '../transports/outage.ts'
+import { SILENCE_MS, succeeds } from '../transports/silence.ts'
 import type { Transport } from '../transports/transport.ts'
 
 /** Longer than a restart, or several elections in a row. */
 export const OUTAGE_MS = 10_000
 /** Without a quorum no election can succeed, but a dropped connection may come back. */
 const NO_QUORUM_MS = 1_000
+
+/** Stands among the failed checks for the node's own report of an outage. */
+const OUTAGE = 'outage'
 
 /** The open request to each node. */
 const pending = new WeakMap<
@@ -30,7 +35,9 @@ export function failedChecks(node: Transport, signal: AbortSignal): Promise<read
 async function askForChecks(node: Transport, signal: AbortSignal): Promise<readonly string[]> {
   try {
     const info = await node.request('node_info', {}, { retries: 0, timeoutMs: SILENCE_MS, signal })
-    const { unready, leader } = info as RpcResult<'node_info'>
+    const { unready, leader, outage } = info as RpcResult<'node_info'>
+    // Without key shares alone, people can still sign in and change their consents.
+    if (outage && stops(outage, 'finality')) return [...(unready ?? []), OUTAGE]
     if (Array.isArray(unready)) return unready
     return leader === null ? ['leader'] : []
   } catch (error) {
@@ -40,7 +47,7 @@ async function askForChecks(node: Transport, signal: AbortSignal): Promise<reado
 }
 
 const lacksQuorum = (failed: readonly string[]): boolean =>
-  failed.includes('quorum-writes') || failed.includes('quorum-finality')
+  ['quorum-writes', 'quorum-finality', OUTAGE].some((check) => failed.includes(check))
 export const isCutOff = (failed: readonly string[]): boolean =>
   lacksQuorum(failed) || failed.includes('leader')
 
@@ -63,12 +70,14 @@ export function watchNetwork(
       if (isCutOff(failed)) throw new Error('cut off')
     }
     const [first, ...others] = transport.nodes()
-    sinceMs = await ask(first!)
-      .catch(() => Promise.any(others.map(ask)))
-      .then(
-        () => undefined,
-        () => sinceMs ?? startMs,
-      )
+    const isFirstUp = await succeeds(ask(first!))
+    // A node that reports an outage has waited for long enough, and so no frozen node is awaited.
+    if (!isFirstUp) {
+      const outage = await findOutage(transport)
+      if (outage && stops(outage, 'finality')) return 'down'
+    }
+    const isUp = isFirstUp || (await succeeds(Promise.any(others.map(ask))))
+    sinceMs = isUp ? undefined : (sinceMs ?? startMs)
     if (sinceMs === undefined) return 'up'
     const isCertain = reports.length > 0 && reports.every(lacksQuorum)
     // By the end of a round that waited for a frozen node, the others' reports are old.

@@ -2,6 +2,8 @@ import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { Random } from '../../primitives/ports.ts'
 import { clientError } from '../errors.ts'
 import { sleep } from '../platform.ts'
+import { isOutage, pauseForLeader, requireNetwork } from './outage.ts'
+import type { Transport } from './transport.ts'
 
 /** How often and how patiently a request is sent again. Times in ms. */
 export interface RetryPolicy {
@@ -17,18 +19,20 @@ export const DEFAULT_RETRY: RetryPolicy = { retries: 8, firstDelayMs: 100, delay
 /**
  * Runs `attempt` until it succeeds, fails for good, or the retries are used up. Only errors marked retryable lead to another attempt, after the time the node
  * asked for or an exponential delay with full jitter (so that clients of a restarted node do not come back all at once).
- * An abort ends the waiting too, with the signal's reason.
+ * An abort ends the waiting too, with the signal's reason. So does an outage of `transport`'s nodes, with `CLIENT_NETWORK_DOWN`, since no leader will be elected then.
  */
-export async function withRetries<T>(policy: RetryPolicy, random: Pick<Random, 'jitter'>, signal: AbortSignal | undefined, attempt: () => Promise<T>): Promise<T> {
+export async function withRetries<T>(policy: RetryPolicy, random: Pick<Random, 'jitter'>, signal: AbortSignal | undefined, attempt: () => Promise<T>, transport?: Transport): Promise<T> {
+  const startMs = performance.now()
   for (let made = 0; ; made++) {
     try {
       return await attempt()
     } catch (error) {
-      if (made >= policy.retries || !(error instanceof SteleError) || !error.retryable) throw error
+      if (made >= policy.retries || !(error instanceof SteleError) || !error.retryable || isOutage(error)) throw error
+      if (transport && error.code === 'NO_QUORUM') await requireNetwork(transport, 'finality')
       const asked = error.details['retryAfterMs']
       const ceiling = Math.min(policy.delayMsMax, policy.firstDelayMs * 2 ** made)
       const delay = typeof asked === 'number' ? Math.min(asked, policy.delayMsMax) : 1 + random.jitter(ceiling)
-      await sleep(delay, signal)
+      await (transport && error.code === 'NO_LEADER' ? pauseForLeader(transport, { startMs, delayMs: delay }, signal) : sleep(delay, signal))
     }
   }
 }

@@ -1,8 +1,9 @@
-import type { SteleError } from '../../primitives/error.ts'
+import { errorCode, type SteleError } from '../../primitives/error.ts'
 import type { Random } from '../../primitives/ports.ts'
 import { clientError, isRetryable } from '../errors.ts'
 import { webRandom } from '../platform.ts'
 import { DEFAULT_RETRY, withRetries, type RetryPolicy } from './attempts.ts'
+import { requireNetwork } from './outage.ts'
 import { isReady, watchStaleness } from './readiness.ts'
 import { renewed } from './renewal.ts'
 import { ping, SILENCE_MS, unlessSilent } from './silence.ts'
@@ -60,7 +61,7 @@ class FallbackTransport implements Transport {
   #rounds<T>({ signal, retries, timeoutMs = Infinity }: RequestOptions, ask: (transport: Transport) => Promise<T>): Promise<T> {
     const policy = retries === undefined ? this.#retry : { ...this.#retry, retries }
     this.#checkFirst()
-    return withRetries(policy, this.#random, signal, () => this.#round(ask, signal, timeoutMs > SILENCE_MS))
+    return withRetries(policy, this.#random, signal, () => this.#round(ask, signal, timeoutMs > SILENCE_MS), this)
   }
 
   /** In the background, so that no request waits for a node that is still down. */
@@ -72,7 +73,7 @@ class FallbackTransport implements Transport {
     }).catch(() => undefined) // It is not back yet.
   }
 
-  /** Each node gets one attempt. The last failure is thrown, unless a certificate was at fault. */
+  /** Each node gets one attempt. The last failure is thrown, unless a certificate was at fault, or a node had no leader. */
   async #round<T>(ask: (transport: Transport) => Promise<T>, signal: AbortSignal | undefined, isWatched: boolean, transports = this.#inOrder()): Promise<T> {
     let failure: SteleError | undefined
     // A node that only seemed silent, as behind a slow link, may still answer first.
@@ -89,7 +90,9 @@ class FallbackTransport implements Transport {
         })
       } catch (error) {
         if (signal?.aborted === true || !isRetryable(error)) throw error
-        if (!failure?.details['certificate']) failure = error as SteleError
+        // This node has found an outage, so the others are asked about that before each is waited for in turn.
+        if (errorCode(error) === 'NO_QUORUM') await requireNetwork(this, 'finality')
+        if (!failure?.details['certificate'] && failure?.code !== 'NO_LEADER') failure = error as SteleError
       }
     }
     throw failure

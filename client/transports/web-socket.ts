@@ -55,7 +55,7 @@ class WebSocketTransport implements Transport {
     return withRetries(policy, random, signal, () => this.#bounded(method, timeoutMs, signal, async (inner) => {
       const connection = this.#open()
       return connection.call(method, typeof params === 'function' ? params() : params, inner)
-    }))
+    }), this)
   }
 
   bytes(request: BytesRequest, options?: RequestOptions): Promise<Uint8Array> { return this.#http.bytes(request, options) }

@@ -104,6 +104,8 @@ export const TASKS: readonly Task[] = [
     files: /^primitives\/(error|bytes)|^client\/(errors|failed-call)/,
     everyday: {
       SteleError: "The class of Stele's errors. Match on its [`code`](../../errors.md).",
+      isOutage: 'Says whether a call failed because the network is down.',
+      findOutage: 'Asks the nodes whether the network is down, and since when.',
       isRetryable: 'Says whether a failed call may succeed if it is repeated.',
       toHex: 'Writes an id in the form that commands and the FHIR API use.',
       fromHex: 'Reads such an id into the bytes that the SDK takes.',

@@ -15,6 +15,7 @@ export const PROBE_MS = 3_000
 
 const PROBLEMS: Readonly<Record<string, string>> = {
   CLIENT_UNREACHABLE: 'no node responds; start it, or correct `rpc`',
+  CLIENT_NETWORK_DOWN: 'too few nodes are connected; see `stele doctor`',
   CLIENT_TIMED_OUT: 'the node did not confirm a read in time; see its /readyz',
   NO_LEADER: 'the node has no leader, or has stalled; see its /readyz',
   RPC_UNAUTHENTICATED:

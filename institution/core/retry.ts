@@ -5,6 +5,7 @@ import { awaitsSuccession } from '../../custodian-api/succession.ts'
 import { COMMIT_WAIT_MS } from '../../client/actions/commit-transaction.ts'
 import type { Client } from '../../client/create-client.ts'
 import { isRetryable } from '../../client/errors.ts'
+import { isOutage } from '../../client/transports/outage.ts'
 import { isDiskFull } from '../../host/disk-full.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { retry as retryStep } from '../../primitives/async/retry.ts'
@@ -27,14 +28,18 @@ export const awaitsRecovery = (error: unknown): boolean =>
   (error instanceof SteleError && error.details['reason'] === 'CUSTODIAN_KEYS_MISSING') ||
   (error instanceof SteleError && error.message === TOMBSTONES_DAMAGED)
 
-/** Repeats `attempt` while it fails with a retryable error, until the deadline. */
+/** Repeats `attempt` while it fails with a retryable error, until the deadline or an outage. */
 export function retry<T>(
   client: Client,
   attempt: () => Promise<T>,
   deadline: number = client.nowMs() + IMPORT_DEFAULTS.patienceMs,
 ): Promise<T> {
   const when = (error: unknown): boolean =>
-    isRetryable(error) && !isDiskFull(error) && !awaitsRecovery(error) && client.nowMs() < deadline
+    isRetryable(error) &&
+    !isOutage(error) &&
+    !isDiskFull(error) &&
+    !awaitsRecovery(error) &&
+    client.nowMs() < deadline
   return retryStep(attempt, { when, pauseMs: IMPORT_DEFAULTS.pauseMs })
 }
 

@@ -12,6 +12,7 @@ import { resultOf } from '../../client/failed-call.ts'
 import { catchUpIndex } from '../../client/packs/chart-index.ts'
 import { divideEntries, type EntryInput } from '../../client/packs/plan-packs.ts'
 import { buildTransaction } from '../../client/transaction.ts'
+import { isOutage, requireNetwork } from '../../client/transports/outage.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import type { CallArgs, CallName } from '../../primitives/calls/index.ts'
 import type { LabelKind } from '../../primitives/calls/charts/pack-labels.ts'
@@ -146,6 +147,9 @@ async function prepareRetry(parts: PackParts, chart: StoredChart, error: unknown
   const result = resultOf(error)
   // Waiting would only add to an overload, so `CLIENT_BUSY` is thrown like a lasting error.
   if (errorCode(error) === 'CLIENT_BUSY') throw error
+  if (isOutage(error)) throw error
+  if (errorCode(error) === 'CLIENT_HOLDERS_TOO_FEW')
+    await requireNetwork(client.transport, 'shares')
   if (!isRetryable(error) && !OUTDATED.has(result)) throw error
   if (result === 'CHART_FULL') {
     if (await hasChartLimit(client)) throw chartFull(chart.log)

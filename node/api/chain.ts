@@ -25,7 +25,7 @@ import type { BundleQuery } from './proof-bundle.ts'
 import { isOpenToAll, isSectionKey, mayProveAll } from './proof-rights.ts'
 import type { NodeView } from './node-view.ts'
 
-type ChainNode = NodeView<'applier' | 'book' | 'clock' | 'genesis' | 'maker' | 'registry' | 'rules' | 'store' | 'verifier' | 'world'>
+type ChainNode = NodeView<'applier' | 'book' | 'clock' | 'genesis' | 'maker' | 'outage' | 'registry' | 'rules' | 'store' | 'verifier' | 'world'>
 
 /** Bytes of values and paths in a proof of several keys, and what a path takes at most in a tree of practical size. */
 const PROOFS_BYTES = 768 * 1024
@@ -83,7 +83,7 @@ export class NodeChain implements ChainReader {
     const { height, value, proof } = absence ?? { height: store.height, ...world.view().prove(keyBytes) }
     const stored = store.block(height)
     if (stored === undefined) throw new SteleError({ code: 'RPC_UNAVAILABLE', message: 'no block has been committed yet', retryable: true })
-    await certifiedAt(store, height)
+    await certifiedAt(this.#node.parts, height)
     const finality = store.finality(height)!
     return {
       key, value: value === undefined ? null : toHex(value), presence: value === undefined ? 'absent' : 'present', height,
@@ -109,7 +109,7 @@ export class NodeChain implements ChainReader {
       if (entries.length > 0 && bytes > PROOFS_BYTES) break
       entries.push({ key, value: value ?? null, proof })
     }
-    await certifiedAt(store, height)
+    await certifiedAt(this.#node.parts, height)
     const finality = store.finality(height)!
     return { height, proven: entries.length, proof: toHex(encode(stateBundles, { v: 1, chain: rules.chain, header: stored.envelope.header, finality, entries })), asOf: this.#head.asOf }
   }

@@ -1,5 +1,6 @@
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
+import { stops } from '../../primitives/outage.ts'
 import { startOf } from '../../primitives/member-history.ts'
 import { encodeProofText } from '../../primitives/proof-bundle.ts'
 import type { ProofBundle } from '../../primitives/proof-bundle.ts'
@@ -8,20 +9,27 @@ import { findHeight } from '../../state/db/indexes.ts'
 import type { Location } from '../../state/db/keyspace.ts'
 import type { ChainStore, StoredBlock } from '../chain/chain-store.ts'
 import { mayProveAll } from './proof-rights.ts'
+import type { NodeParts } from '../runtime/node-parts.ts'
 import type { NodeView } from './node-view.ts'
 
-type ProofBundleNode = NodeView<'applier' | 'book' | 'clock' | 'maker' | 'rules' | 'store' | 'world'>
+type ProofBundleNode = NodeView<'outage' | 'applier' | 'book' | 'clock' | 'maker' | 'rules' | 'store' | 'world'>
 
 /** How long a proof waits for the block it shows to become final, in ms. */
 const FINAL_WAIT_MS = 5_000
+/** How often a wait for finality looks for an outage. */
+const OUTAGE_CHECK_MS = 250
 
 export interface BundleQuery { readonly transaction: string | null; readonly key: string | null; readonly checkpoint: string | null }
 
-/** Waits until a block is final. Throws `RPC_UNAVAILABLE` (retryable) when that takes too long. */
-export async function certifiedAt(store: ChainStore, height: number): Promise<NonNullable<ReturnType<ChainStore['certifiedAt']>>> {
-  const certified = await store.whenCertified(height, FINAL_WAIT_MS)
-  if (certified === undefined) throw new SteleError({ code: 'RPC_UNAVAILABLE', message: 'the newest block is not final yet', details: { height }, retryable: true })
-  return certified
+/** Waits until a block is final. Throws `RPC_UNAVAILABLE` (retryable) when that takes too long, and `NO_QUORUM` when it cannot happen. */
+export async function certifiedAt({ store, outage }: Pick<NodeParts, 'outage' | 'store'>, height: number): Promise<NonNullable<ReturnType<ChainStore['certifiedAt']>>> {
+  for (let waitedMs = 0; waitedMs < FINAL_WAIT_MS; waitedMs += OUTAGE_CHECK_MS) {
+    const certified = await store.whenCertified(height, OUTAGE_CHECK_MS)
+    if (certified !== undefined) return certified
+    const found = outage.current
+    if (found !== undefined && stops(found, 'finality')) throw new SteleError({ code: 'NO_QUORUM', message: 'too few nodes work to make the newest block final', details: { height }, retryable: true })
+  }
+  throw new SteleError({ code: 'RPC_UNAVAILABLE', message: 'the newest block is not final yet', details: { height }, retryable: true })
 }
 
 /** Puts together everything that proves a transaction or a state key offline. Throws `RPC_NOT_FOUND` or `RPC_UNAVAILABLE`. */
@@ -32,7 +40,7 @@ export async function bundleOf(node: ProofBundleNode, query: BundleQuery, caller
   // Value, proof and height are taken in one turn: they belong to one state.
   const state = query.key === null ? null : stateAt(node, query.key)
   const pinned = query.checkpoint === null ? null : blockWithHash(node, query.checkpoint)
-  const { certificate, block } = await certifiedAt(store, Math.max(location?.height ?? 0, state?.height ?? 0, pinned?.height ?? 0))
+  const { certificate, block } = await certifiedAt(node.parts, Math.max(location?.height ?? 0, state?.height ?? 0, pinned?.height ?? 0))
   const earlier = (height: number): { readonly header: Uint8Array; readonly path: Uint8Array[] } | null =>
     height === block.height ? null : { header: store.block(height)!.envelope.header, path: store.historyPath(height, block.height) }
   const bundle: ProofBundle = {

@@ -40,13 +40,16 @@ interface ExaminerPorts {
   readonly failed: (error: unknown) => void
 }
 
+/** The unit of the waits for peers and for work: the election timeout, or more. */
+export const patienceUnitMs = ({ consensus }: NodeParts['config']): number =>
+  Math.max(TIMEOUT_MS_MIN, consensus.tickMs * consensus.electionTicks)
+
 export function createLeadership(wiring: LeadershipWiring): Leadership {
   const { applier, config, execution, lines, mempool, presence, reports, verifier } = wiring
-  const { tickMs, electionTicks, preferNotToLead } = config.consensus
   const options = {
     self: config.node,
-    timeoutMs: Math.max(TIMEOUT_MS_MIN, tickMs * electionTicks),
-    prefersNotToLead: preferNotToLead,
+    timeoutMs: patienceUnitMs(config),
+    prefersNotToLead: config.consensus.preferNotToLead,
   }
   return new Leadership(options, {
     driver: wiring.driver,
@@ -65,6 +68,16 @@ export function createLeadership(wiring: LeadershipWiring): Leadership {
     timers: processTimers,
     logger: wiring.logger,
   })
+}
+
+/** The leader whose blocks reach this node, directly or through a peer. */
+export function findLeader(
+  parts: Pick<NodeParts, 'detour' | 'driver' | 'leadership'>,
+): number | null {
+  const { detour, driver, leadership } = parts
+  if (detour.isStale) return null
+  const leader = detour.via === 0 ? driver.leader : leadership.reportOf(detour.via)?.leader
+  return leader || null
 }
 
 function membersOf(

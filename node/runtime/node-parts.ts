@@ -43,6 +43,7 @@ import type { RosterPursuit } from '../membership/roster-sync.ts'
 import type { SnapshotMaker } from '../snapshot/maker.ts'
 import type { TransactionBook } from '../transactions/tracker.ts'
 import type { VerifierPool } from '../signatures/verifier.ts'
+import type { OutageWatch } from './outage-watch.ts'
 import type { Votes } from '../replication/votes.ts'
 
 export interface NodeCollaborators {
@@ -89,6 +90,7 @@ export interface NodeParts {
   readonly executor: Executor
   readonly driver: Driver
   readonly leadership: Leadership
+  readonly outage: OutageWatch
   readonly reports: AnnouncedMethod
   readonly polls: ReadPolls
   readonly detour: Detour<BlockProof>

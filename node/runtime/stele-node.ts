@@ -157,6 +157,7 @@ export class SteleNode {
     driver.start(ledger.lastIndex() > world.appliedIndex ? tailOf(ledger, world.appliedIndex) : [])
     parts.leadership.start()
     parts.detour.start()
+    this.#tasks.repeat(parts.outage.background)
     if (rejoin !== undefined) watch.start(justJoined)
     await this.#disk.read()
     clocks.start()

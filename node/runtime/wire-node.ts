@@ -54,6 +54,7 @@ import { Votes } from '../replication/votes.ts'
 import { PromotionGate } from '../membership/promotion-gate.ts'
 import { AnnouncedMethod } from '../replication/announced-method.ts'
 import { createLeadership } from './leadership-wiring.ts'
+import { createOutageWatch } from './outage-wiring.ts'
 import { readerOf } from '../../contracts/index.ts'
 
 /** A node whose clock is further off the members' median than this does not lead, in ms (DESIGN §5.5). */
@@ -206,5 +207,6 @@ export async function wireNode(ground: WiringGround, events: NodeEvents): Promis
     events.onDetourChange()
   }
   const detour: NodeParts['detour'] = createDetour({ applier, clock, config, driver, executor, finality, leadership, ledger, lines, log, network, ownKeys, polls, rosterPursuit, rules, verifier, watch, witness, onChange: onDetourChange, failed, logger })
-  return { detour, registry, versions, ownKeys, storeKey, promotions, keeper, rosterPursuit, presence, evidence, contradictions, votes, lines, clocks, execution, config, genesis, rules, world, ledger, store, mempool, book, cancellations, throttle, wasted, executor, driver, leadership, reports, polls, finality, network, admission, relay, verifier, applier, maker, snapshots, watch, pursuit, archives, clock }
+  const outage = createOutageWatch({ clock, config, detour, driver, finality, leadership, lines, ownKeys, presence, rules, store })
+  return { detour, outage, registry, versions, ownKeys, storeKey, promotions, keeper, rosterPursuit, presence, evidence, contradictions, votes, lines, clocks, execution, config, genesis, rules, world, ledger, store, mempool, book, cancellations, throttle, wasted, executor, driver, leadership, reports, polls, finality, network, admission, relay, verifier, applier, maker, snapshots, watch, pursuit, archives, clock }
 }

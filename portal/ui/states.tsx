@@ -1,5 +1,6 @@
 /** The empty, loading and error states. */
 import type { ComponentChildren, JSX } from 'preact'
+import { isOutage } from 'stele'
 import { errorCode } from 'stele/portal'
 import { text } from '../text/common.ts'
 import { Button } from './button.tsx'
@@ -12,6 +13,7 @@ export class UserError extends Error {}
 
 const PROBLEMS: Readonly<Record<string, keyof typeof text.problems>> = {
   CLIENT_TIMED_OUT: 'noAnswer',
+  CLIENT_NETWORK_DOWN: 'networkDown',
   CLIENT_ACCESS_DENIED: 'denied',
   RPC_FORBIDDEN: 'denied',
   GATEWAY_FORBIDDEN: 'denied',
@@ -23,12 +25,14 @@ const PROBLEMS: Readonly<Record<string, keyof typeof text.problems>> = {
   GATEWAY_RATE_LIMITED: 'busy',
 }
 
-/** Only a change can have gone through although it timed out. */
+/** Only a change can have gone through although it timed out, or met an outage. */
 export function problemText(error: unknown, isChange = false): string {
   if (error instanceof UserError) return error.message
   if (!navigator.onLine) return text.problems.offline
   const isPassing = (error as { retryable?: boolean } | undefined)?.retryable === true
   if (isChange && errorCode(error) === 'CLIENT_TIMED_OUT') return text.problems.unknownOutcome
+  if (isChange && isOutage(error))
+    return `${text.problems.networkDown} ${text.problems.unknownOutcome}`
   if (isPassing && isNetworkDown()) return text.problems.networkDown
   return text.problems[PROBLEMS[errorCode(error) ?? ''] ?? (isPassing ? 'unreachable' : 'other')]
 }

@@ -44,6 +44,7 @@ export const nodeInfo = record({
   firstHeight: Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER, description: 'lowest block the node keeps' }), snapshotHeight: Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER, description: 'its newest certified snapshot; 0 when it has none' }),
   modeReason: described(nullable(text), 'what the node is repairing, or its progress with a snapshot; null in other modes'), contracts: Type.Array(record({ name: text, version: count }), { maxItems: 64, description: 'the newest version of each contract that this node holds, in force or not' }), protocol, asOf,
   unready: Type.Optional(Type.Array(text, { maxItems: 32, description: 'the names of the checks of /readyz that fail' })),
+  outage: Type.Optional(record({ lacks: oneOf(['commits', 'finality', 'shares'], 'the first thing for which too few voters work'), sinceMs: timeMs }, 'set while the network is down, or this node is cut off from it')),
 })
 export type NodeInfo = Static<typeof nodeInfo>
 

@@ -6,13 +6,16 @@ import { join } from 'node:path'
 import t from 'tap'
 import { certifyAttribute, readChart, storeEntries } from '../../client/actions/all.ts'
 import { breakGlass } from '../../client/actions/emergency/break-glass.ts'
+import { waitForReceipt } from '../../client/actions/wait-for-receipt.ts'
 import { createClient } from '../../client/create-client.ts'
+import { fallback } from '../../client/transports/fallback.ts'
 import { http } from '../../client/transports/http.ts'
+import { findOutage } from '../../client/transports/outage.ts'
 import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
 import { setYamlValue } from '../../host/yaml-writer.ts'
 import { checkNode } from '../../institution/core/health-checks.ts'
 import { openInstitution } from '../../institution/core/institution.ts'
-import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
+import { fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { idInChart } from '../../primitives/calls/charts/pack-labels.ts'
 import { createCluster, lead, until } from '../helpers/cluster.ts'
 import { testDirectory } from '../helpers/directory.ts'
@@ -115,6 +118,7 @@ async function checkHospitalWorks(t) {
   await net.grant(patient, doctor)
   const chart = await readChart(doctorHere, { subject, purpose: 'TREAT', details: DETAILS })
   t.same(recordsOf(chart), records, 'and so does a consent')
+  t.equal(parts.outage.current, undefined, 'it reports no outage')
   t.equal(parts.leadership.directLeader, 0, 'all without a link to the leader')
 }
 
@@ -156,6 +160,42 @@ await t.test('the leader does not hear the hospital', LONG, async (t) => {
   await until(() => nodes.every(({ parts }) => parts.leadership.directLeader === LEADER))
   mesh.disturbances = [lose(1, LEADER), cut(2, 3)]
   await checkHospitalWorks(t)
+})
+
+await t.test('what cannot work without the other nodes says so', LONG, async (t) => {
+  await heal()
+  const { patient, subject, records } = await chartElsewhere()
+  await net.grant(patient, doctor)
+  const readBy = (client) => readChart(client, { subject, purpose: 'TREAT', details: DETAILS })
+  const everywhere = fallback(nodes.map(({ rpc }) => http(rpc)))
+  const doctorAnywhere = createClient({ chain, transport: everywhere, account: doctorHere.account })
+  const down = { code: 'CLIENT_NETWORK_DOWN', retryable: true, details: { lacks: 'commits' } }
+  const freeze = (frozen) => (from, to) =>
+    frozen.includes(from) || frozen.includes(to) ? { blocked: true } : undefined
+
+  mesh.disturbances = [freeze([1])]
+  await t.rejects(readBy(doctorHere), down, 'a node that is cut off says so')
+  t.equal(await findOutage(everywhere), undefined, 'but the network is not down')
+  t.same(recordsOf(await readBy(doctorAnywhere)), records, 'and another node serves the read')
+
+  await heal()
+  mesh.disturbances = [freeze([3, 4])]
+  // The request is sent before the nodes have noticed anything.
+  const sent = { account: doctor.id, ...licence, untilMs: licence.untilMs + 1 }
+  const change = certifyAttribute(net.institutions[0], sent).catch((error) => error)
+  await Promise.all([
+    t.rejects(readBy(doctorAnywhere), down, 'a read under a consent'),
+    t.rejects(breakGlass(doctorHere, { subjects: [subject], details: DETAILS }), down),
+    t.rejects(read('linearizable'), down),
+  ])
+  const unknown = await change
+  t.match(unknown, { ...down, message: /outcome is unknown/ }, 'a change is not called failed')
+  await t.resolves(read('local'), 'what a node can answer alone goes on')
+
+  await heal()
+  t.equal(await findOutage(everywhere), undefined)
+  t.same(recordsOf(await readBy(doctorHere)), records, 'the outage ends with its cause')
+  await t.resolves(waitForReceipt(doctorHere, fromHex(unknown.details.id)), 'the change is made')
 })
 
 await t.test('after healing, the hospital follows the leader again', LONG, async (t) => {

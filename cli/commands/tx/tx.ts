@@ -2,6 +2,9 @@ import { existsSync, writeFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { InvalidArgumentError, Option } from 'commander'
 import type { Command } from 'commander'
+import { namingTransaction } from '../../../client/errors.ts'
+import { unlessDown } from '../../../client/transports/outage.ts'
+import type { RequestOptions } from '../../../client/transports/transport.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import type { RpcTxCancellation, RpcTxStatus } from '../../../primitives/rpc-types.ts'
@@ -47,7 +50,7 @@ Examples:
   common(tx.command('wait').argument('<id>', 'transaction id', idOf).description('wait until a transaction is committed or final'))
     .addOption(new Option('--until <state>', 'state to wait for').choices(['committed', 'final']).default('final'))
     .option('--timeout <s>', 'timeout in seconds', seconds, 60)
-    .addHelpText('after', '\nExamples:\n  stele tx wait 3f…9a --until committed --timeout 10\n\nExits with 0 when the state is reached, 1 if the transaction failed or expired, 3 on timeout.')
+    .addHelpText('after', '\nExamples:\n  stele tx wait 3f…9a --until committed --timeout 10\n\nExits with 0 when the state is reached, 1 if the transaction failed or expired, 3 on timeout or if the network is down.')
     .action(wait)
   personOptions(tx.command('cancel').argument('<id>', 'transaction id', hexBytes(32)).description('cancel a pending transaction; only the account that signed it can do this'))
     .addHelpText('after', `
@@ -88,9 +91,11 @@ async function wait(id: string, { rpc, json, until, timeout }: Common & { readon
 async function waitFor(rpc: string | undefined, id: string, until: 'committed' | 'final', timeoutS: number): Promise<RpcTxStatus> {
   const node = connect(rpc)
   const deadline = performance.now() + timeoutS * 1000
+  const needed = until === 'final' ? 'finality' : 'commits'
   for (;;) {
     const leftMs = Math.max(0, Math.min(POLL_MS_MAX, Math.round(deadline - performance.now())))
-    const answer = await node.call('tx_wait', { id, until, timeoutMs: leftMs }, { timeoutMs: leftMs + 5_000 })
+    const poll = (options: RequestOptions): Promise<RpcTxStatus> => node.call('tx_wait', { id, until, timeoutMs: leftMs }, options)
+    const answer = await namingTransaction(id, () => unlessDown(node.transport, needed, { timeoutMs: leftMs + 5_000 }, poll))
     if (isReached(answer, until) || answer.status === 'expired' || performance.now() >= deadline) return answer
   }
 }

@@ -32,7 +32,7 @@ import { judgeWork, workIn, type Work } from './cluster-work.ts'
 import { unlessLate } from './unless-late.ts'
 import { OwnWork, type WorkParts } from './own-work.ts'
 
-type ClusterNode = NodeView<WorkParts | 'clock' | 'clocks' | 'config' | 'contradictions' | 'driver' | 'evidence' | 'executor' | 'finality' | 'ledger' | 'maker' | 'mempool' | 'network' | 'ownKeys' | 'presence' | 'registry' | 'rules' | 'store' | 'versions' | 'world', 'databaseBytes' | 'finalityLagMs' | 'freeBytes' | 'isHeld' | 'leaderChanges' | 'ledgerBytes' | 'mode' | 'repairReason' | 'startedAtMs'>
+type ClusterNode = NodeView<WorkParts | 'clock' | 'clocks' | 'config' | 'contradictions' | 'driver' | 'evidence' | 'executor' | 'finality' | 'ledger' | 'maker' | 'mempool' | 'network' | 'outage' | 'ownKeys' | 'presence' | 'registry' | 'rules' | 'store' | 'versions' | 'world', 'databaseBytes' | 'finalityLagMs' | 'freeBytes' | 'isHeld' | 'leaderChanges' | 'ledgerBytes' | 'mode' | 'repairReason' | 'startedAtMs'>
 
 const METHOD = 'status'
 const STATUS_TIMEOUT_MS = 1_500
@@ -106,12 +106,14 @@ export class NodeCluster implements ClusterPort, ReleaseChecker, ReadingsPort {
   nodeInfo(): NodeInfo {
     const { config, world, rules, driver, mempool, network } = this.#node.parts
     const { term } = driver.status
+    const outage = this.#node.parts.outage.current
     const { member, name } = memberOfNode(readerOf(world.view()), config.node)
     return {
       node: config.node, member, name, chain: toHex(rules.chain), role: this.#role(), mode: this.#node.mode === 'starting' ? 'normal' : this.#node.mode,
       leader: this.#work.leader, term, versions: VERSIONS, startedAt: this.#node.startedAtMs, peers: network.raft.reachable().length, mempool: mempool.size,
       peer: network.host.peerId, listen: network.host.addresses(), firstHeight: this.#node.parts.store.floor, snapshotHeight: this.#node.parts.maker.newestHeight, modeReason: this.#node.repairReason?.slice(0, 256) ?? null, contracts: [...this.#node.parts.registry.newest()], protocol: this.#protocol(), asOf: this.#head.asOf,
       unready: readinessChecks(this.read(), DEFAULT_HEALTH_OPTIONS).flatMap(({ ok, name }) => (ok ? [] : name)),
+      ...(outage && { outage }),
     }
   }
 

@@ -1,5 +1,6 @@
 /** Reads from memory how this node's work goes, for its probes, its metrics and the other nodes. */
 import type { NodeReadings } from '../../../rpc/ports.ts'
+import { findLeader } from '../../runtime/leadership-wiring.ts'
 import type { NodeParts } from '../../runtime/node-parts.ts'
 import type { Work } from './cluster-work.ts'
 import { RecentHeights } from './recent-heights.ts'
@@ -27,16 +28,6 @@ const TIMEOUT_MS_MIN = 1_000
 const LAG_TIMEOUTS = 5
 /** The members replace a leader that does no work within this many election timeouts. */
 const HALT_TIMEOUTS = 10
-
-/** The leader whose blocks reach this node, directly or through a peer. */
-export function findLeader(
-  parts: Pick<NodeParts, 'detour' | 'driver' | 'leadership'>,
-): number | null {
-  const { detour, driver, leadership } = parts
-  if (detour.isStale) return null
-  const leader = detour.via === 0 ? driver.leader : leadership.reportOf(detour.via)?.leader
-  return leader || null
-}
 
 export class OwnWork {
   readonly #parts: Pick<NodeParts, WorkParts>

@@ -4,7 +4,7 @@ import { readerOf } from '../../../contracts/index.ts'
 import type { StepDownResult } from '../../../rpc/shapes/upkeep.ts'
 import { memberOfNode } from '../../membership/roster.ts'
 import type { NodeParts } from '../../runtime/node-parts.ts'
-import { findLeader } from './own-work.ts'
+import { findLeader } from '../../runtime/leadership-wiring.ts'
 
 type Parts = Pick<NodeParts, 'config' | 'detour' | 'driver' | 'leadership' | 'world'>
 
