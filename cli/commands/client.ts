@@ -11,6 +11,7 @@ import { fromHex } from '../../primitives/bytes.ts'
 import { ROLES, type Role } from '../../primitives/calls/attributes.ts'
 import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
 import { print, printJson, say, table } from '../support/output.ts'
+import { offlineOption } from '../support/options/key-options.ts'
 import { atOwnGateway, ownGatewayOptions, type OwnGatewayOptions } from '../support/own-gateway.ts'
 import { timeText, usage } from '../support/usage.ts'
 
@@ -84,7 +85,7 @@ export function register(program: Command): void {
 const repeated = (value: string, before?: string[] | false): string[] => [...(before || []), value]
 
 const settingOptions = (command: Command): Command =>
-  command
+  offlineOption(command)
     .option('--name <text>', 'the name that patients see')
     .option('--scopes <scopes>', 'the most that it can be granted, separated by spaces')
     .option('--keys <file|url>', 'its public keys: a JWK Set file, or a public https URL')

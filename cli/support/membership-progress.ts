@@ -6,17 +6,22 @@ import type {
   RpcPlannedChange,
   RpcWaitingSuccession,
 } from '../../primitives/rpc-types.ts'
+import { MANUAL_FILES, voteCommand, type OwnFiles } from './own-files.ts'
+import { commandText } from './text/command-text.ts'
 import { step, stepsText, type Step } from './text/steps.ts'
 import { timeText } from './usage.ts'
 import { describeOpenSuccession } from '../../primitives/custody/open-succession.ts'
 import type { ChangeTerms } from '../../primitives/calls/planned-change.ts'
 import { affectedNode } from '../../institution/core/share-effects.ts'
 
-/** Each member runs a printed command with its own files. */
-const CONFIG = ['--config', 'custodian.yaml']
-const KEYS = [...CONFIG, '--governance', 'governance.json']
-
-const ANY_NODE = ['--rpc', 'URL']
+export interface StepContext {
+  /** How the printed commands name a member's files. */
+  readonly own: OwnFiles
+  /** The options with which the printed commands reach the node that was asked. */
+  readonly rpc?: readonly string[]
+  /** From `custody_status`, which also knows the successions from before protocol 5. */
+  readonly successions?: readonly RpcWaitingSuccession[] | undefined
+}
 
 const by = (members: readonly number[], what: Step): Step => ({ ...what, by: members })
 
@@ -29,13 +34,14 @@ export const memberText = ({ members }: RpcMembership, member: number): string =
 export const nextText = (steps: readonly Step[]): string[] =>
   steps.length === 0 ? [] : ['next:', stepsText(steps)]
 
-export const REPAIR_STEP = step(
-  'shares',
-  'Stop or change no other node, and wipe no disk, until this exits with 0:',
-  ...['custody', 'status', '--all', ...CONFIG],
-)
+export const repairStep = (own: OwnFiles): Step =>
+  step(
+    'shares',
+    'Stop or change no other node, and wipe no disk, until this exits with 0:',
+    ...['custody', 'status', '--all', ...own.config],
+  )
 
-export function planProgress(membership: RpcMembership): string[] {
+export function planProgress(membership: RpcMembership, own: OwnFiles): string[] {
   const { plan } = membership
   if (plan === undefined) return []
   const owner = memberText(membership, plan.member)
@@ -56,7 +62,9 @@ export function planProgress(membership: RpcMembership): string[] {
   })
   const lines = [`planned change: ${what}; stage: ${plan.stage}`, ...keepers]
   if (plan.stage === 'dealing')
-    lines.push(`  to cancel it: stele member withdraw ${plan.proposal} ${CONFIG.join(' ')}`)
+    lines.push(
+      `  to cancel it: ${commandText(['member', 'withdraw', plan.proposal, ...own.config])}`,
+    )
   if (plan.cancelling.length > 0)
     lines.push(
       `  ${plan.cancelling.length} of the ${membership.needed} members needed have asked to cancel it`,
@@ -91,7 +99,9 @@ export function isReadyToSwap(membership: RpcMembership): boolean {
   return isNext && absentVoters(membership, plan).length === 0
 }
 
-function startSteps(member: number, node: number, rpc: readonly string[]): Step[] {
+function startSteps(member: number, node: number, context: StepContext): Step[] {
+  // That member's own node may be lost, so it names one.
+  const { rpc = MANUAL_FILES.node } = context
   return [
     step(
       'peers',
@@ -108,9 +118,9 @@ function startSteps(member: number, node: number, rpc: readonly string[]): Step[
 function swapSteps(
   membership: RpcMembership,
   plan: RpcPlannedChange,
-  rpc: readonly string[],
+  context: StepContext,
 ): Step[] {
-  const [peers, start] = startSteps(plan.member, plan.incoming!, rpc)
+  const [peers, start] = startSteps(plan.member, plan.incoming!, context)
   const others = membership.nodes.filter(
     ({ role, node, connected }) => role === 'voter' && connected && node !== plan.node,
   )
@@ -131,7 +141,7 @@ function swapSteps(
 
 function lostNodeSteps(
   { node, member, incoming, successor }: RpcPlannedChange,
-  rpc: readonly string[],
+  context: StepContext,
 ): Step[] {
   const text = `Node ${node} does not answer, and the change still needs it. Start it again. Only if it is lost,`
   if (incoming !== null)
@@ -143,19 +153,19 @@ function lostNodeSteps(
           `${text} go on with the next steps. If the new node then gets no vote, some packs still need the old one, and only a replacement with --now gives it up.`,
         ),
       ),
-      ...startSteps(member, incoming, rpc),
+      ...startSteps(member, incoming, context),
     ]
   const heir = successor === null ? [] : ['--successor', String(successor)]
   return [
     step(
       'old-away',
       `${text} remove its member at once:`,
-      ...['member', 'remove', '--member', String(member), '--now', ...heir, ...KEYS],
+      ...['member', 'remove', '--member', String(member), '--now', ...heir, ...context.own.keys],
     ),
   ]
 }
 
-function waitStep(node: number, isReplaced: boolean, rpc: readonly string[]): Step {
+function waitStep(node: number, isReplaced: boolean, { own, rpc = own.node }: StepContext): Step {
   const keep = `Keep node ${node} and its member's custodian running until`
   const wait = ['member', 'wait', ...rpc, '--seconds', '86400']
   if (isReplaced) return step('wait', `${keep} this says to stop the node:`, ...wait, '--dealt')
@@ -165,14 +175,14 @@ function waitStep(node: number, isReplaced: boolean, rpc: readonly string[]): St
 function planSteps(
   membership: RpcMembership,
   plan: RpcPlannedChange,
-  rpc: readonly string[],
+  context: StepContext,
 ): Step[] {
   if (plan.stage === 'leaving') return []
-  if (isReadyToSwap(membership)) return swapSteps(membership, plan, rpc)
+  if (isReadyToSwap(membership)) return swapSteps(membership, plan, context)
   const isAway = membership.nodes.some(({ node, connected }) => node === plan.node && !connected)
   const steps = isAway
-    ? lostNodeSteps(plan, rpc)
-    : [waitStep(plan.node, plan.incoming !== null, rpc)]
+    ? lostNodeSteps(plan, context)
+    : [waitStep(plan.node, plan.incoming !== null, context)]
   for (const node of absentVoters(membership, plan))
     steps.push(
       step(
@@ -186,22 +196,20 @@ function planSteps(
     'A member that the change waits for sees the reason with:',
     'custody',
     'status',
-    ...CONFIG,
+    ...context.own.config,
   )
   const waive = step(
     'accept-risk',
     `Only if such a member will never confirm, ${membership.needed} members can go on without it:`,
-    ...['member', 'accept-risk', '--member', 'MEMBER', ...KEYS],
+    ...['member', 'accept-risk', '--member', 'MEMBER', ...context.own.keys],
   )
   return [...steps, by(plan.awaited, why), waive]
 }
 
-export function successionStep({
-  departed,
-  successor,
-  waitsFor,
-  delayEnds,
-}: RpcWaitingSuccession): Step {
+export function successionStep(
+  { departed, successor, waitsFor, delayEnds }: RpcWaitingSuccession,
+  own: OwnFiles,
+): Step {
   const waits = `The succession of member ${departed} waits`
   const vote = [
     'custody',
@@ -210,7 +218,7 @@ export function successionStep({
     String(departed),
     '--successor',
     String(successor ?? 'MEMBER'),
-    ...KEYS,
+    ...own.keys,
   ]
   if (successor === null)
     return step(
@@ -239,10 +247,10 @@ export function successionStep({
     delayEnds === null
       ? `${waits} until member ${successor} has repaired the packs. Unless it has recovered their keys already, it runs:`
       : `${waits} until ${timeText(delayEnds)}. From then on, member ${successor} stops its custodian, runs this, and starts it again:`
-  return by([successor], step('recover', text, 'custody', 'recover', ...KEYS))
+  return by([successor], step('recover', text, 'custody', 'recover', ...own.keys))
 }
 
-function voteSteps(membership: RpcMembership): Step[] {
+function voteSteps(membership: RpcMembership, own: OwnFiles): Step[] {
   const open = membership.proposals.find(({ proposal }) => proposal === membership.open)
   if (open === undefined) return []
   const undecided = activeMembers(membership).filter((member) =>
@@ -255,7 +263,7 @@ function voteSteps(membership: RpcMembership): Step[] {
       ? ''
       : ` The successor, member ${successor}, must vote too, with its custodian running.`
   const text = `The proposal has ${yes} of the ${membership.needed} votes it needs.${first} Members ${undecided.join(', ')} can vote, each with its own files:`
-  return [by(undecided, step('vote', text, 'member', 'vote', open.proposal, ...KEYS))]
+  return [by(undecided, step('vote', text, ...voteCommand(open.proposal, own)))]
 }
 
 /** What the proposer must know before the vote has passed. */
@@ -263,16 +271,17 @@ export function stepsAfterProposing(
   change: MembershipChange,
   { isPlanned }: ChangeTerms,
   membership: RpcMembership,
+  own: OwnFiles,
 ): Step[] {
   const node = affectedNode(change, membership)
   if (node === undefined) return []
   if (change.kind === 'rotateNode') {
     const text = `Keep node ${node} running until the vote has passed. It then exits with NODE_KEYS_ROTATED.`
-    return [step('keep', text), installKeysStep(node), REPAIR_STEP]
+    return [step('keep', text), installKeysStep(node), repairStep(own)]
   }
-  if (isPlanned) return [waitStep(node, change.kind === 'replace', ANY_NODE)]
+  if (isPlanned) return [waitStep(node, change.kind === 'replace', { own })]
   return [
-    step('list', 'After the vote, this prints the next steps:', 'member', 'list', ...ANY_NODE),
+    step('list', 'After the vote, this prints the next steps:', 'member', 'list', ...own.node),
   ]
 }
 
@@ -292,32 +301,20 @@ function rekeySteps({ proposals: [last], nodes }: RpcMembership): Step[] {
 }
 
 /** The steps of an immediate replacement, which waits only for its new node. */
-function replacementSteps(
-  { underWay, plan, nodes }: RpcMembership,
-  rpc: readonly string[],
-): Step[] {
+function replacementSteps({ underWay, plan, nodes }: RpcMembership, context: StepContext): Step[] {
   if (underWay?.stage !== 'swap' || underWay.proposal === plan?.proposal) return []
   const incoming = nodes.find(({ node }) => node === underWay.node)
-  return incoming?.connected === false ? startSteps(incoming.member, incoming.node, rpc) : []
+  return incoming?.connected === false ? startSteps(incoming.member, incoming.node, context) : []
 }
 
-export interface StepContext {
-  /** The options with which the printed commands reach a node. */
-  readonly rpc?: readonly string[]
-  /** From `custody_status`, which also knows the successions from before protocol 5. */
-  readonly successions?: readonly RpcWaitingSuccession[] | undefined
-}
-
-export function nextSteps(
-  membership: RpcMembership,
-  { rpc = ANY_NODE, successions }: StepContext = {},
-): Step[] {
+export function nextSteps(membership: RpcMembership, context: StepContext): Step[] {
+  const { own, successions } = context
   const waiting = successions ?? (membership.successions ?? []).map(describeOpenSuccession)
   return [
-    ...voteSteps(membership),
-    ...replacementSteps(membership, rpc),
+    ...voteSteps(membership, own),
+    ...replacementSteps(membership, context),
     ...rekeySteps(membership),
-    ...waiting.map(successionStep),
-    ...(membership.plan ? planSteps(membership, membership.plan, rpc) : []),
+    ...waiting.map((each) => successionStep(each, own)),
+    ...(membership.plan ? planSteps(membership, membership.plan, context) : []),
   ]
 }

@@ -6,7 +6,8 @@ import type { Command } from 'commander'
 import type { CustodianConfig } from '../../../custodian-api/config/config.ts'
 import { writeRecoveryMark } from '../../../custodian/backup/recovery-mark.ts'
 import type { CustodianKeys } from '../../../custodian/stores/master-key.ts'
-import { endRecovery, openRecovery } from '../../../custodian/backup/recovery.ts'
+import { endRecovery, openRecovery, type Recovery } from '../../../custodian/backup/recovery.ts'
+import type { RestoreReport } from '../../../custodian/backup/restore-custodian.ts'
 import { takeLock } from '../../../host/lock.ts'
 import type { Institution } from '../../../institution/core/institution.ts'
 import { openInstitution } from '../../../institution/core/institution.ts'
@@ -14,11 +15,13 @@ import { readGovernanceKey } from '../../../keystore/governance-key.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
 import { createSigner } from '../../../primitives/signature.ts'
 import { operatorPassphrase } from '../../support/command-options.ts'
+import { offlineOption } from '../../support/options/key-options.ts'
 import { institutionOptions } from '../../support/options/network-options.ts'
 import { commandText } from '../../support/text/command-text.ts'
 import { formatRestored } from '../../support/text/custody-text.ts'
 import { mustBeGovernanceKey } from '../../support/membership-checks.ts'
 import { EXIT, print, printJson, say } from '../../support/output.ts'
+import { configOptions } from '../../support/own-files.ts'
 
 export interface CustodyOptions {
   readonly config: string
@@ -38,7 +41,7 @@ const CLOCK_MARGIN_MS = 1_000
 const PROGRESS_MS = 2_000
 
 export function governanceOptions(command: Command): Command {
-  return command
+  return offlineOption(command)
     .requiredOption('--governance <file>', "the institution's governance key file")
     .option(
       '--governance-passphrase-file <file>',
@@ -93,8 +96,7 @@ export const custodyCommand = ({ config, rpc }: CustodyOptions, ...words: string
   commandText([
     'custody',
     ...words,
-    '--config',
-    config,
+    ...configOptions(config),
     ...(rpc.length > 0 ? ['--rpc', ...rpc] : []),
   ])
 
@@ -103,17 +105,15 @@ async function recover(options: GovernanceOptions): Promise<void> {
   const config = loadCustodianConfig(options.config)
   const passphrase = await operatorPassphrase(config)
   const desk = await openInstitution(config, passphrase, options.rpc)
-  const { client, member } = desk
   try {
     const governance = await readGovernance(options, desk)
     const { masterKeyOf } = await import('../../../custodian/stores/master-key.ts')
     // A wrong passphrase should show now, not after the delay.
     const masterKey = await masterKeyOf({ ...config, mayBeEmpty: true }, passphrase)
-    const { recovery, keys: recoveryKeys, isNew } = await openRecovery(client, member, governance)
-    const { number, from, until } = recovery
-    const time = new Date(from).toISOString()
-    if (isNew) say(`recovery ${number} is announced; the members release keys from ${time}`)
-    if (from - Date.now() > WAIT_MS_MAX) {
+    const opened = await announceRecovery(desk, governance)
+    const { number, from, until } = opened.recovery
+    if (!isDue(opened.recovery)) {
+      const time = new Date(from).toISOString()
       if (options.json === true) printJson({ state: 'waiting', number, from, until })
       else
         print(
@@ -122,33 +122,67 @@ async function recover(options: GovernanceOptions): Promise<void> {
       process.exitCode = EXIT.notReady
       return
     }
-    const { restoreCustodian } = await import('../../../custodian/backup/restore-custodian.ts')
-    const { lacksPatients } = await import('../../../custodian/health/lost-patients.ts')
-    const { scanAtNextStart } = await import('../../../custodian/search/index-progress.ts')
-    const directory = config.dataDir
-    const report = await withKeys(config, masterKey, async (keys) => {
-      await sleep(Math.max(0, from + CLOCK_MARGIN_MS - Date.now()))
-      // The custodian compares only a sample, which a folder that is half restored could pass.
-      if (await lacksPatients({ directory, member, client, packs: keys.packs }))
-        await writeRecoveryMark(directory, 'unfinished')
-      scanAtNextStart(directory, masterKey)
-      const height = await heightNow(desk)
-      const restored = await restoreCustodian({ client, member, keys, recoveryKeys }, progress())
-      if (restored.failed.length === 0) await writeRecoveryMark(directory, height)
-      return restored
-    })
+    const report = await recoverKeys(desk, config, masterKey, opened)
     const isComplete = report.failed.length === 0
-    if (isComplete) await endRecovery(client, number)
-    else process.exitCode = EXIT.failure
+    if (!isComplete) process.exitCode = EXIT.failure
     const state = isComplete ? 'complete' : 'incomplete'
-    const steps = isComplete ? [] : [['losses'], ['accept-loss', '--yes'], ['cancel']]
-    const next = steps.map((words) => custodyCommand(options, ...words))
+    const next = isComplete ? [] : givingUpCommands(options)
     if (options.json === true)
       printJson({ state, number, from, until, ...report, ...(!isComplete && { next }) })
     else print(formatRestored(report, next))
   } finally {
     await desk.close()
   }
+}
+
+type OpenRecovery = Awaited<ReturnType<typeof openRecovery>>
+
+/** Returns the open recovery, or announces one and says so. */
+export async function announceRecovery(
+  { client, member }: Institution,
+  governance: Uint8Array,
+): Promise<OpenRecovery> {
+  const opened = await openRecovery(client, member, governance)
+  const { number, from } = opened.recovery
+  const time = new Date(from).toISOString()
+  if (opened.isNew) say(`recovery ${number} is announced; the members release keys from ${time}`)
+  return opened
+}
+
+/** Whether the delay has ended, or ends so soon that `recoverKeys` waits for it. */
+export const isDue = ({ from }: Recovery): boolean => from - Date.now() <= WAIT_MS_MAX
+
+/** The commands that list what a recovery could not restore, give it up, and end the recovery. */
+export const givingUpCommands = (options: CustodyOptions): string[] =>
+  [['losses'], ['accept-loss', '--yes'], ['cancel']].map((words) =>
+    custodyCommand(options, ...words),
+  )
+
+/** Restores the keys, and ends the recovery if none is missing. Safe to repeat. */
+export async function recoverKeys(
+  desk: Institution,
+  config: CustodianConfig,
+  masterKey: Uint8Array,
+  { recovery: { number, from }, keys: recoveryKeys }: OpenRecovery,
+): Promise<RestoreReport> {
+  const { restoreCustodian } = await import('../../../custodian/backup/restore-custodian.ts')
+  const { lacksPatients } = await import('../../../custodian/health/lost-patients.ts')
+  const { scanAtNextStart } = await import('../../../custodian/search/index-progress.ts')
+  const { client, member } = desk
+  const directory = config.dataDir
+  const report = await withKeys(config, masterKey, async (keys) => {
+    await sleep(Math.max(0, from + CLOCK_MARGIN_MS - Date.now()))
+    // The custodian compares only a sample, which a folder that is half restored could pass.
+    if (await lacksPatients({ directory, member, client, packs: keys.packs }))
+      await writeRecoveryMark(directory, 'unfinished')
+    scanAtNextStart(directory, masterKey)
+    const height = await heightNow(desk)
+    const restored = await restoreCustodian({ client, member, keys, recoveryKeys }, progress())
+    if (restored.failed.length === 0) await writeRecoveryMark(directory, height)
+    return restored
+  })
+  if (report.failed.length === 0) await endRecovery(client, number)
+  return report
 }
 
 /** Opens the custodian's folder under its lock. Throws `CUSTODY_CUSTODIAN_RUNNING`. */

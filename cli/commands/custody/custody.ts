@@ -5,6 +5,7 @@ import { openDesk } from '../../support/command-options.ts'
 import { institutionOptions } from '../../support/options/network-options.ts'
 import { formatCustody, isSound, ownGroups } from '../../support/text/custody-text.ts'
 import { EXIT, print, printJson } from '../../support/output.ts'
+import { ownFiles } from '../../support/own-files.ts'
 import { registerAddGateway } from './add-gateway.ts'
 import { registerCompactions } from './compactions.ts'
 import { governanceOptions, registerRecover } from './custody-recover.ts'
@@ -97,7 +98,8 @@ async function status(options: CustodyOptions & { readonly all?: boolean }): Pro
     readStatus(desk),
     readPlan(desk),
   ]).finally(() => desk.close())
-  const next = nextSteps(membership, { successions: whole.successions })
+  const own = ownFiles(options.config)
+  const next = nextSteps(membership, { own, successions: whole.successions })
   const shown = options.all === true ? whole : { ...whole, groups: ownGroups(whole, desk.member) }
   if (options.json === true) printJson({ member: desk.member, ...shown, repair, obstacle, next })
   else
@@ -105,7 +107,7 @@ async function status(options: CustodyOptions & { readonly all?: boolean }): Pro
       [
         formatCustody(shown, desk.member, Date.now()),
         ...formatRepair(repair),
-        ...planProgress(membership),
+        ...planProgress(membership, own),
         ...(obstacle === null ? [] : [`the change waits for this member: ${obstacle}`]),
         ...nextText(next),
       ].join('\n'),

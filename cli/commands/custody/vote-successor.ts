@@ -14,6 +14,7 @@ import { openDesk } from '../../support/command-options.ts'
 import { commandText } from '../../support/text/command-text.ts'
 import { nextText, successionStep } from '../../support/membership-progress.ts'
 import { print, printJson, say } from '../../support/output.ts'
+import { ownFiles } from '../../support/own-files.ts'
 import { readGovernance, type GovernanceOptions } from './custody-recover.ts'
 
 interface Options extends GovernanceOptions {
@@ -22,7 +23,7 @@ interface Options extends GovernanceOptions {
 }
 
 function findMistake(
-  { departed, successor, config, governance }: Options,
+  { departed, successor, config }: Options,
   { members }: RpcCustodyStatus,
   membership: RpcMembership,
 ): string | undefined {
@@ -40,7 +41,7 @@ function findMistake(
   if (!leaver.present) return undefined
   const remove = commandText([
     ...['member', 'remove', '--member', String(departed), '--successor', String(successor)],
-    ...['--config', config, '--governance', governance],
+    ...ownFiles(config).keys,
   ])
   const first = runsProtocol(membership, PLANS_PROTOCOL)
     ? ''
@@ -104,7 +105,9 @@ async function vote(institution: Institution, options: Options): Promise<void> {
   const { members, successions = [] } = await readCustody()
   const decided = leaver.present || members[departed - 1]!.successor === successor
   const next = decided
-    ? successions.filter((each) => each.departed === departed).map(successionStep)
+    ? successions
+        .filter((each) => each.departed === departed)
+        .map((each) => successionStep(each, ownFiles(options.config)))
     : []
   if (options.json === true) return printJson({ departed, successor, decided, next })
   print(

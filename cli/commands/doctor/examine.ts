@@ -44,7 +44,7 @@ export async function examine(
     ...(await checkBackup(site)),
     ...peers,
     ...checkShares(metrics, cluster.value),
-    ...checkNetworkShares(cluster.value),
+    ...checkNetworkShares(cluster.value, site.paths.custodian),
     ...checkDurability(cluster),
     ...checkVersions(cluster),
     ...checkAuthority(cluster),

@@ -3,6 +3,7 @@ import type { Command } from 'commander'
 import type { Institution } from '../../../institution/core/institution.ts'
 import type { Signer } from '../../../primitives/signature.ts'
 import { openDesk } from '../../support/command-options.ts'
+import { offlineOption } from '../../support/options/key-options.ts'
 import { institutionOptions } from '../../support/options/network-options.ts'
 import { mustBeGovernanceKey } from '../../support/membership-checks.ts'
 import { governanceSigner } from '../member/member.ts'
@@ -16,7 +17,7 @@ export interface VoterOptions {
 }
 
 export const voterOptions = (command: Command): Command =>
-  institutionOptions(command)
+  offlineOption(institutionOptions(command))
     .requiredOption('--governance <file>', "this member's governance key file")
     .option(
       '--governance-passphrase-file <file>',

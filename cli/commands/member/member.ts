@@ -36,6 +36,9 @@ import { fingerprintOfRebuild } from '../../support/rebuild-request.ts'
 import { registerUpgrade } from './member-upgrade.ts'
 import { memberNumber, proposalId } from '../../support/names/references.ts'
 import type { Step } from '../../support/text/steps.ts'
+import { ownFiles, voteCommand } from '../../support/own-files.ts'
+import { commandText } from '../../support/text/command-text.ts'
+import { ownNodeOption } from './own-node.ts'
 import { membershipFrom } from './protocol-upgrade.ts'
 
 interface DeskOptions extends DelayOptions, LossOptions, TermsOptions { readonly config: string; readonly rpc: readonly string[]; readonly json?: boolean; readonly dir?: string; readonly offline?: string; readonly governance?: string; readonly governancePassphraseFile?: string }
@@ -76,8 +79,9 @@ Examples:
   stele member preflight --kind remove --member 3 --config city-hospital/custodian.yaml
   stele member propose add --card east-clinic/member.json --config city-hospital/custodian.yaml --governance governance.json
   stele member vote 6b1f… --config lake-clinic/custodian.yaml --governance governance.json`)
-  withRpcOption(member.command('list').description('list members, nodes, the next free numbers, proposals and changes in progress')).option('--json', 'print JSON').addHelpText('after', `
+  withRpcOption(ownNodeOption(member.command('list')).description('list members, nodes, the next free numbers, proposals and changes in progress')).option('--json', 'print JSON').addHelpText('after', `
 Examples:
+  stele member list --dir /srv/stele
   stele member list --rpc http://127.0.0.1:8500`).action(list)
   withRpcOption(member.command('parameters').description('print the current chain parameters as JSON, which you can edit and propose')).addHelpText('after', `
 Examples:
@@ -105,6 +109,7 @@ Examples:
     .option('--text-hash <hex>', 'SHA-256 hash of an explanation that is stored off the ledger', hexBytes(32))
     .addHelpText('after', `
 Examples:
+  stele member vote 6b1f… --dir /srv/stele --offline /media/usb/offline
   stele member vote 6b1f… --config lake-clinic/custodian.yaml --governance governance.json
   stele member vote 6b1f… --config lake-clinic/custodian.yaml --governance governance.json --against --reason security`)
     .action(vote)
@@ -145,7 +150,7 @@ Examples:
   stele member card --renew node --from /etc/stele --out new-keys --member 1 --name city-hospital --node 1
   stele member card --renew member --from /etc/stele --out new-keys --member 1 --name city-hospital --node 1`)
     .action(card)
-  withRpcOption(member.command('wait').description('wait until no membership change is in progress')).option(...TLS_FROM).option('--dealt', 'return as soon as a planned replacement waits only for its new node').option('--seconds <n>', 'timeout in seconds', integer(1, 86_400), 600).option('--json', 'print JSON').addHelpText('after', `
+  withRpcOption(ownNodeOption(member.command('wait')).description('wait until no membership change is in progress')).option(...TLS_FROM).option('--dealt', 'return as soon as a planned replacement waits only for its new node').option('--seconds <n>', 'timeout in seconds', integer(1, 86_400), 600).option('--json', 'print JSON').addHelpText('after', `
 Examples:
   stele member wait --rpc http://127.0.0.1:8500 --seconds 60`).action(waitSettled)
 }
@@ -168,12 +173,13 @@ function oneKind(value: string): Kind {
   return kind
 }
 
-async function list({ rpc, json }: { readonly rpc?: string; readonly json?: boolean }): Promise<void> {
-  const node = connect(rpc)
+async function list({ rpc, tlsFrom, json }: { readonly rpc?: string; readonly tlsFrom?: string; readonly json?: boolean }): Promise<void> {
+  const node = await connectAs(tlsFrom, rpc)
+  const own = ownFiles(tlsFrom)
   const membership = await node.call('cluster_membership', {})
-  const next = nextSteps(membership, { rpc: ['--rpc', node.url] })
+  const next = nextSteps(membership, { own, rpc: ['--rpc', node.url, ...(tlsFrom === undefined ? [] : ['--tls-from', tlsFrom])] })
   if (json === true) printJson({ ...membership, next })
-  else print([formatMembership(membership), ...nextText(next)].join('\n'))
+  else print([formatMembership(membership, own), ...nextText(next)].join('\n'))
 }
 
 async function parametersInForce({ rpc }: { readonly rpc?: string }): Promise<void> {
@@ -287,7 +293,7 @@ async function proposeAndPrint(make: (desk: Institution) => Promise<MembershipCh
     const { proposal, state, next } = await proposeSafely(desk, await make(desk), options)
     if (options.json === true) return printJson({ proposal: toHex(proposal), state, next })
     print(toHex(proposal))
-    say(state === 'open' ? `proposed; the others vote with: stele member vote ${toHex(proposal)} --config FILE --governance FILE${options.endDelay === true ? ' --end-delay' : ''}` : `the proposal is ${state}`)
+    say(state === 'open' ? `proposed; the others vote with: ${commandText(voteCommand(toHex(proposal), ownFiles(options.config), ...(options.endDelay === true ? ['--end-delay'] : [])))}` : `the proposal is ${state}`)
     for (const line of nextText(next)) say(line)
   } finally {
     await desk.close()
@@ -306,7 +312,7 @@ export async function proposeSafely(desk: Institution, change: MembershipChange,
   const hasTerms = leavingNode(change, membership) !== undefined && runsProtocol(membership, PLANS_PROTOCOL)
   const { id } = await (hasTerms ? sendAndWait(desk.client, { contract: 'membership', call: 'proposeWithTerms', args: { ...args, terms } }) : sendAndWait(desk.client, { contract: 'membership', call: 'propose', args }))
   if (governance !== undefined) await castVote(desk, governance, { proposal: id, vote: 'yes', reason: 'agreed', text })
-  return { proposal: id, state: await stateOf(desk, id), next: stepsAfterProposing(change, terms, membership) }
+  return { proposal: id, state: await stateOf(desk, id), next: stepsAfterProposing(change, terms, membership, ownFiles(options.config)) }
 }
 
 async function stateOf(desk: Institution, id: Uint8Array): Promise<string> {
@@ -323,7 +329,7 @@ export async function governanceSigner({ config, dir, offline, governance, gover
   return createSigner(await readGovernanceKey(governance, governancePassphraseFile, loadCustodianConfig(config)))
 }
 
-async function castVote({ client }: Institution, signer: ReturnType<typeof createSigner>, ballot: BallotContent): Promise<void> {
+export async function castVote({ client }: Institution, signer: ReturnType<typeof createSigner>, ballot: BallotContent): Promise<void> {
   await sendAndWait(client, { contract: 'membership', call: 'vote', args: { ballot, signature: signer.sign(ballotBytes(client.chain.id, ballot)) } })
 }
 

@@ -8,13 +8,14 @@ import type { RpcMembership, RpcProposal } from '../../../primitives/rpc-types.t
 import { shortFingerprint } from '../../support/fingerprint.ts'
 import { cardHash } from '../../support/membership-change.ts'
 import { planProgress } from '../../support/membership-progress.ts'
+import { MANUAL_FILES, type OwnFiles } from '../../support/own-files.ts'
 import type { ChangeReport } from './check-change.ts'
 import { describeRebuild, describeTerms } from './terms.ts'
 import { NO_TERMS } from '../../../institution/core/preflight.ts'
 import { bad, good, table } from '../../support/output.ts'
 import { askedApproval, ENDS_DELAY } from './recovery-vote.ts'
 
-export function formatMembership(membership: RpcMembership): string {
+export function formatMembership(membership: RpcMembership, own: OwnFiles = MANUAL_FILES): string {
   const { members, nodes, needed, nextMember, nextNode, proposals, underWay, epoch, activations } = membership
   const rows = members.map(({ member, name, active, node }) => {
     const found = nodes.find((each) => each.node === node) ?? nodes.find((each) => each.member === member)
@@ -24,7 +25,7 @@ export function formatMembership(membership: RpcMembership): string {
   if (underWay !== null) lines.push(`in progress: ${underWay.stage}${underWay.node === 0 ? '' : ` node ${underWay.node}`}, since height ${underWay.since}`)
   for (const { contract, version, height } of activations) lines.push(`${contract === PROTOCOL_CONTRACT ? 'protocol' : `contract ${contract}: version`} ${version} from block ${height}`)
   for (const proposal of proposals.slice(0, 5)) lines.push(...formatProposal(proposal, membership))
-  return [...lines, ...planProgress(membership)].join('\n')
+  return [...lines, ...planProgress(membership, own)].join('\n')
 }
 
 function formatProposal(found: RpcProposal, membership: RpcMembership): string[] {

@@ -10,18 +10,15 @@ import { needsEveryHolder } from '../../../primitives/custody/pack-health.ts'
 import { CHARTS_PROTOCOL, runsProtocol } from '../../../primitives/protocol.ts'
 import type { RpcCustodyStatus, RpcMembership, RpcProposal } from '../../../primitives/rpc-types.ts'
 import { stopNoNodeText } from '../../support/text/custody-text.ts'
-import {
-  nextSteps,
-  nextText,
-  planProgress,
-  REPAIR_STEP,
-} from '../../support/membership-progress.ts'
+import { nextSteps, nextText, planProgress, repairStep } from '../../support/membership-progress.ts'
 import { print, printJson, say } from '../../support/output.ts'
+import { ownFiles, type OwnFiles } from '../../support/own-files.ts'
 import { describeProposal } from './membership-text.ts'
 import { membershipUsage, type TermsOptions } from './terms.ts'
 import { POLL_MS, progressPrinter, requireNotCancelled } from './wait.ts'
 
 export interface RemovalOptions extends TermsOptions {
+  readonly config: string
   readonly member: number
   readonly json?: boolean
 }
@@ -35,10 +32,10 @@ export interface RemovalActions {
 
 type Shares = Pick<RpcCustodyStatus, 'groups' | 'successions'>
 
-const LAST_STEP = {
-  ...REPAIR_STEP,
+const lastStep = (own: OwnFiles) => ({
+  ...repairStep(own),
   text: 'Stop or change no other node, and wipe no disk, until this exits with 0 at a remaining member:',
-}
+})
 
 function removes({ change }: { readonly change: unknown }, member: number): boolean {
   const { kind, value } = fromJson(membershipChange, change as never)
@@ -103,7 +100,7 @@ async function hasLeft(
 }
 
 /** Waits until the member has left. `isDealt` says that every custodian confirmed beforehand. */
-async function follow(desk: Institution, member: number, first: string | undefined) {
+async function follow(desk: Institution, member: number, first: string | undefined, own: OwnFiles) {
   const show = progressPrinter()
   let proposal = first
   let isDealt = true
@@ -116,7 +113,7 @@ async function follow(desk: Institution, member: number, first: string | undefin
     if (await hasLeft(desk, member, membership))
       return { membership, proposal, isDealt: isDealt && found?.terms?.isPlanned === true }
     requireNotCancelled(membership, proposal)
-    show(planProgress(membership), nextSteps(membership))
+    show(planProgress(membership, own), nextSteps(membership, { own }))
     await sleep(POLL_MS)
   }
 }
@@ -157,20 +154,21 @@ export async function removeMember(
   actions: RemovalActions,
 ): Promise<void> {
   const { member } = options
+  const own = ownFiles(options.config)
   const before = await desk.client.call('cluster_membership', {})
   const node = before.nodes.find((each) => each.member === member)?.node
   // A member that has left may no longer ask about the shares.
   const isLeaver = desk.member === member
   const earlier = isLeaver && isActive(before, member) ? await readShares(desk, before) : undefined
   const first = await proposeOrResume(desk, before, options, actions)
-  const { membership, proposal, isDealt } = await follow(desk, member, first)
+  const { membership, proposal, isDealt } = await follow(desk, member, first, own)
 
   const shares = isLeaver
     ? earlier && { groups: isDealt ? [] : earlier.groups }
     : await readShares(desk, membership)
   const obstacle = whyNotStoppable(shares, membership.voters)
   const successions = shares?.successions
-  const next = [...nextSteps(membership, { successions }), LAST_STEP]
+  const next = [...nextSteps(membership, { own, successions }), lastStep(own)]
   if (options.json === true)
     return printJson({ proposal, member, node, stoppable: obstacle === undefined, next })
   const stoppable = `${node === undefined ? 'its node' : `node ${node}`} may be stopped`

@@ -10,6 +10,7 @@ import {
   planProgress,
 } from '../../support/membership-progress.ts'
 import { print, printJson, say } from '../../support/output.ts'
+import { ownFiles } from '../../support/own-files.ts'
 import type { NodeConnection } from '../../support/rpc-connection.ts'
 import type { Step } from '../../support/text/steps.ts'
 import { reachability } from './reachability.ts'
@@ -67,6 +68,7 @@ export async function waitForChange(node: NodeConnection, options: WaitOptions):
     quorum.voters,
   )
   const rpc = ['--rpc', node.url, ...(options.tlsFrom ? ['--tls-from', options.tlsFrom] : [])]
+  const own = ownFiles(options.tlsFrom)
   const showPlan = progressPrinter()
   const showNode = progressPrinter()
   let followed: string | undefined
@@ -74,7 +76,7 @@ export async function waitForChange(node: NodeConnection, options: WaitOptions):
     const membership = await node.call('cluster_membership', {})
     const { voters, epoch, asOf, underWay, plan, proposals } = membership
     const isBehind = asOf.height < newest
-    const next = nextSteps(membership, { rpc })
+    const next = nextSteps(membership, { own, rpc })
     if (options.dealt && !isBehind) {
       followed ??=
         plan?.proposal ?? (proposals[0]?.terms?.isPlanned ? proposals[0].proposal : undefined)
@@ -83,10 +85,10 @@ export async function waitForChange(node: NodeConnection, options: WaitOptions):
     if (!isBehind && isOver(membership, options)) {
       if (options.json === true) return printJson({ voters, epoch, next })
       print(`voters ${voters.join(', ')}`)
-      return showPlan(planProgress(membership), next)
+      return showPlan(planProgress(membership, own), next)
     }
     showNode(isBehind ? [`the node is catching up to block ${newest}`] : stageLines(membership), [])
-    if (!isBehind) showPlan(planProgress(membership), next)
+    if (!isBehind) showPlan(planProgress(membership, own), next)
     if (Date.now() > deadline) {
       const { stage, node: about } = underWay ?? plan ?? {}
       throw new SteleError({

@@ -14,6 +14,8 @@ import { networkFingerprint } from '../../support/fingerprint.ts'
 import { changeOfCard } from '../../support/membership-change.ts'
 import { mustBePossible } from '../../support/membership-checks.ts'
 import { say } from '../../support/output.ts'
+import { ownFiles, voteCommand } from '../../support/own-files.ts'
+import { commandText } from '../../support/text/command-text.ts'
 import { proposeSafely } from '../member/member.ts'
 import { dial } from './channel.ts'
 import type { Code, MeetingPoint } from './code.ts'
@@ -93,7 +95,12 @@ export async function invite(place: MeetingPoint, options: InviteOptions): Promi
       const proposal =
         earlier?.proposal ??
         toHex((await proposeSafely(desk, change, { ...options, days: 7 })).proposal)
-      const vote = `stele member vote ${proposal.slice(0, 12)} --fingerprint ${cardFingerprint(card!)} --network ${networkFingerprint(desk.client.chain.id)} --dir .`
+      const network = networkFingerprint(desk.client.chain.id)
+      const checks = ['--fingerprint', cardFingerprint(card!), '--network', network]
+      const own = ownFiles(options.config)
+      // A script runs the command of --json as it stands, in each voter's folder.
+      const files = options.json === true ? { ...own, keys: ['--dir', '.'] } : own
+      const vote = commandText(voteCommand(proposal.slice(0, 12), files, ...checks))
       report(options, 'done', {
         ...numbersOf(card!),
         chain: toHex(desk.client.chain.id),
@@ -105,6 +112,6 @@ export async function invite(place: MeetingPoint, options: InviteOptions): Promi
   await new Inviter(plan, progress).run(options)
   await progress.save(FRESH)
   say(
-    `The proposal needs ${needed} votes, and you have not voted yet. Each voter checks the fingerprint and the network with the newcomer, then runs the command above in its own folder.`,
+    `The proposal needs ${needed} votes, and you have not voted yet. Each voter checks the fingerprint and the network with the newcomer, then runs the command above with its own folders.`,
   )
 }

@@ -22,6 +22,8 @@ import { integer, openDesk } from '../../support/command-options.ts'
 import { institutionOptions } from '../../support/options/network-options.ts'
 import { mustBeGovernanceKey } from '../../support/membership-checks.ts'
 import { print, printJson, say, table } from '../../support/output.ts'
+import { keyOption, ownFiles } from '../../support/own-files.ts'
+import { offlineOption } from '../../support/options/key-options.ts'
 import { checkAndWarn, readPolicyFile } from '../../support/policy-file.ts'
 import { readerOptions, withReader } from '../../support/options/reader-options.ts'
 import type { ReaderOptions } from '../../support/options/reader-options.ts'
@@ -72,7 +74,9 @@ Examples:
     )
     .action((options: ReaderOptions) => withReader(options, (client) => list(client, options)))
   institutionOptions(
-    policy.command('propose').description('check a policy file and propose it to the members'),
+    offlineOption(policy.command('propose')).description(
+      'check a policy file and propose it to the members',
+    ),
   )
     .argument('<file>', 'Cedar policy file; its comments stay off the ledger')
     .option('--governance <file>', "this member's governance key file, to vote yes at once")
@@ -94,9 +98,9 @@ many yes votes as finality needs nodes: 2 of 3, 3 of 4, 4 of 5.`,
     )
     .action(propose)
   institutionOptions(
-    policy
-      .command('upgrade')
-      .description('propose or vote for adding the treating roles that the policy lacks'),
+    offlineOption(policy.command('upgrade')).description(
+      'propose or vote for adding the treating roles that the policy lacks',
+    ),
   )
     .option(
       '--governance <file>',
@@ -117,9 +121,9 @@ in force stays, and the new roles get the conditions that your policy sets for n
       asInstitution(options, (institution) => upgrade(institution, options)),
     )
   institutionOptions(
-    policy
-      .command('vote')
-      .description('check a proposed policy and vote on it with the governance key'),
+    offlineOption(policy.command('vote')).description(
+      'check a proposed policy and vote on it with the governance key',
+    ),
   )
     .argument('<proposal>', 'proposal id or its prefix', policyProposalId)
     .requiredOption('--governance <file>', "this member's governance key file")
@@ -220,7 +224,7 @@ async function upgrade(institution: Institution, options: Options): Promise<void
     if (options.json === true)
       printJson({ proposal: proposal?.id ?? null, state: 'draft', version, source })
     else print(source.trimEnd())
-    return say('nothing was sent; add --governance FILE to vote for this draft')
+    return say(`nothing was sent; add ${keyOption(options.config)} to vote for this draft`)
   }
   if (proposal === undefined) {
     const checked = formatPolicyFile(checkAndWarn(source).policy)
@@ -270,7 +274,7 @@ async function proposeSource(
   print(toHex(proposal))
   say(
     state === 'open'
-      ? `proposed; members vote with: stele policy vote ${toHex(proposal).slice(0, 12)} --config FILE --governance FILE`
+      ? `proposed; members vote with: stele policy vote ${toHex(proposal).slice(0, 12)} ${ownFiles(options.config).keys.join(' ')}`
       : `the policy is in force as version ${version}`,
   )
 }

@@ -5,9 +5,11 @@ import type { Reopened, Withdrawal } from '../../../client/actions/erasure/reope
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { timeText } from '../../support/text/audit-text.ts'
 import { integer, openDesk } from '../../support/command-options.ts'
+import { offlineOption } from '../../support/options/key-options.ts'
 import { institutionOptions } from '../../support/options/network-options.ts'
 import { countOf } from '../../support/text/erasure-report.ts'
 import { EXIT, print, printJson, say, table } from '../../support/output.ts'
+import { keyOption } from '../../support/own-files.ts'
 import { accountId } from '../../support/names/references.ts'
 import { usage } from '../../support/usage.ts'
 import { readGovernance } from '../custody/custody-recover.ts'
@@ -38,7 +40,7 @@ export function registerReopen(record: Command): void {
       '--governance-passphrase-file <file>',
       "file containing the governance key's passphrase (default: the institution's passphrase)",
     )
-  institutionOptions(command)
+  offlineOption(institutionOptions(command))
     .addHelpText(
       'after',
       `
@@ -74,7 +76,7 @@ function summaryOf(withdrawals: readonly Withdrawal[]): string {
   return `${countOf(withdrawals.length, 'withdrawal')} in ${countOf(charts, 'chart')}`
 }
 
-function printListing(withdrawals: readonly Withdrawal[]): void {
+function printListing(withdrawals: readonly Withdrawal[], config: string): void {
   if (withdrawals.length === 0) return print('No withdrawal to undo.')
   const rows = withdrawals.map(({ id, subject, height, timeMs, records, reason }) => [
     toHex(id).slice(0, 12),
@@ -85,7 +87,7 @@ function printListing(withdrawals: readonly Withdrawal[]): void {
     reason,
   ])
   print(table([['WITHDRAWAL', 'ACCOUNT', 'HEIGHT', 'TIME', 'RECORDS', 'REASON'], ...rows]))
-  say(`Nothing was changed. To undo ${summaryOf(withdrawals)}, add --governance FILE --yes.`)
+  say(`Nothing was changed. To undo ${summaryOf(withdrawals)}, add ${keyOption(config)} --yes.`)
 }
 
 function printOutcome({ reopened, skipped }: Reopened): void {
@@ -105,7 +107,7 @@ async function reopen(options: ReopenOptions): Promise<void> {
     const query = { ...(subject && { subject }), since: since ?? 0 }
     const withdrawals = without(await listWithdrawals(desk.client, query), except)
     if (governanceKey === undefined) {
-      return json ? printJson({ withdrawals }) : printListing(withdrawals)
+      return json ? printJson({ withdrawals }) : printListing(withdrawals, options.config)
     }
     // The custodian may not have followed a recent erasure to these charts yet.
     const misfiled = withdrawals.filter(({ reason }) => reason === 'wrong-patient')

@@ -12,6 +12,7 @@ import { openDesk, openPerson } from '../../support/command-options.ts'
 import { institutionOptions, personOptions } from '../../support/options/network-options.ts'
 import type { PersonOptions } from '../../support/command-options.ts'
 import { print, printJson, say, table } from '../../support/output.ts'
+import { offlineOption } from '../../support/options/key-options.ts'
 import { staffId, staffPersonId } from '../../support/names/references.ts'
 import { usage } from '../../support/usage.ts'
 import { readGovernance } from '../custody/custody-recover.ts'
@@ -31,7 +32,7 @@ const BY = 'name, account id or id prefix'
 const CONFIG = '--config lakeside/custodian.yaml'
 
 const withGovernance = (command: Command, effect: string): Command =>
-  command
+  offlineOption(command)
     .option('--governance <file>', `the institution's governance key file; ${effect}`)
     .option(
       '--governance-passphrase-file <file>',

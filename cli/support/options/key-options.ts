@@ -1,4 +1,5 @@
 /** Options that give each of an institution's three key files its own passphrase. */
+import { resolve } from 'node:path'
 import type { Command } from 'commander'
 import { ownPassphrase } from '../../../keystore/key-passphrase.ts'
 import type { KeyPassphrases } from '../../../keystore/member-keys.ts'
@@ -15,6 +16,19 @@ export function keyPassphraseOptions(command: Command): Command {
     command.option(`--${key}-passphrase-file <file>`, help)
   }
   return command
+}
+
+/** Adds `--offline` to a command that has `--governance`, and lets it stand for that option. */
+export function offlineOption(command: Command): Command {
+  return command
+    .option('--offline <folder>', 'the offline folder from `stele setup`, instead of --governance')
+    .on('option:offline', (folder: string) =>
+      command.setOptionValueWithSource(
+        'governance',
+        command.getOptionValue('governance') ?? resolve(folder, 'governance.json'),
+        'cli',
+      ),
+    )
 }
 
 /** Calls `shared` at most once, for the keys that have no passphrase of their own. */

@@ -215,8 +215,10 @@ await t.test('a fifth is invited, becomes a voter, and gets key shares', async (
     'east',
     `network join ${await lake.says(CODE)} --dir . --fingerprint ${fingerprint}`,
   )
-  const vote = await lake.says(VOTE)
-  t.not(vote, first, 'a newcomer can be invited again')
+  const printed = await lake.says(VOTE)
+  t.not(printed, first, 'a newcomer can be invited again')
+  t.match(printed, / --dir DIR --offline OFFLINE$/)
+  const vote = printed.replace('DIR --offline OFFLINE', '.')
 
   const running = stele('east', 'run --dir .')
   await running.says(/node started/)
