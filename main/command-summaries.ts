@@ -47,7 +47,7 @@ export const SUMMARIES: Readonly<Record<string, string>> = {
   policy: "show, test and vote on the consortium's access policy",
   feature: "switch an add-on, or a rule of the consortium, on or off by vote",
   backup: "make or verify an encrypted backup of a running institution",
-  restore: "restore a backup for a new node, and print the votes and commands that remain",
+  restore: "bring a lost institution back: unpack, have a new node voted in, recover the keys",
   vault: "move a node's ciphertext between its disk and an S3 bucket",
   snapshot: "list, verify and create snapshots of a node's state",
   archive: "export, verify and import self-verifying archives of blocks and receipts",

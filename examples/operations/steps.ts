@@ -9,6 +9,7 @@ import { run, stele } from '../reconfigure/cli.ts'
 import { idsOf } from '../shared/fhir.ts'
 import type { Say, Step } from '../shared/run-demo.ts'
 import { mustHoldNoKeys } from './no-keys.ts'
+import { restoreWithVotes } from './restore-command.ts'
 import { provide, safe, type Scene } from './scene.ts'
 
 const REPAIR_MS_MAX = 240_000
@@ -83,34 +84,27 @@ async function restore(scene: Scene, say: Say): Promise<void> {
     `--${key}-passphrase-file`,
     safe(stage, `${name}.passphrase`),
   ])
-  const into = ['--out', disk, '--rpc', stage.urls[1]!]
-  const restored = await run('restore', location, ...into, ...passphraseFlag(scene), ...keys)
-  remaining = restored['steps'] as Remaining[]
-  assert.equal(restored['newNode'], 5)
-  assert.deepEqual((restored['missing'] as string[]).toSorted(), [
-    join(disk, 'tls.key'),
-    join(disk, 'tls.pem'),
-  ])
+  async function vote(command: readonly string[]): Promise<void> {
+    for (const voter of stage.nodes.slice(1, 3)) {
+      const own = (word: string): string =>
+        /\.(yaml|json)$/.test(word) ? join(voter.folder, word) : word
+      say(`${voter.name} votes; the proposal is ${(await run(...command.map(own)))['state']}`)
+    }
+  }
+  const into = ['--dir', disk, '--rpc', stage.urls[1]!]
+  const args = [location, ...into, ...passphraseFlag(scene), ...keys]
+  const { state, newNode, missing, steps } = await restoreWithVotes(args, vote)
+  remaining = steps
+  assert.deepEqual([state, newNode], ['complete', 5])
+  assert.deepEqual(missing.toSorted(), [join(disk, 'tls.key'), join(disk, 'tls.pem')])
   provide(stage, name)
-  say(`node 5 is ready to replace node 1; remaining: ${remaining.map(({ id }) => id).join(', ')}`)
-}
-
-async function recover(_: Scene, say: Say): Promise<void> {
-  assert.equal((await run(...printed('recover')))['state'], 'complete')
-  say("from the other members' shares, after 3 seconds; a production network waits for the vote")
+  say("the custodian's keys are back from the other members' shares")
 }
 
 async function rejoin({ stage }: Scene, say: Say): Promise<void> {
-  const { proposal } = await run(...printed('propose'))
-  const votes = stage.nodes.slice(1, 3).map(({ folder }) => {
-    const own = (word: string): string => (/\.(yaml|json)$/.test(word) ? join(folder, word) : word)
-    return run(...printed('vote').map((word) => (word === 'ID' ? String(proposal) : own(word))))
-  })
-  assert.ok((await Promise.all(votes)).some(({ state }) => state === 'passed'))
-  assert.equal((await stele(printed('peers'))).code, 0)
   await stage.restart(stage.nodes[0]!)
   assert.deepEqual((await run(...printed('wait')))['voters'], [2, 3, 4, 5])
-  say('three members voted; the voters are nodes 2, 3, 4 and 5')
+  say('the voters are nodes 2, 3, 4 and 5')
 }
 
 async function repairShares({ stage }: Scene, say: Say): Promise<void> {
@@ -144,9 +138,8 @@ export const STEPS: readonly Step<Scene>[] = [
   ['backing up the first institution under load', backUp],
   ['searching the decrypted backup for keys', searchForKeys],
   ["destroying the institution's disk", destroy],
-  ['restoring the backup', restore],
-  ["recovering the custodian's keys", recover],
-  ['voting the new node in', rejoin],
+  ['restoring the institution with one command', restore],
+  ['starting the new node', rejoin],
   ['dealing shares to the new node', repairShares],
   ['reading every chart through the new node', readAll],
 ]

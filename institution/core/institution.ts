@@ -7,7 +7,7 @@ import { AddressBook } from './address-book.ts'
 import { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
 import type { CustodianConfig } from '../../custodian-api/config/config.ts'
 import type { LinkOptions } from '../../custodian-api/link.ts'
-import { nodeTransports, tlsFromEnvironment } from './node-transports.ts'
+import { nodeTransports, tlsFromEnvironment, type TransportSettings } from './node-transports.ts'
 import { readGenesis } from '../../host/genesis-file.ts'
 import type { Senders } from '../../interop/senders.ts'
 import { readKeys } from '../../keystore/keys.ts'
@@ -30,7 +30,7 @@ export interface Institution {
  * Opens an institution's side of things from the configuration file of its custodian. `others`: URLs of further nodes, which take its transactions
  * when its own node is down. Throws CONFIG_*, KEYSTORE_*, GENESIS_*.
  */
-export async function openInstitution(config: CustodianConfig, passphrase: string, others: readonly string[] = [], { silenceMs }: Pick<LinkOptions, 'silenceMs'> = {}): Promise<Institution> {
+export async function openInstitution(config: Omit<CustodianConfig, keyof TransportSettings> & TransportSettings, passphrase: string, others: readonly string[] = [], { silenceMs }: Pick<LinkOptions, 'silenceMs'> = {}): Promise<Institution> {
   const chain = chainFromGenesis(readGenesis(config.genesis))
   const operator = await readKeys(config.operator, 'operator', passphrase)
   const addresses = new AddressBook({ chain: chain.id, ca: (config.rpcTls ?? tlsFromEnvironment()).ca, own: config.member, announce: config.announce })

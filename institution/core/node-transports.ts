@@ -3,7 +3,7 @@ import { http, type HttpOptions } from '../../client/transports/http.ts'
 import type { Transport } from '../../client/transports/transport.ts'
 import { connector, type NodeAccess } from '../../host/node-access.ts'
 
-type Settings = {
+export type TransportSettings = {
   readonly rpcTls?: NodeAccess | undefined
   /** With null, not even the environment's token is sent. */
   readonly statusTokenFile?: string | null
@@ -23,7 +23,7 @@ export const tlsFromEnvironment = (): NodeAccess => ({
  */
 export function nodeTransports(
   urls: readonly string[],
-  { rpcTls, statusTokenFile = variable('STELE_STATUS_TOKEN_FILE') }: Settings = {},
+  { rpcTls, statusTokenFile = variable('STELE_STATUS_TOKEN_FILE') }: TransportSettings = {},
   options: HttpOptions = {},
 ): Transport[] {
   const connect = connector(rpcTls ?? tlsFromEnvironment())

@@ -52,7 +52,7 @@ export function leavingNode(
  * Says which accepted change is in the way, or undefined if none is. From protocol 5, an urgent
  * change overtakes one that only waits.
  */
-function findEarlierChange(
+export function findEarlierChange(
   change: MembershipChange,
   membership: RpcMembership,
   isPlanned: boolean,

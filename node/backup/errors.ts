@@ -12,7 +12,9 @@ export const BACKUP_ERRORS = {
   BACKUP_DESTINATION_MISSING:
     'The folder in `backup.to` is missing, or its share is not mounted, so no backup was made. Mount the share, or create the folder. If the share was removed on purpose, delete last-backup.json in `backup.stateDir`.',
   RESTORE_FOLDER_TAKEN:
-    'A restore never overwrites files. Choose another --out, or move away the file in the details.',
+    'A restore never overwrites files. Choose an empty folder, or move away the file in the details.',
+  RESTORE_NUMBER_SPENT:
+    'A node that has run keeps its number and its data. If its member needs a new node, stop the services, move this folder away, and restore into an empty one.',
   RESTORE_NOT_A_MEMBER:
     "The node at --rpc belongs to another network, or the backup's member has left. A member that has left joins as a new one (docs/operators/membership.md#add-a-member).",
 } as const

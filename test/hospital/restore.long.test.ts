@@ -1,5 +1,6 @@
 // A production hospital is destroyed under its feed, some time after its backup. The steps that
-// `stele restore` prints bring it back, with no secret of another member.
+// `stele restore --out` prints bring it back, with no secret of another member. Released scripts run
+// these steps, and `stele restore --dir` must be able to take over at any of them.
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { cpSync, mkdirSync, rmSync } from 'node:fs'
@@ -115,6 +116,8 @@ async function patientsEnrolled() {
 }
 
 let printed
+/** The same restore as one command. */
+let takeOver
 let sending
 let held
 /** The next printed command, which must be this one. */
@@ -144,6 +147,7 @@ t.test('the hospital is backed up, works on, and is destroyed', SLOW, async (t) 
     shell(`stele restore ${location} --out ${folder} ${other} ${secrets.join(' ')}`),
   )
   t.comment(text)
+  takeOver = () => shell(`stele restore --dir ${folder} ${other} ${secrets.join(' ')} --json`)
   printed = text.match(/(?<=^ {6})stele .*/gm)
   for (const path of /Provide: (.*)/.exec(text)[1].split(', '))
     cpSync(path.replace(folder, safe), path)
@@ -177,6 +181,7 @@ t.test('services that start before the recovery call no patient unknown', SLOW, 
   t.match(await net.mllp(1, resultOf(pid('7^^^North^MR', 'Roe^Ida', '19800102'), 1)), [/^AR/])
   const pair = { from: number, into: 'other' }
   await t.rejects(comparePatients(clerk, net.gateway(1), pair), { retryable: true })
+  t.match(JSON.parse(await must(takeOver(), 3)), { state: 'custodian-running', newNode: 5 })
   await Promise.all(ROLES.map((role) => net.kill(1, role)))
 })
 
@@ -193,6 +198,11 @@ t.test('the remaining steps bring back every patient and message, once', SLOW, a
   const shares = next('custody status')
   t.same(printed, [])
   for (const role of ROLES) await net.ready(1, role)
+  t.match(JSON.parse(await must(takeOver())), {
+    state: /^complete$/,
+    newNode: 5,
+    report: undefined,
+  })
   const queue = (await listHeldMessages(clerk, net.gateway(1))).items.map(({ id }) => id)
   t.same(
     queue.filter((id) => held.includes(id)),

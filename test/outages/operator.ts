@@ -1,8 +1,9 @@
-// What operators do on the command line: back up, restore by the printed steps, and change members.
+// What operators do on the command line: back up, restore, and change members.
 import assert from 'node:assert/strict'
 import { cpSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { restoreWithVotes } from '../../examples/operations/restore-command.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { eventually } from '../helpers/dev.ts'
 import { MEMBERS } from '../helpers/networks/production.ts'
@@ -69,29 +70,27 @@ export class Operator {
     this.members = this.members.filter((each) => each !== member)
   }
 
-  /** Follows the steps up to the start of the custodian, and returns them all. */
+  /** Runs `stele restore` and the vote that it prints, and starts the node. Returns the steps. */
   async restore(member, backup, through = this.members[0]) {
     const net = this.#net
+    const folder = net.folderOf(member)
     const others = [...this.members]
     this.members = [...others, member].sort((a, b) => a - b)
+    for (const name of KEPT_SAFE)
+      cpSync(this.#safe(member, name), join(folder, name), { recursive: true })
     const secret = this.#safe(member, 'passphrase')
     const source = ['--rpc', net.site(through).rpc, '--rpc-ca', net.ca]
     const secrets = ['', 'operator-', 'node-'].flatMap((key) => [`--${key}passphrase-file`, secret])
-    const restore = ['restore', backup, '--out', net.folderOf(member), '--json']
-    const printed = await this.#stele(this.#safe(member), [...restore, ...source, ...secrets])
-    for (const name of KEPT_SAFE)
-      cpSync(this.#safe(member, name), join(net.folderOf(member), name), { recursive: true })
     const { needed } = await this.membership(through)
-    const { steps } = JSON.parse(printed)
-    let proposal
-    for (const { id, command } of steps.filter((step) => step.command)) {
-      if (id === 'custodian') return steps
-      if (id === 'node') await net.start(member, 'node')
-      else if (id === 'propose') proposal = await this.at(member, command)
-      else if (id === 'vote')
-        await this.#vote(command.with(command.indexOf('ID'), proposal), others.slice(0, needed - 1))
-      else await this.at(member, command, id === 'recover' ? 3 : 0)
-    }
+    const { steps } = await restoreWithVotes(
+      [backup, '--dir', folder, ...source, ...secrets],
+      (command) => this.#vote(command, others.slice(0, needed - 1)),
+      { ...process.env, NODE_OPTIONS: undefined, ...net.env },
+    )
+    await net.start(member, 'node')
+    const wait = steps.find(({ id }) => id === 'wait')
+    if (wait !== undefined) await this.at(member, wait.command)
+    return steps
   }
 
   /** Repeats the printed step that checks the queue, until it succeeds. */

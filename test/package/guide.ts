@@ -77,6 +77,9 @@ class Guide {
     return (await this.#open(kept)).succeeds()
   }
 
+  /** Starts a command in a terminal of its own. */
+  begin = (line) => this.#open(`exec ${line}`)
+
   async #meet([first, ...others]) {
     this.#host = await this.#open(first)
     const all = [this.#host, ...(await Promise.all(others.map((line) => this.#open(line))))]
@@ -86,8 +89,7 @@ class Guide {
   }
 
   async start(lines) {
-    for (const line of lines)
-      this.running[line.split(' ').at(-1)] = await this.#open(`exec ${line}`)
+    for (const line of lines) this.running[line.split(' ').at(-1)] = await this.begin(line)
     await Promise.all(Object.values(this.running).map((each) => each.shows(/ is ready: /)))
   }
 

@@ -8,6 +8,8 @@ import type { ReplacementOptions } from './replacement.ts'
 
 type Options = ReplacementOptions & GivenTls & { readonly rpc?: string }
 
+export type OpenSite = Awaited<ReturnType<typeof openSite>>
+
 /** `furnish` writes secrets, TLS files and units, and returns the options that name them. */
 export async function openSite(offline: string, options: Options) {
   const passphraseFile = options.governancePassphraseFile

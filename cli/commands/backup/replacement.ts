@@ -24,6 +24,7 @@ import { mustBeGovernanceKey } from '../../support/membership-checks.ts'
 import { say } from '../../support/output.ts'
 import { connect } from '../../support/rpc-connection.ts'
 import { usage } from '../../support/usage.ts'
+import { writeRestoreNote } from './restore-folder.ts'
 import { visitTexts } from './setup.ts'
 
 const ADDRESS = /^\/(?:ip4\/[0-9.]+|ip6\/[0-9a-f:]+|dns[46]?\/[a-z0-9.-]+)\/tcp\/[0-9]{1,5}$/i
@@ -40,6 +41,13 @@ export interface ReplacementOptions extends KeyPassphraseFiles {
   readonly address?: readonly string[]
 }
 
+/** What was opened to fill the folder, so that the same run does not ask for it again. */
+export interface OpenKeys {
+  readonly governance: Uint8Array
+  readonly operatorPassphrase: string
+  readonly nodePassphrase: string
+}
+
 export interface Replacement {
   readonly node: number
   /** The custodian's configuration with which commands reach `rpc`. */
@@ -51,6 +59,7 @@ export interface Replacement {
   readonly governance: readonly string[]
   readonly membership: RpcMembership
   readonly isDevelopment: boolean
+  readonly keys: OpenKeys
 }
 
 /** Writes `node.json` and `member.json`. Throws `RESTORE_NOT_A_MEMBER`, KEYSTORE_* or CLIENT_*. */
@@ -69,9 +78,7 @@ export async function prepareReplacement(
     const message = "the backup's institution is not a member of the network at --rpc"
     throw new SteleError({ code: 'RESTORE_NOT_A_MEMBER', message, details: { member, chain } })
   }
-  const path = resolve(options.governance ?? join(folder, 'original', 'governance.json'))
-  if (options.governance === undefined && !existsSync(path))
-    throw usage('the backup holds no governance key; give it with --offline or --governance')
+  const path = governancePath(folder, options)
   const { governancePassphraseFile: file, nodePassphraseFile } = options
   const settings = { passphraseFile: options.operatorPassphraseFile }
   const governance = options.governanceKey ?? (await readGovernanceKey(path, file, settings))
@@ -97,20 +104,30 @@ export async function prepareReplacement(
   const addresses = options.address ?? nodes.find((each) => each.member === member)!.addresses
   const card = cardOf({ member, node, name: own.name, addresses }, { governance }, operator, keys)
   writeMemberFile(join(folder, 'member.json'), card)
+  const keyFlag = options.offline ? ['--offline', resolve(options.offline)] : ['--governance', path]
   const passphraseFlag = isLasting(file) ? ['--governance-passphrase-file', resolve(file)] : []
   return {
     node,
     config: options.rpcCa === undefined ? 'custodian.yaml' : 'restore.yaml',
     isSite: options.offline !== undefined,
     rpc,
-    governance: ['--governance', path, ...passphraseFlag],
+    governance: [...keyFlag, ...passphraseFlag],
     membership,
     isDevelopment: readGenesis(join(folder, 'genesis.json')).kind === 'development',
+    keys: { governance, operatorPassphrase: passphrase, nodePassphrase },
   }
 }
 
+/** The governance key file that was given, or else the one from the backup. */
+export function governancePath(folder: string, { governance }: ReplacementOptions): string {
+  const path = resolve(governance ?? join(folder, 'original', 'governance.json'))
+  if (governance === undefined && !existsSync(path))
+    throw usage('the backup holds no governance key; give it with --offline or --governance')
+  return path
+}
+
 /** `--rpc-ca` wins over the configured files that `counts`, and those over the environment. */
-function foreignTls(
+export function foreignTls(
   folder: string,
   custodian: Settings,
   { rpcCa }: ReplacementOptions,
@@ -136,8 +153,8 @@ const passphraseSettings = (file: string | undefined): Settings =>
 /** Writes the configuration files, the node's last. Returns the files they name that are absent. */
 export async function writeConfigs(
   folder: string,
-  { configs, hasVault }: Manifest,
-  { node, isSite }: Replacement,
+  { configs, hasVault, formatOne }: Manifest,
+  { node, isSite, membership }: Replacement,
   options: ReplacementOptions,
 ): Promise<string[]> {
   const { address, rpcCa, nodePassphraseFile, operatorPassphraseFile } = options
@@ -177,16 +194,23 @@ export async function writeConfigs(
       ...(hasVault && vault && { vault: { ...vault, driver: undefined, s3: undefined } }),
     },
   }
-  const missing = new Set<string>()
+  const wasOnS3 = vault?.['driver'] === 's3'
+  await writeRestoreNote(folder, { height: membership.asOf.height, formatOne, hasVault, wasOnS3 })
   for (const [name, settings] of Object.entries(files)) {
     if (settings === undefined) continue
-    visitTexts(settings, (key, text) => {
-      const path = resolve(folder, text)
-      if (NOT_BACKED_UP.test(key) && !existsSync(path)) missing.add(path)
-      return undefined
-    })
     const path = join(folder, name)
     await replaceFile(path, `${path}.new`, utf8Bytes(yamlText(settings)))
   }
+  return missingFiles(folder, files)
+}
+
+/** The passphrases, tokens and TLS files that these settings name, and that are absent. */
+export function missingFiles(folder: string, settings: object): string[] {
+  const missing = new Set<string>()
+  visitTexts(settings, (key, text) => {
+    const path = resolve(folder, text)
+    if (NOT_BACKED_UP.test(key) && !existsSync(path)) missing.add(path)
+    return undefined
+  })
   return [...missing]
 }

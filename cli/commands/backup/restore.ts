@@ -1,37 +1,53 @@
-/** `stele restore`: rebuilds an institution's folder from a backup, for a replacement node. */
-import { mkdir, rm } from 'node:fs/promises'
-import { join, resolve } from 'node:path'
-import type { Command } from 'commander'
-import { exists } from '../../../host/files.ts'
-import { takeLock } from '../../../host/lock.ts'
-import { SteleError } from '../../../primitives/error.ts'
-import type { GivenTls } from '../../setup/certificates.ts'
+/** `stele restore`: brings a lost institution back with a new node, or only unpacks its backup. */
+import { resolve } from 'node:path'
+import { Option, type Command } from 'commander'
+import { collect, integer } from '../../support/command-options.ts'
 import { keyPassphraseOptions } from '../../support/options/key-options.ts'
-import { print, printJson } from '../../support/output.ts'
+import { print, printJson, say } from '../../support/output.ts'
 import { urlOf } from '../../support/rpc-connection.ts'
-import { backupOptions, describe, open, progress, summaryOf } from './options.ts'
-import type { BackupOptions } from './options.ts'
-import type { Replacement, ReplacementOptions } from './replacement.ts'
 import { stepsText } from '../../support/text/steps.ts'
+import { usage } from '../../support/usage.ts'
+import { backupOptions, describe, summaryOf } from './options.ts'
+import type { Source } from './restore-run.ts'
+import type { RestoreOptions } from './restore-session.ts'
 
-type Options = BackupOptions &
-  ReplacementOptions &
-  GivenTls & { readonly out: string; readonly rpc?: string }
+type Options = Omit<RestoreOptions, 'dir' | 'rpc'> & {
+  readonly dir?: string
+  readonly out?: string
+  readonly rpc?: string
+}
 
-/** Everything that a restore writes. Other files, such as certificates, may be there already. */
-const WRITTEN = [
-  ...['config.yaml', 'custodian.yaml', 'gateway.yaml', 'data', 'gateway', 'original', 'files'],
-  ...['genesis.json', 'operator.json', 'node.json', 'member.json', 'restore.yaml'],
-]
-const UNFINISHED = 'restore.partial'
+const HELP = `
+Examples:
+  stele restore /mnt/backups --dir /srv/stele --offline /media/usb/offline \\
+    --rpc https://stele.lake-clinic.example:8602 --rpc-ca lake-clinic-ca.pem
+  stele restore /mnt/backups/node1-20270104T020000Z-5f3a9c1e --dir /srv/stele \\
+    --rpc https://stele.lake-clinic.example:8545 --governance governance.json
+  stele restore /mnt/backups --out drill --offline /media/usb/offline
+
+With --dir, it unpacks the backup, announces the key recovery, and proposes a new node, because the
+old node's number is never used again. It prints the command with which the other members vote, waits
+for them, recovers the keys, and says how to start the services. You can interrupt it and run it
+again at any point. It exits with 3 if it must be run again later.
+
+With --out, it only unpacks, and sends nothing to the ledger. With --rpc too, it prints the separate
+commands that remain. See docs/operators/backup.md#restore.`
 
 export function register(program: Command): void {
+  const out = new Option('--out <dir>', 'only unpack into this folder, instead of --dir')
+  const acceptLoss = new Option(
+    '--accept-loss <member...>',
+    'go on although packs of the members with these numbers would never open again',
+  )
   const command = program
     .command('restore')
-    .description('restore a backup for a new node, and print the votes and commands that remain')
-    .argument('<backup>', 'folder of one backup, local or s3://')
-    .requiredOption('--out <dir>', 'folder to restore into; no file in it is overwritten')
-    .option('--rpc <url>', "another member's node; without it, only the data is unpacked", urlOf)
+    .description(
+      'bring a lost institution back: unpack, have a new node voted in, recover the keys',
+    )
+    .argument('[backup]', 'folder of one backup or of all, local or s3://')
+    .option('--dir <dir>', 'folder to restore into; no file in it is overwritten')
+    .addOption(out.conflicts('dir'))
+    .option('--rpc <url>', "another member's node", urlOf)
     .option('--rpc-ca <file>', "the certificate of that member's private authority, if it has one")
     .option(
       '--offline <dir>',
@@ -43,65 +59,48 @@ export function register(program: Command): void {
     .option('--governance <file>', 'governance key file (default: the one in the backup, if any)')
     .option('--operator <file>', 'operator key file, if it was rotated after the backup')
     .option('--address <multiaddr...>', 'where peers reach the new node (default: as the old one)')
-  keyPassphraseOptions(backupOptions(command))
-    .addHelpText(
-      'after',
-      `
-Examples:
-  stele restore /mnt/backups --out /srv/stele --offline /media/usb/offline \\
-    --rpc https://stele.lake-clinic.example:8545 --rpc-ca lake-clinic-ca.pem
-  stele restore /mnt/backups/node1-20270104T020000Z-5f3a9c1e --out /srv/stele \\
-    --rpc https://stele.lake-clinic.example:8545 --governance governance.json
-  stele restore /mnt/backups/node1-20270104T020000Z-5f3a9c1e --out drill
-
-The old node may have voted after the backup, so its number is never used again. The restored node
-gets a new number and new keys, and the members must vote it in. The command itself sends nothing
-to the ledger. If it is interrupted, repeat it. See docs/operators/backup.md#restore.`,
-    )
-    .action(restore)
+    .addOption(acceptLoss.argParser(collect(integer(1, 0xffff_ffff))).conflicts('out'))
+  keyPassphraseOptions(backupOptions(command)).addHelpText('after', HELP).action(restore)
 }
 
-async function restore(location: string, options: Options): Promise<void> {
-  const { extractBackup } = await import('../../../node/backup/extract.ts')
-  const { prepareReplacement, writeConfigs } = await import('./replacement.ts')
-  const { remainingSteps } = await import('./steps.ts')
-  const folder = resolve(options.out)
+async function restore(location: string | undefined, options: Options): Promise<void> {
+  const { dir, out, rpc } = options
+  if (out !== undefined) {
+    if (location === undefined) throw usage('--out needs a backup to unpack')
+    return unpackOnly(location, resolve(out), options)
+  }
+  if (dir === undefined)
+    throw usage('give --dir to restore the institution, or --out to only unpack its backup')
+  if (rpc === undefined) throw usage("--dir needs --rpc, the URL of another member's node")
+  const { runRestore } = await import('./restore-run.ts')
+  const given = { ...options, dir: resolve(dir), rpc }
+  await runRestore(given, sourceOf(location, given))
+}
+
+function sourceOf(location: string | undefined, options: RestoreOptions): Source {
+  return async (folder) => {
+    if (location === undefined) throw usage('name the folder of the backups')
+    const { report, replacement } = await unpack(location, folder, options)
+    say(`restored into ${folder}\n${describe(report)}`)
+    return replacement!.keys
+  }
+}
+
+async function unpack(location: string, folder: string, options: Options) {
   const { openSite } = await import('./offline.ts')
+  const { unpackBackup } = await import('./unpack.ts')
   const site = options.offline === undefined ? undefined : await openSite(options.offline, options)
-  const backup = await open(location, options, site?.backupPassphrase)
-  const unlock = await claim(folder)
-  try {
-    let replacement: Replacement | undefined
-    const report = await extractBackup(backup, folder, progress(), async (manifest) => {
-      if (options.rpc === undefined) return
-      const furnished = (await site?.furnish(folder)) ?? options
-      replacement = await prepareReplacement(folder, manifest, options.rpc, furnished)
-    })
-    const missing =
-      replacement && (await writeConfigs(folder, report.manifest, replacement, options))
-    if (site && replacement) await (await import('../../setup/upkeep.ts')).followAuthority(folder)
-    for (const name of [UNFINISHED, `${UNFINISHED}.pid`]) await rm(join(folder, name))
-    const steps = remainingSteps(folder, report.manifest, replacement, missing ?? [])
-    const newNode = replacement?.node ?? null
-    if (options.json === true) printJson({ folder, ...summaryOf(report), newNode, missing, steps })
-    else print(`restored into ${folder}\n${describe(report)}\n\n${stepsText(steps)}`)
-  } finally {
-    await unlock()
-  }
+  return unpackBackup(location, folder, options, site)
 }
 
-/** Locks the folder, and removes what an interrupted restore left. Throws `RESTORE_FOLDER_TAKEN`. */
-async function claim(folder: string): Promise<() => Promise<void>> {
-  // config.yaml is written last. Once it is there, a node may have run here.
-  const isUnfinished = exists(join(folder, UNFINISHED)) && !exists(join(folder, 'config.yaml'))
-  const paths = WRITTEN.map((name) => join(folder, name))
-  const path = paths.find(exists)
-  if (path !== undefined && !isUnfinished) {
-    const message = 'the folder already holds a file that the restore would write'
-    throw new SteleError({ code: 'RESTORE_FOLDER_TAKEN', message, details: { path } })
-  }
-  await mkdir(folder, { recursive: true, mode: 0o700 })
-  const unlock = await takeLock(join(folder, UNFINISHED))
-  for (const each of paths) await rm(each, { recursive: true, force: true })
-  return unlock
+async function unpackOnly(location: string, folder: string, options: Options): Promise<void> {
+  const { remainingSteps } = await import('./steps.ts')
+  const { report, replacement, missing } = await unpack(location, folder, options)
+  const steps = remainingSteps(folder, report.manifest, replacement, missing ?? [])
+  const newNode = replacement?.node ?? null
+  if (options.json === true)
+    return printJson({ folder, ...summaryOf(report), newNode, missing, steps })
+  print(`restored into ${folder}\n${describe(report)}\n\n${stepsText(steps)}`)
+  if (replacement !== undefined)
+    say('\nTo have these steps done for you, repeat this command with --dir in place of --out.')
 }

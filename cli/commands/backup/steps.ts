@@ -2,11 +2,100 @@
 import { join } from 'node:path'
 import { canEndDelay } from '../../../custodian/backup/recovery.ts'
 import type { Manifest } from '../../../node/backup/format.ts'
-import { commandText } from '../../support/text/command-text.ts'
-import type { Replacement } from './replacement.ts'
-import { step, type Step } from '../../support/text/steps.ts'
 import { PLANS_PROTOCOL, runsProtocol } from '../../../primitives/protocol.ts'
+import { MANUAL_FILES, siteFiles, voteCommand } from '../../support/own-files.ts'
+import { commandText } from '../../support/text/command-text.ts'
+import { step, type Step } from '../../support/text/steps.ts'
+import type { Replacement } from './replacement.ts'
+import type { RestoreNote } from './restore-folder.ts'
 
+/** A restored folder, as far as the steps that start and check it depend on it. */
+export interface Restored extends Omit<RestoreNote, 'height'> {
+  readonly folder: string
+  readonly isSite: boolean
+  readonly configs: Manifest['configs']
+  /** Whether another change of members waits behind this one. */
+  readonly isOvertaking: boolean
+  /** The options with which a command reaches the other member's node. */
+  readonly foreign: readonly string[]
+}
+
+type MaybeStep = Step | false | undefined
+
+const NO_SHARES = 'The new node has no key shares. Change no other node until'
+
+export const NO_SPARE_STEP = step(
+  'no-spare',
+  "With fewer than four nodes, records need every node's key shares, and a backup holds none. Only the custodian's own folder and master key file, or a copy of them, bring its records back. Keep the old disk, and see docs/operators/backup.md#fewer-than-four-members",
+)
+
+export const presentSteps = (steps: readonly MaybeStep[]): Step[] =>
+  steps.filter((each) => typeof each === 'object')
+
+export const filesStep = (missing: readonly string[]): MaybeStep =>
+  missing.length > 0 &&
+  step(
+    'files',
+    `A backup holds no passphrases, tokens or TLS files. Provide: ${missing.join(', ')}`,
+  )
+
+const ownOptions = ({ folder, isSite }: Restored): readonly string[] =>
+  isSite ? siteFiles(folder).config : ['--config', join(folder, 'custodian.yaml')]
+
+const sharesCommand = (restored: Restored): string[] => [
+  ...['custody', 'status', '--all'],
+  ...ownOptions(restored),
+]
+
+/** The steps that start the services. */
+export function startSteps(restored: Restored): MaybeStep[] {
+  const { folder, isSite, configs, foreign, isOvertaking, wasOnS3, hasVault } = restored
+  const config = (name: string): string[] => ['--config', join(folder, name)]
+  const vault = hasVault
+    ? step(
+        'vault',
+        'The vault is on this disk now. To move it back to S3, see docs/operators/storage.md.',
+      )
+    : step('vault', "Take over the old node's bucket:", 'vault', 'claim', ...config('config.yaml'))
+  const run = step(
+    'run',
+    `Take the offline folder away again. ${NO_SHARES} \`${commandText(sharesCommand(restored))}\` exits with 0, which it can once everything runs. Start everything; add --systemd to install it as services:`,
+    ...['run', '--dir', folder],
+  )
+  const byHand = [
+    step('node', 'Start the node:', 'start', ...config('config.yaml')),
+    // That command would also wait for the other change, which may in turn wait for this custodian.
+    !isOvertaking && step('wait', 'Wait until it votes:', 'member', 'wait', ...foreign),
+    step('custodian', 'Start the custodian:', 'custodian', ...config('custodian.yaml')),
+    configs.gateway && step('gateway', 'Start the gateway:', 'gateway', ...config('gateway.yaml')),
+  ]
+  return [wasOnS3 && vault, ...(isSite ? [run] : byHand)]
+}
+
+/** The steps that check the running services. */
+export function checkSteps(restored: Restored): MaybeStep[] {
+  const { configs, isSite, formatOne } = restored
+  const senders = configs.custodian['senders'] as { acknowledge?: string }[] | null | undefined
+  return [
+    configs.gateway &&
+      senders?.some(({ acknowledge }) => acknowledge === 'queued') &&
+      step(
+        'queue',
+        'The gateway now asks every member for the messages that it had queued, and applies them first. This exits with 0 once none is missing, and otherwise says what to do:',
+        ...['feed', 'status', ...ownOptions(restored)],
+      ),
+    !isSite && step('shares', `${NO_SHARES} this exits with 0:`, ...sharesCommand(restored)),
+    formatOne > 0 &&
+      step(
+        'format-1',
+        `The custodian had the keys of ${formatOne} format 1 record versions. Any that ` +
+          'were not repacked need a copy of its folder: see ' +
+          'docs/operators/older-releases.md#format-1-records',
+      ),
+  ]
+}
+
+/** All steps after `stele restore --out`, which only unpacks. */
 export function remainingSteps(
   folder: string,
   manifest: Manifest,
@@ -22,43 +111,24 @@ export function remainingSteps(
     ]
   }
   const { rpc, governance, isDevelopment, isSite, config, membership } = replacement
-  const custodian = ['--config', at('custodian.yaml')]
-  const recover = ['custody', 'recover', '--config', at(config), '--rpc', rpc, ...governance]
+  const { configs, hasVault, formatOne } = manifest
+  const isOwnConfig = isSite && config === 'custodian.yaml'
+  const files = isOwnConfig ? siteFiles(folder).config : ['--config', at(config)]
+  const signing = [...files, '--rpc', rpc, ...governance]
+  const recover = ['custody', 'recover', ...signing]
   const foreign = ['--rpc', rpc, '--tls-from', at(config)]
   const endsDelay = !isDevelopment && canEndDelay(membership)
   const isPlanned =
     runsProtocol(membership, PLANS_PROTOCOL) &&
     membership.nodes.some(({ member, connected }) => member === manifest.member && connected)
   const isOvertaking = Boolean(membership.plan ?? membership.underWay)
-  const shares = ['custody', 'status', '--all', ...custodian]
-  const noShares = 'The new node has no key shares. Change no other node until'
-  const byHand = [
-    step('node', 'Start the node:', 'start', '--config', at('config.yaml')),
-    // That command would also wait for the other change, which may in turn wait for this custodian.
-    !isOvertaking && step('wait', 'Wait until it votes:', 'member', 'wait', ...foreign),
-    step('custodian', 'Start the custodian:', 'custodian', ...custodian),
-    manifest.configs.gateway &&
-      step('gateway', 'Start the gateway:', 'gateway', '--config', at('gateway.yaml')),
-  ]
-  const run = step(
-    'run',
-    `Take the offline folder away again. ${noShares} \`${commandText(shares)}\` exits with 0, which it can once everything runs. Start everything; add --systemd to install it as services:`,
-    ...['run', '--dir', folder],
-  )
+  const wasOnS3 = (configs.node['vault'] as { driver?: string } | null)?.driver === 's3'
+  const restored = { folder, isSite, configs, foreign, isOvertaking, wasOnS3, hasVault, formatOne }
   const delay = isDevelopment ? '' : ' This run announces it, and exits with 3.'
-  const isOnS3 = (manifest.configs.node['vault'] as { driver?: string } | null)?.driver === 's3'
-  const { masterPassphraseFile, masterPassphraseCommand } = manifest.configs.custodian
-  const steps = [
-    membership.voters.length < 4 &&
-      step(
-        'no-spare',
-        "With fewer than four nodes, records need every node's key shares, and a backup holds none. Only the custodian's own folder and master key file, or a copy of them, bring its records back. Keep the old disk, and see docs/operators/backup.md#fewer-than-four-members",
-      ),
-    missing.length > 0 &&
-      step(
-        'files',
-        `A backup holds no passphrases, tokens or TLS files. Provide: ${missing.join(', ')}`,
-      ),
+  const { masterPassphraseFile, masterPassphraseCommand } = configs.custodian
+  return presentSteps([
+    membership.voters.length < 4 && NO_SPARE_STEP,
+    filesStep(missing),
     !isDevelopment &&
       (masterPassphraseFile ?? masterPassphraseCommand) === undefined &&
       step(
@@ -70,7 +140,7 @@ export function remainingSteps(
       `Recover the custodian's keys from the members' shares, unless its folder survived.${delay}`,
       ...recover,
     ),
-    ...voteSteps(at, manifest, replacement, endsDelay ? ['--end-delay'] : []),
+    ...voteSteps(folder, manifest, replacement, signing, endsDelay ? ['--end-delay'] : []),
     isPlanned &&
       step(
         'dealt',
@@ -88,18 +158,7 @@ export function remainingSteps(
         'Restore the keys. If the members kept the delay, this exits with 3: go on, and repeat it at the time that it prints, with the custodian stopped.',
         ...recover,
       ),
-    isOnS3 &&
-      (manifest.hasVault
-        ? step(
-            'vault',
-            'The vault is on this disk now. To move it back to S3, see docs/operators/storage.md.',
-          )
-        : step(
-            'vault',
-            "Take over the old node's bucket:",
-            ...['vault', 'claim', '--config', at('config.yaml')],
-          )),
-    ...(isSite ? [run] : byHand),
+    ...startSteps(restored),
     !isDevelopment &&
       !endsDelay &&
       step(
@@ -107,34 +166,15 @@ export function remainingSteps(
         'Until this step, the gateway answers 503. 24 hours after the announcement, stop the custodian, run this, and start it again:',
         ...recover,
       ),
-    manifest.configs.gateway &&
-      hasQueuedSender(manifest) &&
-      step(
-        'queue',
-        'The gateway now asks every member for the messages that it had queued, and applies them first. This exits with 0 once none is missing, and otherwise says what to do:',
-        ...['feed', 'status', ...custodian],
-      ),
-    !isSite && step('shares', `${noShares} this exits with 0:`, ...shares),
-    manifest.formatOne > 0 &&
-      step(
-        'format-1',
-        `The custodian had the keys of ${manifest.formatOne} format 1 record versions. Any that ` +
-          'were not repacked need a copy of its folder: see ' +
-          'docs/operators/older-releases.md#format-1-records',
-      ),
-  ]
-  return steps.filter((each) => typeof each === 'object')
-}
-
-function hasQueuedSender({ configs }: Manifest): boolean {
-  const senders = configs.custodian['senders'] as { acknowledge?: string }[] | null | undefined
-  return senders?.some(({ acknowledge }) => acknowledge === 'queued') ?? false
+    ...checkSteps(restored),
+  ])
 }
 
 function voteSteps(
-  at: (name: string) => string,
+  folder: string,
   { member }: Manifest,
-  { node, rpc, governance, config, isSite, membership }: Replacement,
+  { node, isSite, membership }: Replacement,
+  signing: readonly string[],
   endDelay: readonly string[],
 ): Step[] {
   const { needed, members, nodes, voters } = membership
@@ -144,17 +184,14 @@ function voteSteps(
     step(
       'propose',
       `Propose node ${node} in place of node ${old.node}${old.connected ? ', which is still running' : ''}. This casts your vote, and prints the ID:`,
-      ...['member', 'propose', 'replace', '--card', at('member.json'), ...endDelay],
+      ...['member', 'propose', 'replace', '--card', join(folder, 'member.json'), ...endDelay],
       ...(old.connected ? [] : ['--now']),
-      ...['--config', at(config), '--rpc', rpc, ...governance],
+      ...signing,
     ),
     step(
       'vote',
       `${needed - 1} of ${others.map(({ name }) => name).join(', ')} must vote, with their own files. Give them the ID by telephone${endDelay.length > 0 ? ', because their vote also ends the 24-hour delay and releases all your keys' : ''}:`,
-      ...['member', 'vote', 'ID', ...endDelay],
-      ...(isSite
-        ? ['--dir', 'DIR', '--offline', 'OFFLINE']
-        : ['--config', 'custodian.yaml', '--governance', 'governance.json']),
+      ...voteCommand('ID', isSite ? siteFiles(folder) : MANUAL_FILES, ...endDelay),
     ),
   ]
   if (voters.filter((voter) => voter !== old.node).length >= needed) return steps

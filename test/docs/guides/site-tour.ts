@@ -31,18 +31,14 @@ const votedBy =
       ),
     )
 
-const backupStep = (part: string) => printedOn('operators/backup.md', part)
-/** The same command exits with 3 before the vote, and with 0 after it. */
-const mayBeDelayed = (command: string) => `{ ${command} || test $? = 3; }`
-const rejoin = () =>
+/** The restore waits in a terminal of its own, and prints the proposal's id. */
+const restoring = (command: string) =>
   all(
-    `cd ${CITY}`,
-    mayBeDelayed(backupStep('custody recover')),
-    proposing(backupStep('member propose')),
-    votedBy('lake', 'hill')(backupStep('member vote')),
-    backupStep('member peers'),
-    backupStep('custody recover'),
+    inBackground(command, 'waiting for the votes'),
+    copy('proposal', String.raw`member vote \K\w+`, '$TOP/terminal'),
   )
+const votingForRestore = (command: string) =>
+  all(votedBy('lake', 'hill')(command), 'wait $!', 'cat $TOP/terminal')
 
 const BACKUP: Guide = {
   page: 'operators/backup.md',
@@ -55,17 +51,20 @@ const BACKUP: Guide = {
   },
   fill: { ID: '$proposal' },
   around: {
-    'peer=': (command) => all('cd $TOP', stop('city'), 'rm -r city', command),
-    'custody recover': mayBeDelayed,
-    'member propose': proposing,
-    'member vote': votedBy('lake', 'hill'),
+    'lake-ca.pem': (command) => all('cd $TOP', stop('city'), 'rm -r city', restoring(command)),
+    'member vote': votingForRestore,
     // The option would install units on this machine, so the services run in the foreground.
     '--systemd': () => start('city'),
     'custody status': eventually,
     'feed status': eventually,
     'cd city': (command) => all('cd $TOP', command),
     'rm -r city': (command) => all(stop('city'), command),
-    'restore backups': (command) => all(command, rejoin()),
+    'restore backups': (command) =>
+      all(
+        restoring(command),
+        votingForRestore(printedOn('operators/backup.md', 'member vote')),
+        `cd ${CITY}`,
+      ),
     'restore-gateway': (command) => all('rm -r gateway', command, start('city')),
   },
   after: `STELE_TLS_CA=tls/ca.pem stele chart --wallet ../ana.json`,

@@ -111,6 +111,7 @@ t.test('a running institution', LONG, async (t) => {
       cluster_membership: {
         ...{ nextNode: 7, needed: 1, voters: [1], nodes: [{ ...nodes[0], member: 1 }] },
         activations: [],
+        asOf: { height: made.height },
         members: [
           { member: 1, name: 'hospital-a', active: true, governanceKey: toHex(governanceKey) },
         ],

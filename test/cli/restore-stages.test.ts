@@ -1,0 +1,258 @@
+// The stages of `stele restore` against the real membership contract. Runs are killed before and
+// after each step, while the others vote, refuse, wait too long, and propose nodes of their own.
+import assert from 'node:assert/strict'
+import fc from 'fast-check'
+import t from 'tap'
+import { admitNode } from '../../cli/commands/backup/restore-stages.ts'
+import { changeOfCard } from '../../cli/support/membership-change.ts'
+import { executeActivation, pendingStep, readerOf } from '../../contracts/index.ts'
+import { cardOf } from '../../keystore/member-card.ts'
+import { membershipOf } from '../../node/api/membership.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { ballotBytes } from '../../primitives/calls/membership.ts'
+import { SteleError } from '../../primitives/error.ts'
+import { DEFAULT_PARAMETERS } from '../../primitives/genesis.ts'
+import { NEWEST_PROTOCOL } from '../../primitives/protocol.ts'
+import { bytes32, ContractWorld, signerOf } from '../helpers/contract-world.ts'
+
+const DAY_MS = 86_400_000n
+const LOST = 1
+const RIVAL = 2
+const KILLED = new Error('killed')
+/** The errors with which a run may end. After each, the operator runs it again. */
+const ENDINGS = ['PROPOSAL_NOT_ACCEPTED', 'PROPOSER_WAITS', 'RESTORE_NUMBER_SPENT']
+const keyOf = (card) => toHex(card.nodes[0].transportKey)
+
+class Scene {
+  /** Each node number that the ledger has listed → its transport key. */
+  listed = new Map()
+  isAnnounced = false
+  #cards = 0
+
+  constructor(members, protocol, events, seen) {
+    this.world = new ContractWorld(members, DEFAULT_PARAMETERS, protocol)
+    this.events = [...events]
+    this.seen = seen
+    this.unpack()
+  }
+
+  unpack() {
+    this.folder = { card: this.newCard(LOST), hasStarted: false }
+  }
+
+  newCard(member) {
+    const seed = (name) => bytes32(`${name} ${this.#cards}`)
+    this.#cards++
+    return cardOf(
+      { member, node: this.membership.nextNode, name: 'any', addresses: ['/ip4/127.0.0.1/tcp/9'] },
+      { governance: bytes32(`key governance ${member}`) },
+      { sign: bytes32(`key operator ${member}`), seal: seed('seal') },
+      { transport: seed('transport'), attestation: seed('attestation') },
+    )
+  }
+
+  /** As a node answers it. No old node of the lost member runs. */
+  get membership() {
+    const { state, height, timeMs } = this.world
+    const parts = {
+      world: { view: () => state, height: Number(height) },
+      driver: { status: { peers: [], lastIndex: 0 } },
+      network: { raft: { reachable: () => [2, 3, 4, 5] } },
+      config: { node: 3 },
+      executor: { executedIndex: 0 },
+      presence: { refused: () => undefined },
+      clock: { nowMs: () => Number(timeMs) },
+    }
+    return membershipOf(parts, { height: Number(height) }, [])
+  }
+
+  /** Takes one pending step of a change, as the leader does. */
+  activate(isWanted) {
+    const { state, registry, timeMs, chain: chainId, window } = this.world
+    const step = pendingStep(readerOf(state))
+    if (step === undefined || !isWanted(step)) return false
+    const block = { height: ++this.world.height, timeMs, parentTimeMs: timeMs, chainId }
+    executeActivation({ state, registry, window: window.layer() }, block)
+    for (const { node, transportKey } of this.membership.nodes) {
+      assert.equal(this.listed.get(node) ?? transportKey, transportKey)
+      this.listed.set(node, transportKey)
+    }
+    return true
+  }
+
+  send(member, call, args) {
+    while (this.activate(({ due }) => due));
+    return this.world.call(this.world.institution(member), 'membership', call, args)
+  }
+
+  propose(card, membership = this.membership) {
+    const change = changeOfCard('replace', card, membership)
+    return this.send(card.member, 'propose', { change, until: this.world.timeMs + 7n * DAY_MS })
+  }
+
+  vote(member, id, vote = 'yes') {
+    const ballot = { proposal: fromHex(id), vote, reason: 'agreed', text: null }
+    const signature = signerOf(`governance ${member}`).sign(ballotBytes(this.world.chain, ballot))
+    return this.send(member, 'vote', { ballot, signature })
+  }
+
+  othersVote(vote) {
+    const { open, members } = this.membership
+    for (const { member } of members.slice(1))
+      if (this.membership.open !== null) this.vote(member, open, vote)
+  }
+
+  /** Every new node catches up, except one of the lost member that has not started. */
+  catchUp() {
+    const mayGoOn = ({ stage, node }) =>
+      stage !== 'swap' ||
+      this.membership.nodes.find((each) => each.node === node).member !== LOST ||
+      (this.folder.hasStarted && this.listed.get(node) === keyOf(this.folder.card))
+    while (this.activate(mayGoOn));
+  }
+
+  withdraw() {
+    const { open, underWay, proposals } = this.membership
+    const found = proposals.find(({ proposal }) => proposal === (open ?? underWay?.proposal))
+    if (found) this.send(found.member, 'withdraw', { proposal: fromHex(found.proposal) })
+  }
+
+  /** Lets the next event happen. A kill ends the run. */
+  disturb() {
+    const event = this.events.shift()
+    if (event === 'kill') throw KILLED
+    if (event === 'yes' || event === 'no') this.othersVote(event)
+    if (event === 'withdraw') this.withdraw()
+    if (event === 'week') this.passDays(8n)
+    if (event === 'blocks') this.catchUp()
+    if (event === 'start') this.folder.hasStarted = true
+    if (event === 'rival' || event === 'rival passes') this.propose(this.newCard(RIVAL))
+    if (event === 'rival passes') this.othersVote('yes')
+  }
+
+  passDays(days) {
+    while (this.activate(({ due }) => due));
+    this.world.block([], days * DAY_MS)
+  }
+
+  /** Once the events have run out, everybody does what the command waits for. */
+  cooperate(reason) {
+    this.seen.add(reason.kind)
+    if (this.events.length > 0) return
+    if (reason.kind === 'held-up') this.withdraw()
+    else this.othersVote('yes')
+    this.catchUp()
+  }
+
+  /** The ports of one run. Something may happen before and after each of its steps. */
+  ports() {
+    let proposals = 0
+    let turns = 0
+    const must = ({ code, tx }) => {
+      if (code !== 'OK') throw new SteleError({ code, message: 'the contract refused' })
+      return toHex(tx)
+    }
+    const voteForOwn = (id) => {
+      assert.ok(this.isAnnounced, 'the ballot can name the recovery')
+      must(this.vote(LOST, id))
+    }
+    const steps = {
+      announce: () => (this.isAnnounced = true),
+      renumber: () => {
+        assert.ok(!this.folder.hasStarted, 'a node that has started keeps its keys')
+        this.seen.add('renumber')
+        this.folder.card = this.newCard(LOST)
+      },
+      propose: (membership) => {
+        const { card } = this.folder
+        assert.ok(!membership.nodes.some(({ node }) => node === card.nodes[0].node))
+        const id = must(this.propose(card, membership))
+        proposals++
+        this.disturb()
+        voteForOwn(id)
+      },
+      vote: ({ proposal }) => {
+        this.seen.add('late ballot')
+        voteForOwn(proposal)
+      },
+      wait: (reason) => this.cooperate(reason),
+    }
+    const disturbed = Object.entries(steps).map(([name, step]) => [
+      name,
+      async (...args) => {
+        this.disturb()
+        const result = step(...args)
+        this.disturb()
+        return result
+      },
+    ])
+    return {
+      ...Object.fromEntries(disturbed),
+      membership: async () => {
+        assert.ok(++turns < 200, 'the run comes to an end')
+        assert.ok(proposals <= 1, 'only the operator asks the members again')
+        return this.membership
+      },
+      card: () => this.folder.card,
+      hasNodeStarted: () => this.folder.hasStarted,
+      isOperatorKnown: async () => true,
+      askSponsor: () => assert.fail('the ledger knows the operator key'),
+    }
+  }
+
+  /** Runs the command until it returns, as an operator would. */
+  async restore() {
+    for (let runs = 0; runs < 60; runs++) {
+      try {
+        return await admitNode(this.ports())
+      } catch (error) {
+        if (error === KILLED) continue
+        if (!ENDINGS.includes(error.code)) throw error
+        this.seen.add(error.code)
+        if (error.code === 'PROPOSER_WAITS') this.passDays(2n)
+        if (error.code === 'RESTORE_NUMBER_SPENT') this.unpack()
+      }
+    }
+    assert.fail('the restore never ends')
+  }
+}
+
+const event = fc.oneof(
+  { weight: 6, arbitrary: fc.constant('nothing') },
+  { weight: 3, arbitrary: fc.constantFrom('kill', 'blocks') },
+  { weight: 3, arbitrary: fc.constantFrom('yes', 'no', 'withdraw', 'week', 'start') },
+  { weight: 2, arbitrary: fc.constantFrom('rival', 'rival passes') },
+)
+
+t.test('whatever interrupts it, a restore ends with one new node that is its own', async (t) => {
+  const seen = new Set()
+  async function play(members, protocol, events) {
+    const scene = new Scene(members, protocol, events, seen)
+    const { nodes } = await scene.restore()
+    const { card } = scene.folder
+    const own = nodes.find(({ node }) => node === card.nodes[0].node)
+    assert.deepEqual([own.member, own.transportKey], [LOST, keyOf(card)])
+    assert.ok(own.node > members, 'the number is a new one')
+
+    scene.events = []
+    scene.folder.hasStarted = true
+    scene.catchUp()
+    const before = [scene.world.height, card]
+    await admitNode(scene.ports())
+    assert.deepEqual([scene.world.height, scene.folder.card], before, 'a further run does nothing')
+  }
+  const events = fc.array(event, { minLength: 4, maxLength: 24 })
+  const protocols = fc.constantFrom(2, 4, NEWEST_PROTOCOL)
+  const property = fc.asyncProperty(fc.constantFrom(4, 5), protocols, events, play)
+  const seed = Number(process.env['STELE_TEST_SEED'] ?? 98)
+  await fc.assert(property, { seed, numRuns: 120 })
+  const kinds = ['held-up', 'late ballot', 'open', 'pending', 'renumber']
+  t.same([...seen].sort(), [...ENDINGS, ...kinds], 'every case has come up')
+})
+
+t.test('a network of three announces no recovery, which could not succeed', async (t) => {
+  const scene = new Scene(3, NEWEST_PROTOCOL, [], new Set())
+  const ports = scene.ports()
+  scene.isAnnounced = true
+  await t.resolves(admitNode({ ...ports, announce: () => assert.fail('it is announced') }))
+})
