@@ -118,7 +118,7 @@ export function requestUnlessDown(
   options: RequestOptions = {},
 ): Promise<unknown> {
   // With `minHeight`, a node may answer alone.
-  const needsLeader = params.consistency === 'linearizable' && params.minHeight === undefined
+  const needsLeader = params?.consistency === 'linearizable' && params.minHeight === undefined
   const needed = NEEDS[method] ?? (needsLeader ? 'commits' : undefined)
   const send = (own: RequestOptions): Promise<unknown> => transport.request(method, source, own)
   return needed === undefined ? send(options) : unlessDown(transport, needed, options, send)

@@ -18,6 +18,8 @@ const silent = new WeakSet<Transport>()
 const unansweredSinceMs = new WeakMap<Transport, number>()
 /** For each node whose last answer told of an outage: when that came. */
 const outageToldMs = new WeakMap<Transport, number>()
+/** The latest of those times. It spares each healthy request a look at all its nodes. */
+let anyOutageToldMs: number | undefined
 const pings = new WeakMap<Transport, Promise<unknown>>()
 
 /** Undefined for a node that has refused the ping. */
@@ -26,13 +28,17 @@ type PingAnswer = RpcResult<'node_info'> | undefined
 function noteAnswer(node: Transport, info: PingAnswer): void {
   silent.delete(node)
   unansweredSinceMs.delete(node)
-  if (info?.outage) outageToldMs.set(node, performance.now())
-  else outageToldMs.delete(node)
+  outageToldMs.delete(node)
+  if (!info?.outage) return
+  anyOutageToldMs = performance.now()
+  outageToldMs.set(node, anyOutageToldMs)
 }
 
 /** Whether one of the nodes has told of an outage just now. */
-export const hasToldOfOutage = (all: Transport): boolean =>
-  all.nodes().some((node) => performance.now() - (outageToldMs.get(node) ?? -Infinity) < SILENCE_MS)
+export function hasToldOfOutage(all: Transport): boolean {
+  const isRecent = (toldMs = -Infinity): boolean => performance.now() - toldMs < SILENCE_MS
+  return isRecent(anyOutageToldMs) && all.nodes().some((node) => isRecent(outageToldMs.get(node)))
+}
 
 /** Resolves if the node responds, even with a refusal. Concurrent callers share one request. */
 export function ping(node: Transport): Promise<unknown> {
