@@ -5,6 +5,7 @@
  */
 import { accessV2 } from './access/version-2.ts'
 import { accessV3 } from './access/version-3.ts'
+import { accessV4 } from './access/version-4.ts'
 import { charts } from './charts/contract.ts'
 import { chartsV2 } from './charts/version-2.ts'
 import { chartsV3 } from './charts/version-3.ts'
@@ -24,6 +25,7 @@ import { drugsV2 } from './drugs/version-2.ts'
 import { emergency } from './emergency/contract.ts'
 import { emergencyV2 } from './emergency/version-2.ts'
 import { emergencyV3 } from './emergency/version-3.ts'
+import { emergencyV4 } from './emergency/version-4.ts'
 import { features, featuresV2, featuresV3 } from './features/contract.ts'
 import { guardians } from './guardians/contract.ts'
 import { guardiansV2 } from './guardians/version-2.ts'
@@ -105,7 +107,7 @@ const FIFTH: readonly Contract[] = [
 ]
 
 /** The versions that protocol 6 adds. */
-const SIXTH: readonly Contract[] = [consentV6, guardiansV4, identityV6]
+const SIXTH: readonly Contract[] = [accessV4, consentV6, emergencyV4, guardiansV4, identityV6]
 
 /** A network may skip a protocol, so each brings the newest version of every changed contract. */
 const over = (older: readonly Contract[], newer: readonly Contract[]): Contract[] => [

@@ -58,6 +58,7 @@ export async function checkReadiness(
     hasFolder ? keyCheck.result : { name: 'keys', ok: false, text: KEYS_GONE },
     ...checkTombstones(tombstoneFault),
     ...checkSuccession(services),
+    ...checkJournal(services),
   ]
 }
 
@@ -81,4 +82,12 @@ function checkSuccession({ custody, successionStatus }: Services): HealthCheck[]
   const { passedTo } = custody.current
   const text = passedTo === undefined ? successionStatus() : custodyPassed(passedTo).message
   return text === undefined ? [] : [{ name: 'succession', ok: true, text }]
+}
+
+/** Reports the reads of an outage that are not in the trails. The custodian stays ready. */
+function checkJournal({ journal: { unreported, damaged } }: Services): HealthCheck[] {
+  if (unreported + damaged === 0) return []
+  const lost = damaged > 0 ? `, and ${damaged} are damaged` : ''
+  const text = `${unreported} reads of an outage are not in the patients' trails yet${lost}; keep this folder`
+  return [{ name: 'journal', ok: true, text }]
 }

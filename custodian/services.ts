@@ -35,6 +35,10 @@ import { Linker } from './links/linker.ts'
 import { lookupsTask } from './lookup/build.ts'
 import { CustodianDoorClient } from '../custodian-api/socket-client.ts'
 import { Updates } from './updates/updates.ts'
+import { firstSwitchTasks } from './outage/first-switch.ts'
+import { Journal } from './outage/journal.ts'
+import { OutageKeyGiver } from './outage/key-giver.ts'
+import { reportTask } from './outage/reporter.ts'
 import { Answerer } from './questions/answerer.ts'
 import { PackRepair } from './repair/pack-repair.ts'
 import { PlanConfirmation } from './repair/plan-confirmation.ts'
@@ -81,6 +85,7 @@ export function createServices(
   const { dataDir: directory, member } = config
   const { packs } = keys
   const changes = new Changes()
+  let hasAnswered = false
   /** Await this before any key leaves. */
   const erasuresApplied = (): Promise<void> => erasures.applied(ERASURE_WAIT_MS)
   /**
@@ -92,6 +97,18 @@ export function createServices(
       patients.requireAll(ERASURE_WAIT_MS),
       custody.requireFirstRead(ERASURE_WAIT_MS),
     ])
+    hasAnswered = true
+  }
+  /**
+   * As `mayAnswer`. Its checks need the network, so after a start in an outage it is enough that the
+   * own node's erasures are applied, and that no patient is known to be missing.
+   */
+  async function mayLookUp(): Promise<void> {
+    if (hasAnswered || (await patients.isLacking(0))) return mayAnswer()
+    const isServable = async (): Promise<boolean> =>
+      (await outageKeys.isOpen()) && (await erasures.hasAppliedLocal())
+    // If the node does not say so, `mayAnswer` gives the caller its reason.
+    if (!(await isServable().catch(() => false))) await mayAnswer()
   }
   /** Whether this is an inherited chart that is still being restored. */
   async function isPending(subject: Uint8Array): Promise<boolean> {
@@ -259,6 +276,10 @@ export function createServices(
     },
   )
 
+  // Reading in an outage.
+  const journal = new Journal(directory, masterKey)
+  const outageKeys = new OutageKeyGiver({ ...parts, member, journal })
+
   // Planned changes of members.
   const departure = new Departure(options, { ...parts, backups, tombstones, custody })
   const confirmation = new PlanConfirmation(options, {
@@ -285,10 +306,13 @@ export function createServices(
     foreignDealingsTask(options, { ...parts, repair }),
     tagKeysTask(config, parts),
     announceTask(config, { client, logger, signal }),
+    ...firstSwitchTasks(config, parts),
   ]
   const background: readonly Task[] = [
     watchNodeTask(WATCH_PAUSE_MS, parts),
     ...[erasures, patients, custody, answerer].flatMap((service) => service.background),
+    outageKeys.background,
+    reportTask({ ...parts, journal }),
     ...tasksNeedingCustody.map((task) => custody.skipAfterHandover(task)),
   ]
 
@@ -316,11 +340,14 @@ export function createServices(
     /** Start it before `open`, which takes long in an upgraded folder. */
     lookups: lookupsTask(keys.stores, logger),
     background,
+    journal,
     mayAnswer,
+    mayLookUp,
     distinct: (accounts: Uint8Array[]) => withoutMergedDuplicates(client, keys.patients, accounts),
     /** Loads what the services have stored. Call it once the key store has started. */
     async open(): Promise<void> {
       await repair.journal.load()
+      await journal.open()
       await indexer.open()
       await linker.open()
       await erasures.open()
@@ -328,6 +355,7 @@ export function createServices(
     /** Closes the indexes. Call it once the background tasks have ended, and no request can come. */
     async close(): Promise<void> {
       await answerer.close()
+      await outageKeys.close()
       await timeline.close()
       await indexer.close()
       candidates.close()

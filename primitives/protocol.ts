@@ -75,6 +75,9 @@ export const SUCCESSOR_REFUSAL_PROTOCOL = 6
 /** The first protocol in which one vote replaces a member's node and its operator key. */
 export const REBUILD_PROTOCOL = 6
 
+/** The first protocol in which an institution can read its own charts in an outage, and report that. */
+export const OUTAGES_PROTOCOL = 6
+
 /** From protocol 5, a proposal of a protocol with this height switches after its deciding vote. */
 export const AFTER_DECIDING_VOTE = 0n
 

@@ -1261,6 +1261,66 @@ export interface RpcNotices {
   readonly asOf: AsOf
 }
 
+export interface RpcOutageEmergency {
+  /** the id under which it will be reviewed */
+  readonly id: string
+  /** ms since the epoch, UTC */
+  readonly sinceMs: number
+  /** the second step was taken */
+  readonly full: boolean
+  readonly isNew: boolean
+  /** the patient's merged accounts, the survivor first */
+  readonly merged?: readonly string[]
+}
+
+export interface RpcOutageOrders {
+  readonly items: readonly string[]
+}
+
+export interface RpcOutagePage {
+  /** the read as it was judged and journalled, as hex */
+  readonly judged: string
+  /** in the order of the permitted packs and slots */
+  readonly entries: readonly {
+    /** record id */
+    readonly record: string
+    readonly version: number
+    /** ms since the epoch, UTC */
+    readonly timeMs: number
+  }[]
+  /** sealed to the reader key, as hex */
+  readonly keys: string
+  /** the patient's merged accounts, the survivor first */
+  readonly merged?: readonly string[]
+}
+
+export interface RpcOutageRestrictions {
+  readonly items: readonly {
+    readonly kind: RpcRestrictionKind
+    /** account id */
+    readonly account: string
+    /** account id */
+    readonly officer: string
+    /** ms since the epoch, UTC */
+    readonly timeMs: number
+  }[]
+}
+
+export interface RpcOutageStatus {
+  /** the institution that runs this node */
+  readonly member: number
+  /** it has turned on reading in an outage */
+  readonly isOn: boolean
+  /** when the outage began; null without one */
+  readonly sinceMs: number | null
+  /** when reading ends, unless it is renewed */
+  readonly untilMs: number | null
+  /** `open` if its charts can be read now, or else why not */
+  readonly reading: 'healthy' | 'open' | 'off' | 'expired' | 'removed' | 'unavailable'
+}
+
+export type RpcRestrictionKind = 'reader' | 'chart'
+
 export interface RpcChangeTerms {
   /** the change waits until the key shares are dealt */
   readonly isPlanned: boolean
@@ -2607,6 +2667,71 @@ export interface SignedMethods {
     readonly params: {
       /** the signed and sealed answer */
       readonly answer: string
+    }
+    readonly result: RpcKeeperTaken
+  }
+  /** Tells whether the institution can read its own charts because the network is down. */
+  outage_status: {
+    readonly params: Record<string, never>
+    readonly result: RpcOutageStatus
+  }
+  /** Lets reading go on in the present outage, for up to 72 hours from now. */
+  outage_renew: {
+    readonly params: {
+      /** ms since the epoch, UTC */
+      readonly untilMs: number
+      /** by the governance key */
+      readonly signature: string
+    }
+    readonly result: RpcOutageStatus
+  }
+  /** Bars a reader or closes a chart in outages, or lifts that. */
+  outage_restrict: {
+    readonly params: {
+      readonly kind: RpcRestrictionKind
+      /** account id */
+      readonly account: string
+      readonly on: boolean
+    }
+    readonly result: RpcOutageRestrictions
+  }
+  /** Lists the readers and charts that officers have restricted for outages. */
+  outage_restrictions: {
+    readonly params: Record<string, never>
+    readonly result: RpcOutageRestrictions
+  }
+  /** Breaks the glass at this node alone, for a patient whose chart it keeps. */
+  outage_declare: {
+    readonly params: {
+      /** account id */
+      readonly subject: string
+      /** the second step */
+      readonly full: boolean
+    }
+    readonly result: RpcOutageEmergency
+  }
+  /** Judges one page of a chart, and returns its keys once the custodian has journalled it. */
+  outage_read: {
+    readonly params: {
+      /** the signed request */
+      readonly request: string
+    }
+    readonly result: RpcOutagePage
+  }
+  /** Waits for reads that this node has judged in an outage. */
+  outage_requests: {
+    readonly params: {
+      readonly waitMs?: number
+    }
+    readonly result: RpcOutageOrders
+  }
+  /** Passes the sealed keys of a journalled read to its reader. */
+  outage_answer: {
+    readonly params: {
+      /** the id of the read */
+      readonly read: string
+      /** sealed to the reader key */
+      readonly keys: string | null
     }
     readonly result: RpcKeeperTaken
   }

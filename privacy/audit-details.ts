@@ -13,7 +13,7 @@ const AUDITORS_MAX = 8
 /** Lengths in UTF-16 units; the sealed text is padded to one of `bucketBytes`, so its length says at most which bucket. However many keys the patient has, there is room for the auditors. */
 export const DETAILS_LIMITS = { whoMax: 256, deviceMax: 256, reasonMax: 2_000, auditorsMax: AUDITORS_MAX, recipientsMax: KEYS_PER_ROLE_MAX + AUDITORS_MAX, bucketBytes: [512, 2_048, 8_192] } as const
 
-const detailsSchema = struct({ who: text({ max: DETAILS_LIMITS.whoMax }), device: text({ max: DETAILS_LIMITS.deviceMax }), reason: text({ max: DETAILS_LIMITS.reasonMax }) })
+export const detailsSchema = struct({ who: text({ max: DETAILS_LIMITS.whoMax }), device: text({ max: DETAILS_LIMITS.deviceMax }), reason: text({ max: DETAILS_LIMITS.reasonMax }) })
 /** Who asked, on which device, and why: for patient and auditor only, never on the ledger. */
 export type AuditDetails = Infer<typeof detailsSchema>
 

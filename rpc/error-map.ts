@@ -47,7 +47,7 @@ const FOREIGN: Readonly<Record<string, Group>> = {
   DIRECTORY_: 'invalid', DIRECTORY_STALE: 'conflict', DIRECTORY_TOO_FEW_COPIES: 'unavailable',
   CHART_NOT_PERMITTED: 'forbidden', NOTE_REFUSED: 'forbidden', NOTE_TOO_FEW_COPIES: 'unavailable',
   SEARCH_NOT_FINAL: 'unavailable', SEARCH_PERMIT_INVALID: 'forbidden', SEARCH_PERMIT_USED: 'conflict', SEARCH_QUERY_INVALID: 'invalid', SEARCH_POINT_INVALID: 'invalid',
-  BLOCK_PRUNED: 'notFound', PROOF_HEIGHT_UNAVAILABLE: 'invalid', RELEASE_REFUSED: 'forbidden', NODE_NOT_STARTED: 'unavailable', NODE_STOPPING: 'unavailable', NODE_REPAIR: 'unavailable', LEDGER_BUSY: 'limit',
+  BLOCK_PRUNED: 'notFound', PROOF_HEIGHT_UNAVAILABLE: 'invalid', RELEASE_REFUSED: 'forbidden', OUTAGE_READ_REFUSED: 'forbidden', NODE_NOT_STARTED: 'unavailable', NODE_STOPPING: 'unavailable', NODE_REPAIR: 'unavailable', LEDGER_BUSY: 'limit',
 }
 const RETRYABLE_GROUPS: ReadonlySet<Group> = new Set(['unavailable', 'limit', 'noQuorum'])
 const DETAILS_MAX = 16

@@ -25,12 +25,13 @@ export async function requestChart(
 /** Decrypts what a decision opened. It can be repeated until the permit ends. */
 export async function openChartPage(
   client: Client,
-  { request, decision, opened, readerKeys }: Omit<ChartDecision, 'next' | 'receipt'>,
+  { request, decision, opened, readerKeys, outage }: Omit<ChartDecision, 'next' | 'receipt'>,
   options: OpenOptions = {},
 ): Promise<OpenedPage> {
   if (decision.decision === 'deny') {
     throw clientError('CLIENT_ACCESS_DENIED', { details: { request: toHex(request) } })
   }
+  if (outage !== undefined) return outage.open(options)
   const part = decision.sections.includes(1) ? 'body' : 'descriptor'
   return openEntries(client, { opened, part, readerKeys }, options)
 }

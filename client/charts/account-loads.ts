@@ -6,6 +6,7 @@
  */
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
+import { outageOf } from '../outage/marks.ts'
 import { buildRequest, START } from '../packs/decide-chart.ts'
 import { nameRecords, type NamedChart } from '../packs/named-records.ts'
 import { nextVolume } from '../packs/next-volume.ts'
@@ -75,6 +76,8 @@ export class AccountLoads {
       this.merged = accounts
       options.onAccounts?.(accounts)
     }
+    // A keeper answers questions only under a permit of the ledger.
+    if (outageOf(this.#shared.client)) return this.readWhole(NOTHING, { ...options, onAccounts })
     const volume = await orElse(this.#findVolume(load, 0, onAccounts), null, options)
     if (volume === undefined) return this.readWhole(NOTHING, options, START)
     // A question needs a permit to read bodies.

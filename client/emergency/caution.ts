@@ -21,3 +21,9 @@ export const HISTORY_CAUTION =
   'This chart is long, so older history, such as past medicines and earlier doses, is left out until you load it or read the full chart.'
 
 export const MISSING_CAUTION = 'Some records could not be opened, and are missing here.'
+
+/** Begins the caution of a chart that was read in an outage. */
+export function outageCaution(sinceMs: number): string {
+  const since = new Date(sinceMs).toISOString().slice(0, 16).replace('T', ' ')
+  return `The network is down. This chart may be out of date since ${since} UTC, and other hospitals' records are missing.`
+}

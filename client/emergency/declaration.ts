@@ -12,18 +12,10 @@ import { signedOf } from '../charts/sources.ts'
 import type { ChartOptions } from '../charts/types.ts'
 import type { Client } from '../create-client.ts'
 import { clientError } from '../errors.ts'
+import { outageOf } from '../outage/marks.ts'
+import type { Declaration } from './declared.ts'
 
-export interface Declaration {
-  readonly id: Uint8Array
-  readonly subject: Uint8Array
-  /** The end of the access, in block time. */
-  readonly untilMs: number
-  readonly reviewDueMs: number
-  /** The second step was taken. */
-  readonly full: boolean
-  /** False if the clinician's open emergency was used again. */
-  readonly isNew: boolean
-}
+export type { Declaration }
 
 /** The keys of the tables `emergencies` and `newest`. */
 const rowKey = (id: Uint8Array): Uint8Array => concatBytes(Uint8Array.of(9, 1), id)
@@ -72,6 +64,8 @@ export async function firstStep(
   subject: Uint8Array,
   options: ChartOptions,
 ): Promise<Declaration> {
+  const outage = outageOf(client)
+  if (outage !== undefined) return outage.declare(client, subject, false, options)
   const found = await findOpen(client, subject, options)
   return found?.declaration ?? declare(client, subject, options)
 }
@@ -81,6 +75,9 @@ export async function secondStep(
   subject: Uint8Array,
   options: ChartOptions,
 ): Promise<Declaration> {
+  // The first step may have been taken on the ledger, before the outage.
+  const outage = outageOf(client)
+  if (outage !== undefined) return outage.declare(client, subject, true, options)
   const found = await findOpen(client, subject, options)
   if (found === undefined)
     throw clientError('CLIENT_NO_EMERGENCY', { details: { subject: toHex(subject) } })

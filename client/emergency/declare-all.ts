@@ -19,7 +19,7 @@ export interface Declared extends Required<Pick<MergedChart, 'failed' | 'added'>
 }
 
 /** A declaration cannot be taken back, so all input is checked before it. */
-function checkInput(input: BreakGlassInput): void {
+export function checkInput(input: BreakGlassInput): void {
   const { subjects, details } = input
   const fits = subjects.length > 0 && subjects.length <= CARD_ACCOUNTS_MAX
   if (!fits || subjects.some(({ length }) => length !== 32))
@@ -43,7 +43,6 @@ export async function declareAll(
   input: BreakGlassInput,
   { onDeclared, ...options }: BreakGlassOptions,
 ): Promise<Declared> {
-  checkInput(input)
   const { subjects } = input
   await catchUp(client, options)
   const failed: MergedChart['failed'][number][] = []
@@ -58,8 +57,9 @@ export async function declareAll(
   )
   // A node names merged accounts only to a clinician who has declared.
   const added: AddedAccount[] = []
-  for (const { subject: via } of results.filter((each) => each !== undefined)) {
-    const merged = await attempt(via, mergedAccounts(client, via, { ...options, purpose: 'BTG' }))
+  for (const { subject: via, outage } of results.filter((each) => each !== undefined)) {
+    const merged =
+      outage ?? (await attempt(via, mergedAccounts(client, via, { ...options, purpose: 'BTG' })))
     for (const subject of merged?.accounts.filter((id) => !distinct.has(toHex(id))) ?? []) {
       distinct.set(toHex(subject), subject)
       added.push({ subject, via })

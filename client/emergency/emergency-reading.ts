@@ -4,8 +4,9 @@ import { openChart, type OpenedChart } from '../actions/open-chart.ts'
 import { readMergedChart, type MergedChart, type MergedChartInput } from '../actions/read-chart.ts'
 import type { ChartResource, WholeChartOptions } from '../charts/types.ts'
 import type { Client } from '../create-client.ts'
+import { outageOf } from '../outage/marks.ts'
 import { EMERGENCY_CAUTION, HISTORY_CAUTION, MEDICINES_CAUTION } from './caution.ts'
-import { MISSING_CAUTION, OLDER_CAUTION, SUMMARY_CAUTION } from './caution.ts'
+import { MISSING_CAUTION, OLDER_CAUTION, outageCaution, SUMMARY_CAUTION } from './caution.ts'
 import type { firstStep } from './declaration.ts'
 import { declareAll, type Declared } from './declare-all.ts'
 import { identityConflictOf } from './identity-conflict.ts'
@@ -117,7 +118,9 @@ export class EmergencyReading {
     const isFull = emergencies.every(({ full }) => full)
     const later = isFull ? [] : [SUMMARY_CAUTION, this.#hasOlder && OLDER_CAUTION]
     const identityConflict = identityConflictOf(chart.resources)
+    const outage = outageOf(this.#client)
     const caution = [
+      outage && outageCaution(outage.sinceMs),
       identityConflict?.warning,
       chart.missing.length > 0 && MISSING_CAUTION,
       !isFull && MEDICINES_CAUTION,
@@ -142,6 +145,7 @@ export class EmergencyReading {
       ),
       failed,
       ...(added.length > 0 && { added }),
+      ...(outage && { outage: { sinceMs: outage.sinceMs } }),
       emergencies,
       caution,
       identityConflict,

@@ -11,7 +11,9 @@ export interface BreakGlassInput extends ChartFilter, Pick<ChartInput, 'details'
 
 export interface EmergencyChart extends MergedChart {
   readonly emergencies: readonly Declaration[]
-  /** Show this with the resources, also when there are none. It starts with a conflict's warning. */
+  /** Set if the network is down, and the clinician's own hospital has served the chart. */
+  readonly outage?: { readonly sinceMs: number }
+  /** Show this with the resources, also when there are none. It starts with an outage's or a conflict's warning. */
   readonly caution: string
   /** If set, the accounts may be of different people: show `resources` apart, by `subject`. */
   readonly identityConflict: IdentityConflict | null

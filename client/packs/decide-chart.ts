@@ -20,6 +20,7 @@ import { clientError } from '../errors.ts'
 import { isOutage } from '../transports/outage.ts'
 import { invalidCall } from '../invalid.ts'
 import { explainMissingVote, resultOf } from '../failed-call.ts'
+import { outageOf } from '../outage/marks.ts'
 import { nextVolume, type OnAccounts } from './next-volume.ts'
 
 /** The cursor at the beginning of a volume. Its empty pack id means that nothing was read yet. */
@@ -115,6 +116,13 @@ export async function decideChart(
   options: SendOptions & WaitOptions,
   onAccounts?: OnAccounts,
 ): Promise<{ readonly decided: ChartDecision; deposit(): Promise<void> }> {
+  const outage = outageOf(client)
+  // The custodian deposits the details of such a read, once the network is back.
+  if (outage !== undefined)
+    return {
+      decided: await outage.decide(client, input, options, onAccounts),
+      deposit: async () => {},
+    }
   checkAuditors(input)
   const { args, readerKeys, salt } = buildRequest(client, input)
   const { after } = input

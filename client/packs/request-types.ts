@@ -8,6 +8,7 @@ import type { Action, CoarseClass, Purpose } from '../../primitives/calls/index.
 import type { AuditDetails } from '../../privacy/audit-details.ts'
 import type { SealKeyPair } from '../../privacy/seal.ts'
 import type { AccessDecision } from '../actions/request-access.ts'
+import type { OpenedPage, OpenOptions } from './open-entries.ts'
 
 /** Where a page begins: after this slot, or at the start if `pack` is empty. */
 export interface ChartCursor {
@@ -32,6 +33,8 @@ export interface ChartRequestInput {
   readonly classes?: readonly CoarseClass[]
   /** Only these records, at most 2,048. */
   readonly records?: readonly Uint8Array[]
+  /** Only in an outage: this version of the one record in `records`. Default: the newest. */
+  readonly version?: number
   /** Only entries stored or relabelled above this height. */
   readonly changedAfter?: number
   /** The `next` of the previous page. */
@@ -47,4 +50,11 @@ export interface ChartDecision extends AccessDecision {
   readonly opened: OpenedEvent
   /** Pass it as `after` to get the next page. Null on the last page. */
   readonly next: ChartCursor | null
+  /** Set if the own node has decided in an outage. `receipt` is then empty. */
+  readonly outage?: {
+    readonly sinceMs: number
+    /** When each entry was stored, in the order of `opened`. */
+    readonly timesMs: readonly number[]
+    open(options: OpenOptions): Promise<OpenedPage>
+  }
 }

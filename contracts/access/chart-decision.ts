@@ -112,7 +112,10 @@ export const permitEnd = ({ timeMs, parameters }: UseSources, grounds: readonly 
   )
 
 /** Representatives get the room that the patient's keys and the auditors leave. */
-function recipientsOf(sources: UseSources, { subject, subjectId }: Authority): Uint8Array[] {
+export function recipientsOf(
+  sources: UseSources,
+  { subject, subjectId }: Pick<Authority, 'subject' | 'subjectId'>,
+): Uint8Array[] {
   const { reader } = sources
   const representatives = unrestrictedRepresentatives(sources, subjectId)
     .map((id) => reader.get(accounts, id)!)

@@ -36,7 +36,7 @@ export function emitDecision(context: ApplyContext, asked: AccessRequest, permit
 export function emitOpened(
   context: ApplyContext,
   { capacity, localPurpose }: Pick<ChartRequest, 'capacity' | 'localPurpose'>,
-  grant: Grant | undefined,
+  grant: Pick<Grant, 'bases' | 'recipients' | 'packs' | 'more'> | undefined,
 ): void {
   const { bases = [], recipients = [], packs = [], more = false } = grant ?? {}
   const asked = { request: context.transactionId, capacity, localPurpose }

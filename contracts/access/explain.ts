@@ -35,11 +35,12 @@ export function explain(
   subject: Uint8Array,
   isPermit: boolean,
   { capacity, policyVersion, counts }: Reasons,
+  requester = context.caller.account,
 ): void {
   const findings = [...counts].map(findingOf)
   const value = encode(explanation, {
     subject,
-    requester: context.caller.account,
+    requester,
     decision: isPermit ? 'permit' : 'deny',
     capacity,
     policyVersion,

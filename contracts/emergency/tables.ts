@@ -1,8 +1,9 @@
 /** The state of the `emergency` contract. */
 import { EMERGENCY_LIMITS, emergencyRow } from '../../primitives/calls/emergency.ts'
 import type { Emergency } from '../../primitives/calls/emergency.ts'
+import { outageSwitch } from '../../primitives/calls/outages.ts'
 import { array, fixedBytes, struct, u64 } from '../../primitives/codec.ts'
-import { defineTable, idPart } from '../runtime/table.ts'
+import { defineTable, idPart, u32Part } from '../runtime/table.ts'
 import type { Reader } from '../runtime/table.ts'
 
 const contract = 'emergency'
@@ -42,6 +43,15 @@ export const bars = defineTable({
   number: 4,
   key: [idPart, idPart],
   value: u64,
+})
+
+/** member → whether it reads its own charts in an outage. */
+export const outageSwitches = defineTable({
+  contract,
+  name: 'outageSwitches',
+  number: 7,
+  key: [u32Part],
+  value: outageSwitch,
 })
 
 /** The emergency under which the clinician can read the patient's chart at this time. */

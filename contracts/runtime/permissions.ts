@@ -28,7 +28,7 @@ export const COIN_WRITES = {
 
 /**
  * Contract × table → read or write; what is not listed is closed. One table, so that a reviewer sees in one place who can change
- * what: only `consent` writes consents, only `records` writes records, only `membership` writes members and their keys, and `access` writes nothing at all.
+ * what: only `consent` writes consents, only `records` writes records, only `membership` writes members and their keys, and `access` writes only which reads of outages it has listed.
  */
 export const PERMISSIONS = {
   identity: {
@@ -63,6 +63,7 @@ export const PERMISSIONS = {
     'charts.heads': 'read', 'charts.marks': 'read',
   },
   access: {
+    'access.outageReads': 'write', 'emergency.outageSwitches': 'read',
     'identity.spared': 'read', 'identity.inviters': 'read',
     'charts.successionKeys': 'read', 'charts.openSuccessions': 'read',
     'guardians.approvalHeights': 'read', 'guardians.installHeights': 'read',
@@ -95,6 +96,7 @@ export const PERMISSIONS = {
     'charts.recoveries': 'write', 'charts.recoveryDelay': 'read', 'charts.successorVotes': 'write', 'charts.successors': 'write', 'charts.auditors': 'write',
   },
   emergency: {
+    'emergency.outageSwitches': 'write',
     ...LAPSE_READS, 'guardians.appointments': 'read', 'emergency.proxyAnswers': 'write', 'features.features': 'read',
     ...MERGE_READS, 'charts.heads': 'read',
     'emergency.answers': 'write', 'identity.sequences': 'write', 'guardians.families': 'read',

@@ -23,6 +23,7 @@ export const custodianConfigSchema = Type.Object({
   rpc: Type.String({ pattern: '^https?://', description: 'URL of the institution\'s own node. That node evaluates permits, so never use another institution\'s.' }),
   rpcTls: Type.Optional(clientTlsSchema),
   announce: Type.Optional(announceSchema),
+  outageReads: Type.Optional(Type.String({ pattern: '^[0-9a-f]{128}$', description: 'The governance key\'s signature that turns on [reading in an outage](../operators/downtime.md), from `stele setup`. It counts only until the ledger has a choice.' })),
   statusTokenFile: Type.Optional(Type.String({ minLength: 1, description: 'The node\'s status token, if it has one. The gateway and commands send it to `rpc`.' })),
   operator: Type.String({ minLength: 1, description: 'Encrypted operator keys, mode 0600.' }),
   passphraseFile: Type.Optional(Type.String({ minLength: 1, description: 'One-line file with the operator key\'s passphrase. [Keys](../operators/keys.md#where-a-passphrase-comes-from) lists the other sources.' })),

@@ -61,6 +61,8 @@ export interface Policy<Request> {
   readonly admission?: 'storeOnly' | 'immediate'
   /** The account that the request is about. By default it is the field `subject`, if there is one. */
   readonly account?: (request: Request) => Uint8Array
+  /** The request only looks something up, and reading in an outage needs it, also after a restart. */
+  readonly servesOutage?: boolean
   /** The handler runs for an erased account too. */
   readonly servesErased?: boolean
   /** Whether the request may change the tag key or the patient file, which backups hold. */

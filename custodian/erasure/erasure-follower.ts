@@ -149,6 +149,11 @@ export class ErasureFollower {
     }
   }
 
+  /** Whether every erasure that the own node has committed is applied. It needs no other node. */
+  async hasAppliedLocal(): Promise<boolean> {
+    return this.#cursor.endsWith((await this.#readListEnd('local')).last)
+  }
+
   /** Applies the erasures of the ledger's list, up to the end that the node reports. */
   async applyNew(): Promise<void> {
     if (this.#hasCaughtUp) {

@@ -36,7 +36,8 @@ export function dispatcher(core: Handlers, parts: HandlerParts): Dispatch {
 
     // `mayAnswer` waits until erasures are applied and the folder is checked, or else throws. A
     // request that only stores gives nothing out, and need not wait.
-    if (admission !== 'storeOnly') await parts.mayAnswer()
+    if (policy.servesOutage) await parts.mayLookUp()
+    else if (admission !== 'storeOnly') await parts.mayAnswer()
     const account = policy.account?.(value) ?? (value as { subject?: Uint8Array }).subject
     await parts.custody.admit(request, account)
     if (account && policy.yieldsToBackup) await backups.giveWay(account)

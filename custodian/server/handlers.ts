@@ -54,6 +54,8 @@ export interface HandlerParts {
   readonly successionKeys: (departed: number) => SealKeyPair
   /** Resolves when the ledger's erasures are applied and no patient is missing, or throws. */
   readonly mayAnswer: () => Promise<void>
+  /** As `mayAnswer`, for the lookups that reading in an outage needs. */
+  readonly mayLookUp: () => Promise<void>
   /** Whether the ledger has a record version. It is proven, because keys are dropped if not. */
   readonly isRegistered: (record: Uint8Array, version: number) => Promise<boolean>
   /** Leaves out the duplicates that the ledger has merged. */

@@ -22,10 +22,11 @@ import { WithheldSteps } from './family/withheld-steps.ts'
 import type { Head } from './head.ts'
 import { bundleOf, certifiedAt } from './proof-bundle.ts'
 import type { BundleQuery } from './proof-bundle.ts'
+import { provableState } from './provable-state.ts'
 import { isOpenToAll, isSectionKey, mayProveAll } from './proof-rights.ts'
 import type { NodeView } from './node-view.ts'
 
-type ChainNode = NodeView<'applier' | 'book' | 'clock' | 'genesis' | 'maker' | 'outage' | 'registry' | 'rules' | 'store' | 'verifier' | 'world'>
+type ChainNode = NodeView<'applier' | 'book' | 'clock' | 'genesis' | 'maker' | 'outage' | 'registry' | 'rules' | 'store' | 'undo' | 'verifier' | 'world'>
 
 /** Bytes of values and paths in a proof of several keys, and what a path takes at most in a tree of practical size. */
 const PROOFS_BYTES = 768 * 1024
@@ -71,7 +72,7 @@ export class NodeChain implements ChainReader {
   }
 
   async proof({ key, atHeight }: { readonly key: string; readonly atHeight: number | null }, caller: Caller): Promise<StateProof> {
-    const { world, store, genesis } = this.#node.parts
+    const { store, genesis } = this.#node.parts
     const keyBytes = fromHex(key)
     const isAllowed = await mayProveAll(this.#node, [keyBytes], caller)
     const absence = isAllowed || atHeight !== null ? undefined : await this.#withheld.proveNone(keyBytes, caller)
@@ -80,7 +81,8 @@ export class NodeChain implements ChainReader {
       throw new SteleError({ code: 'PROOF_HEIGHT_UNAVAILABLE', message: 'state proofs are given at the newest height only in this version', details: { atHeight, newest: store.height, interval: genesis.parameters.proofInterval } })
     }
     // Taken together, before anything is awaited: value, proof and header belong to one height.
-    const { height, value, proof } = absence ?? { height: store.height, ...world.view().prove(keyBytes) }
+    const state = absence ? undefined : provableState(this.#node.parts, [keyBytes])
+    const { height, value, proof } = absence ?? { height: state!.height, ...state!.view.prove(keyBytes) }
     const stored = store.block(height)
     if (stored === undefined) throw new SteleError({ code: 'RPC_UNAVAILABLE', message: 'no block has been committed yet', retryable: true })
     await certifiedAt(this.#node.parts, height)
@@ -93,13 +95,12 @@ export class NodeChain implements ChainReader {
 
   async proofs(keys: readonly string[], caller: Caller): Promise<StateProofs> {
     if (caller.kind !== 'institution' && ![isSectionKey, isOpenToAll].some((fits) => keys.map(fromHex).every(fits))) throw new SteleError({ code: 'RPC_FORBIDDEN', message: 'proofs of several keys are for institutions, unless the keys are sections under a permit or rows that any account may read' })
-    const { world, store, rules } = this.#node.parts
+    const { store, rules } = this.#node.parts
     if (!(await mayProveAll(this.#node, keys.map(fromHex), caller))) throw new SteleError({ code: 'RPC_FORBIDDEN', message: 'one of the keys is not for the caller to know' })
     // Taken together, before anything is awaited: values, proofs and header belong to one height.
-    const height = store.height
+    const { height, view } = provableState(this.#node.parts, keys.map(fromHex))
     const stored = store.block(height)
     if (stored === undefined) throw new SteleError({ code: 'RPC_UNAVAILABLE', message: 'no block has been committed yet', retryable: true })
-    const view = world.view()
     const entries: StateBundles['entries'] = []
     for (let bytes = 0; entries.length < keys.length && bytes < PROOFS_BYTES; ) {
       const key = fromHex(keys[entries.length]!)

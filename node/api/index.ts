@@ -27,6 +27,7 @@ import { nodeMerges } from './merges.ts'
 import { NodeNotes } from './notes.ts'
 import { NodeNotices } from './family/notices.ts'
 import { presentSources } from './charts/chart-reader.ts'
+import { nodeOutage } from './outage.ts'
 import { NodePolicy } from './policy.ts'
 import { nodeQueue } from './queue.ts'
 import { NodeReads } from './reads.ts'
@@ -67,6 +68,7 @@ export function createRpcPorts(node: SteleNode, vault: VaultService, release: Re
     merge: nodeMerges(node),
     visit: new NodeReadSessions(node),
     keeper: nodeKeeper(charts.questions),
+    outage: nodeOutage(node, charts.outages),
     volume: new NodeVolumes(node),
     index: new NodeIndex(node, searchKeys),
     custody: new NodeCustody(node, monitor, head, charts.damage, vault.inventory),

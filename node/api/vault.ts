@@ -16,6 +16,7 @@ import { mustBeReleasable } from '../records/release-check.ts'
 import type { ReleaseCheck } from '../records/release-check.ts'
 import { systemRandom } from '../../host/system.ts'
 import type { VaultService } from '../records/vault-service.ts'
+import { isReporter } from '../charts/outage/reporter.ts'
 import { isRefusedCaller } from './acting-kind.ts'
 import type { Head } from './head.ts'
 import type { NodeView } from './node-view.ts'
@@ -124,7 +125,7 @@ export class NodeMailbox implements MailboxPort {
       return true
     }
     const { decision } = this.#decision(address.request)
-    const isRequester = toHex(decision.requester) === caller.account
+    const isRequester = toHex(decision.requester) === caller.account || isReporter(this.#node.parts, decision, caller)
     if (!hasPlace(decision, address) || (kind === 'details' ? !isRequester : !this.#isHolder(caller, address))) throw notFound()
     const entry = { ...address, sealed: fromHex(sealed), untilMs: kind === 'key' ? Number(decision.until) : null }
     const member = this.#member

@@ -1,6 +1,7 @@
 import type { WorldState } from '../../state/world/world-state.ts'
 import { indexRows } from './block-index.ts'
 import type { ExecutedBlock } from './executed-block.ts'
+import type { UndoLog } from './undo-log.ts'
 
 /** More committed changes than this waiting for the disk hold back the proposer; about 1 KiB of memory each. */
 const WAITING_ENTRIES_MAX = 100_000
@@ -35,6 +36,7 @@ export class Applier {
   readonly #world: WorldState
   readonly #onFailure: (error: unknown) => void
   readonly #boundaries: Boundaries | undefined
+  readonly #undo: UndoLog | undefined
   #waiting: Applied[] = []
   #waitingEntries = 0
   #lastStartMs = -INTERVAL_MS
@@ -50,11 +52,12 @@ export class Applier {
   readonly #listeners = new Set<() => void>()
   #committed: { height: number; hash: Uint8Array }
 
-  constructor(world: WorldState, head: { readonly height: number; readonly hash: Uint8Array }, onFailure: (error: unknown) => void, boundaries?: Boundaries) {
+  constructor(world: WorldState, head: { readonly height: number; readonly hash: Uint8Array }, onFailure: (error: unknown) => void, boundaries?: Boundaries, undo?: UndoLog) {
     this.#world = world
     this.#onFailure = onFailure
     this.#committed = { ...head }
     this.#boundaries = boundaries
+    this.#undo = undo
   }
 
   /** True while so many blocks wait that committing should pause. */
@@ -128,7 +131,8 @@ export class Applier {
     this.#lastBlocks = blocks.length
     for (const block of blocks) this.#boundaries?.written(block)
     if (last !== undefined) this.#committed = { height: last.height, hash: last.hash }
-    await this.#world.flush(blocks.map(({ layer }) => layer), { height: this.#committed.height, appliedIndex: batch.at(-1)!.index, blockHash: this.#committed.hash }, blocks.flatMap(indexRows))
+    const undoRows = this.#undo?.operationsFor(batch.flatMap(({ block, isPast }) => (block === undefined ? [] : [{ height: block.height, layer: block.layer, isPast }])))
+    await this.#world.flush(blocks.map(({ layer }) => layer), { height: this.#committed.height, appliedIndex: batch.at(-1)!.index, blockHash: this.#committed.hash }, blocks.flatMap(indexRows), undoRows)
     for (const { window, header } of blocks) window.flush(header.timeMs)
     if (end !== -1 && last !== undefined) this.#boundaries?.reached(last)
     this.#wake()

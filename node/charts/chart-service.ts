@@ -8,6 +8,7 @@ import { shareStoreKey } from '../../privacy/packs/share-messages.ts'
 import type { EarlierFolder } from '../../storage/rekeyed-files.ts'
 import { ShareStore } from '../../vault/shares/share-store.ts'
 import { shareDirectory } from '../membership/store-key-handover.ts'
+import { OutageReads } from './outage/outage-reads.ts'
 import { findDecision } from '../records/decisions.ts'
 import { ledgerStateOf } from '../records/final-state.ts'
 import { queueMembers } from '../records/queue-members.ts'
@@ -35,6 +36,7 @@ export class ChartService {
   readonly queues: QueueService
   readonly tagKeys: TagKeyRelay
   readonly questions: QuestionRelay
+  readonly outages: OutageReads
   readonly holder: ShareHolder
   readonly handoff: Handoff
   readonly network: ShareNetwork
@@ -81,6 +83,7 @@ export class ChartService {
       signal,
     })
     this.questions = new QuestionRelay(parts, desk, logger)
+    this.outages = new OutageReads(parts, logger, signal)
     const keeper = new BoxKeeper(parts, this.store)
     this.handoff = new Handoff({
       parts,
@@ -136,6 +139,8 @@ export class ChartService {
     this.rounds.start()
     this.tagKeys.start()
     this.questions.start()
+    await this.outages.open()
+    this.#tasks.repeat(this.outages.mode.background)
     this.damage.start()
     // Peers take a node that serves notes but no queues for an older release, so keep this order.
     await this.queues.open()

@@ -2,6 +2,8 @@
 export const CHART_NODE_ERRORS = {
   UPGRADE_VOTE_MISSING:
     'This network has not voted for the protocol that the request needs. Update every node, then run `stele member upgrade` at each member.',
+  OUTAGE_READ_REFUSED:
+    'In an outage, a hospital reads only the charts that it keeps, for its read-back systems and in emergencies. The message says what is lacking; see `stele outage status`.',
   SHARES_REFUSED:
     'The node does not take these key shares: the sender does not keep the chart, or the shares do not fit the pack.',
   SHARES_DETAILS_MISSING:

@@ -14,6 +14,7 @@ import type { WorldState } from '../../state/world/world-state.ts'
 import type { Admission } from '../transactions/admission.ts'
 import type { AnnouncedMethod } from '../replication/announced-method.ts'
 import type { Applier } from '../chain/applier.ts'
+import type { UndoLog } from '../chain/undo-log.ts'
 import type { ArchiveShelf } from '../archive/store.ts'
 import type { BlockExecution } from '../replication/block-execution.ts'
 import type { Cancellations } from '../transactions/cancellations.ts'
@@ -114,6 +115,7 @@ export interface NodeParts {
   readonly relay: Relay
   readonly verifier: VerifierPool
   readonly applier: Applier
+  readonly undo: UndoLog
   readonly maker: SnapshotMaker
   readonly snapshots: SnapshotFolder
   readonly watch: JoinWatch

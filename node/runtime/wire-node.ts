@@ -10,6 +10,7 @@ import type { Ledger } from '../../state/ledger/ledger.ts'
 import type { WorldState } from '../../state/world/world-state.ts'
 import { Admission } from '../transactions/admission.ts'
 import { Applier } from '../chain/applier.ts'
+import { UndoLog } from '../chain/undo-log.ts'
 import { BlockExecution } from '../replication/block-execution.ts'
 import { Cancellations } from '../transactions/cancellations.ts'
 import { CertificatePursuit } from '../replication/certificate-sync.ts'
@@ -117,7 +118,8 @@ export async function wireNode(ground: WiringGround, events: NodeEvents): Promis
   })
   await maker.start()
   const schedule = SnapshotSchedule.at(rules.limits, ledger, world.height, maker.newestHeight, rules.periods)
-  const applier = new Applier(world, { height: tip.height, hash: tip.hash }, failed, { ends: ({ height, index, header: { epoch }, rules: { limits } }) => schedule.ends(height, ledger.entryBytes(index), limits, epoch, maker.lastBytes), written: ({ layer }) => maker.written.note(layer), reached: (block) => maker.reached(block) })
+  const undo = new UndoLog(world, () => ledger.newestCertificate()?.height ?? 0)
+  const applier = new Applier(world, { height: tip.height, hash: tip.hash }, failed, { ends: ({ height, index, header: { epoch }, rules: { limits } }) => schedule.ends(height, ledger.entryBytes(index), limits, epoch, maker.lastBytes), written: ({ layer }) => maker.written.note(layer), reached: (block) => maker.reached(block) }, undo)
   const execution = new BlockExecution({ patienceMs: config.consensus.tickMs * config.consensus.electionTicks }, {
     executor, applier, mempool, book, cancellations, wasted, clock, logger,
     onCommitted: (block) => {
@@ -208,5 +210,5 @@ export async function wireNode(ground: WiringGround, events: NodeEvents): Promis
   }
   const detour: NodeParts['detour'] = createDetour({ applier, clock, config, driver, executor, finality, leadership, ledger, lines, log, network, ownKeys, polls, rosterPursuit, rules, verifier, watch, witness, onChange: onDetourChange, failed, logger })
   const outage = createOutageWatch({ clock, config, detour, driver, finality, leadership, lines, ownKeys, presence, rules, store })
-  return { detour, outage, registry, versions, ownKeys, storeKey, promotions, keeper, rosterPursuit, presence, evidence, contradictions, votes, lines, clocks, execution, config, genesis, rules, world, ledger, store, mempool, book, cancellations, throttle, wasted, executor, driver, leadership, reports, polls, finality, network, admission, relay, verifier, applier, maker, snapshots, watch, pursuit, archives, clock }
+  return { detour, outage, registry, versions, ownKeys, storeKey, promotions, keeper, rosterPursuit, presence, evidence, contradictions, votes, lines, clocks, execution, config, genesis, rules, world, ledger, store, mempool, book, cancellations, throttle, wasted, executor, driver, leadership, reports, polls, finality, network, admission, relay, verifier, applier, undo, maker, snapshots, watch, pursuit, archives, clock }
 }

@@ -98,6 +98,9 @@ export const contracts: Rows = {
   'emergency.declare': ['anyClinician'],
   'emergency.answer': ['patient', 'anyRepresentative', '(a representative cannot undo her no)'],
   'emergency.askFirst': ['institution', '(it opens nothing)'],
+  'emergency.switchOutageReads': ['governance'],
+  'emergency.reportOutageEmergency': ['institution', '(its clinician has signed a read under it)'],
+  'access.reportOutageRead': ['institution', '(its reader has signed the read; it opens nothing)'],
   'emergency.extend': ['author', '(each read is still judged by the policy)'],
   'emergency.review': [
     'auditor',

@@ -4,6 +4,7 @@ import { accountId, hash32, transactionId } from '../ids.ts'
 import { sealKey } from '../seal-key.ts'
 import { chartRequest, openedEvent } from './charts/chart-requests.ts'
 import { action, purpose } from './labels.ts'
+import { judgedOutageRead, outageReadEvent } from './outages.ts'
 import { RECORD_LIMITS } from './records.ts'
 import { foundEvent, hitRequest } from './search.ts'
 import { volumeRequest } from './charts/volumes.ts'
@@ -18,6 +19,7 @@ export const accessCalls = {
   requestChart: chartRequest,
   requestHit: hitRequest,
   requestVolume: volumeRequest,
+  reportOutageRead: judgedOutageRead,
 } as const
 export type AccessRequest = Infer<typeof accessCalls.request>
 
@@ -31,4 +33,4 @@ export const decisionEvent = struct({
 })
 export type DecisionEvent = Infer<typeof decisionEvent>
 
-export const accessEvents = { decision: decisionEvent, opened: openedEvent, found: foundEvent } as const
+export const accessEvents = { decision: decisionEvent, opened: openedEvent, found: foundEvent, outageRead: outageReadEvent } as const

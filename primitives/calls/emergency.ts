@@ -1,7 +1,8 @@
 /** Calls, events and rows of the `emergency` contract: break-glass access and its review. */
 import { array, boolean, oneOf, struct, u64 } from '../codec.ts'
 import type { Infer } from '../codec.ts'
-import { accountId, memberId, transactionId } from '../ids.ts'
+import { accountId, memberId, signature64, transactionId } from '../ids.ts'
+import { localEmergency, outageSwitch, signedOutageRead } from './outages.ts'
 
 const HOUR_MS = 3_600_000n
 
@@ -21,7 +22,7 @@ export const REVIEW_OUTCOMES = ['justified', 'unjustified'] as const
 export type ReviewOutcome = (typeof REVIEW_OUTCOMES)[number]
 const outcome = oneOf(...REVIEW_OUTCOMES)
 
-/** Its id is that of the transaction that declared it. Times are block times; `until` is exclusive. */
+/** Its id is that of the transaction that declared it, or `localEmergencyId`. Times are block times; `until` is exclusive. */
 export const emergencyRow = /* @__PURE__ */ (() =>
   struct({
     subject: accountId,
@@ -47,6 +48,10 @@ export const emergencyCalls = {
   answer: struct({ seq: u64, patient: accountId, opens: boolean }),
   /** From protocol 5: her institution keeps those items closed until she has answered. */
   askFirst: struct({ patient: accountId }),
+  /** From protocol 6: whether the institution reads its own charts in an outage. */
+  switchOutageReads: struct({ change: outageSwitch, signature: signature64 }),
+  /** From protocol 6: a break-glass of an outage, with one read that the clinician signed under it. */
+  reportOutageEmergency: struct({ read: signedOutageRead, emergency: localEmergency }),
 } as const
 
 const parties = { emergency: transactionId, subject: accountId, clinician: accountId }

@@ -126,6 +126,12 @@ export const SUMMARIES: Readonly<Record<string, string>> = {
     "Says whether break-glass `opens` the patient's current items at the levels R and V.",
   'emergency.askFirst':
     "Keeps a patient's current items at the levels R and V closed until she has answered.",
+  'emergency.switchOutageReads':
+    'Says whether the institution reads its own charts in an outage. Its governance key signs the `change`.',
+  'emergency.reportOutageEmergency':
+    'Puts a break-glass of an outage up for review, with one `read` that the clinician signed. It opens nothing.',
+  'access.reportOutageRead':
+    "Enters a `read` of an outage in the patient's trail, once, and flags it if the ledger would refuse it.",
   'guardians.name':
     "Sets the sender's `circle` of guardians, of whom `threshold` must approve a petition. Null removes all guardians.",
   'guardians.nameWithChoice':

@@ -16,6 +16,7 @@ import { keeperMethods, type KeeperPorts } from './keeper.ts'
 import { mergeMethods, type MergePorts } from './merge.ts'
 import { noteMethods, type NotePorts } from './note.ts'
 import { noticeMethods, type NoticePorts } from './notice.ts'
+import { outageMethods, type OutagePorts } from './outage.ts'
 import { policyMethods, type PolicyPorts } from './policy.ts'
 import { queueMethods, type QueuePorts } from './queue.ts'
 import { recordMethods, type RecordPorts } from './record.ts'
@@ -46,6 +47,7 @@ export type RpcPorts = { readonly requests: RequestVerifier }
   & ChartPorts
   & VisitPorts
   & KeeperPorts
+  & OutagePorts
   & SearchPorts
   & VolumePorts
   & CustodyPorts
@@ -73,6 +75,7 @@ const methods = [
   ...chartMethods,
   ...visitMethods,
   ...keeperMethods,
+  ...outageMethods,
   ...searchMethods,
   ...volumeMethods,
   ...custodyMethods,

@@ -236,7 +236,7 @@ export class WorldState {
    * Makes `layers` durable, oldest first, each upon the one before and the first upon the durable state, in one atomic batch with the position and the index rows. Readers see the
    * old version until it is written, then the new one. Layers upon the last go on; competitors become stale. May span many blocks; only one at a time. `STATE_WRITE_FAILED`: stop the node.
    */
-  async flush(layers: readonly Layer[], position: AppliedPosition, indexWrites: readonly IndexWrite[] = []): Promise<void> {
+  async flush(layers: readonly Layer[], position: AppliedPosition, indexWrites: readonly IndexWrite[] = [], others: readonly WriteOperation[] = []): Promise<void> {
     invariant(this.#flushing === undefined && !this.#closed, 'one flush at a time, while open')
     let below: Layer | undefined
     for (const layer of layers) {
@@ -250,6 +250,7 @@ export class WorldState {
       const root = below?.rootDigest ?? this.#base.root
       const merged = merge(layers)
       const operations = this.#operations(merged, position, root, indexWrites)
+      for (const operation of others) operations.push(operation)
       for (const frozen of this.#frozen) await frozen.keep(operations)
       await this.#database.write(operations, { sync: this.#options.sync })
       this.#advance(layers, root, merged, position)

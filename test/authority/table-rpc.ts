@@ -11,8 +11,10 @@ import { signPart } from '../../primitives/staff-directory/staff-directory-parts
 import { sequences } from '../../contracts/identity/accounts.ts'
 import { blobId, chunkHash } from '../../privacy/blob.ts'
 import { sealQuestion, signedAnswer, signedQuestion } from '../../privacy/keeper-messages.ts'
+import { outageRequest } from '../../privacy/outage-messages.ts'
 import { tagKeyDelivery } from '../../privacy/tag-key-delivery.ts'
 import { sectionOf } from '../helpers/contract-world.ts'
+import { UNSIGNED_READ } from '../helpers/worlds/outage-world.ts'
 import { DETAILS } from './table-network.ts'
 
 const rpc = (name, params = {}, options = {}) => ({
@@ -178,6 +180,16 @@ async function* charts({ callers: { patient, doctor, auditor } }) {
   const body = { question: randomBytes(32), sealed: new Uint8Array() }
   const answer = encode(signedAnswer, { body, signature: new Uint8Array(64) })
   yield rpc('keeper_answer', { answer: toHex(answer) })
+  // The network is healthy, so nobody gets further. test/outages/own-charts/ has the rest.
+  const healthy = { stopsAt: 'OUTAGE_READ_REFUSED' }
+  yield rpc('outage_status')
+  yield rpc('outage_renew', { untilMs: Date.now(), signature: random(64) }, healthy)
+  yield rpc('outage_restrict', { kind: 'chart', account: subject, on: false })
+  yield rpc('outage_restrictions')
+  yield rpc('outage_declare', { subject, full: false }, healthy)
+  yield rpc('outage_read', { request: toHex(encode(outageRequest, UNSIGNED_READ)) }, healthy)
+  yield rpc('outage_requests')
+  yield rpc('outage_answer', { read: random(), keys: null })
   yield rpc('access_audit', { subject })
   yield rpc('access_explain', { request })
   yield rpc('access_patients', {}, { ...EACH_MEMBER, secret: [subject, 'auditor'] })

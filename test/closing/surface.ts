@@ -71,6 +71,9 @@ export const EXCUSED = {
     stele record get, stele record reopen, stele emergency open, stele emergency extend,
     stele emergency opt-out, stele emergency deny-restricted, stele erasure skip-delay`,
 
+  'It works only in an outage, and opens no more than the ledger would (test/node/outage-judge.test.ts).': `
+    emergency.switchOutageReads, emergency.reportOutageEmergency, access.reportOutageRead, outage_*`,
+
   'It decides on current items (test/contracts/consent/emergency-current.test.ts).': `
     emergency.answer, emergency.askFirst, stele emergency allow-current, stele emergency deny-current`,
 

@@ -3,7 +3,9 @@ import { isNarrowed, type ChartFilter } from '../../charts/filter.ts'
 import type { WholeChartOptions } from '../../charts/types.ts'
 import type { Client } from '../../create-client.ts'
 import { firstStep, secondStep } from '../../emergency/declaration.ts'
+import { checkInput } from '../../emergency/declare-all.ts'
 import { EmergencyReading } from '../../emergency/emergency-reading.ts'
+import { orInOutage } from '../../emergency/in-outage.ts'
 import type { BreakGlassInput, BreakGlassOptions, EmergencyChart } from '../../emergency/types.ts'
 import type { OpenedChart } from '../open-chart.ts'
 
@@ -17,14 +19,20 @@ export type { BreakGlassInput, BreakGlassOptions, EmergencyChart }
  *
  * Of a long chart it opens only what the current entries rest on, if the keeper answers. The caution
  * then says so. With a filter, it searches all records of the first step.
+ *
+ * If the network is down, every step falls back on the charts that the clinician's own hospital keeps,
+ * and the result has `outage`. Where that is not possible, it throws `CLIENT_NETWORK_DOWN`.
  */
 export async function breakGlass(
   client: Client,
   input: BreakGlassInput,
   options: BreakGlassOptions = {},
 ): Promise<EmergencyChart> {
-  const reading = await EmergencyReading.after(firstStep, client, input, options)
-  return isNarrowed(input) || reading.isAnyFull ? reading.readAll() : (await reading.open()).chart
+  checkInput(input)
+  return orInOutage(client, options, async (through) => {
+    const reading = await EmergencyReading.after(firstStep, through, input, options)
+    return isNarrowed(input) || reading.isAnyFull ? reading.readAll() : (await reading.open()).chart
+  })
 }
 
 /**
@@ -36,7 +44,10 @@ export async function extendBreakGlass(
   input: BreakGlassInput,
   options: BreakGlassOptions = {},
 ): Promise<EmergencyChart> {
-  return (await EmergencyReading.after(secondStep, client, input, options)).readAll()
+  checkInput(input)
+  return orInOutage(client, options, async (through) =>
+    (await EmergencyReading.after(secondStep, through, input, options)).readAll(),
+  )
 }
 
 export interface OpenBreakGlassInput extends Omit<BreakGlassInput, keyof ChartFilter> {
@@ -54,5 +65,8 @@ export async function openBreakGlass(
   options: BreakGlassOptions & Pick<WholeChartOptions, 'keep' | 'onReadingWhole'> = {},
 ): Promise<OpenedChart<EmergencyChart>> {
   const declare = step === 'full' ? secondStep : firstStep
-  return (await EmergencyReading.after(declare, client, input, options)).open()
+  checkInput(input)
+  return orInOutage(client, options, async (through) =>
+    (await EmergencyReading.after(declare, through, input, options)).open(),
+  )
 }

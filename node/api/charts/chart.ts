@@ -7,6 +7,7 @@ import { readAccount, readerOf, takesPart } from '../../../contracts/index.ts'
 import type { Reader } from '../../../contracts/index.ts'
 import { protocolAt } from '../../../contracts/membership/protocol.ts'
 import { fromHex, toBase64, toHex } from '../../../primitives/bytes.ts'
+import type { EntryPart, OpenedPack } from '../../../primitives/calls/charts/chart-requests.ts'
 import { dealing } from '../../../primitives/calls/charts/charts.ts'
 import type { Purpose } from '../../../primitives/calls/purposes.ts'
 import { encode } from '../../../primitives/codec.ts'
@@ -256,16 +257,14 @@ export class NodeChart implements ChartPort {
     encoding?: 'hex' | 'base64',
     isPartial = false,
   ): Promise<ServedPacks> {
-    const permit = await this.#permitOf(request, caller)
-    await requireInForce(this.#node.parts, permit)
+    const page = await this.#pageOf(request, caller)
     const served: string[] = []
     let bytes = 0
-    const opened = permit.opened.packs.slice(from)
+    const opened = page.packs.slice(from)
     const wanted = opened.map(({ pack }) => ({ ...this.#reader.get(packs, pack)!, pack }))
-    const { member } = readAccount(this.#reader, permit.decision.subject)!
+    const { member } = readAccount(this.#reader, page.subject)!
     for await (const stored of this.#service.packs.loadAll(wanted, member, isPartial)) {
-      const part =
-        stored?.serve(opened[served.length]!.slots, partOf(permit.decision)) ?? new Uint8Array()
+      const part = stored?.serve(opened[served.length]!.slots, page.part) ?? new Uint8Array()
       bytes += part.length
       if (served.length > 0 && bytes > SERVED_BYTES_MAX) break
       served.push(encoding === 'base64' ? toBase64(part) : toHex(part))
@@ -285,6 +284,9 @@ export class NodeChart implements ChartPort {
   }
 
   async records(request: string, after: string | undefined, caller: Caller): Promise<ChartRecords> {
+    const { outages } = this.#service
+    const inOutage = outages.pageOf(request, caller.account)
+    if (inOutage !== undefined) return outages.olderRecords(inOutage)
     return this.#forReaders.records(await this.#permitOf(request, caller), after)
   }
 
@@ -322,6 +324,19 @@ export class NodeChart implements ChartPort {
       maySeeChart(reader, subject, caller, nowMs) ||
       overseesWholeChart(reader, subject, caller, nowMs)
     )
+  }
+
+  /** What a permit in force opens, or a read that the caller has just made in an outage. */
+  async #pageOf(
+    request: string,
+    caller: Caller,
+  ): Promise<{ subject: Uint8Array; part: EntryPart; packs: readonly OpenedPack[] }> {
+    const inOutage = this.#service.outages.pageOf(request, caller.account)
+    if (inOutage !== undefined) return { ...inOutage.read.body, packs: inOutage.grant!.packs }
+    const permit = await this.#permitOf(request, caller)
+    await requireInForce(this.#node.parts, permit)
+    const { decision, opened } = permit
+    return { subject: decision.subject, part: partOf(decision), packs: opened.packs }
   }
 
   async #permitOf(request: string, caller: Caller): Promise<EntryPermit> {

@@ -55,7 +55,7 @@ export type ChartRequest = Infer<typeof chartRequest>
 /** The `record` of a decision on a chart request. */
 export const WHOLE_CHART: Uint8Array = new Uint8Array(32)
 
-const openedPack = struct({
+export const openedPack = struct({
   pack: fixedBytes(32),
   root: hash32,
   /** Hash of the pack's dealing at the time of the decision. */

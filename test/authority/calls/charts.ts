@@ -1,5 +1,6 @@
 // The cases of reading, searching and keeping charts.
 import { heads } from '../../../contracts/charts/tables.ts'
+import { outageSwitches } from '../../../contracts/emergency/tables.ts'
 import {
   erasureDecisionBytes,
   keyRecoveryBytes,
@@ -7,6 +8,8 @@ import {
 } from '../../../primitives/calls/charts/charts.ts'
 import { searchedEvent } from '../../../primitives/calls/search.ts'
 import { sectionOf } from '../../helpers/contract-world.ts'
+import { BREAK_GLASS, judgedRead, signedRead } from '../../helpers/worlds/outage-world.ts'
+import { switchArgs, switchOutageReads } from '../../helpers/worlds/outage-world.ts'
 import { roundArgs } from '../../helpers/worlds/round-args.ts'
 import { orElse, hash, keyOf, DECISION, OPENED, permitIn, argsOf } from './common.ts'
 
@@ -49,6 +52,18 @@ export function* reading(world) {
   const emergency = yield ['emergency.declare', { subject: world.patient.account }]
   yield ['emergency.extend', { emergency }]
   yield ['emergency.review', { emergency, outcome: 'justified' }]
+  yield [
+    'emergency.switchOutageReads',
+    (caller) => switchArgs(world, true, caller.member, keyOf(caller)),
+    orElse('OUTAGE_SWITCH_UNSIGNED'),
+  ]
+  if (world.reader.get(outageSwitches, 1) === undefined) switchOutageReads(world)
+  const read = signedRead(world, world.callers['doctor without consent'], BREAK_GLASS)
+  const local = { sinceMs: world.timeMs, full: false }
+  const notOwn = orElse('OUTAGE_REPORT_INVALID')
+  const { args } = judgedRead(world, read, { emergency: local })
+  yield ['emergency.reportOutageEmergency', { read, emergency: local }, notOwn]
+  yield ['access.reportOutageRead', args, notOwn]
 }
 
 export function* charts(world) {

@@ -5,6 +5,7 @@
 const ENDLESS = new Set([
   'the node could not be watched',
   "readers' questions could not be fetched",
+  'the reads of an outage could not be fetched',
   'an MLLP connection',
   'delivering notifications',
   'recovering queued messages',

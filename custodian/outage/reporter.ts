@@ -1,0 +1,129 @@
+/**
+ * Brings the journal's reads into the patients' trails, once the network works again.
+ *
+ * The ledger takes each read and each emergency once, so any step can be repeated after a crash. An
+ * entry is deleted only when its decision is final and its details are deposited.
+ */
+import { decisionOf, depositDetails, openedOf } from '../../client/actions/request-access.ts'
+import { sendAndWait, waitForReceipt } from '../../client/actions/wait-for-receipt.ts'
+import type { ConfirmedReceipt } from '../../client/actions/wait-for-receipt.ts'
+import type { Client } from '../../client/create-client.ts'
+import { resultOf } from '../../client/failed-call.ts'
+import { outageReads } from '../../contracts/access/version-4.ts'
+import { remoteState } from '../../datasets/remote-state.ts'
+import type { Task } from '../../host/tasks.ts'
+import { forEachBounded } from '../../primitives/bounded.ts'
+import { fromHex } from '../../primitives/bytes.ts'
+import { errorCode } from '../../primitives/error.ts'
+import type { Logger } from '../../primitives/ports.ts'
+import type { Journal, JournalEntry, Journalled } from './journal.ts'
+
+const SCHEDULE = { firstMs: 0, intervalMs: 1_000, retryMs: 2_000 } as const
+const AT_ONCE = 16
+const CALL_MS = 10_000
+/** The details are there from an earlier attempt, or the patient has deleted them since. */
+const DEPOSITED = ['MAILBOX_CONFLICT', 'MAILBOX_DELETED']
+
+export interface ReporterParts {
+  /** Signs as the institution. */
+  readonly client: Client
+  readonly journal: Journal
+  readonly logger: Logger
+  readonly signal: AbortSignal
+}
+
+export function reportTask({ client, journal, logger, signal }: ReporterParts): Task {
+  /** The reads that the ledger has refused. They stay in the journal, and a restart tries them again. */
+  const refused = new Set<string>()
+  const waiting = (): Journalled[] =>
+    journal.entries.filter(({ id, isReported }) => !isReported && !refused.has(id))
+
+  /** Resolves with undefined if the ledger has this report already. */
+  const unlessKnown = (sending: Promise<ConfirmedReceipt>): Promise<ConfirmedReceipt | undefined> =>
+    sending.catch((error: unknown) => {
+      if (resultOf(error) !== 'OUTAGE_REPORTED') throw error
+      return undefined
+    })
+
+  async function reportEmergency({ judged: { read, emergency } }: JournalEntry): Promise<void> {
+    const args = { read, emergency: emergency! }
+    const call = { contract: 'emergency', call: 'reportOutageEmergency', args } as const
+    await unlessKnown(sendAndWait(client, call, { signal }))
+  }
+
+  async function findReceipt(id: string): Promise<ConfirmedReceipt> {
+    const state = remoteState(client, 'linearizable', { signal })
+    const transaction = await state.read((reader) => reader.get(outageReads, fromHex(id)))
+    return waitForReceipt(client, transaction!, { signal, waitMs: CALL_MS })
+  }
+
+  async function reportRead(id: string, { judged, details }: JournalEntry): Promise<void> {
+    const call = { contract: 'access', call: 'reportOutageRead', args: judged } as const
+    try {
+      const sent = await unlessKnown(sendAndWait(client, call, { signal }))
+      const receipt = sent ?? (await findReceipt(id))
+      // A permit has no recipients if the patient's chart has been erased since.
+      if (judged.grant !== null && openedOf(receipt)!.recipients.length === 0) return
+      await depositDetails(client, decisionOf(receipt), receipt, details.salt, details, { signal })
+    } catch (error) {
+      const code = errorCode(error) ?? ''
+      if (code === 'BLOCK_PRUNED')
+        logger.warn({ read: id }, 'a read is in the trail, but it is too late to add its details')
+      else if (!DEPOSITED.includes(code)) throw error
+    }
+  }
+
+  /** One entry that the ledger refuses must not hold up the others. */
+  async function attempt(
+    { id }: Journalled,
+    work: (entry: JournalEntry) => Promise<void>,
+  ): Promise<void> {
+    try {
+      await work(await journal.read(id))
+    } catch (error) {
+      const code = resultOf(error) ?? errorCode(error)
+      if (resultOf(error) === undefined && code !== 'KEY_STORE_DAMAGED') throw error
+      refused.add(id)
+      logger.error({ read: id, code }, 'a read of an outage could not be put into its trail')
+    }
+  }
+
+  async function report(entries: readonly Journalled[]): Promise<void> {
+    // An emergency is reported once, by a read of its furthest step.
+    const byEmergency = new Map<string, Journalled>()
+    for (const each of entries) {
+      const { emergency } = each
+      if (emergency && (emergency.full || !byEmergency.has(emergency.id)))
+        byEmergency.set(emergency.id, each)
+    }
+    await forEachBounded([...byEmergency.values()], AT_ONCE, (each) =>
+      attempt(each, reportEmergency),
+    )
+    await forEachBounded(entries, AT_ONCE, (each) =>
+      attempt(each, async (entry) => {
+        await reportRead(each.id, entry)
+        each.isReported = !refused.has(each.id)
+      }),
+    )
+    logger.info({ count: entries.length }, "the reads of an outage are in the patients' trails")
+  }
+
+  async function pass(): Promise<void> {
+    for (const { id, isReported, keepUntilMs } of journal.entries)
+      if (isReported && client.nowMs() > keepUntilMs) await journal.delete(id)
+    const entries = waiting()
+    if (entries.length === 0) return
+    const options = { signal, retries: 0, timeoutMs: CALL_MS }
+    const { sinceMs } = await client.callSigned('outage_status', {}, options)
+    if (sinceMs === null) await report(entries)
+  }
+
+  return {
+    schedule: SCHEDULE,
+    failure: 'the reads of an outage have not reached the trails yet',
+    level: 'warn',
+    pass,
+    changes: journal.changes,
+    hasWorkLeft: () => journal.unreported > refused.size,
+  }
+}
