@@ -14,6 +14,7 @@ import type { SealKeyPair } from '../privacy/seal.ts'
 import { readLog } from '../institution/charts/row-rounds.ts'
 import { createAddOnServices, type CustodianAddOn } from './server/add-on.ts'
 import { announceTask } from './server/announcer.ts'
+import { hasMarks } from './server/gateway-marks.ts'
 import { Backups } from './backup/backups.ts'
 import { deriveSuccessionKeys } from './backup/succession-keys.ts'
 import { backfillTask } from './candidates/backfill.ts'
@@ -46,6 +47,7 @@ import { Indexer } from './search/indexer.ts'
 import { ManualSuccessions } from './health/manual-succession.ts'
 import { CustodyWatch } from './succession/custody-watch.ts'
 import { Departure } from './succession/departure.ts'
+import { GatewayHandover } from './succession/gateway-handover.ts'
 import { Inheritance } from './succession/inheritance.ts'
 import { settleLeftovers } from './succession/leftovers.ts'
 import { tagKeysTask } from './release/tag-key-giver.ts'
@@ -282,10 +284,13 @@ export function createServices(
 
   // Planned changes of members.
   const departure = new Departure(options, { ...parts, backups, tombstones, custody })
+  const hasHadGateway = (): Promise<boolean> => hasMarks(keys.gatewayMarks)
+  const handover = new GatewayHandover(options, { hasHadGateway })
   const confirmation = new PlanConfirmation(options, {
     ...parts,
     repair,
     checks: [(plan) => departure.findObstacle(plan), () => indexer.prepareForPlan()],
+    lastCheck: (plan) => handover.findObstacle(plan),
   })
 
   /** An erasure or withdrawal was undone, so the services look again at records that are back. */
@@ -334,6 +339,7 @@ export function createServices(
     repair,
     confirmation,
     custody,
+    handover,
     successionKeys,
     compactor,
     linker,

@@ -17,6 +17,7 @@ import { serveClusterStatus } from './portal/staff/cluster-status.ts'
 import { serveInvitations } from './portal/invitations/invitations.ts'
 import { serveApprovals } from './portal/approvals/routes.ts'
 import { serveRecovery } from './portal/recovery/routes.ts'
+import { serveHandover } from './portal/handover/routes.ts'
 import { serveImports } from './portal/imports/imports.ts'
 import { serveDocuments } from './portal/documents/documents.ts'
 import { serveReports } from './portal/documents/reports.ts'
@@ -59,6 +60,7 @@ export const PARTS: readonly PortalPart[] = [
   serveMail,
   serveApps,
   serveWalletCopies,
+  serveHandover,
   serveImports,
   serveDocuments,
   serveReports,

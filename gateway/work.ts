@@ -19,6 +19,7 @@ import { EARLY_ERRORS } from './fhir/http.ts'
 import { gatewayHealth } from './health.ts'
 import { startMail } from './mail/work.ts'
 import { servePortal } from './portal-routes.ts'
+import { Leaving } from './portal/handover/leaving.ts'
 import { isAnnouncedRecovery } from './portal/recovery/announced.ts'
 import { LockLog } from './portal/recovery/lock-log.ts'
 import { StaffRenewals } from './portal/staff/staff-renewals.ts'
@@ -83,6 +84,7 @@ export async function startWork(
   context.every('rebuilding after a rollback', REBUILD_PAUSE_MS, () => rebuild(context))
   context.service(Sweeper).start()
   await followAddresses(context)
+  await context.service(Leaving).start()
   // A broken list must stop the start. Without lists, the labeller loads on first use.
   if (config.labelLists.length > 0) {
     const { labellerOf } = await import('./core/labeller.ts')

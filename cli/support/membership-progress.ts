@@ -12,6 +12,8 @@ import { step, stepsText, type Step } from './text/steps.ts'
 import { timeText } from './usage.ts'
 import { describeOpenSuccession } from '../../primitives/custody/open-succession.ts'
 import type { ChangeTerms } from '../../primitives/calls/planned-change.ts'
+import { HANDED_OVER } from '../../custodian-api/messages/handover-report.ts'
+import { awaitsHandover } from '../../institution/core/departure-effects.ts'
 import { affectedNode } from '../../institution/core/share-effects.ts'
 
 export interface StepContext {
@@ -61,6 +63,8 @@ export function planProgress(membership: RpcMembership, own: OwnFiles): string[]
     return `  ${memberText(membership, member)}: ${progress}`
   })
   const lines = [`planned change: ${what}; stage: ${plan.stage}`, ...keepers]
+  if (awaitsHandover(plan))
+    lines.push(`  last, the gateway of ${owner}, if it has one, passes on ${HANDED_OVER}`)
   if (plan.stage === 'dealing')
     lines.push(
       `  to cancel it: ${commandText(['member', 'withdraw', plan.proposal, ...own.config])}`,

@@ -2,6 +2,7 @@
 import { hkdf } from '@noble/hashes/hkdf.js'
 import { sha256 } from '@noble/hashes/sha2.js'
 import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
+import { errorCode, type SteleError } from '../../primitives/error.ts'
 import type { Client } from '../create-client.ts'
 import { clientError } from '../errors.ts'
 import { invalidResponse } from '../invalid.ts'
@@ -97,27 +98,55 @@ export async function putWalletCopy(
 }
 
 export async function ownWalletCopy({ client, at, seed, signal }: CopyOwner): Promise<StoredCopy> {
-  type Answer = { version: number; copy: string; codeBox?: string }
-  const { version, copy, codeBox } = await callPortalSigned<Answer>(
+  type Answer = { version: number; copy: string; codeBox?: string; sealedFor?: number }
+  const { version, copy, codeBox, sealedFor } = await callPortalSigned<Answer>(
     client,
     at,
     'ownWalletCopy',
     {},
     signal && { signal },
   )
-  const code = await openBox(derive(client, at, seed, 'code'), codeBox ?? '')
+  // A copy that came from a departed member keeps that member's keys until it is replaced.
+  const origin = { member: sealedFor ?? at.member }
+  const code = await openBox(derive(client, origin, seed, 'code'), codeBox ?? '')
   return {
     version,
-    content: code && (await open(client, at, new TextDecoder().decode(code), copy)),
+    content: code && (await open(client, origin, new TextDecoder().decode(code), copy)),
   }
 }
 
-/** `code` comes from `parseRecoveryCode`. Throws `WALLET_COPY_UNKNOWN`. */
-export const recoverWallet = (
+/**
+ * `code` comes from `parseRecoveryCode`. It may be from a member that `at` has succeeded. Throws
+ * `WALLET_COPY_UNKNOWN`.
+ */
+export async function recoverWallet(
   client: Client,
   at: PortalAddress,
   code: string,
-): Promise<WalletCopy> => fetchCopy(client, at, 'getWalletCopy', code)
+): Promise<WalletCopy> {
+  let origins = [at.member]
+  for (let tried = 0; ; tried++) {
+    try {
+      return await fetchCopy(client, at, 'getWalletCopy', code, { member: origins[tried]! })
+    } catch (error) {
+      if (errorCode(error) !== 'WALLET_COPY_UNKNOWN') throw error
+      const { inherited } = (error as SteleError).details
+      if (tried === 0 && Array.isArray(inherited))
+        origins = [
+          at.member,
+          ...(await listDeparted(client)).filter((each) => inherited.includes(each)),
+        ]
+      if (tried + 1 === origins.length) throw error
+    }
+  }
+}
+
+/** Lists the members that keep no charts any more. No gateway may learn her id at any other. */
+async function listDeparted(client: Client): Promise<number[]> {
+  const { members, plan } = await client.call('cluster_membership', {})
+  const hasHandedOver = plan?.stage === 'dealing' ? undefined : plan?.member
+  return members.flatMap(({ member, active }) => (active && member !== hasHandedOver ? [] : member))
+}
 
 /** Leaves a copy for another device. The token, which opens it, goes into a `portalLink`. */
 export async function offerWallet(
@@ -140,7 +169,9 @@ async function fetchCopy(
   at: PortalAddress,
   method: string,
   secret: string,
+  origin = at,
 ): Promise<WalletCopy> {
-  const { copy } = await callPortal<{ copy: string }>(at, method, { id: idOf(client, at, secret) })
-  return open(client, at, secret, copy)
+  const id = idOf(client, origin, secret)
+  const { copy } = await callPortal<{ copy: string }>(at, method, { id })
+  return open(client, origin, secret, copy)
 }

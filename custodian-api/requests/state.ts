@@ -1,6 +1,7 @@
 /** The requests about the custodian's own state. They are rows of `REQUESTS`. */
 import { boolean, fixedBytes, struct, text, u32, u64 } from '../../primitives/codec.ts'
 import { markAnswer, markRequest } from '../messages/gateway-marks.ts'
+import { handoverReport } from '../messages/handover-report.ts'
 import { indexCommand, indexStatus } from '../messages/index-status.ts'
 import { repairPace } from '../messages/repair-pace.ts'
 import { defineRequest, empty, maybe, tagged } from './define-request.ts'
@@ -49,6 +50,15 @@ export const STATE_REQUESTS = {
     answer: maybe('planObstacle', text({ max: 512 })),
     timeoutMs: TIMEOUT_MS.status,
     method: () => ({}),
+    admission: 'immediate',
+  }),
+  /** A leaving member's gateway says how far its handover is, and learns whether its turn has come. */
+  reportHandover: defineRequest({
+    request: handoverReport,
+    answer: tagged('reportHandover', boolean),
+    timeoutMs: TIMEOUT_MS.status,
+    // An earlier custodian does not wait for the gateway, so the sooner the data passes, the better.
+    ifUnknown: () => true,
     admission: 'immediate',
   }),
   reachesNode: defineRequest({

@@ -29,6 +29,8 @@ export interface ConfirmationParts {
   readonly repair: Pick<PackRepair, 'hasPlan'>
   /** The conditions of the custodian's other services. */
   readonly checks: readonly PlanCheck[]
+  /** A condition that is looked at only once all others hold. It must answer at once. */
+  readonly lastCheck?: PlanCheck
   /** Says what an open succession waits for. */
   readonly successionStatus?: () => string | undefined
   readonly logger: Logger
@@ -109,7 +111,7 @@ export class PlanConfirmation {
     // This answer is about another plan, so the last obstacle stands until the next pass.
     if (packStatus?.proposal !== plan.proposal || packStatus.since !== plan.since)
       return this.obstacle
-    const obstacle = findPackObstacle(packStatus)
+    const obstacle = findPackObstacle(packStatus) ?? (await this.#services.lastCheck?.(plan))
     if (obstacle !== undefined) return obstacle
 
     // The checks may have missed what was written after they began, so the earlier height is

@@ -16,6 +16,9 @@ import {
 const HAS_MARKS = new Uint8Array(1)
 const locks = new KeyedLock()
 
+export const hasMarks = async (files: EncryptedFiles): Promise<boolean> =>
+  (await files.get(HAS_MARKS)) !== undefined
+
 /**
  * Stores those of the gateway's marks that are newer than the copies here, and returns the copies
  * that are newer than the gateway's. With `keep` null, it only says whether marks were ever kept.
@@ -25,7 +28,7 @@ export function answerMark(
   { gateway, keep }: MarkRequest,
 ): Promise<MarkAnswer> {
   return locks.run('marks', async () => {
-    const hasAny = (await files.get(HAS_MARKS)) !== undefined
+    const hasAny = await hasMarks(files)
     if (keep === null) return { hasAny, newer: [] }
     if (!hasAny) await files.put(HAS_MARKS, HAS_MARKS)
     const kept = []

@@ -24,6 +24,7 @@ import type { Linker } from '../links/linker.ts'
 import type { Indexer } from '../search/indexer.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
 import type { CustodyWatch } from '../succession/custody-watch.ts'
+import type { GatewayHandover } from '../succession/gateway-handover.ts'
 import type { Timeline } from '../timeline/timeline.ts'
 import type { Tombstones } from '../tombstones/tombstones.ts'
 import type { Updates } from '../updates/updates.ts'
@@ -51,6 +52,7 @@ export interface HandlerParts {
   readonly repair: PackRepair
   readonly confirmation: PlanConfirmation
   readonly custody: CustodyWatch
+  readonly handover: GatewayHandover
   readonly successionKeys: (departed: number) => SealKeyPair
   /** Resolves when the ledger's erasures are applied and no patient is missing, or throws. */
   readonly mayAnswer: () => Promise<void>
@@ -251,6 +253,7 @@ export const HANDLERS: Handlers = {
   repairPace: async (_, { repair }) => repair.journal.pace(performance.now()),
   successionKey: async ({ departed }, { successionKeys }) => successionKeys(departed).publicKey,
   planObstacle: async (_, { confirmation }) => confirmation.obstacle,
+  reportHandover: async (report, { handover }) => handover.takeReport(report),
   reachesNode: async (_, { client }) => (await checkNode(client)).ok,
 }
 

@@ -38,6 +38,8 @@ export const GATEWAY_ERRORS = {
     "The gateway cannot use PostgreSQL, and the message says why. Start the server, or correct `database` in the gateway's configuration.",
   GATEWAY_DATA_MISPLACED:
     "The gateway's data is not where its configuration says, or cannot be moved there. The message says what to do. See docs/operators/high-availability.md.",
+  GATEWAY_HANDED_OVER:
+    "This institution is leaving the network, and has begun to pass its patients' accounts to the successor that the details name. Make the change at that member's portal once the departure is complete, or here if it is cancelled.",
   GATEWAY_INTERRUPTED:
     'The active gateway failed during the request. Repeat a read, an update, a conditional create or an HL7 v2 message. Before you repeat anything else, check whether it took effect.',
   GATEWAY_INTERNAL: "The gateway failed. Its log has the cause under the response's trace id.",

@@ -9,7 +9,7 @@ import type { GatewayContext } from '../core/context.ts'
 import { BY_ACCOUNT } from '../core/lifetime.ts'
 import type { Store } from '../core/store.ts'
 import { NetworkMarks } from '../rollback/network-marks.ts'
-import { FormerAddresses } from './former-addresses.ts'
+import { FormerAddresses, type FormerAddress } from './former-addresses.ts'
 import { MailQueue } from './queue.ts'
 
 export interface Mailbox extends MailPreferences {
@@ -93,6 +93,23 @@ export class MailAddresses {
       }
       await (after ? store.put(account, { ...after, id: randomUUID() }) : store.delete(account))
       if (before?.mailbox) await this.#context.service(NetworkMarks).add(endMark(before))
+    })
+  }
+
+  /**
+   * Stores the addresses that a departed member had, unless the account has a choice here. The
+   * choice keeps its id, so its end holds even if a restored backup adopts it again.
+   */
+  async adopt(
+    account: string,
+    row: Row | undefined,
+    former: readonly FormerAddress[],
+  ): Promise<void> {
+    const store = await this.store()
+    await store.exclusive(account, async () => {
+      for (const each of former) await this.#context.service(FormerAddresses).add(account, each)
+      if (row !== undefined && (await store.get(account)) === undefined)
+        await store.put(account, row)
     })
   }
 

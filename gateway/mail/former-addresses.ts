@@ -10,7 +10,7 @@ import type { Store } from '../core/store.ts'
 /** Later addresses are not kept, so that a thief cannot push hers out with his own. */
 export const FORMER_ADDRESSES_MAX = 64
 
-interface FormerAddress {
+export interface FormerAddress {
   readonly mailbox: MailPreferences & { readonly address: string }
   /** The account's key that chose it, in hex. */
   readonly key: string

@@ -11,6 +11,7 @@ import { timeoutSignal } from '../../primitives/async/timeout-signal.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { portalOf } from '../core/addresses.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { Successors } from '../core/successors.ts'
 import { AccessTokens } from './access-tokens.ts'
 import { MailAddresses, type Mailbox } from './addresses.ts'
 import { listRecipients, type MailEvent, type Recipient } from './events.ts'
@@ -137,7 +138,8 @@ export class Mail {
     if (portal === undefined || deliveryMode(context) === 'none')
       return { of: 'destination', reason: 'not configured' }
     const { address: to, language } = letter
-    const url = portalOf(context, letter.portal).portal ?? portal.url
+    const portalMember = context.service(Successors).custodianOf(letter.portal)
+    const url = portalOf(context, portalMember).portal ?? portal.url
     const message = { to, language, timeMs: fromMs, ...composeMessage(letter, language, url) }
     if (mail !== undefined) {
       const parts = { tokens: this.#tokens, signal: context.signal }

@@ -25,6 +25,8 @@ export interface Letter extends MailPreferences {
   readonly address: string
   readonly kind: MessageKind
   readonly code?: string
+  /** The name of the hospital that has taken over the account. */
+  readonly keeper?: string
 }
 
 export type Work =

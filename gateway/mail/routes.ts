@@ -11,6 +11,7 @@ import { toHex } from '../../primitives/bytes.ts'
 import type { PortalApi } from '../core/api.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { erasedAmong } from '../core/contract-calls.ts'
+import { HandoverFreeze } from '../core/handover-freeze.ts'
 import { badRequest, forbidden } from '../core/refusal.ts'
 import { CLOSED, hex32, nothing } from '../core/schemas.ts'
 import type { Signer } from '../core/signatures.ts'
@@ -90,7 +91,7 @@ export function serveMail(api: PortalApi, context: GatewayContext): void {
       const owner = requireOwner(signer)
       if (!(await isServed(owner)))
         throw forbidden('this institution sends no e-mail, or the account was erased')
-      await change(owner, params)
+      await context.service(HandoverFreeze).guard(() => change(owner, params))
       return choices.status(owner)
     })
   }

@@ -1,4 +1,7 @@
-/** The text of every message. Only the portal's address and a confirmation code are filled in. */
+/**
+ * The text of every message. Only the portal's address, a confirmation code and the name of a
+ * successor are filled in.
+ */
 import { MAIL_LANGUAGES, type MailLanguage } from '../../client/portal/mail-terms.ts'
 
 interface Wording {
@@ -96,6 +99,13 @@ const EN_OWN = {
   devicesShutOut: {
     subject: 'Devices were shut out of your account',
     body: 'If this was not you, call your hospital now.',
+  },
+  newKeeper: {
+    subject: 'Another hospital now keeps your account',
+    body:
+      'Your hospital has left the network. The hospital named below now keeps your account and its records. ' +
+      'Sign in at its portal with the recovery code that you already have. Then make any links and connect any apps again. ' +
+      'Never send your code to anyone.',
   },
   addressChanged: {
     subject: 'Your e-mail address was changed',
@@ -268,6 +278,13 @@ const ES: Record<MessageKind, Wording> = {
     subject: 'Se quitó el acceso a dispositivos de su cuenta',
     body: 'Si no fue usted, llame ahora a su hospital.',
   },
+  newKeeper: {
+    subject: 'Otro hospital guarda ahora su cuenta',
+    body:
+      'Su hospital dejó la red. El hospital indicado abajo guarda ahora su cuenta y sus registros. ' +
+      'Entre en su portal con el código de recuperación que ya tiene. Después, vuelva a crear sus enlaces y a conectar sus aplicaciones. ' +
+      'Nunca envíe su código a nadie.',
+  },
   addressChanged: {
     subject: 'Se cambió su dirección de correo',
     body:
@@ -360,7 +377,11 @@ const IN_ALL_LANGUAGES: readonly MessageKind[] = [
 ]
 
 export function composeMessage(
-  { kind, code }: { readonly kind: MessageKind; readonly code?: string },
+  {
+    kind,
+    code,
+    keeper,
+  }: { readonly kind: MessageKind; readonly code?: string; readonly keeper?: string },
   language: MailLanguage,
   portalUrl: string,
 ): { readonly subject: string; readonly text: string } {
@@ -369,6 +390,6 @@ export function composeMessage(
   const wordings = [...languages].map((each) => WORDS[each][kind])
   const subject = wordings.map((each) => each.subject).join(' / ')
   const sentences = wordings.flatMap((each) => [`${each.subject}.`, each.body])
-  const paragraphs = [...sentences, code, portalUrl].filter((each) => each !== undefined)
+  const paragraphs = [...sentences, code, keeper, portalUrl].filter((each) => each !== undefined)
   return { subject, text: `${paragraphs.join('\n\n')}\n` }
 }

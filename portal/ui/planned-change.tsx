@@ -53,6 +53,7 @@ export function PlannedChange({ proposal }: { readonly proposal?: string }): JSX
   const lead = [plan.incoming === null ? text.leaves(owner) : text.replaced(owner)]
   if (plan.successor !== null) lead.push(text.succeeds(name(plan.successor)))
   if (isWaiting || plan.incoming === null) lead.push(text.keepRunning(owner))
+  if (plan.successor !== null && plan.stage === 'dealing') lead.push(text.handsOver)
   return (
     <Card title={text.title} lead={lead.join(' ')}>
       {isStale && <Note tone="warning">{text.outOfDate}</Note>}

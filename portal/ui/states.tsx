@@ -23,6 +23,7 @@ const PROBLEMS: Readonly<Record<string, keyof typeof text.problems>> = {
   RPC_RATE_LIMITED: 'busy',
   ACCOUNT_THROTTLED: 'busy',
   GATEWAY_RATE_LIMITED: 'busy',
+  GATEWAY_HANDED_OVER: 'handedOver',
 }
 
 /** Only a change can have gone through although it timed out, or met an outage. */

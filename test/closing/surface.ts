@@ -22,7 +22,7 @@ export const EXCUSED = {
     identity.noteInviter, identity.confirmPerson,
     search.claim, search.answer, charts.setAuditors, identity_*, directory_*, family_*, credential_*,
     client_*, invitePatient, inviteStaff, listInvitations, cancelInvitation, previewInvitation,
-    approval_*, recovery_*,
+    approval_*, recovery_*, departure_*,
     redeemInvitation, representative_*, listStaff, certifyStaff, linkStaff, unlinkStaff, markOnlyStaffAccount,
     recordStaffDeparture, putWalletCopy, ownWalletCopy, offerWallet, getWalletCopy, takeWallet,
     app_describe, app_deny, app_list, app_launch, accessRequest_*, POST /auth/introspect,

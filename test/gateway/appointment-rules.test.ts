@@ -1,15 +1,21 @@
 // When a child's age changes an appointment, and when two names count as one person.
+import { isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'
 import t from 'tap'
 import { birthdayMs } from '../../client/portal/representatives.ts'
-import { ageLimits } from '../../gateway/portal/representatives/age-limits.ts'
+import {
+  ageLimits,
+  ageSchedule,
+  inheritedSchedule,
+} from '../../gateway/portal/representatives/age-limits.ts'
 import { mayBeSamePerson } from '../../gateway/portal/representatives/refused-people.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 
 const seed = Number(process.env.STELE_TEST_SEED ?? 1)
 const SECRET = new Uint8Array(32).fill(7)
-const FACTS = { patient: 'a', birthDates: ['2020-02-29'], relationship: 'parent', invitedMs: 0 }
-const limitsWith = (changes, age = 12) => ageLimits(SECRET, age, { ...FACTS, ...changes })
+const FACTS = { birthDates: ['2020-02-29'], relationship: 'parent', invitedMs: 0 }
+const limitsWith = ({ patient = 'a', ...changes }, age = 12) =>
+  ageLimits(ageSchedule(SECRET, age, patient), { ...FACTS, ...changes })
 
 t.test('both changes come before the birthday, and not much earlier', async (t) => {
   const date = fc.date({ min: new Date('1900'), max: new Date('2100'), noInvalidDate: true })
@@ -30,6 +36,28 @@ t.test('both changes come before the birthday, and not much earlier', async (t) 
   t.equal(birthdayMs('2020', 12), Date.parse('2032-01-01'))
 })
 
+t.test(
+  "a successor keeps the leaver's moments, but no later ones than its own rules allow",
+  async (t) => {
+    const age = fc.integer({ min: 1, max: 18 })
+    const advance = fc.integer({ min: 0, max: 1e12 })
+    const keeps = fc.property(fc.string(), age, age, (patient, theirs, own) => {
+      const passed = ageSchedule(SECRET, theirs, patient)
+      const inherited = ageLimits(inheritedSchedule(passed, own), FACTS)
+      return isDeepStrictEqual(inherited, limitsWith({ patient }, Math.min(theirs, own)))
+    })
+    const bounds = fc.property(age, advance, advance, (limitAge, fallAdvanceMs, endAdvanceMs) => {
+      const schedule = inheritedSchedule({ limitAge, fallAdvanceMs, endAdvanceMs }, 12)
+      const { lowerAtMs, endMs } = ageLimits(schedule, FACTS)
+      const endDays = (birthdayMs('2020-02-29', 18) - endMs) / DAY_MS
+      return (
+        lowerAtMs <= birthdayMs('2020-02-29', 12) - 7 * DAY_MS && endDays >= 7 && endDays <= 187
+      )
+    })
+    for (const property of [keeps, bounds]) t.doesNotThrow(() => fc.assert(property, { seed }))
+  },
+)
+
 t.test('children with one birthday get all months and hours, which need the key', async (t) => {
   const falls = Array.from(
     { length: 500 },
@@ -37,7 +65,10 @@ t.test('children with one birthday get all months and hours, which need the key'
   )
   t.equal(new Set(falls.map((each) => each.getUTCMonth())).size, 12)
   t.equal(new Set(falls.map((each) => each.getUTCHours())).size, 24)
-  t.not(ageLimits(new Uint8Array(32), 12, FACTS).lowerAtMs, limitsWith({}).lowerAtMs)
+  t.not(
+    ageLimits(ageSchedule(new Uint8Array(32), 12, 'a'), FACTS).lowerAtMs,
+    limitsWith({}).lowerAtMs,
+  )
   t.same(
     limitsWith({ invitedMs: 1e12 }),
     limitsWith({}),

@@ -73,6 +73,7 @@ const valuesOf = (patient, word) => ({
       expiresMs: LATER,
     },
   },
+  'handover-arrivals': { [patient]: { from: 2, letterUntilMs: LATER, proposal: word } },
   'health-link-files': { [word]: { account: patient } },
   'health-links': { [patient]: [{ id: word, ended: 'revoked', untilMs: LATER }] },
   invitations: { [word]: { invitee: { kind: 'patient' }, account: patient, createdMs: LATER } },

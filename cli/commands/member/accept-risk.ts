@@ -2,6 +2,8 @@
 import type { Command } from 'commander'
 import { sendAndWait } from '../../../client/actions/index.ts'
 import { catchUp } from '../../../client/proven-rows.ts'
+import { HANDED_OVER } from '../../../custodian-api/messages/handover-report.ts'
+import { awaitsHandover } from '../../../institution/core/departure-effects.ts'
 import type { Institution } from '../../../institution/core/institution.ts'
 import { checkShares } from '../../../institution/core/share-check.ts'
 import { waiverEffects, type ShareSituation } from '../../../institution/core/share-effects.ts'
@@ -68,6 +70,8 @@ async function acceptRisk(
     shouldSettle: true,
   })
   for (const risk of risks) say(`warning: ${risk}`)
+  if (member === plan.member && awaitsHandover(plan))
+    say(`warning: unless its gateway has passed on ${HANDED_OVER}, those patients lose the way in`)
   refuseLosses(losses, options)
 
   const proposal = fromHex(plan.proposal)

@@ -23,6 +23,7 @@ import { askYes, hasTerminal } from '../../support/confirm.ts'
 import { say } from '../../support/output.ts'
 import { memberNumber } from '../../support/names/references.ts'
 import { MEMBERS_FOR_A_SPARE, SMALL_NETWORK_RISK } from '../../support/small-network.ts'
+import { patientWarnings, type ConfigOption } from './patients-way-in.ts'
 import { reachability } from './reachability.ts'
 
 const POLL_MS = 500
@@ -97,7 +98,11 @@ const leavesTooFew = ({ change, membership }: Proposed): boolean =>
 async function examine(
   desk: Institution,
   proposed: Proposed,
-  { acceptLoss, shouldSettle }: LossOptions & { readonly shouldSettle: boolean },
+  {
+    acceptLoss,
+    shouldSettle,
+    config,
+  }: LossOptions & ConfigOption & { readonly shouldSettle: boolean },
 ) {
   const { change, terms, membership } = proposed
   const quorums = preflight(change, membership, await statusAt(desk, membership.asOf.height), terms)
@@ -112,15 +117,25 @@ async function examine(
     risks.push(
       `the ${quorums.after.voters.length} members that remain would survive no failure: ${SMALL_NETWORK_RISK}`,
     )
-  const warnings = [...risks, ...shares.notes, ...(await policyWarnings(desk, change, membership))]
+  const warnings = [
+    ...risks,
+    ...shares.notes,
+    ...(await policyWarnings(desk, change, membership)),
+    ...(await patientWarnings(desk, proposed, { config })),
+  ]
   for (const warning of warnings) say(`warning: ${warning}`)
   return { quorums, losses: shares.losses, isRisky: risks.length > 0, warnings }
 }
 
 /** The result of `stele member preflight`. */
-export async function reportOnChange(desk: Institution, proposed: Proposed): Promise<ChangeReport> {
+export async function reportOnChange(
+  desk: Institution,
+  proposed: Proposed,
+  { config }: ConfigOption = {},
+): Promise<ChangeReport> {
   const { quorums, losses, isRisky, warnings } = await examine(desk, proposed, {
     shouldSettle: false,
+    config,
   })
   const reasons = [...quorums.reasons, ...lossTexts(losses)]
   const possible = reasons.length === 0
@@ -151,7 +166,7 @@ export function refuseLosses(losses: readonly Loss[], { acceptLoss = [] }: LossO
 export async function requireAcceptable(
   desk: Institution,
   proposed: Proposed,
-  options: LossOptions,
+  options: LossOptions & ConfigOption,
 ): Promise<void> {
   const { quorums, losses } = await examine(desk, proposed, { ...options, shouldSettle: true })
   const { safe, reasons, down } = quorums

@@ -263,7 +263,7 @@ async function runPreflight({ kind, json, ...options }: ChangeOptions & { readon
   try {
     const { change, terms, membership } = await withTerms(desk, await changeOf(kind, desk, options), { ...options, awaitsRestart: false })
     say(`checking: ${describeChange(change, membership)}${describeTerms(change, terms, membership)}`)
-    const report = await reportOnChange(desk, { change, terms, membership })
+    const report = await reportOnChange(desk, { change, terms, membership }, options)
     if (json === true) printJson(report)
     else print(formatPreflight(report))
     if (!report.possible) process.exitCode = EXIT.notReady

@@ -14,6 +14,7 @@ import { nextSteps, nextText, planProgress, repairStep } from '../../support/mem
 import { print, printJson, say } from '../../support/output.ts'
 import { ownFiles, type OwnFiles } from '../../support/own-files.ts'
 import { describeProposal } from './membership-text.ts'
+import { leaverWatcher } from './patients-way-in.ts'
 import { membershipUsage, type TermsOptions } from './terms.ts'
 import { POLL_MS, progressPrinter, requireNotCancelled } from './wait.ts'
 
@@ -100,8 +101,16 @@ async function hasLeft(
 }
 
 /** Waits until the member has left. `isDealt` says that every custodian confirmed beforehand. */
-async function follow(desk: Institution, member: number, first: string | undefined, own: OwnFiles) {
+async function follow(
+  desk: Institution,
+  options: RemovalOptions,
+  first: string | undefined,
+  own: OwnFiles,
+) {
+  const { member } = options
   const show = progressPrinter()
+  const showLeaver = progressPrinter()
+  const watchLeaver = leaverWatcher(desk, options)
   let proposal = first
   let isDealt = true
   for (;;) {
@@ -114,6 +123,7 @@ async function follow(desk: Institution, member: number, first: string | undefin
       return { membership, proposal, isDealt: isDealt && found?.terms?.isPlanned === true }
     requireNotCancelled(membership, proposal)
     show(planProgress(membership, own), nextSteps(membership, { own }))
+    showLeaver(await watchLeaver(membership), [])
     await sleep(POLL_MS)
   }
 }
@@ -161,7 +171,7 @@ export async function removeMember(
   const isLeaver = desk.member === member
   const earlier = isLeaver && isActive(before, member) ? await readShares(desk, before) : undefined
   const first = await proposeOrResume(desk, before, options, actions)
-  const { membership, proposal, isDealt } = await follow(desk, member, first, own)
+  const { membership, proposal, isDealt } = await follow(desk, options, first, own)
 
   const shares = isLeaver
     ? earlier && { groups: isDealt ? [] : earlier.groups }
@@ -179,6 +189,6 @@ export async function removeMember(
     )
   say(nextText(next).join('\n'))
   say(
-    `after that, and once a successor has recovered its charts, member ${member} destroys its custodian's folder, which no erasure reaches any more`,
+    `after that, and once a successor has recovered its charts, member ${member} destroys its custodian's folder and its gateway's data, which no erasure reaches any more`,
   )
 }

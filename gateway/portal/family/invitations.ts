@@ -16,6 +16,7 @@ import { keyIdToPublicKey } from '../../../primitives/signature.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 import type { PortalApi } from '../../core/api.ts'
 import type { GatewayContext } from '../../core/context.ts'
+import { HandoverFreeze } from '../../core/handover-freeze.ts'
 import { BY_ACCOUNT } from '../../core/lifetime.ts'
 import { badRequest, Refusal } from '../../core/refusal.ts'
 import { CLOSED, hex, hex32, nothing } from '../../core/schemas.ts'
@@ -49,6 +50,12 @@ interface StoredInvitation {
 
 /** The copy has no `box`, so a restore brings the invitation back as a finished one. */
 type Copy = readonly [key: string, invitation: StoredInvitation]
+
+/** What a successor gets of an invitation that has admitted a helper. It counts as finished there. */
+type PassedInvitation = Omit<StoredInvitation, 'box' | 'copyNumber'> & {
+  readonly key: string
+  readonly account: string
+}
 
 /** A helper whom a patient has admitted. */
 export interface AdmittedHelper {
@@ -232,6 +239,28 @@ export class HelperInvitations {
     return helpers
   }
 
+  async listForSuccessor(): Promise<PassedInvitation[]> {
+    await this.#loadAdmitted()
+    return [...this.#admitted].map(([key, { box: _box, copyNumber: _number, ...invitation }]) => ({
+      ...invitation,
+      key,
+      account: invitation.account!,
+    }))
+  }
+
+  /** Stores a departed member's invitation, so that staff here can find and lock its helper. */
+  async adopt({ key, ...passed }: PassedInvitation): Promise<void> {
+    await this.#loadAdmitted()
+    const store = await this.store()
+    await store.exclusive(key, async () => {
+      if ((await store.get(key)) !== undefined) return
+      const invitation = { ...passed, box: undefined }
+      const copy: Copy = [key, invitation]
+      const copyNumber = passed.holder && (await addCopy(this.#context, passed.patient, copy))
+      await this.#saveAdmitted(key, { ...invitation, copyNumber })
+    })
+  }
+
   /** Records who holds an account without a chart. The first name stays, so a thief cannot change it. */
   async nameHolder(account: string, given: Holder): Promise<void> {
     await this.#loadAdmitted()
@@ -286,11 +315,13 @@ export class HelperInvitations {
 
 export function serveHelperInvitations(api: PortalApi, context: GatewayContext): void {
   const invitations = context.service(HelperInvitations)
+  const freeze = context.service(HandoverFreeze)
   context.keepSwept(invitations.store())
   context.keepSwept(invitations.recentStore())
 
   api.signed('family_invite', inviteParams, async ({ id, ...terms }, signer) => {
-    await invitations.create(await requireOwnChart(context, signer), id, terms)
+    const patient = await requireOwnChart(context, signer)
+    await freeze.guard(() => invitations.create(patient, id, terms))
     return {}
   })
   api.signed('family_invitations', nothing, async (_, signer) => ({
@@ -300,9 +331,10 @@ export function serveHelperInvitations(api: PortalApi, context: GatewayContext):
     bodyBytesMax: 1024,
     perMinute: 600,
   })
-  api.signed('family_admit', byId, async ({ id }, signer) => ({
-    account: await invitations.admit(await requireOwnChart(context, signer), id),
-  }))
+  api.signed('family_admit', byId, async ({ id }, signer) => {
+    const patient = await requireOwnChart(context, signer)
+    return { account: await freeze.guard(() => invitations.admit(patient, id)) }
+  })
   api.signed('family_closeInvitation', byId, async ({ id }, signer) => {
     await invitations.close(await requireOwnChart(context, signer), id)
     return {}

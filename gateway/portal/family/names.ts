@@ -37,11 +37,29 @@ export class HelperNames {
     return this.#known.get(patient) ?? {}
   }
 
-  async set(patient: string, helper: string, name: string): Promise<void> {
+  set(patient: string, helper: string, name: string): Promise<void> {
+    return this.#change(patient, (known) => [
+      ...Object.entries(known).filter(([each]) => each !== helper),
+      [helper, name],
+    ])
+  }
+
+  /** Adds the names that a departed member had. One that the patient has given here stays. */
+  async adopt(patient: string, names: readonly { helper: string; name: string }[]): Promise<void> {
+    if (names.length === 0) return
+    await this.#change(patient, (known) => [
+      ...names.flatMap(({ helper, name }) => (helper in known ? [] : [[helper, name] as const])),
+      ...Object.entries(known),
+    ])
+  }
+
+  async #change(
+    patient: string,
+    listNames: (known: Names) => (readonly [string, string])[],
+  ): Promise<void> {
     const store = await this.store()
     await store.exclusive(patient, async () => {
-      const others = Object.entries(await this.of(patient)).filter(([each]) => each !== helper)
-      const newest: Names = Object.fromEntries([...others, [helper, name]].slice(-NAMES_MAX))
+      const newest: Names = Object.fromEntries(listNames(await this.of(patient)).slice(-NAMES_MAX))
       await store.put(patient, newest)
       this.#known.set(patient, newest)
     })

@@ -14,6 +14,7 @@ import { patientNote, signNote, type PatientNote } from '../../../privacy/patien
 import type { PortalApi } from '../../core/api.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { closedAmong } from '../../core/contract-calls.ts'
+import { HandoverFreeze } from '../../core/handover-freeze.ts'
 import { badRequest, forbidden } from '../../core/refusal.ts'
 import { CLOSED, hex32 } from '../../core/schemas.ts'
 import type { Signer } from '../../core/signatures.ts'
@@ -44,6 +45,7 @@ const sealedNote = Type.Object(
 
 export function serveFamily(api: PortalApi, context: GatewayContext): void {
   const names = context.service(HelperNames)
+  const freeze = context.service(HandoverFreeze)
   context.keepSwept(names.store())
   serveHelperInvitations(api, context)
 
@@ -53,7 +55,7 @@ export function serveFamily(api: PortalApi, context: GatewayContext): void {
 
   api.signed('family_nameHelper', nameHelperParams, async ({ account, name }, signer) => {
     const patient = await requireOwnChart(context, signer)
-    await names.set(patient, account, requireName(name))
+    await freeze.guard(() => names.set(patient, account, requireName(name)))
     return {}
   })
 
@@ -66,7 +68,8 @@ export function serveFamily(api: PortalApi, context: GatewayContext): void {
       isOwn &&
       kind === 'patient' &&
       (await context.institution.custodian.tagKey(account)) === undefined
-    if (isActing) await context.service(HelperInvitations).nameHolder(toHex(account), holder)
+    const invitations = context.service(HelperInvitations)
+    if (isActing) await freeze.guard(() => invitations.nameHolder(toHex(account), holder))
     return {}
   })
 

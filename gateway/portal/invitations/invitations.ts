@@ -13,6 +13,7 @@ import {
 } from '../../../primitives/staff-directory/staff-directory.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 import type { GatewayContext } from '../../core/context.ts'
+import { HandoverFreeze } from '../../core/handover-freeze.ts'
 import { badRequest, unauthenticated } from '../../core/refusal.ts'
 import type { PortalApi } from '../../core/api.ts'
 import { addToLog } from '../../core/request-log.ts'
@@ -90,7 +91,9 @@ export async function serveInvitations(api: PortalApi, context: GatewayContext):
         throw unauthenticated('the new key has not signed this invitation')
       const representative = params.representative && validatePerson(params.representative)
       const validated = representative === undefined ? params : { ...params, representative }
-      return { account: await invitations.redeem(validated, keys) }
+      // A person who joined now could store no recovery copy.
+      const redeem = () => invitations.redeem(validated, keys)
+      return { account: await context.service(HandoverFreeze).guard(redeem) }
     },
     UNSIGNED_LIMITS,
   )

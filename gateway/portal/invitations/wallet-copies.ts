@@ -7,6 +7,7 @@ import { COPY_LIMITS } from '../../../client/portal/wallet-copies.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import type { Account } from '../../../primitives/calls/identity.ts'
 import type { GatewayContext } from '../../core/context.ts'
+import { HandoverFreeze } from '../../core/handover-freeze.ts'
 import { forbidden, Refusal } from '../../core/refusal.ts'
 import type { PortalApi } from '../../core/api.ts'
 import { CLOSED, hex32, nothing } from '../../core/schemas.ts'
@@ -29,7 +30,8 @@ const putParams = Type.Object(
   CLOSED,
 )
 
-const unknownCopy = (): Refusal => new Refusal(404, 'WALLET_COPY_UNKNOWN', 'there is no such copy')
+const unknownCopy = (details = {}): Refusal =>
+  new Refusal(404, 'WALLET_COPY_UNKNOWN', 'there is no such copy', details)
 
 function requireOwnAccount({ account, isOwn }: Signer): string {
   if (!isOwn) throw forbidden('this institution keeps copies only for its own accounts')
@@ -81,6 +83,7 @@ async function isOfNewerKey(
 export async function serveWalletCopies(api: PortalApi, context: GatewayContext): Promise<void> {
   const { client } = context.institution
   const copies = context.service(WalletCopyStore)
+  const freeze = context.service(HandoverFreeze)
 
   /** Deletes the copy of an erased patient, and returns whether she is erased. */
   async function dropIfErased(account: string): Promise<boolean> {
@@ -103,17 +106,19 @@ export async function serveWalletCopies(api: PortalApi, context: GatewayContext)
     putParams,
     async ({ version, ...copy }, signer) => {
       const account = await requireUnerasedAccount(signer)
-      await copies.replace(account, async (stored) => {
-        const isOutdated = version !== (stored?.version ?? 0)
-        if (isOutdated || (await isOfNewerKey(context, signer, stored?.key)))
-          throw new Refusal(409, 'WALLET_COPY_CHANGED', 'another device has changed the copy')
-        return {
-          ...copy,
-          version: version + 1,
-          key: toHex(signer.key),
-          isPatient: signer.kind === 'patient',
-        }
-      })
+      const replace = (): Promise<void> =>
+        copies.replace(account, async (stored) => {
+          const isOutdated = version !== (stored?.version ?? 0)
+          if (isOutdated || (await isOfNewerKey(context, signer, stored?.key)))
+            throw new Refusal(409, 'WALLET_COPY_CHANGED', 'another device has changed the copy')
+          return {
+            ...copy,
+            version: version + 1,
+            key: toHex(signer.key),
+            isPatient: signer.kind === 'patient',
+          }
+        })
+      await (signer.kind === 'patient' ? freeze.guard(replace) : replace())
       return {}
     },
     WRITE_LIMITS,
@@ -122,8 +127,9 @@ export async function serveWalletCopies(api: PortalApi, context: GatewayContext)
   api.signed('ownWalletCopy', nothing, async (_, signer) => {
     const account = await requireUnerasedAccount(signer)
     await copies.confirm(account, toHex(signer.key))
-    const { version = 0, copy, codeBox, key } = (await copies.get(account)) ?? {}
-    return (await isOfLostKey(context, account, key)) ? { version } : { version, copy, codeBox }
+    const { version = 0, copy, codeBox, key, sealedFor } = (await copies.get(account)) ?? {}
+    if (await isOfLostKey(context, account, key)) return { version }
+    return { version, copy, codeBox, sealedFor }
   })
 
   api.open(
@@ -135,6 +141,8 @@ export async function serveWalletCopies(api: PortalApi, context: GatewayContext)
         const stored = await copies.get(account)
         if (stored?.id !== id) continue
         if (stored.isPatient) {
+          // She may have replaced this code at the successor.
+          freeze.requireCustody()
           const isErased = await dropIfErased(account)
           if (isErased) continue
         }
@@ -142,7 +150,9 @@ export async function serveWalletCopies(api: PortalApi, context: GatewayContext)
         await tellOfNewDevice(context, owners)
         return { copy: stored.copy }
       }
-      throw unknownCopy()
+      // A code from a departed member gives another id, which the caller can then try.
+      const inherited = await copies.listOrigins()
+      throw unknownCopy(inherited.length > 0 ? { inherited } : {})
     },
     READ_LIMITS,
   )

@@ -11,7 +11,7 @@ import { errorCode } from '../../../primitives/error.ts'
 import { hmacSha256 } from '../../../primitives/hmac.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 import type { GatewayContext } from '../../core/context.ts'
-import { BY_ACCOUNT } from '../../core/lifetime.ts'
+import { BY_ACCOUNT, NO_PATIENTS } from '../../core/lifetime.ts'
 import { Refusal } from '../../core/refusal.ts'
 import type { Store } from '../../core/store.ts'
 import { NetworkMarks } from '../../rollback/network-marks.ts'
@@ -22,6 +22,7 @@ import { seal, unseal } from '../../rollback/sealed.ts'
 /** New recovery codes are limited, because each leaves a copy on the nodes for good. */
 const CODES_PER_DAY_MAX = 20
 const CUSTODIAN_WAIT_MS = 2_000
+const ORIGINS = 'members'
 
 export interface Copy {
   readonly id: string
@@ -31,6 +32,8 @@ export interface Copy {
   readonly isPatient: boolean
   /** The key that signed its upload. Copies of release 0.2.0 have none. */
   readonly key?: string
+  /** The departed member for which its id and keys were derived, if it came from one (ADR 0202). */
+  readonly sealedFor?: number
   /** The version at which its code replaced another. The owner may return to an earlier code. */
   readonly since?: number | undefined
   /** When the account's latest codes were made. */
@@ -96,6 +99,24 @@ export class WalletCopyStore {
       return copy.key
     })
     await this.confirm(account, key)
+  }
+
+  /** Stores a copy from a departed member, unless the account has one here. */
+  async adopt(account: string, copy: Copy & { readonly sealedFor: number }): Promise<void> {
+    const origins = await this.#originStore()
+    await origins.exclusive(ORIGINS, async () => {
+      const known = await this.listOrigins()
+      if (!known.includes(copy.sealedFor)) await origins.put(ORIGINS, [...known, copy.sealedFor])
+    })
+    const copies = await this.store()
+    await copies.exclusive(account, async () => {
+      if ((await copies.get(account)) === undefined) await this.#write(account, undefined, copy)
+    })
+  }
+
+  /** Lists the departed members for which copies here were sealed. */
+  async listOrigins(): Promise<readonly number[]> {
+    return (await (await this.#originStore()).get(ORIGINS)) ?? []
   }
 
   /**
@@ -217,6 +238,10 @@ export class WalletCopyStore {
       patientsOf: BY_ACCOUNT,
       remove: (account) => this.delete(account),
     })
+  }
+
+  #originStore(): Promise<Store<readonly number[]>> {
+    return this.#context.store('wallet-copy-origins', NO_PATIENTS)
   }
 
   #ownerIndex(): Promise<Store<readonly string[]>> {

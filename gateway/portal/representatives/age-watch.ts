@@ -12,13 +12,30 @@ import {
 import type { CheckedGrounds, NamedPerson } from '../../../client/portal/representatives.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
 import type { GatewayContext } from '../../core/context.ts'
-import { ageLimits, type AgeLimits } from './age-limits.ts'
+import {
+  ageLimits,
+  ageSchedule,
+  inheritedSchedule,
+  type AgeLimits,
+  type AgeSchedule,
+} from './age-limits.ts'
 import { AppointmentLog, type LoggedAppointment } from './appointment-log.ts'
 import { EndNotices, needsNotice, NOTICE_MS } from './end-notices.ts'
 import { readAppointment } from './ledger.ts'
 import { endReplaced } from './replaced.ts'
 
 const CHECKS_PER_PASS = 50
+
+/** Returns this gateway's schedule for a patient, or the one that a departed member has `passed`. */
+export function findAgeSchedule(
+  context: GatewayContext,
+  patient: string,
+  passed: AgeSchedule | undefined,
+): AgeSchedule {
+  const { childPrivacyAge } = context.config
+  if (passed !== undefined) return inheritedSchedule(passed, childPrivacyAge)
+  return ageSchedule(context.secret('age limits'), childPrivacyAge, patient)
+}
 
 /**
  * Computes the age limits of an appointment. `terms.patient` is what staff typed. It counts only if
@@ -28,13 +45,13 @@ export async function findAgeLimits(
   context: GatewayContext,
   patient: string,
   terms: { readonly patient: NamedPerson; readonly grounds: CheckedGrounds },
+  passed?: AgeSchedule,
 ): Promise<AgeLimits> {
   const { client, custodian } = context.institution
   const { survivor } = await mergedAccounts(client, fromHex(patient), { signal: context.signal })
   const birthDatesOnFile = (await custodian.identity(survivor)).birthDates
   const birthDates = birthDatesOnFile.length > 0 ? birthDatesOnFile : [terms.patient.birthDate]
-  const ageInputs = { ...terms.grounds, patient, birthDates }
-  return ageLimits(context.secret('age limits'), context.config.childPrivacyAge, ageInputs)
+  return ageLimits(findAgeSchedule(context, patient, passed), { ...terms.grounds, birthDates })
 }
 
 /** Returns when an appointment ends, if its holder has been given notice and that still applies. */
@@ -44,7 +61,7 @@ export async function findNoticedEndMs(
 ): Promise<number | undefined> {
   const notices = context.service(EndNotices)
   if (!needsNotice(entry) || !(await notices.wasGiven(entry))) return undefined
-  const { endMs } = await findAgeLimits(context, entry.patient, entry.terms)
+  const { endMs } = await findAgeLimits(context, entry.patient, entry.terms, entry.schedule)
   // A corrected birth date may have moved the end away since.
   if (context.institution.client.nowMs() < endMs - NOTICE_MS) return undefined
   const endsMs = await notices.findEndMs(entry, endMs)
@@ -61,7 +78,7 @@ async function applyAgeLimits(context: GatewayContext, entry: LoggedAppointment)
     institution: { client },
     signal,
   } = context
-  const { lowerAtMs, endMs } = await findAgeLimits(context, patient, terms)
+  const { lowerAtMs, endMs } = await findAgeLimits(context, patient, terms, entry.schedule)
   const nowMs = client.nowMs()
   if (nowMs < Math.min(lowerAtMs, endMs - NOTICE_MS)) return
   const appointment = await readAppointment(context, patient, terms.account)

@@ -5,6 +5,7 @@
 import { nominateRepresentative } from '../../../client/actions/family/staff-appointments.ts'
 import type { AppointmentTerms } from '../../../client/portal/representatives.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import { HandoverFreeze } from '../../core/handover-freeze.ts'
 import { badRequest } from '../../core/refusal.ts'
 import type { ApprovalKind, NewRequest } from '../approvals/approval-kind.ts'
 import { AppointmentLog } from './appointment-log.ts'
@@ -36,7 +37,8 @@ export const appointmentApproval: ApprovalKind = {
       grounds: terms.grounds,
     })
     // Log it before the ledger call, so that no appointment escapes the age limits.
-    await context.service(AppointmentLog).add({ patient, name, keys, terms: { ...terms, grounds } })
+    const entry = { patient, name, keys, terms: { ...terms, grounds } }
+    await context.service(HandoverFreeze).guard(() => context.service(AppointmentLog).add(entry))
     await nominateRepresentative(context.institution.client, {
       subject: fromHex(patient),
       representative: fromHex(terms.account),

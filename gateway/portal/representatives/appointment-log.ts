@@ -19,6 +19,7 @@ import { NetworkMarks } from '../../rollback/network-marks.ts'
 import { once } from '../../rollback/once.ts'
 import { seal, unseal } from '../../rollback/sealed.ts'
 import { HelperNames } from '../family/names.ts'
+import type { AgeSchedule } from './age-limits.ts'
 
 /** The request for approval, as it stood when its code was confirmed. */
 export interface LoggedAppointment {
@@ -28,6 +29,8 @@ export interface LoggedAppointment {
   readonly terms: Required<AppointmentTerms>
   /** Missing in an entry from before a legal representative's appointment for a minor had an end. */
   readonly format?: 2
+  /** Present in an entry that came from a departed member, whose age limits it keeps. */
+  readonly schedule?: AgeSchedule
 }
 
 interface SealedEntry {
@@ -85,9 +88,13 @@ export class AppointmentLog {
     return herEntries.sort((a, b) => a.terms.grounds.invitedMs - b.terms.grounds.invitedMs)
   }
 
+  /** Appends an entry for an appointment that staff make here. */
+  add(appointment: Omit<LoggedAppointment, 'format'>): Promise<void> {
+    return this.append({ ...appointment, format: 2 })
+  }
+
   /** Appends an entry, and resolves once the network has it. It is safe to repeat. */
-  async add(appointment: Omit<LoggedAppointment, 'format'>): Promise<void> {
-    const entry: LoggedAppointment = { ...appointment, format: 2 }
+  async append(entry: LoggedAppointment): Promise<void> {
     const marks = this.#context.service(NetworkMarks)
     const { patient, terms } = entry
     const store = await this.store()

@@ -60,6 +60,17 @@ export class EndNotices {
     await this.#context.service(NetworkMarks).add(name, nowMs)
   }
 
+  async findGivenMs(entry: LoggedAppointment): Promise<number | undefined> {
+    return (await this.#findNotice(entry)).givenMs
+  }
+
+  /** Records a notice that a departed member has given, so that its period does not start again. */
+  async adopt(entry: LoggedAppointment, givenMs: number): Promise<void> {
+    const notice = await this.#findNotice(entry)
+    if (notice.givenMs === undefined)
+      await this.#context.service(NetworkMarks).add(notice.name, givenMs)
+  }
+
   /** Returns the notice in force, or only the name that its mark will get. */
   async #findNotice(entry: LoggedAppointment): Promise<{ name: string; givenMs?: number }> {
     const marks = this.#context.service(NetworkMarks)

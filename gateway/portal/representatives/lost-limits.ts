@@ -1,13 +1,14 @@
 /**
  * Finds the appointments by staff whose age limits are lost, and lowers them to normal
  * confidentiality (ADR 0206). The limits follow from an entry of the log, which is missing if the
- * gateway has started afresh since, or if the appointment came with a departed member's charts.
+ * gateway has started afresh since, or if a departed member's gateway did not pass it on.
  */
 import { lowerAppointment } from '../../../client/actions/family/staff-appointments.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
 import { readAfreshMs } from '../../clients/mark.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { Successors } from '../../core/successors.ts'
+import { Arrivals } from '../parcels/arrivals.ts'
 import { AppointmentLog } from './appointment-log.ts'
 import { readAppointment } from './ledger.ts'
 
@@ -44,7 +45,11 @@ export class LostLimits {
   async list(): Promise<UnloggedAppointment[]> {
     for (const source of await this.#listSources()) await this.#fetchFrom(source)
     if (this.#found.size === 0) return []
-    const candidates = [...this.#found.values()]
+    // An entry that came from the departed gateway leaves the arrivals only once it is in the log.
+    const arrivals = this.#context.service(Arrivals)
+    const candidates: UnloggedAppointment[] = []
+    for (const each of this.#found.values())
+      if (!(await arrivals.awaitsAppointments(each.patient))) candidates.push(each)
     const entries = await this.#context.service(AppointmentLog).all()
     const logged = new Set(entries.map(({ patient, terms }) => keyOf(patient, terms.account)))
     return candidates.filter(({ patient, account }) => !logged.has(keyOf(patient, account)))

@@ -143,7 +143,7 @@ async function describeAppointed(
     keyChange.representatives.map(toHex).includes(terms.account)
   )
     return { patientName, state: 'takenOver', changedMs: Number(keyChange.timeMs) }
-  const limits = await findAgeLimits(context, patient, terms)
+  const limits = await findAgeLimits(context, patient, terms, entry.schedule)
   const endMs = await context.service(EndNotices).findEndMs(entry, limits.endMs)
   return Date.now() >= endMs
     ? { patientName, state: 'grownUp', changedMs: endMs }

@@ -6,6 +6,7 @@ import { Type, type Static } from 'typebox'
 import { listPolicyProposals, proposePolicy } from '../../../client/actions/policy.ts'
 import { sendAndWait } from '../../../client/actions/wait-for-receipt.ts'
 import type { Client } from '../../../client/create-client.ts'
+import { checkDeparture } from '../../../institution/core/departure-effects.ts'
 import type { Institution } from '../../../institution/core/institution.ts'
 import { NO_TERMS, preflight } from '../../../institution/core/preflight.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
@@ -20,6 +21,7 @@ import { errorCode } from '../../../primitives/error.ts'
 import { AFTER_DECIDING_VOTE, PROTOCOL_CONTRACT } from '../../../primitives/protocol.ts'
 import type { RpcMembership, RpcProposal } from '../../../primitives/rpc-types.ts'
 import { verify } from '../../../primitives/signature.ts'
+import { portalOf } from '../../core/addresses.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { Refusal } from '../../core/refusal.ts'
 import type { PortalApi } from '../../core/api.ts'
@@ -68,7 +70,7 @@ export function serveVotes(api: PortalApi, context: GatewayContext): void {
     return {}
   })
   methodsFor(['administrator'], api)('reviewProposal', reviewParams, ({ proposal }) =>
-    reviewProposal(context.institution, proposal),
+    reviewProposal(context, proposal),
   )
   methodsFor(['administrator'], api)('reviewPolicyUpgrade', noParams, async () =>
     describeUpgrade(await findPolicyUpgrade(context.institution.client)),
@@ -132,16 +134,23 @@ async function shareEffects(
 }
 
 /** Tells what a proposal would lose or risk, and which text a yes ballot must carry. */
-async function reviewProposal(institution: Institution, id: string): Promise<ProposalReview> {
+async function reviewProposal(context: GatewayContext, id: string): Promise<ProposalReview> {
+  const { institution } = context
   const membership = await institution.client.call('cluster_membership', {})
   const target = membership.proposals.find(({ proposal }) => proposal === id)
   // A proposal of a policy is not listed here, and touches no key shares.
   if (target === undefined) return { losses: [], warnings: [], ballotText: null }
   const { losses, risks, notes } = await shareEffects(institution.client, target, membership)
+  const gateways = {
+    client: institution.client,
+    portalOf: (member: number) => portalOf(context, member),
+  }
+  const terms = target.terms ?? NO_TERMS
+  const forPatients = await checkDeparture(gateways, decodeChange(target), terms, membership)
   const text = await yesBallotText(institution, target)
   return {
     losses: lossTexts(losses),
-    warnings: [...(target.operator ? [REBUILD_NOTE] : []), ...risks, ...notes],
+    warnings: [...(target.operator ? [REBUILD_NOTE] : []), ...risks, ...notes, ...forPatients],
     ballotText: text && toHex(text),
   }
 }

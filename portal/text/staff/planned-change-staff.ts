@@ -5,6 +5,8 @@ export const text = {
   succeeds: (name: string): string => `${name} takes over its charts.`,
   replaced: (name: string): string => `The node of ${name} is being replaced.`,
   keepRunning: (name: string): string => `The node and the custodian of ${name} must keep running.`,
+  handsOver:
+    'Last, its gateway passes on the patients’ recovery codes, e-mail addresses and appointments, so both gateways must run too.',
   dealt: (percent: number | null): string =>
     percent === null ? 'Its packs are not counted yet.' : `${percent}% of its packs are dealt.`,
   awaited: 'Waiting for it',

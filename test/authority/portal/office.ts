@@ -48,6 +48,11 @@ async function* recovery(scene) {
   yield call('recovery_report', report, { stopsAt: 'GATEWAY_BAD_REQUEST' })
   yield call('recovery_receiveReport', { names: ['No Body'], birthDate })
   yield call('recovery_reports')
+  yield call('departure_status')
+  yield call('departure_count')
+  // Nobody leaves here, so these admit nobody. test/portal/departure/ has a leaver call them.
+  yield call('departure_open', { proposal: patient }, { peers: [] })
+  yield call('departure_put', { proposal: patient, sealed: '' }, { peers: [] })
   yield call('recovery_dismissReport', { account: patient })
 }
 

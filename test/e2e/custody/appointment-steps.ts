@@ -1,8 +1,11 @@
-// A member's staff appoint a parent before the member leaves, and the successor's desk reviews that.
+// A member appoints two people for a child before it leaves. The appointment that its gateway knows
+// passes on whole, and the successor's desk reviews the other.
 import { randomBytes } from 'node:crypto'
+import { nominateRepresentative } from '../../../client/actions/family/staff-appointments.ts'
 import * as family from '../../../client/family/index.ts'
 import { certifyAttribute, fromHex, keysFromSeeds, toHex } from '../../../client/index.ts'
 import * as sdk from '../../../client/portal/index.ts'
+import { enrolActing } from '../../../institution/enrolment/acting.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 import { newClerk } from '../../helpers/clients/feed.ts'
 import { eventually } from '../../helpers/dev.ts'
@@ -29,24 +32,47 @@ export async function appointBeforeLeaving(net, leaver) {
   const { petition } = await sdk.confirmShortCode(officer, at, { id, code })
   await family.approvePetition(officer, { petition: fromHex(petition) })
 
+  // The gateway knows nothing of a second appointment, so only the ledger's part of it passes.
+  const otherKeys = family.publicKeysOf(keysFromSeeds(randomBytes(32), randomBytes(32)))
+  const representative = await enrolActing(institution, otherKeys)
+  const nomination = await nominateRepresentative(institution.client, {
+    subject: fromHex(patient),
+    representative,
+    level: 'V',
+    invitedBy: clerk.signer().id,
+  })
+  await family.approvePetition(officer, { petition: nomination.id })
+  const findParent = async (staff, member) =>
+    (await sdk.listRepresentatives(staff, portalOf(member), patient)).find(
+      (each) => each.account === account,
+    )
+  const listed = await eventually(
+    () => findParent(clerk, leaver),
+    ({ state }) => state === 'acting',
+  )
+
   return async function testInherited(t, { successor, other }) {
     const heir = await newClerk(net.institution(successor))
     const list = () => sdk.listAppointmentsToReview(heir, portalOf(successor))
     const { items } = await eventually(list, (page) => page.items[0]?.level === 'N')
     const { name: patientName, birthDate } = CHILD
     const from = net.network.nodes[leaver - 1].name
-    t.same(items, [
-      { kind: 'inherited', from, patient, patientName, birthDate, account, level: 'N' },
-    ])
+    const unknown = { patient, account: toHex(representative) }
+    t.same(items, [{ kind: 'inherited', from, ...unknown, patientName, birthDate, level: 'N' }])
     const byOther = net
       .institution(other)
       .client.callSigned('family_inherited', { departed: leaver })
     await t.rejects(byOther, { code: 'RPC_FORBIDDEN' })
-    await sdk.endRepresentative(heir, portalOf(successor), {
-      patient,
-      account,
-      voidsConsents: false,
-    })
+    await sdk.endRepresentative(heir, portalOf(successor), { ...unknown, voidsConsents: false })
     t.same(await list(), { items: [] })
+
+    const passed = () => findParent(heir, successor)
+    t.strictSame(await passed(), listed, 'the other keeps its name, proof and level')
+    await net.reopenGateway(successor, { childPrivacyAge: 1 })
+    t.has(
+      await eventually(passed, ({ level }) => level !== 'V'),
+      { level: 'N' },
+      'and its age limits',
+    )
   }
 }

@@ -47,6 +47,7 @@ import { passphraseOf } from '../../helpers/institutions.ts'
 import { startOwnNetwork } from '../../helpers/networks/sample-network.ts'
 import { ServiceHosts } from '../../helpers/networks/service-hosts.ts'
 import { startKeptChart } from './keeper-steps.ts'
+import { keepCodeAtLeaver } from './code-steps.ts'
 import { appointBeforeLeaving } from './appointment-steps.ts'
 
 t.setTimeout(0)
@@ -171,6 +172,7 @@ const { json: visit } = await fhir(4, 'POST', 'Encounter', {
   subject: { reference: `Patient/${wanda.id}` },
 })
 await write(4, wanda, 1)
+const testInheritedCode = await keepCodeAtLeaver(net, 4, wanda)
 const erinErasure = await eraseAll(4, erinId)
 const unsaved = { tagKey: new Uint8Array(randomBytes(32)) }
 
@@ -320,7 +322,10 @@ t.test('other hospitals find her, and their portals lead her to the successor', 
   await t.rejects(listAccessRequests(wanda.client, portalOf(2)), { code: 'GATEWAY_FORBIDDEN' })
 })
 
-t.test("the successor's desk lists the inherited appointments", LONG, (t) =>
+t.test('her code and address follow her through both successions', LONG, (t) =>
+  testInheritedCode(t, { successor: 1, other: 2 }),
+)
+t.test('so do appointments, with their names, proofs and age limits', LONG, (t) =>
   testInheritedAppointments(t, { successor: 1, other: 2 }),
 )
 t.test('the successor still tells a patient who invited her', LONG, async (t) => {
