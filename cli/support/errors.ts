@@ -43,7 +43,7 @@ export const COMMAND_ERRORS = {
   PROPOSAL_NOT_OPEN: 'The proposal is unknown, decided, withdrawn or expired, or this member has already voted. Nothing was sent. Check `stele member list`.',
   FEATURE_FILE_INVALID: 'No vote was sent. Correct the file; it needs every setting, even with `on: false`. `stele feature list` shows those in force, `examples/features/` has examples, and `stele credential ceremony` writes the file for `credentials`.',
   POLICY_VOTE_REFUSED: 'Nothing was sent. `stele policy list` shows the proposals and their votes, and `stele policy withdraw` ends your own.',
-  PROPOSAL_NOT_ACCEPTED: 'The proposal was rejected, withdrawn or has expired. `stele member list` shows the votes.',
+  PROPOSAL_NOT_ACCEPTED: 'The proposal was rejected, withdrawn or has expired. `stele member list` shows the votes. To ask the members again, repeat the command.',
   RECOVERY_UNREADABLE: 'The file is not a recovery statement or export that this version can read. Ask its sender for a complete copy, made with this version of Stele.',
   RECOVERY_EXPORT_MISSING: 'The export of a continuing member is missing. Run `stele recovery export` on each surviving node and give all files with `--certificates`. Leave out members whose node is lost.',
   RECOVERY_OTHER_VOTERS: 'This node or that of a continuing member (see the details) missed a membership change. Propose on the node with the newest log, and leave the outdated members out of `--members`; they can join again afterwards.',

@@ -14,7 +14,7 @@ export const BACKUP_ERRORS = {
   RESTORE_FOLDER_TAKEN:
     'A restore never overwrites files. Choose an empty folder, or move away the file in the details.',
   RESTORE_NUMBER_SPENT:
-    'A node that has run keeps its number and its data. If its member needs a new node, stop the services, move this folder away, and restore into an empty one.',
+    'A node that has run never gets another number, and its number never gets other data. If its member needs a new node, stop the services, move this folder away, and restore into an empty one.',
   RESTORE_NOT_A_MEMBER:
     "The node at --rpc belongs to another network, or the backup's member has left. A member that has left joins as a new one (docs/operators/membership.md#add-a-member).",
 } as const

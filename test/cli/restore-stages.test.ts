@@ -53,11 +53,11 @@ class Scene {
 
   /** As a node answers it. No old node of the lost member runs. */
   get membership() {
-    const { state, height, timeMs } = this.world
+    const { state, height, timeMs, genesis } = this.world
     const parts = {
       world: { view: () => state, height: Number(height) },
       driver: { status: { peers: [], lastIndex: 0 } },
-      network: { raft: { reachable: () => [2, 3, 4, 5] } },
+      network: { raft: { reachable: () => genesis.members.slice(1).map(({ member }) => member) } },
       config: { node: 3 },
       executor: { executedIndex: 0 },
       presence: { refused: () => undefined },
@@ -148,6 +148,8 @@ class Scene {
   ports() {
     let proposals = 0
     let turns = 0
+    // A node that starts later in the turn has a spent number, with which it can cast no vote.
+    let hadStarted = false
     const must = ({ code, tx }) => {
       if (code !== 'OK') throw new SteleError({ code, message: 'the contract refused' })
       return toHex(tx)
@@ -159,7 +161,7 @@ class Scene {
     const steps = {
       announce: () => (this.isAnnounced = true),
       renumber: () => {
-        assert.ok(!this.folder.hasStarted, 'a node that has started keeps its keys')
+        assert.ok(!hadStarted, 'a node that has started keeps its keys')
         this.seen.add('renumber')
         this.folder.card = this.newCard(LOST)
       },
@@ -191,6 +193,7 @@ class Scene {
       membership: async () => {
         assert.ok(++turns < 200, 'the run comes to an end')
         assert.ok(proposals <= 1, 'only the operator asks the members again')
+        hadStarted = this.folder.hasStarted
         return this.membership
       },
       card: () => this.folder.card,
@@ -240,13 +243,17 @@ t.test('whatever interrupts it, a restore ends with one new node that is its own
     const before = [scene.world.height, card]
     await admitNode(scene.ports())
     assert.deepEqual([scene.world.height, scene.folder.card], before, 'a further run does nothing')
+
+    if (!scene.membership.voters.includes(own.node)) return
+    scene.folder.hasStarted = false
+    await assert.rejects(admitNode(scene.ports()), { code: 'RESTORE_NUMBER_SPENT' })
+    seen.add('data lost')
   }
   const events = fc.array(event, { minLength: 4, maxLength: 24 })
   const protocols = fc.constantFrom(2, 4, NEWEST_PROTOCOL)
   const property = fc.asyncProperty(fc.constantFrom(4, 5), protocols, events, play)
-  const seed = Number(process.env['STELE_TEST_SEED'] ?? 98)
-  await fc.assert(property, { seed, numRuns: 120 })
-  const kinds = ['held-up', 'late ballot', 'open', 'pending', 'renumber']
+  await fc.assert(property, { seed: 98, numRuns: 120 })
+  const kinds = ['data lost', 'held-up', 'late ballot', 'open', 'pending', 'renumber']
   t.same([...seen].sort(), [...ENDINGS, ...kinds], 'every case has come up')
 })
 

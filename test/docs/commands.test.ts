@@ -4,8 +4,10 @@ import { readFileSync } from 'node:fs'
 import { Command } from 'commander'
 import t from 'tap'
 import { listCommands } from '../../cli/main.ts'
+import { MANUAL_FILES, siteFiles } from '../../cli/support/own-files.ts'
 import { ADD_ONS } from '../../main/add-ons.ts'
 import { ROOT } from '../../docs/generate/sources.ts'
+import { changeSteps, siteRestoreSteps } from '../cli/support/printed-steps.ts'
 import { FURTHER, USUAL } from './guides/followed.ts'
 import { NOT_RUN, RUN_ELSEWHERE } from './guides/not-followed.ts'
 import { blocksOf, callsOf, commandsOf, pagesWithCommands } from './guides/pages.ts'
@@ -98,4 +100,32 @@ t.test('the placeholders and exceptions of a followed guide are still on its pag
     const missing = parts.filter((part) => !text.includes(part))
     t.strictSame(missing, [], page)
   }
+})
+
+t.test('printed steps parse, and after `stele setup` they name no single file', SLOW, async (t) => {
+  const commandsIn = (steps) => steps.flatMap(({ command }) => (command ? [command] : []))
+  const atSite = commandsIn([...changeSteps(siteFiles('/srv/stele')), ...siteRestoreSteps()])
+  t.ok(atSite.length > 15)
+  for (const command of [...atSite, ...commandsIn(changeSteps(MANUAL_FILES))])
+    t.equal(await steleProblem(command), undefined, command.join(' '))
+  t.same(
+    atSite.filter((command) => command.includes('--config') || command.includes('--governance')),
+    [],
+  )
+})
+
+t.test('every command that takes --dir and --governance takes --offline', SLOW, async (t) => {
+  const program = new Command('stele')
+  for (const load of loaders.values()) (await load()).register(program, ADD_ONS)
+  const allIn = (command) => [command, ...command.commands.flatMap(allIn)]
+  const takes = (command, flag) => command.options.some(({ long }) => long === flag)
+  const signing = allIn(program).filter(
+    (each) => takes(each, '--dir') && takes(each, '--governance'),
+  )
+  t.ok(signing.length > 15)
+  const lacking = signing.filter((each) => !takes(each, '--offline'))
+  t.same(
+    lacking.map((each) => `${each.parent.name()} ${each.name()}`),
+    [],
+  )
 })

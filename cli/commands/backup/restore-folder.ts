@@ -1,9 +1,10 @@
 /** The folder of a restore: how it is claimed and filled, and what it says about the progress. */
 import { mkdir, readFile, rm } from 'node:fs/promises'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { replaceSetting } from '../../../host/durable-file.ts'
 import { exists } from '../../../host/files.ts'
 import { takeLock } from '../../../host/lock.ts'
+import { plainYaml } from '../../../host/yaml-writer.ts'
 import { SteleError } from '../../../primitives/error.ts'
 
 const NOTE = 'restore.json'
@@ -36,8 +37,12 @@ const hasConfig = (folder: string): boolean => exists(join(folder, 'config.yaml'
 /** Whether a restore has filled the folder for a new node. */
 export const isFilled = (folder: string): boolean => hasConfig(folder) && exists(join(folder, NOTE))
 
-/** A node takes this lock before it does anything else, and the file stays. */
-export const hasNodeStarted = (folder: string): boolean => exists(join(folder, 'data', 'node.lock'))
+/** A node takes its lock before it does anything else, and the file stays. */
+export function hasNodeStarted(folder: string): boolean {
+  // The operator may have moved the data to the folder of another user.
+  const moved = hasConfig(folder) ? plainYaml(join(folder, 'config.yaml'))['dataDir'] : undefined
+  return exists(resolve(folder, typeof moved === 'string' ? moved : 'data', 'node.lock'))
+}
 
 /** Throws `RESTORE_FOLDER_TAKEN`, unless all that is in the way was left by an interrupted restore. */
 export function requireFree(folder: string): void {

@@ -14,8 +14,8 @@ export type KeysOutcome =
   /** `report` is absent if an earlier run brought the keys back. */
   | { readonly state: 'complete'; readonly report?: RestoreReport }
   | { readonly state: 'incomplete'; readonly report: RestoreReport }
-  /** The delay runs until `from`. */
-  | { readonly state: 'waiting'; readonly from: number }
+  /** The delay runs until `from`, and the recovery expires at `until`. */
+  | { readonly state: 'waiting'; readonly from: number; readonly until: number }
   | { readonly state: 'custodian-running' }
   /** The members' shares cannot bring the keys back, so only a copy of the custodian can. */
   | { readonly state: 'needs-copy' }
@@ -38,7 +38,8 @@ export async function bringKeysBack(
   } else if (!canRecoverKeys(membership)) return { state: 'needs-copy' }
 
   const opened = await announceRecovery(desk, governance)
-  if (!isDue(opened.recovery)) return { state: 'waiting', from: opened.recovery.from }
+  const { from, until } = opened.recovery
+  if (!isDue(opened.recovery)) return { state: 'waiting', from, until }
   say('recovering the keys')
   const masterKey = await masterKeyOf({ ...config, mayBeEmpty: true }, passphrase)
   try {

@@ -85,7 +85,7 @@ function headline(folder: string, outcome: KeysOutcome, next: readonly string[])
     default:
       if (outcome.report !== undefined) return formatRestored(outcome.report, next)
       return hasNodeStarted(folder)
-        ? 'the restore is complete, and its node has started; nothing was changed'
+        ? 'the restore is complete, and its node has started; nothing was changed. To restore the institution anew, use an empty folder'
         : 'the keys are back already'
   }
 }
@@ -124,7 +124,7 @@ function stepsAfter(
     outcome.state === 'waiting' &&
       step(
         'again',
-        `Until this step, the gateway answers 503. From ${timeText(outcome.from)}, ${stop}, and run this command again.`,
+        `Until this step, the gateway answers 503. Between ${timeText(outcome.from)} and ${timeText(outcome.until)}, ${stop}, and run this command again.`,
       ),
     ...checkSteps(restored),
   ])

@@ -11,7 +11,9 @@ import { fromHex } from '../../../primitives/bytes.ts'
 import type { RpcMembership } from '../../../primitives/rpc-types.ts'
 import { sitePaths } from '../../setup/site.ts'
 import { followAuthority } from '../../setup/upkeep.ts'
+import { readMemberFile } from '../../support/member-file.ts'
 import { say } from '../../support/output.ts'
+import { usage } from '../../support/usage.ts'
 import type { OpenKeys } from './replacement.ts'
 import { hasNodeStarted, isFilled, markFilled, requireFree } from './restore-folder.ts'
 import { bringKeysBack } from './restore-keys.ts'
@@ -33,7 +35,7 @@ export async function runRestore(options: RestoreOptions, source: Source): Promi
   await mkdir(dir, { recursive: true, mode: 0o700 })
   const unlock = await takeLock(join(dir, 'restore.lock'))
   try {
-    const opened = isFilled(dir) ? await resume(dir) : await source(dir)
+    const opened = isFilled(dir) ? await resume(options) : await source(dir)
     if (lacksPassphrase(options, opened)) return reportMissingFiles(options)
     const session = await openSession(options, opened)
     await finish(session).finally(() => session.desk.close())
@@ -43,7 +45,12 @@ export async function runRestore(options: RestoreOptions, source: Source): Promi
 }
 
 /** Repeats what follows config.yaml, in case an earlier run ended just there. */
-async function resume(dir: string): Promise<undefined> {
+async function resume({ dir, address }: RestoreOptions): Promise<undefined> {
+  const { addresses } = readMemberFile(join(dir, 'member.json')).nodes[0]!
+  if (address !== undefined && address.join(' ') !== addresses.join(' '))
+    throw usage(
+      `this folder's node has the address ${addresses.join(' ')}; for another --address, restore into an empty folder`,
+    )
   say(`continuing the restore in ${dir}, which is unpacked already`)
   if (exists(sitePaths(dir).site) && !hasNodeStarted(dir)) await followAuthority(dir)
   await markFilled(dir)

@@ -89,11 +89,18 @@ export async function admitNode(ports: RestorePorts): Promise<RpcMembership> {
     }
 
     if (standing.kind === 'admitted') {
+      // The data is then an old copy, or gone. A node that started on it could vote twice.
+      if (standing.hasRun && !ports.hasNodeStarted())
+        throw numberSpent(card, 'has run, but not on the data that this folder has now')
       if (!canSend) await ports.wait({ kind: 'pending' }, membership)
       else if (isDealing(card, membership)) await ports.wait({ kind: 'dealing' }, membership)
       else return membership
     } else if (standing.kind === 'spent') {
-      if (ports.hasNodeStarted()) throw numberSpent(card)
+      if (ports.hasNodeStarted())
+        throw numberSpent(
+          card,
+          'has run in this folder, and the ledger does not list it with the keys of member.json',
+        )
       await ports.renumber(membership)
       isSponsorAsked = false
     } else if (standing.kind === 'free' && canSend) {
@@ -114,9 +121,9 @@ export async function admitNode(ports: RestorePorts): Promise<RpcMembership> {
   }
 }
 
-function numberSpent({ nodes: [node] }: GenesisMember): SteleError {
+function numberSpent({ nodes: [node] }: GenesisMember, why: string): SteleError {
   return new SteleError({
     code: 'RESTORE_NUMBER_SPENT',
-    message: `node ${node!.node} has run in this folder, and the ledger does not list it with the keys of member.json; nothing was changed`,
+    message: `node ${node!.node} ${why}; nothing was changed`,
   })
 }

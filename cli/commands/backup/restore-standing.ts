@@ -13,8 +13,8 @@ import type { RpcMembership, RpcProposal } from '../../../primitives/rpc-types.t
 import { changeOfCard } from '../../support/membership-change.ts'
 
 export type Standing =
-  /** The ledger lists the node with its keys, as a learner or a voter. */
-  | { readonly kind: 'admitted' }
+  /** The ledger lists the node with its keys, and `hasRun` if it votes or is connected. */
+  | { readonly kind: 'admitted'; readonly hasRun: boolean }
   /** The ledger is about to list the node, or the node that was asked is behind. */
   | { readonly kind: 'pending' }
   | { readonly kind: 'open'; readonly proposal: RpcProposal }
@@ -46,11 +46,12 @@ export function isOldNodeRunning(member: number, { members, nodes }: RpcMembersh
 export function standingOf(card: GenesisMember, membership: RpcMembership): Standing {
   const { node: number, transportKey } = card.nodes[0]!
   const { nodes, nextNode, underWay, plan, proposals } = membership
-  const isListed = nodes.some(
+  const listed = nodes.find(
     (each) => each.node === number && each.transportKey === toHex(transportKey),
   )
   const isLeaving = underWay?.node === number && ['leave', 'drop'].includes(underWay.stage)
-  if (isListed && !isLeaving) return { kind: 'admitted' }
+  if (listed !== undefined && !isLeaving)
+    return { kind: 'admitted', hasRun: listed.role === 'voter' || listed.connected }
   if (nextNode > number) return { kind: 'spent' }
   if (nextNode < number || (underWay !== null && bringsNode(card, underWay)))
     return { kind: 'pending' }
