@@ -57,7 +57,7 @@ export class Checks {
       const args = call === 'access.requestVolume' ? result.args.request : result.args
       const sent = { call, ...plain({ id, by: result.by.id, args, events, signKey }) }
       this.fairness.follow(facts, sent, code)
-      if (call.startsWith('access.'))
+      if (call.startsWith('access.request'))
         this.#request(result, sent, results.length === 1 && proposal.cost)
       if (code === 'OK') facts.apply(sent)
       for (const item of events.round ? registeredBy(result) : []) {

@@ -15,6 +15,7 @@ t.test('a few seeds give no finding, and get past the first checks', async (t) =
   t.ok(calls['access.requestVolume'].OK > 0, 'charts are read by volumes')
   t.ok(calls['charts.registerRound'].OK > 0, 'packs share rounds')
   t.ok(calls['identity.merge'].OK > 0, 'accounts are merged')
+  t.ok(calls['emergency.switchOutageReads'].OK > 0, 'reading in an outage is switched')
   t.ok(Object.keys(permits).length >= 3, 'charts are read in several capacities')
   t.ok(rechecks.passed > 0 && rechecks.refused > 0, 'permits hold, and end')
 })

@@ -16,6 +16,7 @@ import { FEATURE_SETTINGS, featureVote, restoring, upgrade } from './moves/gover
 import { enrolment } from './moves/identity.ts'
 import { isCall, MOVES, THEMES } from './moves/index.ts'
 import { merging } from './moves/merges.ts'
+import { inOutage } from './moves/outages.ts'
 import { overruling } from './moves/overrules.ts'
 import { opening } from './moves/payments.ts'
 import { reading } from './moves/reading.ts'
@@ -106,6 +107,7 @@ export function planOf(seed) {
   if (seed % 29 === 28) themes.push(planning)
   if (seed % 13 === 9) themes.push(carrying)
   if (seed % 14 === 6) themes.push(overruling)
+  if (seed % 16 === 3) themes.push(inOutage)
   if (seed % 31 === 12) themes.push(onPaper)
   if (seed % 11 === 0) themes.push(stopping)
   if (seed % 17 === 13 || seed % 17 === 7) themes.push(rounds)

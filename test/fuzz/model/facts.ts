@@ -7,6 +7,7 @@ import { endAtMergedAccounts, FAMILY_EFFECTS } from './family.ts'
 import { hashOf } from './hash.ts'
 import { carryOverReadBack, IDENTITY_EFFECTS, newAccount } from './identity.ts'
 import { followMerges } from './merges.ts'
+import { OUTAGE_EFFECTS } from './outages.ts'
 import { PERSON_EFFECTS } from './persons.ts'
 import { PLAN_EFFECTS } from './plans.ts'
 import { PAPER_EFFECTS } from './paper.ts'
@@ -145,6 +146,7 @@ const EFFECTS = [
   GOVERNANCE_EFFECTS,
   PLAN_EFFECTS,
   PAPER_EFFECTS,
+  OUTAGE_EFFECTS,
 ]
 
 export class Facts {
@@ -157,6 +159,10 @@ export class Facts {
   invitedKeys = new Map()
   petitions = new Map()
   emergencies = new Map()
+  /** By member: the revision of its switch for reading in an outage. */
+  outageSwitches = new Map()
+  /** The signatures of the reads that were reported. */
+  outageReads = new Set()
   /** By member. */
   recoveries = new Map()
   successors = new Map()

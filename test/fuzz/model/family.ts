@@ -52,7 +52,7 @@ const emergenciesOfPerson = (facts, subject, clinician) =>
 
 /** A new declaration replaces the one before. */
 export function openEmergency(facts, subject, clinician) {
-  const newest = emergenciesOf(facts, subject, clinician).at(-1)
+  const newest = emergenciesOf(facts, subject, clinician).findLast((each) => !each.isReported)
   return newest !== undefined && facts.now < newest.until ? newest : undefined
 }
 

@@ -11,6 +11,7 @@ import { membership, policy, restoring } from './governance.ts'
 import { accounts, links, readBack, theft } from './identity.ts'
 import { limits } from './limits.ts'
 import { merging } from './merges.ts'
+import { inOutage } from './outages.ts'
 import { overruling } from './overrules.ts'
 import { claims, coin } from './payments.ts'
 import { reading } from './reading.ts'
@@ -51,6 +52,7 @@ export const THEMES = [
 export const MOVES = Object.assign(
   {},
   overruling,
+  inOutage,
   appointing,
   reading,
   carrying,
