@@ -27,6 +27,7 @@ import { createRpcPorts } from './api/index.ts'
 import { watchBackupsTask, type BackupWatch } from './backup/metrics.ts'
 import { carryOverTask } from './charts/carry-over.ts'
 import { ChartService } from './charts/chart-service.ts'
+import { outageMetricsTask } from './charts/outage/mode-metrics.ts'
 import { openDirectories } from './directory/directory-service.ts'
 import { readerOf } from '../contracts/index.ts'
 import { isMemberPortal } from '../contracts/membership/announce.ts'
@@ -201,6 +202,7 @@ export class NodeProcess {
       indexCleanupTask({ world: parts.world, ledger: ledgerStateOf(parts), inventory: this.#vault.inventory, blobs: this.#vault.copies, keys: searchKeys.store, clock: parts.clock, signal }),
       carryOverTask({ earlier, stores: [charts.store.files, searchKeys.store.files], erasures: charts.erasures, ownKeys: parts.ownKeys, ledger: ledgerStateOf(parts), logger, signal }),
       alertMetricsTask(parts, alerts, this.#register),
+      outageMetricsTask(charts.outages, this.#register),
       ...monitor.background,
       ...accounts.background,
     )

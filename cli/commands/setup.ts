@@ -113,6 +113,8 @@ async function create(options: Options): Promise<void> {
 
 ${table([...Object.entries(site.urls), ['offline', site.offline]])}
 
+In an outage it can read the charts that it keeps. \`stele outage off\` turns that off.
+
 Next, with the same --dir: \`stele network found\`, or \`stele network join CODE\`.
 Then take the offline folder off this machine, and keep two copies. No backup opens without it.
 

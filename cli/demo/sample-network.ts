@@ -8,6 +8,7 @@ import { readGenesis } from '../../host/genesis-file.ts'
 import { buildPortalIfChanged } from '../../host/portal-build.ts'
 import { takeLock } from '../../host/lock.ts'
 import { setYamlValue } from '../../host/yaml-writer.ts'
+import { readKeys } from '../../keystore/keys.ts'
 import { loadConfig } from '../../node/config/config.ts'
 import { utf8Bytes } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
@@ -16,6 +17,7 @@ import { startDevNetwork } from '../devnet/dev-network.ts'
 import type { DevNode } from '../devnet/dev-network.ts'
 import { mustBeFree } from '../devnet/free-ports.ts'
 import { allReady } from '../devnet/ready.ts'
+import { signFirstOutageSwitch } from '../support/outage-switch.ts'
 import type { EnrolledPerson } from './enrol-samples.ts'
 import { INSTITUTIONS } from './people.ts'
 import { sampleFeed, UNSENT_FEED } from './sample-feed.ts'
@@ -98,6 +100,7 @@ export class SampleNetwork {
       launch,
       async beforeStart() {
         await configureGateways(folders, isNew ? portBase : undefined)
+        if (isNew) await Promise.all(folders.map(turnOnOutageReads))
         for (const folder of consensus === undefined ? [] : folders)
           await setYamlValue(join(folder, 'config.yaml'), ['consensus'], consensus)
         await configure?.(folders)
@@ -185,6 +188,14 @@ export class SampleNetwork {
     const socket = join(this.#socketFolder, `${member}.sock`)
     await replaceFile(path, `${path}.new`, utf8Bytes(`${others}socket: ${socket}\n`))
   }
+}
+
+/** A sample hospital reads its own charts in an outage, as one from `stele setup` does. */
+async function turnOnOutageReads(folder: string): Promise<void> {
+  const passphrase = readFileSync(join(folder, 'passphrase'), 'utf8').trim()
+  const { governance } = await readKeys(join(folder, 'governance.json'), 'governance', passphrase)
+  const signature = signFirstOutageSwitch(governance)
+  await setYamlValue(join(folder, 'custodian.yaml'), ['outageReads'], signature)
 }
 
 async function lockFolder(directory: string): Promise<() => Promise<void>> {

@@ -1,4 +1,5 @@
 /** Writes an institution's configuration, once it knows its network and its numbers. */
+import { readFile, rm } from 'node:fs/promises'
 import { exists } from '../../host/files.ts'
 import { readGenesis } from '../../host/genesis-file.ts'
 import { yamlText } from '../../host/yaml-writer.ts'
@@ -88,6 +89,9 @@ export async function completeSite(dir: string, membership: Membership): Promise
   const genesis = toJson(genesisSchema, membership.genesis)
   await writeSiteFile(paths.genesis, `${JSON.stringify(genesis, null, 2)}\n`)
   if (membership.peers !== undefined) await writeSiteFile(paths.peers, membership.peers)
+  if (exists(paths.outageSwitch))
+    Object.assign(configs.custodian, { outageReads: await readFile(paths.outageSwitch, 'utf8') })
   for (const name of ['gateway', 'custodian', 'config'] as const)
     await writeSiteFile(paths[name], yamlText(configs[name]))
+  await rm(paths.outageSwitch, { force: true })
 }

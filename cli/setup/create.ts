@@ -11,6 +11,7 @@ import { usage } from '../support/usage.ts'
 import { certificateFor, type GivenTls } from './certificates.ts'
 import { furnishSite, newSecret } from './furnish.ts'
 import { offlinePaths, writeRecovery } from './offline.ts'
+import { signFirstOutageSwitch } from '../support/outage-switch.ts'
 import { hostNames, sitePaths, writeSiteFile, type Site } from './site.ts'
 
 export interface SitePlan {
@@ -68,7 +69,8 @@ export async function createSite(plan: SitePlan, ask: () => Promise<string>): Pr
   if (!exists(governance))
     await writeKeys(governance, 'governance', { governance: newSeed() }, passphrase)
   // Fails now, and not in a disaster, on a medium that cannot keep a file private.
-  await readKeys(governance, 'governance', passphrase)
+  const { governance: seed } = await readKeys(governance, 'governance', passphrase)
+  await writeSiteFile(paths.outageSwitch, signFirstOutageSwitch(seed))
 
   const node = newSecret()
   const operator = newSecret()

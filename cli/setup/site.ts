@@ -34,6 +34,8 @@ export const SITE_FILES = {
   /** The first administrator's name, until `stele run` has made the invitation. */
   administrator: 'secrets/first-administrator',
   invitation: 'secrets/first-invitation',
+  /** The signature for `outageReads`, until custodian.yaml is written. A restored folder has none. */
+  outageSwitch: 'outage-switch',
   /** The keys of `stele custody add-gateway`. */
   link: 'link',
   units: 'systemd',

@@ -18,6 +18,9 @@ import { requireReachable } from '../../cli/setup/systemd.ts'
 import { renewCertificate } from '../../cli/setup/upkeep.ts'
 import { readKeyPair } from '../../host/tls.ts'
 import { forbiddenModeOf } from '../../keystore/keystore.ts'
+import { fromHex } from '../../primitives/bytes.ts'
+import { outageSwitchBytes } from '../../primitives/calls/outages.ts'
+import { verify } from '../../primitives/signature.ts'
 import { createAuthority } from '../helpers/networks/certificates.ts'
 import {
   freePortBase,
@@ -109,6 +112,19 @@ t.test('an interrupted set-up can be repeated', async (t) => {
   t.strictSame(readdirSync(join(again, 'offline')), ['governance.json', 'recovery.json'])
   t.throws(() => loadConfigs(again), /stele network found/)
   await t.rejects(renewCertificate({ dir: again, offline }), /belongs to city/)
+})
+
+t.test("the custodian has the governance key's signature for reading in an outage", async (t) => {
+  const { outageReads } = loadConfigs(dir).custodian
+  const publicKey = membership.genesis.members[0].governanceKey
+  const message = outageSwitchBytes({ revision: 1, on: true })
+  t.ok(verify(publicKey, message, fromHex(outageReads)))
+  t.notOk(existsSync(paths.outageSwitch))
+  t.notMatch(
+    read(paths.site),
+    outageReads,
+    'a restore, which copies the site, cannot bring it back',
+  )
 })
 
 t.test('completing twice keeps edits, and another network is refused', async (t) => {

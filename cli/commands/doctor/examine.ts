@@ -10,6 +10,7 @@ import type { Finding } from './finding.ts'
 import { checkMail } from './mail.ts'
 import { checkMllp } from './mllp.ts'
 import { checkKeyStore, checkPeers, checkShares, checkVersions } from './network.ts'
+import { checkOutageReading } from './outage-reading.ts'
 import { checkProcesses } from './processes.ts'
 import { loadSite } from './site.ts'
 import { checkNetworkShares } from './network-shares.ts'
@@ -43,6 +44,7 @@ export async function examine(
     ...(await checkMail(site)),
     ...(await checkBackup(site)),
     ...peers,
+    ...checkOutageReading(metrics.value),
     ...checkShares(metrics, cluster.value),
     ...checkNetworkShares(cluster.value, site.paths.custodian),
     ...checkDurability(cluster),
