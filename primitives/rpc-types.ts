@@ -56,6 +56,17 @@ export interface RpcAuditEntry {
   readonly opened?: string
   /** absent for an ordinary request; `family` is a guardian or a representative; in a denial it is only claimed */
   readonly capacity?: 'emergency' | 'guardian' | 'representative' | 'family'
+  /** set for a read that was made during an outage, and reported afterwards */
+  readonly outage?: {
+    /** the true time of the read */
+    readonly readAtMs: number
+    /** when the outage began */
+    readonly sinceMs: number
+    /** block time of the report */
+    readonly reportedMs: number
+    /** the choices on the ledger at the report would have refused all or part of it */
+    readonly isFlagged: boolean
+  }
   /** receipt bundle: verifies offline; null until final, and where this node has pruned the block */
   readonly bundle: string | null
 }
@@ -161,8 +172,10 @@ export interface RpcAlert {
   readonly position: number
   /** ms since the epoch, UTC */
   readonly timeMs: number
-  /** block time of the first act that was counted */
+  /** time of the first act that was counted */
   readonly sinceMs: number
+  /** set if the acts were done during an outage: the true time of the last */
+  readonly outageAtMs?: number
   /** account id */
   readonly requester: string
   /** the threshold that was reached */
@@ -1001,6 +1014,8 @@ export interface RpcExplained {
     readonly policyVersion: number | null
     readonly findings: readonly RpcFinding[]
   } | null
+  /** set for a read of an outage; the findings are the ledger's later judgement */
+  readonly isOfOutage?: boolean
 }
 
 export interface RpcFinding {

@@ -82,10 +82,10 @@ async function show(
   const { alerts, gaps } = await describeAlerts(client, listed)
   for (const gap of gaps) say(gapText(gap))
   if (json === true) return isFollowing === true ? alerts.forEach(printJson) : printJson(alerts)
-  for (const { timeMs, kind, sentence, requester, patients } of alerts) {
+  for (const { timeMs, outageAtMs, kind, sentence, requester, patients } of alerts) {
     const shown = patients.slice(0, PATIENTS_SHOWN).map((id) => id.slice(0, 12))
     const rest = patients.length - shown.length
-    print(`${timeText(timeMs)}  ${kind}: ${sentence}`)
+    print(`${timeText(outageAtMs ?? timeMs)}  ${kind}: ${sentence}`)
     print(dim(`  account ${requester}`))
     if (shown.length > 0)
       print(dim(`  patients ${shown.join(', ')}${rest > 0 ? ` and ${rest} more` : ''}`))

@@ -9,6 +9,7 @@ import type { RpcAuditEntry, RpcDecision } from '../../primitives/rpc-types.ts'
 import { openDetails, type AuditDetails } from '../../privacy/audit-details.ts'
 import type { SealKeyPair } from '../../privacy/seal.ts'
 import { fetchAuditLists, type AuditList } from '../audit-lists.ts'
+import { provenTimes, statedTimes, type OutageMark } from '../audit/outage-mark.ts'
 import { noteTrailOpening } from '../audit/trail-opening.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
@@ -33,8 +34,10 @@ export type DetailsState = 'open' | 'absent' | 'not-for-us' | 'invalid'
 /** One decision about the subject, permit or denial. */
 export interface AuditEntry {
   readonly height: number
-  /** Block time, ms; undefined where the node has pruned the block. */
+  /** Block time, ms; undefined where the node has pruned the block. For a read of an outage it is the true time, which is earlier. */
   readonly timeMs?: number
+  /** Set for a read that was made during an outage, and reported afterwards. */
+  readonly outage?: OutageMark
   readonly decision: DecisionEvent
   /** The packed entries that the decision opened, proven by `bundle` where there is one. Undefined for a record of format 1. */
   readonly opened?: OpenedEvent
@@ -64,7 +67,7 @@ export interface AuditWarning {
 }
 
 export interface AuditTrail {
-  /** Newest first. */
+  /** The highest block first. A read of an outage stands where it was reported. */
   readonly entries: readonly AuditEntry[]
   /** Only `deleted` where the transport has one node: nothing shows then what it leaves out. */
   readonly warnings: readonly AuditWarning[]
@@ -167,8 +170,8 @@ function worth({ bundle, opened, detailsState }: AuditEntry): number {
 const LAG_MS = 60_000
 
 /** Whether a node has no excuse for leaving the entry out, such as that its list did not go back so far. One without proof may be an invention of whoever shows it; a height below the entry's excuses for a while only, since the node names it itself. */
-function mustShow({ node, height, from }: AuditList, { bundle, height: since, timeMs }: AuditEntry): boolean {
-  return bundle !== undefined && since >= from && (since <= height || node.nowMs() - timeMs! > LAG_MS)
+function mustShow({ node, height, from }: AuditList, { bundle, height: since, timeMs, outage }: AuditEntry): boolean {
+  return bundle !== undefined && since >= from && (since <= height || node.nowMs() - (outage?.reportedMs ?? timeMs!) > LAG_MS)
 }
 
 /** Verifies an entry from `watchAudit` and opens its details, as `listAudit` does. Throws `CLIENT_PROOF_MISMATCH` or PROOF_*. */
@@ -184,7 +187,7 @@ async function readEntry(client: Client, entry: RpcAuditEntry, keys: SealKeyPair
     const decision = decisionFromRpc(entry.decision)
     const opened = entry.opened === undefined ? undefined : decode(openedEvent, bytesOf('opened', entry.opened))
     if (opened !== undefined && !equalBytes(opened.request, decision.request)) throw clientError('CLIENT_PROOF_MISMATCH', { details: { asked: entry.decision.request } })
-    return { height: entry.height, ...(entry.timeMs !== null && { timeMs: entry.timeMs }), decision, ...(opened && { opened }), ...(entry.capacity && { capacity: entry.capacity }), ...(await readDetails(client, decision, entry.details, keys)) }
+    return { height: entry.height, ...statedTimes(entry), decision, ...(opened && { opened }), ...(entry.capacity && { capacity: entry.capacity }), ...(await readDetails(client, decision, entry.details, keys)) }
   }
   const bundle = decode(receiptBundle, bytesOf('bundle', entry.bundle))
   const { receipt, header } = await provenReceipt(client, bundle, bytesOf('request', entry.decision.request, 32))
@@ -194,7 +197,7 @@ async function readEntry(client: Client, entry: RpcAuditEntry, keys: SealKeyPair
   const proven = receipt.events.find(({ contract, name }) => contract === 'access' && name === 'opened')?.data
   if (entry.opened !== undefined && entry.opened !== (proven && toHex(proven))) throw clientError('CLIENT_PROOF_MISMATCH', { details: { asked: entry.decision.request, field: 'opened' } })
   const found = receipt.events.find(({ contract, name }) => contract === 'access' && name === 'found')?.data
-  return { height: Number(header.height), timeMs: Number(header.timeMs), decision, ...(found && { search: decode(foundEvent, found).search }), ...(proven && { opened: decode(openedEvent, proven) }), ...(entry.capacity && { capacity: entry.capacity }), bundle, ...(await readDetails(client, decision, entry.details, keys)) }
+  return { height: Number(header.height), ...provenTimes(receipt, Number(header.timeMs)), decision, ...(found && { search: decode(foundEvent, found).search }), ...(proven && { opened: decode(openedEvent, proven) }), ...(entry.capacity && { capacity: entry.capacity }), bundle, ...(await readDetails(client, decision, entry.details, keys)) }
 }
 
 async function readDetails(client: Client, decision: DecisionEvent, sealed: string | null, keys: SealKeyPair | undefined): Promise<Pick<AuditEntry, 'details' | 'detailsState'>> {

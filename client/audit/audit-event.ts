@@ -184,7 +184,7 @@ function organization(
 }
 
 function requestEntity(entry: ExportedEntry): object {
-  const { decision, height, count, details } = entry
+  const { decision, height, count, details, outage } = entry
   return {
     what: identified('request', decision.request),
     type: hl7('audit-entity-type', '2'),
@@ -198,6 +198,11 @@ function requestEntity(entry: ExportedEntry): object {
       'stated-name': oneLine(details?.who ?? ''),
       'stated-device': oneLine(details?.device ?? ''),
       'stated-reason': statedReasonOf(entry),
+      ...(outage && {
+        'outage-since': new Date(outage.sinceMs).toISOString(),
+        'outage-reported': new Date(outage.reportedMs).toISOString(),
+        'outage-flagged': String(outage.isFlagged),
+      }),
     }),
   }
 }

@@ -3,6 +3,7 @@ import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import type { DecisionEvent } from '../../primitives/calls/access.ts'
 import { WHOLE_CHART } from '../../primitives/calls/charts/chart-requests.ts'
 import type { OpenedEvent } from '../../primitives/calls/charts/chart-requests.ts'
+import type { OutageReadEvent } from '../../primitives/calls/outages.ts'
 import type { DecodedEvent } from '../transaction.ts'
 import { PURPOSE_WORDS } from './words.ts'
 
@@ -20,6 +21,9 @@ export function decisionFacts(events: readonly DecodedEvent[]): [string, string]
     ['requester', toHex(decision.requester)],
     ['patient', toHex(decision.subject)],
   ]
+  const outage = dataOf('outageRead') as OutageReadEvent | undefined
+  if (outage !== undefined)
+    facts.push(['read at', `${new Date(Number(outage.readAtMs)).toISOString()}, during an outage`])
   const opened = dataOf('opened') as OpenedEvent | undefined
   if (opened === undefined) return facts
   const count = opened.packs.reduce((sum, { slots }) => sum + slots.length, 0)

@@ -13,8 +13,10 @@ export const oneLine = (text: string): string =>
 export const descriptionOf = (entry: ExportedEntry): string =>
   oneLine(auditSentence(entry, new Uint8Array()))
 
-export function proofOf({ bundle, timeMs }: ExportedEntry): string {
+export function proofOf({ bundle, timeMs, outage }: ExportedEntry): string {
   if (bundle !== undefined) return 'proven'
+  // It keeps its time when its block is pruned, so the time does not tell why the proof is missing.
+  if (outage !== undefined) return 'not proven'
   return timeMs === undefined ? 'block pruned, time approximate' : 'not final'
 }
 

@@ -9,6 +9,11 @@ import { regular } from './words.ts'
 const PREDATES_EXPLANATIONS =
   'This decision predates explanations: it was made before the network switched to protocol 2, and its reasons were not recorded.'
 
+const ALLOWED_IN_OUTAGE =
+  "The hospital's own node allowed this during a network outage. The ledger judged it again afterwards."
+const REFUSED_IN_OUTAGE =
+  "The hospital's own node refused this during a network outage, and its reasons were not recorded."
+
 /** Each follows "because". `consent` names the deciding provision, and `policy` the deciding rules. */
 const BECAUSE: Readonly<Record<Cause, (names: { consent: string; policy: string }) => string>> = {
   own: () => 'patients may always read their own records',
@@ -35,10 +40,11 @@ const BECAUSE: Readonly<Record<Cause, (names: { consent: string; policy: string 
   'not-found': () => 'the patient or record does not exist, or was withdrawn or erased',
 }
 
-export function reasonSentences({ decision, explanation }: RpcExplained): string[] {
+export function reasonSentences({ decision, explanation, isOfOutage }: RpcExplained): string[] {
   if (explanation === null) return [PREDATES_EXPLANATIONS]
+  if (isOfOutage && decision === 'deny') return [REFUSED_IN_OUTAGE]
   const { findings, policyVersion } = explanation
-  return findings.map((finding) => {
+  const sentences = findings.map((finding) => {
     const { cause, entries, policyRules } = finding
     const opens = OPENING_CAUSES.some((each) => each === cause)
     const consent = consentWords(finding)
@@ -48,8 +54,18 @@ export function reasonSentences({ decision, explanation }: RpcExplained): string
       : BECAUSE[cause]({ consent, policy })
     const although = cause === 'policy' && consent ? `, although ${consent} permits it` : ''
     const also = opens && policyRules.length > 0 ? `, and ${policy}` : ''
-    return `${outcomeWords(decision, entries, opens)} because ${because}${although}${also}.`
+    const outcome = isOfOutage
+      ? laterOutcomeWords(entries, opens)
+      : outcomeWords(decision, entries, opens)
+    return `${outcome} because ${because}${although}${also}.`
   })
+  return isOfOutage ? [ALLOWED_IN_OUTAGE, ...sentences] : sentences
+}
+
+/** Words what the ledger would have decided, had it been asked. */
+function laterOutcomeWords(entries: number, opens: boolean): string {
+  const what = entries === 0 ? 'The request' : counted(entries, regular('record'))
+  return `${what} would have been ${opens ? 'allowed' : 'refused'}`
 }
 
 function outcomeWords(decision: 'permit' | 'deny', entries: number, opens: boolean): string {

@@ -11,6 +11,7 @@ import { printable } from '../../primitives/staff-directory/staff-directory.ts'
 import { capacityOf, FAMILY_WORDS } from './capacity.ts'
 import type { AuditCapacity } from './capacity.ts'
 import type { AuditRecord } from './opened-records.ts'
+import type { OutageMark } from './outage-mark.ts'
 import type { Requester } from './requesters.ts'
 import { PURPOSE_WORDS, regular, typeNoun } from './words.ts'
 import type { Noun } from './words.ts'
@@ -19,6 +20,7 @@ import type { CapacityFacts } from './capacity.ts'
 export interface SentenceFacts extends CapacityFacts {
   readonly decision: DecisionEvent
   readonly search?: Uint8Array
+  readonly outage?: Pick<OutageMark, 'isFlagged'>
   readonly requester: Requester | null
   readonly count: number | null
   readonly records: readonly AuditRecord[]
@@ -49,10 +51,16 @@ export const isListing = ({ action, sections }: DecisionEvent): boolean =>
 
 /** `viewer` is the account that reads the trail. The subject is addressed as "you". */
 export function auditSentence(facts: SentenceFacts, viewer: Uint8Array): string {
-  const sentence = decisionSentence(facts, viewer)
+  const sentence = decisionSentence(facts, viewer) + outageRemark(facts)
   const newKeyMs = facts.requester?.newKeyMs
   if (newKeyMs === undefined) return sentence
   return `${sentence} This system got a new key on ${new Date(newKeyMs).toISOString().slice(0, 10)}.`
+}
+
+function outageRemark({ outage }: SentenceFacts): string {
+  if (outage === undefined) return ''
+  const flag = ' The choices that were known afterwards would have refused all or part of it.'
+  return ` This happened during a network outage.${outage.isFlagged ? flag : ''}`
 }
 
 function decisionSentence(facts: SentenceFacts, viewer: Uint8Array): string {
@@ -176,7 +184,7 @@ const sizeOf = (groups: readonly { size: number }[]): number =>
   groups.reduce((sum, { size }) => sum + size, 0)
 
 export function alertSentence(
-  { kind, count, patients, sinceMs, timeMs }: RpcAlert,
+  { kind, count, patients, sinceMs, timeMs, outageAtMs }: RpcAlert,
   account: Uint8Array,
   requester: Requester | null,
 ): string {
@@ -188,8 +196,9 @@ export function alertSentence(
     'repeated-denials': `was refused ${count} times, for ${whom},`,
     'repeated-break-glass': `declared ${count} emergencies, for ${whom},`,
   }[kind]
-  const minutes = Math.max(1, Math.ceil((timeMs - sinceMs) / 60_000))
+  const minutes = Math.max(1, Math.ceil(((outageAtMs ?? timeMs) - sinceMs) / 60_000))
   const span =
     minutes < 120 ? counted(minutes, regular('minute')) : `${Math.ceil(minutes / 60)} hours`
-  return `${requesterWords(account, requester)} ${deed} within ${span}.`
+  const during = outageAtMs === undefined ? '' : ', during a network outage'
+  return `${requesterWords(account, requester)} ${deed} within ${span}${during}.`
 }

@@ -22,10 +22,13 @@ export function accountingStart(nowMs: number): number {
 }
 
 /**
- * The block time. If every node has pruned the block, it is the end of the decision: the same for a
+ * The entry's time. If every node has pruned the block, it is the end of the decision: the same for a
  * denial, and for a permit later by at most the time that permits last.
  */
 export const timeOf = ({ timeMs, decision }: AuditEntry): number => timeMs ?? Number(decision.until)
+
+/** When the entry reached the ledger. Unlike the true time, this rises with the height. */
+export const enteredMs = (entry: AuditEntry): number => entry.outage?.reportedMs ?? timeOf(entry)
 
 /** The patients of the signing auditor's institution who may have entries since `sinceMs`. */
 export async function* auditedPatients(
@@ -63,7 +66,7 @@ export async function* trailPages(
       asked = withoutSilent(asked, warnings)
       yield entries.filter((entry) => timeOf(entry) >= sinceMs && timeOf(entry) < untilMs)
       // One old entry could be a node's invention, and must not end the trail.
-      const isPast = entries.length > 0 && entries.every((entry) => timeOf(entry) < sinceMs)
+      const isPast = entries.length > 0 && entries.every((entry) => enteredMs(entry) < sinceMs)
       if (next === undefined || isPast) break
       atHeight = next
     }

@@ -7,6 +7,7 @@ import type { AuditEntry } from '../actions/list-audit.ts'
 import type { Client } from '../create-client.ts'
 import { capacityOf } from './capacity.ts'
 import type { AuditRecord } from './opened-records.ts'
+import { sortByTrueTime } from './outage-mark.ts'
 import { isListing } from './sentence.ts'
 
 /** A longer pause between two decisions ends a visit. */
@@ -28,7 +29,7 @@ export type Visit<T extends DescribedEntry = DescribedEntry> = Omit<T, 'sentence
 
 /** A search, an export and a write each have their own sentence, so they do not join a reading. */
 function kindOf(entry: AuditEntry & Partial<Pick<DescribedEntry, 'requester'>>): string {
-  const { decision, opened, details, detailsState, search } = entry
+  const { decision, opened, details, detailsState, search, outage } = entry
   return JSON.stringify([
     toHex(decision.requester),
     // A visit shows one name, which must not cover an earlier entry's name or its mark.
@@ -41,6 +42,7 @@ function kindOf(entry: AuditEntry & Partial<Pick<DescribedEntry, 'requester'>>):
     decision.decision,
     decision.action === 'query' ? 'read' : decision.action,
     search !== undefined,
+    outage?.isFlagged,
     detailsState,
     details,
   ])
@@ -97,9 +99,10 @@ function tally(decisions: readonly DescribedEntry[], seen: Set<string>): Visit['
 /**
  * Joins decisions with the same requester, subject, purpose, capacity, outcome and details that
  * are at most 15 minutes apart. Entries and visits are newest first, and each entry is in one visit.
+ * Reads of an outage have visits of their own, which stand at their true times.
  */
 export function groupVisits<T extends DescribedEntry>(entries: readonly T[]): Visit<T>[] {
-  return partition(entries).map((decisions) => {
+  return partition(sortByTrueTime(entries)).map((decisions) => {
     const reads = decisions.filter(({ decision, count }) => !isListing(decision) && count !== 0)
     const listings = decisions.filter(({ decision }) => isListing(decision))
     const main = reads.length > 0 ? reads : decisions

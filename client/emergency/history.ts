@@ -8,6 +8,8 @@ export interface ListedEmergency {
   readonly subject: Uint8Array
   readonly clinician: Uint8Array
   readonly sinceMs: number
+  /** Set if it was declared during an outage: when it reached the ledger. It opens nothing there. */
+  readonly reportedMs?: number
   /** The end of the access. The outcome `unjustified` moves it forward. */
   readonly untilMs: number
   /** The second step was taken. */
@@ -27,13 +29,19 @@ export interface ListedEmergency {
 /** `notices` are oldest first. What most nodes list wins, so one node cannot clear a review. */
 export function emergenciesOf(notices: readonly Notice[]): ListedEmergency[] {
   const found = new Map<string, ListedEmergency>()
-  for (const { kind, event, timeMs, asOfficer, disputed } of notices) {
+  for (const { kind, event, timeMs, outageAtMs, asOfficer, disputed } of notices) {
     if (!('emergency' in event)) continue
     const key = toHex(event.emergency)
     const before = found.get(key)
     if (kind === 'emergency.declared' && (before === undefined || !disputed)) {
       const { emergency: id, subject, clinician, until, reviewDueMs } = event
-      const times = { sinceMs: timeMs, untilMs: Number(until), reviewDueMs: Number(reviewDueMs) }
+      const times = {
+        sinceMs: outageAtMs ?? timeMs,
+        // The access of an outage has ended by the time of its report.
+        untilMs: Math.min(Number(until), outageAtMs === undefined ? Infinity : timeMs),
+        reviewDueMs: Number(reviewDueMs),
+        ...(outageAtMs !== undefined && { reportedMs: timeMs }),
+      }
       const common = { id, subject, clinician, ...times, full: false, reviews: [], disputed }
       found.set(key, { ...common, asOfficer: asOfficer || before?.asOfficer === true })
     }

@@ -19,12 +19,13 @@ export interface StatedReasons {
 
 export async function reasonsOf(
   client: Client,
-  { id, subject, clinician, sinceMs, untilMs }: ListedEmergency,
+  { id, subject, clinician, sinceMs, untilMs, reportedMs }: ListedEmergency,
   options: SignedOptions,
 ): Promise<StatedReasons> {
   const isOfIt = (entry: AuditEntry): boolean => {
     const { requester, purpose, decision, basis } = entry.decision
     if (purpose !== 'BTG' || !equalBytes(requester, clinician)) return false
+    if ((entry.outage === undefined) !== (reportedMs === undefined)) return false
     return (decision === 'permit' && equalBytes(basis, id)) || timeOf(entry) < untilMs
   }
   const entries: AuditEntry[] = []

@@ -5,9 +5,11 @@ import { directiveEvents } from '../../primitives/calls/directives/directives.ts
 import { emergencyEvents } from '../../primitives/calls/emergency.ts'
 import { guardiansEvents } from '../../primitives/calls/guardians.ts'
 import { lockChanged } from '../../primitives/calls/locks.ts'
+import { outageReadEvent } from '../../primitives/calls/outages.ts'
 import { searchEvents } from '../../primitives/calls/search.ts'
 import { decode } from '../../primitives/codec.ts'
 import type { Infer, Schema } from '../../primitives/codec.ts'
+import { findOutageStart } from '../../primitives/rows/outage-marks.ts'
 import type { RpcNotice } from '../../primitives/rpc-types.ts'
 import { clientError } from '../errors.ts'
 import { bytesOf } from '../hex.ts'
@@ -18,7 +20,8 @@ const EVENTS = {
     erasureSettled: chartsEvents.erasureSettled,
   },
   consent: directiveEvents,
-  emergency: emergencyEvents,
+  // Notices have no `access` contract, so a flagged read of an outage is listed with break-glass.
+  emergency: { ...emergencyEvents, outageRead: outageReadEvent },
   // Notices have no `identity` contract, so its locks are listed with the family's events.
   guardians: { ...guardiansEvents, lockChanged },
   search: { claimed: searchEvents.claimed, answered: searchEvents.answered },
@@ -44,7 +47,13 @@ export type Notice = NoticeEvent & {
   readonly transaction: Uint8Array
   readonly height: number
   readonly position: number
+  /** Block time. */
   readonly timeMs: number
+  /**
+   * The true time of a read or a break-glass of an outage, which was reported at `timeMs`. In a list,
+   * the second step has the time of its declaration.
+   */
+  readonly outageAtMs?: number
   /** The patient whom it is about. */
   readonly subject: Uint8Array
   /** The reader's account that got it. */
@@ -74,6 +83,7 @@ export function noticeOf(item: RpcNotice, account: Uint8Array): Notice | undefin
   const event = decode(schemas[name]!, bytesOf('data', item.data))
   const { subject, patient } = event as { subject?: Uint8Array; patient?: Uint8Array }
   const place = [height, position, timeMs, item.transaction]
+  const outageAtMs = findOutageTime({ kind, event } as NoticeEvent)
   return {
     id: [toHex(account), asOfficer, ...place, kind, item.data].join(' '),
     kind,
@@ -82,11 +92,33 @@ export function noticeOf(item: RpcNotice, account: Uint8Array): Notice | undefin
     height,
     position,
     timeMs,
+    ...(outageAtMs !== undefined && { outageAtMs }),
     subject: subject ?? patient,
     account,
     asOfficer,
     disputed: false,
   } as Notice
+}
+
+/** Throws `CLIENT_RESPONSE_INVALID` for a time that no screen can show. */
+function findOutageTime({ kind, event }: NoticeEvent): number | undefined {
+  if (kind !== 'emergency.outageRead' && kind !== 'emergency.declared') return undefined
+  const timeMs = kind === 'emergency.declared' ? findOutageStart(event) : Number(event.readAtMs)
+  if (Number.isNaN(new Date(timeMs ?? 0).getTime()))
+    throw clientError('CLIENT_RESPONSE_INVALID', { details: { rule: 'a notice must have a time' } })
+  return timeMs
+}
+
+/** Gives each second step of an outage's break-glass the time of its declaration. `notices` are oldest first. */
+export function dateSecondSteps(notices: readonly Notice[]): Notice[] {
+  const starts = new Map<string, number>()
+  return notices.map((notice) => {
+    const { kind, event, outageAtMs, disputed } = notice
+    if (kind === 'emergency.declared' && outageAtMs !== undefined && !disputed)
+      starts.set(toHex(event.emergency), outageAtMs)
+    const startMs = kind === 'emergency.extended' ? starts.get(toHex(event.emergency)) : undefined
+    return startMs === undefined ? notice : { ...notice, outageAtMs: startMs }
+  })
 }
 
 export const oldestFirst = (a: Notice, b: Notice): number =>

@@ -16,7 +16,11 @@ export async function findSensitiveSteps(
   steps: readonly StepNotice[],
   options: SignedOptions,
 ): Promise<StepNotice[]> {
-  const { subject, timeMs: sinceMs } = steps[0]!
+  const { subject } = steps[0]!
+  const sinceMs = steps.reduce(
+    (min, step) => Math.min(min, step.outageAtMs ?? step.timeMs),
+    Infinity,
+  )
   const untilMs = steps.at(-1)!.timeMs + Number(EMERGENCY_LIMITS.accessMs)
   const reads: AuditEntry[] = []
   // The pages join all nodes' lists. The trail's own screen warns of a node that leaves entries out.
@@ -29,10 +33,11 @@ export async function findSensitiveSteps(
     .filter(({ records }) =>
       records.some((each) => !isWithinConfidentiality(each.confidentiality, 'N')),
     )
-    .flatMap(
-      ({ height, decision }) =>
-        steps.findLast(
-          (step) => step.height <= height && equalBytes(step.event.clinician, decision.requester),
-        ) ?? [],
-    )
+    .flatMap((read) => steps.findLast((step) => isUnder(read, step)) ?? [])
 }
+
+/** The clinician may have declared anew on the ledger before the reads of an outage were reported. */
+const isUnder = ({ height, decision, outage }: AuditEntry, step: StepNotice): boolean =>
+  step.height <= height &&
+  equalBytes(step.event.clinician, decision.requester) &&
+  (outage === undefined) === (step.outageAtMs === undefined)

@@ -26,6 +26,7 @@ const effectWords = (readyMs: bigint | null): string =>
 export function peopleOf({ event }: Notice): Uint8Array[] {
   const fields = [
     'clinician',
+    'requester',
     'reviewer',
     'approver',
     'representative',
@@ -50,13 +51,13 @@ export function noticeSentence(
 }
 
 function words(notice: Notice, personAt: RequesterAt | undefined, members?: MemberNames): string {
-  const { kind, event, account, subject, timeMs } = notice
+  const { kind, event, account, subject, timeMs, outageAtMs } = notice
   const isYours = equalBytes(account, subject)
   const patient = isYours ? 'you' : `patient ${short(subject)}`
   const their = (noun: string): string => (isYours ? `your ${noun}` : `the ${noun} of ${patient}`)
   const who = (id: Uint8Array): string => {
     if (equalBytes(id, account)) return 'you'
-    const person = personAt?.(id, timeMs) ?? null
+    const person = personAt?.(id, outageAtMs ?? timeMs) ?? null
     // Family members have patients' accounts, which have no public name.
     if (person === null || person.kind === 'patient') return `account ${short(id)}`
     return requesterWords(id, person).replace(/^An unnamed/, 'an unnamed')
@@ -70,10 +71,14 @@ function words(notice: Notice, personAt: RequesterAt | undefined, members?: Memb
     handover: `the hand-over of ${their('account')} to a new wallet`,
   }
   switch (kind) {
+    case 'emergency.outageRead':
+      return `${who(event.requester)} read ${their('records')} during a network outage. The choices that were known afterwards would have refused all or part of it.`
     case 'emergency.declared':
+      if (outageAtMs !== undefined)
+        return `${who(event.clinician)} used break-glass during a network outage, to ask for ${their('emergency summary')}. A review is due by ${timeWords(event.reviewDueMs)}.`
       return `${who(event.clinician)} used break-glass to ask for ${their('emergency summary')}. The access lasts until ${timeWords(event.until)}, and a review is due by ${timeWords(event.reviewDueMs)}.`
     case 'emergency.extended':
-      return `${who(event.clinician)} took the second step of break-glass, to ask for the rest of ${their('chart')}.`
+      return `${who(event.clinician)} took the second step of break-glass${outageAtMs === undefined ? '' : ' during a network outage'}, to ask for the rest of ${their('chart')}.`
     case 'emergency.reviewed':
       return `${who(event.reviewer)} reviewed a use of break-glass on ${their('chart')}, and found it ${event.outcome}. It was used by ${who(event.clinician)}.`
     case 'guardians.named':

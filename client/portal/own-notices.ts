@@ -69,7 +69,8 @@ export async function listOwnNotices(
   const sensitive = await sensitiveNotices(client, own, { wallet, signal }, attempt)
   const steps = nextSteps(own, client.nowMs())
   const notices = own.map((notice) => {
-    const { event, timeMs } = notice
+    const { event } = notice
+    const timeMs = notice.outageAtMs ?? notice.timeMs
     const clinician = 'clinician' in event ? personAt?.(event.clinician, timeMs) : null
     return {
       ...notice,

@@ -136,8 +136,5 @@ export const accessV4 = defineContract({
   version: 4,
   calls: { ...accessV3.calls, reportOutageRead },
   codes: { ...accessV3.codes, ...OUTAGE_REPORT_CODES },
-  indexRows: (event, reader) =>
-    event.name === 'outageRead'
-      ? outageReadRows(event, reader)
-      : accessV3.indexRows!(event, reader),
+  indexRows: (event, reader) => outageReadRows(event, reader) ?? accessV3.indexRows!(event, reader),
 })

@@ -8,6 +8,7 @@ import {
 import type { Emergency } from '../../primitives/calls/emergency.ts'
 import { decode } from '../../primitives/codec.ts'
 import type { Schema } from '../../primitives/codec.ts'
+import { findOutageStart } from '../../primitives/rows/outage-marks.ts'
 import { activityRows } from '../access/activity.ts'
 import { custodianMember } from '../charts/read.ts'
 import { everyoneAround, institutionOf, noticeRows } from '../guardians/notices.ts'
@@ -133,7 +134,8 @@ export function emergencyRows(
     institutionOf(reader, clinician),
   ])
   if (event.name !== 'declared') return rows
-  const declared = { timeMs: Number(event.timeMs), requester: clinician, subject }
+  const outageAtMs = findOutageStart(decode(emergencyEvents.declared, event.data))
+  const declared = { timeMs: Number(event.timeMs), requester: clinician, subject, outageAtMs }
   return [...rows, ...activityRows({ act: 'break-glass', ...declared }, reader)]
 }
 

@@ -69,6 +69,8 @@ export interface MailEvent {
   readonly id: string
   /** The representative whom it is about, in hex. */
   readonly representative?: string
+  /** The true start of a break-glass that was declared during an outage. */
+  readonly outageAtMs?: number
 }
 
 export interface Recipient {

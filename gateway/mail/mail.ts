@@ -65,7 +65,12 @@ export class Mail {
       if (skipsPatient && account === event.subject) continue
       if (member === institution.member) await this.queueLetter(event, recipient)
       else if (reporter === institution.member) {
-        const item = { work: { to: 'member', member, event }, accounts: [event.subject] } as const
+        // A gateway of an earlier release would refuse the time, which the portal shows anyway.
+        const { outageAtMs: _, ...passed } = event
+        const item = {
+          work: { to: 'member', member, event: passed },
+          accounts: [event.subject],
+        } as const
         await this.#queue.add(`member ${member} ${eventName(event)}`, item)
       }
     }
@@ -74,8 +79,10 @@ export class Mail {
   /** Queues the e-mail for one recipient, if that account has an address. */
   async queueLetter(event: MailEvent, { account, kind }: Recipient): Promise<void> {
     if (deliveryMode(this.#context) === 'none') return
+    const { outageAtMs } = event
+    const letter = { account, kind, ...(outageAtMs !== undefined && { outageAtMs }) }
     for (const mailbox of await this.#findMailboxes({ account, kind }))
-      await this.#queueWithinLimit(event, { ...mailbox, account, kind })
+      await this.#queueWithinLimit(event, { ...mailbox, ...letter })
   }
 
   async #findMailboxes({ account, kind }: Omit<Recipient, 'member'>): Promise<Mailbox[]> {

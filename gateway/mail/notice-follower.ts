@@ -3,10 +3,12 @@
  * messages are queued, so a gateway that was down catches up.
  */
 import { noticeOf, type Notice } from '../../client/notices/notice.ts'
+import { emergencies } from '../../contracts/emergency/tables.ts'
 import { accounts } from '../../contracts/identity/accounts.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
+import { findOutageStart } from '../../primitives/rows/outage-marks.ts'
 import type { RpcNotices } from '../../primitives/rpc-types.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { NO_PATIENTS } from '../core/lifetime.ts'
@@ -77,7 +79,9 @@ export class NoticeFollower {
     await this.#recoveries.announceLock(notice)
     const kind = classifyNotice(notice, await this.#recoveries.isAnnounced(notice))
     if (kind === undefined) return
+    const outageAtMs = await this.#findOutageStart(notice)
     const event = {
+      ...(outageAtMs !== undefined && { outageAtMs }),
       subject: toHex(notice.subject),
       kind,
       id: toHex(notice.transaction),
@@ -93,6 +97,15 @@ export class NoticeFollower {
     if (notice.kind !== 'guardians.keysChanged') return
     const isSameHolder = notice.event.cause === 'recovery' || notice.event.cause === 'removal'
     if (!isSameHolder) await this.#endFormerAddress(notice)
+  }
+
+  /** The true start of a break-glass of an outage. The notice of its second step does not have it. */
+  async #findOutageStart({ kind, event, height, outageAtMs }: Notice): Promise<number | undefined> {
+    if (kind !== 'emergency.extended') return outageAtMs
+    const { institution, signal } = this.#context
+    const state = remoteState(institution.client, { minHeight: BigInt(height) }, { signal })
+    const emergency = await state.read((reader) => reader.get(emergencies, event.emergency))
+    return emergency && findOutageStart(emergency)
   }
 
   /** Ends the address that a thief or a parent gave, unless the new holder has already chosen. */

@@ -27,6 +27,8 @@ export interface Letter extends MailPreferences {
   readonly code?: string
   /** The name of the hospital that has taken over the account. */
   readonly keeper?: string
+  /** The true start of a break-glass that was declared during an outage. */
+  readonly outageAtMs?: number
 }
 
 export type Work =

@@ -1,6 +1,6 @@
 /**
- * The text of every message. Only the portal's address, a confirmation code and the name of a
- * successor are filled in.
+ * The text of every message. Only the portal's address, a confirmation code, a time and the name of
+ * a successor are filled in.
  */
 import { MAIL_LANGUAGES, type MailLanguage } from '../../client/portal/mail-terms.ts'
 
@@ -376,12 +376,31 @@ const IN_ALL_LANGUAGES: readonly MessageKind[] = [
   ...TO_FORMER_ADDRESSES,
 ]
 
+/** Follows the message about a break-glass that was declared during an outage. */
+const DURING_OUTAGE: Record<MailLanguage, (day: string, time: string) => string> = {
+  en: (day, time) =>
+    `This message comes late, because the hospitals' network was down. The emergency began on ${day} at ${time} UTC.`,
+  es: (day, time) =>
+    `Este mensaje llega tarde porque la red de los hospitales no funcionaba. La emergencia comenzó el ${day} a las ${time} UTC.`,
+}
+
+function outageSentence(timeMs: number, language: MailLanguage): string {
+  const day = new Date(timeMs).toLocaleDateString(language, { dateStyle: 'long', timeZone: 'UTC' })
+  return DURING_OUTAGE[language](day, new Date(timeMs).toISOString().slice(11, 16))
+}
+
 export function composeMessage(
   {
     kind,
     code,
     keeper,
-  }: { readonly kind: MessageKind; readonly code?: string; readonly keeper?: string },
+    outageAtMs,
+  }: {
+    readonly kind: MessageKind
+    readonly code?: string
+    readonly keeper?: string
+    readonly outageAtMs?: number
+  },
   language: MailLanguage,
   portalUrl: string,
 ): { readonly subject: string; readonly text: string } {
@@ -390,6 +409,7 @@ export function composeMessage(
   const wordings = [...languages].map((each) => WORDS[each][kind])
   const subject = wordings.map((each) => each.subject).join(' / ')
   const sentences = wordings.flatMap((each) => [`${each.subject}.`, each.body])
+  if (outageAtMs !== undefined) sentences.push(outageSentence(outageAtMs, language))
   const paragraphs = [...sentences, code, keeper, portalUrl].filter((each) => each !== undefined)
   return { subject, text: `${paragraphs.join('\n\n')}\n` }
 }

@@ -16,28 +16,37 @@ const KIND_OF = new Map(ALERT_KINDS.map((kind) => [ALERT_RULES[kind].act, kind])
 export class Detector {
   readonly #tallies = new Map<`${AlertKind} ${string}`, Tally>()
 
-  /** An account that stays above a threshold raises one alert in each clock hour or UTC day. */
+  /**
+   * An account that stays above a threshold raises one alert in each clock hour or UTC day. The acts
+   * of an outage all arrive at its end, so they are counted apart, by their true times.
+   */
   add(activity: Activity, height: number, position: number): Alert | undefined {
-    const { timeMs } = activity
+    const { timeMs, outageAtMs } = activity
     const kind = KIND_OF.get(activity.act)!
     const { counts, threshold, windowMs } = ALERT_RULES[kind]
     const requester = toHex(activity.requester)
     const subject = toHex(activity.subject)
-    const tally = this.#tallies.get(`${kind} ${requester}`) ?? { recent: [], alertedIn: -1 }
-    this.#tallies.set(`${kind} ${requester}`, tally)
+    const name = `${kind} ${requester}${outageAtMs === undefined ? '' : ' outage'}` as const
+    const tally = this.#tallies.get(name) ?? { recent: [], alertedIn: -1 }
+    this.#tallies.set(name, tally)
 
     const { recent } = tally
     const same = counts === 'patients' ? recent.findIndex((each) => each.subject === subject) : -1
-    if (same >= 0) recent.splice(same, 1)
-    recent.push({ subject, timeMs })
-    while (recent.length > threshold || recent[0]!.timeMs <= timeMs - windowMs) recent.shift()
+    const [earlier] = same >= 0 ? recent.splice(same, 1) : []
+    const actedMs = Math.max(outageAtMs ?? timeMs, earlier?.timeMs ?? 0)
+    // Reports need not arrive in the order of their acts.
+    const place = recent.findLastIndex((each) => each.timeMs <= actedMs) + 1
+    recent.splice(place, 0, { subject, timeMs: actedMs })
+    const lastMs = recent.at(-1)!.timeMs
+    while (recent.length > threshold || recent[0]!.timeMs <= lastMs - windowMs) recent.shift()
 
-    const period = Math.floor(timeMs / windowMs)
+    const period = Math.floor(lastMs / windowMs)
     if (recent.length < threshold || tally.alertedIn === period) return undefined
     tally.alertedIn = period
     const patients =
       activity.act === 'new-key' ? [] : [...new Set(recent.map((each) => each.subject))]
     const sinceMs = recent[0]!.timeMs
-    return { kind, height, position, timeMs, sinceMs, requester, count: threshold, patients }
+    const alert = { kind, height, position, timeMs, sinceMs, requester, count: threshold, patients }
+    return outageAtMs === undefined ? alert : { ...alert, outageAtMs: lastMs }
   }
 }

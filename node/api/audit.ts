@@ -23,6 +23,7 @@ import { isCustodian } from './caller-rights.ts'
 import { capacityOf, explain, maySeeTrail } from './explanations.ts'
 import type { Head } from './head.ts'
 import { isRequestWithin, restsOnVisibleGrounds, shownLevel } from './family/trail-level.ts'
+import { findOutageMark } from './outage-marks.ts'
 import { Turns } from './turns.ts'
 import type { NodeView } from './node-view.ts'
 
@@ -147,10 +148,13 @@ export class NodeAudit implements AuditReader {
     const bundle = await trail.proof(row)
     const header = store.keeps(height) ? store.block(height)!.header : bundle && decodeHeader(decode(receiptBundle, bundle).header)
     const details = await trail.details(row)
+    // A read of an outage ends at its true time, which is not after its block's.
+    const mayBeOfOutage = header === undefined || decision.until <= header.timeMs
+    const outage = mayBeOfOutage ? await findOutageMark(trail.rows, decision.request, height) : undefined
     return {
       height, position, timeMs: header === undefined ? null : Number(header.timeMs), decision: decisionJson(decision), final: height <= store.finalHeight,
       details: details === undefined ? null : toHex(details), bundle: bundle === undefined ? null : toHex(bundle),
-      ...(opened !== undefined && { opened: toHex(opened) }), ...(capacity !== undefined && { capacity }),
+      ...(opened !== undefined && { opened: toHex(opened) }), ...(capacity !== undefined && { capacity }), ...(outage !== undefined && { outage }),
     }
   }
 

@@ -8,8 +8,10 @@ import { SteleError } from '../../primitives/error.ts'
 import type { Caller } from '../../rpc/ports.ts'
 import type { AuditedPatients } from '../../rpc/shapes/access.ts'
 import { rowKey, spaceEnd } from '../../state/db/keyspace.ts'
+import { heightOf } from '../../state/db/trail-catalog.ts'
 import type { WorldState } from '../../state/world/world-state.ts'
 import type { TrailRows } from '../trail/trail-rows.ts'
+import { findOutageMark } from './outage-marks.ts'
 
 /** A page ends after about this many trails, whoever they belong to. */
 const TRAILS_PER_PAGE = 2_000
@@ -39,7 +41,7 @@ export async function auditedPatients(
   for (let seen = 0; ; seen++) {
     const row = await newestBefore(to)
     if (row === undefined) return { items, next: null }
-    const { subject, until } = decode(decisionEvent, row.value)
+    const { request, subject, until } = decode(decisionEvent, row.value)
     if (seen >= trailsPerPage && groupOf(subject) !== group) return { items, next: group! }
     group = groupOf(subject)
     to = rowKey('auditBySubject', subject)
@@ -47,7 +49,10 @@ export async function auditedPatients(
     const account = readAccount(reader, subject)
     const isOurs =
       account?.kind === 'patient' && custodianMember(reader, account.member) === caller.member
-    // A decision never ends before it was made.
-    if (isOurs && until >= sinceMs) items.push(toHex(subject))
+    if (!isOurs) continue
+    // A decision never ends before it was made. But a read of an outage can be older than the
+    // entries before it, which are only known to precede its report.
+    const mark = until < sinceMs && (await findOutageMark(rows, request, heightOf(row.key)))
+    if ((mark ? mark.reportedMs : until) >= sinceMs) items.push(toHex(subject))
   }
 }

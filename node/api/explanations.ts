@@ -18,6 +18,7 @@ import { heightOf } from '../../state/db/trail-catalog.ts'
 import { maySeeChart } from './charts/chart.ts'
 import type { NodeView } from './node-view.ts'
 import { shownLevel } from './family/trail-level.ts'
+import { findOutageMark } from './outage-marks.ts'
 
 type Parts = NodeView<'clock' | 'store' | 'world'>['parts']
 
@@ -82,6 +83,7 @@ export async function explain(
     throw new SteleError({ code: 'RPC_NOT_FOUND', message })
   }
   const { height, subject, requester, decision, reasons } = found
+  const isOfOutage = (await findOutageMark(rows, request, height)) !== undefined
   return {
     request: id,
     height,
@@ -89,6 +91,7 @@ export async function explain(
     requester: toHex(requester),
     decision,
     explanation: reasons === undefined ? null : reasonsJson(reasons),
+    ...(isOfOutage && { isOfOutage }),
   }
 }
 

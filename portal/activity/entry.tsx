@@ -56,6 +56,7 @@ export function EntryPage({
     [text.place, places([member])],
   ]
   if (decisions.length > 1) facts.splice(1, 0, [text.began, format(decisions.at(-1)!.timeMs!)])
+  if (entry.outage) facts.push([text.reported, format(entry.outage.reportedMs)])
   if (requester?.role) facts.push([text.role, roleName(requester.role)])
   return (
     <Page title={text.entry} back={back}>
@@ -133,16 +134,25 @@ function Requests({ entry }: Props): JSX.Element {
   )
 }
 
-function Explanation({ request: { client, decision, key } }: RequestProps): JSX.Element {
+function Explanation({ request: { client, decision, key, outage } }: RequestProps): JSX.Element {
   const sentences = useLoad(
     async (signal) => {
       const { explanation } = await explainAccess(client, decision.request, { signal })
       if (explanation === null) return [text.noExplanation]
+      if (outage && !outage.isFlagged) return [text.outageExplanation]
       if (explanation.findings.some(isOfUnconfirmedOfficer)) return [text.unconfirmedOfficer]
       // Several rules can decide for the same cause, and the patient knows none by its number.
       const counts = new Map<keyof typeof text.causes, number>()
       for (const { cause, entries } of explanation.findings)
         counts.set(cause, (counts.get(cause) ?? 0) + entries)
+      // The findings of an outage's read are the ledger's second judgement, not what happened.
+      if (outage) {
+        const closing = [...counts.keys()].filter((cause) => !isOpeningCause(cause))
+        return [
+          text.outageExplanation,
+          ...closing.map((each) => text.laterFinding(text.causes[each])),
+        ]
+      }
       return [...counts].map(([cause, count]) =>
         text.finding(count, isOpeningCause(cause), text.causes[cause]),
       )

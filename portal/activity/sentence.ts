@@ -70,6 +70,8 @@ export function nameRemarks(requester: Entry['requester']): string[] {
 
 export function entrySentence(entry: Entry): string {
   const remarks = isOwn(entry) ? [] : nameRemarks(entry.requester)
+  if (entry.outage) remarks.push(text.duringOutage)
+  if (entry.outage?.isFlagged) remarks.push(text.outageFlagged)
   const sentence = [decisionSentence(entry), ...remarks].join(' ')
   const newKeyMs = entry.requester?.newKeyMs
   return newKeyMs === undefined ? sentence : `${sentence} ${text.newKey(formatDate(newKeyMs))}`

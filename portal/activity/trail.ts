@@ -134,8 +134,8 @@ export class Trail {
     } while (this.next !== undefined)
   }
 
-  #isUnsettled({ bundle, detailsState, hasGaps, timeMs = 0 }: Decision): boolean {
-    const isYoung = this.#client.nowMs() - timeMs < COMPARE_MS
+  #isUnsettled({ bundle, detailsState, hasGaps, outage, timeMs = 0 }: Decision): boolean {
+    const isYoung = this.#client.nowMs() - (outage?.reportedMs ?? timeMs) < COMPARE_MS
     return isYoung && (bundle === undefined || detailsState === 'absent' || hasGaps)
   }
 

@@ -31,6 +31,8 @@ function sentenceOf({ kind, event, clinician, isFollowUp }: Worded, network: Net
       return said.declared(who)
     case 'emergency.extended':
       return said.extended(who)
+    case 'emergency.outageRead':
+      return said.duringOutage
     case 'emergency.reviewed':
       return said.reviewed(who, event.outcome === 'justified')
     case 'guardians.named':
@@ -133,13 +135,14 @@ export function NoticeList(props: {
   const { patientAccounts } = useSession()
   const findName = useHelperNames(notices.length)
   const [hasAll, setAll] = useState(false)
-  const detailOf = ({ timeMs, account, disputed, clinician, staff }: OwnNotice): string => {
+  const detailOf = (notice: OwnNotice): string => {
+    const { timeMs, outageAtMs, account, disputed, clinician, staff } = notice
     const place = patientAccounts.filter((each) => toHex(each.account.id) === toHex(account))
     const names = new Set(staff.map(({ name, institution }) => name ?? institution))
     const actors = [...names].join(', ')
     const hospital = hospitalsOf(network, place)
     return [
-      formatMoment(timeMs),
+      formatMoment(outageAtMs ?? timeMs),
       actors !== '' && text.said.by(actors),
       hospital !== actors && hospital,
       disputed && text.unconfirmed,
@@ -169,6 +172,7 @@ export function NoticeList(props: {
               tone={isEmergency ? 'danger' : undefined}
               title={
                 namedSentence(notice, network, findName) +
+                (notice.outageAtMs === undefined ? '' : ` ${text.said.duringOutage}`) +
                 (notice.hasOpenedSensitive ? ` ${text.said.sensitive}` : '')
               }
               detail={detailOf(notice)}

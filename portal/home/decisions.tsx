@@ -82,7 +82,7 @@ function useNotices(): Load<{ newest: Map<Topic, number>; isPartial: boolean }> 
       const newest = new Map<Topic, number>()
       for (const notice of notices.sort((a, b) => a.timeMs - b.timeMs)) {
         const topic = (ward ? topicForWard : topicOf)(notice, Date.now())
-        if (topic !== undefined) newest.set(topic, notice.timeMs)
+        if (topic !== undefined) newest.set(topic, notice.outageAtMs ?? notice.timeMs)
       }
       return { newest, isPartial: answers.some(({ status }) => status === 'rejected') }
     },

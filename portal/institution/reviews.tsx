@@ -2,7 +2,12 @@
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { describeAlerts, listAlerts, toHex, watchAlerts } from 'stele'
-import { listEmergencyReviews, reviewEmergency, type PendingReview } from 'stele/emergency'
+import {
+  listEmergencyReviews,
+  reviewEmergency,
+  type PendingReview,
+  type ReviewQueue,
+} from 'stele/emergency'
 import { getPatientDetails } from 'stele/portal'
 import { dateWords } from 'stele/summary'
 import { useNoticeWatch } from '../emergency/use-notice-watch.ts'
@@ -36,8 +41,8 @@ export default function Reviews(): JSX.Element {
   const change = useChange()
   useEffect(() => {
     const awaitsReason = queue.value?.emergencies.some(
-      ({ reasonState, sinceMs }) =>
-        ['no-request', 'missing'].includes(reasonState) && Date.now() - sinceMs < 60_000,
+      ({ reasonState, sinceMs, reportedMs = sinceMs }) =>
+        ['no-request', 'missing'].includes(reasonState) && Date.now() - reportedMs < 60_000,
     )
     const timer = awaitsReason ? setTimeout(queue.reload, REASON_PAUSE_MS) : undefined
     return () => clearTimeout(timer)
@@ -76,6 +81,7 @@ export default function Reviews(): JSX.Element {
           }}
         </Loaded>
       </Card>
+      <Flagged reads={queue.value?.flagged ?? []} />
       <Card title={text.alerts} lead={text.alertsLead}>
         {kind === 'auditor' ? <Alerts /> : <Note>{text.alertsNeedAuditor}</Note>}
       </Card>
@@ -135,6 +141,9 @@ function Pending(props: {
           [text.due, formatMoment(review.reviewDueMs)],
         ]}
       />
+      {review.reportedMs !== undefined && (
+        <p class="muted">{text.duringOutage(formatMoment(review.reportedMs))}</p>
+      )}
       {overdue && <p class="muted">{text.overdueHint}</p>}
       {reviews[0] && <p class="muted">{text.second(reviews[0].outcome)}</p>}
       {review.disputed && <p class="muted">{text.disputed}</p>}
@@ -147,6 +156,35 @@ function Pending(props: {
         </Button>
       </div>
     </Row>
+  )
+}
+
+/** The reads of an outage that the ledger would have refused. Most hospitals never have one. */
+function Flagged({ reads }: { readonly reads: ReviewQueue['flagged'] }): JSX.Element {
+  if (reads.length === 0) return <></>
+  const older = reads.length - ALERTS_SHOWN
+  return (
+    <Card title={text.flagged} lead={text.flaggedLead} tone="warning">
+      <List>
+        {reads
+          .slice(-ALERTS_SHOWN)
+          .toReversed()
+          .map(({ requests, requesterName, subject, firstMs, lastMs }) => (
+            <Row key={toHex(requests[0]!)} icon="alert" tone="warning" title={requesterName}>
+              <Facts
+                items={[
+                  [text.patient, <Patient key="patient" account={toHex(subject)} />],
+                  [
+                    text.read,
+                    text.reads(requests.length, formatMoment(firstMs), formatMoment(lastMs)),
+                  ],
+                ]}
+              />
+            </Row>
+          ))}
+      </List>
+      {older > 0 && <p class="muted">{text.olderFlagged(older)}</p>}
+    </Card>
   )
 }
 
@@ -171,13 +209,13 @@ function Alerts(): JSX.Element {
           {stale && <Note tone="warning">{text.incomplete}</Note>}
           {alerts.length === 0 && <Empty icon="shield" title={text.noAlerts} />}
           <List>
-            {alerts.map(({ sentence, timeMs }, at) => (
+            {alerts.map(({ sentence, timeMs, outageAtMs }, at) => (
               <Row
                 key={at}
                 icon="alert"
                 tone="warning"
                 title={sentence}
-                detail={formatMoment(timeMs)}
+                detail={formatMoment(outageAtMs ?? timeMs)}
               />
             ))}
           </List>

@@ -36,6 +36,11 @@ export const text = {
   titlesReason: 'to see which records someone opened',
   whyAllowed: 'Why it was allowed',
   whyRefused: 'Why it was refused',
+  reported: 'Added to this list',
+  outageExplanation:
+    'The network was down, so the hospital that keeps these records decided by the choices that it knew of then.',
+  laterFinding: (because: string): string =>
+    `Afterwards, some or all of it would have stayed closed, because ${because}.`,
   noExplanation: 'The reason was not recorded for activity this old.',
   finding: (count: number, isOpened: boolean, because: string): string => {
     if (count === 0) return `${because.charAt(0).toUpperCase()}${because.slice(1)}.`

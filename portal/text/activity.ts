@@ -114,6 +114,9 @@ export const text = {
     added: 'The hospital added this name later.',
   },
   hospitalRenamed: 'The hospital had another name then.',
+  duringOutage: 'This happened while the hospitals’ network was down.',
+  outageFlagged:
+    'The choices that were known afterwards would have refused some or all of it. The privacy officer has been told.',
   newKey: (day: string): string => `This system got a new key on ${day}.`,
   alsoListed: (count: number): string =>
     `Only the titles of ${count.toLocaleString('en')} more were shown.`,

@@ -44,6 +44,7 @@ export const trail = {
     all: 'Everything',
     read: 'Reads by others',
     emergency: 'Emergencies',
+    outage: 'During an outage',
     refused: 'Refused requests',
     search: 'Searches',
     copy: 'Copies and printouts',

@@ -122,6 +122,7 @@ export const text = {
     extended: (who: string): string => `${who} asked for the rest of your records in an emergency.`,
     reviewed: (who: string, wasNeeded: boolean): string =>
       `A privacy officer checked the emergency access by ${who}. ${wasNeeded ? 'It was needed.' : 'It was not allowed, and has ended.'}`,
+    duringOutage: 'This happened while the hospitals’ network was down.',
     sensitive: 'Sensitive records were opened.',
     named: 'You changed your emergency contacts.',
     appointed: 'You chose someone to act for you.',

@@ -12,17 +12,31 @@ export interface Activity {
   readonly timeMs: number
   readonly requester: Uint8Array
   readonly subject: Uint8Array
+  /** The true time of an act that was done during an outage, and reported at `timeMs`. */
+  readonly outageAtMs?: number | undefined
 }
 
-/** act (1) ‖ time (8) ‖ requester (32) ‖ subject (32). */
-export const encodeActivity = ({ act, timeMs, requester, subject }: Activity): Uint8Array =>
-  concatBytes(Uint8Array.of(ACTS.indexOf(act)), u64Bytes(timeMs), requester, subject)
+/** act (1) ‖ time (8) ‖ requester (32) ‖ subject (32), and for an act of an outage its true time (8). */
+export function encodeActivity({
+  act,
+  timeMs,
+  requester,
+  subject,
+  outageAtMs,
+}: Activity): Uint8Array {
+  const row = concatBytes(Uint8Array.of(ACTS.indexOf(act)), u64Bytes(timeMs), requester, subject)
+  return outageAtMs === undefined ? row : concatBytes(row, u64Bytes(outageAtMs))
+}
+
+const timeAt = (row: Uint8Array, offset: number): number =>
+  Number(new DataView(row.buffer, row.byteOffset).getBigUint64(offset))
 
 export const decodeActivity = (row: Uint8Array): Activity => ({
   act: ACTS[row[0]!]!,
-  timeMs: Number(new DataView(row.buffer, row.byteOffset).getBigUint64(1)),
+  timeMs: timeAt(row, 1),
   requester: row.subarray(9, 41),
   subject: row.subarray(41, 73),
+  ...(row.length > 73 && { outageAtMs: timeAt(row, 73) }),
 })
 
 export interface AlertRule {

@@ -27,6 +27,8 @@ export const EVENT_INDEXES = {
   activityByCustodian: 0x20,
   /** member (4) → encoded `searched` event of each search by its accounts or of its index. */
   searchByMember: 0x21,
+  /** request (32) → encoded `outageMark`, for a read that was made during an outage. */
+  outageByRequest: 0x27,
 } as const
 
 export type EventIndex = keyof typeof EVENT_INDEXES

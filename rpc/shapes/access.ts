@@ -17,6 +17,10 @@ export const auditEntry = record({
   details: nullable(hexUpTo(64 * 1024, 'who, device and reason, sealed to patient and auditor; null when erased or not yet delivered')),
   opened: Type.Optional(hexUpTo(64 * 1024, 'the encoded `opened` event of a request for packed entries; it outlasts a pruned block')),
   capacity: Type.Optional(oneOf(['emergency', 'guardian', 'representative', 'family'], 'absent for an ordinary request; `family` is a guardian or a representative; in a denial it is only claimed')),
+  outage: Type.Optional(record({
+    readAtMs: described(timeMs, 'the true time of the read'), sinceMs: described(timeMs, 'when the outage began'), reportedMs: described(timeMs, 'block time of the report'),
+    isFlagged: Type.Boolean({ description: 'the choices on the ledger at the report would have refused all or part of it' }),
+  }, 'set for a read that was made during an outage, and reported afterwards')),
   bundle: nullable(hexUpTo(2 * 1024 * 1024, 'receipt bundle: verifies offline; null until final, and where this node has pruned the block')),
 })
 export type AuditEntry = Static<typeof auditEntry>

@@ -10,7 +10,10 @@ export const alert = record({
   height,
   position: Type.Integer({ minimum: 0 }),
   timeMs,
-  sinceMs: described(timeMs, 'block time of the first act that was counted'),
+  sinceMs: described(timeMs, 'time of the first act that was counted'),
+  outageAtMs: Type.Optional(
+    described(timeMs, 'set if the acts were done during an outage: the true time of the last'),
+  ),
   requester: accountId,
   count: Type.Integer({ minimum: 1, description: 'the threshold that was reached' }),
   patients: Type.Array(accountId, { description: 'the patients of the acts that were counted' }),

@@ -46,5 +46,10 @@ export const explained = record({
     ),
     'null for a decision of protocol 1, which recorded no reasons',
   ),
+  isOfOutage: Type.Optional(
+    Type.Boolean({
+      description: "set for a read of an outage; the findings are the ledger's later judgement",
+    }),
+  ),
 })
 export type Explained = Static<typeof explained>

@@ -20,6 +20,7 @@ export const ARCHIVED_INDEXES = [
   'explanationByRequest',
   'activityByCustodian',
   'searchByMember',
+  'outageByRequest',
 ] as const
 const ARCHIVED = new Set<number>(ARCHIVED_INDEXES.map((space) => KEYSPACE[space]))
 const PLACE_BYTES = 14

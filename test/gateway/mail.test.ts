@@ -183,6 +183,15 @@ t.test('the last message to an address is in both languages', async (t) => {
     }
 })
 
+t.test('the message about break-glass in an outage gives its true time', async (t) => {
+  const letter = { kind: 'emergency', outageAtMs: Date.UTC(2026, 2, 1, 23, 5) }
+  const textIn = (language, sent = letter) =>
+    composeMessage(sent, language, 'https://portal.example').text
+  t.match(textIn('en'), /network was down\. The emergency began on March 1, 2026 at 23:05 UTC\./)
+  t.match(textIn('es'), /el 1 de marzo de 2026 a las 23:05 UTC\./)
+  t.notMatch(textIn('en', { kind: 'emergency' }), /network/)
+})
+
 t.test('a removal that another key made needs a review', SLOW, async (t) => {
   const { choices } = mailGateway(t, testDirectory(t))
   const needsReview = async (key) => (await choices.status({ ...ANA, key })).needsReview

@@ -31,6 +31,7 @@ import { findWards, forOption } from '../../support/names/wards.ts'
 import { printAccountEvents } from './account-events.ts'
 import { registerExport } from './audit-export.ts'
 import { oneLine } from '../../../client/audit/export-facts.ts'
+import { sortByTrueTime } from '../../../client/audit/outage-mark.ts'
 import { listPaperSteps, paperSentence } from '../../../client/paper/history.ts'
 
 interface AuditOptions extends PersonOptions { readonly for?: string; readonly subject?: Uint8Array; readonly limit?: number; readonly to?: number; readonly receipts?: string; readonly request?: string; readonly proof?: string; readonly allHospitals?: boolean; readonly each?: boolean }
@@ -90,7 +91,7 @@ async function run(options: AuditOptions, command: Command): Promise<void> {
     if (options.json === true) json.push(...entries.map((entry) => ({ ...entryJson(entry), ...(request !== undefined && { records: entry.records }), ...(hospital !== undefined && { relation, hospital }) })))
     else if (entries.length === 0) print('no access requests')
     else if (showsVisits(options)) print(groupVisits(entries).map((visit) => visitText(visit, wallet.account(relation).id)).join('\n\n'))
-    else print(entries.map(request === undefined ? entryText : openedEntryText).join('\n\n'))
+    else print(sortByTrueTime(entries).map(request === undefined ? entryText : openedEntryText).join('\n\n'))
     if (request === undefined) await printMerges(signingAs(client, wallet, relation), options, subject)
     if (request === undefined) await printPaperSteps(signingAs(client, wallet, relation), options, subject)
     if (request === undefined && options.json !== true) await printAccountEvents(signingAs(client, wallet, relation), subject)
@@ -151,9 +152,9 @@ async function readTrail(client: Client, tagKey: Uint8Array | undefined, options
 }
 
 function entryJson(entry: DescribedEntry): object {
-  const { height, timeMs, decision, opened, details, detailsState, bundle, requester, count, sentence } = entry
+  const { height, timeMs, decision, opened, details, detailsState, bundle, requester, count, sentence, outage } = entry
   return {
     height, timeMs: timeMs ?? null, final: bundle !== undefined, institution: requester?.memberName ?? null, detailsState, details: details ?? null, decision: toJson(decisionEvent, decision),
-    sentence, requester, count, capacity: capacityOf(entry), opened: opened === undefined ? null : toJson(openedEvent, opened),
+    sentence, requester, count, capacity: capacityOf(entry), opened: opened === undefined ? null : toJson(openedEvent, opened), ...(outage && { outage }),
   }
 }

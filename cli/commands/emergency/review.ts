@@ -6,7 +6,10 @@ import {
   listEmergencyReviews,
   reviewEmergency,
 } from '../../../client/actions/emergency/emergency-reviews.ts'
-import type { PendingReview } from '../../../client/actions/emergency/emergency-reviews.ts'
+import type {
+  PendingReview,
+  ReviewQueue,
+} from '../../../client/actions/emergency/emergency-reviews.ts'
 import type { Client } from '../../../client/create-client.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { REVIEW_OUTCOMES } from '../../../primitives/calls/emergency.ts'
@@ -27,6 +30,8 @@ break-glass that has no review after 72 hours blocks that clinician's next one.
 Examples:
   stele emergency reviews --as weber
   stele emergency review 3fa91c justified --as weber`
+
+const FLAGGED = 'Reads during an outage that the choices known afterwards would have refused:'
 
 const WITHOUT_REASON = {
   sealed: "sealed to the patient and the listed auditors of the patient's institution",
@@ -70,6 +75,9 @@ function reviewText(pending: PendingReview, nowMs: number): string {
     `${short(id)}  ${timeText(sinceMs)}  ${plain(pending.clinicianName)}`,
     `  patient  ${toHex(subject)}`,
     `  access   ${access}`,
+    ...(pending.reportedMs === undefined
+      ? []
+      : [`  outage   used during a network outage, and reported ${timeText(pending.reportedMs)}`]),
     ...(stated.length > 0 ? stated : [WITHOUT_REASON[pending.reasonState]]).map(
       (each) => `  reason   ${each}`,
     ),
@@ -78,13 +86,26 @@ function reviewText(pending: PendingReview, nowMs: number): string {
   ].join('\n')
 }
 
+function flaggedText(reads: ReviewQueue['flagged'][number]): string {
+  const { firstMs, lastMs, requests, requesterName, subject } = reads
+  const count = requests.length === 1 ? '' : `, ${requests.length} reads until ${timeText(lastMs)}`
+  return [
+    `${timeText(firstMs)}  ${plain(requesterName)}${count}`,
+    `  → stele access explain ${short(requests[0]!)} --subject ${toHex(subject)}`,
+  ].join('\n')
+}
+
 async function list(options: PersonOptions): Promise<void> {
   const { client } = await openPerson(options)
   try {
     const queue = await listEmergencyReviews(client)
-    const { emergencies } = queue
+    const { emergencies, flagged } = queue
     for (const line of [...noticeWarnings(queue), ...queue.gaps.map(gapText)]) say(line)
-    if (options.json === true) return printJson(emergencies)
+    if (options.json === true) {
+      if (flagged.length > 0) say('note: `stele notices --json` has the flagged reads of an outage')
+      return printJson(emergencies)
+    }
+    if (flagged.length > 0) print(`${FLAGGED}\n\n${flagged.map(flaggedText).join('\n')}\n`)
     if (emergencies.length === 0) return print('no reviews wait for this account')
     print(emergencies.map((each) => reviewText(each, client.nowMs())).join('\n\n'))
     suggest('record the outcome with `stele emergency review ID justified|unjustified`')

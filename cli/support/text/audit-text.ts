@@ -59,8 +59,9 @@ function quoted(text: string, max: number): string {
   return JSON.stringify(characters.slice(0, max).join('') + (characters.length > max ? '…' : ''))
 }
 
-function outcomeText({ decision, bundle, timeMs }: DescribedEntry): string {
-  const unproven = timeMs === undefined ? 'not proven (block pruned)' : 'not final'
+function outcomeText({ decision, bundle, timeMs, outage }: DescribedEntry): string {
+  const why = timeMs === undefined ? 'not proven (block pruned)' : 'not final'
+  const unproven = outage === undefined ? why : 'not proven'
   const outcome = decision.decision === 'permit' ? 'allowed' : 'refused'
   return `${outcome}, ${bundle === undefined ? unproven : 'proven'}`
 }
@@ -128,11 +129,14 @@ function recordRow(each: AuditRecord): string[] {
 
 /** One entry in full, with every record that it opened. */
 export function openedEntryText(entry: DescribedEntry): string {
-  const { decision, requester, records, count, timeMs, height, opened } = entry
+  const { decision, requester, records, count, timeMs, height, opened, outage } = entry
   const record = toHex(decision.record)
   const facts = table([
     ['request', toHex(decision.request)],
     ['time', `${timeMs === undefined ? 'unknown' : timeText(timeMs)}, block ${height}`],
+    ...(outage === undefined
+      ? []
+      : [['outage', `since ${timeText(outage.sinceMs)}, reported ${timeText(outage.reportedMs)}`]]),
     ['decision', outcomeText(entry)],
     ['asked for', record === toHex(WHOLE_CHART) ? 'the chart' : `record ${record}`],
     ['account', `${toHex(decision.requester)} at ${requester?.memberName ?? 'unknown'}`],

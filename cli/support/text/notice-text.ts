@@ -11,6 +11,8 @@ function advice({ next, kind, event, subject }: DescribedNotice): string | undef
   if (next === 'veto') return 'if you do not want this, stop it with `stele guardian veto`'
   if (kind === 'emergency.declared' && next === 'review')
     return `see the reason with \`stele emergency reviews\`, then \`stele emergency review ${short(event.emergency)} justified|unjustified\``
+  if (kind === 'emergency.outageRead')
+    return `see the records with \`stele audit --subject ${toHex(subject)} --request ${short(event.request)}\``
   if (kind === 'search.claimed' && next === 'answer')
     return `answer with \`stele identity confirm ${short(event.claim)}\`, or \`stele identity dispute ${short(event.claim)}\` if it was someone else`
   if (kind === 'charts.erasureAnnounced' && next === 'check')
@@ -39,7 +41,7 @@ function advice({ next, kind, event, subject }: DescribedNotice): string | undef
 export function noticeText(notice: DescribedNotice, place: string | undefined): string {
   const step = advice(notice)
   return [
-    `${timeText(notice.timeMs)}  ${place === undefined ? '' : `[${place}] `}${notice.sentence}`,
+    `${timeText(notice.outageAtMs ?? notice.timeMs)}  ${place === undefined ? '' : `[${place}] `}${notice.sentence}`,
     ...(notice.disputed ? [dim('  most nodes do not list this notice; it may be very new')] : []),
     ...(step === undefined ? [] : [`  → ${step}`]),
   ].join('\n')

@@ -11,6 +11,7 @@ import { requesterWords } from '../../audit/sentence.ts'
 import { provenAccount, signedOf } from '../../charts/sources.ts'
 import type { Client, SignedOptions } from '../../create-client.ts'
 import { catchUp } from '../../emergency/declaration.ts'
+import { groupFlaggedReads, type FlaggedReads } from '../../emergency/flagged-reads.ts'
 import { emergenciesOf } from '../../emergency/history.ts'
 import type { ListedEmergency } from '../../emergency/history.ts'
 import { reasonsOf } from '../../emergency/reasons.ts'
@@ -37,8 +38,15 @@ export interface PendingReview extends ListedEmergency, StatedReasons {
   readonly overdue: boolean
 }
 
+export interface ReviewQueue extends EmergencyList<PendingReview> {
+  /** The last 30 days' reads of outages that the ledger would have refused, oldest first. */
+  readonly flagged: readonly (FlaggedReads & { readonly requesterName: string })[]
+  readonly gaps: readonly AuditGap[]
+}
+
 /** How long one that the other institution has reviewed stays in the queue. */
 const SECOND_REVIEW_MS = 30 * DAY_MS
+const FLAGGED_SHOWN_MS = 30 * DAY_MS
 const TRAILS_AT_ONCE = 4
 
 /** From the reader's notices, as a clinician, patient, guardian or officer. Default: all of them. */
@@ -54,20 +62,22 @@ export async function listEmergencies(
 export async function listEmergencyReviews(
   client: Client,
   options: SignedOptions = {},
-): Promise<EmergencyList<PendingReview> & { readonly gaps: readonly AuditGap[] }> {
+): Promise<ReviewQueue> {
   const officer = client.signer(options.account).id
   const nowMs = client.nowMs()
-  const list = await listEmergencies(client, options)
+  const { notices, ...list } = await listNotices(client, { ...options, sinceMs: 0 })
+  const reads = groupFlaggedReads(notices, nowMs - FLAGGED_SHOWN_MS)
   const { member } = await provenAccount(client, officer, signedOf(options))
-  const open = list.emergencies.filter(
-    ({ asOfficer, clinician, reviews, sinceMs }) =>
+  const open = emergenciesOf(notices).filter(
+    ({ asOfficer, clinician, reviews, sinceMs, reportedMs = sinceMs }) =>
       asOfficer &&
       !equalBytes(clinician, officer) &&
-      (reviews.length === 0 || (reviews.length === 1 && nowMs < sinceMs + SECOND_REVIEW_MS)),
+      (reviews.length === 0 || (reviews.length === 1 && nowMs < reportedMs + SECOND_REVIEW_MS)),
   )
   const gaps: AuditGap[] = []
   const attempt = attemptInto(gaps, options.signal)
   const ids = open.flatMap((each) => [each.clinician, ...each.reviews.map((r) => r.reviewer)])
+  ids.push(...reads.map(({ requester }) => requester))
   const personAt = await attempt('requesters', () => loadRequesters(client, ids, attempt, options))
   const waiting = open.filter(({ reviews }) =>
     reviews.every(({ reviewer, timeMs }) => personAt?.(reviewer, timeMs)?.member !== member),
@@ -86,7 +96,11 @@ export async function listEmergencyReviews(
       overdue: each.reviews.length === 0 && each.reviewDueMs <= nowMs,
     }
   })
-  return { ...list, emergencies, gaps }
+  const flagged = reads.map((each) => {
+    const person = personAt?.(each.requester, each.firstMs) ?? null
+    return { ...each, requesterName: requesterWords(each.requester, person).replace(/,$/, '') }
+  })
+  return { ...list, emergencies, flagged, gaps }
 }
 
 /**

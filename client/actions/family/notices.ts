@@ -10,7 +10,7 @@ import type { Client } from '../../create-client.ts'
 import { followUpNotices } from '../../notices/follow-ups.ts'
 import { nextSteps } from '../../notices/next-steps.ts'
 import type { NoticeStep } from '../../notices/next-steps.ts'
-import { oldestFirst } from '../../notices/notice.ts'
+import { dateSecondSteps, oldestFirst } from '../../notices/notice.ts'
 import type { Notice } from '../../notices/notice.ts'
 import { FOLLOW_UP, noticeSentence, peopleOf } from '../../notices/sentence.ts'
 import { allOf, pageOf, silenceOf, sourcesOf } from '../../notices/sources.ts'
@@ -100,7 +100,7 @@ export async function listNotices(
   const lists = await Promise.all(sourcesOf(client, options).map(read))
   if (unread.length === lists.length)
     throw (silent.find(({ error }) => !error.retryable) ?? silent[0]!).error
-  const notices = lists.flatMap((list) => list.notices).sort(oldestFirst)
+  const notices = dateSecondSteps(lists.flatMap((list) => list.notices).sort(oldestFirst))
   return { notices, sinceMs, silent, unread, stale: lists.some(({ stale }) => stale) }
 }
 

@@ -49,12 +49,11 @@ export async function readAuditEvents(
   }
   if (!(await requestConsentOrAuditAccess(reading, subject, 'AuditEvent'))) return []
   const events: Served[] = []
-  /** Adds an event to `events`, with its first entity pointing at the Patient. */
-  function addEvent(event: AuditEvent): void {
+  /** Adds an event to `events`, with its first entity pointing at the Patient. `timeMs` is its `_lastUpdated`. */
+  function addEvent(event: AuditEvent, timeMs = Date.parse(event['recorded'] as string)): void {
     const [patient, ...others] = event['entity'] as { readonly what: object }[]
     const what = { ...patient!.what, reference: `Patient/${toHex(subject)}` }
     const json = { ...event, entity: [{ ...patient, what }, ...others] }
-    const timeMs = Date.parse(event['recorded'] as string)
     events.push(fromLedger(json, { subject, id: fromHex(event.id), version: 1, timeMs }))
   }
   // The entry above names the caller. One more would only name the gateway's own account.
@@ -77,7 +76,8 @@ export async function readAuditEvents(
           'too-costly',
           `only the newest ${AUDIT_EVENTS_MAX} events were searched`,
         )
-      addEvent(auditEventOf(entry))
+      // A client that polls by `_lastUpdated` must also get a read that is reported after an outage.
+      addEvent(auditEventOf(entry), entry.outage?.reportedMs)
     }
   }
   await collect().catch(rethrowUnlessNotFound)

@@ -41,13 +41,14 @@ function hasWords(written: string, typed: string): boolean {
 }
 
 function isOfKind(entry: DescribedEntry, kind: TrailKind): boolean {
-  const { decision, opened, search, count } = entry
+  const { decision, opened, search, count, outage } = entry
   const isOwn = toHex(decision.requester) === toHex(decision.subject)
   const capacity = capacityOf(entry)
   const kinds: Record<TrailKind, boolean> = {
     all: true,
     read: !isOwn && decision.decision === 'permit' && count !== 0,
     emergency: capacity === 'emergency' || decision.purpose === 'BTG',
+    outage: outage !== undefined,
     refused: decision.decision === 'deny',
     search: search !== undefined,
     copy: copyKindOf(opened?.localPurpose) !== undefined,

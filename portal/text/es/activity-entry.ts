@@ -37,6 +37,10 @@ export const text: typeof en.text = {
   titlesReason: 'para ver qué registros abrió alguien',
   whyAllowed: 'Por qué se permitió',
   whyRefused: 'Por qué se rechazó',
+  reported: 'Añadido a esta lista',
+  outageExplanation:
+    'La red no funcionaba, así que el hospital que guarda estos registros aplicó las decisiones que conocía entonces.',
+  laterFinding: (because) => `Después, todo o parte habría quedado cerrado, porque ${because}.`,
   noExplanation: 'No se guardó el motivo de una actividad tan antigua.',
   finding(count, isOpened, because) {
     if (count === 0) return `${because.charAt(0).toUpperCase()}${because.slice(1)}.`

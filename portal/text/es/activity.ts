@@ -107,6 +107,9 @@ export const text: typeof en.text = {
     added: 'El hospital agregó este nombre después.',
   },
   hospitalRenamed: 'El hospital tenía otro nombre entonces.',
+  duringOutage: 'Esto ocurrió mientras la red de los hospitales no funcionaba.',
+  outageFlagged:
+    'Las decisiones que se conocieron después lo habrían impedido en todo o en parte. Se avisó al responsable de privacidad.',
   newKey: (day) => `Este sistema recibió una clave nueva el ${day}.`,
   alsoListed: (count) => `De ${count} más solo se mostró el título.`,
 }

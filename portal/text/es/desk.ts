@@ -44,6 +44,7 @@ export const trail: typeof en.trail = {
     all: 'Todo',
     read: 'Lecturas de otras personas',
     emergency: 'Emergencias',
+    outage: 'Durante una caída de la red',
     refused: 'Solicitudes rechazadas',
     search: 'Búsquedas',
     copy: 'Copias e impresiones',

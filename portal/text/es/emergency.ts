@@ -124,6 +124,7 @@ export const text: typeof en.text = {
     extended: (who) => `${who} pidió el resto de sus registros en una emergencia.`,
     reviewed: (who, wasNeeded) =>
       `${who} usó el acceso de emergencia, y un responsable de privacidad lo revisó. ${wasNeeded ? 'Era necesario.' : 'No estaba permitido y ya terminó.'}`,
+    duringOutage: 'Esto ocurrió mientras la red de los hospitales no funcionaba.',
     sensitive: 'Se abrieron registros delicados.',
     named: 'Usted cambió sus contactos de emergencia.',
     appointed: 'Usted eligió a alguien para actuar en su nombre.',

@@ -37,6 +37,16 @@ export const text = {
   },
   record: 'Record the review',
   recorded: 'Your review is recorded. It is final.',
+  duringOutage: (reported: string): string =>
+    `This was used during a network outage. It was reported ${reported}.`,
+  flagged: 'Reads during an outage to look into',
+  flaggedLead:
+    'Your hospital allowed these while the network was down. The choices that were known afterwards would have refused all or part of them. The patient’s audit trail shows the records and the reason. They stay here for 30 days.',
+  read: 'Read',
+  reads: (count: number, first: string, last: string): string =>
+    count === 1 ? first : `${count} times, from ${first} to ${last}`,
+  olderFlagged: (count: number): string =>
+    `${count} older ones are not shown. The command “stele emergency reviews” lists them all.`,
   alerts: 'Alerts',
   alertsLead:
     'Unusual access to your patients’ records, and new keys of your systems, in the last 30 days.',

@@ -36,6 +36,7 @@ const OTHERS = [
   { details: undefined, detailsState: 'invalid' },
   { search: id(5) },
   { timeMs: undefined },
+  { outage: { sinceMs: 0, reportedMs: 1e9, isFlagged: false } },
 ]
 
 t.test('a visit ends with a pause, and joins only decisions of one kind', async (t) => {

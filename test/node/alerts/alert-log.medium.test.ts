@@ -20,8 +20,9 @@ function chain() {
   const source = { height: 0, rows: () => db.view() }
   const block = async (timeMs, acts, member = 1) => {
     const height = source.height + 1
-    const rows = acts.map(({ act, requester, subject }, position) => {
-      const value = encodeActivity({ act, timeMs, requester: id(requester), subject: id(subject) })
+    const rows = acts.map(({ requester, subject, ...rest }, position) => {
+      const parties = { requester: id(requester), subject: id(subject) }
+      const value = encodeActivity({ ...rest, ...parties, timeMs })
       const place = { height, position, ordinal: 0 }
       return indexOperation(orderedWrite('activityByCustodian', u32Bytes(member), place, value))
     })
@@ -92,6 +93,36 @@ t.test('reading one patient often is not bulk reading', async (t) => {
   )
   t.same(await listed(restart()), [])
 })
+
+t.test(
+  'the reads of an outage count by their true times, in whatever order they come',
+  async (t) => {
+    const reportedMs = START + 3 * DAY_MS
+    const alertsOf = async (reads) => {
+      const { block, restart } = chain()
+      await block(
+        reportedMs - 1,
+        times(49, (i) => act('permit', 500 + i)),
+      )
+      await block(reportedMs, reads)
+      return listed(restart())
+    }
+    const every = (gapMs) =>
+      times(50, (i) => ({ ...act('permit', 100 + i), outageAtMs: START + i * gapMs }))
+    for (const order of [(reads) => reads, (reads) => reads.toReversed()]) {
+      t.same(await alertsOf(order(every(HOUR_MS / 40))), [], 'slow reading is no burst')
+      const burst = {
+        kind: 'bulk-reading',
+        timeMs: reportedMs,
+        sinceMs: START,
+        outageAtMs: START + 49_000,
+      }
+      const alerts = await alertsOf(order(every(1000)))
+      t.has(alerts, [burst])
+      t.equal(alerts.length, 1)
+    }
+  },
+)
 
 t.test('many alerts come in pages of whole blocks', async (t) => {
   const { block, restart } = chain()

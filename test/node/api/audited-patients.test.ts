@@ -4,6 +4,7 @@ import { auditedPatients } from '../../../node/api/audited-patients.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { decisionEvent } from '../../../primitives/calls/access.ts'
 import { encode } from '../../../primitives/codec.ts'
+import { outageMark } from '../../../primitives/rows/outage-marks.ts'
 import { indexOperation, orderedWrite } from '../../../state/db/indexes.ts'
 import { memoryDatabase } from '../../../state/db/memory.ts'
 import { Assembly } from '../../helpers/assembly.ts'
@@ -24,7 +25,7 @@ const world = { view: () => assembly.state, rows: () => db.view() }
 const { rows } = liveTrail({ world })
 const auditor = { account: toHex(staff[0]), kind: 'auditor', member: 1 }
 
-async function decide(subject, height) {
+async function decide(subject, height, timeMs = 1000 * height) {
   const filler = bytes32('filler')
   const value = encode(decisionEvent, {
     request: filler,
@@ -37,7 +38,7 @@ async function decide(subject, height) {
     purpose: 'TREAT',
     decision: 'deny',
     basis: filler,
-    until: BigInt(1000 * height),
+    until: BigInt(timeMs),
     readerKey: filler,
     detailsHash: filler,
   })
@@ -57,6 +58,16 @@ t.test('pages of any size list each patient once', async (t) => {
   for (const size of [1, 2, 5, 100])
     t.same((await listed(0, size)).sort(), ours.slice(1).map(toHex).sort())
   t.same(await listed(2000, 2), [toHex(ours[3])])
+})
+
+t.test("an outage's older read does not hide the entries that precede its report", async (t) => {
+  await decide(ours[3], 3, 500)
+  const mark = { readAtMs: 500n, sinceMs: 0n, reportedMs: 3000n, isFlagged: false }
+  const place = { height: 3, position: 0, ordinal: 2 }
+  const row = orderedWrite('outageByRequest', bytes32('filler'), place, encode(outageMark, mark))
+  await db.write([indexOperation(row)], { sync: false })
+  t.same(await listed(2000, 2), [toHex(ours[3])])
+  t.same(await listed(3001, 2), [])
 })
 
 t.test('only auditors may ask', async (t) => {

@@ -42,7 +42,7 @@ t.test('a page of the trail whose entries fill one block makes its event tree on
   const rows = {
     get: (key: Uint8Array) => kept.get(toHex(key.subarray(1))),
     range: async function* ({ from, reverse }: { from: Uint8Array; reverse?: boolean }) {
-      if (from[0] === KEYSPACE.openedByRequest || from[0] === KEYSPACE.explanationByRequest) return
+      if (from[0] === KEYSPACE.openedByRequest || from[0] === KEYSPACE.explanationByRequest || from[0] === KEYSPACE.outageByRequest) return
       if (reverse !== true) blocksRead++
       if (reverse !== true) for (const value of kept.values()) yield { key: new Uint8Array(1), value }
       else for (let position = 499; position >= 0; position--) yield { key: concatBytes(new Uint8Array(33), locationBytes({ height: 1, position }), new Uint8Array(2)), value: decision }
