@@ -6,16 +6,36 @@ import type { Institution } from '../institution/core/institution.ts'
 import { awaitsRecovery } from '../institution/core/retry.ts'
 import { errorCode } from '../primitives/error.ts'
 import { DirectorySignature } from './auth/directory-signature.ts'
-import { Availability } from './core/availability.ts'
-import type { GatewayContext } from './core/context.ts'
+import { Availability, NETWORK_DOWN } from './core/availability.ts'
+import type { GatewayContext, OpenOutage } from './core/context.ts'
+import { OutageReading } from './core/outage-reading.ts'
+
+/** No account has this id, so the custodian gives nothing out. */
+const NOBODY = new Uint8Array(32)
 
 export function gatewayHealth(context: GatewayContext): Promise<HealthCheck[]> {
   const { institution } = context
+  const outage = context.service(OutageReading).current
+  if (outage !== undefined) return healthInOutage(institution, outage)
   return Promise.all([
     checkNode(institution.client),
-    checkCustodian(institution),
+    checkCustodian(institution.custodian.tagKey(NOBODY)),
     checkWrites(context),
   ])
+}
+
+/** Only `writes` fails, so that a load balancer keeps the gateway while own charts can be read. */
+async function healthInOutage(
+  { custodian }: Institution,
+  { untilMs }: OpenOutage,
+): Promise<HealthCheck[]> {
+  const reading = `this hospital's own charts can be read until ${new Date(untilMs).toISOString()}`
+  return [
+    { name: 'node', ok: true, text: `the network is down, but ${reading}` },
+    // A custodian that was started in the outage gives no tag keys, but knows its patients.
+    await checkCustodian(custodian.identity(NOBODY)),
+    { name: 'writes', ok: false, text: `${NETWORK_DOWN}; ${reading}` },
+  ]
 }
 
 /** Combines all that writes need into one check, which a load balancer can exclude by its name. */
@@ -27,9 +47,8 @@ async function checkWrites(context: GatewayContext): Promise<HealthCheck> {
   return writes.ok && text !== undefined ? { ...writes, ok: false, text } : writes
 }
 
-async function checkCustodian({ custodian }: Institution): Promise<HealthCheck> {
-  // No account has this id, so the custodian gives nothing out.
-  const asked = custodian.tagKey(new Uint8Array(32)).then(
+async function checkCustodian(probe: Promise<unknown>): Promise<HealthCheck> {
+  const asked = probe.then(
     () => undefined,
     (error: unknown) => {
       // Reads go on, and the check `writes` says that custody has passed.

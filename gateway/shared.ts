@@ -11,6 +11,7 @@ import { Availability } from './core/availability.ts'
 import { GatewayContext, type ContextParts } from './core/context.ts'
 import { labellerOf } from './core/labeller.ts'
 import { createListener, createRelayedApp, listen } from './core/listener.ts'
+import { OutageReading } from './core/outage-reading.ts'
 import { Term } from './database/lease.ts'
 import type { Table } from './database/storage.ts'
 import { parametersOf } from './fhir/search/parameters.ts'
@@ -105,6 +106,7 @@ export async function serveShared(
   const updateLeaseMetrics = createLeaseMetrics(metrics)
   const noDataFolder = undefined
   local.service(Availability).start(noDataFolder)
+  local.service(OutageReading).start()
   local.every('checking this gateway', STANDBY_CHECK_MS, async () => {
     const failed = (await gatewayHealth(local)).filter(({ ok }) => !ok)
     if (lease.isHealthy && failed.length > 0) local.logger.warn({ failed }, 'checks have failed')

@@ -10,6 +10,7 @@ import type { GatewayAddOn } from './core/add-on.ts'
 import { followAddresses } from './core/addresses.ts'
 import { Availability } from './core/availability.ts'
 import type { GatewayContext } from './core/context.ts'
+import { OutageReading } from './core/outage-reading.ts'
 import { Sweeper } from './core/sweeper.ts'
 import { FeedQueue } from './feed/queue.ts'
 import { watchFeed } from './feed/statistics.ts'
@@ -91,6 +92,7 @@ export async function startWork(
     labellerOf(context)
   }
   context.service(Availability).start(config.database ? undefined : config.file(config.dataDir))
+  context.service(OutageReading).start()
   context.service(NewKeys).start()
   context.service(StaffRenewals).watch(metrics)
   startMail(context, metrics, {

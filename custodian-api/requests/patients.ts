@@ -34,6 +34,7 @@ export const PATIENT_REQUESTS = {
     request: struct({ identity: identitySchema }),
     answer: tagged('accounts', accountList),
     method: 'custom',
+    servesOutage: true,
   }),
   matchPatients: defineRequest({
     request: struct(notedIdentity),
@@ -55,6 +56,7 @@ export const PATIENT_REQUESTS = {
     request: oneAccount,
     answer: tagged<'identity', PatientIdentity>('identity', identitySchema),
     method: bySubject,
+    servesOutage: true,
     ...NO_NEW_DATA,
   }),
   /** The first patients with this identifier (`value` or `system|value`), name or account id prefix. */
@@ -63,12 +65,14 @@ export const PATIENT_REQUESTS = {
     answer: tagged('patients', patientMatches),
     timeoutMs: TIMEOUT_MS.search,
     method: (text: string) => ({ text }),
+    servesOutage: true,
   }),
   /** Every account that fits, in ascending order. */
   findByName: defineRequest({
     request: nameQuery,
     answer: tagged('foundAccounts', foundAccounts),
     timeoutMs: TIMEOUT_MS.search,
+    servesOutage: true,
     ifUnknown: () => undefined,
   }),
   /** The identifier systems in use, the commonest first, each with the shape of its numbers. */

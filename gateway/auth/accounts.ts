@@ -14,7 +14,7 @@ import { ROLES, type Role } from '../../primitives/calls/attributes.ts'
 import { Clients, type ClientConfig } from '../clients/clients.ts'
 import { GatewayMark } from '../clients/mark.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { barred, forbidden, unauthenticated } from '../core/refusal.ts'
+import { barred, forbidden, unauthenticated, type Refusal } from '../core/refusal.ts'
 import {
   planCertifications,
   wantedFor,
@@ -96,7 +96,7 @@ export class CallerAccounts {
     // Both are asked together to save round trips. A missing approval is thrown below, after the
     // name is published.
     const [onLedger] = await Promise.all([
-      this.#readAndPlan(caller),
+      readAndPlan(this.#context, caller.enrolled, caller.newest),
       Promise.allSettled([readBackApproval]),
     ])
     // Declare the sign-in before certifying a role, so that the account never reads without the
@@ -138,25 +138,6 @@ export class CallerAccounts {
     })
   }
 
-  /** Reads what the account holds, and plans the changes. Throws if the caller is shut out. */
-  async #readAndPlan({ enrolled, newest }: CachedCaller): Promise<{
-    held: CertifiedCredentials
-    plan: Plan
-    height: number | undefined
-  }> {
-    const { account } = enrolled
-    const { suspended, held, height } = await readStanding(this.#context, fromHex(account))
-    if (suspended) throw barred('suspended', `the account ${account} is suspended`)
-    const key = this.#context.secret(`certifications ${account}`)
-    const wanted = wantedFor(newest.role, newest.readBack)
-    const plan = planCertifications(key, { held, wanted, history: historyOf(enrolled) }, Date.now())
-    if (plan.ended !== undefined) {
-      const message = `the ${plan.ended} of the account ${account} has ended; only an administrator can certify it again`
-      throw barred(plan.ended, message)
-    }
-    return { held, plan, height }
-  }
-
   #declareSignIn(caller: CachedCaller): Promise<void> {
     return this.#exclusive(caller.enrolled.id, async () => {
       caller.isDeclaredSignIn ||= await markSignIn(this.#context, fromHex(caller.enrolled.account))
@@ -169,7 +150,7 @@ export class CallerAccounts {
     const account = fromHex(caller.enrolled.account)
     return this.#exclusive(caller.enrolled.id, async () => {
       // Read again just before writing, because the ledger cannot make a write conditional.
-      const { held, plan } = await this.#readAndPlan(caller)
+      const { held, plan } = await readAndPlan(context, caller.enrolled, caller.newest)
       const writes = await Promise.allSettled(
         plan.changes.map(([credential, change]) =>
           writeCredential(context, account, credential, change),
@@ -238,11 +219,33 @@ export class CallerAccounts {
   }
 }
 
+export const suspendedRefusal = (account: string): Refusal =>
+  barred('suspended', `the account ${account} is suspended`)
+
+/** Reads what the account holds, and plans the changes. Throws if the caller is shut out. */
+export async function readAndPlan(
+  context: GatewayContext,
+  enrolled: Enrolled,
+  newest: Profile,
+): Promise<{ held: CertifiedCredentials; plan: Plan; height: number | undefined }> {
+  const { account } = enrolled
+  const { suspended, held, height } = await readStanding(context, fromHex(account))
+  if (suspended) throw suspendedRefusal(account)
+  const key = context.secret(`certifications ${account}`)
+  const wanted = wantedFor(newest.role, newest.readBack)
+  const plan = planCertifications(key, { held, wanted, history: historyOf(enrolled) }, Date.now())
+  if (plan.ended !== undefined) {
+    const message = `the ${plan.ended} of the account ${account} has ended; only an administrator can certify it again`
+    throw barred(plan.ended, message)
+  }
+  return { held, plan, height }
+}
+
 /**
  * Replaces a registered client's name, role and read-back with its present settings. Otherwise work
  * that began before the client was changed would certify its former role again.
  */
-function withPresentSettings(profile: Profile, client: ClientConfig | undefined): Profile {
+export function withPresentSettings(profile: Profile, client: ClientConfig | undefined): Profile {
   if (!client?.isRegistered) return profile
   return { ...profile, name: client.name, role: client.role, readBack: client.readBack }
 }
@@ -261,7 +264,7 @@ const hasNewName = ({ enrolled, newest }: CachedCaller): boolean =>
 const isAtLeastAsNew = (profile: Profile, other: Profile): boolean =>
   (profile.issuedAtS ?? Infinity) >= (other.issuedAtS ?? 0)
 
-function roleInForce({ role }: CertifiedCredentials, nowMs: number): Role | undefined {
+export function roleInForce({ role }: CertifiedCredentials, nowMs: number): Role | undefined {
   const value = role && nowMs < role.untilMs ? role.value : undefined
   return (Object.keys(ROLES) as Role[]).find((name) => ROLES[name] === value)
 }

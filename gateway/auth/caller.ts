@@ -3,8 +3,10 @@ import type { Client } from '../../client/create-client.ts'
 import { isPurpose, type Purpose } from '../../primitives/calls/purposes.ts'
 import type { GatewayContext } from '../core/context.ts'
 import type { EarlyLogs } from '../core/early-logs.ts'
+import { notInOutage } from '../core/outage-rules.ts'
 import { badRequest, forbidden } from '../core/refusal.ts'
-import { CallerAccounts, type Profile } from './accounts.ts'
+import { CallerAccounts, type Admitted, type Profile } from './accounts.ts'
+import { admitInOutage, ONLY_READ_BACK } from './outage-admission.ts'
 import { ReadScopes, Scopes, WriteScopes, type Permission } from './scopes.ts'
 
 /** One account of a patient, and who signs the requests for it. */
@@ -66,6 +68,10 @@ export interface Caller {
   readonly details: { readonly who: string; readonly device: string }
 }
 
+/** Admits a caller by the ledger, or in the context of an outage by the own node alone. */
+export const admit = (context: GatewayContext, profile: Profile): Promise<Admitted> =>
+  context.outage ? admitInOutage(context, profile) : context.service(CallerAccounts).admit(profile)
+
 /**
  * Admits the holder of a grant, which asks the ledger and may enrol an account. The purpose is
  * `stated` (the header `X-Purpose-Of-Use`), or else the token's, or else TREAT.
@@ -80,7 +86,8 @@ export async function callerOf(
     throw badRequest('X-Purpose-Of-Use must be an HL7 purpose of use, such as TREAT')
   if (grant.purpose !== undefined && purpose !== grant.purpose)
     throw forbidden(`the token is for the purpose ${grant.purpose}`)
-  const { client, profile, height } = await context.service(CallerAccounts).admit(grant.profile)
+  if (context.outage && grant.connection !== undefined) throw notInOutage(ONLY_READ_BACK)
+  const { client, profile, height } = await admit(context, grant.profile)
   return {
     grant: { ...grant, profile, purpose },
     client,

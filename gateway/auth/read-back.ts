@@ -49,29 +49,36 @@ export class ReadBackApprovals {
 
   async #check(account: Uint8Array): Promise<void> {
     if (await this.#context.service(OwnNode).rows.confirmsReadBack(toHex(account))) return
-    const reason = await this.#reasonToRefuse(account)
-    if (reason !== undefined) {
-      const command = `stele identity read-back approve --account ${toHex(account)} --config custodian.yaml --governance governance.json`
-      throw new Refusal(
-        403,
-        'GATEWAY_FORBIDDEN',
-        `this client has readBack, but ${reason}; the operator must run \`${command}\``,
-        { needsApproval: true },
-      )
-    }
+    await requireApproval(this.#context, account)
   }
+}
 
-  async #reasonToRefuse(account: Uint8Array): Promise<string | undefined> {
-    try {
-      const { protocol, items } = await listReadBack(this.#context.institution.client, { account })
-      const standing = items[0]?.standing ?? 'unapproved'
-      const isAllowed = protocol < AUTHORITY_PROTOCOL || allowsReadBack(standing)
-      return isAllowed ? undefined : REASONS[standing]
-    } catch (error) {
-      // A node of release 0.2.0 answers only while the network runs protocol 2, which needs no
-      // approval.
-      if (errorCode(error) === 'RPC_METHOD_UNKNOWN') return undefined
-      throw error
-    }
+/** Asks a node whether the account is approved, and throws `GATEWAY_FORBIDDEN` with the reason if not. */
+export async function requireApproval(context: GatewayContext, account: Uint8Array): Promise<void> {
+  const reason = await reasonToRefuse(context, account)
+  if (reason === undefined) return
+  const command = `stele identity read-back approve --account ${toHex(account)} --config custodian.yaml --governance governance.json`
+  throw new Refusal(
+    403,
+    'GATEWAY_FORBIDDEN',
+    `this client has readBack, but ${reason}; the operator must run \`${command}\``,
+    { needsApproval: true },
+  )
+}
+
+async function reasonToRefuse(
+  { institution }: GatewayContext,
+  account: Uint8Array,
+): Promise<string | undefined> {
+  try {
+    const { protocol, items } = await listReadBack(institution.client, { account })
+    const standing = items[0]?.standing ?? 'unapproved'
+    const isAllowed = protocol < AUTHORITY_PROTOCOL || allowsReadBack(standing)
+    return isAllowed ? undefined : REASONS[standing]
+  } catch (error) {
+    // A node of release 0.2.0 answers only while the network runs protocol 2, which needs no
+    // approval.
+    if (errorCode(error) === 'RPC_METHOD_UNKNOWN') return undefined
+    throw error
   }
 }

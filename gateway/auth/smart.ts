@@ -2,9 +2,10 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { Availability } from '../core/availability.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { OutageReading } from '../core/outage-reading.ts'
 import { refusalOf } from '../core/refusal.ts'
-import { CallerAccounts } from './accounts.ts'
 import { Assertions } from './assertions.ts'
+import { admit } from './caller.ts'
 import { ALGORITHMS } from './jwt.ts'
 import { purposeOf } from './open-id.ts'
 import { profileOf, systemScope, TOKEN_LIFETIME_S, Tokens } from './tokens.ts'
@@ -73,10 +74,9 @@ export function serveSmart(
     reply.header('pragma', 'no-cache')
     const form = new URLSearchParams(String(request.body ?? ''))
     const type = form.get('grant_type')
-    const availability = context.service(Availability)
     if (launch && (type === 'authorization_code' || type === 'refresh_token')) {
       // An exchange uses up its code, so it is not abandoned once it has begun.
-      await availability.require('reads')
+      await context.service(Availability).require('reads')
       return launch.exchange(request, reply)
     }
     if (type !== 'client_credentials') {
@@ -88,9 +88,7 @@ export function serveSmart(
     const widestScope = systemScope(client, client.scopes)
     if (widestScope === '')
       return refuse('unauthorized_client', "this client needs a person's approval")
-    await availability.during('reads', () =>
-      context.service(CallerAccounts).admit(profileOf(client)),
-    )
+    await context.service(OutageReading).during((current) => admit(current, profileOf(client)))
     const scope = systemScope(client, form.get('scope') ?? '')
     if (scope === '') return refuse('invalid_scope', `this client may ask for ${widestScope}`)
     const token = await context.service(Tokens).issue(client, scope, purpose)

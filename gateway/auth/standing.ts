@@ -70,6 +70,8 @@ export async function readStanding(
   context: GatewayContext,
   account: Uint8Array,
 ): Promise<Standing> {
+  // The own node confirms nothing without a quorum, so an outage has only its final block.
+  if (context.outage) return (await proveStanding(context, account)).standing
   const { byAccount } = context.service(StandingCache)
   const cached: CachedStanding = byAccount.get(toHex(account)) ?? {
     proofs: new Rounds(UNBOUNDED_ROUNDS, async (callers) => {

@@ -6,6 +6,7 @@
 import type { FhirClient } from '../../client/portal/clients.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { NO_PATIENTS } from '../core/lifetime.ts'
+import type { Store } from '../core/store.ts'
 import { NetworkMarks } from '../rollback/network-marks.ts'
 import { Clients } from './clients.ts'
 
@@ -20,14 +21,20 @@ interface Progress {
 export const rankOf = (entry: FhirClient | undefined): number =>
   entry?.state === 'removed' ? 0xffff_ffff : (entry?.revision ?? 0)
 
+const progressStore = (context: GatewayContext): Promise<Store<Progress>> =>
+  context.store('mark-clients', { ...NO_PATIENTS, bytesMax: 4 * 1024 * 1024 })
+
+/** Whether the own node has a change that this data lacks. `context` is that of an outage. */
+export async function lacksClientMarks(context: GatewayContext): Promise<boolean> {
+  const { count = 0 } = (await (await progressStore(context)).get('progress')) ?? {}
+  return context.service(NetworkMarks).isListedBy(context.institution, `client change ${count}`)
+}
+
 /** Takes over newer changes, and marks this gateway's own. Returns whether a client has changed. */
 export async function exchangeClientMarks(context: GatewayContext): Promise<boolean> {
   const clients = context.service(Clients)
   const marks = context.service(NetworkMarks)
-  const store = await context.store<Progress>('mark-clients', {
-    ...NO_PATIENTS,
-    bytesMax: 4 * 1024 * 1024,
-  })
+  const store = await progressStore(context)
   return store.exclusive('progress', async () => {
     const before = (await store.get('progress')) ?? { count: 0, ranks: [] }
     const ranks = new Map(before.ranks)

@@ -12,7 +12,7 @@ const FOR_CLIENTS = /^\/(?:fhir|auth\/(?:token|revoke|introspect))(?:[/?]|$)/
 const OPTIONS: FastifyCorsOptions = {
   methods: 'GET, HEAD, POST, PUT, PATCH, DELETE',
   exposedHeaders:
-    'ETag, Location, Content-Location, Content-Disposition, Date, Allow, Preference-Applied, Retry-After, WWW-Authenticate, X-Progress',
+    'ETag, Location, Content-Location, Content-Disposition, Date, Allow, Preference-Applied, Retry-After, Warning, WWW-Authenticate, X-Progress',
   maxAge: 600,
   strictPreflight: false,
 }

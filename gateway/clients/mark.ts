@@ -20,7 +20,7 @@ import { openRows, RESTORING } from '../database/rows.ts'
 import type { Rows } from '../database/row-types.ts'
 import { once } from '../rollback/once.ts'
 import { Position, WENT_BACK } from '../rollback/position.ts'
-import { exchangeClientMarks, rankOf } from './client-marks.ts'
+import { exchangeClientMarks, lacksClientMarks, rankOf } from './client-marks.ts'
 import { Clients } from './clients.ts'
 
 /** This store exists once the data is known to be the institution's. A backup sees it without a key. */
@@ -100,6 +100,24 @@ export class GatewayMark {
     // so after a change it must try again.
     const hasChanged = await this.followClientMarks()
     if (hasChanged) throw new Refusal(503, 'GATEWAY_DATA_OLD', `${WENT_BACK}; try again`)
+  }
+
+  /**
+   * As `require`, for the context of an outage. What a rollback has lost cannot be rebuilt then, so
+   * any sign of one refuses the caller.
+   */
+  async requireInOutage(outage: GatewayContext, isRegisteredClient = false): Promise<void> {
+    await this.require()
+    await this.#position.require()
+    if (isRegisteredClient && !this.#areClientsCompared)
+      throw new Refusal(503, 'GATEWAY_UNAVAILABLE', UNCONFIRMED_TEXT)
+    const mayLackMarks = isRegisteredClient && !this.#hasAppliedClientMarks
+    if (this.#position.isRebuilding || (mayLackMarks && (await lacksClientMarks(outage))))
+      throw new Refusal(
+        503,
+        'GATEWAY_DATA_OLD',
+        `${WENT_BACK}, and needs the network to rebuild it`,
+      )
   }
 
   /**

@@ -29,7 +29,7 @@ const RECHECK_MS = 500
 const PROBE_WAIT_MS = 5_000
 const RETRY_AFTER_MS = 5_000
 
-const NETWORK_DOWN =
+export const NETWORK_DOWN =
   'the network is down: too few nodes are connected; follow the downtime procedure'
 
 interface Fault {
@@ -77,7 +77,7 @@ class DependencyWatch {
 const checkAgain = (watches: readonly DependencyWatch[], waitMs: number): Promise<unknown> =>
   Promise.race([Promise.all(watches.map((each) => each.check())), sleep(waitMs, 0, { ref: false })])
 
-const unavailable = (outage: string): Refusal =>
+export const unavailable = (outage: string): Refusal =>
   new Refusal(503, 'GATEWAY_UNAVAILABLE', outage, { retryAfterMs: RETRY_AFTER_MS })
 
 export class Availability {
@@ -89,6 +89,11 @@ export class Availability {
 
   constructor(context: GatewayContext) {
     this.#context = context
+  }
+
+  /** Whether reads are refused, as the latest check found. */
+  get isNetworkDown(): boolean {
+    return this.#dependenciesOf.reads.some(({ outage }) => outage !== undefined)
   }
 
   /** Starts the periodic checks, on a standby too. `folder` is the data folder, if there is one. */

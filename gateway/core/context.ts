@@ -2,6 +2,8 @@
 import type { Account } from '../../client/account.ts'
 import { createClient, type Client } from '../../client/create-client.ts'
 import { failureOf } from '../../client/failed-call.ts'
+import { duringOutage } from '../../client/outage/client.ts'
+import type { OutageReading as OpenOutage } from '../../client/outage/marks.ts'
 import { Tasks } from '../../host/tasks.ts'
 import type { Institution } from '../../institution/core/institution.ts'
 import type { Logger } from '../../primitives/ports.ts'
@@ -23,6 +25,13 @@ export interface ContextParts {
   /** `storage` and `term` are set only if the gateway uses a database. */
   readonly storage?: Storage
   readonly term?: Term
+  /** Set only by `inOutage`. */
+  readonly derived?: { readonly parent: GatewayContext; readonly outage: OpenOutage }
+}
+
+type ServiceClass<T> = (new (context: GatewayContext) => T) & {
+  /** An outage's context has its own instance, because the shared one would wait for the network. */
+  readonly isPerOutage?: boolean
 }
 
 export interface StoreTerms<T> extends Lifetime<T> {
@@ -31,14 +40,14 @@ export interface StoreTerms<T> extends Lifetime<T> {
   readonly migrations?: readonly Migration[]
 }
 
-export { deriveSecret }
+export { deriveSecret, type OpenOutage }
 
 export class GatewayContext extends Tasks {
   readonly config: GatewayConfig
   readonly institution: Institution
   readonly rpc: string
   /** For work that must not overlap, such as the enrolment of patients. */
-  readonly locks = new WatchedLocks()
+  readonly locks: WatchedLocks
   /**
    * The lease, if another gateway can take over. Require it just before an effect outside the
    * network.
@@ -48,13 +57,19 @@ export class GatewayContext extends Tasks {
   watchTable: ((name: string, table: Table) => Table) | undefined
   /** The sweep of each open store, by the store's name. */
   readonly sweeps = new Map<string, StoreSweep<unknown>>()
+  /** Set in the context of the requests that are served in an outage (see outage-reading.ts). */
+  readonly outage: OpenOutage | undefined
+  readonly #parent: GatewayContext | undefined
   readonly #storage: Storage | undefined
   readonly #masterKey: Uint8Array
   readonly #shared = new Map<unknown, unknown>()
 
   constructor(config: GatewayConfig, parts: ContextParts) {
-    super(parts.logger, { signal: parts.term?.signal, fieldsOf: failureOf })
-    const { institution, rpc, masterKey } = parts
+    const { institution, rpc, masterKey, derived } = parts
+    super(parts.logger, { signal: (derived?.parent ?? parts.term)?.signal, fieldsOf: failureOf })
+    this.outage = derived?.outage
+    this.#parent = derived?.parent
+    this.locks = derived?.parent.locks ?? new WatchedLocks()
     this.term = parts.term
     this.#storage = parts.storage
     this.config = config
@@ -78,6 +93,7 @@ export class GatewayContext extends Tasks {
 
   /** Opens the store `name`, once. The first call's terms apply. */
   store<T>(name: string, terms: StoreTerms<T>): Promise<Store<T>> {
+    if (this.#parent) return this.#parent.store(name, terms)
     return this.#once(`store ${name}`, async () => {
       const { storage, watchTable, signal } = this
       const { bytesMax: valueBytesMax, migrations, ...lifetime } = { ...terms }
@@ -100,13 +116,32 @@ export class GatewayContext extends Tasks {
   }
 
   /** The one instance of a service that several parts use. */
-  service<T>(Service: new (context: GatewayContext) => T): T {
+  service<T>(Service: ServiceClass<T>): T {
+    if (this.#parent && !Service.isPerOutage) return this.#parent.service(Service)
     return this.#once(Service, () => new Service(this))
   }
 
   clientOf(account: Account): Client {
     const { transport, chain } = this.institution.client
-    return createClient({ transport, chain, account })
+    const client = createClient({ transport, chain, account })
+    return this.outage ? duringOutage(client, this.outage) : client
+  }
+
+  /**
+   * Makes the context for the requests of an outage. Its clients ask only the own node, and read
+   * charts through the custodian's journal. It shares this context's stores and services.
+   */
+  inOutage(outage: OpenOutage): GatewayContext {
+    const { config, institution, rpc, logger, term, storage } = this
+    return new GatewayContext(config, {
+      institution: { ...institution, client: duringOutage(institution.client, outage) },
+      rpc,
+      masterKey: this.#masterKey,
+      logger,
+      storage,
+      ...(term && { term }),
+      derived: { parent: this, outage },
+    })
   }
 
   #once<T>(key: unknown, make: () => T): T {

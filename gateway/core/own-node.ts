@@ -10,6 +10,8 @@ const TIMEOUT_MS = 10_000
 const PAUSE_MS = 5_000
 
 export class OwnNode {
+  /** In an outage the shared instance is often paused, by the questions that need a quorum. */
+  static readonly isPerOutage = true
   readonly #context: GatewayContext
   readonly client: Client | undefined
   /** Reads charts' logs and other ledger rows, with one call for all concurrent requests. */
@@ -24,7 +26,7 @@ export class OwnNode {
     const url = context.rpc.replace(/\/+$/, '')
     const own = client.transport.nodes().find(({ name }) => name === url)
     this.#context = context
-    this.client = own && withTransport(client, own)
+    this.client = context.outage ? client : own && withTransport(client, own)
     // Once the gateway is stopping, the shared call gives no answer instead of an error. A write
     // that is under way then reads its chart by itself.
     this.rows = shareRows(client, (call) =>

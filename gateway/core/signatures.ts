@@ -1,5 +1,6 @@
 /** Checks a signed request to the portal's API against the account on the ledger. */
 import { isInCareOf } from '../../client/charts/sources.ts'
+import type { Client } from '../../client/create-client.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import type { Role } from '../../primitives/calls/attributes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
@@ -11,11 +12,13 @@ import {
   type RequestAuth,
 } from '../../primitives/request.ts'
 import { ed25519KeyId, keyIdToPublicKey, verify } from '../../primitives/signature.ts'
-import { provenStanding } from '../../client/portal/standing.ts'
+import { provenStanding, type Standing } from '../../client/portal/standing.ts'
 import { Availability } from './availability.ts'
 import { currentStanding } from './confirmed-rows.ts'
 import type { GatewayContext } from './context.ts'
 import { NO_PATIENTS } from './lifetime.ts'
+import { OutageReading } from './outage-reading.ts'
+import { isSuspendedAtOwnNode } from './outage-rules.ts'
 import { barred, forbidden, Refusal, unauthenticated } from './refusal.ts'
 import type { Store } from './store.ts'
 
@@ -36,9 +39,13 @@ export interface SignerOptions {
   readonly openTo?: LimitedKind
   /** Judges the signer by the node's last final block, for a method that helps during an outage. */
   readonly worksWithoutQuorum?: boolean
+  /** While own charts can be read in an outage, the own node judges the signer. */
+  readonly servesOutage?: boolean
 }
 
 const NONCES_MAX = 200_000
+
+const suspendedSigner = (): Refusal => barred('suspended', 'the account is suspended')
 
 const storedNonces = (context: GatewayContext): Promise<Store<number>> =>
   context.store('nonces', { ...NO_PATIENTS, expiresAt: (untilMs) => untilMs })
@@ -63,9 +70,9 @@ export class Signatures {
     header: string | undefined,
     method: string,
     params: unknown,
-    { openTo, worksWithoutQuorum = false }: SignerOptions = {},
+    options: SignerOptions = {},
   ): Promise<Signer> {
-    const { client, member } = this.#context.institution
+    const { member } = this.#context.institution
     const auth = this.#verifySignature(header, method, params)
     if (await this.#isOperatorBeforeFirstBlock(auth)) {
       await this.#spendNonce(toHex(auth.account) + toHex(auth.nonce))
@@ -78,19 +85,15 @@ export class Signatures {
         isOwn: true,
       }
     }
-    const standing = worksWithoutQuorum
-      ? await provenStanding(client, auth.account)
-      : await this.#context
-          .service(Availability)
-          .during('reads', () => currentStanding(this.#context, auth.account))
+    const { standing, client } = await this.#readStanding(auth.account, options)
     const hasKey = standing?.signKeys.some(({ key }) => toHex(key) === toHex(auth.signer))
     if (standing === undefined || hasKey !== true)
       throw unauthenticated('the key does not belong to an active account')
-    if (standing.suspended) throw barred('suspended', 'the account is suspended')
+    if (standing.suspended) throw suspendedSigner()
     await this.#spendNonce(toHex(auth.account) + toHex(auth.nonce))
     const { kind, role } = standing
     const isLimited = LIMITED_KINDS.some((each) => each === kind)
-    if (isLimited && kind !== openTo)
+    if (isLimited && kind !== options.openTo)
       throw forbidden('a coin account or an anonymous account cannot do that')
     return {
       account: auth.account,
@@ -100,6 +103,26 @@ export class Signatures {
       role,
       isOwn: await isInCareOf(client, standing, member),
     }
+  }
+
+  /** Reads the signer's standing. `client` is the one for further questions about her. */
+  async #readStanding(
+    account: Uint8Array,
+    { worksWithoutQuorum, servesOutage }: SignerOptions,
+  ): Promise<{ standing: Standing | undefined; client: Client }> {
+    const read = async (context: GatewayContext) => {
+      const { institution, outage } = context
+      const { client } = institution
+      if (outage && (await isSuspendedAtOwnNode(context, account))) throw suspendedSigner()
+      const standing =
+        outage || worksWithoutQuorum
+          ? await provenStanding(client, account)
+          : await currentStanding(context, account)
+      return { standing, client }
+    }
+    if (worksWithoutQuorum) return read(this.#context)
+    if (servesOutage) return this.#context.service(OutageReading).during(read)
+    return this.#context.service(Availability).during('reads', () => read(this.#context))
   }
 
   /**

@@ -43,6 +43,11 @@ const spaceOfClient = (client: { id: string; idSpace?: string | undefined }): st
 
 export class Aliases {
   /**
+   * The recovery needs the network, so an outage's instance does not wait for it. A caller is
+   * admitted then only if no rollback is known, and an unknown id gets 503.
+   */
+  static readonly isPerOutage = true
+  /**
    * Waits or throws while aliases may be missing. It gets the id that was not found, if any.
    * `AliasRecovery` sets it when it starts.
    */

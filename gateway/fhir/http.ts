@@ -47,7 +47,10 @@ const ADMISSION_AGE_MS_MAX = 250
 const RETRY_AFTER_SECONDS = 2
 
 const grants = new WeakMap<FastifyRequest, Grant>()
-const admissions = new WeakMap<FastifyRequest, { caller: Caller; atMs: number }>()
+const admissions = new WeakMap<
+  FastifyRequest,
+  { caller: Caller; atMs: number; context: GatewayContext }
+>()
 
 /** Verifies the request's token, and returns what it grants. The ledger has yet to confirm that. */
 export async function grantOf(context: GatewayContext, request: FastifyRequest): Promise<Grant> {
@@ -67,11 +70,14 @@ export async function authenticate(
 ): Promise<Caller> {
   const { 'x-purpose-of-use': purpose } = request.headers
   const earlier = admissions.get(request)
-  if (earlier && performance.now() - earlier.atMs < ADMISSION_AGE_MS_MAX) return earlier.caller
+  // A caller's client belongs to its context, which changes as an outage begins or ends.
+  if (earlier?.context === context && performance.now() - earlier.atMs < ADMISSION_AGE_MS_MAX)
+    return earlier.caller
   const grant = await grantOf(context, request)
-  const admitted = await context
-    .service(Availability)
-    .during('reads', () => callerOf(context, grant, purpose?.toString()))
+  const admit = (): Promise<Caller> => callerOf(context, grant, purpose?.toString())
+  const admitted = await (context.outage
+    ? admit()
+    : context.service(Availability).during('reads', admit))
   const atMs = performance.now()
   const minHeight = admitted.admittedAt
   // A search inside a write must also see what was stored while it waited for its lock.
@@ -87,7 +93,7 @@ export async function authenticate(
       return isRecent() ? { minHeight } : {}
     },
   }
-  admissions.set(request, { caller, atMs })
+  admissions.set(request, { caller, atMs, context })
   return caller
 }
 

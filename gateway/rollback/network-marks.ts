@@ -7,6 +7,7 @@
  * end. That holds even if the rollback itself goes unnoticed.
  */
 import { resultOf } from '../../client/failed-call.ts'
+import type { Institution } from '../../institution/core/institution.ts'
 import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { sha256 } from '../../primitives/hash.ts'
@@ -74,6 +75,12 @@ export class NetworkMarks {
   async has(name: string): Promise<boolean> {
     await this.#loadExisting?.()
     return this.#knownRecords.size > 0 && this.#knownRecords.has(toHex(this.#deriveRecordId(name)))
+  }
+
+  /** Whether this institution's client finds the mark. Its node may be behind, so nothing is cached. */
+  async isListedBy(institution: Institution, name: string): Promise<boolean> {
+    const records = await this.#chart.listMarks(institution, this.#context.signal)
+    return records.includes(toHex(this.#deriveRecordId(name)))
   }
 
   /** Reads a mark's value. Returns undefined if there is no such mark, or its value is lost. */

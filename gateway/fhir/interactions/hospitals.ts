@@ -84,7 +84,9 @@ const readSurvivor = async (
 /** Finds her other Patients by the sealed notes that came with her consents to the caller. */
 async function findNotedPatients(reading: RequestReading, { subject }: Served): Promise<Served[]> {
   const { client } = reading.caller
-  const { signal } = reading.context
+  const { signal, outage } = reading.context
+  // The notes name accounts at other hospitals, which an outage keeps closed.
+  if (outage) return []
   const lists = (await reading.chartsOf(subject)).map(({ hex }) =>
     listPatients(client, { match: hex, signal }).catch((error: unknown) => {
       if (signal.aborted || !(error instanceof SteleError)) throw error

@@ -17,6 +17,7 @@ import { docref } from './docref.ts'
 import { lastn } from './lastn.ts'
 import { everything, collectEverything, type EverythingOptions } from './everything.ts'
 import { openReading } from './open-reading.ts'
+import { requireJournalled } from '../read/outage-answers.ts'
 import { summary } from './summary.ts'
 import { barePatient, ownPractitioner } from './fhir-user.ts'
 import { notFoundOrGone, history, readVersion, typeHistory } from './instance.ts'
@@ -131,7 +132,7 @@ async function read(
     throw await notFoundOrGone(reading, type, id)
   }
   reading.recordAsServed([served])
-  const hasGaps = reading.issues.some(({ code }) => code === 'incomplete')
+  const hasGaps = reading.isIncomplete
   return { resource: subsetOf(served.json), served, hasGaps }
 }
 
@@ -285,15 +286,9 @@ export async function answer(
   const last = segments[interaction.path.split('/').indexOf(':last')] ?? ''
   const reading = await openReading(context, caller, permissionFor(interaction))
   const isLenient = LENIENT_HANDLING.test(prefer)
-  const answered = await interaction.answer({
-    reading,
-    type,
-    id,
-    last,
-    params,
-    body: posted?.body,
-    isLenient,
-  })
+  const asked = { reading, type, id, last, params, body: posted?.body, isLenient }
+  const answering = interaction.answer(asked)
+  const answered = await (context.outage ? requireJournalled(reading, answering) : answering)
   await context.service(ServedCopies).note(caller, reading.copies)
   return answered
 }

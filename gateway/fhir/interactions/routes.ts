@@ -1,10 +1,11 @@
 /** The HTTP routes of the reading interactions. */
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { asList, asObject, asText } from '../../../interop/fhir/json.ts'
-import { Availability } from '../../core/availability.ts'
 import type { GatewayContext } from '../../core/context.ts'
+import { OutageReading } from '../../core/outage-reading.ts'
+import { outageWarning } from '../../core/outage-rules.ts'
 import { badRequest, Refusal } from '../../core/refusal.ts'
-import { authenticate, sendFhir } from '../http.ts'
+import { authenticate, grantOf, sendFhir } from '../http.ts'
 import { Aliases } from '../aliases.ts'
 import { RecentClosings } from '../copies/recent-closings.ts'
 import { parseFhirJson } from '../json.ts'
@@ -62,6 +63,7 @@ export function serveReads(app: FastifyInstance, context: GatewayContext): void 
   })
   context.keepSwept(context.service(Aliases).files())
   context.service(RecentClosings).start()
+  const outageReading = context.service(OutageReading)
   for (const { path, post, isPostOnly } of INTERACTIONS) {
     const method = isPostOnly ? [] : ['GET']
     if (post) method.push('POST')
@@ -69,17 +71,27 @@ export function serveReads(app: FastifyInstance, context: GatewayContext): void 
       method,
       url: `/fhir/${path}`,
       onRequest: async (request) => {
-        await authenticate(context, request)
+        await grantOf(context, request)
+        await outageReading.during((current) => authenticate(current, request))
       },
       handler: async (request, reply) => {
-        const caller = await authenticate(context, request)
         const posted = request.method === 'POST' ? parsePosted(request, post) : undefined
         const prefer = request.headers['prefer']?.toString()
         const url = request.url.replace(/^.*?\/fhir\//, '')
-        const { resource, served, hasGaps } = await context
-          .service(Availability)
-          .during('reads', () => answer(context, caller, url, posted, prefer))
-        if (hasGaps) reply.header('warning', '199 - "some records of this chart are missing"')
+        const { resource, served, hasGaps, outage } = await outageReading.during(
+          async (current) => {
+            const caller = await authenticate(current, request)
+            return {
+              ...(await answer(current, caller, url, posted, prefer)),
+              outage: current.outage,
+            }
+          },
+        )
+        const warnings = [
+          ...(outage ? [`110 - "${outageWarning(outage)}"`] : []),
+          ...(hasGaps ? ['199 - "some records of this chart are missing"'] : []),
+        ]
+        if (warnings.length > 0) reply.header('warning', warnings.join(', '))
         if (served !== undefined) {
           const timeMs = updatedMs(served)
           reply.header('etag', etagOf(served))

@@ -8,6 +8,7 @@ import { enrol } from '../../../institution/enrolment/enrolment.ts'
 import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
 import { ed25519KeyId } from '../../../primitives/signature.ts'
 import type { GatewayContext } from '../../core/context.ts'
+import { requireNetworkFor } from '../../core/outage-rules.ts'
 import { rethrowUnlessNotFound } from './consents.ts'
 import { requestConsentOrAuditAccess } from './oversight.ts'
 import type { RequestReading } from './reading.ts'
@@ -42,6 +43,7 @@ export async function readAuditEvents(
   subject: Uint8Array,
 ): Promise<Served[]> {
   const { context, caller } = reading
+  requireNetworkFor(context, 'an audit trail')
   const { role, readBack } = caller.grant.profile
   if (role !== AUDIT_ROLE && !readBack) {
     reading.warn('suppressed', `audit trails need \`readBack\` or the role ${AUDIT_ROLE}`)

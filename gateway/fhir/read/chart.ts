@@ -22,6 +22,8 @@
  * 3. `#cache` caches the result under that `asOf`, and only if the node now watches those records. A
  *    slow permit thus cannot overwrite a change that another request has learned of.
  *
+ * In an outage there is no read session, so the custodian journals all that a request opens.
+ *
  * A `Chart` remembers the node's answer, so it must not be used for a later request.
  */
 import type { Question } from '../../../custodian-api/messages/candidates.ts'
@@ -39,12 +41,13 @@ import { decisionsFor, inPackOrder, Listing, wantedOf, type Row, type Wanted } f
 import { OpenedBodies, parseInBatches } from './opened-bodies.ts'
 import { listPacked, type PackedListing } from './packed-listing.ts'
 import { collect, DECISIONS_AT_ONCE, NEWEST_VERSION, Permits, unavailable } from './permits.ts'
-import { rowsIn, type Opened, type Permitted } from './permits.ts'
+import { NEEDS_NETWORK, rowsIn, type Opened, type Permitted } from './permits.ts'
 import { proposeAll, type Propose } from './proposals.ts'
 import { Names, type ReferenceTarget } from '../../../interop/fhir/record-references.ts'
 import type { UnlinkedChart } from './scope-links.ts'
 import { servedOf, withOnePatient, type Served } from './served.ts'
-import { askOwnNode, checkedFrom, type ChartParts, type Checked } from './session-check.ts'
+import { askOwnNode, checkedFrom, WITHOUT_QUORUM } from './session-check.ts'
+import type { ChartParts, Checked } from './session-check.ts'
 import { readSessionName, ReadSessions, type Proposal, type ReadSession } from './read-sessions.ts'
 
 /** The estimated bytes of one record's identifiers in an index of names. */
@@ -85,7 +88,8 @@ export class Chart implements UnlinkedChart {
     this.#caller = caller
     this.#options = options
     this.#permits = options.isClosed ? undefined : new Permits(context, caller, subject)
-    this.#sessions = options.usesSession ? context.service(ReadSessions) : undefined
+    const mayCache = options.usesSession && context.outage === undefined
+    this.#sessions = mayCache ? context.service(ReadSessions) : undefined
     this.#sessionName = readSessionName(caller, this.hex) + (options.filter?.name ?? '')
   }
 
@@ -278,6 +282,7 @@ export class Chart implements UnlinkedChart {
     if (cached && [NEWEST_VERSION, cached.row.version].includes(version)) return cached
     const asOf = session?.seen ?? 0
     const found = await this.#permits?.single(session?.id, record, version)
+    if (found) this.hasPermit = true
     if (found && version === NEWEST_VERSION) this.#cache(session, asOf, [found])
     return found?.items[0]
   }
@@ -330,7 +335,7 @@ export class Chart implements UnlinkedChart {
     if (this.#options.isClosed)
       return { session: undefined, isDivided: false, older: [], accounts: [this.hex] }
     const asked = { older, ...this.#sessions?.position(this.#sessionName) }
-    const freshness = this.#caller.freshness?.('read')
+    const freshness = this.#context.outage ? WITHOUT_QUORUM : this.#caller.freshness?.('read')
     const state = await askOwnNode(this.#dependencies, { ...asked, ...freshness })
     return checkedFrom(state, this.#sessions?.resume(this.#sessionName, state), this.hex)
   }
@@ -431,6 +436,7 @@ export class Chart implements UnlinkedChart {
     const older = wanted.filter(
       ({ id }) => !bodiesById.get(id) && !this.missing.has(id) && this.#mayBeFormatOne(id),
     )
+    if (this.#context.outage && older.length > 0) await this.#noteOlderAsMissing(older.splice(0))
     await forEachBounded(older, DECISIONS_AT_ONCE, async ({ id, record, format }) => {
       const read = this.#permits!.single(session?.id, record, NEWEST_VERSION)
       // Only a listed record is known to be permitted, and may be reported as missing.
@@ -438,6 +444,12 @@ export class Chart implements UnlinkedChart {
       if (page !== undefined) cacheAndKeep([page])
     })
     return [...bodiesById.values()].filter((each) => each !== undefined)
+  }
+
+  /** Reports the permitted format 1 records among these, none of which opens in an outage. */
+  async #noteOlderAsMissing(wanted: readonly Wanted[]): Promise<void> {
+    const permitted = new Set((await this.#checkToList()).older?.map(({ record }) => record))
+    for (const { id } of wanted) if (permitted.has(id)) this.missing.set(id, NEEDS_NETWORK)
   }
 
   /** An id that does not end in the chart's prefix may be that of a format 1 record. */

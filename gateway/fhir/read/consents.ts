@@ -4,6 +4,7 @@ import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
 import type { Actor } from '../../../primitives/calls/directives/directives.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import { createTagDictionary } from '../../../privacy/tags.ts'
+import { requireNetworkFor } from '../../core/outage-rules.ts'
 import { isLedgerId } from '../ids.ts'
 import type { FhirJson } from '../json.ts'
 import { patientOfConsent } from '../chart-facts.ts'
@@ -46,6 +47,7 @@ export async function readConsents(
   patient: Uint8Array,
 ): Promise<Served[]> {
   const { context, caller } = reading
+  requireNetworkFor(context, 'a list of consents')
   const { client, custodian, member } = context.institution
   if (!(await requestConsentOrAuditAccess(reading, patient, 'Consent'))) return []
   const at = { patient, member, account: client.signer(), tags: undefined }

@@ -3,6 +3,9 @@
  *
  * Records in format 2 are stored in packs, and one decision opens a page of them. Those in format
  * 1, called older, are stored singly. The read session (read-sessions.ts) is `visit` in the RPC.
+ *
+ * In an outage the caller's client takes each decision to the own node and the custodian instead,
+ * and only packed records open.
  */
 import { readPermitted } from '../../../client/actions/read-record.ts'
 import { openedOf, requestAccess } from '../../../client/actions/request-access.ts'
@@ -29,7 +32,8 @@ import type { AuditDetails } from '../../../privacy/audit-details.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { OwnNode } from '../../core/own-node.ts'
-import { forbidden, Refusal } from '../../core/refusal.ts'
+import { notKeptHere } from '../../core/outage-rules.ts'
+import { forbidden, recordLost, Refusal } from '../../core/refusal.ts'
 import { versionTimes, type VersionTimes } from '../chart-facts.ts'
 import { versionKey } from '../readable.ts'
 import type { Row } from './listing.ts'
@@ -48,6 +52,8 @@ const DENIED = 'CLIENT_ACCESS_DENIED'
  */
 const REFUSED = 'RELEASE_REFUSED'
 const OUTAGES = new Set(['CLIENT_KEY_NOT_RELEASED', REFUSED])
+/** Why a record in format 1 is missing in an outage. */
+export const NEEDS_NETWORK = 'CLIENT_NETWORK_DOWN'
 
 /** Joins batches, for work that needs them in memory together. */
 export async function collect(batches: AsyncIterable<readonly Served[]>): Promise<Served[]> {
@@ -99,6 +105,7 @@ async function readIfPermitted<T>(
   } catch (error) {
     const code = errorCode(error) ?? ''
     if (code === DENIED) return undefined
+    if (code === 'OUTAGE_READ_REFUSED') throw notKeptHere()
     const isOutage = code !== RECORD_LOST && (OUTAGES.has(code) || isPackFault(error))
     if (!isOutage) throw error
     const deservesRepeat = !isRepeat && (code === REFUSED || wasClosed(error))
@@ -154,7 +161,7 @@ export class Permits {
   packed(
     session: string | undefined,
     partAfter: (entries: number, bytes: number) => EntryPart,
-    selection: Pick<ChartRequestInput, 'records' | 'classes'> = {},
+    selection: Pick<ChartRequestInput, 'records' | 'classes' | 'version'> = {},
     plan?: PagePlan,
   ): Promise<Permitted[] | undefined> {
     return readIfPermitted(async (isRepeat) => {
@@ -192,6 +199,8 @@ export class Permits {
    * ledger or the node refuses, as one of 0.5.0 does.
    */
   async names(): Promise<NamedChart | undefined> {
+    // A node names records only under a permit that is on the ledger.
+    if (this.#context.outage) return undefined
     const client = this.#client
     const input = { ...this.#requestBase, records: [client.random.bytes(32)] }
     const { request, decision } = await requestChart(client, input, this.#options)
@@ -208,6 +217,7 @@ export class Permits {
     record: Uint8Array,
     version: number,
   ): Promise<Permitted | undefined> {
+    if (this.#context.outage) return this.#singlePacked(record, version)
     const options = { ...this.#options, plaintextBytesMax: RECORD_BYTES_MAX }
     const asked = {
       ...this.#requestBase,
@@ -227,6 +237,15 @@ export class Permits {
     })
   }
 
+  /** As `single`, by a chart request. Undefined for a record in format 1 too. */
+  async #singlePacked(record: Uint8Array, version: number): Promise<Permitted | undefined> {
+    const selection = { records: [record], ...(version !== NEWEST_VERSION && { version }) }
+    const pages = (await this.packed(undefined, () => 'body', selection)) ?? []
+    const [lacking] = pages.flatMap(({ missing = [] }) => missing)
+    if (lacking) throw lacking.code === RECORD_LOST ? recordLost() : unavailable(lacking.code)
+    return pages.find(({ items }) => items.length > 0)
+  }
+
   /** Lists the chart's format 1 records, if the node's check of the read session has not. */
   async listOlder(permit: Uint8Array): Promise<OlderRecord[]> {
     return (
@@ -239,6 +258,10 @@ export class Permits {
     records: readonly OlderRecord[],
     part: EntryPart,
   ): Promise<{ readonly items: Opened[]; readonly missing: ReadonlyMap<string, string> }> {
+    if (this.#context.outage) {
+      const gaps = records.map(({ record }) => [toHex(record), NEEDS_NETWORK] as const)
+      return { items: [], missing: new Map(gaps) }
+    }
     const asked = part === 'body' ? records : descriptorsOf(records)
     let bytesRead = 0
     const read = await readOlderRecords(this.#client, asked, {
@@ -288,9 +311,10 @@ export class Permits {
     session: string | undefined,
     { partial = false } = {},
   ): Promise<Permitted> {
-    const { request, decision } = decided
+    const { request, decision, outage } = decided
     const params = { request: toHex(request), ...(session && { visit: session }) }
-    const ownNode = decision.decision === 'permit' ? this.#context.service(OwnNode) : undefined
+    const isOnLedger = decision.decision === 'permit' && outage === undefined
+    const ownNode = isOnLedger ? this.#context.service(OwnNode) : undefined
     // `visit_add` goes first, because the node's other checks of this page can reuse its verdicts.
     const [nodeAnswer, { entries, missing = [] }] = await Promise.all([
       ownNode?.ask((node, options) => node.callSigned('visit_add', params, options)),
@@ -299,14 +323,17 @@ export class Permits {
     const checkedByNode = new Map(
       nodeAnswer?.items.map((each) => [versionKey(each.record, each.version), each]),
     )
-    const needsLog = !nodeAnswer && entries.length > 0
+    const needsLog = !nodeAnswer && !outage && entries.length > 0
     const timeFromLog = needsLog ? await this.#provenTimes(entries) : undefined
+    const timeInOutage = timesInOutage(decided)
     const packName = memoize(toHex)
     const items = entries.map((entry): Opened => {
       const id = toHex(entry.record)
       const { version, descriptor } = entry
       const timeMs =
-        checkedByNode.get(versionKey(id, version))?.timeMs ?? timeFromLog?.(entry.record, version)
+        checkedByNode.get(versionKey(id, version))?.timeMs ??
+        timeFromLog?.(entry.record, version) ??
+        timeInOutage(entry)
       if (nodeAnswer !== undefined && timeMs === undefined)
         throw new SteleError({ code: REFUSED, message: 'the node did not check this entry' })
       const row = {
@@ -353,6 +380,18 @@ export class Permits {
     this.#cachedTimes = versionTimes(this.#context, this.#requestBase.subject)
     return this.#cachedTimes
   }
+}
+
+/** Finds an entry's time among those that come with a decision of an outage. */
+function timesInOutage({
+  opened,
+  outage,
+}: Omit<ChartDecision, 'next'>): (entry: OpenedEntry) => number | undefined {
+  if (outage === undefined) return () => undefined
+  const placeOf = (pack: Uint8Array, slot: number): string => `${toHex(pack)}/${slot}`
+  const places = opened.packs.flatMap(({ pack, slots }) => slots.map((slot) => placeOf(pack, slot)))
+  const times = new Map(places.map((place, at) => [place, outage.timesMs[at]]))
+  return ({ pack, slot }) => times.get(placeOf(pack, slot))
 }
 
 function inFormatOne(

@@ -22,6 +22,7 @@ import { RECORD_LOST } from '../../../primitives/custody/pack-fault.ts'
 import { RESOURCE_TYPES } from '../../../primitives/terminology/resource-types.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
+import { outageWarning } from '../../core/outage-rules.ts'
 import { forbidden, recordLost } from '../../core/refusal.ts'
 import type { OutcomeIssue } from '../http.ts'
 import { isLedgerId, prefixOf } from '../ids.ts'
@@ -209,7 +210,24 @@ export class RequestReading {
   get issues(): OutcomeIssue[] {
     const gaps = new Set(this.#gaps.map(({ text }) => text))
     const warning = { severity: 'warning', code: 'incomplete' } as const
-    return [...this.#issues, ...[...gaps].map((diagnostics) => ({ ...warning, diagnostics }))]
+    const { outage } = this.context
+    return [
+      ...(outage ? [{ ...warning, diagnostics: outageWarning(outage) }] : []),
+      ...this.#issues,
+      ...[...gaps].map((diagnostics) => ({ ...warning, diagnostics })),
+    ]
+  }
+
+  /** Whether `issues` names something that is missing, apart from what every answer of an outage lacks. */
+  get isIncomplete(): boolean {
+    return this.hasGaps || this.#issues.some(({ code }) => code === 'incomplete')
+  }
+
+  /** Whether this request has got a permit. If it asks about a patient, one for providers is not enough. */
+  get hasPermit(): boolean {
+    const all = [...this.#charts.values()]
+    const ofPatients = all.filter(({ subject }) => !this.isInstitutionChart(subject))
+    return (ofPatients.length > 0 ? ofPatients : all).some(({ hasPermit }) => hasPermit)
   }
 
   /** Whether a permitted record or chart did not open. */
@@ -268,6 +286,7 @@ export class RequestReading {
   requireInReach(total = 0): void {
     const looksEmpty = ({ isOutOfReach, isProposed, missing }: Chart): boolean => {
       if (isOutOfReach && total === 0) return true
+      if (this.context.outage && total === 0 && missing.size > 0) return true
       return isProposed && retryableIds(missing).length > 0
     }
     if ([...this.#charts.values()].some(looksEmpty)) this.requireNoOutage()
@@ -372,6 +391,11 @@ export class RequestReading {
     return !this.isInstitutionChart(subject)
   }
 
+  #isOtherInstitutionChart({ subject, hex }: Chart): boolean {
+    const ownAccount = toHex(this.context.institution.client.signer().id)
+    return hex !== ownAccount && this.isInstitutionChart(subject)
+  }
+
   #newChart(subject: Uint8Array): Chart {
     const { context, caller, filter } = this
     const client = this.#signers.get(toHex(subject)) ?? caller.client
@@ -385,6 +409,9 @@ export class RequestReading {
       },
       onFailure: (error) => {
         const isOutage = error instanceof SteleError && error.retryable && !context.signal.aborted
+        // An inherited chart cites the providers of its former hospital, and can do without them.
+        if (isOutage && context.outage && this.#isOtherInstitutionChart(chart))
+          return void this.warn('incomplete', "another hospital's providers could not be read")
         if (!isOutage || this.#outages === undefined) throw error
         this.#outages.set(chart, error.code)
       },

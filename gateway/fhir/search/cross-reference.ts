@@ -4,6 +4,7 @@ import { HOLDERS_MAX } from '../../../custodian-api/patients/patient-keys.ts'
 import { identifiersOf } from '../../../interop/fhir/search.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { requireScope } from '../../auth/caller.ts'
+import { requireNetworkFor } from '../../core/outage-rules.ts'
 import { badRequest, notFound, Refusal } from '../../core/refusal.ts'
 import { baseUrlOf } from '../http.ts'
 import { isFhirId } from '../ids.ts'
@@ -65,6 +66,7 @@ export async function crossReference(
   params: URLSearchParams,
 ): Promise<FhirJson> {
   requireScope(reading.caller, 'Patient', 's')
+  requireNetworkFor(reading.context, 'a cross-reference')
   refuseOtherParameters(params, ['sourceIdentifier', 'targetSystem'])
   const [source, ...more] = params.getAll('sourceIdentifier').map(parseToken)
   const { system, code } = source ?? {}

@@ -6,6 +6,7 @@ import { awaitIndex } from '../../../institution/ingest/flush-index.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { purposeCovers } from '../../../primitives/calls/purposes.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
+import { requireNetworkFor } from '../../core/outage-rules.ts'
 import { badRequest, forbidden, Refusal } from '../../core/refusal.ts'
 import { asLedgerRequester, tooCostly } from '../read/permits.ts'
 import type { RequestReading } from '../read/reading.ts'
@@ -64,6 +65,8 @@ async function otherAccounts(
   { system, code }: Token,
 ): Promise<Uint8Array[]> {
   const { context, caller } = reading
+  // Every answer of an outage says that other hospitals' records are missing.
+  if (context.outage) return []
   const { client, purpose, details } = asLedgerRequester(caller)
   const hospitals = client.chain.periods
     .at(-1)!
@@ -162,6 +165,7 @@ export async function* searchIndexByCode(
   position: { readonly limit: number; readonly after?: string | undefined },
   reads?: PageReads,
 ): AsyncGenerator<{ readonly hits: readonly SearchHit[]; readonly next: string | null }> {
+  requireNetworkFor(reading.context, 'a search across patients')
   const { client, purpose, details } = asLedgerRequester(reading.caller)
   const code = codes.map(toCodeTerm)
   const { institution, signal } = reading.context

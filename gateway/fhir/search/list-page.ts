@@ -16,6 +16,7 @@
  */
 import { TIMELINE_LIMITS } from '../../../custodian-api/messages/timeline.ts'
 import { toHex } from '../../../primitives/bytes.ts'
+import { requireNetworkFor } from '../../core/outage-rules.ts'
 import { badRequest } from '../../core/refusal.ts'
 import { COST_MS, SearchAllowance } from '../patients/allowance.ts'
 import { PATIENTS_OPENED } from '../patients/namesakes.ts'
@@ -173,6 +174,7 @@ export async function listPage(
   isHistory = false,
 ): Promise<ListPage> {
   requireListableQuery(reading, asked, isHistory)
+  requireNetworkFor(reading.context, 'a list across patients')
   const { context, caller } = reading
   const { type } = asked
   // A list of providers or for one patient's token is in known charts. Others use the timeline.

@@ -9,6 +9,7 @@ import type { FhirJson } from '../json.ts'
 import { gradeOf, scoreMatch, SCORES } from '../patients/grade.ts'
 import { namesakes, PATIENTS_OPENED } from '../patients/namesakes.ts'
 import { toDaySpan, toNameTerm } from '../patients/search.ts'
+import { requirePatientFound } from '../read/outage-answers.ts'
 import type { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { entryOf, PageRequest } from './bundle.ts'
@@ -97,6 +98,7 @@ export async function matchPatient(
     const named = await findByDemographics(reading, queries, limit)
     found.push(...named.filter(({ id }) => found.every((each) => each.id !== id)))
   }
+  requirePatientFound(reading, found.length)
   const candidates = found.map((served) => ({ served, score: scoreMatch(patient, served.json) }))
   // Without an identifier, a match is certain only if no other patient fits as well. One who was
   // not compared or did not open might, so the score is then lowered.

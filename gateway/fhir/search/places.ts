@@ -18,6 +18,7 @@ import { findPatients, isNameSearch, type NamePage, type NamePaging } from '../p
 import { AUDIT_ROLE, readAuditEvents } from '../read/audit-events.ts'
 import type { Chart } from '../read/chart.ts'
 import { readConsentsById, readConsents } from '../read/consents.ts'
+import { requirePatientFound } from '../read/outage-answers.ts'
 import { CHARTS_AT_ONCE, PROVIDER_TYPES, type RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { allAccountsOf } from '../readable.ts'
@@ -59,6 +60,7 @@ async function findNamedAccounts(
       (await findPatientsByIdentifier(reading, tokens, isLocal)).map(({ id }) => id),
     ),
   ])
+  for (const list of named) requirePatientFound(reading, list.length)
   // A privacy officer may open no chart, so her search takes all merged accounts, readable or not.
   // Each account's trail then gets a decision of its own.
   const isOfficerReadingTrail =

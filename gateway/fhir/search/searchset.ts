@@ -15,6 +15,7 @@ import { listPage, type ListPage } from './list-page.ts'
 import { isListPosition } from './list-sources.ts'
 import type { Chart } from '../read/chart.ts'
 import type { Listing, Row } from '../read/listing.ts'
+import { requirePatientFound } from '../read/outage-answers.ts'
 import { CHARTS_AT_ONCE, type RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { entryOf, INCLUDE, MATCH, PageRequest } from './bundle.ts'
@@ -343,6 +344,7 @@ export async function searchset(
     query.count === 0 || query.offset > 0 || request.params.get('_total') === 'accurate'
   const search = { reading, query, parameters, order, after: request.after, offset, needsTotal }
   const { page, next, total, watermark } = await findPage(search, request)
+  if (type === 'Patient' && !request.after) requirePatientFound(reading, total ?? page.length)
   // `link` rewrites ids and references in place, to those that this caller knows.
   await reading.link(page)
   const included = await readIncludes(reading, page, query.includes, parameters)

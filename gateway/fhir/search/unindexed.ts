@@ -1,5 +1,6 @@
 /** The searches that US Core expects without a patient, and that no index covers (ADR 0074). */
 import { fromHex } from '../../../primitives/bytes.ts'
+import { requireNetworkFor } from '../../core/outage-rules.ts'
 import type { Chart } from '../read/chart.ts'
 import type { RequestReading } from '../read/reading.ts'
 import { readableCharts } from '../readable.ts'
@@ -27,6 +28,7 @@ export async function chartsToScan(
   query: Query,
 ): Promise<Chart[] | undefined> {
   if (!isUnindexed(query)) return undefined
+  requireNetworkFor(reading.context, 'a search across patients')
   const max = SEARCH_LIMITS.placesMax
   const readable = await readableCharts(reading.context, reading.caller, {}, max)
   if (readable.length > max) return undefined

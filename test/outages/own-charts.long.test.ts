@@ -1,0 +1,56 @@
+// A hospital reads its own charts while blocks cannot become final, and then while it is cut off.
+import t from 'tap'
+import { eventually } from '../helpers/dev.ts'
+import * as fhir from './own-charts/fhir.ts'
+import { AWAY, HOME, startOwnChartsScene } from './own-charts/scene.ts'
+
+t.setTimeout(0)
+const SLOW = { timeout: 300_000 }
+const scene = await startOwnChartsScene(t)
+const { net } = scene
+
+let usual
+let partner
+let away
+
+await t.test('with the network healthy, no answer has a warning', SLOW, async (t) => {
+  usual = await fhir.readWhileHealthy(t, scene)
+  // A client's first token certifies it, which needs the network.
+  for (const id of ['suspended', 'withdrawn']) await scene.signIn(id)
+  partner = await scene.signIn('partner')
+  t.equal((await scene.get(`Patient/${scene.ada.id}`, partner)).status, 200)
+  away = await net.signInAgain(AWAY)
+})
+
+await t.test('with two of five members frozen', SLOW, async (t) => {
+  await scene.freeze(4, 5)
+  await t.test('all but own charts gets 503', SLOW, (t) => fhir.refusesAllElse(t, scene, partner))
+  await t.test('nothing opens where it is off', SLOW, (t) =>
+    fhir.staysClosedWhereOff(t, scene, away),
+  )
+  await t.test('a suspension or withdrawal counts at once', SLOW, (t) =>
+    fhir.closesAtOnce(t, scene),
+  )
+  await t.test('own charts are read', SLOW, (t) => fhir.readsOwnCharts(t, scene, usual))
+  await t.test('format 1 records show as missing', SLOW, (t) => fhir.reportsFormatOne(t, scene))
+  await t.test('/readyz says so', SLOW, (t) => fhir.staysBehindLoadBalancer(t, scene))
+})
+
+await t.test('cut off from everybody', SLOW, async (t) => {
+  await scene.freeze(2, 3)
+  await eventually(
+    () => net.probe(HOME, 'node'),
+    ({ text }) => /\[-\]\s*quorum-writes/.test(text),
+  )
+  await t.test('the cache serves nothing', SLOW, (t) => fhir.needsTheCustodian(t, scene))
+  await scene.restart('custodian', 'gateway')
+  await t.test('own charts are read after a restart', SLOW, (t) =>
+    fhir.readsOwnCharts(t, scene, usual),
+  )
+  await t.test('/readyz says so', SLOW, (t) => fhir.staysBehindLoadBalancer(t, scene))
+})
+
+await t.test('when the network returns, answers are as before', SLOW, async (t) => {
+  await scene.thaw()
+  await fhir.returnsToUsual(t, scene, usual)
+})
