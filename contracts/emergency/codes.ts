@@ -16,4 +16,16 @@ export const EMERGENCY_CODES = {
   ALREADY_REVIEWED: "the caller's institution has already reviewed this emergency",
 } as const
 
+export const OUTAGE_REPORT_CODES = {
+  OUTAGE_REPORT_INVALID:
+    'only an institution that has turned on reading in outages reports a read, which one of its accounts has signed at that time for one of its patients',
+  OUTAGE_REPORTED: 'the ledger has this report already',
+} as const
+
+export const OUTAGE_SWITCH_CODES = {
+  OUTAGE_SWITCH_UNSIGNED:
+    "the institution itself must send the change, with its governance key's signature",
+  OUTAGE_SWITCH_CHANGED: 'the switch has changed meanwhile; run `stele outage status`, and repeat',
+} as const
+
 export const refuse = refuserOf(EMERGENCY_CODES)

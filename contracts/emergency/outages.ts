@@ -14,12 +14,6 @@ import { emergencies, newest, outageSwitches } from './tables.ts'
 
 type Parties = Pick<OutageReadBody, 'reader' | 'subject'>
 
-export const OUTAGE_REPORT_CODES = {
-  OUTAGE_REPORT_INVALID:
-    'only an institution that has turned on reading in outages reports a read, which one of its accounts has signed at that time for one of its patients',
-  OUTAGE_REPORTED: 'the ledger has this report already',
-} as const
-
 /** The row of a local emergency. Its review is due 72 hours after `knownAtMs`. */
 export const rowOfLocal = (
   { reader, subject }: Parties,

@@ -9,17 +9,13 @@ import { takesPart } from '../membership/members.ts'
 import { members } from '../membership/tables.ts'
 import { call, defineContract, pass, refuserOf } from '../runtime/contract.ts'
 import type { Reader } from '../runtime/table.ts'
-import { isSignedWithin, mayReport, OUTAGE_REPORT_CODES } from './outages.ts'
+import { OUTAGE_REPORT_CODES, OUTAGE_SWITCH_CODES } from './codes.ts'
+import { isSignedWithin, mayReport } from './outages.ts'
 import { readSignatures, rowOfLocal } from './outages.ts'
 import { emergencies, outageSwitches, unreviewed } from './tables.ts'
 import { emergencyV3 } from './version-3.ts'
 
-const codes = {
-  ...OUTAGE_REPORT_CODES,
-  OUTAGE_SWITCH_UNSIGNED:
-    "the institution itself must send the change, with its governance key's signature",
-  OUTAGE_SWITCH_CHANGED: 'the switch has changed meanwhile; run `stele outage status`, and repeat',
-} as const
+const codes = { ...OUTAGE_REPORT_CODES, ...OUTAGE_SWITCH_CODES }
 const refuse = refuserOf(codes)
 
 const approvalOf = (
