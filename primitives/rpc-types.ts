@@ -771,6 +771,13 @@ export interface RpcConsent {
   readonly changedAt: number
   /** it permits nothing until the patient has reviewed a theft */
   readonly restriction?: 'paused'
+  /** it permits nothing, because its grantee's institution has left; `successor` keeps that member's charts now */
+  readonly ended?: {
+    /** member institution, from 1 */
+    readonly member: number
+    /** member institution, from 1 */
+    readonly successor: number | null
+  }
 }
 
 export interface RpcDirective {
@@ -792,6 +799,13 @@ export interface RpcDirective {
   readonly restriction?: 'paused' | 'void' | 'cappedAtN' | 'cappedAtR'
   /** the institution carried it over from a former account; `widened` closes more than the patient chose */
   readonly carried?: 'exact' | 'widened'
+  /** it permits nothing, because its grantee's institution has left; `successor` keeps that member's charts now */
+  readonly ended?: {
+    /** member institution, from 1 */
+    readonly member: number
+    /** member institution, from 1 */
+    readonly successor: number | null
+  }
 }
 
 export interface RpcChangedCharts {

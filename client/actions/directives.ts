@@ -23,6 +23,8 @@ export interface ListedDirective {
   readonly carried?: 'exact' | 'widened'
   /** The ledger lets it permit nothing for now, nothing for good, or nothing above a level. */
   readonly restriction?: 'paused' | 'void' | 'cappedAtN' | 'cappedAtR'
+  /** It permits nothing, because its grantee's institution has left. `successor` keeps that one's charts. */
+  readonly ended?: { readonly member: number; readonly successor: number | null }
   /** Who signed this version: the patient or a representative. */
   readonly author: Uint8Array
   readonly terms: DirectiveTerms

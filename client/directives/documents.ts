@@ -40,7 +40,7 @@ export function documentOf(
 
 /**
  * A consent as FHIR JSON: the imported text if the wallet has it, or else rebuilt from the terms.
- * A revoked consent is `inactive` in both cases.
+ * A revoked consent, and one whose grantee has left the network, is `inactive` in both cases.
  */
 export function consentAsFhir(
   consent: StoredConsent,
@@ -53,12 +53,12 @@ export function consentAsFhir(
     readonly tags: TagDictionary | undefined
   },
 ): { readonly text: string; readonly isOriginal: boolean } {
-  const isRevoked = consent.status === 'revoked'
+  const isOver = consent.status === 'revoked' || consent.ended !== undefined
   const format = (json: object): string => `${JSON.stringify(json, undefined, 2)}\n`
   const original = documentOf(consent, tags)
   if (original !== undefined) {
     const ended = (): string => format({ ...(JSON.parse(original) as object), status: 'inactive' })
-    return { text: isRevoked && consent.terms.active ? ended() : original, isOriginal: true }
+    return { text: isOver && consent.terms.active ? ended() : original, isOriginal: true }
   }
   const { id, version, terms, author, changedAtMs } = consent
   const exported = {
@@ -67,7 +67,7 @@ export function consentAsFhir(
     terms,
     author,
     patient,
-    ...(isRevoked && { state: 'revoked' }),
+    ...(isOver && { state: 'revoked' }),
     ...(changedAtMs !== undefined && { sinceMs: BigInt(changedAtMs) }),
   }
   // Under another key no tag has a meaning, so each is exported as it is on the ledger.

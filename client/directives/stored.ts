@@ -38,7 +38,7 @@ export interface PatientAccount {
 /** A grant has the terms of a directive that means the same. */
 export interface StoredConsent extends Pick<
   ListedDirective,
-  'id' | 'version' | 'status' | 'keepsLimits' | 'carried' | 'restriction' | 'terms'
+  'id' | 'version' | 'status' | 'keepsLimits' | 'carried' | 'restriction' | 'ended' | 'terms'
 > {
   readonly kind: 'grant' | 'directive'
   readonly author: Uint8Array
@@ -134,6 +134,7 @@ export function storedGrant(
     author: patient,
     changedAt: grant.changedAt,
     ...(grant.restriction && { restriction: grant.restriction }),
+    ...(grant.ended && { ended: grant.ended }),
     terms: grantAsDirective(grant, tags),
   }
 }
@@ -145,9 +146,11 @@ export const isCurrent = ({ status, terms }: StoredConsent, nowMs: number): bool
 /** Whether the ledger lets it permit nothing, whatever its terms say. */
 export const opensNothing = ({
   restriction,
+  ended,
 }: {
   readonly restriction?: StoredConsent['restriction']
-}): boolean => restriction === 'paused' || restriction === 'void'
+  readonly ended?: StoredConsent['ended']
+}): boolean => ended !== undefined || restriction === 'paused' || restriction === 'void'
 
 /** A stopped sharing whose limits have not ended. */
 export const isLimiting = ({ keepsLimits, terms }: StoredConsent, nowMs: number): boolean =>

@@ -32,6 +32,7 @@ import type { Head } from './head.ts'
 import { holdsPermit } from './permits.ts'
 import { readBackAccounts } from './read-back.ts'
 import { Turns } from './turns.ts'
+import { endingOfDirective, endingOfGrantees } from './ended-consents.ts'
 import { awaitsReview, findRestriction } from './family/consent-restrictions.ts'
 import { shownLevel } from './family/trail-level.ts'
 import type { NodeView } from './node-view.ts'
@@ -144,7 +145,7 @@ export class NodeReaders implements IdentityReader, RecordReader {
     const listed = await this.#page(page, visible?.length ?? count, (from, limit) => Promise.all(slice(from, limit).map(async (consent) => {
       const { rows } = await readPage(this.#node.parts.world.rows(), { space: 'consentChange', owner: consent.id, order: 'newest', atHeight: Number.MAX_SAFE_INTEGER, limit: 1 })
       const isPaused = consent.state === 'live' && awaitsReview(reader, { patient: id, sinceHeight: consent.sinceHeight })
-      return { ...consentJson(consent, lastSeq, toHex(rows[0]?.value ?? consent.id)), ...(isPaused && { restriction: 'paused' as const }) }
+      return { ...consentJson(consent, lastSeq, toHex(rows[0]?.value ?? consent.id)), ...(isPaused && { restriction: 'paused' as const }), ...endingOfGrantees(reader, [consent.terms.grantee]) }
     })))
     return { ...listed, seq: lastSeq.toString() }
   }
@@ -155,7 +156,7 @@ export class NodeReaders implements IdentityReader, RecordReader {
     const shown = (each: ListedDirective): Directive => {
       const carried = howCarried(reader, each)
       const restriction = findRestriction(presentSources(this.#node.parts), each)
-      return { ...directiveJson(each), ...(reader.get(keptLimits, each.id) && { keepsLimits: true }), ...(carried && { carried }), ...(restriction && { restriction }) }
+      return { ...directiveJson(each), ...(reader.get(keptLimits, each.id) && { keepsLimits: true }), ...(carried && { carried }), ...(restriction && { restriction }), ...endingOfDirective(reader, each.terms) }
     }
     const seesOwnOnly = this.#seesOwnOnly(id, caller)
     if (!seesOwnOnly && !maySeeChart(reader, id, caller, this.#node.parts.clock.nowMs())) this.#mustSee(patient, caller)

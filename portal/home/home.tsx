@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks'
 import { opensNothing, type Sharing, type SharingGroup } from 'stele/portal'
 import { useNetwork } from '../app/session.ts'
 import { ListState } from '../sharing/list-state.tsx'
-import { consentDay, namedGroup } from '../sharing/names.ts'
+import { consentDay, hasEnded, namedGroup } from '../sharing/names.ts'
 import { useSharing } from '../sharing/sharer.ts'
 import { StopDialog, type Stopping } from '../sharing/stop.tsx'
 import { text } from '../text/home.ts'
@@ -41,6 +41,7 @@ export default function Home(): JSX.Element {
 }
 
 function endOf(group: SharingGroup): string {
+  if (hasEnded(group)) return text.ended
   const terms = group.terms.filter((each) => !opensNothing(each))
   if (terms.length === 0)
     return group.terms.some(({ restriction }) => restriction === 'paused') ? text.paused : text.void
@@ -64,13 +65,19 @@ function Access({ load }: { readonly load: Load<Sharing> }): JSX.Element {
         title={name}
         detail={[detail, endOf(group)].filter(Boolean).join(', ')}
       >
-        <Button
-          kind="danger"
-          label={sharingText.stopWith(name)}
-          onClick={() => setStopping({ group, sharing })}
-        >
-          {sharingText.stop}
-        </Button>
+        {hasEnded(group) ? (
+          <Button to="/sharing" label={text.reviewFor(name)}>
+            {text.review}
+          </Button>
+        ) : (
+          <Button
+            kind="danger"
+            label={sharingText.stopWith(name)}
+            onClick={() => setStopping({ group, sharing })}
+          >
+            {sharingText.stop}
+          </Button>
+        )}
       </Row>
     )
   }

@@ -28,6 +28,9 @@ export function namedPerson(
 export const isApplication = ({ terms }: SharingGroup): boolean =>
   terms.every(({ choices }) => choices?.purpose === 'PATRQT')
 
+/** Whether the grantee's hospital has left the network. */
+export const hasEnded = ({ terms }: SharingGroup): boolean => terms.every(({ ended }) => ended)
+
 export function namedGroup(group: SharingGroup, { people }: Sharing, network: Network): Named {
   const { grantee, effect, terms } = group
   if (grantee !== undefined && 'member' in grantee)

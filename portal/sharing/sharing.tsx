@@ -17,12 +17,13 @@ import { Card, Note, Page } from '../ui/page.tsx'
 import { Problem, UserError } from '../ui/states.tsx'
 import { Carried } from './carried.tsx'
 import { savingOf, startWith } from './draft.ts'
+import { EndedSharings } from './ended.tsx'
 import { EverywhereStatus, useEverywhere } from './everywhere.tsx'
 import type { Found } from './find-documents.ts'
 import { KeptLimits, mayLift } from './kept-limits.tsx'
 import { ListState } from './list-state.tsx'
 import { Merges } from './merges.tsx'
-import { isApplication, namedGroup } from './names.ts'
+import { hasEnded, isApplication, namedGroup } from './names.ts'
 import { NewDocumentsNote, Unchecked, useNewDocuments } from './new-documents.tsx'
 import { Repeats } from './repeats.tsx'
 import { termsSentences } from './sentences.ts'
@@ -37,7 +38,7 @@ export default function SharingScreen(): JSX.Element {
   const [stopping, setStopping] = useState<Stopping>()
   const cardsOf = (sharing: Sharing, effect: SharingGroup['effect']): JSX.Element[] =>
     sharing.groups
-      .filter((group) => group.effect === effect)
+      .filter((group) => group.effect === effect && !hasEnded(group))
       .map((group) => (
         <GroupCard
           key={group.key}
@@ -63,6 +64,7 @@ export default function SharingScreen(): JSX.Element {
           <>
             <ListState sharing={sharing} onRetry={load.reload} />
             <Unchecked found={found} />
+            <EndedSharings sharing={sharing} onChange={load.reload} />
             {cardsOf(sharing, 'permit')}
             {cardsOf(sharing, 'deny')}
             <KeptLimits sharing={sharing} onChange={load.reload} />

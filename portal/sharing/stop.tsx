@@ -11,7 +11,7 @@ import { joinWords } from '../ui/format.ts'
 import { Note } from '../ui/page.tsx'
 import { EverywhereStatus, useEverywhere } from './everywhere.tsx'
 import { LimitedNote } from './limited-note.tsx'
-import { isApplication, namedGroup } from './names.ts'
+import { hasEnded, isApplication, namedGroup } from './names.ts'
 import { useSharerWithSuspended } from './sharer.ts'
 
 /** A group as it was listed when the patient chose it. */
@@ -75,6 +75,7 @@ function alsoCovering(group: SharingGroup, { groups, people }: Sharing): Sharing
   if (group.effect === 'deny' || isApplication(group)) return []
   return groups.filter((other) => {
     if (other === group || other.effect === 'deny' || isApplication(other)) return false
+    if (hasEnded(other)) return false
     if (group.grantee === undefined) return true
     if (other.grantee === undefined) return true
     return isPerson(other) !== isPerson(group) && memberOf(other) === memberOf(group)

@@ -4,6 +4,8 @@ import { accountId, consentId, described, height, hexBytes, hexUpTo, memberNumbe
 
 const labels = Type.Array(Type.String({ pattern: '^[A-Za-z]{1,32}$' }), { maxItems: 64 })
 
+const ended = Type.Optional(record({ member: memberNumber, successor: nullable(memberNumber) }, "it permits nothing, because its grantee's institution has left; `successor` keeps that member's charts now"))
+
 export const consent = record({
   id: consentId,
   version: Type.Integer({ minimum: 1 }),
@@ -16,6 +18,7 @@ export const consent = record({
   seq: Type.String({ pattern: '^(?:0|[1-9][0-9]{0,19})$' }),
   changedBy: transactionId, changedAt: height,
   restriction: Type.Optional(described(oneOf(['paused']), 'it permits nothing until the patient has reviewed a theft')),
+  ended,
 })
 export type Consent = Static<typeof consent>
 
@@ -29,5 +32,6 @@ export const directive = record({
   keepsLimits: Type.Optional(Type.Boolean({ description: 'a stopped sharing whose limits hold until its last day' })),
   restriction: Type.Optional(described(oneOf(['paused', 'void', 'cappedAtN', 'cappedAtR']), 'it permits nothing for now, nothing for good, or nothing above the level that its author has had')),
   carried: Type.Optional(described(oneOf(['exact', 'widened']), 'the institution carried it over from a former account; `widened` closes more than the patient chose')),
+  ended,
 })
 export type Directive = Static<typeof directive>

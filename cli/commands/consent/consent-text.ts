@@ -36,10 +36,11 @@ export async function meaningOf(
   return describeConsent(terms, { tags, nameOf: await namesIn(client, [terms]) })
 }
 
-export function statusOf({ status, terms }: StoredConsent, nowMs: number): string {
+export function statusOf({ status, terms, ended }: StoredConsent, nowMs: number): string {
   const { from, until } = terms.rules[0]!
   if (status === 'revoked') return 'revoked'
   if (until <= nowMs) return 'expired'
+  if (ended !== undefined) return 'ended'
   if (!terms.active) return 'inactive'
   return from > nowMs ? 'not yet in force' : 'in force'
 }

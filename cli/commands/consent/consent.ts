@@ -200,7 +200,7 @@ async function printGrants(client: Client, accounts: readonly ConsentAccount[], 
   if (options.json === true) return printJson(consents)
   const rows = consents.map((consent) => {
     const { id, status, grantee, purposes, actions, until, confidentialityMax, classes } = consent
-    return [id, status, grantee?.account ?? `member ${grantee?.member ?? '?'}`, purposes.join(','), actions.join(','), new Date(until).toISOString().slice(0, 16), confidentialityMax, classes.join(',') || 'all', ...scopeCells(consent), ...(all ? [consent.hospital!] : [])]
+    return [id, status === 'active' && consent.ended ? 'ended' : status, grantee?.account ?? `member ${grantee?.member ?? '?'}`, purposes.join(','), actions.join(','), new Date(until).toISOString().slice(0, 16), confidentialityMax, classes.join(',') || 'all', ...scopeCells(consent), ...(all ? [consent.hospital!] : [])]
   })
   print(table([['CONSENT', 'STATUS', 'FOR', 'PURPOSES', 'ACTIONS', 'BEFORE (UTC)', 'LEVEL', 'CLASSES', 'TYPES', 'CODES', ...(all ? ['HOSPITAL'] : [])], ...rows]))
   if (consents.some(({ unknownTags }) => unknownTags > 0)) say('note: ? marks a restriction that this wallet cannot name; it was granted elsewhere, or the tag key is gone')

@@ -87,7 +87,7 @@ function adviceOn(directive: StoredConsent, nowMs: number): string[] {
   return [...lines, `To lift it: stele consent ${command} ${toHex(id)}`]
 }
 
-/** Warns of each current grant or directive that the policy refuses in whole or in part. */
+/** Warns of each current consent that has ended, or that the policy refuses in whole or in part. */
 export async function warnOfPolicy(
   client: Client,
   accounts: readonly ConsentAccount[],
@@ -96,8 +96,21 @@ export async function warnOfPolicy(
     const current = (await storedConsents(client, at)).filter((each) =>
       isCurrent(each, client.nowMs()),
     )
-    for (const { id, terms } of current)
-      for (const warning of await policyWarnings(client, at, terms))
-        say(`warning: consent ${toHex(id).slice(0, 12)}: ${warning}`)
+    for (const { id, terms, ended } of current) {
+      const warnings = ended
+        ? [await describeEnding(client, ended)]
+        : await policyWarnings(client, at, terms)
+      for (const warning of warnings) say(`warning: consent ${toHex(id).slice(0, 12)}: ${warning}`)
+    }
   }
+}
+
+async function describeEnding(
+  client: Client,
+  { member, successor }: NonNullable<StoredConsent['ended']>,
+): Promise<string> {
+  const ending = `it has ended, because ${await hospitalName(client, member)} has left the network`
+  if (successor === null) return ending
+  const name = await hospitalName(client, successor)
+  return `${ending}; to share with its successor ${name}, use the portal or \`stele consent grant --member ${successor}\``
 }

@@ -31,6 +31,10 @@ const isOfDevice = ({ terms: { rules } }: StoredConsent): boolean =>
       filters.some(({ classes }) => String(classes) === 'device'),
   )
 
+/** A sharing's limits concern only its grantee, unless it also shuts off the implicit policy. */
+const bindsNobody = ({ ended, terms }: StoredConsent): boolean =>
+  ended !== undefined && !terms.exclusive
+
 /** Consents that mean the same, at one account or several. */
 export interface SharedTerms {
   readonly rules: readonly PlainRule[]
@@ -44,9 +48,11 @@ export interface SharedTerms {
   }[]
   /** Set if the ledger lets them open nothing, or less than they say. */
   readonly restriction?: StoredConsent['restriction']
+  /** Set if their grantee's hospital has left the network. See `findSuccessorOffer`. */
+  readonly ended?: StoredConsent['ended']
   /** The hospitals that have a chart of the patient, but not these terms. */
   readonly missingAt: readonly number[]
-  /** Absent for a refusal or a stopped sharing, and if the node did not answer. */
+  /** Absent for a refusal, for a stopped or ended sharing, and if the node did not answer. */
   readonly policy?: PolicyLimits | undefined
 }
 
@@ -98,7 +104,7 @@ export async function listSharing(
   const all = lists.flatMap(({ at, stored }) => {
     const current = stored.filter(
       (each) =>
-        (isCurrent(each, nowMs) || isLimiting(each, nowMs)) &&
+        (isCurrent(each, nowMs) || (isLimiting(each, nowMs) && !bindsNobody(each))) &&
         each.terms.active &&
         !isOfDevice(each) &&
         !isOwnResearchConsent(each, at.member),
@@ -131,14 +137,15 @@ export async function listSharing(
   })
   const termsOf = (same: typeof all): SharedTerms => {
     const { rules, choices } = same[0]!
-    const { restriction } = same[0]!.consent
+    const { restriction, ended } = same[0]!.consent
     const included = same.flatMap((each) => each.included)
     // Her signature on a copy would make the exceptions of a carried refusal open records.
     const isSigned = same.some(({ consent }) => consent.carried === undefined)
-    const mayCopy = isSigned && restriction === undefined
+    const mayCopy = isSigned && restriction === undefined && ended === undefined
     return {
       rules,
       ...(restriction && { restriction }),
+      ...(ended && { ended }),
       choices: choices && { ...choices, ...(included.length > 0 && { included }) },
       copies: same.map(({ at, consent, annex }) => ({ at, consent, ...(annex && { annex }) })),
       missingAt: lists
@@ -177,6 +184,7 @@ export async function listSharing(
     }))
   }
   const withPolicy = async (terms: SharedTerms): Promise<SharedTerms> => {
+    if (terms.ended !== undefined) return terms
     const { findPolicyLimits } = await import('./policy-limits.ts')
     const { at, consent } = terms.copies[0]!
     const policy = await lookUp('roles', () =>

@@ -58,7 +58,7 @@ export async function applyToMerged(sharer: Sharer, saving: Saving): Promise<Hos
   if (unread.length > 0) throw invalid('consents', 'must be readable at every account; try again')
   const outcomes: HospitalOutcome[] = []
   for (const terms of groups.flatMap((group) => group.terms)) {
-    if (terms.restriction !== undefined) continue
+    if (terms.restriction !== undefined || terms.ended !== undefined) continue
     // Under her signature, a representative's permit would lose its limits, and the
     // exceptions of a carried refusal would begin to open records.
     const sources = terms.copies.filter(

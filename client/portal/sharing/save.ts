@@ -74,7 +74,7 @@ export function refusePerson(sharer: Sharer, account: Uint8Array): Promise<Hospi
 }
 
 /** Whether a listed consent is still current, with the same terms. */
-async function isStillCurrent(
+export async function isStillCurrent(
   client: Client,
   { at, consent }: SharedTerms['copies'][number],
 ): Promise<boolean> {
