@@ -5,6 +5,7 @@ import { Tokens } from './auth/tokens.ts'
 import { serveCors } from './clients/cors.ts'
 import type { GatewayAddOn, FhirPart } from './core/add-on.ts'
 import type { GatewayContext } from './core/context.ts'
+import { OwnDeparture } from './core/own-departure.ts'
 import { notFound, refusalOf } from './core/refusal.ts'
 import { serveExport } from './fhir/export/routes.ts'
 import { requireJson, sendRefusal } from './fhir/http.ts'
@@ -51,6 +52,7 @@ export async function serveFhir(
     sendRefusal(reply, notFound('this server has no such interaction; see /fhir/metadata')),
   )
   await serveCors(app, context)
+  app.addHook('onRequest', async () => context.service(OwnDeparture).requireMember())
   app.addHook('onRequest', requireJson)
   for (const part of PARTS) await part(app, context)
   for (const addOn of addOns) await addOn.fhir?.(app, context)

@@ -9,6 +9,7 @@ import { serveFeedQueue } from './feed/queue-routes.ts'
 import { serveFeed } from './feed/routes.ts'
 import { serveHealthLinks } from './health-links/routes.ts'
 import { serveMail } from './mail/routes.ts'
+import { OwnDeparture } from './core/own-departure.ts'
 import { notFound, refusalOf } from './core/refusal.ts'
 import { serveAccessRequests } from './portal/staff/access-requests.ts'
 import { PortalApi } from './core/api.ts'
@@ -94,7 +95,12 @@ export async function servePortal(
   })
   app.setNotFoundHandler(() => Promise.reject(notFound()))
   servePages(app, context)
-  serveSettings(app, context)
+  await serveSettings(app, context)
+  // After a departure only the page itself is served, and it says who keeps the charts.
+  app.addHook('preHandler', async ({ method, routeOptions: { url = '' } }) => {
+    if (method !== 'OPTIONS' && /^\/(?:api|shl)\//.test(url))
+      context.service(OwnDeparture).requireMember()
+  })
   serveSamples(app, context)
   const api = new PortalApi(app, context)
   for (const part of PARTS) await part(api, context)

@@ -11,6 +11,7 @@ import { followAddresses } from './core/addresses.ts'
 import { Availability } from './core/availability.ts'
 import type { GatewayContext } from './core/context.ts'
 import { OutageReading } from './core/outage-reading.ts'
+import { OwnDeparture } from './core/own-departure.ts'
 import { Sweeper } from './core/sweeper.ts'
 import { FeedQueue } from './feed/queue.ts'
 import { watchFeed } from './feed/statistics.ts'
@@ -86,6 +87,7 @@ export async function startWork(
   context.service(Sweeper).start()
   await followAddresses(context)
   await context.service(Leaving).start()
+  await context.service(OwnDeparture).start()
   // A broken list must stop the start. Without lists, the labeller loads on first use.
   if (config.labelLists.length > 0) {
     const { labellerOf } = await import('./core/labeller.ts')
@@ -102,6 +104,9 @@ export async function startWork(
   undo.defer(await watchFeed(context, metrics))
   context.service(FeedQueue).start(metrics)
   return async () => {
+    // Only `writes` fails, so that a load balancer still lets patients see who keeps their records.
+    const { refusal } = context.service(OwnDeparture)
+    if (refusal !== undefined) return [{ name: 'writes', ok: false, text: refusal.message }]
     const [checks] = await Promise.all([gatewayHealth(context), position.tryToAdvance()])
     return [...checks, ...mark.faults()]
   }

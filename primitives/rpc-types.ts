@@ -608,6 +608,8 @@ export interface RpcMembership {
     readonly governanceKey: string
     /** the number of its open key recovery, or else of its next one */
     readonly keyRecovery?: number
+    /** the member to which its charts have passed */
+    readonly successor?: number
   }>
   readonly nodes: readonly RpcMembershipNode[]
   /** contract versions that the members have activated, with the height of their first block */

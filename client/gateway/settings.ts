@@ -16,6 +16,14 @@ export interface DepartedInstitution {
   readonly successor: number
 }
 
+/** What the portal of a member that has left tells its visitors. */
+export interface OwnDepartureNotice {
+  /** Who keeps its charts now. Absent while none is known. */
+  readonly successor?: Omit<PortalInstitution, 'node'>
+  /** Its patients' recovery codes work at the successor. */
+  readonly hasPassedCodes: boolean
+}
+
 /** The content of `settings.json`. */
 export interface PortalSettings {
   /** The chain id, in hex. */
@@ -24,6 +32,8 @@ export interface PortalSettings {
   readonly member: number
   readonly institutions: readonly PortalInstitution[]
   readonly departed?: readonly DepartedInstitution[]
+  /** Set once the institution that serves the page has left the network. */
+  readonly left?: OwnDepartureNotice
   readonly hasSamples?: boolean
   /** Before this birthday, an appointment for a child falls to level N. */
   readonly childPrivacyAge?: number

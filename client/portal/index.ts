@@ -1,6 +1,11 @@
 /** The core's part of `stele/portal`: the API that an institution serves beside its portal. */
 export { callPortal, callPortalSigned, type PortalAddress } from '../gateway/call.ts'
-export type { PortalInstitution, PortalSettings, SamplePerson } from '../gateway/settings.ts'
+export type {
+  OwnDepartureNotice,
+  PortalInstitution,
+  PortalSettings,
+  SamplePerson,
+} from '../gateway/settings.ts'
 export { provenStanding, type Standing } from './standing.ts'
 export type { Role } from '../../primitives/calls/attributes.ts'
 export { errorCode } from '../../primitives/error.ts'

@@ -20,6 +20,7 @@ import {
 } from '../../institution/core/health-checks.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { GatewayContext } from './context.ts'
+import { OwnDeparture } from './own-departure.ts'
 import { OwnNode } from './own-node.ts'
 import { Refusal } from './refusal.ts'
 
@@ -136,6 +137,7 @@ export class Availability {
 
   /** Throws in an outage. It looks again first, so that work resumes as soon as it can. */
   async require(kind: 'reads' | 'writes'): Promise<void> {
+    this.#context.service(OwnDeparture).requireMember()
     const failing = this.#dependenciesOf[kind].filter(({ outage }) => outage !== undefined)
     if (failing.length > 0) await checkAgain(failing, RECHECK_MS)
     // A final fault explains the others, so it is the one that the caller is told of.

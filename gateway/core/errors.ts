@@ -24,6 +24,8 @@ export const GATEWAY_ERRORS = {
     'A message must be held, but the review queue has no room. Decide on held messages in the portal, or upgrade from protocol 2, and send it again.',
   GATEWAY_GAP_CHANGED:
     'Nothing was given up, because the gap in the queue has changed or its id is mistyped. Run `stele feed status`, and decide on the gap that it shows.',
+  GATEWAY_MEMBER_LEFT:
+    "The gateway's institution has left the network. Keep your message, and send it to the successor that the error names.",
   GATEWAY_KEYS_UNAVAILABLE:
     'The gateway could not read or fetch the public keys of a client or of the identity provider. The message and the log name the cause, such as a certificate that is not trusted.',
   GATEWAY_CLIENT_CONFLICT:

@@ -1,28 +1,32 @@
 /** Serves `settings.json`, which tells the page its network. */
 import type { FastifyInstance } from 'fastify'
-import { getDirectories } from '../../client/actions/staff/get-directories.ts'
 import type { PortalSettings } from '../../client/gateway/settings.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { invalidConfig } from '../config/config.ts'
 import { institutionsOf } from '../core/addresses.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { HandoverFreeze } from '../core/handover-freeze.ts'
+import { InstitutionNames } from '../core/institution-names.ts'
+import { OwnDeparture } from '../core/own-departure.ts'
 import { Successors } from '../core/successors.ts'
 
-const NAMES_PAUSE_MS = 60_000
+function departureOf(context: GatewayContext): Pick<PortalSettings, 'left'> {
+  const { notice } = context.service(OwnDeparture)
+  if (notice === undefined) return {}
+  const isHandedOver = context.service(HandoverFreeze).current?.isComplete === true
+  return { left: { ...notice, hasPassedCodes: isHandedOver && notice.successor !== undefined } }
+}
 
-export function serveSettings(app: FastifyInstance, context: GatewayContext): void {
-  const { config, institution, signal } = context
+export async function serveSettings(app: FastifyInstance, context: GatewayContext): Promise<void> {
+  const { config, institution } = context
   const { client, member: own } = institution
   if (!institutionsOf(context).some(({ member }) => member === own))
     throw invalidConfig(
       'institutions',
       'must list this member, unless the custodian has `announce`',
     )
-  const names = new Map(client.chain.genesis.members.map(({ member, name }) => [member, name]))
-  context.every('reading the names of institutions', NAMES_PAUSE_MS, async () => {
-    for (const { member, name } of await getDirectories(client, { accounts: [], signal }))
-      names.set(member, name)
-  })
+  const names = context.service(InstitutionNames)
+  await names.start()
   const successors = context.service(Successors)
   app.get('/settings.json', async (): Promise<PortalSettings> => ({
     chain: toHex(client.chain.id),
@@ -31,9 +35,10 @@ export function serveSettings(app: FastifyInstance, context: GatewayContext): vo
       member,
       node,
       ...(portal !== undefined && { portal }),
-      name: names.get(member) ?? `Member ${member}`,
+      name: names.of(member) ?? `Member ${member}`,
     })),
     ...(successors.departed.length > 0 && { departed: successors.departed }),
+    ...departureOf(context),
     childPrivacyAge: config.childPrivacyAge,
     hasSamples: config.portal?.samples !== undefined,
   }))

@@ -8,7 +8,7 @@ import type { Reader } from '../../contracts/index.ts'
 import type { AsOf } from '../../rpc/schema.ts'
 import type { Membership } from '../../rpc/shapes/cluster.ts'
 import type { NodeParts } from '../runtime/node-parts.ts'
-import { recoveries } from '../../contracts/charts/tables.ts'
+import { recoveries, successors } from '../../contracts/charts/tables.ts'
 import { proposalTerms, proposedOperators } from '../../contracts/membership/plan-tables.ts'
 import type { Survey } from '../charts/survey.ts'
 import { describePlan, listOpenSuccessions } from './planned-change.ts'
@@ -36,7 +36,8 @@ export function membershipOf({ world, driver, network, config, executor, presenc
       const { name, nodes, governanceKey } = readMember(reader, i + 1)!
       const { number = 0, until = 0n } = reader.get(recoveries, i + 1) ?? {}
       const keyRecovery = clock.nowMs() < until ? number : number + 1
-      return { member: i + 1, name, active: roster.members.includes(i + 1), node: nodes[0] ?? null, governanceKey: toHex(governanceKey), keyRecovery }
+      const successor = reader.get(successors, i + 1)
+      return { member: i + 1, name, active: roster.members.includes(i + 1), node: nodes[0] ?? null, governanceKey: toHex(governanceKey), keyRecovery, ...(successor !== undefined && { successor }) }
     }),
     nodes: ids.map((node) => {
       const { member, transportKey, attestationKey, addresses } = readNode(reader, node)!

@@ -1,7 +1,6 @@
 /** Locks the portal when nobody has used it for a while, and warns shortly before. */
 import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { usePortal } from '../app/session.ts'
 import { text } from '../text/account.ts'
 import { Button } from '../ui/button.tsx'
 import { Dialog } from '../ui/dialog.tsx'
@@ -15,15 +14,14 @@ const ACTIVITY = ['pointerdown', 'keydown', 'wheel', 'input', 'click']
 /** The first clock runs while the device sleeps, and the second cannot be set back. */
 const now = (): readonly [number, number] => [Date.now(), performance.now()]
 
-export function AutoLock(): JSX.Element | null {
-  const { signOut } = usePortal()
+export function AutoLock({ onLock }: { readonly onLock: () => void }): JSX.Element | null {
   const [isWarning, setWarning] = useState(false)
   const last = useRef(now())
 
   /** Locks if the time is up. Returns how long the portal has been idle. */
   function check(): number {
     const idleMs = Math.max(...now().map((ms, at) => ms - last.current[at]!))
-    if (idleMs >= LOCK_MS) signOut()
+    if (idleMs >= LOCK_MS) onLock()
     setWarning(idleMs >= WARN_MS)
     return idleMs
   }
@@ -39,7 +37,7 @@ export function AutoLock(): JSX.Element | null {
     // Only the warning's own button ends it, so that a tap on it cannot reach the page behind.
     for (const name of ACTIVITY) addEventListener(name, () => restartBefore(WARN_MS), options)
     document.addEventListener('visibilitychange', check, options)
-    removals.addEventListener('message', signOut, options)
+    removals.addEventListener('message', onLock, options)
     const timer = setInterval(check, CHECK_MS)
     return () => {
       stop.abort()

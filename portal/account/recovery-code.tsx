@@ -95,10 +95,12 @@ function Code({ vault }: { readonly vault: Vault }): JSX.Element {
 
 export function CodeCard(props: {
   readonly code: string
-  readonly at: readonly PortalInstitution[]
+  readonly at: readonly Omit<PortalInstitution, 'node'>[]
 }): JSX.Element {
   const { code, at } = props
-  const use = text.useCodeAt(joinWords(at.map(({ name, portal: url }) => `${name} (${url})`)))
+  const use = text.useCodeAt(
+    joinWords(at.map(({ name, portal: url }) => (url ? `${name} (${url})` : name))),
+  )
   const file = [text.codeFileTitle, code, use, text.codeWarning].join('\n\n')
   return (
     <>

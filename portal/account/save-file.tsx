@@ -12,7 +12,7 @@ import { Confirmed } from './unlock.tsx'
 import { upkeep } from './upkeep.ts'
 import { currentVault } from './vault.ts'
 
-const FILE_NAME = 'stele-wallet.json'
+export const FILE_NAME = 'stele-wallet.json'
 
 export default function SaveFile(): JSX.Element {
   return (

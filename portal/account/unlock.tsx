@@ -1,7 +1,7 @@
 /** Asks for the passkey or the passphrase of the wallet on this device. */
 import type { ComponentChildren, JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { useNetwork } from '../app/session.ts'
+import { useSettings } from '../app/session.ts'
 import { text } from '../text/account.ts'
 import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
@@ -14,7 +14,7 @@ import { Vault } from './vault.ts'
 
 /** How this device's wallet is locked, or null if it has none. */
 export function useLocks(): Load<Locks | null> {
-  const { chain } = useNetwork().settings
+  const { chain } = useSettings()
   return useLoad(async () => (await readStored(chain)) ?? null, [chain])
 }
 
@@ -26,7 +26,7 @@ export function Unlock(props: {
   readonly children?: ComponentChildren
 }): JSX.Element {
   const { locks, title, lead, onOpen, children } = props
-  const { chain } = useNetwork().settings
+  const { chain } = useSettings()
   const [passphrase, setPassphrase] = useState('')
   const unlocking = useChange('read')
   const unlock = (keyOf: (present: Locks) => Promise<Uint8Array>): Promise<boolean> =>

@@ -12,12 +12,22 @@ import { isEnglish } from './language.tsx'
 import { connect, type Network } from './network.ts'
 import { currentPath, navigate, usePath, type Route } from './router.ts'
 import { isPersonal, mayOpen, menuOf, useRoutes } from './screens.ts'
-import { openSession, PortalContext, usePortal, type Portal, type Session } from './session.ts'
+import { openSession, PortalContext, SettingsContext, usePortal } from './session.ts'
+import type { Portal, Session } from './session.ts'
 import { SwitchSlot } from './switch-slot.tsx'
+
+const DEPARTED: Route = { path: '', load: () => import('../departure/departed.tsx') }
 
 export function App(): JSX.Element {
   const network = useLoad(connect, [])
-  if (network.value !== undefined) return <Connected network={network.value} />
+  const { value } = network
+  if (value !== undefined) {
+    return (
+      <SettingsContext.Provider value={value.settings}>
+        {'client' in value ? <Connected network={value} /> : <Screen route={DEPARTED} />}
+      </SettingsContext.Provider>
+    )
+  }
   return (
     <main class="main">
       <Page title={text.product}>
@@ -59,7 +69,7 @@ function Connected({ network }: { readonly network: Network }): JSX.Element {
           <Current key={`${path} ${shown.session?.ward?.key}`} path={path} />
         </PortalContext.Provider>
       </Frame>
-      {session && <AutoLock />}
+      {session && <AutoLock onLock={portal.signOut} />}
     </PortalContext.Provider>
   )
 }

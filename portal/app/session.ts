@@ -4,7 +4,7 @@ import { useContext } from 'preact/hooks'
 import { createClient, getAccountRow, toHex } from 'stele'
 import type { Account, Client, Holder, Wallet } from 'stele'
 import { errorCode, listFeaturesOn, provenStanding } from 'stele/portal'
-import type { Feature, Purpose, Role, Standing } from 'stele/portal'
+import type { Feature, PortalSettings, Purpose, Role, Standing } from 'stele/portal'
 import { text } from '../text/common.ts'
 import type { Network } from './network.ts'
 
@@ -70,6 +70,10 @@ export interface Portal {
 
 export const PortalContext = createContext<Portal | undefined>(undefined)
 
+/** Also set where there is no network, on the page of a hospital that has left. */
+export const SettingsContext = createContext<PortalSettings | undefined>(undefined)
+
+export const useSettings = (): PortalSettings => useContext(SettingsContext)!
 export const usePortal = (): Portal => useContext(PortalContext)!
 export const useNetwork = (): Network => usePortal().network
 /** Only on a screen whose route has `isFor`. */

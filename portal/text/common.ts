@@ -36,6 +36,8 @@ export const text = {
     denied: 'You do not have permission to do this.',
     unauthenticated:
       'We could not confirm who you are. Check the date and time on this device. If they are right, call your hospital now.',
+    memberLeft:
+      'That hospital has left the network. Load this page again to see who keeps your records now.',
     shutOut:
       'Your account was moved to another device, or locked. If that was not you, call your hospital now.',
     busy: 'There have been too many tries. Wait a minute, and try again.',

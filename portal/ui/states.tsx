@@ -17,6 +17,7 @@ const PROBLEMS: Readonly<Record<string, keyof typeof text.problems>> = {
   CLIENT_ACCESS_DENIED: 'denied',
   RPC_FORBIDDEN: 'denied',
   GATEWAY_FORBIDDEN: 'denied',
+  GATEWAY_MEMBER_LEFT: 'memberLeft',
   RPC_UNAUTHENTICATED: 'shutOut',
   REQUEST_TIME_OFF: 'unauthenticated',
   GATEWAY_UNAUTHENTICATED: 'unauthenticated',

@@ -67,7 +67,7 @@ export const proposal = record({
 export const membership = record({
   epoch: count, voters: Type.Array(nodeNumber), learners: Type.Array(nodeNumber), outgoing: Type.Array(nodeNumber), needed: described(count, 'votes needed to accept a proposal'),
   nextMember: memberNumber, nextNode: nodeNumber,
-  members: Type.Array(record({ member: memberNumber, name: Type.String({ maxLength: 64 }), active: Type.Boolean(), node: nullable(nodeNumber), governanceKey: key('governance key'), keyRecovery: Type.Optional(described(count, 'the number of its open key recovery, or else of its next one')) })),
+  members: Type.Array(record({ member: memberNumber, name: Type.String({ maxLength: 64 }), active: Type.Boolean(), node: nullable(nodeNumber), governanceKey: key('governance key'), keyRecovery: Type.Optional(described(count, 'the number of its open key recovery, or else of its next one')), successor: Type.Optional(described(memberNumber, 'the member to which its charts have passed')) })),
   nodes: Type.Array(membershipNode),
   activations: Type.Array(record({ contract: text, version: count, height }), { description: 'contract versions that the members have activated, with the height of their first block' }),
   parameters: Type.Unknown({ description: 'chain parameters in force, as in a genesis file' }),

@@ -2,6 +2,8 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { asGrant } from '../../client/directives/amend.ts'
+import { annexTerms } from '../../client/directives/annexes.ts'
+import { withIncluded } from '../../client/directives/included.ts'
 import { compileDirective } from '../../client/directives/choices.ts'
 import { TOPIC_CODES } from '../../client/directives/data-choices.ts'
 import { topicMeaning } from '../../client/fhir-consent/conditions.ts'
@@ -9,6 +11,7 @@ import { withCommonMeanings } from '../../client/fhir-consent/export-conditions.
 import { compileSharing, SHARING_TOPICS } from '../../client/portal/sharing/choices.ts'
 import { choicesOf, plainRules } from '../../client/portal/sharing/plain-rules.ts'
 import { mayExtend } from '../../client/portal/sharing/extending.ts'
+import { termsForSuccessor } from '../../client/portal/sharing/successor.ts'
 import { firstChoices } from '../../portal/sharing/first-choices.ts'
 import { directiveMatcher } from '../../primitives/calls/directives/directive-matcher.ts'
 import { encodeFlags } from '../../primitives/calls/charts/pack-labels.ts'
@@ -137,4 +140,17 @@ t.test('a change keeps sensitive choices only if the ledger does not hold them b
   t.strictSame(changing(undefined), choices)
   for (const restriction of ['paused', 'void', 'cappedAtN', 'cappedAtR'])
     t.strictSame(changing(restriction), { ...PLAIN, types: undefined, included: [] }, restriction)
+})
+
+t.test('the successor is offered exactly what she would get by choosing the same', async (t) => {
+  const ended = { member: 2, successor: 3 }
+  const id = new Uint8Array(32).fill(1)
+  const included = [new Uint8Array(16).fill(9)]
+  for (const choices of fc.sample(anyChoices, { ...RUNS, numRuns: 30 })) {
+    const termsFor = (member) => compileSharing({ ...choices, grantee: { member } }, tags, NOW)
+    const consent = { id, terms: termsFor(2), ended }
+    const annex = { terms: annexTerms(consent, included) }
+    t.strictSame(termsForSuccessor({ consent }, 3), termsFor(3))
+    t.strictSame(termsForSuccessor({ consent, annex }, 3), withIncluded(termsFor(3), included))
+  }
 })

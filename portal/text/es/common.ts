@@ -44,6 +44,8 @@ export const text: typeof en.text = {
     denied: 'No tiene permiso para hacer esto.',
     unauthenticated:
       'No pudimos confirmar quién es usted. Revise la fecha y la hora de este dispositivo. Si están bien, llame ahora a su hospital.',
+    memberLeft:
+      'Ese hospital dejó la red. Vuelva a cargar esta página para ver quién guarda ahora sus registros.',
     shutOut:
       'Su cuenta pasó a otro dispositivo o se bloqueó. Si no fue usted, llame ahora a su hospital.',
     busy: 'Hubo demasiados intentos. Espere un minuto e inténtelo de nuevo.',

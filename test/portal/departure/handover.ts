@@ -22,6 +22,7 @@ import {
   untilMailed,
 } from '../../helpers/scenes/way-in.ts'
 import { startLine } from './line.ts'
+import { settingsOf } from './own-portal.ts'
 
 /** The usual crowd has the largest copies, so that it too needs several batches. */
 const CROWD = bySize({ usual: { count: 8, bytes: 65_536 }, full: { count: 2_000, bytes: 8_192 } })
@@ -176,6 +177,12 @@ export async function prepareHandover(t, scene) {
       (body) => body + Buffer.from(JSON.parse(body).sealed ?? '', 'base64'),
     )
     t.notOk(seen.some((body) => secrets.some((secret) => body.includes(secret))))
+    const { left } = await eventually(
+      () => settingsOf(net, LEAVER),
+      (settings) => settings.left !== undefined,
+    )
+    t.has(left, { successor: { member: SUCCESSOR }, hasPassedCodes: true }, 'the leaver knows')
+    await line.remove()
   }
 
   async function testArrived(t) {

@@ -1,4 +1,5 @@
-// A network of three, from which Lakeside Clinic leaves its patients to City Hospital.
+// A network from which Lakeside Clinic leaves its patients to City Hospital. cut-off.ts first removes
+// the fourth member, which leaves three.
 import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
 import { join } from 'node:path'
@@ -17,7 +18,7 @@ const OTHER = 3
 export async function startDepartureScene(t) {
   // The node of a member that leaves ends its process, and both gateways are killed.
   const hosts = new ServiceHosts([`node ${LEAVER}`, `gateway ${LEAVER}`, `gateway ${SUCCESSOR}`])
-  const net = await startOwnNetwork(t, { members: 3, hosts })
+  const net = await startOwnNetwork(t, { members: 4, hosts })
   const openDevice = await startBrowser(t)
   // `stele member remove` waits in one command line, while the members vote in the other.
   const waiting = new CommandLine(net.network.directory)
@@ -63,7 +64,7 @@ export async function startDepartureScene(t) {
     assert.equal(code, 0, stderr)
     await eventually(
       async () => (await fetch(`${portalOf(SUCCESSOR).portal}/settings.json`)).json(),
-      ({ departed }) => departed !== undefined,
+      ({ departed }) => departed?.some(({ member }) => member === LEAVER),
     )
     return stderr
   }

@@ -2,15 +2,15 @@
 import { goTo, see } from '../../helpers/clients/browser.ts'
 import { press } from '../../helpers/clients/portal-join.ts'
 
-async function choose(page, name) {
+async function choose(page, name, row = name) {
   await page.getByRole('searchbox').fill(name)
-  await page.getByRole('button', { name }).click()
+  await page.getByRole('button', { name: row }).click()
 }
 
-/** Keeps every default of the form. */
-export async function shareWith(page, name) {
+/** Keeps every default of the form. `row` tells a hospital from its staff, whose rows name it too. */
+export async function shareWith(page, name, row = name) {
   await goTo(page, '/sharing/new')
-  await choose(page, name)
+  await choose(page, name, row)
   for (const step of ['What can they see?', 'Why are you sharing?', 'For how long?']) {
     await page.getByRole('heading', { name: step }).waitFor()
     await press(page, 'Next')
