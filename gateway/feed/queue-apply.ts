@@ -25,6 +25,12 @@ import { chartParts, convertToParts } from './convert-and-chart.ts'
 /** How long a message is tried again before it is held, unless there is an outage. */
 const FAILING_MS_MAX = 60_000
 
+class UnappliedErasure extends Refusal {
+  constructor() {
+    super(503, 'CUSTODIAN_CATCHING_UP', 'the custodian is still applying an erasure')
+  }
+}
+
 /**
  * Charts or holds at least the first message of a batch, or drops it if its patient was erased.
  * Returns one warning, or undefined, for each message that may now leave the queue. A message that
@@ -47,10 +53,29 @@ export async function applyBatch(
     if (!(await context.service(Faults).hasLasted(batch[0]!, limitMs))) throw error
     const { code } = refusalOf(error, context.logger)
     context.logger.warn({ code }, 'a queued message keeps failing')
-    const outcomes: Outcome[] = []
-    for (const sent of parts) outcomes.push(await holdPart(context, sent, { keepsFailing: true }))
-    return [chooseWarning(outcomes)]
+    return [chooseWarning(await dropOrHold(context, batch[0]!))]
   }
+}
+
+/** Holds each part of a message that keeps failing, unless its patient was erased. */
+async function dropOrHold(context: GatewayContext, message: QueuedMessage): Promise<Outcome[]> {
+  const outcomes: Outcome[] = []
+  for (const [at, sent] of toSentParts(message).entries()) {
+    const part = message.parts?.[at]
+    const person = part ? claimOf(part) : sent.identity
+    const dropped = await dropIfErased(context, person, message).catch(async (error: unknown) => {
+      // The queue waits for an erasure, and through an outage that has begun meanwhile.
+      if (error instanceof UnappliedErasure) throw error
+      if (!(await context.service(Faults).hasLasted(message, 0))) throw error
+      // The check may fail for the same reason as the message. Only a proven erasure drops one, so
+      // it is held, and the review queue's sweeps repeat the check.
+      const { code } = refusalOf(error, context.logger)
+      context.logger.warn({ code }, 'a queued message could not be checked for an erasure')
+      return undefined
+    })
+    outcomes.push(dropped ?? (await holdPart(context, sent, { keepsFailing: true })))
+  }
+  return outcomes
 }
 
 function toSentParts({ envelope, bytes }: QueuedMessage): SentPart[] {
@@ -168,8 +193,7 @@ async function dropIfErased(
   { envelope }: QueuedMessage,
 ): Promise<Outcome | undefined> {
   // The custodian writes her tombstone before it forgets her account, so this order misses nothing.
-  if (await hasUnappliedErasure(institution, person))
-    throw new Refusal(503, 'CUSTODIAN_CATCHING_UP', 'the custodian is still applying an erasure')
+  if (await hasUnappliedErasure(institution, person)) throw new UnappliedErasure()
   const isErased = await wasErasedSince(institution, person, envelope.receivedMs)
   return isErased ? noticeOutcome('MESSAGE_ERASED') : undefined
 }

@@ -4,6 +4,7 @@ import { adviseOnGap } from '../../../cli/commands/feed.ts'
 import { chooseTerms } from '../../../cli/commands/member/terms.ts'
 import { toIdentity } from '../../../custodian-api/patients/patient-identity.ts'
 import { Tokens } from '../../../gateway/auth/tokens.ts'
+import { Availability } from '../../../gateway/core/availability.ts'
 import { GatewayContext } from '../../../gateway/core/context.ts'
 import { FeedOrder } from '../../../gateway/core/feed-order.ts'
 import { Refusal } from '../../../gateway/core/refusal.ts'
@@ -12,6 +13,9 @@ import { numberKeys } from '../../../gateway/feed/patient-keys.ts'
 import { accept, describeForQueue, convertToParts } from '../../../gateway/feed/pipeline.ts'
 import { applyBatch } from '../../../gateway/feed/queue-apply.ts'
 import { ReviewQueue } from '../../../gateway/feed/review-queue.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import { chartHead } from '../../../primitives/calls/charts/chart-log.ts'
+import { encode } from '../../../primitives/codec.ts'
 import { silentLogger } from '../../../primitives/ports.ts'
 import { PROTOCOL_CONTRACT } from '../../../primitives/protocol.ts'
 import { eventually } from '../../helpers/dev.ts'
@@ -58,7 +62,7 @@ function startGateway(t) {
       async () => review.held,
       (all) => all.every(({ failure, isRunning }) => failure && !isRunning),
     )
-  return { context, custodian, stored, caller, review, messageOf, settled }
+  return { context, client, custodian, stored, caller, review, messageOf, settled }
 }
 
 t.test('a message whose lookup fails for good is held by its numbers', async (t) => {
@@ -86,6 +90,56 @@ t.test('a message that keeps failing is held, but an outage is waited out', asyn
   await applyBatch(context, [await messageOf(12)])
   t.equal(stored.size, 2, 'her next message follows at once')
 })
+
+/** Makes every attempt at a message fail before it looks for an erasure, outside an outage. */
+function failAtFirstStep(context) {
+  const availability = context.service(Availability)
+  const require = availability.require.bind(availability)
+  return (batch) => {
+    availability.require = () => ((availability.require = require), failWith(503)())
+    return applyBatch(context, batch)
+  }
+}
+
+for (const [when, isBehind] of [
+  ['after a minute', false],
+  ['behind a held one', true],
+]) {
+  t.test(`a message that fails ${when} is not held if its patient was erased`, async (t) => {
+    const { context, client, custodian, stored, messageOf, settled } = startGateway(t)
+    if (isBehind) await applyBatch(context, [await messageOf(10)]).then(settled)
+    const heldBefore = stored.size
+    let nowMs = 0
+    t.capture(performance, 'now', () => nowMs)
+    const apply = failAtFirstStep(context)
+    async function giveUpOn(value) {
+      const batch = [await messageOf(value)]
+      nowMs += 1_000
+      if (!isBehind) await t.rejects(apply(batch), { status: 503 })
+      nowMs += 60_000
+      return apply(batch)
+    }
+
+    const head = { revision: 0, bytes: 0, pending: null, erased: true }
+    client.callSigned = async () => ({ head: toHex(encode(chartHead, head)), rows: [] })
+    custodian.findAccounts = async () => [new Uint8Array(32)]
+    await t.rejects(giveUpOn(11), /still applying an erasure/, 'it waits for the custodian')
+
+    custodian.findAccounts = async () => []
+    custodian.tombstones = async () => [{ erasedMs: 1_001n }]
+    t.match(await giveUpOn(11), [{ code: 'MESSAGE_ERASED' }])
+    t.equal(stored.size, heldBefore, 'nothing is copied into the review queue')
+
+    const { tagKey } = custodian
+    custodian.tombstones = () => ((custodian.tagKey = failWith(503)), failWith(503)())
+    await t.rejects(giveUpOn(12), { status: 503 }, 'an outage during the check is waited out')
+    t.equal(stored.size, heldBefore)
+
+    Object.assign(custodian, { tagKey, tombstones: failWith(500) })
+    t.match(await giveUpOn(12), [{ code: 'MESSAGE_HELD' }], 'a check that fails loses nothing')
+    t.equal(stored.size, heldBefore + 1)
+  })
+}
 
 for (const [name, act] of [
   ['a sweep', (review) => review.sweep()],
