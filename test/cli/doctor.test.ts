@@ -8,14 +8,16 @@ import { checkDurability } from '../../cli/commands/doctor/durability.ts'
 import { examine } from '../../cli/commands/doctor/examine.ts'
 import { judgeDisk } from '../../cli/commands/doctor/files.ts'
 import { formatFindings } from '../../cli/commands/doctor/finding.ts'
-import { checkVersions } from '../../cli/commands/doctor/network.ts'
+import { checkPeers, checkVersions } from '../../cli/commands/doctor/network.ts'
 import { createNetwork } from '../../cli/devnet/create-network.ts'
 import { freePorts } from '../../cli/devnet/free-ports.ts'
 import { startMonitored } from '../../cli/support/admin-listener.ts'
 import { createCustodianMetrics } from '../../custodian/health/metrics.ts'
+import { readGenesis } from '../../host/genesis-file.ts'
 import { STELE_VERSION } from '../../host/version.ts'
 import { setYamlValue } from '../../host/yaml-writer.ts'
 import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
+import { loadConfig } from '../../node/config/config.ts'
 import { silentLogger } from '../../primitives/ports.ts'
 import { checkAuthority } from '../../cli/commands/doctor/authority.ts'
 import { NEWEST_PROTOCOL } from '../../primitives/protocol.ts'
@@ -148,6 +150,12 @@ t.test('a route takes the place of the address on the ledger', async (t) => {
   const address = `/ip4/127.0.0.1/tcp/${new URL(await serve(t)).port}`
   await setYamlValue(config, ['p2p', 'routes'], [`2=${address}`])
   t.same(await all('peers'), [`ok: node 2 accepts connections at ${address} → null`])
+
+  // A frozen process still has its port open, because the kernel accepts the connection.
+  const node = loadConfig(config)
+  const status = { nodes: [{ node: 2, name: 'lake', reachable: false, problems: [] }] }
+  const [, frozen] = await checkPeers({ node, genesis: readGenesis(node.genesis) }, status)
+  t.match(frozen, { status: /^fail$/, text: /^node 2 \(lake\)/, next: /^Call its operator/ })
 })
 
 t.test('it reads a probe over TLS, and is not fooled by another program', async (t) => {

@@ -71,8 +71,9 @@ export async function checkPeers(
     }
     if (seen?.reachable !== false)
       return [found.ok(`${name} accepts connections at ${addresses.join(' ')}`), ...reported]
-    const compare = "Compare genesis files and versions, and read both nodes' logs."
-    return [found.fail(`${name} has its port open, but does not answer this node`, compare)]
+    const call =
+      "Call its operator: it may be frozen, or its machine may hang. If it runs, compare both nodes' logs."
+    return [found.fail(`${name} has its port open, but does not answer this node`, call)]
   })
   return (await Promise.all(findings)).flat()
 }
