@@ -4,6 +4,7 @@
  */
 import type * as listing from './list-patients.ts'
 import type * as actions from './rarely-used.ts'
+import type * as formatOne from './register-record.ts'
 import type * as writing from './store-entries.ts'
 
 export type * from './list-patients.ts'
@@ -22,6 +23,12 @@ function onDemand<Name extends keyof Actions>(name: Name): Actions[Name] {
 /** Only an institution writes packs, so a patient's erasure does not load this code. */
 export const storeEntries: typeof writing.storeEntries = async (client, ...rest) =>
   (await import('./store-entries.ts')).storeEntries(client, ...rest)
+
+/** Only an institution stores a record in format 1. */
+export const registerRecord: typeof formatOne.registerRecord = async (client, ...rest) =>
+  (await import('./register-record.ts')).registerRecord(client, ...rest)
+export const uploadRecord: typeof formatOne.uploadRecord = async (client, ...rest) =>
+  (await import('./register-record.ts')).uploadRecord(client, ...rest)
 
 /** Only a clinician lists patients. */
 export const listPatients: typeof listing.listPatients = async (client, ...rest) =>
@@ -79,3 +86,8 @@ export const renewOutageReads: Actions['renewOutageReads'] = onDemand('renewOuta
 export const restrictOutageReads: Actions['restrictOutageReads'] = onDemand('restrictOutageReads')
 export const listOutageRestrictions: Actions['listOutageRestrictions'] =
   onDemand('listOutageRestrictions')
+export const getCheckpoint: Actions['getCheckpoint'] = onDemand('getCheckpoint')
+export const checkCheckpoint: Actions['checkCheckpoint'] = onDemand('checkCheckpoint')
+export const sendPatientNote: Actions['sendPatientNote'] = onDemand('sendPatientNote')
+export const findPatient: Actions['findPatient'] = onDemand('findPatient')
+export const answerClaim: Actions['answerClaim'] = onDemand('answerClaim')

@@ -14,6 +14,7 @@ const LOADER = 'client/actions/on-demand.ts'
 const LOADED_LATER = [
   'client/actions/list-patients.ts',
   'client/actions/rarely-used.ts',
+  'client/actions/register-record.ts',
   'client/actions/store-entries.ts',
 ]
 
