@@ -117,10 +117,13 @@ export class CustodyWatch {
     // planned. Custody may then pass in any block. The ledger would refuse a later write, but not
     // a later enrolment, so custody is read again before an enrolment.
     const isDeparturePlanned = this.current.role !== undefined
-    if (isNewPatient && isDeparturePlanned) await this.refresh()
-    if (isNewPatient || account !== undefined) this.requireKeeping()
     // `keepKeys` stores the keys of a record in the old format 1, which no successor can restore.
-    if (request.kind === 'keepKeys' && this.current.role === 'leaving') {
+    // A writer also turns to that format when the node says that this member keeps no such chart,
+    // as it does from the block in which custody passes. So custody is read again for it too.
+    const isFormatOne = request.kind === 'keepKeys'
+    if ((isNewPatient || isFormatOne) && isDeparturePlanned) await this.refresh()
+    if (isNewPatient || isFormatOne || account !== undefined) this.requireKeeping()
+    if (isFormatOne && this.current.role === 'leaving') {
       const message =
         'this member is leaving, and a format 1 record would not reach its successor; store it without --format 1'
       throw new SteleError({ code: 'CUSTODIAN_LEAVING', message })
