@@ -14,16 +14,17 @@ import { openDesk } from '../../support/command-options.ts'
 import { commandText } from '../../support/text/command-text.ts'
 import { nextText, successionStep } from '../../support/membership-progress.ts'
 import { print, printJson, say } from '../../support/output.ts'
-import { ownFiles } from '../../support/own-files.ts'
+import { configOptions, ownFiles } from '../../support/own-files.ts'
 import { readGovernance, type GovernanceOptions } from './custody-recover.ts'
 
 interface Options extends GovernanceOptions {
+  readonly offline?: string
   readonly departed: number
   readonly successor: number
 }
 
 function findMistake(
-  { departed, successor, config }: Options,
+  { departed, successor, config, governance, offline }: Options,
   { members }: RpcCustodyStatus,
   membership: RpcMembership,
 ): string | undefined {
@@ -41,7 +42,8 @@ function findMistake(
   if (!leaver.present) return undefined
   const remove = commandText([
     ...['member', 'remove', '--member', String(departed), '--successor', String(successor)],
-    ...ownFiles(config).keys,
+    ...configOptions(config),
+    ...(offline === undefined ? ['--governance', governance] : ['--offline', offline]),
   ])
   const first = runsProtocol(membership, PLANS_PROTOCOL)
     ? ''
