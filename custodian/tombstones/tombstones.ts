@@ -64,7 +64,7 @@ interface TombstoneServices {
   readonly client: Client
   readonly keys: CustodianKeys
   readonly member: number
-  readonly backups: Pick<Backups, 'changed'>
+  readonly backups: Pick<Backups, 'backUp' | 'changed' | 'isCurrent'>
   /** Throws while the folder is behind the ledger or needs a recovery. */
   readonly mayAnswer: () => Promise<void>
   readonly logger: Logger
@@ -106,7 +106,7 @@ export class Tombstones {
    */
   #lastTriedProtocol = 0
   #hasCarriedAll = false
-  /** Whether the folder is known to have the key of the blocks, which it then backs up. */
+  /** Whether the key of the blocks is known to be in the folder, and backed up. */
   #isKeyKept = false
 
   constructor(services: TombstoneServices) {
@@ -405,11 +405,14 @@ export class Tombstones {
 
   /** Makes each tombstone survive the loss of this folder. */
   async #backUpToLedger(): Promise<void> {
-    const { client, keys, member, signal } = this.#services
+    const { client, keys, member, backups, signal } = this.#services
     await this.#indexNewTombstones()
     if (this.#byAccount.size === 0 || (this.#isKeyKept && this.#notOnLedger.size === 0)) return
     // Until it is kept, the key follows from the operator key, which may be lost with the folder.
     const key = await this.#keepInstitutionKey()
+    // Under a steady feed, the background backup would wait a quarter of an hour.
+    const { id } = client.signer()
+    if (!(await backups.isCurrent(id, () => true))) await backups.backUp(id)
     this.#isKeyKept = true
     for (const [name, blocksToStore] of this.#notOnLedger) {
       const account = fromHex(name)
