@@ -28,7 +28,7 @@ export async function siteKeys(dir: string) {
   return { operator: await open('operator'), node: await open('node') }
 }
 
-function configsOf(site: Site, { member, nodeId, peers }: Membership, hasCa: boolean) {
+export function configsOf(site: Site, { member, nodeId, peers }: Membership, hasCa: boolean) {
   const { urls } = site
   const ports = portsOf(site)
   const tls = { certificate: FILES.certificate, key: FILES.key }
@@ -77,6 +77,11 @@ function configsOf(site: Site, { member, nodeId, peers }: Membership, hasCa: boo
   }
 }
 
+export async function writeSiteGenesis(dir: string, genesis: Genesis): Promise<void> {
+  const text = JSON.stringify(toJson(genesisSchema, genesis), null, 2)
+  await writeSiteFile(sitePaths(dir).genesis, `${text}\n`)
+}
+
 /** `config.yaml` comes last. Safe to repeat. Throws `OUTPUT_EXISTS` for another network. */
 export async function completeSite(dir: string, membership: Membership): Promise<void> {
   const paths = sitePaths(dir)
@@ -86,8 +91,7 @@ export async function completeSite(dir: string, membership: Membership): Promise
     const message = 'the institution belongs to another network'
     throw new SteleError({ code: 'OUTPUT_EXISTS', message, details: { path: paths.config } })
   }
-  const genesis = toJson(genesisSchema, membership.genesis)
-  await writeSiteFile(paths.genesis, `${JSON.stringify(genesis, null, 2)}\n`)
+  await writeSiteGenesis(dir, membership.genesis)
   if (membership.peers !== undefined) await writeSiteFile(paths.peers, membership.peers)
   if (exists(paths.outageSwitch))
     Object.assign(configs.custodian, { outageReads: await readFile(paths.outageSwitch, 'utf8') })

@@ -96,7 +96,9 @@ export async function openRecovery(
   const signature = createSigner(governance).sign(keyRecoveryBytes(chain, member, next, key))
   const args = { number: next, key, signature }
   await sendAndWait(client, { contract: 'charts', call: 'startRecovery', args })
-  return { recovery: (await newestRecovery(client, member))!, keys, isNew: true }
+  // The vote on a rebuild comes before the announcement.
+  const announced = (await newestRecovery(client, member))!
+  return { recovery: await endDelayIfVoted(client, member, announced), keys, isNew: true }
 }
 
 /** Ends the recovery with this number on the ledger. */

@@ -4,12 +4,14 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import t from 'tap'
 import { admitNode } from '../../cli/commands/backup/restore-stages.ts'
+import { findLostMember } from '../../cli/commands/backup/rebuild.ts'
 import { changeOfCard } from '../../cli/support/membership-change.ts'
-import { executeActivation, pendingStep, readerOf } from '../../contracts/index.ts'
+import { executeActivation, pendingStep, readerOf, readMember } from '../../contracts/index.ts'
 import { cardOf } from '../../keystore/member-card.ts'
 import { membershipOf } from '../../node/api/membership.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { ballotBytes } from '../../primitives/calls/membership.ts'
+import { rebuildBytes } from '../../primitives/calls/rebuild.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { DEFAULT_PARAMETERS } from '../../primitives/genesis.ts'
 import { NEWEST_PROTOCOL } from '../../primitives/protocol.ts'
@@ -262,4 +264,59 @@ t.test('a network of three announces no recovery, which could not succeed', asyn
   const ports = scene.ports()
   scene.isAnnounced = true
   await t.resolves(admitNode({ ...ports, announce: () => assert.fail('it is announced') }))
+})
+
+/** The scene of a restore without a backup. `onAsked` gets each request that it signs. */
+function rebuildPorts(scene, onAsked, onWait) {
+  const { world } = scene
+  const operator = { operatorKey: signerOf('new').publicKey, operatorSealKey: bytes32('new seal') }
+  const unsent = () => assert.fail('nothing can be sent without the operator key')
+  return {
+    ...scene.ports(),
+    announce: unsent,
+    propose: unsent,
+    vote: unsent,
+    wait: async (reason) => onWait(reason),
+    isOperatorKnown: async () =>
+      toHex(readMember(readerOf(world.state), LOST).operatorKey) === toHex(operator.operatorKey),
+    async askSponsor(membership) {
+      const replacement = changeOfCard('replace', scene.folder.card, membership).value
+      const request = { replacement, operator, text: null, until: world.timeMs + DAY_MS }
+      const signature = signerOf(`governance ${LOST}`).sign(rebuildBytes(world.chain, request))
+      onAsked({ request, signature })
+    },
+  }
+}
+
+t.test('a rebuild takes no proposal of its node alone for its own', async (t) => {
+  const scene = new Scene(4, NEWEST_PROTOCOL, [], new Set())
+  const waits = []
+  let isRedirected = false
+  function onAsked(signed) {
+    if (isRedirected) return scene.send(RIVAL, 'proposeRebuild', signed)
+    isRedirected = true
+    const { replacement, until } = signed.request
+    const node = { ...replacement.node, addresses: ['/ip4/127.0.0.1/tcp/666'] }
+    const change = { kind: 'replace', value: { ...replacement, node } }
+    scene.send(RIVAL, 'propose', { change, until })
+  }
+  function onWait({ kind }) {
+    waits.push(kind)
+    if (kind === 'sponsor') return
+    scene.othersVote('yes')
+    scene.catchUp()
+  }
+  const { nodes } = await admitNode(rebuildPorts(scene, onAsked, onWait))
+  t.same(waits, ['sponsor', 'held-up', 'sponsor', 'open'], 'only its own vote is printed')
+  const own = nodes.find(({ transportKey }) => transportKey === keyOf(scene.folder.card))
+  t.has(own, { node: 6, addresses: ['/ip4/127.0.0.1/tcp/9'] })
+})
+
+t.test('a restore without a backup is refused where it could not succeed', async (t) => {
+  const find = (members, protocol, key = `governance ${LOST}`) =>
+    findLostMember(new Scene(members, protocol, [], new Set()).membership, signerOf(key).publicKey)
+  t.has(find(4, NEWEST_PROTOCOL), { member: LOST })
+  t.throws(() => find(3, NEWEST_PROTOCOL), { code: 'RESTORE_NEEDS_BACKUP', message: /3 members/ })
+  t.throws(() => find(4, 5), { code: 'RESTORE_NEEDS_BACKUP', message: /protocol 6/ })
+  t.throws(() => find(4, NEWEST_PROTOCOL, 'rotated away'), { code: 'RESTORE_NOT_A_MEMBER' })
 })

@@ -1,5 +1,6 @@
 // One vote replaces the node and the operator key of a member that has only its governance key.
 import t from 'tap'
+import { rebuildFingerprint, requestText, typedRequest } from '../../cli/support/rebuild-request.ts'
 import { recoveries } from '../../contracts/charts/tables.ts'
 import { readGovernance, readMember } from '../../contracts/index.ts'
 import { keyRecoveryBytes } from '../../primitives/calls/charts/charts.ts'
@@ -141,4 +142,29 @@ t.test('a rebuild overtakes a planned change, and any member drops its absent no
   world.activate()
   t.equal(readGovernance(world.reader).change, null)
   t.equal(announce(world, rebuilt(world)), 'OK', 'the new operator key stays')
+})
+
+t.test('a request survives the mail, and its fingerprint covers every key', async (t) => {
+  const signed = rebuildRequest(new PlanWorld(4), LOST)
+  const text = requestText(signed)
+  t.same(typedRequest(text.replaceAll(/.{60}/g, '$&\r\n ')), signed)
+  for (let length = 0; length < text.length; length += 7)
+    t.throws(() => typedRequest(text.slice(0, length)), /the whole request/)
+
+  const { replacement, operator } = signed.request
+  const other = bytes32('other')
+  const fingerprintWith = (ofNode, ofOperator) =>
+    rebuildFingerprint(
+      { kind: 'replace', value: { ...replacement, node: { ...replacement.node, ...ofNode } } },
+      { ...operator, ...ofOperator },
+    )
+  const fingerprints = [
+    fingerprintWith({}, {}),
+    fingerprintWith({ transportKey: other }, {}),
+    fingerprintWith({ attestationKey: other }, {}),
+    fingerprintWith({ addresses: ['/dns4/thief.example/tcp/8603'] }, {}),
+    fingerprintWith({}, { operatorKey: other }),
+    fingerprintWith({}, { operatorSealKey: other }),
+  ]
+  t.equal(new Set(fingerprints).size, fingerprints.length)
 })

@@ -10,6 +10,7 @@ import { createWallet } from '../../client/index.ts'
 import { poll } from '../../primitives/async/retry.ts'
 import { newClientKeys, signInSystem } from '../helpers/clients/fhir-clients.ts'
 import { checkExpiredNode, expireCertificates, losePassphrases } from './neglect-site.ts'
+import { rebuildSite } from './rebuild-site.ts'
 import { restoreSite } from './restore-site.ts'
 
 const FOUNDERS = ['city', 'lake', 'hill', 'park']
@@ -89,7 +90,10 @@ export async function followGuide(t, guide, { restores = false } = {}) {
     t.ok(await eventually(isRenewed), 'SIGHUP loads a renewed certificate')
   }
 
-  if (restores) await restoreSite(t, guide, FOUNDERS.slice(1))
+  if (restores) {
+    await restoreSite(t, guide, FOUNDERS.slice(1))
+    await rebuildSite(t, guide, FOUNDERS.slice(1))
+  }
 
   await losePassphrases(t, guide, ['city', 'lake', 'hill', 'bay'])
   await expireCertificates(guide)

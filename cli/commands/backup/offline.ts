@@ -16,10 +16,11 @@ export async function openSite(offline: string, options: Options) {
   const recovery = await openOffline(offline, await keyPassphrase('governance', { passphraseFile }))
   // A missing certificate should show before anything is written.
   if (options.rpc !== undefined) await certificateFor(recovery, options)
-  const site = { ...recovery.site, address: options.address?.[0] ?? recovery.site.address }
   return {
+    recovery,
     backupPassphrase: recovery.passphrases.backup,
-    async furnish(folder: string): Promise<ReplacementOptions> {
+    async furnish(folder: string, address = options.address?.[0]): Promise<ReplacementOptions> {
+      const site = { ...recovery.site, address: address ?? recovery.site.address }
       await furnishSite(folder, { ...recovery, site }, { ...options, offline })
       return {
         ...options,

@@ -24,7 +24,7 @@ import { mustBeGovernanceKey } from '../../support/membership-checks.ts'
 import { say } from '../../support/output.ts'
 import { connect } from '../../support/rpc-connection.ts'
 import { usage } from '../../support/usage.ts'
-import { writeRestoreNote } from './restore-folder.ts'
+import { writeRestoreNote, type RestoreNote } from './restore-folder.ts'
 import { visitTexts } from './setup.ts'
 
 const ADDRESS = /^\/(?:ip4\/[0-9.]+|ip6\/[0-9a-f:]+|dns[46]?\/[a-z0-9.-]+)\/tcp\/[0-9]{1,5}$/i
@@ -62,6 +62,11 @@ export interface Replacement {
   readonly keys: OpenKeys
 }
 
+export function requireAddresses(addresses: readonly string[] | undefined): void {
+  if (addresses?.every((address) => ADDRESS.test(address)) === false)
+    throw usage('--address takes a multiaddress, such as /ip4/203.0.113.5/tcp/9000')
+}
+
 /** Writes `node.json` and `member.json`. Throws `RESTORE_NOT_A_MEMBER`, KEYSTORE_* or CLIENT_*. */
 export async function prepareReplacement(
   folder: string,
@@ -69,8 +74,7 @@ export async function prepareReplacement(
   rpc: string,
   options: ReplacementOptions,
 ): Promise<Replacement> {
-  if (options.address?.every((address) => ADDRESS.test(address)) === false)
-    throw usage('--address takes a multiaddress, such as /ip4/203.0.113.5/tcp/9000')
+  requireAddresses(options.address)
   const peer = connect(rpc, { rpcTls: foreignTls(folder, configs.custodian, options, existsSync) })
   const membership = await peer.call('cluster_membership', {})
   const own = membership.members.find((each) => each.member === member && each.active)
@@ -153,10 +157,12 @@ const passphraseSettings = (file: string | undefined): Settings =>
 /** Writes the configuration files, the node's last. Returns the files they name that are absent. */
 export async function writeConfigs(
   folder: string,
-  { configs, hasVault, formatOne }: Manifest,
-  { node, isSite, membership }: Replacement,
+  { configs, hasVault, formatOne }: Pick<Manifest, 'configs' | 'hasVault' | 'formatOne'>,
+  replacement: Pick<Replacement, 'node' | 'isSite' | 'membership'> &
+    Pick<RestoreNote, 'formerOperatorKey'>,
   options: ReplacementOptions,
 ): Promise<string[]> {
+  const { node, isSite, membership, formerOperatorKey } = replacement
   const { address, rpcCa, nodePassphraseFile, operatorPassphraseFile } = options
   const { p2p, vault, backup } = configs.node as Record<string, Settings | undefined>
   const listen = address && { listen: listenAddresses(address) }
@@ -195,7 +201,8 @@ export async function writeConfigs(
     },
   }
   const wasOnS3 = vault?.['driver'] === 's3'
-  await writeRestoreNote(folder, { height: membership.asOf.height, formatOne, hasVault, wasOnS3 })
+  const { height } = membership.asOf
+  await writeRestoreNote(folder, { height, formatOne, hasVault, wasOnS3, formerOperatorKey })
   for (const [name, settings] of Object.entries(files)) {
     if (settings === undefined) continue
     const path = join(folder, name)

@@ -23,6 +23,8 @@ export interface RestoreNote {
   readonly formatOne: number
   readonly hasVault: boolean
   readonly wasOnS3: boolean
+  /** Only without a backup: in hex, the id of the lost operator key, which the vote replaces. */
+  readonly formerOperatorKey?: string | undefined
 }
 
 export const writeRestoreNote = (folder: string, note: RestoreNote): Promise<void> =>

@@ -14,6 +14,7 @@ import { changeOfCard } from '../../support/membership-change.ts'
 import { memberText, planProgress } from '../../support/membership-progress.ts'
 import { print, printJson, say } from '../../support/output.ts'
 import { ownFiles, voteCommand } from '../../support/own-files.ts'
+import { fingerprintOfRebuild } from '../../support/rebuild-request.ts'
 import { commandText } from '../../support/text/command-text.ts'
 import { timeText, usage } from '../../support/usage.ts'
 import { announceRecovery } from '../custody/custody-recover.ts'
@@ -21,6 +22,7 @@ import { castVote, proposeSafely } from '../member/member.ts'
 import { describeProposal } from '../member/membership-text.ts'
 import { askedApproval, ballotText } from '../member/recovery-vote.ts'
 import { POLL_MS } from '../member/wait.ts'
+import { askForRebuild, FINGERPRINT_FLAGS, fingerprintAdvice } from './rebuild-ask.ts'
 import { renumber } from './renumber.ts'
 import { hasNodeStarted } from './restore-folder.ts'
 import { areKeysBack } from './restore-keys.ts'
@@ -57,7 +59,9 @@ export function restorePorts(session: Session): RestorePorts {
       const known = items.find(({ member }) => member === desk.member)?.operatorKey
       return known === toHex(ed25519KeyId(signPublicKey(operator.sign)))
     },
-    async askSponsor() {
+    async askSponsor(membership) {
+      if (session.note.formerOperatorKey !== undefined)
+        return askForRebuild(session, card(), membership)
       throw usage(
         'the ledger names another operator key now; restore into an empty folder, with --operator',
       )
@@ -122,8 +126,15 @@ function printVote(session: Session, found: RpcProposal, membership: RpcMembersh
   const { proposal, ballots } = found
   const endsDelay = askedApproval(changeIn(found), ballots) !== undefined
   const flags = endsDelay ? ['--end-delay'] : []
+  const fingerprint = fingerprintOfRebuild(found)
+  if (fingerprint !== undefined) flags.unshift(...FINGERPRINT_FLAGS)
   const command = voteCommand(proposal, ownFiles(session.configPath), ...flags)
-  if (session.options.json === true) return printJson({ event: 'proposed', proposal, command })
+  if (session.options.json === true)
+    return printJson({ event: 'proposed', proposal, fingerprint, command })
+  if (fingerprint !== undefined)
+    return print(
+      `\nThe proposal is open. A voter who does not have your earlier command can run this instead:\n      ${commandText(command)}\n${fingerprintAdvice(fingerprint)}\n`,
+    )
   const others = membership.members.filter(
     ({ member, active }) => active && member !== session.desk.member,
   )

@@ -14,6 +14,7 @@ import { followAuthority } from '../../setup/upkeep.ts'
 import { readMemberFile } from '../../support/member-file.ts'
 import { say } from '../../support/output.ts'
 import { usage } from '../../support/usage.ts'
+import { carryDirectory } from './rebuild-directory.ts'
 import type { OpenKeys } from './replacement.ts'
 import { hasNodeStarted, isFilled, markFilled, requireFree } from './restore-folder.ts'
 import { bringKeysBack } from './restore-keys.ts'
@@ -70,7 +71,11 @@ async function finish(session: Session): Promise<void> {
   const before = await ports.membership()
   await warnEarly(session, before)
   const membership = await admitNode(ports)
-  await writePeers(session.options.dir, membership)
+  const { options, note } = session
+  // The node cannot start before it has its peers, so this comes first.
+  if (note.formerOperatorKey !== undefined && !hasNodeStarted(options.dir))
+    await carryDirectory(session, note.formerOperatorKey)
+  await writePeers(options.dir, membership)
   const node = ports.card().nodes[0]!.node
   say(`the members have accepted node ${node}`)
   const { plan, underWay } = before

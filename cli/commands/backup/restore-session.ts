@@ -29,6 +29,8 @@ export interface RestoreOptions extends BackupOptions, ReplacementOptions, Given
   /** Absolute. */
   readonly dir: string
   readonly rpc: string
+  /** Stands for the operator's yes to a restore without a backup. */
+  readonly withoutBackup?: boolean
 }
 
 export interface Session {

@@ -52,6 +52,21 @@ const isDealing = ({ member, nodes: [node] }: GenesisMember, membership: RpcMemb
 const hasVoted = ({ member }: GenesisMember, { ballots }: RpcProposal): boolean =>
   ballots.some((ballot) => ballot.member === member)
 
+/**
+ * The standing of a card whose operator key the ledger lacks. Only a proposal with the member's own
+ * ballot brings that key. Another member could also propose the card's node alone, at any address.
+ */
+function standingWithoutKey(card: GenesisMember, membership: RpcMembership): Standing {
+  const standing = standingOf(card, membership)
+  const newest = membership.proposals.find((each) => bringsNode(card, each))
+  const isForeign = newest !== undefined && !hasVoted(card, newest)
+  if (standing.kind === 'admitted' && isForeign) return { kind: 'spent' }
+  const isInTheWay = standing.kind === 'held-up' || (standing.kind === 'open' && isForeign)
+  if (!isInTheWay || membership.open === null) return standing
+  const reason = `proposal ${membership.open} is open, and is not this restore's; the other members must decide it first`
+  return { kind: 'held-up', reason, by: undefined }
+}
+
 /** Equal for two readings unless something has happened that changes the next turn. */
 function positionOf(card: GenesisMember, membership: RpcMembership): string {
   const own = membership.proposals.find((each) => bringsNode(card, each))
@@ -70,8 +85,8 @@ export async function admitNode(ports: RestorePorts): Promise<RpcMembership> {
   for (;;) {
     const membership = await ports.membership()
     const card = ports.card()
-    const standing = standingOf(card, membership)
     const canSend = await ports.isOperatorKnown()
+    const standing = (canSend ? standingOf : standingWithoutKey)(card, membership)
     const { proposals } = membership
     earlier ??= proposals.filter(({ state }) => state !== 'open').map(({ proposal }) => proposal)
     const own = proposals.find((each) => bringsNode(card, each))?.proposal

@@ -1,15 +1,19 @@
 /** `stele restore`: brings a lost institution back with a new node, or only unpacks its backup. */
 import { resolve } from 'node:path'
 import { Option, type Command } from 'commander'
+import { errorCode } from '../../../primitives/error.ts'
 import { collect, integer } from '../../support/command-options.ts'
+import { hasTerminal } from '../../support/confirm.ts'
 import { keyPassphraseOptions } from '../../support/options/key-options.ts'
 import { print, printJson, say } from '../../support/output.ts'
 import { urlOf } from '../../support/rpc-connection.ts'
 import { stepsText } from '../../support/text/steps.ts'
 import { usage } from '../../support/usage.ts'
+import type { OpenSite } from './offline.ts'
 import { backupOptions, describe, summaryOf } from './options.ts'
 import type { Source } from './restore-run.ts'
 import type { RestoreOptions } from './restore-session.ts'
+import type { unpackBackup, Unpacked } from './unpack.ts'
 
 type Options = Omit<RestoreOptions, 'dir' | 'rpc'> & {
   readonly dir?: string
@@ -23,12 +27,17 @@ Examples:
     --rpc https://stele.lake-clinic.example:8602 --rpc-ca lake-clinic-ca.pem
   stele restore /mnt/backups/node1-20270104T020000Z-5f3a9c1e --dir /srv/stele \\
     --rpc https://stele.lake-clinic.example:8545 --governance governance.json
+  stele restore --dir /srv/stele --offline /media/usb/offline \\
+    --rpc https://stele.lake-clinic.example:8602
   stele restore /mnt/backups --out drill --offline /media/usb/offline
 
 With --dir, it unpacks the backup, announces the key recovery, and proposes a new node, because the
 old node's number is never used again. It prints the command with which the other members vote, waits
 for them, recovers the keys, and says how to start the services. You can interrupt it and run it
 again at any point. It exits with 3 if it must be run again later.
+
+Without a backup, it says what will be missing, and asks. It then rebuilds the institution from the
+offline folder and the other members, one of which sends the proposal.
 
 With --out, it only unpacks, and sends nothing to the ledger. With --rpc too, it prints the separate
 commands that remain. See docs/operators/backup.md#restore.`
@@ -38,6 +47,10 @@ export function register(program: Command): void {
   const acceptLoss = new Option(
     '--accept-loss <member...>',
     'go on although packs of the members with these numbers would never open again',
+  )
+  const withoutBackup = new Option(
+    '--without-backup',
+    'if there is no backup, go on without asking',
   )
   const command = program
     .command('restore')
@@ -59,6 +72,7 @@ export function register(program: Command): void {
     .option('--governance <file>', 'governance key file (default: the one in the backup, if any)')
     .option('--operator <file>', 'operator key file, if it was rotated after the backup')
     .option('--address <multiaddr...>', 'where peers reach the new node (default: as the old one)')
+    .addOption(withoutBackup.conflicts('out'))
     .addOption(acceptLoss.argParser(collect(integer(1, 0xffff_ffff))).conflicts('out'))
   keyPassphraseOptions(backupOptions(command)).addHelpText('after', HELP).action(restore)
 }
@@ -77,25 +91,42 @@ async function restore(location: string | undefined, options: Options): Promise<
   await runRestore(given, sourceOf(location, given))
 }
 
+/** An empty destination may be a share that is not mounted, so somebody must confirm the loss. */
+const mayGoOnWithout = (error: unknown, { withoutBackup }: RestoreOptions): boolean =>
+  errorCode(error) === 'BACKUP_INCOMPLETE' && (withoutBackup === true || hasTerminal())
+
 function sourceOf(location: string | undefined, options: RestoreOptions): Source {
   return async (folder) => {
-    if (location === undefined) throw usage('name the folder of the backups')
-    const { report, replacement } = await unpack(location, folder, options)
-    say(`restored into ${folder}\n${describe(report)}`)
-    return replacement!.keys
+    const site = await siteOf(options)
+    if (location !== undefined) {
+      try {
+        const { report, replacement } = await unpack(location, folder, options, site)
+        say(`restored into ${folder}\n${describe(report)}`)
+        return replacement!.keys
+      } catch (error) {
+        if (site === undefined || !mayGoOnWithout(error, options)) throw error
+        say(`there is no backup in ${location}. If that is a share, check that it is mounted`)
+      }
+    }
+    if (site === undefined)
+      throw usage('name the folder of the backups, or give --offline to restore without one')
+    return (await import('./rebuild.ts')).rebuildFolder(folder, options, site)
   }
 }
 
-async function unpack(location: string, folder: string, options: Options) {
+async function siteOf(options: Options): Promise<OpenSite | undefined> {
   const { openSite } = await import('./offline.ts')
-  const { unpackBackup } = await import('./unpack.ts')
-  const site = options.offline === undefined ? undefined : await openSite(options.offline, options)
-  return unpackBackup(location, folder, options, site)
+  return options.offline === undefined ? undefined : openSite(options.offline, options)
+}
+
+async function unpack(...args: Parameters<typeof unpackBackup>): Promise<Unpacked> {
+  return (await import('./unpack.ts')).unpackBackup(...args)
 }
 
 async function unpackOnly(location: string, folder: string, options: Options): Promise<void> {
   const { remainingSteps } = await import('./steps.ts')
-  const { report, replacement, missing } = await unpack(location, folder, options)
+  const site = await siteOf(options)
+  const { report, replacement, missing } = await unpack(location, folder, options, site)
   const steps = remainingSteps(folder, report.manifest, replacement, missing ?? [])
   const newNode = replacement?.node ?? null
   if (options.json === true)

@@ -72,12 +72,31 @@ export function startSteps(restored: Restored): MaybeStep[] {
   return [wasOnS3 && vault, ...(isSite ? [run] : byHand)]
 }
 
+/** What is left to do after a restore without a backup, whose settings say nothing of the old ones. */
+const rebuildSteps = (restored: Restored): Step[] => [
+  step(
+    'queue',
+    'If you ever had a sender with `acknowledge: queued`, writes wait until you give up the old queue. This says how, and otherwise exits with 0:',
+    ...['feed', 'status', ...ownOptions(restored)],
+  ),
+  step(
+    'settings',
+    'Enter your settings again, and register your clients. Set `senders` as it was before you connect a feed, or patients can get second accounts. See docs/reference/operations/backups.md#a-rebuild-without-a-backup',
+  ),
+  step(
+    'desk',
+    'Have the Patient desk go through its Appointments to review, and tell patients to make new recovery codes.',
+  ),
+]
+
 /** The steps that check the running services. */
 export function checkSteps(restored: Restored): MaybeStep[] {
   const { configs, isSite, formatOne } = restored
   const senders = configs.custodian['senders'] as { acknowledge?: string }[] | null | undefined
   return [
+    ...(restored.formerOperatorKey === undefined ? [] : rebuildSteps(restored)),
     configs.gateway &&
+      restored.formerOperatorKey === undefined &&
       senders?.some(({ acknowledge }) => acknowledge === 'queued') &&
       step(
         'queue',

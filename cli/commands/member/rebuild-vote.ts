@@ -11,7 +11,7 @@ import { rebuildBytes, type SignedRebuild } from '../../../primitives/calls/rebu
 import type { RpcMembership, RpcProposal } from '../../../primitives/rpc-types.ts'
 import { verify, type Signer } from '../../../primitives/signature.ts'
 import { openDesk } from '../../support/command-options.ts'
-import { mustMatch, typedFingerprint } from '../../support/fingerprint.ts'
+import { typedFingerprint } from '../../support/fingerprint.ts'
 import { mustBeGovernanceKey } from '../../support/membership-checks.ts'
 import { print, printJson, say } from '../../support/output.ts'
 import {
@@ -81,7 +81,10 @@ const findProposal = ({ proposals }: RpcMembership, fingerprint: string): RpcPro
 
 async function rebuild(signed: SignedRebuild, options: Options, voting: Voting): Promise<void> {
   const { fingerprint } = options
-  mustMatch(fingerprint, rebuildFingerprint(changeOf(signed), signed.request.operator))
+  if (fingerprint !== rebuildFingerprint(changeOf(signed), signed.request.operator))
+    throw membershipUsage(
+      'the fingerprint is not that of this request, so nothing was sent. Unless you mistyped it, somebody else made the request: warn that member and the other voters',
+    )
   const signer = await voting.openGovernanceKey(options)
   const desk = await openDesk(options)
   try {

@@ -50,6 +50,7 @@ const BACKUP: Guide = {
     'stele.lake.example:8602': 'localhost:8612',
   },
   fill: { ID: '$proposal' },
+  skip: { 'restore --dir': 'test/package/rebuild-site.ts runs it' },
   around: {
     'lake-ca.pem': (command) => all('cd $TOP', stop('city'), 'rm -r city', restoring(command)),
     'member vote': votingForRestore,
