@@ -18,6 +18,8 @@ const SURVEY_PAUSE_MS = 2_000
 export class Operator {
   #net
   #line
+  /** The clients with a rebuilt member's old key, whose connections the test may still share. */
+  #formerDesks = []
 
   /** The members whose machines run. */
   members = []
@@ -30,10 +32,10 @@ export class Operator {
   #register(member) {
     this.members.push(member)
     for (const name of KEPT_SAFE)
-      cpSync(join(this.#net.folderOf(member), name), this.#safe(member, name), { recursive: true })
+      cpSync(join(this.#net.folderOf(member), name), this.safe(member, name), { recursive: true })
   }
 
-  #safe = (member, name = '') => join(`${this.#net.folderOf(member)}-safe`, name)
+  safe = (member, name = '') => join(`${this.#net.folderOf(member)}-safe`, name)
 
   /** Returns what the command printed. */
   async #stele(cwd, args, expected = 0) {
@@ -48,7 +50,7 @@ export class Operator {
 
   json = async (member, args) => JSON.parse(await this.at(member, [...args, '--json']))
 
-  stop = () => this.#line?.stop()
+  stop = () => Promise.all([this.#line?.stop(), ...this.#formerDesks.map((each) => each.close())])
 
   membership = (member) => this.#net.institution(member).client.call('cluster_membership', {})
 
@@ -57,7 +59,7 @@ export class Operator {
   }
 
   async backUp(member) {
-    const to = ['--to', this.#safe(member), '--passphrase-file', 'passphrase']
+    const to = ['--to', this.safe(member), '--passphrase-file', 'passphrase']
     const printed = await this.at(member, ['backup', '--config', 'config.yaml', ...to, '--json'])
     return JSON.parse(printed).location
   }
@@ -70,6 +72,12 @@ export class Operator {
     this.members = this.members.filter((each) => each !== member)
   }
 
+  /** Counts a rebuilt member as running again. */
+  readmit(member, formerDesk) {
+    this.members = [...this.members, member].sort((a, b) => a - b)
+    this.#formerDesks.push(formerDesk)
+  }
+
   /** Runs `stele restore` and the vote that it prints, and starts the node. Returns the steps. */
   async restore(member, backup, through = this.members[0]) {
     const net = this.#net
@@ -77,8 +85,8 @@ export class Operator {
     const others = [...this.members]
     this.members = [...others, member].sort((a, b) => a - b)
     for (const name of KEPT_SAFE)
-      cpSync(this.#safe(member, name), join(folder, name), { recursive: true })
-    const secret = this.#safe(member, 'passphrase')
+      cpSync(this.safe(member, name), join(folder, name), { recursive: true })
+    const secret = this.safe(member, 'passphrase')
     const source = ['--rpc', net.site(through).rpc, '--rpc-ca', net.ca]
     const secrets = ['', 'operator-', 'node-'].flatMap((key) => [`--${key}passphrase-file`, secret])
     const { needed } = await this.membership(through)

@@ -13,16 +13,15 @@ import { eventually } from '../../helpers/dev.ts'
 const CHILD = { name: 'Nils Heirloom', birthDate: `${new Date().getFullYear() - 5}-01-01` }
 const PARENT = { name: 'Mona Heirloom', birthDate: '1990-02-03' }
 
-/** Makes the appointment at `leaver`, and returns the test to run once that member has left. */
-export async function appointBeforeLeaving(net, leaver) {
-  const portalOf = (member) => ({ member, portal: net.gateway(member).portal })
-  const at = portalOf(leaver)
-  const institution = net.institution(leaver)
+/** Has the member's staff appoint a child's parent at the highest level. */
+export async function appointParent(net, member, child = CHILD) {
+  const at = { member, portal: net.gateway(member).portal }
+  const institution = net.institution(member)
   const [clerk, officer] = await Promise.all([newClerk(institution), newClerk(institution)])
   const role = { attribute: 'role', value: 'administrator', untilMs: Date.now() + DAY_MS }
   await certifyAttribute(institution.client, { account: officer.signer().id, ...role })
   const grounds = { relationship: 'parent', proof: 'Passport', level: 'V' }
-  const invitee = { kind: 'representative', ...PARENT, patient: CHILD, ...grounds }
+  const invitee = { kind: 'representative', ...PARENT, patient: child, ...grounds }
   const { link, account: patient } = await sdk.createInvitation(clerk, at, invitee)
   const keys = keysFromSeeds(randomBytes(32), randomBytes(32))
   const secret = { token: sdk.parsePortalLink(link).token, birthDate: PARENT.birthDate }
@@ -31,6 +30,14 @@ export async function appointBeforeLeaving(net, leaver) {
   const code = family.fingerprintOf(family.publicKeysOf(keys))
   const { petition } = await sdk.confirmShortCode(officer, at, { id, code })
   await family.approvePetition(officer, { petition: fromHex(petition) })
+  return { patient, account, clerk, officer, at }
+}
+
+/** Makes the appointment at `leaver`, and returns the test to run once that member has left. */
+export async function appointBeforeLeaving(net, leaver) {
+  const portalOf = (member) => ({ member, portal: net.gateway(member).portal })
+  const institution = net.institution(leaver)
+  const { patient, account, clerk, officer } = await appointParent(net, leaver)
 
   // The gateway knows nothing of a second appointment, so only the ledger's part of it passes.
   const otherKeys = family.publicKeysOf(keysFromSeeds(randomBytes(32), randomBytes(32)))

@@ -8,6 +8,7 @@ import { eventually } from '../../helpers/dev.ts'
 import { ROLES } from '../../helpers/networks/production.ts'
 import { PATIENCE_MS } from '../../hospital/engine.ts'
 import { OWN_KEYS } from '../operator.ts'
+import { Rebuild } from './rebuild.ts'
 
 const POLL_MS = 300
 /** These steps ask for nothing but patience, or apply only to a member that never returns. */
@@ -25,6 +26,8 @@ export class Change {
   /** A member that the change and the loss leave alone. */
   #observer
   #backup
+  /** In place of the backup, if that is lost too. */
+  #rebuild
   #proposal
   #taken = new Set()
 
@@ -43,7 +46,9 @@ export class Change {
 
   async play() {
     const { kind, member, successor, loss } = this.#step
-    if (loss) this.#backup = await this.#operator.backUp(loss.victim)
+    if (loss?.hasBackup) this.#backup = await this.#operator.backUp(loss.victim)
+    else if (loss) this.#rebuild = new Rebuild(this.#net, this.#operator, loss.victim)
+    await this.#rebuild?.prepare()
     await this.#queue?.fill()
     const { proposal } = await this.#propose()
     this.#proposal = proposal
@@ -232,9 +237,17 @@ export class Change {
     this.#tell(`machine ${loss.victim} is lost${plan ? `, in the stage ${plan.stage}` : ''}`)
     await this.#feeds.verify(loss.victim)
     this.#tell('all is read without it')
-    await this.#operator.restore(loss.victim, this.#backup, this.#observer)
-    for (const role of ['custodian', 'gateway']) await this.#net.start(loss.victim, role)
+    await this.#restore(loss.victim)
     this.#tell('it is restored')
     return true
+  }
+
+  async #restore(victim) {
+    if (this.#rebuild) {
+      await this.#rebuild.play(this.#observer)
+      return this.#feeds.findAgain(victim)
+    }
+    await this.#operator.restore(victim, this.#backup, this.#observer)
+    for (const role of ['custodian', 'gateway']) await this.#net.start(victim, role)
   }
 }

@@ -75,11 +75,19 @@ export class Feeds {
 
   stopAll = () => Promise.all([...this.#writers.keys()].map((member) => this.stop(member)))
 
-  /** The successor finds each inherited patient under her one account, and adds a result. */
   async inherit(departed, successor) {
     await this.stop(departed)
-    for (const patient of this.#patients.filter(({ keeper }) => keeper === departed)) {
-      patient.keeper = successor
+    const inherited = this.#patients.filter(({ keeper }) => keeper === departed)
+    for (const patient of inherited) patient.keeper = successor
+    await this.#findAndWrite(inherited)
+  }
+
+  findAgain = (member) =>
+    this.#findAndWrite(this.#patients.filter(({ keeper }) => keeper === member))
+
+  /** Each patient's keeper adds a result, and finds her under her one account. */
+  async #findAndWrite(patients) {
+    for (const patient of patients) {
       await persist(() => this.#write(patient))
       assert.equal(await this.#find(patient), patient.id)
     }

@@ -15,7 +15,10 @@ export async function runLife(t, { life, folder, isImmediate }, say) {
   const queuing = life.steps
     .filter(({ kind, member }) => kind === 'leave' && member <= life.founders && !isImmediate)
     .map(({ member }) => member)
-  const configure = (net) => prepareQueues(net, queuing)
+  const rebuilt = life.steps
+    .filter(({ loss }) => loss?.hasBackup === false && loss.victim <= life.founders)
+    .map(({ loss }) => loss.victim)
+  const configure = (net) => prepareQueues(net, new Set([...queuing, ...rebuilt]))
   const net = await startProduction(t, folder, { members: life.founders, configure })
   const operator = new Operator(net)
   t.teardown(operator.stop)

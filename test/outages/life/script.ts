@@ -43,7 +43,9 @@ export function drawLife(seed, length = 4) {
     const step = drawStep(d, drawKind(d, members.length), members, nextMember)
     const others = members.filter((each) => each !== step.member)
     const loss = { victim: d.of(...others), moment: d.of(...MOMENTS[step.kind]) }
-    steps.push(at === lossAt ? { ...step, loss } : step)
+    // This takes no draw, so that each seed keeps its steps.
+    const hasBackup = seed % 3 !== 0
+    steps.push(at === lossAt ? { ...step, loss: { ...loss, hasBackup } } : step)
     if (step.kind === 'join') members.push(nextMember++)
     if (step.successor) members = others
   }
@@ -51,7 +53,7 @@ export function drawLife(seed, length = 4) {
 }
 
 /** One life of one step for each kind and moment. Hospital 3 loses its machine. */
-export const SHORT_LIVES = Object.entries(MOMENTS).flatMap(([kind, moments]) => {
+const RESTORED_LIVES = Object.entries(MOMENTS).flatMap(([kind, moments]) => {
   const departs = kind === 'leave' || kind === 'remove'
   const step = {
     kind,
@@ -61,12 +63,22 @@ export const SHORT_LIVES = Object.entries(MOMENTS).flatMap(([kind, moments]) => 
   return moments.map((moment) => ({
     name: `life-${kind}-${moment}`,
     founders: departs ? 5 : 4,
-    steps: [{ ...step, loss: { victim: 3, moment } }],
+    steps: [{ ...step, loss: { victim: 3, moment, hasBackup: true } }],
   }))
 })
 
+export const SHORT_LIVES = [
+  ...RESTORED_LIVES,
+  {
+    name: 'life-without-backup',
+    founders: 4,
+    steps: [{ kind: 'replace', member: 4, loss: { victim: 3, moment: 'voted', hasBackup: false } }],
+  },
+]
+
 export function describeStep({ kind, member, successor, loss }) {
   const heir = successor ? ` to ${successor}` : ''
-  const lost = loss ? ` (machine ${loss.victim} is lost: ${loss.moment})` : ''
+  const backups = loss?.hasBackup ? '' : ' with its backups'
+  const lost = loss ? ` (machine ${loss.victim} is lost${backups}: ${loss.moment})` : ''
   return `${kind} ${member}${heir}${lost}`
 }
