@@ -25,6 +25,7 @@ import { serveReports } from './portal/documents/reports.ts'
 import { serveMerges } from './portal/staff/merges.ts'
 import { servePaperChoices } from './portal/paper/routes.ts'
 import { serveStaffActs } from './portal/staff-acts/routes.ts'
+import { serveOutageLookup } from './portal/outage/lookup.ts'
 import { servePages } from './portal/pages.ts'
 import { servePatientDetails } from './portal/staff/patient-details.ts'
 import { serveSamples } from './portal/samples.ts'
@@ -71,6 +72,7 @@ export const PARTS: readonly PortalPart[] = [
   serveStaffActs,
   serveMerges,
   servePatientDetails,
+  serveOutageLookup,
   serveCredentials,
   serveStaff,
   serveStaffPeople,

@@ -2,6 +2,7 @@
 import { LICENCES } from '../../primitives/calls/attributes.ts'
 import { EMERGENCY_LIMITS } from '../../primitives/calls/emergency.ts'
 import { certifiedFacts } from '../access/policy.ts'
+import type { UseSources } from '../access/verdict.ts'
 import { accountsOfPerson } from '../identity/persons.ts'
 import { policyJudge } from '../policy/judge.ts'
 import { sourcesOf } from '../runtime/contract.ts'
@@ -9,19 +10,25 @@ import type { CheckContext } from '../runtime/contract.ts'
 import type { EMERGENCY_CODES } from './codes.ts'
 import { emergencies, newest, unreviewed } from './tables.ts'
 
+type Fault = keyof typeof EMERGENCY_CODES | undefined
+
 /** Why the caller cannot declare an emergency for a patient of `custodian`. */
-export function breakGlassFault(
-  context: CheckContext,
+export const breakGlassFault = (context: CheckContext, custodian: number): Fault =>
+  clinicianFault(sourcesOf(context), context.caller, custodian)
+
+/** As `breakGlassFault`, also outside a block. */
+export function clinicianFault(
+  sources: UseSources,
+  { account: requester, kind, member }: Pick<CheckContext['caller'], 'account' | 'kind' | 'member'>,
   custodian: number,
-): keyof typeof EMERGENCY_CODES | undefined {
-  const { account: requester, kind, member } = context.caller
-  const { timeMs } = context.block
-  const { licence } = certifiedFacts(context, requester, member, timeMs)
+): Fault {
+  const { reader, timeMs } = sources
+  const { licence } = certifiedFacts(reader, requester, member, timeMs)
   if (kind !== 'clinician' || licence !== LICENCES.active) return 'LICENCE_REQUIRED'
   const use = { requester, action: 'read', purpose: 'BTG', emergency: true, custodian } as const
-  if (!policyJudge(sourcesOf(context), use).onAny().allowed) return 'BREAK_GLASS_FORBIDDEN'
-  const waiting = accountsOfPerson(sourcesOf(context), requester).flatMap(
-    (account) => context.get(unreviewed, account) ?? [],
+  if (!policyJudge(sources, use).onAny().allowed) return 'BREAK_GLASS_FORBIDDEN'
+  const waiting = accountsOfPerson(sources, requester).flatMap(
+    (account) => reader.get(unreviewed, account) ?? [],
   )
   if (waiting.some(({ dueMs }) => dueMs <= timeMs)) return 'REVIEW_OVERDUE'
   return waiting.length >= EMERGENCY_LIMITS.unreviewedMax ? 'REVIEWS_TOO_MANY' : undefined

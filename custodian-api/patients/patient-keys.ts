@@ -23,9 +23,11 @@ export function identifierKeys({ identifiers }: PatientIdentity): string[] {
     .map((identifier) => `identifier ${identifierKey(identifier)}`)
 }
 
+export const termKey = (term: string): string => `term ${term}`
+
 /** Looser than `identifierKeys`. They stop a duplicate, but never route an import. */
 export function termKeys(identity: PatientIdentity): string[] {
-  return identityTerms(identity).map((term) => `term ${term}`)
+  return identityTerms(identity).map(termKey)
 }
 
 export function idKeys({ sourceIds, linkedIds }: PatientIdentity): string[] {

@@ -75,6 +75,20 @@ export const PATIENT_REQUESTS = {
     servesOutage: true,
     ifUnknown: () => undefined,
   }),
+  /** The first accounts that the emergency lookup would find by this number. */
+  findByNumber: defineRequest({
+    request: struct({ system: searchText, value: searchText }),
+    answer: tagged('accounts', accountList),
+    timeoutMs: TIMEOUT_MS.search,
+    servesOutage: true,
+  }),
+  /** The first accounts that the emergency lookup would find by this name and birth date. */
+  findByNameAndBirth: defineRequest({
+    request: struct({ name: searchText, birthDate: searchText }),
+    answer: tagged('accounts', accountList),
+    timeoutMs: TIMEOUT_MS.search,
+    servesOutage: true,
+  }),
   /** The identifier systems in use, the commonest first, each with the shape of its numbers. */
   numberSystems: defineRequest({
     request: empty,
@@ -160,6 +174,7 @@ export const PATIENT_REQUESTS = {
   unusedNames: defineRequest({
     request: struct({ subject: id }),
     answer: maybe('unusedNames', namesSchema),
+    servesOutage: true,
     servesErased: true,
     method: (subject: Uint8Array) => ({ subject }),
     needsBackup: false,

@@ -113,6 +113,11 @@ export class PatientList {
     return this.#files.find([`year ${year}`])
   }
 
+  /** The first accounts with an identifier of this value, in any letter case and any system. */
+  findByNumber(value: string): Promise<Uint8Array[]> {
+    return this.#files.first(numberTerm(value.toLowerCase()), HOLDERS_MAX)
+  }
+
   /** The first accounts with an identifier of this system. */
   findInSystem(system: string): Promise<Uint8Array[]> {
     return this.#files.first(`system ${system}`, HOLDERS_MAX)

@@ -11,6 +11,7 @@ import { join } from 'node:path'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { decode, encode } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
+import type { Term } from '../../privacy/search/segment.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import { LabelStore } from '../labels/label-store.ts'
 import { foundBy, IndexedFiles, type Flags, type Folder } from '../lookup/indexed-files.ts'
@@ -42,6 +43,7 @@ import {
   identifierKeys,
   idKeys,
   indexKeys,
+  termKey,
   termKeys,
 } from '../../custodian-api/patients/patient-keys.ts'
 import { PATIENT_FILES, PatientList, type PatientNote } from './patient-list.ts'
@@ -155,6 +157,11 @@ export class PatientStore {
     if (holders.flat().length === 0) holders = await this.#holdersOf(linkedIdKeys)
     const unique = holders.filter((accounts) => accounts.length === 1)
     return distinctAccounts((unique.length > 0 ? unique : holders).flat())
+  }
+
+  /** The accounts that have one of these identifiers, which are spelled as in the search index. */
+  async holdersOfTerms(terms: readonly Term[]): Promise<Uint8Array[]> {
+    return (await this.#holdersOf(terms.map(({ value }) => termKey(value)))).flat()
   }
 
   /** The accounts that have a claim's numbers, or to which staff have assigned its details. */

@@ -17,6 +17,7 @@ import { freeBytesOf } from '../../storage/disk-space.ts'
 import type { Backups } from '../backup/backups.ts'
 import type { CandidateIndex } from '../candidates/candidate-index.ts'
 import { findDuplicates } from '../patients/duplicates.ts'
+import { findByNameAndBirth, findByNumber } from '../search/exact-lookup.ts'
 import { findLikelyDuplicates } from '../patients/likely-duplicates.ts'
 import type { PackRepair } from '../repair/pack-repair.ts'
 import type { PlanConfirmation } from '../repair/plan-confirmation.ts'
@@ -181,6 +182,8 @@ export const HANDLERS: Handlers = {
     return found.filter(({ account }) => accounts.includes(account))
   },
   findByName: (query, { keys }) => keys.patients.everyone.findByName(query),
+  findByNumber: (number, { keys }) => findByNumber(keys.patients, number),
+  findByNameAndBirth: (person, { keys }) => findByNameAndBirth(keys.patients, person),
   numberSystems: async (_, { keys }) =>
     (await import('../patients/number-systems.ts')).sampleNumberSystems(keys.patients),
   findInSystem: ({ system }, { keys }) => keys.patients.everyone.findInSystem(system),

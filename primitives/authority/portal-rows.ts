@@ -102,6 +102,7 @@ export const portal: Rows = {
   paper_waiting: OFFICERS,
   paper_introduce: OFFICERS,
   lookUpPatients: [...STEWARDS, 'clerk'],
+  findPatientInOutage: ['physician', '(or another clinician here who could break the glass)'],
   document_patients: [...OFFICE, ...CLINICIANS, '(a clinician needs an active licence)'],
   document_add: [
     ...OFFICE,

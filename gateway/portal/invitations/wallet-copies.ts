@@ -8,6 +8,7 @@ import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import type { Account } from '../../../primitives/calls/identity.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { HandoverFreeze } from '../../core/handover-freeze.ts'
+import { OutageReading } from '../../core/outage-reading.ts'
 import { forbidden, Refusal } from '../../core/refusal.ts'
 import type { PortalApi } from '../../core/api.ts'
 import { CLOSED, hex32, nothing } from '../../core/schemas.ts'
@@ -81,13 +82,15 @@ async function isOfNewerKey(
 }
 
 export async function serveWalletCopies(api: PortalApi, context: GatewayContext): Promise<void> {
-  const { client } = context.institution
   const copies = context.service(WalletCopyStore)
   const freeze = context.service(HandoverFreeze)
 
   /** Deletes the copy of an erased patient, and returns whether she is erased. */
   async function dropIfErased(account: string): Promise<boolean> {
-    const erasures = await listErasures(client, { subject: fromHex(account) })
+    // A clinician who signs in with her code in an outage may be a patient here too.
+    const erasures = await context
+      .service(OutageReading)
+      .during(({ institution }) => listErasures(institution.client, { subject: fromHex(account) }))
     if (!erasures.some(({ all, waiting }) => all && !waiting)) return false
     await copies.delete(account)
     return true
@@ -182,7 +185,7 @@ function serveOffers(api: PortalApi, context: GatewayContext): void {
       })
       return { validMs: OFFER_MS }
     },
-    WRITE_LIMITS,
+    { ...WRITE_LIMITS, servesOutage: true },
   )
 
   api.open(

@@ -3,6 +3,7 @@ import { Type } from 'typebox'
 import type { PortalApi } from '../../core/api.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { patientDetails } from '../../core/merges.ts'
+import { OutageReading } from '../../core/outage-reading.ts'
 import { findPatientAccount } from '../../core/own-patients.ts'
 import { CLOSED, hex32 } from '../../core/schemas.ts'
 import { requireRole } from '../../core/signatures.ts'
@@ -12,11 +13,18 @@ import { lookUpPatients } from './patient-lookup.ts'
 const search = Type.Object({ text: Type.String({ maxLength: 256 }) }, CLOSED)
 
 export function servePatientDetails(api: PortalApi, context: GatewayContext): void {
-  api.signed('lookUpPatients', search, async ({ text }, signer) => {
-    if (!(await isPrivacyOfficer(context, signer)))
-      requireRole(signer, ['privacy-officer', ...RECORDS_OFFICE])
-    return lookUpPatients(context.institution, text)
-  })
+  // In an outage, a privacy officer must find the patient whose chart she is asked to close.
+  api.signed(
+    'lookUpPatients',
+    search,
+    ({ text }, signer) =>
+      context.service(OutageReading).during(async (now) => {
+        if (!(await isPrivacyOfficer(now, signer)))
+          requireRole(signer, ['privacy-officer', ...RECORDS_OFFICE])
+        return lookUpPatients(now.institution, text)
+      }),
+    { servesOutage: true },
+  )
 
   api.signed(
     'patientDetails',

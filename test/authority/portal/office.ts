@@ -108,6 +108,7 @@ export async function* office(scene) {
   yield call('numberSystems', {})
   yield call('findOwnPatients', { text: MRN })
   yield call('lookUpPatients', { text: MRN })
+  yield call('findPatientInOutage', { identifier: MRN }, { stopsAt: 'OUTAGE_READ_REFUSED' })
   const duplicate = async () =>
     (
       await scene.net.fhir(1, 'POST', 'Patient', {
