@@ -12,5 +12,5 @@ export {
   parseEmergencyCard,
   type EmergencyCard,
 } from './card.ts'
-export { EMERGENCY_CAUTION, HISTORY_CAUTION } from './caution.ts'
+export { EMERGENCY_CAUTION, HISTORY_CAUTION, outageCaution } from './caution.ts'
 export type { IdentityConflict } from './identity-conflict.ts'

@@ -3,7 +3,7 @@ import type { ComponentChildren, JSX } from 'preact'
 import { useEffect } from 'preact/hooks'
 import { text } from '../text/common.ts'
 import { Icon } from '../ui/icon.tsx'
-import { useOnline } from '../ui/load.tsx'
+import { useLoad, useOnline } from '../ui/load.tsx'
 import { useNetworkDown, watchOutages } from '../ui/outage.ts'
 import { LanguageButtons } from './language.tsx'
 import { href } from './router.ts'
@@ -20,7 +20,6 @@ interface Props {
 export function Frame({ path, switcher, children }: Props): JSX.Element {
   const { network, session, signOut } = usePortal()
   const isOnline = useOnline()
-  const isDown = useNetworkDown()
   useEffect(() => watchOutages(network.client), [network])
   return (
     <div class={session ? 'frame with-menu' : 'frame'}>
@@ -49,7 +48,7 @@ export function Frame({ path, switcher, children }: Props): JSX.Element {
         </div>
         <div role="status">
           {!isOnline && <p class="strip offline">{text.offline}</p>}
-          {isDown && <p class="strip offline">{text.problems.networkDown}</p>}
+          <OutageBanner />
         </div>
       </header>
       {session && <Menu session={session} path={path} />}
@@ -59,6 +58,21 @@ export function Frame({ path, switcher, children }: Props): JSX.Element {
       </main>
     </div>
   )
+}
+
+function OutageBanner(): JSX.Element {
+  const { session } = usePortal()
+  const isStaff = session?.staff !== undefined
+  const { value: forStaff } = useLoad(
+    async () => (isStaff ? import('../outage/banner.tsx') : undefined),
+    [isStaff],
+  )
+  const general = useNetworkDown() && (
+    <p class="strip offline">
+      {text.networkDown} {!session && text.staffSignIn}
+    </p>
+  )
+  return forStaff ? <forStaff.StaffBanner>{general}</forStaff.StaffBanner> : <>{general}</>
 }
 
 function Menu({

@@ -28,6 +28,8 @@ export interface ShownChart {
   readonly isEmergencySummary?: boolean
   /** For the patient: the ids of the records that ordinary sharing does not open. */
   readonly closed?: ReadonlySet<string> | 'unknown' | 'later' | undefined
+  /** It was read in an outage that began at this time. */
+  readonly outageSinceMs?: number | undefined
   /** That of break-glass. It goes into the download too. */
   readonly caution?: string
 }

@@ -90,3 +90,12 @@ export function usePageHeader(patient: string): void {
     }
   }, [patient, isPrinting])
 }
+
+/** Adds a warning to the header of each printed page. */
+export function usePageCaution(words: string): void {
+  useLayoutEffect(() => {
+    const { style } = document.documentElement
+    style.setProperty('--print-caution', `"${CSS.escape(`\n${words}`)}"`)
+    return () => void style.removeProperty('--print-caution')
+  }, [words])
+}

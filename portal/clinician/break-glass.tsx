@@ -1,13 +1,14 @@
 /** Declares an emergency: which patient, why, and a confirmation. */
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import { findPatient } from 'stele'
-import type { FindPatientInput, FoundPatient } from 'stele'
+import type { FoundPatient } from 'stele'
 import { parseEmergencyCard } from 'stele/emergency'
 import { navigate } from '../app/router.ts'
 import { useNetwork, useSession } from '../app/session.ts'
-import { withPlaceNames } from '../chart/sources.ts'
+import { sinceWords } from '../outage/since.ts'
+import { useOpenSinceMs } from '../outage/status.ts'
 import { text } from '../text/staff/clinician.ts'
+import { text as outageText } from '../text/staff/outage.ts'
 import { text as common } from '../text/common.ts'
 import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
@@ -16,8 +17,9 @@ import { Choice, Field, Form } from '../ui/form.tsx'
 import { Card, Note, Page } from '../ui/page.tsx'
 import { UserError } from '../ui/states.tsx'
 import { emergencyTarget, openEmergency } from './emergency.ts'
+import { lookUpInEmergency } from './emergency-lookup.ts'
 import { SearchGaps, useIdentifier } from './fields.tsx'
-import { lastMatches, MatchList, type Matches } from './matches.tsx'
+import { lastMatches, MatchList } from './matches.tsx'
 import { accountOf, MyEmergencies } from './my-emergencies.tsx'
 import { explain } from './problems.ts'
 import {
@@ -34,7 +36,8 @@ type Found = RequestedPatient & Partial<Pick<FoundPatient, 'failed'>>
 export default function BreakGlass(): JSX.Element {
   const network = useNetwork()
   const session = useSession()
-  const { client } = session.staff!
+  const { client, member } = session.staff!
+  const outageSinceMs = useOpenSinceMs()
   const chosen = emergencyTarget.use()
   const [way, setWay] = useState<Way>(chosen ? 'chosen' : 'card')
   // The next emergency must not start with this patient.
@@ -58,24 +61,13 @@ export default function BreakGlass(): JSX.Element {
     const number = way === 'number' ? identifier.value() : undefined
     if (!number && (name.trim() === '' || birthDate === '')) throw new UserError(text.personNeeded)
     const person = { name, birthDate }
-    const result = await lookUp(number ?? { person })
+    const result = await lookUpInEmergency(network, session, number ?? { person }, reason)
     if (number && !number.hospitals) return result
     lastMatches.set({ ...result, reason, sought: number?.identifier ?? personWords(person) })
     if (result.accounts.length === 1) return result
     // The list of matches stands above the form.
     scrollTo(0, 0)
     return undefined
-  }
-  async function lookUp(
-    sought: Partial<FindPatientInput>,
-  ): Promise<Omit<Matches, 'sought' | 'reason'>> {
-    const details = { ...session.details, reason }
-    const { accounts, failed } = await findPatient(client, { ...sought, emergency: true, details })
-    if (accounts.length > 0) return { accounts: withPlaceNames(network, accounts), failed }
-    const unsearched = placesOf(
-      failed.map(({ member }) => ({ source: network.institution(member) })),
-    )
-    throw new UserError(unsearched ? text.notSearched(unsearched) : text.nobodyInEmergency)
   }
   const ways = [
     ...(chosen ? [{ value: 'chosen' as const, ...wordsOf(chosen) }] : []),
@@ -94,6 +86,11 @@ export default function BreakGlass(): JSX.Element {
   }
   return (
     <Page title={text.breakGlass} lead={text.breakGlassLead}>
+      {outageSinceMs !== undefined && (
+        <Note tone="warning">
+          {outageText.ownPatientsOnly(sinceWords(outageSinceMs), network.institution(member).name)}
+        </Note>
+      )}
       <div aria-live="polite">
         <MatchList onChoose={choose} />
       </div>
@@ -129,7 +126,10 @@ export default function BreakGlass(): JSX.Element {
             value={reason}
             onInput={setReason}
           />
-          <ChangeStatus change={finding} pending={text.lookingUp} />
+          <ChangeStatus
+            change={finding}
+            pending={(outageSinceMs === undefined ? text : outageText).lookingUp}
+          />
           <Button kind="primary" submit busy={finding.isPending}>
             {text.next}
           </Button>
@@ -155,6 +155,12 @@ function Confirm(props: {
 }): JSX.Element {
   const { found, reason, onClose } = props
   const session = useSession()
+  const network = useNetwork()
+  const isInOutage = useOpenSinceMs() !== undefined
+  const opens = ({ source }: PatientAccount): boolean =>
+    !isInOutage || network.institution(source.member).member === session.staff!.member
+  const reachable = found.accounts.filter(opens)
+  const elsewhere = found.accounts.filter((account) => !opens(account))
   const opening = useChange('read')
   async function open(): Promise<void> {
     await openEmergency(session, { target: found, reason }, 'summary')
@@ -162,17 +168,22 @@ function Confirm(props: {
   }
   return (
     <Dialog title={text.confirmTitle} onClose={onClose}>
-      <p>{text.confirmPlaces(placesOf(found.accounts))}</p>
+      {reachable.length > 0 && <p>{text.confirmPlaces(placesOf(reachable))}</p>}
+      {elsewhere.length > 0 && (
+        <Note tone="warning">{outageText.keptElsewhere(placesOf(elsewhere))}</Note>
+      )}
       <SearchGaps failed={found.failed ?? []} unindexed={[]} />
-      <Note tone="warning">{text.told}</Note>
+      {reachable.length > 0 && <Note tone="warning">{(isInOutage ? outageText : text).told}</Note>}
       <ChangeStatus change={opening} pending={text.declaring} />
       <div class="actions">
         <Button busy={opening.isPending} onClick={onClose}>
           {common.cancel}
         </Button>
-        <Button kind="danger" busy={opening.isPending} onClick={() => opening.run(open)}>
-          {text.confirm}
-        </Button>
+        {reachable.length > 0 && (
+          <Button kind="danger" busy={opening.isPending} onClick={() => opening.run(open)}>
+            {text.confirm}
+          </Button>
+        )}
       </div>
     </Dialog>
   )

@@ -1,20 +1,29 @@
 /** What break-glass has opened, with its caution, its countdown and the second step. */
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import { EMERGENCY_CAUTION, HISTORY_CAUTION } from 'stele/emergency'
+import { EMERGENCY_CAUTION, HISTORY_CAUTION, outageCaution } from 'stele/emergency'
 import { SUMMARY_CAUTION } from 'stele/portal'
 import { navigate } from '../app/router.ts'
 import { useSession } from '../app/session.ts'
 import { useShown } from '../chart/held-chart.ts'
 import { usePrinting } from '../chart/printing.ts'
+import { ChartNotice } from '../outage/chart-notice.tsx'
+import { useOpenSinceMs } from '../outage/status.ts'
 import { text } from '../text/staff/clinician.ts'
+import { text as outageText } from '../text/staff/outage.ts'
 import { text as common } from '../text/common.ts'
 import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { Dialog } from '../ui/dialog.tsx'
 import { Note, Page } from '../ui/page.tsx'
 import { Countdown } from './countdown.tsx'
-import { closeEmergency, emergency, openEmergency, type Emergency } from './emergency.ts'
+import {
+  closeEmergency,
+  emergency,
+  emergencyTarget,
+  openEmergency,
+  type Emergency,
+} from './emergency.ts'
 import { MatchNotice } from './matches.tsx'
 import { PatientChart } from './patient-chart.tsx'
 
@@ -42,16 +51,26 @@ function Opened({ open }: { readonly open: Emergency }): JSX.Element {
   async function extend(): Promise<void> {
     if (await extending.run(() => openEmergency(session, open, 'full'))) setAsking(false)
   }
+  const { caution = '', outageSinceMs } = chart
+  // The notice of an outage says the same as the caution's first words, in local time.
+  const otherCautions =
+    outageSinceMs === undefined ? caution : caution.replace(outageCaution(outageSinceMs), '')
+  const isInOutage = useOpenSinceMs() !== undefined
   const notices = (
-    <Note tone="warning">
-      <p class="actions">
-        <strong>{isFull ? text.fullChart : text.summary}</strong>
-        <Countdown untilMs={untilMs} />
-      </p>
-      <Caution words={chart.caution ?? ''} />
-      <MatchNotice {...target} />
-      {isUnchecked && <p>{text.notChecked}</p>}
-    </Note>
+    <>
+      {outageSinceMs !== undefined && (
+        <ChartNotice sinceMs={outageSinceMs} onReopen={() => emergencyTarget.set(target)} />
+      )}
+      <Note tone="warning">
+        <p class="actions">
+          <strong>{isFull ? text.fullChart : text.summary}</strong>
+          <Countdown untilMs={untilMs} />
+        </p>
+        <Caution words={otherCautions} />
+        <MatchNotice {...target} />
+        {isUnchecked && <p>{text.notChecked}</p>}
+      </Note>
+    </>
   )
   const actions = (
     <>
@@ -66,7 +85,7 @@ function Opened({ open }: { readonly open: Emergency }): JSX.Element {
       <PatientChart back={BACK} {...{ target, chart, actions, notices }} />
       {isAsking && (
         <Dialog title={text.extendTitle} onClose={() => setAsking(false)}>
-          <p>{text.extendTold}</p>
+          <p>{(isInOutage ? outageText : text).extendTold}</p>
           <ChangeStatus change={extending} pending={text.opening} />
           <div class="actions">
             <Button busy={extending.isPending} onClick={() => setAsking(false)}>

@@ -10,10 +10,14 @@ import type { PartOptions } from '../chart/first-part.ts'
 import type { ShownChart } from '../chart/gaps.tsx'
 import { HeldChart } from '../chart/held-chart.ts'
 import { memory } from '../chart/memory.ts'
+import { isNetworkUp, refreshOutageStatus } from '../outage/status.ts'
 import { text } from '../text/staff/clinician.ts'
+import { text as outageText } from '../text/staff/outage.ts'
 import { UserError } from '../ui/states.tsx'
 import { explain } from './problems.ts'
 import { isOf, personWords, shownOf, type RequestedPatient } from './target.ts'
+
+type Declaration = EmergencyChart['emergencies'][number]
 
 export interface Emergency {
   readonly target: RequestedPatient
@@ -34,6 +38,10 @@ export const emergencyTarget = memory<RequestedPatient | undefined>(undefined)
 /** The name and birth date in each chart that this session has opened, by account in hex. */
 export const emergencyNames = new Map<string, string>()
 
+/** What this session has declared, by id in hex. The ledger cannot list emergencies in an outage. */
+export const declaredHere = new Map<string, Declaration & { readonly sinceMs: number }>()
+
+const ACCESS_MS = 4 * 3_600_000
 const TICK_MS = 1000
 const REVIEW_POLL_MS = 15_000
 let timers: ReturnType<typeof setInterval>[] = []
@@ -57,22 +65,26 @@ export async function openEmergency(
   const { client } = session.staff!
   const subjects = target.accounts.map(({ subject }) => subject)
   const input = { subjects, step, details: { ...session.details, reason } }
-  const emergencies: EmergencyChart['emergencies'][number][] = []
-  const isFull = (): boolean => emergencies.every(({ full }) => full)
+  // The network may fail after a declaration, which is then made again at the own node.
+  const declarations = new Map<string, Declaration>()
+  const emergencies = (): Declaration[] => [...declarations.values()]
+  const isFull = (): boolean => emergencies().every(({ full }) => full)
+  const outageSinceMs = (): number | undefined =>
+    emergencies().find(({ outage }) => outage)?.outage!.sinceMs
   const open = (options?: PartOptions): Promise<OpenedChart<EmergencyChart>> =>
     openBreakGlass(client, input, {
       ...options,
-      onDeclared: (declared) => void emergencies.push(declared),
+      onDeclared: (declared) => void declarations.set(toHex(declared.subject), declared),
     }).catch((error: unknown) => {
-      if (errorCode(error) === 'CLIENT_ACCESS_DENIED') throw new UserError(text.emergencyDenied)
-      return explain(error)
+      if (errorCode(error) !== 'CLIENT_ACCESS_DENIED') return explain(error)
+      throw new UserError(outageSinceMs() === undefined ? text.emergencyDenied : outageText.denied)
     })
   function withCaution(shown: ShownChart, caution: string): ShownChart {
     for (const subject of subjects) {
       const [person] = peopleIn(shown.resources.filter(isOf(subject)))
       if (person !== undefined) emergencyNames.set(toHex(subject), personWords(person))
     }
-    return { ...shown, caution, isEmergencySummary: !isFull() }
+    return { ...shown, caution, isEmergencySummary: !isFull(), outageSinceMs: outageSinceMs() }
   }
   const describe = (found: EmergencyChart): ShownChart =>
     withCaution(shownOf({ accounts: target.accounts }, found), found.caution)
@@ -84,12 +96,16 @@ export async function openEmergency(
     step === 'full'
       ? HeldChart.of(await open(), describe)
       : await HeldChart.opening(open, describe, describePart)
+  // The SDK may have met the outage before the page did.
+  if (outageSinceMs() !== undefined && isNetworkUp.get()) await refreshOutageStatus(client)
+  for (const each of emergencies())
+    declaredHere.set(toHex(each.id), { ...each, sinceMs: each.untilMs - ACCESS_MS })
   closeEmergency()
   emergency.set({
     target,
     reason,
-    ids: emergencies.map(({ id }) => toHex(id)),
-    untilMs: Math.min(...emergencies.map(({ untilMs }) => untilMs)),
+    ids: emergencies().map(({ id }) => toHex(id)),
+    untilMs: Math.min(...emergencies().map(({ untilMs }) => untilMs)),
     isFull: isFull(),
     chart,
   })

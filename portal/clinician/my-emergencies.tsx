@@ -7,14 +7,16 @@ import { provenStanding } from 'stele/portal'
 import { navigate } from '../app/router.ts'
 import type { Network } from '../app/network.ts'
 import { useNetwork, useSession } from '../app/session.ts'
+import { useOpenSinceMs } from '../outage/status.ts'
 import { text } from '../text/staff/clinician.ts'
+import { text as outageText } from '../text/staff/outage.ts'
 import { formatMoment } from '../ui/format.ts'
 import { List, Row } from '../ui/list.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Card, Note } from '../ui/page.tsx'
 import { Empty, UserError } from '../ui/states.tsx'
 import { Countdown } from './countdown.tsx'
-import { emergency, emergencyNames } from './emergency.ts'
+import { declaredHere, emergency, emergencyNames } from './emergency.ts'
 import type { PatientAccount, RequestedPatient } from './target.ts'
 
 export async function accountOf(
@@ -27,11 +29,15 @@ export async function accountOf(
   return { subject, source: network.institution(standing.member) }
 }
 
-async function listOpen(network: Network, client: Client) {
-  const { emergencies, unread } = await listEmergencies(client)
-  const own = emergencies.filter(
-    ({ clinician, untilMs }) =>
-      toHex(clinician) === toHex(client.signer().id) && untilMs > client.nowMs(),
+async function listOpen(network: Network, client: Client, isInOutage: boolean) {
+  const { emergencies, unread } = isInOutage
+    ? { emergencies: [], unread: [] }
+    : await listEmergencies(client)
+  const listed = emergencies.filter(
+    ({ clinician }) => toHex(clinician) === toHex(client.signer().id),
+  )
+  const own = (isInOutage ? [...declaredHere.values()] : listed).filter(
+    ({ untilMs }) => untilMs > client.nowMs(),
   )
   const open = await Promise.all(
     own.map(async (each) => ({ ...each, ...(await accountOf(network, client, each.subject)) })),
@@ -45,7 +51,11 @@ export function MyEmergencies(props: {
   const network = useNetwork()
   const { client } = useSession().staff!
   const current = emergency.use()
-  const list = useLoad(() => listOpen(network, client), [client, current === 'over'])
+  const isInOutage = useOpenSinceMs() !== undefined
+  const list = useLoad(
+    () => listOpen(network, client, isInOutage),
+    [client, isInOutage, current === 'over'],
+  )
   const isLoaded = (id: Uint8Array): boolean =>
     typeof current === 'object' && current.ids.includes(toHex(id))
   return (
@@ -54,7 +64,8 @@ export function MyEmergencies(props: {
         {({ open, isIncomplete }) => (
           <>
             {isIncomplete && <Note tone="warning">{text.listIncomplete}</Note>}
-            {open.length === 0 && <Empty icon="shield" title={text.noneOpen} />}
+            {isInOutage && <p class="muted">{outageText.ownListOnly}</p>}
+            {open.length === 0 && !isInOutage && <Empty icon="shield" title={text.noneOpen} />}
             <List>
               {open.map(({ id, subject, source, sinceMs, untilMs }, at) => (
                 <Row

@@ -66,6 +66,7 @@ export function PatientChart(props: {
       {notices}
     </>
   )
+  const mayWrite = chart.outageSinceMs === undefined
   const places = placesOf(only ? [only] : accounts)
   const given = !person && note?.name ? text.givenName(note.name) : ''
   return (
@@ -79,12 +80,12 @@ export function PatientChart(props: {
       back={back}
       actions={
         <>
-          <AddNote resources={shown.resources} />
+          {mayWrite && <AddNote resources={shown.resources} />}
           {props.hasApps && !chart.isLoading && <LaunchApp resources={shown.resources} />}
           {actions}
         </>
       }
-      recordActions={(item) => <WithdrawOwn key={item.key} item={item} />}
+      recordActions={(item) => mayWrite && <WithdrawOwn key={item.key} item={item} />}
     >
       {only && (
         <Choice

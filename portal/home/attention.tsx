@@ -3,6 +3,7 @@ import type { FunctionComponent, JSX } from 'preact'
 import { EmergencyQuestion } from '../emergency/question.tsx'
 import { LockedHelpers } from '../family/locked-helpers.tsx'
 import { MailPrompt } from '../mail/cards.tsx'
+import { OutageCard } from '../outage/home-card.tsx'
 import { ContactRequests } from '../recovery/contact-requests.tsx'
 import { AfterRecovery, ReplacedKeys } from '../recovery/home-card.tsx'
 import { OwnAppointments } from '../representatives/own-appointments.tsx'
@@ -20,7 +21,7 @@ const ATTENTION: readonly FunctionComponent[] = [
 ]
 
 /** These can wait, and stand at the foot of the page. */
-const SUGGESTIONS: readonly FunctionComponent[] = [MailPrompt]
+const SUGGESTIONS: readonly FunctionComponent[] = [OutageCard, MailPrompt]
 
 const renderCards = (cards: readonly FunctionComponent[]): JSX.Element => (
   <>

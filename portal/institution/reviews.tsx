@@ -11,6 +11,7 @@ import {
 import { getPatientDetails } from 'stele/portal'
 import { dateWords } from 'stele/summary'
 import { useNoticeWatch } from '../emergency/use-notice-watch.ts'
+import { RestrictionReminder } from '../outage/reminder.tsx'
 import { text as common } from '../text/common.ts'
 import { text } from '../text/staff/reviews.ts'
 import { Button } from '../ui/button.tsx'
@@ -57,6 +58,7 @@ export default function Reviews(): JSX.Element {
   return (
     <Page title={text.title} lead={text.lead}>
       {!isLive && <Note tone="warning">{text.notLive}</Note>}
+      <RestrictionReminder />
       <Card title={text.queue}>
         <ChangeStatus change={change}>{text.recorded}</ChangeStatus>
         <Loaded load={queue}>

@@ -9,6 +9,9 @@ export const text = {
   device: 'the portal',
   development: 'Test network. Do not enter real health data.',
   offline: 'You are offline. What you see may be out of date.',
+  networkDown:
+    'The hospitals’ network is down. Records cannot be opened or changed right now. If it is urgent, call the hospital.',
+  staffSignIn: 'Staff: sign in to see what you can still do.',
   skip: 'Skip to the content',
   menu: 'Main',
   more: 'More',
@@ -29,8 +32,9 @@ export const text = {
   problems: {
     offline: 'You are offline. Connect to the internet, and try again.',
     unreachable: 'We cannot reach the service. Check your connection, and try again.',
-    networkDown:
-      'The hospitals’ network is down. Records cannot be opened or changed right now. If it is urgent, call the hospital.',
+    networkDown: 'The hospitals’ network is down, so this cannot be done right now.',
+    outageRefused:
+      'Nothing more can be read this way. Open the chart again, or tell your hospital.',
     noAnswer: 'The service did not answer in time. Try again.',
     unknownOutcome: 'We could not confirm this. Check whether it went through, and try again.',
     denied: 'You do not have permission to do this.',

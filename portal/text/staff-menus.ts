@@ -9,6 +9,7 @@ export const menus = {
   staff: 'Staff',
   clients: 'Clients',
   reviews: 'Reviews',
+  outage: 'Outage',
   proposals: 'Proposals',
   network: 'Network',
   representatives: 'Who acts for me',

@@ -36,6 +36,9 @@ export const wardWords = ({ name, level, isRestricted }: Ward) => ({
     },
     access: `Who can see ${name}’s records`,
     health: `${name}’s health`,
+    outageReads: (places: string): string =>
+      `${places} can still read what is kept there about ${name}, to go on with the care. Each such read shows in the activity once the network is back.`,
+    outageUnread: `We could not check who can read ${name}’s chart if the network is down.`,
     healthUnread: 'The summary is not available just now.',
   },
   records: {

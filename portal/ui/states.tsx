@@ -14,6 +14,7 @@ export class UserError extends Error {}
 const PROBLEMS: Readonly<Record<string, keyof typeof text.problems>> = {
   CLIENT_TIMED_OUT: 'noAnswer',
   CLIENT_NETWORK_DOWN: 'networkDown',
+  OUTAGE_READ_REFUSED: 'outageRefused',
   CLIENT_ACCESS_DENIED: 'denied',
   RPC_FORBIDDEN: 'denied',
   GATEWAY_FORBIDDEN: 'denied',

@@ -27,6 +27,7 @@ import {
 } from '../helpers/clients/browser.ts'
 import { startSampleNetwork } from '../helpers/networks/sample-network.ts'
 import { nameContact } from './life/switch-steps.ts'
+import { outageSteps } from './outage-steps.ts'
 import { proposalSteps } from './proposal-steps.ts'
 
 t.setTimeout(0)
@@ -67,7 +68,8 @@ function bundleOf({ family, number, birthDate = '1990-04-05' }) {
 }
 
 await t.test('the portal for staff, and for emergencies', { timeout: 1_800_000 }, async (t) => {
-  const { network, gateway, institution, person, folderOf } = await startSampleNetwork(t)
+  const net = await startSampleNetwork(t)
+  const { network, gateway, institution, person, folderOf } = net
   const openDevice = await startBrowser(t)
   const at = { member: 1, portal: gateway(1).portal }
   const [adler, rao, ana, ben, weber] = await Promise.all(
@@ -382,6 +384,10 @@ await t.test('the portal for staff, and for emergencies', { timeout: 1_800_000 }
   })
 
   const skip = process.env['STELE_TEST_UP'] !== undefined && 'it would kill a node of that network'
+  await t.test('a hospital is cut off, and reads its own charts', { ...LONG, skip }, (t) =>
+    outageSteps(t, { net, openDevice, frozen: [1, 2, 4] }),
+  )
+
   await t.test('the serving node dies, and both pages go on', { ...LONG, skip }, async (t) => {
     await goTo(phone, '/emergency')
     await goTo(desk, '/network')

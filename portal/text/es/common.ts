@@ -17,6 +17,9 @@ export const text: typeof en.text = {
   device: 'el portal',
   development: 'Red de prueba. No use datos reales.',
   offline: 'No tiene conexión. Lo que ve puede no estar al día.',
+  networkDown:
+    'La red de los hospitales no funciona. Ahora no se pueden abrir ni cambiar los registros. Si es urgente, llame al hospital.',
+  staffSignIn: 'Personal: entre para ver lo que aún puede hacer.',
   skip: 'Ir al contenido',
   menu: 'Principal',
   more: 'Más',
@@ -37,8 +40,9 @@ export const text: typeof en.text = {
   problems: {
     offline: 'No tiene conexión. Conéctese a internet e inténtelo de nuevo.',
     unreachable: 'El servicio no responde. Revise su conexión e inténtelo de nuevo.',
-    networkDown:
-      'La red de los hospitales no funciona. Ahora no se pueden abrir ni cambiar los registros. Si es urgente, llame al hospital.',
+    networkDown: 'La red de los hospitales no funciona, así que ahora no se puede hacer esto.',
+    outageRefused:
+      'Ya no se puede leer más de este modo. Abra de nuevo el expediente o avise a su hospital.',
     noAnswer: 'El servicio no respondió a tiempo. Inténtelo de nuevo.',
     unknownOutcome: 'No pudimos confirmarlo. Revise si se hizo y, si no, inténtelo de nuevo.',
     denied: 'No tiene permiso para hacer esto.',

@@ -10,6 +10,7 @@ export const menus: typeof en.menus = {
   staff: 'Personal',
   clients: 'Clientes',
   reviews: 'Revisiones',
+  outage: 'Caída de la red',
   proposals: 'Propuestas',
   network: 'Red',
   representatives: 'Quién actúa por mí',

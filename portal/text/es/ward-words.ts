@@ -28,6 +28,9 @@ export const wardWords: typeof en.wardWords = ({ name, level, isRestricted }) =>
     },
     access: `Quién puede ver los registros de ${name}`,
     health: `La salud de ${name}`,
+    outageReads: (places) =>
+      `En ${places} aún se puede leer lo que se guarda allí de ${name}, para seguir con su atención. Cada una de esas lecturas aparece en la actividad cuando vuelve la red.`,
+    outageUnread: `No pudimos consultar quién puede leer el expediente de ${name} si la red no funciona.`,
     healthUnread: 'El resumen no está disponible ahora.',
   },
   records: {

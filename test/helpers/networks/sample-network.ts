@@ -30,7 +30,7 @@ const KILLED = {
   'crashes.long.test.ts': ['gateway 3', 'node 4'],
   'features.browser.ts': ['gateway 4'],
   'round-kills.long.test.ts': ['gateway 3'],
-  'staff.browser.ts': ['node 1', 'node 2'],
+  'staff.browser.ts': ['node 1', 'node 2', 'node 4'],
   'studies.long.test.ts': ['gateway 3', 'gateway 4'],
 }
 
