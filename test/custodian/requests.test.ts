@@ -145,6 +145,7 @@ async function stepsOf(request) {
     addOns: [],
     custody: { admit() {} },
     mayAnswer: step('wait'),
+    mayLookUp: step('wait'),
     keys: { requireNotErased: step('notErased') },
     backups: { giveWay: step('giveWay'), busy: step('busy'), changed: step('changed') },
   }
