@@ -111,7 +111,7 @@ export const TASKS: readonly Task[] = [
       fromHex: 'Reads such an id into the bytes that the SDK takes.',
     },
   },
-  { title: 'Act in an emergency', files: /emergency|break-glass|actions\/outage-reads/ },
+  { title: 'Act in an emergency', files: /emergency|break-glass|outage(-reads|-lookup|\/find)/ },
   {
     title: 'Act for others and recover wallets',
     files:
