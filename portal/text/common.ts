@@ -46,7 +46,7 @@ export const text = {
       'Your account was moved to another device, or locked. If that was not you, call your hospital now.',
     busy: 'There have been too many tries. Wait a minute, and try again.',
     handedOver:
-      'This hospital is passing your account to another one, so this cannot be done here now. Keep your last recovery code too. It will work there.',
+      'This hospital is passing your account to another one, so this cannot be done here now. Keep the recovery code that you had. It will work there.',
     other: 'Something went wrong. Try again, and tell your hospital if it keeps happening.',
   },
 }

@@ -54,7 +54,7 @@ export const text: typeof en.text = {
       'Su cuenta pasó a otro dispositivo o se bloqueó. Si no fue usted, llame ahora a su hospital.',
     busy: 'Hubo demasiados intentos. Espere un minuto e inténtelo de nuevo.',
     handedOver:
-      'Este hospital está pasando su cuenta a otro, así que ahora no se puede hacer esto aquí. Guarde también su código de recuperación anterior. Servirá allí.',
+      'Este hospital está pasando su cuenta a otro, así que ahora no se puede hacer esto aquí. Guarde el código de recuperación que tenía. Servirá allí.',
     other: 'Algo salió mal. Inténtelo de nuevo y, si sigue pasando, avise a su hospital.',
   },
 }

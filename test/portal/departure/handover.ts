@@ -7,6 +7,7 @@ import { createClient, keysFromSeeds, sendAndWait, toHex } from '../../../client
 import * as sdk from '../../../client/portal/index.ts'
 import { loadGatewayConfig } from '../../../gateway/config/config.ts'
 import { sealBatch } from '../../../gateway/portal/parcels/parcel.ts'
+import { enrolActing } from '../../../institution/enrolment/acting.ts'
 import { enrol } from '../../../institution/enrolment/enrolment.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
@@ -43,11 +44,14 @@ export async function prepareHandover(t, scene) {
       (obstacle) => pattern.test(obstacle),
     )
 
-  async function newPatient(member) {
+  /** A helper has an account without a chart, which costs the succession nothing. */
+  async function newPerson(member, { isHelper = false } = {}) {
     const keys = keysFromSeeds(newSeed(), newSeed())
     const card = { signKey: ed25519KeyId(keys.signer.publicKey), sealKey: keys.sealKeys.publicKey }
     const hospital = net.institution(member)
-    const { account: id } = await enrol(hospital, 'patient', { ...card, tagKey: newSeed() })
+    const id = isHelper
+      ? await enrolActing(hospital, card)
+      : (await enrol(hospital, 'patient', { ...card, tagKey: newSeed() })).account
     const { chain, transport } = net
     const client = createClient({ chain, transport, account: { id, ...keys } })
     return { id, client, at: portalOf(member), seed: newSeed() }
@@ -62,7 +66,9 @@ export async function prepareHandover(t, scene) {
   }
 
   // Bea also has an account at the successor, with another code and address.
-  const [bea, beaThere, erin] = await Promise.all([LEAVER, SUCCESSOR, LEAVER].map(newPatient))
+  const [bea, beaThere, erin] = await Promise.all(
+    [LEAVER, SUCCESSOR, LEAVER].map((member) => newPerson(member)),
+  )
   const codes = {
     first: await storeNewCode(bea, 'Bea'),
     there: await storeNewCode(beaThere, 'Bea there'),
@@ -77,7 +83,7 @@ export async function prepareHandover(t, scene) {
   })
   const crowd = []
   await forEachBounded(Array.from({ length: CROWD.count }), 16, async () => {
-    const { client, at } = await newPatient(LEAVER)
+    const { client, at } = await newPerson(LEAVER, { isHelper: true })
     const stored = { id: random(32), copy: random(CROWD.bytes), codeBox: random(40), version: 0 }
     await sdk.callPortalSigned(client, at, 'putWalletCopy', stored)
     crowd.push({ client, copy: stored.copy })
@@ -102,11 +108,14 @@ export async function prepareHandover(t, scene) {
   }
 
   async function testCancelled(t) {
-    line = await startLine(t.parent, scene)
-    const notFound = { error: { code: 'GATEWAY_NOT_FOUND', message: 'not found' } }
-    line.intercept = async () => ({ status: 404, body: JSON.stringify(notFound) })
+    await net.gateway(LEAVER).child.stop()
     const { proposal, ended, toVoter } = await scene.voteOnDeparture(LEAVER)
-    t.match(toVoter, /but not health links/)
+    t.match(toVoter, /up to \d+ patients would lose the way in.*its gateway does not answer/)
+    await untilObstacle(/it does not report; start it/)
+
+    const notFound = { error: { code: 'GATEWAY_NOT_FOUND', message: 'not found' } }
+    const asEarlierRelease = async () => ({ status: 404, body: JSON.stringify(notFound) })
+    line = await startLine(t.parent, scene, asEarlierRelease)
     await untilObstacle(/successor's gateway runs an earlier release; upgrade it/)
     codes.second = await storeNewCode(bea, 'Bea')
 

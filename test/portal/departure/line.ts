@@ -6,8 +6,8 @@ import { text } from 'node:stream/consumers'
 import { parse } from 'yaml'
 
 /** `intercept(method, forward)` resolves with `{ status, body }`. If it throws, the line breaks. */
-export async function startLine(t, { net, LEAVER, SUCCESSOR, portalOf }) {
-  const line = { bodies: [], intercept: (_method, forward) => forward() }
+export async function startLine(t, { net, LEAVER, SUCCESSOR, portalOf }, intercept) {
+  const line = { bodies: [], intercept }
   const server = createServer(async (request, response) => {
     const body = await text(request)
     line.bodies.push(body)
@@ -33,7 +33,5 @@ export async function startLine(t, { net, LEAVER, SUCCESSOR, portalOf }) {
     each.member === SUCCESSOR ? { ...each, portal } : each,
   )
   await net.reopenGateway(LEAVER, { institutions: diverted })
-  /** Gives the leaver's gateway the successor's true address again. */
-  line.remove = () => net.reopenGateway(LEAVER, { institutions })
   return line
 }
