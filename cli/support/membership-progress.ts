@@ -200,7 +200,7 @@ function planSteps(
     'A member that the change waits for sees the reason with:',
     'custody',
     'status',
-    ...context.own.config,
+    ...context.own.theirs,
   )
   const waive = step(
     'accept-risk',

@@ -10,6 +10,8 @@ export interface OwnFiles {
   readonly node: readonly string[]
   /** For a command that needs no governance key. */
   readonly config: readonly string[]
+  /** As `config`, for a command that another member runs. */
+  readonly theirs: readonly string[]
   /** For a vote. Each member puts in its own files. */
   readonly keys: readonly string[]
 }
@@ -17,12 +19,14 @@ export interface OwnFiles {
 export const MANUAL_FILES: OwnFiles = {
   node: ['--rpc', 'URL'],
   config: ['--config', 'custodian.yaml'],
+  theirs: ['--config', 'custodian.yaml'],
   keys: ['--config', 'custodian.yaml', '--governance', 'governance.json'],
 }
 
 export const siteFiles = (dir: string): OwnFiles => ({
   node: ['--dir', resolve(dir)],
   config: ['--dir', resolve(dir)],
+  theirs: ['--dir', 'DIR'],
   keys: ['--dir', 'DIR', '--offline', 'OFFLINE'],
 })
 

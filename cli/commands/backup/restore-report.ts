@@ -116,10 +116,11 @@ function stepsAfter(
   const oldNode = nextSteps(membership, { own: ownFiles(configPath) }).filter(
     ({ id }) => id === 'stop-old' || id === 'keep',
   )
+  const stopOld = step('stop-old-services', 'Stop the old custodian and gateway.')
   return presentSteps([
     filesStep(missing),
     outcome.state === 'needs-copy' && copyStep(session),
-    ...(membership.plan?.incoming === node ? oldNode : []),
+    ...(membership.plan?.incoming === node ? [...oldNode, stopOld] : []),
     ...startSteps(restored),
     outcome.state === 'waiting' &&
       step(

@@ -33,8 +33,8 @@ export interface RemovalActions {
 
 type Shares = Pick<RpcCustodyStatus, 'groups' | 'successions'>
 
-const lastStep = (own: OwnFiles) => ({
-  ...repairStep(own),
+const lastStep = (own: OwnFiles, isLeaver: boolean) => ({
+  ...repairStep(isLeaver ? { ...own, config: own.theirs } : own),
   text: 'Stop or change no other node, and wipe no disk, until this exits with 0 at a remaining member:',
 })
 
@@ -178,7 +178,7 @@ export async function removeMember(
     : await readShares(desk, membership)
   const obstacle = whyNotStoppable(shares, membership.voters)
   const successions = shares?.successions
-  const next = [...nextSteps(membership, { own, successions }), lastStep(own)]
+  const next = [...nextSteps(membership, { own, successions }), lastStep(own, isLeaver)]
   if (options.json === true)
     return printJson({ proposal, member, node, stoppable: obstacle === undefined, next })
   const stoppable = `${node === undefined ? 'its node' : `node ${node}`} may be stopped`
