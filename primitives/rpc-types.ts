@@ -394,6 +394,17 @@ export interface RpcChartRecords {
   readonly next: string | null
   /** in an emergency: whether some up to level N wait for its second step */
   readonly atSecondStep?: boolean
+  /** set if the chart's keeper has had unapplied HL7 v2 messages for over three minutes */
+  readonly unapplied?: RpcUnappliedMessages
+}
+
+/** set if the chart's keeper has had unapplied HL7 v2 messages for over three minutes */
+export interface RpcUnappliedMessages {
+  /** member institution, from 1 */
+  readonly member: number
+  readonly name: string
+  /** ms since the epoch, UTC */
+  readonly sinceMs: number
 }
 
 export interface RpcChartChanges {
@@ -1866,6 +1877,8 @@ export interface RpcVisitState {
   }>
   /** the newest version of each of `records`, or 0 if the reader may not open it */
   readonly versions?: readonly number[]
+  /** set if the chart's keeper has had unapplied HL7 v2 messages for over three minutes */
+  readonly unapplied?: RpcUnappliedMessages
   /** the patient's merged accounts, the survivor first; absent if it is alone */
   readonly merged?: readonly string[]
 }

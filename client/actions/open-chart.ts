@@ -153,7 +153,9 @@ class ChartInParts implements OpenedChart {
     const all = [...this.#accounts.values()]
     this.#names.splice(0, Infinity, ...all.map(({ names }) => names))
     const resources = newestFirst(all.flatMap((each) => each.resources))
-    this.chart = { ...this.chart, resources, ...joined(all) }
+    // The accounts say anew whether messages are unapplied, since one may have been read again.
+    const { unapplied: _earlier, ...before } = this.chart
+    this.chart = { ...before, resources, ...joined(all) }
   }
 
   /** Waits for earlier loads, runs a step at each account, and reads the names that are lacking then. */

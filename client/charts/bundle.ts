@@ -3,7 +3,8 @@ import { joinBytes, toHex, u32Bytes, utf8Bytes } from '../../primitives/bytes.ts
 import { sha256 } from '../../primitives/hash.ts'
 import { invalidCall } from '../invalid.ts'
 import { documentOf } from './document.ts'
-import type { ChartResource } from './types.ts'
+import type { ChartResource, UnappliedMessages } from './types.ts'
+import { unappliedText } from './unapplied.ts'
 
 /** The extensions of a bundle entry, and the system of the tag that marks an incomplete chart. */
 export const CHART_URLS = {
@@ -56,6 +57,7 @@ export function chartBundle(chart: {
   readonly resources: readonly ChartResource[]
   readonly missing?: readonly unknown[]
   readonly failed?: readonly unknown[]
+  readonly unapplied?: readonly UnappliedMessages[] | undefined
   /** The warning that comes with a break-glass reading. It becomes the text of a tag. */
   readonly caution?: string
 }): Uint8Array {
@@ -67,7 +69,7 @@ export function chartBundle(chart: {
  * keeps none, so the chart need not fit in memory.
  */
 export function* bundlePieces(chart: Parameters<typeof chartBundle>[0]): Generator<Uint8Array> {
-  const { resources, missing = [], failed = [], caution } = chart
+  const { resources, missing = [], failed = [], unapplied = [], caution } = chart
   // The first pass collects the absolute URLs by which the resources cite each other. The second
   // writes each resource under a `fullUrl` that those references find.
   const cited = new Map<string, string>()
@@ -89,7 +91,9 @@ export function* bundlePieces(chart: Parameters<typeof chartBundle>[0]): Generat
 
   const system = CHART_URLS.tag
   const tag: object[] = []
-  if (missing.length + failed.length > 0) tag.push({ system, code: 'incomplete' })
+  const display = unapplied.map(unappliedText).join('; ')
+  if (missing.length + failed.length + unapplied.length > 0)
+    tag.push({ system, code: 'incomplete', ...(display && { display }) })
   if (caution !== undefined) tag.push({ system, code: 'break-glass', display: caution })
   const head = JSON.stringify({
     resourceType: 'Bundle',

@@ -24,7 +24,7 @@ import { nameInDescriptor } from './record-names.ts'
 import { provenAccount, signedOf, sourceFinder } from './sources.ts'
 import { CHART_READ_DEFAULTS } from './types.ts'
 import type { ChartContents, ChartInput, ChartOptions, ChartResource } from './types.ts'
-import type { ChartSource, MissingRecord } from './types.ts'
+import type { ChartSource, MissingRecord, UnappliedMessages } from './types.ts'
 
 export type Selection = Pick<ChartRequestInput, 'records' | 'after' | 'changedAfter'> & {
   readonly part: EntryPart
@@ -81,6 +81,7 @@ export class ChartReading {
   #olderRecords: Map<string, OlderRecord> | undefined
   #firstPermitFetch: Promise<OlderAndSource> | undefined
   #mergedInto: Uint8Array | undefined
+  #unapplied: UnappliedMessages | undefined
   #bytesRead = 0
   /** Gets the name of each record that the reader may open, by its id in hex. */
   readonly #names: Map<string, string | undefined> | undefined
@@ -132,6 +133,7 @@ export class ChartReading {
       yield {
         resources: mergedInto ? resources.map((each) => ({ ...each, mergedInto })) : resources,
         missing: this.#missing.splice(0),
+        ...(this.#unapplied && { unapplied: [this.#unapplied] }),
         faults,
         requests: this.#requests.splice(0),
       }
@@ -250,7 +252,10 @@ export class ChartReading {
   async #fetchOlderAndSource(permit: Uint8Array): Promise<OlderAndSource> {
     const account = provenAccount(this.#client, this.#input.subject, this.#signed)
     const [older, source] = await Promise.all([
-      listOlderRecords(this.#client, permit, this.#signed, this.#options.onOlderAtSecondStep),
+      listOlderRecords(this.#client, permit, this.#signed, {
+        onSecondStep: this.#options.onOlderAtSecondStep,
+        onUnapplied: (warning) => void (this.#unapplied = warning),
+      }),
       account.then(({ member }) => this.#sourceOf(member)),
     ])
     return { older, source }

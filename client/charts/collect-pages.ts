@@ -2,14 +2,17 @@
 import { toHex } from '../../primitives/bytes.ts'
 import { fillNames, hasPlaceholders, type FindName } from './record-names.ts'
 import type { ChartContents, ChartResource, WholeChartOptions } from './types.ts'
+import { earliestByKeeper } from './unapplied.ts'
 
 /** What a reading tells beside its resources. */
 export type Report = Omit<ChartContents, 'resources'>
 
 export function joined(reports: readonly Report[]): Report {
   const faults = reports.flatMap((each) => each.faults)
+  const unapplied = earliestByKeeper(reports.flatMap((each) => each.unapplied ?? []))
   return {
     missing: reports.flatMap((each) => each.missing),
+    ...(unapplied.length > 0 && { unapplied }),
     faults: [...new Map(faults.map((each) => [`${each.node} ${each.code}`, each])).values()],
     requests: reports.flatMap((each) => each.requests),
   }

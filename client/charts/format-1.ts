@@ -14,6 +14,8 @@ import { parseDescriptor } from '../packs/descriptor.ts'
 import { CHART_READ_DEFAULTS } from './types.ts'
 import type { ChartInput, ChartOptions, ChartResource, ChartSource } from './types.ts'
 import type { MissingRecord } from './types.ts'
+import type { UnappliedMessages } from './types.ts'
+import { unappliedOf } from './unapplied.ts'
 
 const AT_ONCE = 6
 const RECORDS_MAX = 100_000
@@ -30,12 +32,18 @@ export interface OlderRecord {
 export const descriptorsOf = (records: readonly OlderRecord[]): OlderRecord[] =>
   records.filter(({ sections }) => sections.includes(0)).map((each) => ({ ...each, sections: [0] }))
 
+/** Gets what a node says of a chart beside its format 1 records. */
+interface ListingNotes {
+  readonly onSecondStep?: (() => void) | undefined
+  readonly onUnapplied?: (warning: UnappliedMessages) => void
+}
+
 /** The format 1 records that the reader of a chart permit may open, as its node lists them. */
 export async function listOlderRecords(
   client: Client,
   request: Uint8Array,
   signed: SignedOptions,
-  onSecondStep?: () => void,
+  { onSecondStep, onUnapplied }: ListingNotes = {},
 ): Promise<OlderRecord[]> {
   const records: OlderRecord[] = []
   for (let after: string | null = null; ;) {
@@ -43,7 +51,9 @@ export async function listOlderRecords(
       request: toHex(request),
       ...(after !== null && { after }),
     }
-    const { items, next, atSecondStep } = await client.callSigned('chart_records', params, signed)
+    const page = await client.callSigned('chart_records', params, signed)
+    const { items, next, atSecondStep, unapplied } = page
+    if (unapplied) onUnapplied?.(unappliedOf(unapplied))
     // A node of an earlier release does not say whether any records wait for the second step of an
     // emergency access, so some are assumed.
     if (atSecondStep !== false) onSecondStep?.()

@@ -92,11 +92,23 @@ export interface MissingRecord {
   readonly code: string
 }
 
+/**
+ * A hospital has acknowledged HL7 v2 messages that it has not applied for minutes. Nobody else can
+ * tell whose they are, so any chart that it keeps may lack results or corrections.
+ */
+export interface UnappliedMessages {
+  readonly source: ChartSource
+  /** When the oldest of them came, in ms since the epoch. */
+  readonly sinceMs: number
+}
+
 export interface ChartContents {
   /** Newest clinical date first. */
   readonly resources: readonly ChartResource[]
   /** If this is not empty, the chart is incomplete. */
   readonly missing: readonly MissingRecord[]
+  /** If this is set, the chart may be incomplete. It is the node's word, and has no proof. */
+  readonly unapplied?: readonly UnappliedMessages[]
   /** The holders that gave wrong shares or none. The keys came from the others. */
   readonly faults: readonly ShareFault[]
   /** The chart decisions, which are in the patient's audit trail. */

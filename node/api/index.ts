@@ -66,7 +66,7 @@ export function createRpcPorts(node: SteleNode, vault: VaultService, release: Re
     upkeep: nodeUpkeep(node, backupStatus),
     policy: new NodePolicy(() => presentSources(node.parts)),
     merge: nodeMerges(node),
-    visit: new NodeReadSessions(node),
+    visit: new NodeReadSessions(node, charts.backlogs),
     keeper: nodeKeeper(charts.questions),
     outage: nodeOutage(node, charts.outages),
     volume: new NodeVolumes(node),

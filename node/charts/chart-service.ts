@@ -11,6 +11,7 @@ import { shareDirectory } from '../membership/store-key-handover.ts'
 import { OutageReads } from './outage/outage-reads.ts'
 import { findDecision } from '../records/decisions.ts'
 import { ledgerStateOf } from '../records/final-state.ts'
+import { QueueBacklogs } from '../records/queue-backlogs.ts'
 import { queueMembers } from '../records/queue-members.ts'
 import { QueueService } from '../records/queue-service.ts'
 import type { VaultService } from '../records/vault-service.ts'
@@ -34,6 +35,7 @@ export class ChartService {
   readonly store: ShareStore
   readonly notes: NoteService
   readonly queues: QueueService
+  readonly backlogs: QueueBacklogs
   readonly tagKeys: TagKeyRelay
   readonly questions: QuestionRelay
   readonly outages: OutageReads
@@ -69,6 +71,13 @@ export class ChartService {
       clock: parts.clock,
       tasks,
       hasStarted: (node) => this.notes.isServedBy(node),
+    })
+    this.backlogs = new QueueBacklogs(parts.config, {
+      sync: parts.network.sync,
+      members: queueMembers(parts),
+      holdings: () => this.queues.holdings(),
+      clock: parts.clock,
+      tasks,
     })
     this.tagKeys = new TagKeyRelay(parts, changes, logger)
     this.holder = new ShareHolder(keys.attestation, {
@@ -144,7 +153,8 @@ export class ChartService {
     this.damage.start()
     // Peers take a node that serves notes but no queues for an older release, so keep this order.
     await this.queues.open()
-    this.#tasks.repeat(this.queues.background)
+    await this.backlogs.open()
+    this.#tasks.repeat(this.queues.background, ...this.backlogs.background)
     await this.notes.open()
     this.#tasks.repeat(...this.notes.background)
   }

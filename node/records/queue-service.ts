@@ -87,6 +87,11 @@ export class QueueService {
     return this.#memberOf(this.#node)
   }
 
+  /** What this node holds, by owner. */
+  holdings(): Map<number, Holding> {
+    return new Map(this.#store.owners().map((owner) => [owner, this.#store.holding(owner)]))
+  }
+
   /** Stores a copy here and at every other voter, and waits for the fastest two. */
   async put(epoch: bigint, copy: SealedCopy): Promise<QueueOutcome> {
     const { owner } = this

@@ -1,9 +1,10 @@
 /** Says what a chart lacks. */
 import type { JSX } from 'preact'
-import type { ChartResource, MissingRecord } from 'stele'
+import type { ChartResource, MissingRecord, UnappliedMessages } from 'stele'
+import type { Network } from '../app/network.ts'
 import { useNetwork } from '../app/session.ts'
 import { text } from '../text/chart/chart.ts'
-import { joinWords } from '../ui/format.ts'
+import { formatDate, formatTime, joinWords } from '../ui/format.ts'
 import { Note } from '../ui/page.tsx'
 import type { Rest } from './load-types.ts'
 import { withPlaceNames } from './sources.ts'
@@ -13,6 +14,7 @@ export interface ShownChart {
   readonly missing: readonly MissingRecord[]
   /** The accounts that could not be read, by their hospital's name. */
   readonly failed: readonly { readonly place: string; readonly code: string }[]
+  readonly unapplied?: readonly UnappliedMessages[] | undefined
   readonly loadedMs: number
   /** More pages are on their way. */
   readonly isLoading?: boolean
@@ -37,9 +39,17 @@ export interface ShownChart {
 const placesOf = (gaps: ShownChart['failed']): string =>
   joinWords([...new Set(gaps.map(({ place }) => place))])
 
+/** One warning for each hospital whose messages wait to be applied. */
+export const unappliedWords = (network: Network, { unapplied = [] }: ShownChart): string[] =>
+  withPlaceNames(network, unapplied).map(({ source, sinceMs }) =>
+    text.unappliedAt(source.name, formatDate(sinceMs), formatTime(sinceMs)),
+  )
+
 export function Gaps({ chart }: { readonly chart: ShownChart }): JSX.Element | null {
   const network = useNetwork()
-  if (chart.missing.length + chart.failed.length === 0) return null
+  const unapplied = unappliedWords(network, chart)
+  const hasGaps = chart.missing.length + chart.failed.length > 0
+  if (!hasGaps && unapplied.length === 0) return null
   const isRefused = ({ code }: { readonly code: string }): boolean =>
     code === 'CLIENT_ACCESS_DENIED'
   const records = withPlaceNames(network, chart.missing).map(({ source, code }) => ({
@@ -53,11 +63,14 @@ export function Gaps({ chart }: { readonly chart: ShownChart }): JSX.Element | n
   const missing = records.filter((each) => !isRefused(each) && !isLost(each))
   return (
     <Note tone="warning">
-      <strong>{text.incomplete}</strong>
+      <strong>{hasGaps ? text.incomplete : text.mayBeIncomplete}</strong>
       {refused.length > 0 && <p>{text.refusedAt(placesOf(refused))}</p>}
       {failed.length > 0 && <p>{text.failedAt(placesOf(failed))}</p>}
       {missing.length > 0 && <p>{text.missingAt(missing.length, placesOf(missing))}</p>}
       {lost.length > 0 && <p>{text.lostAt(lost.length, placesOf(lost))}</p>}
+      {unapplied.map((words) => (
+        <p key={words}>{words}</p>
+      ))}
     </Note>
   )
 }

@@ -42,7 +42,7 @@ export const personWords = (person?: RequestedPatient['note']): string =>
 
 export function shownOf(
   { accounts, hits }: RequestedPatient,
-  { resources, missing, failed, added }: Omit<MergedChart, 'faults' | 'requests'>,
+  { resources, missing, unapplied, failed, added }: Omit<MergedChart, 'faults' | 'requests'>,
 ): ShownChart {
   const unread = failed.map(({ subject, error }) => ({
     place: withAdded(accounts, added).find(isOf(subject))!.source.name,
@@ -51,6 +51,7 @@ export function shownOf(
   return {
     resources,
     missing,
+    unapplied,
     failed: unread,
     loadedMs: Date.now(),
     isSelection: hits !== undefined,

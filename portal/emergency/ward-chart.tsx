@@ -42,14 +42,14 @@ export function ReadForm(props: {
   const session = useSession()
   const [reason, setReason] = useState('')
   const reading = useChange('read')
-  function describe({ resources, missing, failed, added }: MergedChart): ShownChart {
+  function describe({ resources, missing, unapplied, failed, added }: MergedChart): ShownChart {
     const unread = failed.map(({ subject, error }) => {
       const { member } = withAdded(accounts, added).find(
         (each) => toHex(each.subject) === toHex(subject),
       )!
       return { place: network.institution(member).name, code: error.code }
     })
-    return { resources, missing, failed: unread, loadedMs: Date.now() }
+    return { resources, missing, unapplied, failed: unread, loadedMs: Date.now() }
   }
   const read = (): Promise<boolean> =>
     reading.run(async () => {

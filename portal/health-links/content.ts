@@ -4,7 +4,7 @@ import { ipsOfChart, loadUnits, partOfChart, summarizeChart } from 'stele/summar
 import type { IpsOptions, Json, Summary } from 'stele/summary'
 import type { Network } from '../app/network.ts'
 import type { Session } from '../app/session.ts'
-import type { ShownChart } from '../chart/gaps.tsx'
+import { unappliedWords, type ShownChart } from '../chart/gaps.tsx'
 import { withPlaceNames } from '../chart/sources.ts'
 import { wholeOwnChart } from '../records/own-chart.ts'
 import { text } from '../text/health-links.ts'
@@ -32,8 +32,8 @@ export async function loadContent(network: Network, session: Session): Promise<C
     ({ index, account, recovered }) =>
       account && recovered && !session.patientAccounts.some(({ relation }) => relation === index),
   )
-  const cautions =
-    chart.missing.length + chart.failed.length + refused.length > 0 ? [text.incomplete] : []
+  const hasGaps = chart.missing.length + chart.failed.length + refused.length > 0
+  const cautions = [...(hasGaps ? [text.incomplete] : []), ...unappliedWords(network, chart)]
   const options = { nowMs: Date.now(), convert, cautions }
   const kept = new Set(linesOf(summarizeChart(ordinary, options)))
   return {

@@ -56,14 +56,14 @@ async function prepare(network: Network, session: Session): Promise<Request> {
   const accounts = own.map(({ subject, account, member }) => ({ subject, account, member }))
   const details = { ...session.details, reason: text.ownReason }
   function describe(chart?: MergedChart): OwnChart {
-    const { resources = [], missing = [], failed = [], added } = chart ?? {}
+    const { resources = [], missing = [], unapplied, failed = [], added } = chart ?? {}
     const unread = failed.map(({ subject, error }) => {
       const { member } = withAdded(accounts, added).find(
         (each) => toHex(each.subject) === toHex(subject),
       )!
       return { place: network.institution(member).name, code: error.code }
     })
-    return { resources, missing, failed: unread, erased, loadedMs: Date.now() }
+    return { resources, missing, unapplied, failed: unread, erased, loadedMs: Date.now() }
   }
   const input = { accounts, ...readingAs(session), details }
   return { asked: own[0] && { client: own[0].client, input }, describe }

@@ -34,7 +34,7 @@ type NumberRange = Infer<typeof range>
 
 const endOf = ({ first, count }: NumberRange): bigint => first + BigInt(count)
 
-const ranges = where(
+export const numberRanges = where(
   array(range, { max: HOLDER_LIMITS.copies }),
   (list) => list.reduce((sum, { count }) => sum + count, 0) <= HOLDER_LIMITS.copies,
   'must not name more numbers than a queue holds',
@@ -48,7 +48,7 @@ export const queueProgress = struct({
   /** The owner's node, which has a copy of every unfinished message. */
   ownNode: u32,
   below: u64,
-  waiting: ranges,
+  waiting: numberRanges,
 })
 export type QueueProgress = Infer<typeof queueProgress>
 

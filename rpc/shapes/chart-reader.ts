@@ -2,12 +2,18 @@
 import { Type } from 'typebox'
 import type { Static } from 'typebox'
 import { ACTIONS } from '../../primitives/calls/labels.ts'
-import { hash, nullable, oneOf, record } from '../schema.ts'
+import { hash, nullable, oneOf, record, memberNumber, timeMs } from '../schema.ts'
 
 export const chartAccess = record({
   actions: Type.Array(oneOf(ACTIONS), { description: 'empty if a request would be denied' }),
 })
 export type ChartAccess = Static<typeof chartAccess>
+
+export const unappliedMessages = record(
+  { member: memberNumber, name: Type.String({ maxLength: 256 }), sinceMs: timeMs },
+  "set if the chart's keeper has had unapplied HL7 v2 messages for over three minutes",
+)
+export type UnappliedMessages = Static<typeof unappliedMessages>
 
 export const chartRecords = record({
   items: Type.Array(
@@ -24,5 +30,6 @@ export const chartRecords = record({
       description: 'in an emergency: whether some up to level N wait for its second step',
     }),
   ),
+  unapplied: Type.Optional(unappliedMessages),
 })
 export type ChartRecords = Static<typeof chartRecords>

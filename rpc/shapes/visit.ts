@@ -38,6 +38,7 @@ export const visitState = record({
       description: 'the newest version of each of `records`, or 0 if the reader may not open it',
     }),
   ),
+  unapplied: chartRecords.properties.unapplied,
   ...mergedAccounts.properties,
 })
 export type VisitState = Static<typeof visitState>

@@ -250,14 +250,22 @@ async function report(
   opened: readonly ChartResource[] | undefined,
 ): Promise<void> {
   const narrowed = opened !== undefined
-  const { resources, missing, faults, requests } = chart
+  const { resources, missing, unapplied, faults, requests } = chart
   const failed = chart.failed.map(({ subject, error }) => ({
     subject,
     hospital: parts.find((each) => each.subject === subject)?.hospital,
     code: error.code,
   }))
-  const complete = missing.length + failed.length === 0
-  const outcome = { complete, count: resources.length, requests, missing, failed, faults }
+  const complete = missing.length + failed.length === 0 && unapplied === undefined
+  const outcome = {
+    complete,
+    count: resources.length,
+    requests,
+    missing,
+    unapplied,
+    failed,
+    faults,
+  }
   // The summary of a filtered chart would pass for that of the whole.
   const isWhole = !narrowed && action !== 'query' && (directory ?? out) === undefined
   const convert = isWhole ? await loadUnits() : undefined

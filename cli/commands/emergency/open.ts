@@ -128,6 +128,7 @@ function report(chart: EmergencyChart, { out, json }: OpenOptions): void {
     count: resources.length,
     requests,
     missing,
+    unapplied: chart.unapplied,
     failed,
     faults,
   }
@@ -146,7 +147,7 @@ function report(chart: EmergencyChart, { out, json }: OpenOptions): void {
   // They go with the table, so that a printed or piped copy has them too.
   const warn = out === undefined && json !== true ? print : say
   for (const line of [...problems, caution]) warn(bad(line))
-  if (missing.length + failed.length > 0) process.exitCode = EXIT.incomplete
+  if (missing.length + failed.length > 0 || chart.unapplied) process.exitCode = EXIT.incomplete
   if (isFirstStep)
     suggest('if you need the rest of the chart, repeat this with `stele emergency extend`')
 }

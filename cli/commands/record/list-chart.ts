@@ -40,5 +40,5 @@ export async function listUnderConsent(
     print(table([['RECORD', 'VERSION', 'TYPE', 'DATE', 'DESCRIPTION'], ...rows, ...unread]))
   }
   for (const line of chartWarnings(chart)) say(line)
-  if (missing.length > 0) process.exitCode = EXIT.incomplete
+  if (missing.length > 0 || chart.unapplied) process.exitCode = EXIT.incomplete
 }

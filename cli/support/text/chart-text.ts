@@ -1,4 +1,5 @@
 /** A chart for people: its table, and what to say about the parts that are missing. */
+import { unappliedText } from '../../../client/charts/unapplied.ts'
 import type { ChartContents, ChartResource } from '../../../client/charts/types.ts'
 import { SHARE_FAULT_CODES } from '../../../client/packs/codes.ts'
 import { entryOf, itemsOf } from '../../../client/summary/items.ts'
@@ -138,7 +139,8 @@ const WHY_MISSING: Readonly<Record<string, string>> = {
 export function chartWarnings({
   faults,
   missing,
-}: Pick<ChartContents, 'faults' | 'missing'>): string[] {
+  unapplied = [],
+}: Pick<ChartContents, 'faults' | 'missing' | 'unapplied'>): string[] {
   const meanings: Readonly<Record<string, string>> = SHARE_FAULT_CODES
   const lines = faults
     .filter(({ code }) => Object.hasOwn(meanings, code))
@@ -155,5 +157,6 @@ export function chartWarnings({
       `incomplete: ${what} from ${source.name} ${group.length === 1 ? 'is' : 'are'} missing: ${why}`,
     )
   }
+  for (const each of unapplied) lines.push(`incomplete: ${unappliedText(each)}`)
   return lines.map(plain)
 }

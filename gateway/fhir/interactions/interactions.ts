@@ -85,8 +85,8 @@ export interface Answer {
   readonly resource: FhirJson
   /** Set for a read, which has an ETag. */
   readonly served?: Served
-  /** For a read: other records of the chart did not open. A single resource has no place to say so. */
-  readonly hasGaps?: boolean
+  /** For a read: what the chart may lack. A single resource has no place to say so. */
+  readonly warnings?: readonly string[]
 }
 
 interface InteractionRequest {
@@ -132,8 +132,8 @@ async function read(
     throw await notFoundOrGone(reading, type, id)
   }
   reading.recordAsServed([served])
-  const hasGaps = reading.isIncomplete
-  return { resource: subsetOf(served.json), served, hasGaps }
+  const gaps = reading.isIncomplete ? ['some records of this chart are missing'] : []
+  return { resource: subsetOf(served.json), served, warnings: [...gaps, ...reading.unapplied] }
 }
 
 async function vread(asked: InteractionRequest): Promise<Answer> {

@@ -54,6 +54,9 @@ function parsePosted(
   return { params, body }
 }
 
+/** One value of the header `Warning`, whose quoted text may have only plain ASCII. */
+const warningValue = (text: string): string => `199 - "${text.replace(/[^ -~]|["\\]/g, '?')}"`
+
 /** Registers a route for each of `INTERACTIONS`, and starts the background work that reads need. */
 export function serveReads(app: FastifyInstance, context: GatewayContext): void {
   // The first call stores which clients share the aliases of release 0.2.0, so it is made at the
@@ -78,20 +81,23 @@ export function serveReads(app: FastifyInstance, context: GatewayContext): void 
         const posted = request.method === 'POST' ? parsePosted(request, post) : undefined
         const prefer = request.headers['prefer']?.toString()
         const url = request.url.replace(/^.*?\/fhir\//, '')
-        const { resource, served, hasGaps, outage } = await outageReading.during(
-          async (current) => {
-            const caller = await authenticate(current, request)
-            return {
-              ...(await answer(current, caller, url, posted, prefer)),
-              outage: current.outage,
-            }
-          },
-        )
-        const warnings = [
+        const {
+          resource,
+          served,
+          warnings = [],
+          outage,
+        } = await outageReading.during(async (current) => {
+          const caller = await authenticate(current, request)
+          return {
+            ...(await answer(current, caller, url, posted, prefer)),
+            outage: current.outage,
+          }
+        })
+        const values = [
           ...(outage ? [`110 - "${outageWarning(outage)}"`] : []),
-          ...(hasGaps ? ['199 - "some records of this chart are missing"'] : []),
+          ...warnings.map(warningValue),
         ]
-        if (warnings.length > 0) reply.header('warning', warnings.join(', '))
+        if (values.length > 0) reply.header('warning', values.join(', '))
         if (served !== undefined) {
           const timeMs = updatedMs(served)
           reply.header('etag', etagOf(served))

@@ -26,6 +26,8 @@
  *
  * A `Chart` remembers the node's answer, so it must not be used for a later request.
  */
+import type { UnappliedMessages } from '../../../client/charts/types.ts'
+import { unappliedOf } from '../../../client/charts/unapplied.ts'
 import type { Question } from '../../../custodian-api/messages/candidates.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
@@ -60,6 +62,8 @@ export class Chart implements UnlinkedChart {
   readonly missing = new Map<string, string>()
   /** The opened records whose descriptors lack the id that their source gave them. */
   readonly unnamed = new Map<string, ReferenceTarget>()
+  /** Set if the chart's keeper has had unapplied messages for minutes. It is never cached. */
+  unapplied: UnappliedMessages | undefined
   /** The chart has permitted records, but none of them can be read for now. */
   isOutOfReach = false
   /** A proposal has taken the place of the listing. */
@@ -337,6 +341,7 @@ export class Chart implements UnlinkedChart {
     const asked = { older, ...this.#sessions?.position(this.#sessionName) }
     const freshness = this.#context.outage ? WITHOUT_QUORUM : this.#caller.freshness?.('read')
     const state = await askOwnNode(this.#dependencies, { ...asked, ...freshness })
+    if (state?.unapplied) this.unapplied = unappliedOf(state.unapplied)
     return checkedFrom(state, this.#sessions?.resume(this.#sessionName, state), this.hex)
   }
 
@@ -377,7 +382,7 @@ export class Chart implements UnlinkedChart {
     for (const [id, code] of listing.gaps) this.missing.set(id, code)
     const inFormatOne =
       olderFromNode?.map((each) => ({ ...each, record: fromHex(each.record) })) ??
-      (await this.#permits!.listOlder(permit!))
+      (await this.#permits!.listOlder(permit!, (warning) => void (this.unapplied = warning)))
     const isPacked = (id: string): boolean => listing.byId.has(id) || listing.gaps.has(id)
     const older = inFormatOne.filter(({ record }) => !isPacked(toHex(record)))
     if (extent === 'listed' && listing.rows.length + older.length === 0)

@@ -17,6 +17,7 @@ import {
   listOlderRecords,
   readOlderRecords,
 } from '../../../client/charts/format-1.ts'
+import type { UnappliedMessages } from '../../../client/charts/types.ts'
 import type { OlderRecord } from '../../../client/charts/format-1.ts'
 import { parseDescriptor, type Descriptor } from '../../../client/packs/descriptor.ts'
 import type { MissingEntry } from '../../../client/packs/gaps.ts'
@@ -247,10 +248,12 @@ export class Permits {
   }
 
   /** Lists the chart's format 1 records, if the node's check of the read session has not. */
-  async listOlder(permit: Uint8Array): Promise<OlderRecord[]> {
-    return (
-      (await readIfPermitted(() => listOlderRecords(this.#client, permit, this.#options))) ?? []
-    )
+  async listOlder(
+    permit: Uint8Array,
+    onUnapplied: (warning: UnappliedMessages) => void,
+  ): Promise<OlderRecord[]> {
+    const list = () => listOlderRecords(this.#client, permit, this.#options, { onUnapplied })
+    return (await readIfPermitted(list)) ?? []
   }
 
   /** Opens records in format 1. `missing` has the cause for each one that could not be read. */

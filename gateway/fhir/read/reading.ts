@@ -10,6 +10,7 @@
  * a hospital's provider records. The last 32 hex digits of a packed record's id are the first 32 of
  * its chart's account.
  */
+import { earliestByKeeper, unappliedText } from '../../../client/charts/unapplied.ts'
 import { institutionChartOf } from '../../../client/packs/institution-record.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
@@ -208,7 +209,7 @@ export class RequestReading {
 
   /** What the response lacks although the caller may see it. */
   get issues(): OutcomeIssue[] {
-    const gaps = new Set(this.#gaps.map(({ text }) => text))
+    const gaps = new Set([...this.#gaps.map(({ text }) => text), ...this.unapplied])
     const warning = { severity: 'warning', code: 'incomplete' } as const
     const { outage } = this.context
     return [
@@ -228,6 +229,15 @@ export class RequestReading {
     const all = [...this.#charts.values()]
     const ofPatients = all.filter(({ subject }) => !this.isInstitutionChart(subject))
     return (ofPatients.length > 0 ? ofPatients : all).some(({ hasPermit }) => hasPermit)
+  }
+
+  /**
+   * A warning for each keeper of these charts that has unapplied messages. Unlike a gap, it fails
+   * no request: the messages may be anybody's, and may wait for days.
+   */
+  get unapplied(): string[] {
+    const all = [...this.#charts.values()].flatMap(({ unapplied }) => unapplied ?? [])
+    return earliestByKeeper(all).map(unappliedText)
   }
 
   /** Whether a permitted record or chart did not open. */

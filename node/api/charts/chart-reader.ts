@@ -14,6 +14,7 @@ import { permittedOlderRecords } from '../../charts/older-records.ts'
 import { releaseRefused, requireInForce } from '../../charts/permits.ts'
 import type { EntryPermit, PermitParts } from '../../charts/permits.ts'
 import { Turns } from '../turns.ts'
+import { unappliedField, type Backlogs } from './unapplied.ts'
 
 const PAGE_RECORDS = 2_000
 /** A listing takes this long, or 4, 16, … times as long, so its time does not count hidden records. */
@@ -27,10 +28,12 @@ export function presentSources({ clock, world }: Pick<PermitParts, 'clock' | 'wo
 
 export class ChartReader {
   readonly #parts: PermitParts
+  readonly #backlogs: Backlogs
   readonly #turns = new Turns(32)
 
-  constructor(parts: PermitParts) {
+  constructor(parts: PermitParts, backlogs: Backlogs) {
     this.#parts = parts
+    this.#backlogs = backlogs
   }
 
   access(subject: string, purpose: Purpose, caller: Caller): ChartAccess {
@@ -56,9 +59,11 @@ export class ChartReader {
     if (toHex(decision.record) !== toHex(WHOLE_CHART) || opened.capacity === 'recovery' || isHit)
       throw releaseRefused(decision.request, 'RELEASE_NO_PERMIT')
     await requireInForce(this.#parts, permit)
+    const { reader } = presentSources(this.#parts)
+    const warning = unappliedField(this.#backlogs, reader, decision.subject)
     // A request for a format 1 record cannot name a local purpose. A copy needs none there.
     if (opened.localPurpose !== null && copyKindOf(opened.localPurpose) !== 'records')
-      return { items: [], next: null }
+      return { items: [], next: null, ...warning }
     const started = performance.now()
     let atSecondStep = false
     const found = await permittedOlderRecords(
@@ -77,6 +82,6 @@ export class ChartReader {
     while (padded < spent) padded *= 4
     await sleep(padded - spent)
     const next = rest.length > items.length ? items.at(-1)!.record : null
-    return { items, next, ...(opened.capacity === 'emergency' && { atSecondStep }) }
+    return { items, next, ...warning, ...(opened.capacity === 'emergency' && { atSecondStep }) }
   }
 }

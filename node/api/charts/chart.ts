@@ -125,7 +125,7 @@ export class NodeChart implements ChartPort {
     this.#service = service
     this.#head = head
     this.#transactions = transactions
-    this.#forReaders = new ChartReader(node.parts)
+    this.#forReaders = new ChartReader(node.parts, service.backlogs)
   }
 
   get #reader(): Reader {

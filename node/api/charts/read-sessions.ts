@@ -34,6 +34,7 @@ import { presentSources } from './chart-reader.ts'
 import type { NodeView } from '../node-view.ts'
 import { chartsOfRound, mayReadBack } from './round-rows.ts'
 import { Turns } from '../turns.ts'
+import { unappliedField, type Backlogs } from './unapplied.ts'
 import { sourcesOfNextBlock } from './volumes.ts'
 
 type ReadSessionsNode = NodeView<keyof PermitParts | 'config' | 'rules'>
@@ -53,6 +54,7 @@ function reasonToRefuse(gone: GoneCode): GoneCode {
 
 export class NodeReadSessions implements VisitPort {
   readonly #node: ReadSessionsNode
+  readonly #backlogs: Backlogs
   readonly #turns = new Turns(32)
   readonly #volumeTurns = new Turns(1)
   /** Boxed, because the cache takes a new size only with a new value. */
@@ -61,8 +63,9 @@ export class NodeReadSessions implements VisitPort {
     sizeCalculation: ({ watch }) => watch.bytes,
   })
 
-  constructor(node: ReadSessionsNode) {
+  constructor(node: ReadSessionsNode, backlogs: Backlogs) {
     this.#node = node
+    this.#backlogs = backlogs
   }
 
   async check(question: ReadSessionQuestion, caller: Caller): Promise<VisitState> {
@@ -95,6 +98,7 @@ export class NodeReadSessions implements VisitPort {
       divided: watch !== undefined && isDivided(present().reader, subject),
       older: older.map((each) => ({ ...each, record: toHex(each.record) })),
       ...(watch && { revision: revisionOf(present().reader, subject) }),
+      ...(watch && unappliedField(this.#backlogs, present().reader, subject)),
       ...(versions && { versions }),
       ...(isResumed && question.tags && { tags: [...watch.tags] }),
       ...mergedField(subject, mergedForReader(present(), use)),

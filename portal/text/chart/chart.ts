@@ -45,6 +45,9 @@ export const text = {
   latest: (value: string, date: string): string => `Latest: ${value} on ${date}.`,
   band: (range: string): string => `The shaded band is the usual range: ${range}.`,
   incomplete: 'Some records are missing from this page.',
+  mayBeIncomplete: 'This page may be out of date.',
+  unappliedAt: (place: string, date: string, time: string): string =>
+    `${place} has had updates waiting since ${date}, ${time}. Newer results and corrections may be missing.`,
   failedAt: (places: string): string => `We could not open the records at ${places}.`,
   refusedAt: (places: string): string => `You may not read some records at ${places}.`,
   missingAt: (n: number, places: string): string =>

@@ -21,6 +21,7 @@ import { observationsAt } from '../../helpers/scenes/gateway-patient.ts'
 import { SeededRandom } from '../../helpers/raft-random.ts'
 import { startSampleNetwork } from '../../helpers/networks/sample-network.ts'
 import { bySize } from '../../helpers/runner/size.ts'
+import { checkBacklogWarning } from '../feed/backlog-steps.ts'
 import { checkErasureDelay, checkQueuedMessages } from '../feed/queued-steps.ts'
 
 const SEED = Number(process.env['STELE_TEST_SEED'] ?? 1)
@@ -240,6 +241,10 @@ for (const each of chosen) {
 
 await t.test('queued messages yield to erasures, refusals and suspensions', LONG, (t) =>
   checkQueuedMessages(t, net),
+)
+
+await t.test('readers are warned while a lost hospital has a queue', LONG, (t) =>
+  checkBacklogWarning(t, net),
 )
 
 await t.test("what is acknowledged during an erasure's delay is kept", LONG, (t) =>

@@ -1,11 +1,13 @@
 // The copies of a gateway's queue: what is stored comes back, and what is destroyed does not.
 import assert from 'node:assert/strict'
 import { createHash, randomBytes } from 'node:crypto'
-import { readdirSync, readFileSync } from 'node:fs'
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { nodeFiles } from '../../../node/backup/file-source.ts'
+import { OVERDUE_MS } from '../../../node/records/queue-backlogs.ts'
 import { queueFolder } from '../../../node/records/queue-store.ts'
+import { queueTimesFile } from '../../../node/records/queue-times.ts'
 import { QUEUE_LIMITS } from '../../../primitives/custody/queue-copies.ts'
 import { startHolders, textOf } from './queue-holders.ts'
 
@@ -194,6 +196,85 @@ await t.test('a leaving member queues no more, and its copies end with it', asyn
   net.ledger.left = 1
   await net.maintain(2)
   t.same(await net.heldAt(2), [])
+})
+
+/** Runs the background work of these members' nodes, and returns what the last says of member 1. */
+async function overdueAt(net, ...members) {
+  await net.quiet()
+  for (const member of members) for (const { pass } of net.backlogs(member).background) await pass()
+  return net.backlogs(members.at(-1)).overdueSinceMs(1)
+}
+
+await t.test('every node learns of messages that wait for minutes', async (t) => {
+  const { net, copies } = await begin(t)
+  net.set('away', 4)
+  const [first] = await store(copies, 'a')
+  t.equal(await overdueAt(net, 2, 3), undefined, 'a short wait is usual')
+  const storedMs = net.clock.nowMs()
+  net.clock.aheadMs += OVERDUE_MS / 2
+  await overdueAt(net, 2, 3)
+  const [second] = await store(copies, 'b')
+  await overdueAt(net, 2, 3)
+
+  net.clock.aheadMs += OVERDUE_MS / 2 + 1
+  net.set('away', 1, 2)
+  net.set('up', 4)
+  await net.restart(3)
+  const sinceMs = await overdueAt(net, 4)
+  t.ok(sinceMs <= storedMs, 'from one holder that has restarted, at a node that holds nothing')
+  t.equal(net.backlogs(4).overdueSinceMs(2), undefined, 'only of their owner')
+  net.set('older', 3)
+  t.equal(await overdueAt(net, 4), sinceMs, 'a holder that falls silent ends no warning')
+
+  net.set('up', 1, 2)
+  await copies.destroy([first])
+  t.equal(await overdueAt(net, 4), undefined, 'the next message has not waited for so long')
+  net.clock.aheadMs += OVERDUE_MS
+  t.ok((await overdueAt(net, 4)) > storedMs)
+  await copies.destroy([second])
+  net.set('away', 1)
+  net.set('up', 3)
+  t.same(await net.heldAt(3), ['a', 'b'])
+  t.equal(await overdueAt(net, 3), undefined, 'the copies of a holder that was away do not count')
+})
+
+await t.test("one other member's word ends no warning, and a removal does", async (t) => {
+  const { net, copies } = await begin(t)
+  const numbers = await store(copies, 'a')
+  await overdueAt(net, 4)
+  net.clock.aheadMs += OVERDUE_MS + 1
+  net.set('away', 3, 4)
+  await copies.destroy(numbers)
+  await net.quiet()
+  net.set('away', 1)
+  net.set('up', 3, 4)
+  await net.restart(4)
+  t.type(await overdueAt(net, 4), 'number')
+  net.ledger.removed = 1
+  t.equal(await overdueAt(net, 4), undefined)
+})
+
+await t.test('a message whose copies are all lost is still unapplied', async (t) => {
+  const { net, copies } = await begin(t)
+  net.set('away', 4)
+  const [, second] = await store(copies, 'a', 'b')
+  await copies.destroy([second])
+  await overdueAt(net, 2)
+  // Only the progress record reaches member 4, since the owner has lost its copy too.
+  const { record } = (await net.call('queue_list', {})).holders[0]
+  await net.loseMachine(1)
+  net.set('up', 4)
+  await net.call('queue_settle', { record, isFirst: false })
+  for (const member of [2, 3]) {
+    await net.quiet()
+    rmSync(queueFolder(net.dataDir(member)), { recursive: true })
+    writeFileSync(queueTimesFile(net.dataDir(member)), 'damaged')
+    await net.restart(member)
+  }
+  await overdueAt(net, 2)
+  net.clock.aheadMs += OVERDUE_MS + 1
+  t.same(await net.heldAt(4), [])
+  t.type(await overdueAt(net, 2), 'number')
 })
 
 await t.test('the size of a message and the length of the queue are bounded', async (t) => {

@@ -7,6 +7,7 @@ import { deriveSecret } from '../../../gateway/database/key.ts'
 import { QueueCopies } from '../../../gateway/feed/copies/queue-copies.ts'
 import { Tasks } from '../../../host/tasks.ts'
 import { nodeQueue } from '../../../node/api/queue.ts'
+import { QueueBacklogs } from '../../../node/records/queue-backlogs.ts'
 import { QueueService } from '../../../node/records/queue-service.ts'
 import { p2pError } from '../../../p2p/errors.ts'
 import { queueMethods } from '../../../rpc/methods/queue.ts'
@@ -21,26 +22,30 @@ export async function startHolders(t, count = 4) {
   const tasks = new Tasks(logger)
   /** By member. `state` is up, away, frozen, starting or older. */
   const nodes = new Map()
-  const ledger = { leaving: undefined, left: undefined }
+  const ledger = { leaving: undefined, left: undefined, removed: undefined }
   const running = new Set()
   const frozen = []
   const sent = []
   const byId = (id) => [...nodes.values()].find(({ node }) => node === id)
   const members = {
-    voters: () => [...nodes.values()].map(({ node, member }) => ({ node, member })),
+    voters: () =>
+      [...nodes.values()]
+        .filter(({ member }) => member !== ledger.removed)
+        .map(({ node, member }) => ({ node, member })),
     memberOf: (id) => byId(id)?.member,
     isLeaving: (member) => member === ledger.leaving,
     hasLeft: async (member) => member === ledger.left,
   }
+  const clock = { aheadMs: 0, nowMs: () => Date.now() + clock.aheadMs }
   let lastNode = 0
 
-  async function request(from, to, body) {
+  async function request(from, to, method, body) {
     const peer = byId(to)
-    sent.push({ to, deliverAgain: () => byId(to).handler(from, body) })
+    sent.push({ to, deliverAgain: () => byId(to).handlers[method](from, body) })
     if (peer.state === 'frozen') await new Promise((resolve) => frozen.push(resolve))
     if (peer.state === 'away') throw p2pError('P2P_UNREACHABLE', 'away')
     if (peer.state !== 'up') throw p2pError('P2P_METHOD_UNKNOWN', 'no handler')
-    const answer = peer.handler(from, body)
+    const answer = peer.handlers[method](from, body)
     running.add(answer)
     return answer.finally(() => running.delete(answer))
   }
@@ -55,15 +60,17 @@ export async function startHolders(t, count = 4) {
 
   async function start(member, node) {
     await quiet()
-    const own = { node, member, dataDir: join(root, String(node)), state: 'up' }
+    const own = { node, member, dataDir: join(root, String(node)), state: 'up', handlers: {} }
     const sync = {
-      handle: (_method, handler) => Object.assign(own, { handler }),
-      request: (to, _method, body) => request(node, to, body),
+      handle: (method, handler) => (own.handlers[method] = handler),
+      request: (to, method, body) => request(node, to, method, body),
     }
     const hasStarted = async (id) => byId(id).state !== 'starting'
-    const clock = { nowMs: Date.now }
     own.service = new QueueService(own, { sync, members, clock, tasks, hasStarted })
     await own.service.open()
+    const holdings = () => own.service.holdings()
+    own.backlogs = new QueueBacklogs(own, { sync, members, holdings, clock, tasks })
+    await own.backlogs.open()
     nodes.set(member, own)
   }
 
@@ -89,6 +96,8 @@ export async function startHolders(t, count = 4) {
   })
   return {
     ledger,
+    clock,
+    backlogs: (member) => nodes.get(member).backlogs,
     sent,
     call,
     gateway,

@@ -160,7 +160,8 @@ t.test("the work for a denied reader does not count the chart's format 1 records
     world.call(world.hospital, 'records', 'register', args)
     reads = 0
     const caller = { kind: 'institution', member: 2 }
-    const { older } = await new NodeReadSessions({ parts }).check({ ...asked, older: true }, caller)
+    const sessions = new NodeReadSessions({ parts }, { overdueSinceMs() {} })
+    const { older } = await sessions.check({ ...asked, older: true }, caller)
     return { listed: older.length, reads }
   }
   t.same(await addAndCheck(), await addAndCheck())

@@ -46,6 +46,9 @@ export const text: typeof en.text = {
   latest: (value, date) => `Último: ${value} (${date}).`,
   band: (range) => `La franja sombreada es el rango habitual: ${range}.`,
   incomplete: 'Faltan algunos registros en esta página.',
+  mayBeIncomplete: 'Es posible que esta página no esté al día.',
+  unappliedAt: (place, date, time) =>
+    `${place} tiene datos pendientes desde el ${date}, ${time}. Pueden faltar resultados y correcciones más recientes.`,
   failedAt: (places) => `No pudimos abrir los registros de ${places}.`,
   refusedAt: (places) => `No tiene permiso para leer algunos registros de ${places}.`,
   missingAt: (n, places) =>
