@@ -23,6 +23,7 @@ import {
 import { eventually } from '../helpers/dev.ts'
 import { startSampleNetwork } from '../helpers/networks/sample-network.ts'
 import { spawnStele } from '../helpers/stele.ts'
+import { backlogSteps } from './backlog-steps.ts'
 import { ledgerSteps } from './ledger-steps.ts'
 import { homeScriptBytes } from './loaded-scripts.ts'
 
@@ -396,4 +397,8 @@ t.test('a patient', { timeout: 1_800_000 }, async (t) => {
   await page.context().close()
   await stopAll()
   t.strictSame(await groups(), [], 'refusals and institutions can be stopped too')
+
+  await t.test('is warned while her hospital has messages waiting', LONG, (t) =>
+    backlogSteps(t, net, openDevice),
+  )
 })

@@ -5,7 +5,8 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { startNode } from '../../../cli/devnet/dev-network.ts'
 import { allReady } from '../../../cli/devnet/ready.ts'
-import { openChart, readChart } from '../../../client/actions/all.ts'
+import { readChart } from '../../../client/actions/all.ts'
+import { openChart } from '../../../client/actions/open-chart.ts'
 import { chartBundle } from '../../../client/charts/bundle.ts'
 import { toIdentity } from '../../../custodian-api/patients/patient-identity.ts'
 import { readText } from '../../../host/yaml.ts'
@@ -50,11 +51,19 @@ async function ageQueue(net) {
   return Number(oldest.sinceMs)
 }
 
+/** Has member 1 acknowledge a message, and lose its gateway. Returns since when the message waits. */
+export async function leaveUnapplied(t, net, message) {
+  const passphrase = readText(join(net.folderOf(KEEPER), 'passphrase')).trim()
+  const { context, send } = await startStalledGateway(net, passphrase)
+  t.teardown(() => context.stop())
+  t.equal(await send('development', message), 'AA')
+  await context.stop()
+  return ageQueue(net)
+}
+
 export async function checkBacklogWarning(t, net) {
-  const [patient, elsewhere] = [
-    await enrolPatient(net, KEEPER, null),
-    await enrolPatient(net, 3, null),
-  ]
+  const patient = await enrolPatient(net, KEEPER, null)
+  const elsewhere = await enrolPatient(net, 3, null)
   const number = newNumber()
   const identifiers = [{ system: 'urn:stele:hl7v2:authority:North', value: number.split('^')[0] }]
   const identity = toIdentity({ identifiers, names: ['Ada Ives'], birthDates: ['1961-02-03'] })
@@ -71,12 +80,7 @@ export async function checkBacklogWarning(t, net) {
   const { id, ...before } = await search()
   t.strictSame(before, { values: [10], issues: undefined }, "it is in the gateway's cache now")
 
-  const passphrase = readText(join(net.folderOf(KEEPER), 'passphrase')).trim()
-  const { context, send } = await startStalledGateway(net, passphrase)
-  t.teardown(() => context.stop())
-  t.equal(await send('development', result(11)), 'AA')
-  await context.stop()
-  const sinceMs = await ageQueue(net)
+  const sinceMs = await leaveUnapplied(t, net, result(11))
   const restoreKeeper = await stopNode(net, KEEPER)
 
   const warned = await eventually(search, ({ issues }) => issues !== undefined)
@@ -102,7 +106,7 @@ export async function checkBacklogWarning(t, net) {
   t.strictSame(opened.chart.unapplied, unapplied, 'what the portal opens')
   const { wallet, passphraseFile } = net.network.people.find(({ name }) => name === 'rao')
   const command = await spawnStele([
-    ...['chart', '--subject', patient.id, '--who', 'Dr Rao', '--reason', 'follow-up'],
+    ...['chart', '--subject', patient.id, '--reason', 'follow-up'],
     ...['--wallet', wallet, '--passphrase-file', passphraseFile],
     ...['--rpc', net.network.nodes[READER - 1].rpc],
   ])
