@@ -1,6 +1,7 @@
 // Work that needs a quorum ends when the nodes say that it is lacking. A frozen node here never
 // answers, and no wait has a limit, so work that does not end hangs the test.
 import t from 'tap'
+import { outageNotice } from '../../cli/support/outage-notice.ts'
 import { institutionAccount } from '../../client/account.ts'
 import { waitForReceipt } from '../../client/actions/wait-for-receipt.ts'
 import { chainFromGenesis } from '../../client/chain.ts'
@@ -139,4 +140,15 @@ t.test('in an outage', { jobs: 16 }, async (t) => {
     t.equal(await look('commits', 'well'), 'up')
     t.equal(await look('shares'), 'up', 'people can sign in and change consents')
   })
+})
+
+t.test('a command that waits through an outage says so once', async (t) => {
+  const { nodes, transport } = scene('well')
+  const look = outageNotice(transport)
+  const written = t.capture(process.stderr, 'write')
+  for (const state of ['well', 'shares', 'commits', 'well', 'well']) {
+    nodes[0].state = state
+    await look()
+  }
+  t.match(written.args().join(''), /^the network is down: [^\n]+\ntrying again\n$/)
 })

@@ -15,6 +15,7 @@ import { groupLines } from '../../../interop/fhir/import/warnings.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { institutionPassphrase } from '../../support/command-options.ts'
 import { labellingOf, type ImportOptions } from '../../support/options/import-options.ts'
+import { outageNotice } from '../../support/outage-notice.ts'
 import { EXIT, explain, plain, print, printJson, say, table } from '../../support/output.ts'
 
 const PROGRESS_MS = 10_000
@@ -67,6 +68,7 @@ export async function putFirstLoad(
   if (options.withoutErased !== true) await requireNoneErased(desk)
   const startedMs = performance.now()
   let shownMs = startedMs
+  const noticeOutage = outageNotice(desk.client.transport)
   let isStoring = false
   let hasWarnedOfDoubled = false
   const show = (text: string, isDue = false): void => {
@@ -92,6 +94,7 @@ export async function putFirstLoad(
       const verb = !isStoring && progress.done > 0 ? 'resuming' : 'storing'
       show(`${verb}: ${progressText(progress)}`, !isStoring)
       isStoring = true
+      void noticeOutage()
     },
     onDoubled() {
       if (!hasWarnedOfDoubled && !json) say(DOUBLED_WARNING)
