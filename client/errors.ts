@@ -4,7 +4,7 @@ import { errorCode, SteleError, type SteleErrorInit } from '../primitives/error.
 export const CLIENT_ERRORS = {
   CLIENT_UNREACHABLE: 'no node could be reached, or the connection was lost; check the URL and that the node is running, then send the same request again',
   CLIENT_TIMED_OUT: 'the request timed out, so its outcome is unknown; check the status of the same id, or send the same bytes again',
-  CLIENT_NETWORK_DOWN: 'the network is down: too few nodes are connected, or your node is cut off from them; follow the downtime procedure, and try again later. The outcome of a change is unknown: it may still take effect, and details.id names its transaction if there is one',
+  CLIENT_NETWORK_DOWN: 'the network is down: too few nodes are connected, or yours is cut off; follow the downtime procedure. A change that was sent may still take effect',
   CLIENT_RESPONSE_INVALID: 'the response is not from a Stele node of a version that this client understands; check the URL and the versions',
   CLIENT_REFUSED: 'the node rejected the request without a Stele error code; the details give the JSON-RPC error number',
   CLIENT_CHAIN_MISMATCH: 'the node is on a different chain than the client; check the URL and the genesis file',

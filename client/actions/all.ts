@@ -23,7 +23,6 @@ export * from './watch-chart.ts'
 
 // These files also export names that are internal to Stele, so their actions are listed.
 export { amendConsent, grantConsent, listConsents, revokeConsent } from './consent.ts'
-export { getProof } from './get-proof.ts'
 export { getStateProof } from './get-state-proof.ts'
 export { listAudit, verifyAuditEntry } from './list-audit.ts'
 export { listRecordHistory, listRecords } from './list-records.ts'

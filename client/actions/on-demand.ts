@@ -91,3 +91,4 @@ export const checkCheckpoint: Actions['checkCheckpoint'] = onDemand('checkCheckp
 export const sendPatientNote: Actions['sendPatientNote'] = onDemand('sendPatientNote')
 export const findPatient: Actions['findPatient'] = onDemand('findPatient')
 export const answerClaim: Actions['answerClaim'] = onDemand('answerClaim')
+export const getProof: Actions['getProof'] = onDemand('getProof')
