@@ -5,12 +5,12 @@
  * This only chooses the path of a request. The own node judges each read of an outage, and the
  * custodian journals it before it releases a key.
  */
+import { setTimeout as sleep } from 'node:timers/promises'
 import { findOutageReading, getOutageStatus } from '../../client/outage/find.ts'
 import { findOutage, isOutage } from '../../client/transports/outage.ts'
 import { ping } from '../../client/transports/silence.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { RpcResult } from '../../primitives/rpc-types.ts'
-import { finishesWithin } from '../rollback/once.ts'
 import { Availability } from './availability.ts'
 import type { GatewayContext, OpenOutage } from './context.ts'
 import { OwnNode } from './own-node.ts'
@@ -71,7 +71,7 @@ export class OutageReading {
   }
 
   async #checkBriefly(): Promise<void> {
-    await finishesWithin(CHECK_WAIT_MS, this.#check())
+    await Promise.race([this.#check(), sleep(CHECK_WAIT_MS, 0, { ref: false })])
   }
 
   /** Brings `current` up to date. Concurrent calls share one check. */
