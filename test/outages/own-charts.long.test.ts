@@ -16,7 +16,7 @@ let away
 await t.test('with the network healthy, no answer has a warning', SLOW, async (t) => {
   usual = await fhir.readWhileHealthy(t, scene)
   // A client's first token certifies it, which needs the network.
-  for (const id of ['suspended', 'withdrawn']) await scene.signIn(id)
+  for (const id of ['suspended', 'withdrawn', 'viewer']) await scene.signIn(id)
   partner = await scene.signIn('partner')
   t.equal((await scene.get(`Patient/${scene.ada.id}`, partner)).status, 200)
   away = await net.signInAgain(AWAY)

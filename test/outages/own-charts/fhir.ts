@@ -92,7 +92,8 @@ export async function readsOwnCharts(t, scene, usualAnswers) {
     t.match(narrative, `may be out of date since ${since}`, 'a section has the warning')
   }
 
-  const narrow = await signIn('feed', 'system/Patient.rs system/AllergyIntolerance.rs')
+  // A registered client is also checked against the network's marks.
+  const narrow = await signIn('viewer', 'system/Patient.rs system/AllergyIntolerance.rs')
   t.equal((await get(`Observation?patient=${ada.id}`, narrow)).status, 403, 'scopes apply')
   const { json } = await get(`Patient/${ada.id}/$everything`, narrow)
   t.same(

@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { registerRecord } from '../../../client/actions/register-record.ts'
+import { approveReadBack } from '../../../client/actions/staff/read-back.ts'
 import { sendAndWait } from '../../../client/actions/wait-for-receipt.ts'
+import { saveFhirClient } from '../../../client/portal/clients.ts'
 import { loadCustodianConfig } from '../../../custodian-api/config/config.ts'
 import { readBackClients } from '../../../gateway/auth/read-back-clients.ts'
 import { loadGatewayConfig } from '../../../gateway/config/config.ts'
@@ -125,6 +127,23 @@ async function storeVisitor(net) {
   return { id, result }
 }
 
+/** Registers a read-back client as `stele client add` does. It signs with the same keys. */
+async function registerViewer(net, governanceKey) {
+  const { client } = net.institution(HOME)
+  const { portal, clientKeys } = net.site(HOME)
+  const settings = {
+    id: 'viewer',
+    name: 'Ward viewer',
+    scopes: 'system/*.rs',
+    role: 'physician',
+    readBack: true,
+    keys: clientKeys.keys,
+  }
+  const at = { member: HOME, portal }
+  const { account } = await saveFhirClient(client, at, { settings, revision: 0, governanceKey })
+  await approveReadBack(client, { account: fromHex(account), governanceKey })
+}
+
 async function accountsOfClients(net) {
   const config = loadGatewayConfig(net.configOf(HOME, 'gateway'))
   const key = await gatewayKeyOf(config, net.site(HOME).passphrase)
@@ -153,6 +172,7 @@ export async function startOwnChartsScene(t) {
     storeAda(net),
     storeOlder(net),
     storeVisitor(net),
+    registerViewer(net, governanceKey),
   ])
   ada.client = await claimAndConsent(net, fromHex(ada.id), { keeper: HOME, reader: HOME })
 
