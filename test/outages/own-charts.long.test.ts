@@ -31,6 +31,7 @@ await t.test('with two of five members frozen', SLOW, async (t) => {
   await t.test('a suspension or withdrawal counts at once', SLOW, (t) =>
     fhir.closesAtOnce(t, scene),
   )
+  await t.test("an officer's restriction gives 503", SLOW, (t) => fhir.hidesClosedChart(t, scene))
   await t.test('own charts are read', SLOW, (t) => fhir.readsOwnCharts(t, scene, usual))
   await t.test('format 1 records show as missing', SLOW, (t) => fhir.reportsFormatOne(t, scene))
   await t.test('/readyz says so', SLOW, (t) => fhir.staysBehindLoadBalancer(t, scene))

@@ -1,7 +1,8 @@
 // What the FHIR API answers before, in and after an outage.
+import { restrictOutageReads } from '../../../client/actions/outage-reads.ts'
 import { sendAndWait } from '../../../client/actions/wait-for-receipt.ts'
 import { withTransport } from '../../../client/create-client.ts'
-import { toHex } from '../../../primitives/bytes.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { eventually } from '../../helpers/dev.ts'
 import { AWAY, HOME, MRN, POTASSIUM, resultOf } from './scene.ts'
 
@@ -188,6 +189,27 @@ export async function closesAtOnce(t, scene) {
     await node.callSigned('identity_account', params)
     t.match(await get(`Patient/${ada.id}`, headers), { status: 403, text: reason }, call)
     await t.rejects(signIn(id), /unauthorized_client/)
+  }
+}
+
+/** A denial must not look like a chart without allergies, nor differ from an unknown patient. */
+export async function hidesClosedChart(t, { ada, accounts, privacyOfficer, get }) {
+  const unknown = await get(`AllergyIntolerance?patient=${'ab'.repeat(32)}`)
+  for (const [kind, account] of [
+    ['chart', fromHex(ada.id)],
+    ['reader', accounts.feed],
+  ]) {
+    await restrictOutageReads(privacyOfficer, { kind, account, on: true })
+    for (const path of [
+      `AllergyIntolerance?patient=${ada.id}`,
+      `AllergyIntolerance/${ada.allergy}`,
+      `Patient?identifier=${MRN}|MRN-1001`,
+      `Patient/${ada.id}/$summary`,
+    ]) {
+      const { status, text } = await get(path)
+      t.same({ status, text }, { status: 503, text: unknown.text }, `${kind}: ${path}`)
+    }
+    await restrictOutageReads(privacyOfficer, { kind, account, on: false })
   }
 }
 

@@ -1,19 +1,23 @@
 // Five production members, of which two serve. HOME reads its own charts in an outage, and AWAY has that off.
 import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
+import { keysFromSeeds } from '../../../client/account.ts'
 import { registerRecord } from '../../../client/actions/register-record.ts'
 import { approveReadBack } from '../../../client/actions/staff/read-back.ts'
 import { sendAndWait } from '../../../client/actions/wait-for-receipt.ts'
+import { createClient } from '../../../client/create-client.ts'
 import { saveFhirClient } from '../../../client/portal/clients.ts'
 import { loadCustodianConfig } from '../../../custodian-api/config/config.ts'
 import { readBackClients } from '../../../gateway/auth/read-back-clients.ts'
 import { loadGatewayConfig } from '../../../gateway/config/config.ts'
 import { gatewayKeyOf } from '../../../gateway/gateway.ts'
 import { setYamlValue } from '../../../host/yaml-writer.ts'
+import { enrol } from '../../../institution/enrolment/enrolment.ts'
 import { readGovernanceKey } from '../../../keystore/governance-key.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { outageSwitchBytes } from '../../../primitives/calls/outages.ts'
-import { createSigner } from '../../../primitives/signature.ts'
+import { createSigner, ed25519KeyId } from '../../../primitives/signature.ts'
 import { createTagDictionary } from '../../../privacy/tags.ts'
 import { signInSystem } from '../../helpers/clients/fhir-clients.ts'
 import { eventually } from '../../helpers/dev.ts'
@@ -68,7 +72,7 @@ async function store(net, member, resource) {
   return json.id
 }
 
-const enrol = (net, member, family, number) =>
+const storePatient = (net, member, family, number) =>
   store(net, member, {
     resourceType: 'Patient',
     identifier: [{ system: MRN, value: number }],
@@ -78,7 +82,7 @@ const enrol = (net, member, family, number) =>
 
 /** Ada has an allergy, a corrected result by a practitioner, and a newer result under an alias. */
 async function storeAda(net) {
-  const id = await enrol(net, HOME, 'Quill', 'MRN-1001')
+  const id = await storePatient(net, HOME, 'Quill', 'MRN-1001')
   const put = (resource) => store(net, HOME, resource)
   const doctor = await put({ resourceType: 'Practitioner', name: [{ family: 'Rivera' }] })
   const allergy = await put({
@@ -99,7 +103,7 @@ async function storeAda(net) {
 
 /** This patient has one packed result, and a Condition in format 1. */
 async function storeOlder(net) {
-  const id = await enrol(net, HOME, 'Olden', 'MRN-1002')
+  const id = await storePatient(net, HOME, 'Olden', 'MRN-1002')
   await store(net, HOME, resultOf(id, 3.9))
   const { client, door } = net.institution(HOME)
   const source = { system: 'urn:example:source', value: 'ward' }
@@ -121,7 +125,7 @@ async function storeOlder(net) {
 
 /** A patient of AWAY, who lets HOME read. */
 async function storeVisitor(net) {
-  const id = await enrol(net, AWAY, 'Farrow', 'MRN-2001')
+  const id = await storePatient(net, AWAY, 'Farrow', 'MRN-2001')
   const result = await store(net, AWAY, resultOf(id, 4.4))
   await claimAndConsent(net, fromHex(id), { keeper: AWAY, reader: HOME })
   return { id, result }
@@ -142,6 +146,19 @@ async function registerViewer(net, governanceKey) {
   const at = { member: HOME, portal }
   const { account } = await saveFhirClient(client, at, { settings, revision: 0, governanceKey })
   await approveReadBack(client, { account: fromHex(account), governanceKey })
+}
+
+/** Enrols a privacy officer of HOME, and returns the client that signs as her. */
+async function enrolOfficer(net) {
+  const keys = keysFromSeeds(randomBytes(32), randomBytes(32))
+  const signKey = ed25519KeyId(keys.signer.publicKey)
+  const card = { signKey, sealKey: keys.sealKeys.publicKey, tagKey: randomBytes(32) }
+  const { account } = await enrol(net.institution(HOME), 'auditor', card)
+  return createClient({
+    chain: net.chain,
+    transport: net.transport,
+    account: { id: account, ...keys },
+  })
 }
 
 async function accountsOfClients(net) {
@@ -192,6 +209,7 @@ export async function startOwnChartsScene(t) {
     ada,
     older,
     visitor,
+    privacyOfficer: await enrolOfficer(net),
     /** The ledger accounts of HOME's read-back clients, by id. */
     accounts: await accountsOfClients(net),
     /** Returns the headers of one of HOME's clients. */
