@@ -5,16 +5,17 @@ import { toHex } from '../../primitives/bytes.ts'
 import { invalidConfig } from '../config/config.ts'
 import { institutionsOf } from '../core/addresses.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { hasLeft } from '../core/find-departure.ts'
 import { HandoverFreeze } from '../core/handover-freeze.ts'
 import { InstitutionNames } from '../core/institution-names.ts'
 import { OwnDeparture } from '../core/own-departure.ts'
 import { Successors } from '../core/successors.ts'
 
-function departureOf(context: GatewayContext): Pick<PortalSettings, 'left'> {
+function departureOf(context: GatewayContext): PortalSettings['left'] {
   const { notice } = context.service(OwnDeparture)
-  if (notice === undefined) return {}
+  if (notice === undefined) return undefined
   const isHandedOver = context.service(HandoverFreeze).current?.isComplete === true
-  return { left: { ...notice, hasPassedCodes: isHandedOver && notice.successor !== undefined } }
+  return { ...notice, hasPassedCodes: isHandedOver && notice.successor !== undefined }
 }
 
 export async function serveSettings(app: FastifyInstance, context: GatewayContext): Promise<void> {
@@ -28,18 +29,29 @@ export async function serveSettings(app: FastifyInstance, context: GatewayContex
   const names = context.service(InstitutionNames)
   await names.start()
   const successors = context.service(Successors)
-  app.get('/settings.json', async (): Promise<PortalSettings> => ({
-    chain: toHex(client.chain.id),
-    member: own,
-    institutions: institutionsOf(context).map(({ member, node, portal }) => ({
-      member,
-      node,
-      ...(portal !== undefined && { portal }),
-      name: names.of(member) ?? `Member ${member}`,
-    })),
-    ...(successors.departed.length > 0 && { departed: successors.departed }),
-    ...departureOf(context),
-    childPrivacyAge: config.childPrivacyAge,
-    hasSamples: config.portal?.samples !== undefined,
-  }))
+  app.get('/settings.json', async (): Promise<PortalSettings> => {
+    const left = departureOf(context)
+    const departed = successors.departed.map((each) => ({
+      ...each,
+      name: names.of(each.member) ?? each.name,
+    }))
+    // The configuration may still list a departed member, whose node the page must not wait for.
+    const isGone = (member: number): boolean =>
+      left ? hasLeft(client.chain, member) : departed.some((each) => each.member === member)
+    const listed = institutionsOf(context).filter(({ member }) => member === own || !isGone(member))
+    return {
+      chain: toHex(client.chain.id),
+      member: own,
+      institutions: listed.map(({ member, node, portal }) => ({
+        member,
+        node,
+        ...(portal !== undefined && { portal }),
+        name: names.of(member) ?? `Member ${member}`,
+      })),
+      ...(departed.length > 0 && { departed }),
+      ...(left && { left }),
+      childPrivacyAge: config.childPrivacyAge,
+      hasSamples: config.portal?.samples !== undefined,
+    }
+  })
 }

@@ -6,8 +6,9 @@ export function withPlaceNames<T extends { readonly source: ChartSource }>(
   { settings }: Network,
   list: readonly T[],
 ): T[] {
+  const places = [...settings.institutions, ...(settings.departed ?? [])]
   return list.map((each) => {
-    const known = settings.institutions.find(({ member }) => member === each.source.member)
+    const known = places.find(({ member }) => member === each.source.member)
     return known ? { ...each, source: { member: known.member, name: known.name } } : each
   })
 }

@@ -25,7 +25,7 @@ export const text = {
   until: (day: string): string => `until ${day}`,
   paused: 'paused, and cannot read now',
   void: 'can no longer read',
-  ended: 'ended, because that hospital has left',
+  ended: 'but this has ended, as that hospital has left',
   review: 'Review',
   reviewFor: (name: string): string => `Review the sharing with ${name}`,
   blocked: 'but the network’s rules do not let them read',

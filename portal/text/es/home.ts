@@ -26,7 +26,7 @@ export const text: typeof en.text = {
   until: (day) => `hasta el ${day}`,
   paused: 'en pausa, y ahora no puede leer',
   void: 'ya no puede leer',
-  ended: 'terminó porque ese hospital dejó la red',
+  ended: 'pero esto terminó porque ese hospital dejó la red',
   review: 'Revisar',
   reviewFor: (name) => `Revisar el permiso de ${name}`,
   blocked: 'pero las normas de la red no le permiten leer',

@@ -35,7 +35,7 @@ export async function joinBeforeLeaving(scene) {
     t.equal(new URL(page.url()).origin, portalOf(SUCCESSOR).portal)
     await press(page, 'Continue')
     await press(page, 'Use a passkey')
-    await see(page, 'ended, because that hospital has left')
+    await see(page, 'this has ended, as that hospital has left')
     await checkScreen(t, page, 'ended-home')
   }
 
@@ -43,6 +43,13 @@ export async function joinBeforeLeaving(scene) {
     await goTo(page, '/sharing')
     const offer = page.getByRole('button', { name: 'Share the same with City Hospital' })
     await offer.waitFor()
+    await see(page, 'because Lakeside Clinic has left the network')
+    const { institutions } = await settingsOf(net, SUCCESSOR)
+    t.same(
+      institutions.map(({ member }) => member),
+      [SUCCESSOR, scene.OTHER],
+      'the page asks no removed node',
+    )
     await checkScreen(t, page, 'ended-sharing')
     const [before, ...others] = await grants()
     t.same([before.grantee.member, others], [LEAVER, []], 'nothing is granted without her act')
