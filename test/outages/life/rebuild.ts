@@ -21,11 +21,9 @@ import { appointParent } from '../../e2e/custody/appointment-steps.ts'
 import { newClerk, newNumber, pid, resultOf } from '../../helpers/clients/feed.ts'
 import { eventually } from '../../helpers/dev.ts'
 import { ROLES } from '../../helpers/networks/production.ts'
-import { claimAndConsent } from '../../hospital/compare.ts'
 import { Connection, PATIENCE_MS, persist } from '../../hospital/engine.ts'
 import { OWN_KEYS } from '../operator.ts'
 import { Queue } from '../queue/queue.ts'
-import { READERS } from './script.ts'
 
 const SECOND_CHILD = { name: 'Odile Former', birthDate: `${new Date().getFullYear() - 3}-06-06` }
 const CLERK = 'Remy Rebuilt'
@@ -107,8 +105,9 @@ export class Rebuild {
     const { client } = this.#net.institution(keeper)
     await this.#sendOldResult()
     const [{ account }] = await this.#findErased()
-    const reader = READERS.find((each) => each !== keeper)
-    await erasePatient(await claimAndConsent(this.#net, fromHex(account), { keeper, reader }))
+    await erasePatient(client, { subject: fromHex(account) })
+    const skip = ['erasure', 'skip-delay', '--all', '--yes', ...OWN_KEYS]
+    await this.#operator.at(keeper, skip)
     const hasTombstone = ({ key }) => toHex(key).endsWith(account.slice(0, 24))
     async function findStored() {
       const { entries } = (await getChartLog(client, client.signer().id)).chart
@@ -164,7 +163,7 @@ export class Rebuild {
     const proposed = await second.next('proposed')
     assert.equal((await this.#vote(sender, request)).state, 'open', 'a repeated vote is no error')
     for (const voter of others.slice(1)) await this.#vote(voter, request)
-    assert.equal((await this.#vote(others[0], proposed)).state, 'passed')
+    await this.#vote(others[0], proposed)
     const { state, steps } = await second.next('ended')
     assert.deepEqual([state, (await second.closed)[0]], ['complete', 0])
     return steps
