@@ -1,11 +1,13 @@
 // The switch for reading in an outage, and the reports that bring its reads into the trail.
 import t from 'tap'
+import { accessV4 } from '../../contracts/access/version-4.ts'
 import { emergencies, outageSwitches, unreviewed } from '../../contracts/emergency/tables.ts'
 import { openedEvent } from '../../primitives/calls/charts/chart-requests.ts'
 import { EMERGENCY_LIMITS } from '../../primitives/calls/emergency.ts'
 import { localEmergencyId, outageReadEvent } from '../../primitives/calls/outages.ts'
 import { outageSwitchKey } from '../../primitives/calls/outages.ts'
 import { decode } from '../../primitives/codec.ts'
+import { decodeActivity } from '../../primitives/rows/access-alerts.ts'
 import { decisionOf, signerOf } from '../helpers/contract-world.ts'
 import { ConsentWorld, person, ruleOf, tagged } from '../helpers/worlds/consent-world.ts'
 import { BREAK_GLASS, judgedRead, signedRead } from '../helpers/worlds/outage-world.ts'
@@ -166,4 +168,26 @@ t.test('the largest page can be reported', async (t) => {
   const args = readNow()
   t.equal(args.grant.packs.flatMap(({ slots }) => slots).length, 2048)
   t.equal(outageOf(report(args)).isFlagged, false)
+})
+
+t.test('the alerts get the true time, and only the hospital gets a notice of a flag', async (t) => {
+  const { world, system, report, readNow } = hospital()
+  const rowsOf = ({ tx, events }, index) =>
+    events
+      .flatMap((event) =>
+        accessV4.indexRows({ ...event, transactionId: tx, timeMs: world.timeMs }, world.reader),
+      )
+      .filter((row) => row.index === index)
+  const first = readNow()
+  const second = readNow()
+  world.wait(HOUR_MS)
+  const plain = report(first)
+  t.has(decodeActivity(rowsOf(plain, 'activityByCustodian')[0].value), {
+    timeMs: Number(world.timeMs),
+    outageAtMs: Number(first.readAtMs),
+  })
+  t.strictSame(rowsOf(plain, 'noticeByAccount'), [])
+  world.direct([ruleOf('deny', { actors: [person(system)] })])
+  const told = rowsOf(report(second), 'noticeByAccount').map(({ owner }) => owner)
+  t.same(told, [world.hospital.account])
 })

@@ -190,6 +190,11 @@ t.test('the message about break-glass in an outage gives its true time', async (
   t.match(textIn('en'), /network was down\. The emergency began on March 1, 2026 at 23:05 UTC\./)
   t.match(textIn('es'), /el 1 de marzo de 2026 a las 23:05 UTC\./)
   t.notMatch(textIn('en', { kind: 'emergency' }), /network/)
+  const { context, setAddress, queued } = mailGateway(t, testDirectory(t))
+  await setAddress('ana', ADDRESS)
+  const event = { ...letter, subject: 'ana', id: 'report' }
+  await context.service(Mail).queueLetter(event, { account: 'ana', kind: 'emergency' })
+  t.has(await queued(), [letter])
 })
 
 t.test('a removal that another key made needs a review', SLOW, async (t) => {

@@ -3,11 +3,13 @@ import t from 'tap'
 import { eventually } from '../helpers/dev.ts'
 import * as fhir from './own-charts/fhir.ts'
 import { AWAY, HOME, startOwnChartsScene } from './own-charts/scene.ts'
+import * as trail from './own-charts/trail.ts'
 
 t.setTimeout(0)
 const SLOW = { timeout: 300_000 }
 const scene = await startOwnChartsScene(t)
 const { net } = scene
+const desk = await trail.prepareTrail(t, scene)
 
 let usual
 let partner
@@ -22,6 +24,8 @@ await t.test('with the network healthy, no answer has a warning', SLOW, async (t
   away = await net.signInAgain(AWAY)
 })
 
+await t.test('the governance key turns it on and off', SLOW, (t) => trail.switches(t, desk))
+
 await t.test('with two of five members frozen', SLOW, async (t) => {
   await scene.freeze(4, 5)
   await t.test('all but own charts gets 503', SLOW, (t) => fhir.refusesAllElse(t, scene, partner))
@@ -33,6 +37,8 @@ await t.test('with two of five members frozen', SLOW, async (t) => {
   )
   await t.test("an officer's restriction gives 503", SLOW, (t) => fhir.hidesClosedChart(t, scene))
   await t.test('own charts are read', SLOW, (t) => fhir.readsOwnCharts(t, scene, usual))
+  await t.test('an officer restricts reads', SLOW, (t) => trail.restricts(t, desk))
+  await t.test('a system and a doctor read', SLOW, (t) => trail.readsBea(t, desk))
   await t.test('format 1 records show as missing', SLOW, (t) => fhir.reportsFormatOne(t, scene))
   await t.test('/readyz says so', SLOW, (t) => fhir.staysBehindLoadBalancer(t, scene))
 })
@@ -43,6 +49,7 @@ await t.test('cut off from everybody', SLOW, async (t) => {
     () => net.probe(HOME, 'node'),
     ({ text }) => /\[-\]\s*quorum-writes/.test(text),
   )
+  await t.test('the commands need only the own node', SLOW, (t) => trail.renews(t, desk))
   await t.test('the cache serves nothing', SLOW, (t) => fhir.needsTheCustodian(t, scene))
   await scene.restart('custodian', 'gateway')
   await t.test('own charts are read after a restart', SLOW, (t) =>
@@ -55,3 +62,7 @@ await t.test('when the network returns, answers are as before', SLOW, async (t) 
   await scene.thaw()
   await fhir.returnsToUsual(t, scene, usual)
 })
+
+await t.test('the reads reach the trail and the reviews', SLOW, (t) =>
+  trail.showsTrueTimes(t, desk),
+)

@@ -242,6 +242,7 @@ export async function outageSteps(t, { net, openDevice, frozen }) {
     for (const page of [officer, doctor]) await bannerOf(page).waitFor({ state: 'detached' })
     await goTo(officer, '/reviews')
     await see(officer, 'One restriction holds only in an outage.')
+    await see(officer, 'This was used during a network outage.')
     await officer.getByRole('main').getByRole('link', { name: 'See the restrictions' }).click()
     await officer.getByRole('link', { name: 'Open the patient desk' }).waitFor()
     await lift(NORA.name)

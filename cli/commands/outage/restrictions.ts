@@ -7,6 +7,7 @@ import {
 import type { OutageRestriction } from '../../../client/actions/outage-reads.ts'
 import type { Client } from '../../../client/create-client.ts'
 import { toHex } from '../../../primitives/bytes.ts'
+import { errorCode, SteleError } from '../../../primitives/error.ts'
 import { openPerson, type PersonOptions } from '../../support/command-options.ts'
 import { onlyMatch, ownAccountId, prefixOf, staffId } from '../../support/names/references.ts'
 import { accountsMeantBy } from '../../support/names/find-at-portal.ts'
@@ -49,7 +50,17 @@ async function asOfficer(
   work: (client: Client) => Promise<void>,
 ): Promise<void> {
   const { client } = await openPerson(options)
-  await work(client).finally(() => client.transport.close())
+  await work(client)
+    .catch(explainRefusal)
+    .finally(() => client.transport.close())
+}
+
+/** A node does not say why it refuses. */
+function explainRefusal(cause: unknown): never {
+  if (errorCode(cause) !== 'RPC_FORBIDDEN') throw cause
+  const message =
+    "only a privacy officer may do this, with her own hospital's node in --rpc, and she cannot lift her own bar"
+  throw new SteleError({ code: 'RPC_FORBIDDEN', message, cause })
 }
 
 function show(
