@@ -2,6 +2,7 @@
 import type { FastifyInstance } from 'fastify'
 import type { HealthCheck } from '../institution/core/health-checks.ts'
 import type { MetricsRegister } from '../primitives/ports.ts'
+import { idleReadersTask } from './auth/idle-readers.ts'
 import { NewKeys } from './auth/new-keys.ts'
 import { Clients } from './clients/clients.ts'
 import { GatewayMark } from './clients/mark.ts'
@@ -95,6 +96,7 @@ export async function startWork(
   }
   context.service(Availability).start(config.database ? undefined : config.file(config.dataDir))
   context.service(OutageReading).start()
+  context.repeat(idleReadersTask(context))
   context.service(NewKeys).start()
   context.service(StaffRenewals).watch(metrics)
   startMail(context, metrics, {

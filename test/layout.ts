@@ -173,7 +173,7 @@ const CUSTODIAN_ROWS = [
   ['services.ts'],
   ADD_ONS,
   ['server'],
-  ['health', 'questions'],
+  ['health', 'questions', 'outage'],
   ['candidates', 'timeline', 'succession'],
   ['search', 'updates', 'links', 'compaction', 'erasure', 'release', 'tombstones', 'repack'],
   ['backup', 'repair'],
