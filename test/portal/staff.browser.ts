@@ -286,6 +286,12 @@ await t.test('the portal for staff, and for emergencies', { timeout: 1_800_000 }
     },
   )
 
+  const skip = process.env['STELE_TEST_UP'] !== undefined && 'it would kill a node of that network'
+  // It needs St Brigid's custodian, which the proposals' steps stop.
+  await t.test('a hospital is cut off, and reads its own charts', { ...LONG, skip }, (t) =>
+    outageSteps(t, { net, openDevice, frozen: [1, 2, 4] }),
+  )
+
   await proposalSteps(t, { network, institution, folderOf, at, adler, desk })
 
   const phone = await open('Ana Silva', '/emergency')
@@ -382,11 +388,6 @@ await t.test('the portal for staff, and for emergencies', { timeout: 1_800_000 }
     await checkScreen(t, visitor, 'network')
     await visitor.context().close()
   })
-
-  const skip = process.env['STELE_TEST_UP'] !== undefined && 'it would kill a node of that network'
-  await t.test('a hospital is cut off, and reads its own charts', { ...LONG, skip }, (t) =>
-    outageSteps(t, { net, openDevice, frozen: [1, 2, 4] }),
-  )
 
   await t.test('the serving node dies, and both pages go on', { ...LONG, skip }, async (t) => {
     await goTo(phone, '/emergency')
