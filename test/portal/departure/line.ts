@@ -33,5 +33,7 @@ export async function startLine(t, { net, LEAVER, SUCCESSOR, portalOf }, interce
     each.member === SUCCESSOR ? { ...each, portal } : each,
   )
   await net.reopenGateway(LEAVER, { institutions: diverted })
+  /** Gives the leaver's gateway the successor's true address again. */
+  line.remove = () => net.reopenGateway(LEAVER, { institutions })
   return line
 }
