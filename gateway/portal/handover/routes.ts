@@ -1,13 +1,10 @@
 /** The methods by which a leaving member passes its patients' data here, and voters ask about that. */
 import { randomBytes } from 'node:crypto'
 import { Type } from 'typebox'
-import { heads, successors } from '../../../contracts/charts/tables.ts'
-import { accounts } from '../../../contracts/identity/accounts.ts'
 import { planTable } from '../../../contracts/membership/plan-tables.ts'
-import type { Reader } from '../../../contracts/runtime/table.ts'
 import { remoteState, type RemoteState } from '../../../datasets/remote-state.ts'
 import type { DepartureStatus } from '../../../institution/core/departure-effects.ts'
-import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import { toHex } from '../../../primitives/bytes.ts'
 import { createSealKeyPair } from '../../../privacy/seal.ts'
 import type { PortalApi } from '../../core/api.ts'
 import type { GatewayContext } from '../../core/context.ts'
@@ -19,6 +16,7 @@ import { Adoption } from './adoption.ts'
 import { Arrivals } from '../parcels/arrivals.ts'
 import { Leaving } from './leaving.ts'
 import { listCopyOwners } from './packing.ts'
+import { vetParcel } from './vetting.ts'
 import { BATCH, KEY_METHOD, openBatch } from '../parcels/parcel.ts'
 
 const PAUSE_MS = 2_000
@@ -46,17 +44,6 @@ async function requireLeaver(
   throw forbidden('only a member whose planned departure names this one as successor may do that')
 }
 
-/** Whether this is an unerased patient whom `leaver` has enrolled or inherited. */
-function isPatientOf(reader: Reader, account: string, leaver: number): boolean {
-  const id = fromHex(account)
-  const isErased = reader.get(heads, id)?.erased === true
-  const row = reader.get(accounts, id)
-  if (isErased || row?.kind !== 'patient') return false
-  let keeper: number | undefined = row.member
-  while (keeper !== undefined && keeper !== leaver) keeper = reader.get(successors, keeper)
-  return keeper === leaver
-}
-
 export function serveHandover(api: PortalApi, context: GatewayContext): void {
   const { client } = context.institution
   const arrivals = context.service(Arrivals)
@@ -77,10 +64,8 @@ export function serveHandover(api: PortalApi, context: GatewayContext): void {
       const state = await requireLeaver(context, signer, proposal)
       const parcels = await openBatch({ chain: client.chain.id, proposal }, keys, sealed)
       const from = signer.member
-      const mayPass = await state.readEach(parcels, (reader, { account }) =>
-        isPatientOf(reader, account, from),
-      )
-      for (const { account, own, family } of parcels.filter((_, at) => mayPass[at])) {
+      const vetted = await state.readEach(parcels, (reader, each) => vetParcel(reader, each, from))
+      for (const { account, own, family } of vetted.filter((each) => each !== undefined)) {
         const hasFamily = family.appointments.length + family.helpers.length > 0
         const arrival = { from, proposal, own, family: hasFamily ? family : undefined }
         await arrivals.change(account, async () => arrival)

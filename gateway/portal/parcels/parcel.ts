@@ -30,7 +30,7 @@ const copySchema = Type.Object({
   copy: hexText(COPY_LIMITS.bytesMax + 28),
   codeBox: hexText(128),
   version: whole,
-  sealedFor: whole,
+  sealedFor: Type.Integer({ minimum: 0, maximum: 0xffff_ffff }),
   key: Type.Optional(publicKey),
 })
 
