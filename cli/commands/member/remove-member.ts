@@ -189,6 +189,6 @@ export async function removeMember(
     )
   say(nextText(next).join('\n'))
   say(
-    `after that, and once a successor has recovered its charts, member ${member} destroys its custodian's folder and its gateway's data, which no erasure reaches any more`,
+    `after that, and once a successor has recovered its charts and then made a backup, member ${member} destroys its custodian's folder and its gateway's data, which no erasure reaches any more`,
   )
 }

@@ -2,7 +2,8 @@
  * Passes the patients' data to the successor when this member leaves by a plan (ADR 0201).
  *
  * It follows the plan on the ledger, and reports its progress to the custodian. The custodian says
- * when the gateway's turn has come, and confirms the departure only after the report `done`.
+ * when the gateway's turn has come, and confirms the departure only after the report `done`. Until
+ * custody passes, it sends everything again whenever the successor may have lost it.
  */
 import { failureOf } from '../../../client/failed-call.ts'
 import { successors } from '../../../contracts/charts/tables.ts'
@@ -20,7 +21,7 @@ import { SuccessorFault, Transfer, type Departure } from './transfer.ts'
 const PAUSE_MS = 2_000
 /** While no departure is planned, the ledger is read only this often. */
 const IDLE_MS = 5_000
-/** A transfer that fails reads the stores again, so it is repeated only after this long. */
+/** A failed transfer, or the check of a finished one, is repeated only after this long. */
 const RETRY_MS = 5_000
 
 interface Standing {
@@ -80,7 +81,8 @@ export class Leaving {
     // If the members have accepted this one's risk, custody passes first, and the data may follow.
     const isDue = passedTo !== undefined || (await this.#report(transfer))
     const mayRun = !this.#isRunning && performance.now() >= this.#nextRunMs
-    if (!isDue || !mayRun || this.#state === 'done') return
+    const hasWork = this.#state === 'done' ? passedTo === undefined : isDue
+    if (!hasWork || !mayRun) return
     this.#isRunning = true
     this.#context.spawn('passing data to the successor', () =>
       this.#run(transfer).finally(() => {
@@ -108,6 +110,10 @@ export class Leaving {
     // What came from an earlier leaver must be in the stores, or it would not pass on.
     if (await this.#context.service(Arrivals).hasUnadopted()) return
     try {
+      if (stateBefore === 'done') {
+        if (await transfer.isStillHeld()) return
+        this.#state = 'passing'
+      }
       await transfer.run(async () => {
         await freeze(false)
         this.#state = 'passing'

@@ -43,6 +43,8 @@ export class Transfer {
   #key: string | undefined
   /** The accounts that the holder of `#key` has stored. */
   readonly #sent = new Set<string>()
+  /** The key whose holder has stored everything. */
+  #completeKey: string | undefined
 
   constructor(context: GatewayContext, departure: Departure) {
     this.#context = context
@@ -54,11 +56,7 @@ export class Transfer {
     const context = this.#context
     // A successor that cannot take the data must not cost the patients their portal meanwhile.
     // Without any data, the departure does not need the successor's gateway at all.
-    let key: string | undefined
-    for await (const _ of listAccounts(context)) {
-      key = await this.#fetchKey()
-      break
-    }
+    let key = (await this.#hasData()) ? await this.#fetchKey() : undefined
     await freeze()
     const accounts = new Set<string>()
     for await (const account of listAccounts(context)) accounts.add(account)
@@ -73,6 +71,17 @@ export class Transfer {
       for (const { account } of parcels) this.#sent.add(account)
       this.percent = 10 * Math.floor((10 * this.#sent.size) / accounts.size)
     }
+    this.#completeKey = key
+  }
+
+  /** Whether the successor's gateway is known to have everything still. Throws `SuccessorFault`. */
+  async isStillHeld(): Promise<boolean> {
+    return !(await this.#hasData()) || (await this.#fetchKey()) === this.#completeKey
+  }
+
+  async #hasData(): Promise<boolean> {
+    for await (const _ of listAccounts(this.#context)) return true
+    return false
   }
 
   /** Yields batches for those of the accounts that are not erased. */
@@ -110,7 +119,10 @@ export class Transfer {
       })
     if (signer.kind !== 'institution' || signer.member !== successor)
       throw new SuccessorFault(undefined)
-    if (key !== this.#key) this.#sent.clear()
+    if (key !== this.#key) {
+      this.#sent.clear()
+      this.percent = 0
+    }
     this.#key = key
     return key
   }
