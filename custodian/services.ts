@@ -39,6 +39,7 @@ import { Updates } from './updates/updates.ts'
 import { firstSwitchTasks } from './outage/first-switch.ts'
 import { Journal } from './outage/journal.ts'
 import { OutageKeyGiver } from './outage/key-giver.ts'
+import { KnownHeight } from './outage/known-height.ts'
 import { reportTask } from './outage/reporter.ts'
 import { Answerer } from './questions/answerer.ts'
 import { PackRepair } from './repair/pack-repair.ts'
@@ -280,7 +281,8 @@ export function createServices(
 
   // Reading in an outage.
   const journal = new Journal(directory, masterKey)
-  const outageKeys = new OutageKeyGiver({ ...parts, member, journal })
+  const known = new KnownHeight(directory, { ...parts, member })
+  const outageKeys = new OutageKeyGiver({ ...parts, member, journal, known })
 
   // Planned changes of members.
   const departure = new Departure(options, { ...parts, backups, tombstones, custody })
@@ -317,6 +319,7 @@ export function createServices(
     watchNodeTask(WATCH_PAUSE_MS, parts),
     ...[erasures, patients, custody, answerer].flatMap((service) => service.background),
     outageKeys.background,
+    known.background,
     reportTask({ ...parts, journal }),
     ...tasksNeedingCustody.map((task) => custody.skipAfterHandover(task)),
   ]
@@ -354,6 +357,7 @@ export function createServices(
     async open(): Promise<void> {
       await repair.journal.load()
       await journal.open()
+      await known.open()
       await indexer.open()
       await linker.open()
       await erasures.open()

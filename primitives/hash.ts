@@ -19,7 +19,7 @@ export const DOMAINS = [
   'patient-note', 'key-fingerprint', 'tag-key', 'keeper-question', 'keeper-answer',
   'trial-id', 'trial-document', 'trial-outcomes', 'trial-consent', 'trial-entry', 'trial-values',
   'feature-change',
-  'outage-switch', 'outage-renewal', 'outage-read', 'outage-selection', 'outage-emergency',
+  'outage-switch', 'outage-renewal', 'outage-read', 'outage-report', 'outage-selection', 'outage-emergency',
   'coin-account', 'coin-keys', 'coin-address', 'coin-payment', 'coin-movement', 'coin-reference', 'coin-service', 'coin-reward', 'coin-voucher',
   'anonymous-account', 'anonymous-key', 'credential-secret', 'credential-holder', 'credential-attribute', 'credential-scope', 'credential-pseudonym', 'credential-presentation', 'credential-opening',
   'drug-text', 'drug-item', 'drug-lot', 'drug-order',

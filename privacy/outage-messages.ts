@@ -14,6 +14,7 @@ import type { OutageReadBody, SignedOutageRead } from '../primitives/calls/outag
 import { array, bytes, decode, encode, fixedBytes, optional } from '../primitives/codec.ts'
 import { struct, u32, type Infer } from '../primitives/codec.ts'
 import { hash } from '../primitives/hash.ts'
+import { sealKey } from '../primitives/seal-key.ts'
 import { keyIdToPublicKey, verify } from '../primitives/signature.ts'
 import { DETAILS_LIMITS, detailsHash, detailsSchema } from './audit-details.ts'
 import { ENTRY_KEY_BYTES } from './packs/pack-format.ts'
@@ -43,7 +44,7 @@ export type OutageOrder = Infer<typeof outageOrder>
 export const readDetails = struct({
   salt: fixedBytes(32),
   details: detailsSchema,
-  auditors: array(fixedBytes(32), { max: DETAILS_LIMITS.auditorsMax }),
+  auditors: array(sealKey, { max: DETAILS_LIMITS.auditorsMax }),
 })
 export type ReadDetails = Infer<typeof readDetails>
 

@@ -2,8 +2,9 @@
 import { equalBytes } from '../../primitives/bytes.ts'
 import { accessCalls, decisionEvent } from '../../primitives/calls/access.ts'
 import { WHOLE_CHART } from '../../primitives/calls/charts/chart-requests.ts'
-import { outageReadEvent, outageReadId } from '../../primitives/calls/outages.ts'
+import { judgedOutageRead, outageReadEvent } from '../../primitives/calls/outages.ts'
 import type { JudgedOutageRead } from '../../primitives/calls/outages.ts'
+import { encode } from '../../primitives/codec.ts'
 import { hash } from '../../primitives/hash.ts'
 import { transactionId } from '../../primitives/ids.ts'
 import { originsOf } from '../charts/placement.ts'
@@ -11,7 +12,7 @@ import { heads } from '../charts/tables.ts'
 import { ChartIndex } from '../charts/volumes/chart-index.ts'
 import { IndexedEntries } from '../charts/volumes/entries.ts'
 import { OUTAGE_REPORT_CODES } from '../emergency/codes.ts'
-import { isSignedWithin, mayReport } from '../emergency/outages.ts'
+import { isKeyOf, isSignedWithin, mayReport } from '../emergency/outages.ts'
 import { readSignatures, withLocalEmergency } from '../emergency/outages.ts'
 import { accounts } from '../identity/accounts.ts'
 import { call, defineContract, pass, refuserOf, sourcesOf } from '../runtime/contract.ts'
@@ -26,7 +27,14 @@ import { NOT_FOUND, type Verdict } from './verdict.ts'
 import { CHART_REQUEST_COST } from './version-2.ts'
 import { accessV3 } from './version-3.ts'
 
-/** read → the transaction that reported it. */
+/**
+ * Names a report by all that it says. A false report of a read, by another holder of the operator
+ * key, then cannot take the place of the custodian's.
+ */
+export const reportId = (judged: JudgedOutageRead): Uint8Array =>
+  hash('outage-report', encode(judgedOutageRead, judged))
+
+/** report → its transaction. */
 export const outageReads = defineTable({
   contract: 'access',
   name: 'outageReads',
@@ -37,6 +45,7 @@ export const outageReads = defineTable({
 
 const refuse = refuserOf(OUTAGE_REPORT_CODES)
 
+/** The key has been removed since, or the report is forged. Either way an officer must look. */
 const OTHER_KEY: Verdict = { cause: 'requester-suspended' }
 /** Stands for a denial whose cause only the own node knew, such as an officer's bar. */
 const DENIED_LOCALLY: Verdict = { cause: 'no-capacity' }
@@ -54,10 +63,9 @@ function judgeAgain(
     policyVersion,
     counts: new Map([[verdict, 0]]),
   })
+  if (!isKeyOf(context.get(accounts, body.reader)!, body.signer)) return alone(OTHER_KEY)
   if (!isAuthority(authority)) return alone(overall)
   if (grant === null) return alone(DENIED_LOCALLY)
-  const { signKeys } = context.get(accounts, body.reader)!
-  if (!signKeys.some(({ key }) => equalBytes(key, body.signer))) return alone(OTHER_KEY)
   if (grant.packs.length === 0) return alone(overall)
   const chart = new IndexedEntries(new ChartIndex(reader, body.subject))
   const counts = new Map<Verdict, number>()
@@ -88,16 +96,21 @@ const reportOutageRead = call<JudgedOutageRead, Omit<Reasons, 'capacity'>>({
       readAtMs < 2n ** 53n &&
       (emergency === null || emergency.sinceMs <= readAtMs)
     if (!isValid) return refuse('OUTAGE_REPORT_INVALID')
-    const isKnown = context.get(outageReads, outageReadId(context.block.chainId, read.body))
+    const isKnown = context.get(outageReads, reportId(judged))
     return isKnown ? refuse('OUTAGE_REPORTED') : pass(judgeAgain(context, judged))
   },
-  apply(context, { read: { body }, grant, sinceMs, ...judged }, reasons) {
-    const { chainId, timeMs } = context.block
+  apply(context, judged, reasons) {
+    const {
+      read: { body },
+      grant,
+      sinceMs,
+    } = judged
+    const { timeMs } = context.block
     const request = context.transactionId
     const { reader: requester, subject, action, purpose, readerKey, detailsHash } = body
     // The node's clock may be ahead of the ledger's.
     const readAtMs = judged.readAtMs < timeMs ? judged.readAtMs : timeMs
-    context.put(outageReads, [outageReadId(chainId, body)], request)
+    context.put(outageReads, [reportId(judged)], request)
     context.emit('decision', decisionEvent, {
       request,
       requester,
@@ -125,7 +138,8 @@ const reportOutageRead = call<JudgedOutageRead, Omit<Reasons, 'capacity'>>({
       grant ? { ...grant, recipients } : undefined,
     )
     const isClosed = ({ ground }: Verdict): boolean => ground === undefined
-    const isFlagged = grant !== null && [...reasons.counts.keys()].some(isClosed)
+    const verdicts = [...reasons.counts.keys()]
+    const isFlagged = grant === null ? verdicts.includes(OTHER_KEY) : verdicts.some(isClosed)
     const event = { request, requester, subject, readAtMs, sinceMs, isFlagged }
     context.emit('outageRead', outageReadEvent, event)
     explain(context, subject, grant !== null, { ...reasons, capacity }, requester)

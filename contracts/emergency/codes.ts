@@ -22,7 +22,9 @@ export const OUTAGE_REPORT_CODES = {
   OUTAGE_REPORTED: 'the ledger has this report already',
 } as const
 
-export const OUTAGE_SWITCH_CODES = {
+export const OUTAGE_EMERGENCY_CODES = {
+  OUTAGE_KEY_UNKNOWN:
+    "the break-glass is signed by a key that is not the clinician's now; its reads are flagged instead",
   OUTAGE_SWITCH_UNSIGNED:
     "the institution itself must send the change, with its governance key's signature",
   OUTAGE_SWITCH_CHANGED: 'the switch has changed meanwhile; run `stele outage status`, and repeat',

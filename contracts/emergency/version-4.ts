@@ -9,13 +9,13 @@ import { takesPart } from '../membership/members.ts'
 import { members } from '../membership/tables.ts'
 import { call, defineContract, pass, refuserOf } from '../runtime/contract.ts'
 import type { Reader } from '../runtime/table.ts'
-import { OUTAGE_REPORT_CODES, OUTAGE_SWITCH_CODES } from './codes.ts'
-import { isSignedWithin, mayReport } from './outages.ts'
+import { OUTAGE_REPORT_CODES, OUTAGE_EMERGENCY_CODES } from './codes.ts'
+import { isKeyOf, isSignedWithin, mayReport } from './outages.ts'
 import { readSignatures, rowOfLocal } from './outages.ts'
 import { emergencies, outageSwitches, unreviewed } from './tables.ts'
 import { emergencyV3 } from './version-3.ts'
 
-const codes = { ...OUTAGE_REPORT_CODES, ...OUTAGE_SWITCH_CODES }
+const codes = { ...OUTAGE_REPORT_CODES, ...OUTAGE_EMERGENCY_CODES }
 const refuse = refuserOf(codes)
 
 const approvalOf = (
@@ -55,10 +55,14 @@ const reportOutageEmergency = call<CallArgs<'emergency', 'reportOutageEmergency'
     const isValid =
       mayReport(context, read) &&
       body.capacity === 'emergency' &&
+      context.get(accounts, body.reader)!.kind === 'clinician' &&
       context.get(accounts, body.subject)!.kind === 'patient' &&
       sinceMs < 2n ** 53n &&
       isSignedWithin(body, sinceMs, sinceMs + EMERGENCY_LIMITS.accessMs)
     if (!isValid) return refuse('OUTAGE_REPORT_INVALID')
+    // Otherwise the operator key could use up a clinician's emergencies, and have her reviewed.
+    if (!isKeyOf(context.get(accounts, body.reader)!, body.signer))
+      return refuse('OUTAGE_KEY_UNKNOWN')
     const first = localEmergencyId(body, { sinceMs })
     const known = context.get(emergencies, first)
     // A review covers only what was reported by then, so a second step after it needs its own.

@@ -63,7 +63,7 @@ export const PERMISSIONS = {
     'charts.heads': 'read', 'charts.marks': 'read',
   },
   access: {
-    'access.outageReads': 'write', 'emergency.outageSwitches': 'read',
+    'access.outageReads': 'write', 'emergency.bars': 'read', 'emergency.outageSwitches': 'read',
     'identity.spared': 'read', 'identity.inviters': 'read',
     'charts.successionKeys': 'read', 'charts.openSuccessions': 'read',
     'guardians.approvalHeights': 'read', 'guardians.installHeights': 'read',

@@ -43,6 +43,10 @@ export class Journal {
     return [...this.#entries.values()].sort((a, b) => a.readAtMs - b.readAtMs)
   }
 
+  get size(): number {
+    return this.#entries.size
+  }
+
   get unreported(): number {
     return [...this.#entries.values()].filter(({ isReported }) => !isReported).length
   }

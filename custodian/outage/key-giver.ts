@@ -8,7 +8,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Client } from '../../client/create-client.ts'
 import { bytesOf } from '../../client/hex.ts'
-import { isSignedWithin } from '../../contracts/emergency/outages.ts'
+import { isKeyOf, isSignedWithin, mayBeReader } from '../../contracts/emergency/outages.ts'
 import { outageSwitches } from '../../contracts/emergency/tables.ts'
 import { accounts } from '../../contracts/identity/accounts.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
@@ -24,6 +24,7 @@ import { sealPageKeys, type OutageOrder } from '../../privacy/outage-messages.ts
 import { descriptorKeyOf } from '../../privacy/packs/pack-format.ts'
 import type { PackKeyStore } from '../keys/pack-key-store.ts'
 import type { Journal } from './journal.ts'
+import type { KnownHeight } from './known-height.ts'
 
 const WAIT_MS = 20_000
 /** The time for a call, beyond the wait that it asks for. */
@@ -37,6 +38,7 @@ export interface GiverParts {
   readonly member: number
   readonly packs: Pick<PackKeyStore, 'getIntact'>
   readonly journal: Pick<Journal, 'add'>
+  readonly known: Pick<KnownHeight, 'minHeight'>
   readonly logger: Logger
   readonly signal: AbortSignal
 }
@@ -97,8 +99,12 @@ export class OutageKeyGiver {
 
   /** Throws unless the ledger proves that the mode is on, and that the key is the reader's. */
   async #requireProven({ reader: id, signer }: OutageReadBody): Promise<void> {
-    const { client, member, signal } = this.#parts
-    const state = remoteState(client, 'final', { signal, retries: 0, timeoutMs: CALL_MS })
+    const { client, member, known, signal } = this.#parts
+    const state = remoteState(
+      client,
+      { minHeight: known.minHeight },
+      { signal, retries: 0, timeoutMs: CALL_MS },
+    )
     const { isOn, account } = await state.read((reader) => ({
       isOn: reader.get(outageSwitches, member)?.on === true,
       account: reader.get(accounts, id),
@@ -106,8 +112,9 @@ export class OutageKeyGiver {
     if (!isOn) throw refused('the institution has not turned on reading in an outage')
     const isOwn =
       account?.member === member &&
-      account.kind !== 'institution' &&
-      account.signKeys.some(({ key }) => equalBytes(key, signer))
+      !account.suspended &&
+      mayBeReader(account) &&
+      isKeyOf(account, signer)
     if (!isOwn) throw refused('the read is not signed by an account of this institution')
   }
 

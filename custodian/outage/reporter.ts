@@ -8,12 +8,12 @@ import { decisionOf, depositDetails, openedOf } from '../../client/actions/reque
 import { sendAndWait, waitForReceipt } from '../../client/actions/wait-for-receipt.ts'
 import type { ConfirmedReceipt } from '../../client/actions/wait-for-receipt.ts'
 import type { Client } from '../../client/create-client.ts'
-import { resultOf } from '../../client/failed-call.ts'
-import { outageReads } from '../../contracts/access/version-4.ts'
+import { isRetryable } from '../../client/errors.ts'
+import { causeOf, resultOf } from '../../client/failed-call.ts'
+import { outageReads, reportId } from '../../contracts/access/version-4.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import type { Task } from '../../host/tasks.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
-import { fromHex } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import type { Journal, JournalEntry, Journalled } from './journal.ts'
@@ -21,6 +21,7 @@ import type { Journal, JournalEntry, Journalled } from './journal.ts'
 const SCHEDULE = { firstMs: 0, intervalMs: 1_000, retryMs: 2_000 } as const
 const AT_ONCE = 16
 const CALL_MS = 10_000
+const RETRY_MS = 60_000
 /** The details are there from an earlier attempt, or the patient has deleted them since. */
 const DEPOSITED = ['MAILBOX_CONFLICT', 'MAILBOX_DELETED']
 
@@ -33,10 +34,10 @@ export interface ReporterParts {
 }
 
 export function reportTask({ client, journal, logger, signal }: ReporterParts): Task {
-  /** The reads that the ledger has refused. They stay in the journal, and a restart tries them again. */
-  const refused = new Set<string>()
-  const waiting = (): Journalled[] =>
-    journal.entries.filter(({ id, isReported }) => !isReported && !refused.has(id))
+  /** When each read whose report has failed is tried again. It stays in the journal meanwhile. */
+  const retryAtMs = new Map<string, number>()
+  const isDue = ({ id, isReported }: Journalled): boolean =>
+    !isReported && client.nowMs() >= (retryAtMs.get(id) ?? 0)
 
   /** Resolves with undefined if the ledger has this report already. */
   const unlessKnown = (sending: Promise<ConfirmedReceipt>): Promise<ConfirmedReceipt | undefined> =>
@@ -48,12 +49,18 @@ export function reportTask({ client, journal, logger, signal }: ReporterParts): 
   async function reportEmergency({ judged: { read, emergency } }: JournalEntry): Promise<void> {
     const args = { read, emergency: emergency! }
     const call = { contract: 'emergency', call: 'reportOutageEmergency', args } as const
-    await unlessKnown(sendAndWait(client, call, { signal }))
+    await unlessKnown(sendAndWait(client, call, { signal })).catch((error: unknown) => {
+      if (resultOf(error) !== 'OUTAGE_KEY_UNKNOWN') throw error
+      logger.warn(
+        {},
+        'a break-glass cannot go to review, since its key is gone; its reads are flagged',
+      )
+    })
   }
 
-  async function findReceipt(id: string): Promise<ConfirmedReceipt> {
+  async function findReceipt(judged: JournalEntry['judged']): Promise<ConfirmedReceipt> {
     const state = remoteState(client, 'linearizable', { signal })
-    const transaction = await state.read((reader) => reader.get(outageReads, fromHex(id)))
+    const transaction = await state.read((reader) => reader.get(outageReads, reportId(judged)))
     return waitForReceipt(client, transaction!, { signal, waitMs: CALL_MS })
   }
 
@@ -61,7 +68,7 @@ export function reportTask({ client, journal, logger, signal }: ReporterParts): 
     const call = { contract: 'access', call: 'reportOutageRead', args: judged } as const
     try {
       const sent = await unlessKnown(sendAndWait(client, call, { signal }))
-      const receipt = sent ?? (await findReceipt(id))
+      const receipt = sent ?? (await findReceipt(judged))
       // A permit has no recipients if the patient's chart has been erased since.
       if (judged.grant !== null && openedOf(receipt)!.recipients.length === 0) return
       await depositDetails(client, decisionOf(receipt), receipt, details.salt, details, { signal })
@@ -73,18 +80,17 @@ export function reportTask({ client, journal, logger, signal }: ReporterParts): 
     }
   }
 
-  /** One entry that the ledger refuses must not hold up the others. */
-  async function attempt(
-    { id }: Journalled,
-    work: (entry: JournalEntry) => Promise<void>,
-  ): Promise<void> {
+  /** Only a fault of the network ends the pass, so that one entry cannot hold up the others. */
+  async function attempt(id: string, work: (entry: JournalEntry) => Promise<void>): Promise<void> {
     try {
       await work(await journal.read(id))
     } catch (error) {
-      const code = resultOf(error) ?? errorCode(error)
-      if (resultOf(error) === undefined && code !== 'KEY_STORE_DAMAGED') throw error
-      refused.add(id)
-      logger.error({ read: id, code }, 'a read of an outage could not be put into its trail')
+      if (signal.aborted || isRetryable(error)) throw error
+      retryAtMs.set(id, client.nowMs() + RETRY_MS)
+      logger.error(
+        { read: id, code: causeOf(error) },
+        'a read of an outage is not in its trail yet',
+      )
     }
   }
 
@@ -96,26 +102,30 @@ export function reportTask({ client, journal, logger, signal }: ReporterParts): 
       if (emergency && (emergency.full || !byEmergency.has(emergency.id)))
         byEmergency.set(emergency.id, each)
     }
-    await forEachBounded([...byEmergency.values()], AT_ONCE, (each) =>
-      attempt(each, reportEmergency),
+    await forEachBounded([...byEmergency.values()], AT_ONCE, ({ id }) =>
+      attempt(id, reportEmergency),
     )
-    await forEachBounded(entries, AT_ONCE, (each) =>
-      attempt(each, async (entry) => {
+    // A read whose emergency has failed waits with it, so that the review is not forgotten.
+    await forEachBounded(entries.filter(isDue), AT_ONCE, (each) =>
+      attempt(each.id, async (entry) => {
         await reportRead(each.id, entry)
-        each.isReported = !refused.has(each.id)
+        each.isReported = true
+        retryAtMs.delete(each.id)
       }),
     )
-    logger.info({ count: entries.length }, "the reads of an outage are in the patients' trails")
+    const count = entries.filter(({ isReported }) => isReported).length
+    logger.info({ count }, "reads of an outage have entered the patients' trails")
   }
 
   async function pass(): Promise<void> {
-    for (const { id, isReported, keepUntilMs } of journal.entries)
-      if (isReported && client.nowMs() > keepUntilMs) await journal.delete(id)
-    const entries = waiting()
-    if (entries.length === 0) return
+    if (journal.size === 0) return
     const options = { signal, retries: 0, timeoutMs: CALL_MS }
     const { sinceMs } = await client.callSigned('outage_status', {}, options)
-    if (sinceMs === null) await report(entries)
+    if (sinceMs !== null) return
+    const { entries } = journal
+    for (const { id, isReported, keepUntilMs } of entries)
+      if (isReported && client.nowMs() > keepUntilMs) await journal.delete(id)
+    if (entries.some(isDue)) await report(entries.filter(isDue))
   }
 
   return {
@@ -124,6 +134,6 @@ export function reportTask({ client, journal, logger, signal }: ReporterParts): 
     level: 'warn',
     pass,
     changes: journal.changes,
-    hasWorkLeft: () => journal.unreported > refused.size,
+    hasWorkLeft: () => journal.unreported > retryAtMs.size,
   }
 }

@@ -63,7 +63,13 @@ t.test('a read enters the trail once, with its true time, and opens nothing', as
   t.same(world.explain({ receipt }).requester, system.account)
   t.strictSame(world.recheck({ decision, opened }), { gone: 'PERMIT_ENDED' })
   t.equal(report(args).code, 'OUTAGE_REPORTED')
-  t.equal(report({ ...args, readAtMs: args.readAtMs + 1n, grant: null }).code, 'OUTAGE_REPORTED')
+})
+
+t.test("a false report of a read does not take the place of the custodian's", async (t) => {
+  const { report, readNow } = hospital()
+  const args = readNow()
+  t.equal(decisionOf(report({ ...args, grant: null })).decision, 'deny')
+  t.equal(decisionOf(report(args)).decision, 'permit')
 })
 
 t.test("a node's clock that is ahead gives no permit that is still in force", async (t) => {
@@ -114,6 +120,7 @@ t.test('nobody can report a read that its reader has not signed there and then',
     'another purpose': { read: { ...args.read, body: { ...args.read.body, purpose: 'HPAYMT' } } },
     'another time': { readAtMs: args.readAtMs + HOUR_MS },
     "another member's reader": { read: signedRead(world, world.doctor) },
+    'the patient herself': { read: signedRead(world, world.patient) },
     "another member's patient": { read: signedRead(world, system, { subject: elsewhere }) },
   }
   for (const [name, changes] of Object.entries(forged))
@@ -121,7 +128,37 @@ t.test('nobody can report a read that its reader has not signed there and then',
   const off = hospital({ isOn: false })
   t.equal(off.report(off.readNow()).code, 'OUTAGE_REPORT_INVALID', 'never turned on')
   const read = signedRead(world, { ...world.hospital, account: system.account })
-  t.equal(outageOf(report({ ...args, read })).isFlagged, true, "a key that is not the reader's")
+  for (const grant of [args.grant, null])
+    t.equal(outageOf(report({ ...args, read, grant })).isFlagged, true, 'a foreign key')
+})
+
+t.test('the operator key cannot put a break-glass in the name of another', async (t) => {
+  const { world, clinician, system, reportEmergency } = hospital()
+  const codeFor = (actor) =>
+    reportEmergency(signedRead(world, actor, BREAK_GLASS), { sinceMs: world.timeMs, full: true })
+      .code
+  t.equal(codeFor({ ...world.hospital, account: clinician.account }), 'OUTAGE_KEY_UNKNOWN')
+  t.equal(codeFor(system), 'OUTAGE_REPORT_INVALID')
+  t.equal(codeFor(world.patient), 'OUTAGE_REPORT_INVALID')
+})
+
+t.test('a review that finds misuse ends the local emergency too', async (t) => {
+  const { world, clinician, report, reportEmergency } = hospital()
+  const officer = world.staff('officer', 'privacy-officer', 1)
+  const emergency = { sinceMs: world.timeMs, full: true }
+  const judge = () =>
+    judgedRead(world, signedRead(world, clinician, BREAK_GLASS), { emergency }).args
+  const before = judge()
+  reportEmergency(before.read, emergency)
+  const review = {
+    emergency: localEmergencyId(before.read.body, emergency),
+    outcome: 'unjustified',
+  }
+  t.equal(world.send(officer, 'emergency', 'review', review).code, 'OK')
+  const after = judge()
+  t.equal(after.grant, null)
+  t.equal(outageOf(report(before)).isFlagged, false)
+  t.equal(outageOf(report({ ...after, grant: before.grant })).isFlagged, true)
 })
 
 t.test('break-glass goes to review once, and the report opens nothing', async (t) => {

@@ -3,10 +3,13 @@ import { randomBytes } from 'node:crypto'
 import t from 'tap'
 import { Journal } from '../../custodian/outage/journal.ts'
 import { OutageKeyGiver } from '../../custodian/outage/key-giver.ts'
-import { detailsHash } from '../../privacy/audit-details.ts'
+import { KnownHeight } from '../../custodian/outage/known-height.ts'
+import { outageReadId } from '../../primitives/calls/outages.ts'
+import { array, encode, fixedBytes, struct } from '../../primitives/codec.ts'
+import { detailsHash, detailsSchema } from '../../privacy/audit-details.ts'
 import { openPageKeys, sealReadDetails } from '../../privacy/outage-messages.ts'
 import { descriptorKeyOf } from '../../privacy/packs/pack-format.ts'
-import { createSealKeyPair } from '../../privacy/seal.ts'
+import { createSealKeyPair, seal } from '../../privacy/seal.ts'
 import { testDirectory } from '../helpers/directory.ts'
 import { ConsentWorld } from '../helpers/worlds/consent-world.ts'
 import { signedRead, switchOutageReads } from '../helpers/worlds/outage-world.ts'
@@ -44,15 +47,18 @@ async function custodianOf(t, { isOn = true } = {}) {
   async function start(add) {
     const journal = new Journal(directory, MASTER_KEY)
     await journal.open()
+    const known = new KnownHeight(directory, { client, member: 1 })
+    await known.open()
     const packs = { getIntact: async () => kept }
     const parts = {
       client,
       member: 1,
       packs,
+      known,
       journal: add ? { add } : journal,
       signal: new AbortController().signal,
     }
-    return { journal, giver: new OutageKeyGiver(parts) }
+    return { journal, known, giver: new OutageKeyGiver(parts) }
   }
   async function orderOf(actor = reader, changes = {}, details = DETAILS) {
     const own = {
@@ -77,7 +83,16 @@ async function custodianOf(t, { isOn = true } = {}) {
   }
   const keysIn = (sealed, { judged }) =>
     openPageKeys(chain.id, judged.read.body, sealed, readerKeys.secretKey)
-  return { world, reader, status, start, orderOf, keysIn, ...(await start()) }
+  function sealTo(body, plaintext) {
+    const about = {
+      request: outageReadId(chain.id, body),
+      record: body.subject,
+      readerKey: body.readerKey,
+    }
+    const context = { kind: 'question', chain: chain.id, version: 0, section: 0, ...about }
+    return seal(sealKeys.publicKey, context, plaintext)
+  }
+  return { world, reader, status, sealTo, show, start, orderOf, keysIn, ...(await start()) }
 }
 
 t.test('a read is on disk when its keys leave, and is never answered twice', async (t) => {
@@ -122,6 +137,7 @@ t.test(
     const orders = {
       'has not signed': { ...good, judged: { ...good.judged, read: otherKey } },
       'not signed by an account of this': await orderOf(world.doctor),
+      'signed by an account': await orderOf(world.patient),
       'is not signed by an account': await orderOf(world.hospital),
       'by an account of this institution': await orderOf({
         ...world.hospital,
@@ -145,3 +161,41 @@ t.test(
     await t.rejects(off.giver.release(await off.orderOf()), /has not turned on/)
   },
 )
+
+t.test(
+  'a node cannot bring back a block in which the switch was on, or the reader active',
+  async (t) => {
+    const { world, reader, show, known, start, orderOf } = await custodianOf(t)
+    const earlier = new Map(world.state.entries)
+    const order = await orderOf()
+    world.send(world.hospital, 'identity', 'suspend', { account: reader.account })
+    show(8)
+    await t.rejects((await start()).giver.release(order), /not signed by an account/)
+    switchOutageReads(world, false)
+    show(9)
+    await known.refresh()
+    world.state.entries.clear()
+    for (const [key, value] of earlier) world.state.entries.set(key, value)
+    show(5)
+    await known.refresh()
+    await t.rejects((await start()).giver.release(order), { code: 'CUSTODIAN_PROOF_STALE' })
+  },
+)
+
+t.test('details that could never be deposited get no keys', async (t) => {
+  const { giver, journal, orderOf, sealTo } = await custodianOf(t)
+  const { judged } = await orderOf()
+  const loose = struct({
+    salt: fixedBytes(32),
+    details: detailsSchema,
+    auditors: array(fixedBytes(32), { max: 8 }),
+  })
+  const withAuditor = (key) =>
+    sealTo(judged.read.body, encode(loose, { ...DETAILS, auditors: [key] }))
+  await t.rejects(giver.release({ judged, details: await withAuditor(new Uint8Array(32)) }), {
+    code: 'CODEC_VALUE_INVALID',
+  })
+  t.strictSame(journal.entries, [])
+  await giver.release({ judged, details: await withAuditor(createSealKeyPair(random).publicKey) })
+  t.equal(journal.size, 1)
+})

@@ -116,11 +116,24 @@ t.test('whatever closes counts in a block that is not even committed', async (t)
     findDeclarationFault(
       statesOf({ ...views, newest: world.state }, world.timeMs, parties),
       parties,
+      world.timeMs,
     )
   t.equal(fault(), undefined)
   world.certify(1, clinician.account, 'licence', LICENCES.lapsed)
   t.equal(fault(), 'LICENCE_REQUIRED')
   t.equal(opens(world, clinician, { full: false, ...views }), 'deny')
+})
+
+t.test('a review that falls due in the outage does not stop break-glass', async (t) => {
+  const { world, clinician } = hospital()
+  const parties = { reader: clinician.account, subject: world.patient.account }
+  world.send(clinician, 'emergency', 'declare', { subject: parties.subject })
+  const { state, timeMs } = world
+  const views = { final: state, committed: state, newest: state }
+  const faultIn = (sinceMs) =>
+    findDeclarationFault(statesOf(views, timeMs + 5n * DAY_MS, parties), parties, sinceMs)
+  t.equal(faultIn(timeMs + 2n * DAY_MS), undefined)
+  t.equal(faultIn(timeMs + 4n * DAY_MS), 'REVIEW_OVERDUE')
 })
 
 t.test("expiries follow the node's clock, although no block is made", async (t) => {

@@ -1,6 +1,7 @@
 /** Who may look a patient up in an outage, and who is found. The contracts' own functions decide. */
 import { sourcesAt } from '../../../contracts/access/sources.ts'
 import { clinicianFault } from '../../../contracts/emergency/eligibility.ts'
+import { withReviewsPaused } from '../../../contracts/emergency/outages.ts'
 import { isClosedToReaders } from '../../../contracts/identity/merges/erasures.ts'
 import { groupOf } from '../../../contracts/identity/merges/groups.ts'
 import { accountsOfPerson } from '../../../contracts/identity/persons.ts'
@@ -19,8 +20,12 @@ const namesAny = (restrictions: Restrictions, accounts: readonly Uint8Array[]): 
   accounts.some((id) => restrictions.some(({ account }) => account === toHex(id)))
 
 /** The code for why the ledger would not permit her an emergency lookup at her hospital. */
-export function findLookupFault(reader: Reader, asker: Asker): string | undefined {
-  const sources = sourcesAt(reader, asker.nowMs)
+export function findLookupFault(
+  reader: Reader,
+  asker: Asker,
+  outageSinceMs = asker.nowMs,
+): string | undefined {
+  const sources = sourcesAt(withReviewsPaused(reader, outageSinceMs), asker.nowMs)
   const { account: requester, member: custodian } = asker
   const fault = clinicianFault(sources, asker, custodian)
   if (fault !== undefined) return fault

@@ -64,7 +64,8 @@ async function findAccounts(
   const state = remoteState(client, 'final', { signal: context.signal })
   const asker = { ...signer, member, nowMs: BigInt(client.nowMs()) }
 
-  const fault = await state.read((reader) => findLookupFault(reader, asker))
+  const sinceMs = context.outage && BigInt(context.outage.sinceMs)
+  const fault = await state.read((reader) => findLookupFault(reader, asker, sinceMs))
   if (fault !== undefined) {
     const message = 'only a clinician who could break the glass may do that'
     throw new Refusal(403, 'GATEWAY_FORBIDDEN', message, { result: fault })

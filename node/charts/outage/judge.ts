@@ -19,7 +19,11 @@ import { custodianMember } from '../../../contracts/charts/read.ts'
 import { ChartIndex } from '../../../contracts/charts/volumes/chart-index.ts'
 import { IndexedEntries } from '../../../contracts/charts/volumes/entries.ts'
 import { isDivided, Volumes } from '../../../contracts/charts/volumes/volumes.ts'
-import { withLocalEmergency } from '../../../contracts/emergency/outages.ts'
+import {
+  isKeyOf,
+  withLocalEmergency,
+  withReviewsPaused,
+} from '../../../contracts/emergency/outages.ts'
 import { emergencyV4 } from '../../../contracts/emergency/version-4.ts'
 import { accounts } from '../../../contracts/identity/accounts.ts'
 import { groupsOf } from '../../../contracts/identity/groups.ts'
@@ -69,9 +73,7 @@ export function findOutOfScope(
 ): Reason | undefined {
   const hasSigner = Object.values(states).every(({ reader }) => {
     const account = reader.get(accounts, body.reader)
-    return (
-      account?.member === member && account.signKeys.some(({ key }) => equalBytes(key, body.signer))
-    )
+    return account?.member === member && isKeyOf(account, body.signer)
   })
   if (!hasSigner) return 'unsigned'
   if (!isKeptBy(states, body.subject, member)) return 'other-chart'
@@ -87,13 +89,14 @@ export function findOutOfScope(
 export function findDeclarationFault(
   { final, newest }: States,
   { reader: account, subject }: Parties,
+  outageSinceMs: bigint,
 ): string | undefined {
   for (const sources of [final, newest]) {
     const caller = sources.reader.get(accounts, account)
     if (caller === undefined || caller.suspended) return 'ACCOUNT_SUSPENDED'
     // The check reads only the state, the caller and these fields of a block.
     const context = {
-      get: sources.reader.get,
+      get: withReviewsPaused(sources.reader, outageSinceMs).get,
       caller: { account, kind: caller.kind, member: caller.member },
       block: sources,
       compared() {},

@@ -12,14 +12,16 @@ import type { LocalRules } from './local-rules.ts'
 
 const LOOK_MS = 1_000
 /**
- * An outage is over after so many looks without one, and a shorter break does not begin a new one.
- * That is longer than a node needs after its start to notice an outage, so a restart cannot end it.
+ * An outage is over after so many election timeouts without one, each at least a look long. That is
+ * longer than a node needs after its start to notice an outage, so a restart cannot end it.
  */
-const HEALTHY_LOOKS = 30
+const HEALTHY_TIMEOUTS = 30
+/** A node whose newest final block was this old on arrival is catching up. */
+const PAST_MS = 60_000
 
 export type ModeParts = Pick<
   NodeParts,
-  'clock' | 'config' | 'executor' | 'outage' | 'ownKeys' | 'store' | 'undo' | 'world'
+  'clock' | 'config' | 'detour' | 'executor' | 'outage' | 'ownKeys' | 'store' | 'undo' | 'world'
 >
 
 export class OutageMode {
@@ -27,16 +29,16 @@ export class OutageMode {
   readonly #parts: ModeParts
   readonly #rules: LocalRules
   readonly #logger: Logger
-  readonly #heightAtStart: number
+  #seenHeight: number
   #healthyLooks = 0
-  /** Whether this process has ever been in step with the network. */
+  /** Whether this process was in step with the network before the present outage. */
   #wasHealthy = false
 
   constructor(parts: ModeParts, rules: LocalRules, logger: Logger) {
     this.#parts = parts
     this.#rules = rules
     this.#logger = logger
-    this.#heightAtStart = parts.store.finalHeight
+    this.#seenHeight = parts.store.finalHeight
     const schedule = { firstMs: LOOK_MS, intervalMs: LOOK_MS, retryMs: LOOK_MS }
     this.background = {
       schedule,
@@ -61,15 +63,12 @@ export class OutageMode {
 
   /** Stores the beginning of an outage, if one has just begun. Await it before `status`. */
   async noteOutage(): Promise<void> {
-    const { outage, store } = this.#parts
-    const found = outage.current
+    const found = this.#parts.outage.current
     if (found === undefined) return
     this.#healthyLooks = 0
     if (this.#rules.current?.outage !== null) return
-    // A node that was started in the outage knows only that it had the network at its last block.
-    const lastBlockMs = Number(store.block(store.finalHeight)?.header.timeMs ?? found.sinceMs)
-    const wasInStep = this.#wasHealthy || store.finalHeight > this.#heightAtStart
-    const sinceMs = wasInStep ? found.sinceMs : Math.min(found.sinceMs, lastBlockMs)
+    // A node that has just started, or was catching up, is up to date only as of its last block.
+    const sinceMs = Math.min(found.sinceMs, this.#wasHealthy ? Infinity : this.#finalBlockMs)
     await this.#rules.update(() => ({ outage: { sinceMs, untilMs: sinceMs + OUTAGE_READING_MS } }))
     this.#logger.warn({ sinceMs, lacks: found.lacks }, 'an outage has begun')
   }
@@ -95,12 +94,27 @@ export class OutageMode {
     return { member, isOn, ...period, reading }
   }
 
+  /** Infinite before the first block, when there is nothing to read. */
+  get #finalBlockMs(): number {
+    const { store } = this.#parts
+    return Number(store.block(store.finalHeight)?.header.timeMs ?? Infinity)
+  }
+
   async #look(): Promise<void> {
-    if (this.#parts.outage.current !== undefined) return this.noteOutage()
-    if (++this.#healthyLooks < HEALTHY_LOOKS) return
+    const { clock, config, detour, outage, store } = this.#parts
+    const hasGrown = store.finalHeight > this.#seenHeight
+    this.#seenHeight = store.finalHeight
+    if (hasGrown && this.#finalBlockMs < clock.nowMs() - PAST_MS) {
+      this.#wasHealthy = false
+      this.#healthyLooks = 0
+    }
+    if (outage.current !== undefined) return this.noteOutage()
+    if (!detour.isStale) this.#healthyLooks++
+    const timeoutMs = Math.max(LOOK_MS, config.consensus.tickMs * config.consensus.electionTicks)
+    if (this.#healthyLooks * LOOK_MS < HEALTHY_TIMEOUTS * timeoutMs) return
     this.#wasHealthy = true
     if (!this.#rules.current?.outage) return
-    await this.#rules.update(() => ({ outage: null }))
+    await this.#rules.update(() => ({ outage: null, emergencies: [] }))
     this.#logger.info({}, 'the outage has ended')
   }
 }

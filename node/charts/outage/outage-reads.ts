@@ -82,11 +82,11 @@ export class OutageReads {
 
   /** Begins a clinician's emergency, or takes its second step. Throws `OUTAGE_READ_REFUSED`. */
   async declare(parties: Parties, full: boolean): Promise<OutageEmergency> {
-    const { member } = await this.#requireOpen()
+    const { member, sinceMs: outageSinceMs } = await this.#requireOpen()
     const states = this.#states(parties)
     if (!isKeptBy(states, parties.subject, member)) throw readRefused('other-chart')
     if (this.#isRestricted(states, 'reader', parties)) throw readRefused('restricted')
-    const result = findDeclarationFault(states, parties)
+    const result = findDeclarationFault(states, parties, BigInt(outageSinceMs))
     if (result !== undefined) throw readRefused('ineligible', { result })
     const nowMs = this.#parts.clock.nowMs()
     let isNew = false
