@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { CASES } from './cases.ts'
-import { describeStep, drawLife, SHORT_LIVES } from './life/script.ts'
+import { describeCut, describeStep, drawLife, SHORT_LIVES } from './life/script.ts'
 import { enterNamespace, whyNoNamespace } from './namespace.ts'
 import { pairsOf } from './pairs.ts'
 import { queueCases } from './queue/cases.ts'
@@ -110,11 +110,13 @@ try {
   exit(2, `${error.message}\nSee npm run sim:outages -- --help.`)
 }
 const { outages, lives, help, list } = options
-const describeLife = ({ name, founders, steps }) =>
-  `${name}: ${founders} founders, ${steps.map(describeStep).join(', ')}`
+const describeLife = ({ name, founders, steps, cut }) =>
+  [`${name}: ${founders} founders`, ...steps.map(describeStep), cut && describeCut(cut)]
+    .filter(Boolean)
+    .join(', ')
 if (help || list)
   exit(0, help ? HELP : [...outages.map(({ name }) => name), ...lives.map(describeLife)].join('\n'))
-const special = outages.find(({ needsNamespace }) => needsNamespace)
+const special = outages.find(({ needsNamespace }) => needsNamespace) ?? lives.find(({ cut }) => cut)
 if (special) {
   const reason = whyNoNamespace()
   if (reason) exit(2, `${special.name} ${reason}`)

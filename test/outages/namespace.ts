@@ -80,6 +80,26 @@ export async function cutOff(net, member, role) {
   return () => run(['nft', 'delete table inet outage'])
 }
 
+/** Drops all packets between a member's node and the other nodes, and leaves its own clients. Returns the cure. */
+export function cutLine(net, member) {
+  const { ports } = net.site(member)
+  const others = net.sites.filter((site) => site.member !== member).map((site) => site.ports.p2p)
+  const dialled = run(['ss', '-Htnp'])
+    .split('\n')
+    .filter((line) => line.includes(`pid=${net.child(member, 'node').pid},`))
+    .map((line) => [...line.matchAll(/:(\d+)\s/g)].map(([, port]) => Number(port)))
+    .filter(([, remote]) => others.includes(remote))
+    .map(([local]) => local)
+  run([
+    'nft',
+    `table inet outage {
+  chain out { type filter hook output priority 0; meta skgid ${ports.node} tcp dport { ${others} } meta mark set 1; }
+  chain in { type filter hook input priority 0; meta mark 1 drop; tcp sport ${ports.p2p} drop; tcp dport { ${[...new Set([ports.p2p, ...dialled])]} } drop; }
+}\n`,
+  ])
+  return () => run(['nft', 'delete table inet outage'])
+}
+
 /** Resizes a tmpfs, so that no memory is needed to fill it. */
 export function leaveFree(path, mebibytes) {
   const { blocks, bfree, bsize } = statfsSync(path)

@@ -4,6 +4,7 @@ import t from 'tap'
 import { SCRIPT_FLAGS } from '../helpers/home.ts'
 import { bySize } from '../helpers/runner/size.ts'
 import { CASES } from './cases.ts'
+import { SHORT_LIVES } from './life/script.ts'
 import { whyNoNamespace } from './namespace.ts'
 import { pairsOf } from './pairs.ts'
 import { queueCases } from './queue/cases.ts'
@@ -22,15 +23,19 @@ const { names, messages, lives } = bySize({
       'pair-freeze-destroy-writes',
     ],
     messages: 4,
-    lives: 'life-leave-before',
+    lives: ['life-leave-before', 'lifeline-cut'],
   },
-  full: { names: ALL.map(({ name }) => name), messages: 20, lives: 'life' },
+  full: {
+    names: ALL.map(({ name }) => name),
+    messages: 20,
+    lives: SHORT_LIVES.map(({ name }) => name),
+  },
 })
 
 /** Names the case, its last step and the error in one line, since a summary shows no more. */
 function describeFailure(log) {
   const lines = log.split('\n')
-  const begun = lines.findLastIndex((line) => /^\S+ \(\d+ of|^life-|^Comparing/.test(line))
+  const begun = lines.findLastIndex((line) => /^\S+ \(\d+ of|^life|^Comparing/.test(line))
   const reached = lines.findLastIndex((line) => /^ {2}[\d.]+ s: /.test(line))
   const rest = lines.slice(Math.max(begun + 1, reached))
   return [lines[begun], ...rest.filter((line) => !/^\s+at /.test(line))].join(' | ')
@@ -42,9 +47,17 @@ if (skip) t.test('dropped packets and full disks', { skip })
 const chosen = names.filter(
   (name) => !skip || !ALL.find((each) => each.name === name).needsNamespace,
 )
+const chosenLives = lives.filter(
+  (name) => !skip || !SHORT_LIVES.find((each) => each.name === name).cut,
+)
 const { NODE_OPTIONS: _preloads, ...env } = process.env
 const { error, stdout, stderr } = await new Promise((resolve) => {
-  const command = [join(import.meta.dirname, 'main.ts'), `--messages=${messages}`, ...chosen, lives]
+  const command = [
+    join(import.meta.dirname, 'main.ts'),
+    `--messages=${messages}`,
+    ...chosen,
+    ...chosenLives,
+  ]
   execFile(process.execPath, [...SCRIPT_FLAGS, ...command], { env }, (error, stdout, stderr) =>
     resolve({ error, stdout, stderr }),
   )

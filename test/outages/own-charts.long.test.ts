@@ -2,6 +2,7 @@
 import t from 'tap'
 import { eventually } from '../helpers/dev.ts'
 import * as fhir from './own-charts/fhir.ts'
+import * as journal from './own-charts/journal.ts'
 import { AWAY, HOME, startOwnChartsScene } from './own-charts/scene.ts'
 import * as trail from './own-charts/trail.ts'
 
@@ -14,6 +15,11 @@ const desk = await trail.prepareTrail(t, scene)
 let usual
 let partner
 let away
+let ward
+
+await t.test('with the network healthy, nothing opens in this way', SLOW, async (t) => {
+  ward = await journal.prepare(t, scene)
+})
 
 await t.test('with the network healthy, no answer has a warning', SLOW, async (t) => {
   usual = await fhir.readWhileHealthy(t, scene)
@@ -39,6 +45,9 @@ await t.test('with two of five members frozen', SLOW, async (t) => {
   await t.test('own charts are read', SLOW, (t) => fhir.readsOwnCharts(t, scene, usual))
   await t.test('an officer restricts reads', SLOW, (t) => trail.restricts(t, desk))
   await t.test('a system and a doctor read', SLOW, (t) => trail.readsBea(t, desk))
+  await t.test('a doctor breaks the glass', SLOW, (t) => journal.breaksTheGlass(t, ward))
+  await t.test('no other reader gets a key', SLOW, (t) => journal.refusesAllElse(t, ward))
+  await t.test('only final rights count', SLOW, (t) => journal.countsOnlyFinalRights(t, ward))
   await t.test('format 1 records show as missing', SLOW, (t) => fhir.reportsFormatOne(t, scene))
   await t.test('/readyz says so', SLOW, (t) => fhir.staysBehindLoadBalancer(t, scene))
 })
@@ -56,7 +65,15 @@ await t.test('cut off from everybody', SLOW, async (t) => {
     fhir.readsOwnCharts(t, scene, usual),
   )
   await t.test('/readyz says so', SLOW, (t) => fhir.staysBehindLoadBalancer(t, scene))
+  await t.test('no request is answered twice', SLOW, (t) => journal.answersNoRequestTwice(t, ward))
+  await t.test('restrictions and the 72 hours outlast a restart', SLOW, (t) =>
+    journal.outlastsRestart(t, ward),
+  )
 })
+
+await t.test('each read reaches its trail once, despite kill -9', SLOW, (t) =>
+  journal.reachesTheTrails(t, ward),
+)
 
 await t.test('when the network returns, answers are as before', SLOW, async (t) => {
   await scene.thaw()

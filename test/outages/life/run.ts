@@ -1,11 +1,13 @@
 // Plays a consortium's life on one production network, and reads every acknowledged write at its end.
 import { startProduction } from '../../helpers/networks/production.ts'
+import { startInGroups } from '../namespace.ts'
 import { Operator } from '../operator.ts'
 import { prepareQueues, Queue } from '../queue/queue.ts'
 import { timed } from '../run.ts'
 import { Change } from './change.ts'
+import { playCut } from './cut.ts'
 import { Feeds } from './feeds.ts'
-import { describeStep } from './script.ts'
+import { describeCut, describeStep } from './script.ts'
 
 /**
  * Throws if a record is lost, and otherwise returns the number of acknowledged writes. With
@@ -18,7 +20,10 @@ export async function runLife(t, { life, folder, isImmediate }, say) {
   const rebuilt = life.steps
     .filter(({ loss }) => loss?.hasBackup === false && loss.victim <= life.founders)
     .map(({ loss }) => loss.victim)
-  const configure = (net) => prepareQueues(net, new Set([...queuing, ...rebuilt]))
+  function configure(net) {
+    if (life.cut) startInGroups(net)
+    return prepareQueues(net, new Set([...queuing, ...rebuilt]))
+  }
   const net = await startProduction(t, folder, { members: life.founders, configure })
   const operator = new Operator(net)
   t.teardown(operator.stop)
@@ -31,6 +36,10 @@ export async function runLife(t, { life, folder, isImmediate }, say) {
     await new Change({ net, operator, feeds, queue, isImmediate }, step, timed(say)).play()
   }
   await Promise.all(operator.members.map((member) => feeds.admit(member)))
+  if (life.cut) {
+    say(describeCut(life.cut))
+    await playCut({ net, feeds }, life.cut, timed(say))
+  }
   await feeds.stopAll()
   await feeds.verify()
   return feeds.acknowledged

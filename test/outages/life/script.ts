@@ -49,7 +49,8 @@ export function drawLife(seed, length = 4) {
     if (step.kind === 'join') members.push(nextMember++)
     if (step.successor) members = others
   }
-  return { name: `life ${seed}`, founders, steps }
+  const cut = { member: d.of(...members), victim: d.of('node', 'custodian') }
+  return { name: `life ${seed}`, founders, steps, ...(seed % 2 === 0 && { cut }) }
 }
 
 /** One life of one step for each kind and moment. Hospital 3 loses its machine. */
@@ -74,7 +75,10 @@ export const SHORT_LIVES = [
     founders: 4,
     steps: [{ kind: 'replace', member: 4, loss: { victim: 3, moment: 'voted', hasBackup: false } }],
   },
+  { name: 'lifeline-cut', founders: 4, steps: [], cut: { member: 3, victim: 'custodian' } },
 ]
+
+export const describeCut = ({ member, victim }) => `cut off ${member} (its ${victim} is killed)`
 
 export function describeStep({ kind, member, successor, loss }) {
   const heir = successor ? ` to ${successor}` : ''
