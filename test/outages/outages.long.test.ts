@@ -23,7 +23,7 @@ const { names, messages, lives } = bySize({
       'pair-freeze-destroy-writes',
     ],
     messages: 4,
-    lives: ['life-leave-before', 'lifeline-cut'],
+    lives: ['life-leave-before', 'life-without-backup', 'lifeline-cut'],
   },
   full: {
     names: ALL.map(({ name }) => name),
