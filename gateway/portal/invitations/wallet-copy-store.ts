@@ -6,12 +6,14 @@
  * Marks are never removed, so a patient's copy is also sealed with her tag key, which her erasure
  * destroys.
  */
+import { isOutage } from '../../../client/transports/outage.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import { hmacSha256 } from '../../../primitives/hmac.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { BY_ACCOUNT, NO_PATIENTS } from '../../core/lifetime.ts'
+import { OutageReading } from '../../core/outage-reading.ts'
 import { Refusal } from '../../core/refusal.ts'
 import type { Store } from '../../core/store.ts'
 import { NetworkMarks } from '../../rollback/network-marks.ts'
@@ -205,11 +207,26 @@ export class WalletCopyStore {
     const store = await this.store()
     const stored = await store.get(account)
     let copy = stored
-    while (copy !== undefined && (await this.#marks.has(replacementKey(account, copy))))
+    while (copy !== undefined && (await this.#isReplaced(account, copy)))
       copy = await this.#readReplacement(account, copy)
     // If the newer copy cannot be read now, the old one stays, unserved, as the way to it.
     if (copy !== undefined && copy !== stored) await this.#write(account, stored, copy)
     return copy
+  }
+
+  /**
+   * Whether a copy's code was replaced. A gateway that has started in an outage cannot load the
+   * marks, so it asks its own node, and staff can still sign in with their codes.
+   */
+  async #isReplaced(account: string, copy: Copy): Promise<boolean> {
+    const name = replacementKey(account, copy)
+    try {
+      return await this.#marks.has(name)
+    } catch (error) {
+      if (!isOutage(error)) throw error
+      const reading = this.#context.service(OutageReading)
+      return reading.during(({ institution }) => this.#marks.isListedBy(institution, name))
+    }
   }
 
   /** Stores `copy`, or deletes the account's copy if there is none, and updates the index by id. */
