@@ -131,7 +131,7 @@ export async function proposalSteps(t, { network, institution, folderOf, at, adl
     await see(desk, /Until then the old node keeps serving/)
     await see(desk, /gets the keys of all its charts/)
     await see(desk, /They survive no failure/)
-    await see(desk, /passes on its patients' recovery codes.*but not health links/)
+    await see(desk, /passes on the patients’ recovery codes.*but not health links/)
     await desk.getByLabel('Yes, accept it').check()
     await desk.getByLabel('Governance key file').setInputFiles(keyFile)
     await desk.getByLabel('Passphrase of the key file').fill(passphrase)
