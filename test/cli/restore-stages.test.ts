@@ -5,7 +5,10 @@ import fc from 'fast-check'
 import t from 'tap'
 import { admitNode } from '../../cli/commands/backup/restore-stages.ts'
 import { findLostMember } from '../../cli/commands/backup/rebuild.ts'
+import { checkAndVote } from '../../cli/commands/member/member.ts'
+import { propose } from '../../cli/commands/member/rebuild-vote.ts'
 import { changeOfCard } from '../../cli/support/membership-change.ts'
+import { fingerprintOfRebuild } from '../../cli/support/rebuild-request.ts'
 import { executeActivation, pendingStep, readerOf, readMember } from '../../contracts/index.ts'
 import { cardOf } from '../../keystore/member-card.ts'
 import { membershipOf } from '../../node/api/membership.ts'
@@ -16,6 +19,7 @@ import { SteleError } from '../../primitives/error.ts'
 import { DEFAULT_PARAMETERS } from '../../primitives/genesis.ts'
 import { NEWEST_PROTOCOL } from '../../primitives/protocol.ts'
 import { bytes32, ContractWorld, signerOf } from '../helpers/contract-world.ts'
+import { rebuildRequest } from '../helpers/worlds/rebuild-request.ts'
 
 const DAY_MS = 86_400_000n
 const LOST = 1
@@ -319,4 +323,38 @@ t.test('a restore without a backup is refused where it could not succeed', async
   t.throws(() => find(3, NEWEST_PROTOCOL), { code: 'RESTORE_NEEDS_BACKUP', message: /3 members/ })
   t.throws(() => find(4, 5), { code: 'RESTORE_NEEDS_BACKUP', message: /protocol 6/ })
   t.throws(() => find(4, NEWEST_PROTOCOL, 'rotated away'), { code: 'RESTORE_NOT_A_MEMBER' })
+})
+
+t.test('while its old node answers, a rebuild gets no proposal and no yes', async (t) => {
+  const scene = new Scene(4, NEWEST_PROTOCOL, [], new Set())
+  const { world } = scene
+  const signed = rebuildRequest({ ...world, reader: readerOf(world.state) }, LOST)
+  const ALARM = { code: 'USAGE_MEMBERSHIP', message: /still answers[^]*stops the old node/ }
+  const GOES_ON = { message: /the command has gone on/ }
+  const seenWith = (connected) => {
+    const { membership } = scene
+    return { ...membership, nodes: membership.nodes.map((node) => ({ ...node, connected })) }
+  }
+  function deskWith(membership) {
+    const goOn = () => assert.fail('the command has gone on')
+    const call = async (method) => (method === 'cluster_membership' ? membership : goOn())
+    const own = { chain: { id: world.chain }, nowMs: () => Number(world.timeMs), call }
+    return { member: 3, client: new Proxy(own, { get: (_, name) => own[name] ?? goOn() }) }
+  }
+  const send = (connected, options = {}) =>
+    propose(deskWith(seenWith(connected)), signed, seenWith(connected), options)
+  await t.rejects(send(true), ALARM)
+  await t.rejects(send(true, { oldNodeStolen: true }), GOES_ON)
+  await t.rejects(send(false), GOES_ON)
+
+  const { tx } = scene.send(RIVAL, 'proposeRebuild', signed)
+  const fingerprint = fingerprintOfRebuild(scene.membership.proposals[0])
+  function vote(connected, options) {
+    const given = { fingerprint, reason: 'agreed', ...options }
+    return checkAndVote(deskWith(seenWith(connected)), signerOf('governance 3'), tx, given)
+  }
+  await t.rejects(vote(true), ALARM)
+  await t.rejects(vote(true, { oldNodeStolen: true }), GOES_ON)
+  await t.rejects(vote(true, { against: true }), GOES_ON)
+  await t.rejects(vote(false), GOES_ON)
 })

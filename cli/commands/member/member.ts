@@ -32,6 +32,7 @@ import { chooseTerms, describeTerms, successorBallotText, termsOptions, type Ter
 import { waitForChange, type WaitOptions } from './wait.ts'
 import { ballotText, type DelayOptions } from './recovery-vote.ts'
 import { registerRebuild } from './rebuild-vote.ts'
+import { requireOldNodeGone, stolenOption, type AlarmOptions } from './thief-alarm.ts'
 import { fingerprintOfRebuild } from '../../support/rebuild-request.ts'
 import { registerUpgrade } from './member-upgrade.ts'
 import { memberNumber, proposalId } from '../../support/names/references.ts'
@@ -43,7 +44,7 @@ import { membershipFrom } from './protocol-upgrade.ts'
 
 interface DeskOptions extends DelayOptions, LossOptions, TermsOptions { readonly config: string; readonly rpc: readonly string[]; readonly json?: boolean; readonly dir?: string; readonly offline?: string; readonly governance?: string; readonly governancePassphraseFile?: string }
 interface ChangeOptions extends DeskOptions { readonly card?: string; readonly member?: number; readonly parameters?: string; readonly contract?: string; readonly version?: number; readonly height?: number; readonly days: number }
-interface VoteOptions extends DeskOptions { readonly fingerprint?: string; readonly network?: string; readonly against?: boolean; readonly reason: VoteReason }
+interface VoteOptions extends DeskOptions, AlarmOptions { readonly fingerprint?: string; readonly network?: string; readonly against?: boolean; readonly reason: VoteReason }
 /** `signer`: the governance key, if it is open already. */
 interface ProposalOptions extends DeskOptions { readonly days: number; readonly signer?: ReturnType<typeof createSigner> }
 
@@ -99,7 +100,7 @@ Examples:
     .option('--end-delay', 'for replace: also ask the members to end the delay of your key recovery')
     .addHelpText('after', EXAMPLES)
     .action(propose)
-  governanceOption(institutionOptions(lossOption(member.command('vote')).description('vote on a proposal with the governance key').argument('<proposal>', 'proposal id or its prefix', proposalId)))
+  governanceOption(institutionOptions(stolenOption(lossOption(member.command('vote'))).description('vote on a proposal with the governance key').argument('<proposal>', 'proposal id or its prefix', proposalId)))
     .option('--fingerprint <digits>', 'vote only if the proposal adds or rebuilds a member with this fingerprint', typedFingerprint)
     .option('--network <digits>', 'vote only if this is the network that the newcomer sees', typedFingerprint)
     .option('--against', 'vote no')
@@ -333,7 +334,7 @@ export async function castVote({ client }: Institution, signer: ReturnType<typeo
   await sendAndWait(client, { contract: 'membership', call: 'vote', args: { ballot, signature: signer.sign(ballotBytes(client.chain.id, ballot)) } })
 }
 
-async function checkAndVote(desk: Institution, signer: ReturnType<typeof createSigner>, proposal: Uint8Array, { fingerprint, network, against, reason, textHash, ...options }: VoteOptions): Promise<void> {
+export async function checkAndVote(desk: Institution, signer: ReturnType<typeof createSigner>, proposal: Uint8Array, { fingerprint, network, against, reason, textHash, ...options }: VoteOptions): Promise<void> {
   const { found, membership } = await proposalAt(desk, proposal)
   mustBeVotable(found, desk.member)
   const change = fromJson(membershipChange, found.change as never)
@@ -342,6 +343,7 @@ async function checkAndVote(desk: Institution, signer: ReturnType<typeof createS
   if (fingerprint !== undefined) mustMatch(fingerprint, change.kind === 'add' ? shortFingerprint(cardHash(change.value)) : ofRebuild ?? 'no new member')
   else if (ofRebuild !== undefined && against !== true) throw new SteleError({ code: 'USAGE_MEMBERSHIP', message: 'the proposal also gives that member a new operator key. Call the member on a number that you already have, and give the fingerprint that it reads out with --fingerprint', details: {} })
   mustBeGovernanceKey(signer.publicKey, desk.member, membership)
+  if (ofRebuild !== undefined && against !== true) requireOldNodeGone(change, membership, options)
   say(`voting ${against === true ? 'no' : 'yes'} on: ${describeProposal(found, membership)}`)
   let text = textHash ?? null
   if (against !== true) {

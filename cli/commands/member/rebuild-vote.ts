@@ -22,8 +22,9 @@ import {
 import { lossOption, requireAcceptable, type LossOptions } from './check-change.ts'
 import { requireDelayChoice, type DelayOptions } from './recovery-vote.ts'
 import { membershipUsage } from './terms.ts'
+import { requireOldNodeGone, stolenOption, type AlarmOptions } from './thief-alarm.ts'
 
-interface Options extends DelayOptions, LossOptions {
+interface Options extends AlarmOptions, DelayOptions, LossOptions {
   readonly config: string
   readonly rpc: readonly string[]
   readonly fingerprint: string
@@ -48,7 +49,7 @@ A thief of its offline folder can make such a request too, and your vote would g
 
 export function registerRebuild(command: Command, voting: Voting): void {
   const endDelay = new Option('--end-delay', "also end the delay of that member's key recovery")
-  lossOption(command)
+  stolenOption(lossOption(command))
     .description('vote for the new node and operator key of a member that has no backup')
     .argument('<request>', 'the request that its `stele restore` printed', typedRequest)
     .requiredOption(
@@ -121,7 +122,7 @@ function requireCurrent(desk: Institution, signed: SignedRebuild, membership: Rp
 }
 
 /** Makes every check of the vote first, so that no proposal is sent which its sender cannot back. */
-async function propose(
+export async function propose(
   desk: Institution,
   signed: SignedRebuild,
   membership: RpcMembership,
@@ -129,6 +130,7 @@ async function propose(
 ): Promise<RpcProposal> {
   const { text } = signed.request
   requireCurrent(desk, signed, membership)
+  requireOldNodeGone(changeOf(signed), membership, options)
   requireDelayChoice(text === null ? undefined : toHex(text), options)
   await requireAcceptable(desk, { change: changeOf(signed), terms: NO_TERMS, membership }, options)
   say('sending the proposal')

@@ -12,6 +12,7 @@ import { memberText } from '../../support/membership-progress.ts'
 import { say } from '../../support/output.ts'
 import { memberNumber } from '../../support/names/references.ts'
 import { reachability } from './reachability.ts'
+import { doesOldNodeAnswer } from './thief-alarm.ts'
 
 /** A node that stays silent for this long is taken as lost, and not as restarting. */
 const RESTART_SECONDS = 30
@@ -113,12 +114,11 @@ export function describeTerms(
 export function describeRebuild(
   { operator, state }: RpcProposal,
   change: MembershipChange,
-  { nodes }: RpcMembership,
+  membership: RpcMembership,
 ): string {
   if (operator === undefined || change.kind !== 'replace') return ''
-  const isRunning = nodes.some(({ node, connected }) => node === change.value.old && connected)
   const alarm =
-    state === 'open' && isRunning
+    state === 'open' && doesOldNodeAnswer(change, membership)
       ? '; ITS OLD NODE STILL ANSWERS, so the request may come from a thief of its offline folder'
       : ''
   return `; a rebuild without a backup, which also replaces its operator key${alarm}`
