@@ -26,11 +26,27 @@ interface Kind<D> {
   sign(chain: Uint8Array, directory: D, operator: Signer): Uint8Array
 }
 
+/** The signed documents of a staff directory, in hex. */
+export interface DirectoryCopies {
+  readonly main: string | null
+  readonly parts: readonly string[]
+}
+
+/** Fetches the own directory as the other member's node has it. */
+export async function fetchCopies({ desk: { client, member } }: Session): Promise<DirectoryCopies> {
+  const { directory: main, parts = [] } = await client.callSigned('directory_get', { member })
+  return { main, parts: await fetchParts(client, member, parts, {}) }
+}
+
 /**
  * Signs again what `formerKey` has signed. A document with any other key is stored as it is, so
  * that the gateway asks for a check and `stele staff publish`. Safe to repeat until the node starts.
  */
-export async function carryDirectory(session: Session, formerKey: string): Promise<void> {
+export async function carryDirectory(
+  session: Session,
+  { main, parts }: DirectoryCopies,
+  formerKey: string,
+): Promise<void> {
   const { client, member } = session.desk
   const chain = client.chain.id
   const { dataDir, keystore } = loadConfig(sitePaths(session.options.dir).config)
@@ -53,9 +69,7 @@ export async function carryDirectory(session: Session, formerKey: string): Promi
     }
   }
 
-  const { directory: main, parts = [] } = await client.callSigned('directory_get', { member })
-  const partCopies = await fetchParts(client, member, parts, {})
-  await store({ format: PARTS, open: openPart, sign: signPart }, partCopies)
+  await store({ format: PARTS, open: openPart, sign: signPart }, parts)
   const mainCopies = main === null ? [] : [main]
   await store({ format: MAIN, open: openDirectory, sign: signDirectory }, mainCopies)
 }

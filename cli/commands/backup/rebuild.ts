@@ -26,8 +26,11 @@ import type { RestoreOptions } from './restore-session.ts'
 import { isOldNodeRunning } from './restore-standing.ts'
 
 const WHAT_IS_MISSING = `The other members give back your charts, and your patients' accounts, numbers, consents and refusals.
+But whoever signs in through your identity provider gets a new account.
 Without a backup, these will be missing:
   - every setting that you changed after \`stele setup\`, such as senders, MLLP and e-mail
+  - the suspensions and ended roles of those people, until you disable them at the provider
+  - patients' refusals and consents that name one of them, until you link her old account to her new one
   - registered clients, applications' connections, subscriptions, and the ids that clients chose
   - patients' recovery codes and e-mail addresses, open invitations and health links
   - the details of appointments by staff, which fall to ordinary records until the desk renews them
@@ -85,7 +88,9 @@ export async function rebuildFolder(
   const formerOperatorKey = items.find((each) => each.member === member)!.operatorKey
   say(`rebuilding ${name}, member ${member} of the network ${genesis.network}\n${WHAT_IS_MISSING}`)
   if (isOldNodeRunning(member, membership))
-    say(`warning: node ${old} still answers. If its machine is yours, back it up instead`)
+    say(
+      `warning: node ${old} still answers, and the others cannot vote until it is stopped. If its machine is yours, back it up instead`,
+    )
   await requireConfirmed(options)
 
   const paths = sitePaths(folder)

@@ -12,6 +12,7 @@ import { formatRestored } from '../../support/text/custody-text.ts'
 import { step, stepsText, type Step } from '../../support/text/steps.ts'
 import { timeText } from '../../support/usage.ts'
 import { givingUpCommands } from '../custody/custody-recover.ts'
+import type { SuspendedAccount } from './rebuild-takeover.ts'
 import { missingFiles } from './replacement.ts'
 import { hasNodeStarted } from './restore-folder.ts'
 import type { KeysOutcome } from './restore-keys.ts'
@@ -24,6 +25,8 @@ interface Admitted {
   readonly membership: RpcMembership
   /** Whether another change of members waits behind this one. */
   readonly isOvertaking: boolean
+  /** Empty after a restore from a backup, where suspensions go on holding. */
+  readonly suspended: readonly SuspendedAccount[]
 }
 
 const EXIT_CODES = {
@@ -92,7 +95,7 @@ function headline(folder: string, outcome: KeysOutcome, next: readonly string[])
 
 function stepsAfter(
   session: Session,
-  { node, membership, isOvertaking }: Admitted,
+  { node, membership, isOvertaking, suspended }: Admitted,
   outcome: KeysOutcome,
   { configs, missing }: { readonly configs: Manifest['configs']; readonly missing: string[] },
 ): Step[] {
@@ -112,6 +115,7 @@ function stepsAfter(
     configs,
     foreign: ['--rpc', options.rpc, '--tls-from', configPath],
     isOvertaking,
+    suspended,
   }
   const oldNode = nextSteps(membership, { own: ownFiles(configPath) }).filter(
     ({ id }) => id === 'stop-old' || id === 'keep',

@@ -14,7 +14,7 @@ import { followAuthority } from '../../setup/upkeep.ts'
 import { readMemberFile } from '../../support/member-file.ts'
 import { say } from '../../support/output.ts'
 import { usage } from '../../support/usage.ts'
-import { carryDirectory } from './rebuild-directory.ts'
+import { takeOver } from './rebuild-takeover.ts'
 import type { OpenKeys } from './replacement.ts'
 import { hasNodeStarted, isFilled, markFilled, requireFree } from './restore-folder.ts'
 import { bringKeysBack } from './restore-keys.ts'
@@ -73,8 +73,8 @@ async function finish(session: Session): Promise<void> {
   const membership = await admitNode(ports)
   const { options, note } = session
   // The node cannot start before it has its peers, so this comes first.
-  if (note.formerOperatorKey !== undefined && !hasNodeStarted(options.dir))
-    await carryDirectory(session, note.formerOperatorKey)
+  const suspended =
+    note.formerOperatorKey === undefined ? [] : await takeOver(session, note.formerOperatorKey)
   await writePeers(options.dir, membership)
   const node = ports.card().nodes[0]!.node
   say(`the members have accepted node ${node}`)
@@ -82,7 +82,7 @@ async function finish(session: Session): Promise<void> {
   const isOvertaking =
     (plan !== undefined && plan.incoming !== node) || (underWay !== null && underWay.node !== node)
   const outcome = await bringKeysBack(session, membership)
-  reportOutcome(session, { node, membership, isOvertaking }, outcome)
+  reportOutcome(session, { node, membership, isOvertaking, suspended }, outcome)
 }
 
 /** Says what the operator can still put right while the members vote. */

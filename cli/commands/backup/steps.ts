@@ -6,6 +6,7 @@ import { PLANS_PROTOCOL, runsProtocol } from '../../../primitives/protocol.ts'
 import { MANUAL_FILES, siteFiles, voteCommand } from '../../support/own-files.ts'
 import { commandText } from '../../support/text/command-text.ts'
 import { step, type Step } from '../../support/text/steps.ts'
+import type { SuspendedAccount } from './rebuild-takeover.ts'
 import type { Replacement } from './replacement.ts'
 import type { RestoreNote } from './restore-folder.ts'
 
@@ -18,6 +19,8 @@ export interface Restored extends Omit<RestoreNote, 'height'> {
   readonly isOvertaking: boolean
   /** The options with which a command reaches the other member's node. */
   readonly foreign: readonly string[]
+  /** Only without a backup. */
+  readonly suspended?: readonly SuspendedAccount[]
 }
 
 type MaybeStep = Step | false | undefined
@@ -72,6 +75,17 @@ export function startSteps(restored: Restored): MaybeStep[] {
   return [wasOnS3 && vault, ...(isSite ? [run] : byHand)]
 }
 
+function suspendedStep({ suspended = [] }: Restored): Step {
+  const advice =
+    'A sign-in gets a new account, for which no earlier suspension holds. Before you configure sign-in again, disable at your identity provider everyone who has left, is suspended, or has lost a role or licence.'
+  const rows = suspended.map(({ name, account }) => `\n      ${account}  ${name}`).join('')
+  const found =
+    rows === ''
+      ? 'The staff directory lists no suspended account.'
+      : `These accounts of the staff directory are suspended, and a client among them must not be registered again:${rows}`
+  return step('suspended', `${advice} ${found}`)
+}
+
 /** What is left to do after a restore without a backup, whose settings say nothing of the old ones. */
 const rebuildSteps = (restored: Restored): Step[] => [
   step(
@@ -79,9 +93,15 @@ const rebuildSteps = (restored: Restored): Step[] => [
     'If you ever had a sender with `acknowledge: queued`, writes wait until you give up the old queue. This says how, and otherwise exits with 0:',
     ...['feed', 'status', ...ownOptions(restored)],
   ),
+  suspendedStep(restored),
   step(
     'settings',
     'Enter your settings again, and register your clients. Set `senders` as it was before you connect a feed, or patients can get second accounts. See docs/reference/operations/backups.md#a-rebuild-without-a-backup',
+  ),
+  step(
+    'link',
+    "Patients' refusals name a clinician's old account, and hold for her new one only once `stele staff link --with` has joined them. Link each at her first sign-in, before she opens a chart, and do not use --only. This lists those who wait:",
+    ...['staff', 'accounts', ...ownOptions(restored)],
   ),
   step(
     'desk',
