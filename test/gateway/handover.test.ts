@@ -16,13 +16,23 @@ import { silentLogger } from '../../primitives/ports.ts'
 import { ContractWorld } from '../helpers/contract-world.ts'
 import { provingNode } from '../helpers/worlds/proving-node.ts'
 
-const [LEAVER, SUCCESSOR, OTHER, PREDECESSOR] = [1, 2, 3, 4]
+const LEAVER = 1
+const SUCCESSOR = 2
+const OTHER = 3
+const PREDECESSOR = 4
 const ID = 'ab'.repeat(32)
 const proposal = 'cd'.repeat(32)
 const COPY = { id: ID, copy: 'aa', codeBox: 'bb', version: 1 }
 const PLAN = {
-  ...{ proposal: fromHex(proposal), node: LEAVER, member: LEAVER, successor: SUCCESSOR },
-  ...{ incoming: null, stage: 'dealing', since: 1n, waived: [], cancelling: [] },
+  proposal: fromHex(proposal),
+  node: LEAVER,
+  member: LEAVER,
+  successor: SUCCESSOR,
+  incoming: null,
+  stage: 'dealing',
+  since: 1n,
+  waived: [],
+  cancelling: [],
 }
 const asMember = (member) => ({ kind: 'institution', member })
 
@@ -102,7 +112,8 @@ const appointmentOf = (account) => ({
 
 t.test("only the leaver's own and inherited accounts arrive as acting ones", async (t) => {
   const ledger = newLedger()
-  const [own, foreign] = [ledger.acting.slice(0, 2), ledger.acting.slice(2)]
+  const own = ledger.acting.slice(0, 2)
+  const foreign = ledger.acting.slice(2)
   const helperOf = (account) => ({ key: ID, account, role: 'contact', untilMs: 1 })
   const actingOf = (account) => ({ ...helperOf(account), answer: ID, holder: { name: 'Odo' } })
   const { family } = await receive(ledger, {
