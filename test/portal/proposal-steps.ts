@@ -15,6 +15,7 @@ import { toHex } from '../../primitives/bytes.ts'
 import { createSigner } from '../../primitives/signature.ts'
 import { checkScreen, goTo, see } from '../helpers/clients/browser.ts'
 import { eventually } from '../helpers/dev.ts'
+import { enrolPatient } from '../helpers/scenes/gateway-patient.ts'
 import { ballotBytes } from '../../primitives/calls/membership.ts'
 
 const LONG = { timeout: 600_000 }
@@ -22,7 +23,8 @@ const DAY_MS = 86_400_000
 
 const button = (page, name) => page.getByRole('button', { name, exact: true })
 
-export async function proposalSteps(t, { network, institution, folderOf, at, adler, desk }) {
+export async function proposalSteps(t, { net, folderOf, at, adler, desk }) {
+  const { network, institution } = net
   const arrivalOf = (proposal) =>
     eventually(
       () => listPolicyProposals(adler.client),
@@ -109,6 +111,8 @@ export async function proposalSteps(t, { network, institution, folderOf, at, adl
   await t.test('the successor sees the terms, votes, and follows the departure', own, async (t) => {
     const send = (member, call, args) =>
       sendAndWait(institution(member).client, { contract: 'membership', call, args })
+    // The proposal speaks of patients only if the leaver has any.
+    await enrolPatient(net, 2, null)
     // The third member keeps charts, so the departure waits for it, and can be cancelled.
     await network.custodians[2].stop()
     const { id } = await send(2, 'proposeWithTerms', {
@@ -131,7 +135,7 @@ export async function proposalSteps(t, { network, institution, folderOf, at, adl
     await see(desk, /Until then the old node keeps serving/)
     await see(desk, /gets the keys of all its charts/)
     await see(desk, /They survive no failure/)
-    await see(desk, /passes on the patients’ recovery codes.*but not health links/)
+    await see(desk, /passes on its patients' recovery codes.*but not health links/)
     await desk.getByLabel('Yes, accept it').check()
     await desk.getByLabel('Governance key file').setInputFiles(keyFile)
     await desk.getByLabel('Passphrase of the key file').fill(passphrase)

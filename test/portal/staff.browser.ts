@@ -292,7 +292,7 @@ await t.test('the portal for staff, and for emergencies', { timeout: 1_800_000 }
     outageSteps(t, { net, openDevice, frozen: [1, 2, 4] }),
   )
 
-  await proposalSteps(t, { network, institution, folderOf, at, adler, desk })
+  await proposalSteps(t, { net, folderOf, at, adler, desk })
 
   const phone = await open('Ana Silva', '/emergency')
 
