@@ -1,7 +1,7 @@
 // Work that needs a quorum ends when the nodes say that it is lacking. A frozen node here never
 // answers, and no wait has a limit, so work that does not end hangs the test.
 import t from 'tap'
-import { outageNotice } from '../../cli/support/outage-notice.ts'
+import { outageNotice } from '../../cli/commands/record/outage-notice.ts'
 import { institutionAccount } from '../../client/account.ts'
 import { waitForReceipt } from '../../client/actions/wait-for-receipt.ts'
 import { chainFromGenesis } from '../../client/chain.ts'

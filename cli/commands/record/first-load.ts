@@ -15,7 +15,7 @@ import { groupLines } from '../../../interop/fhir/import/warnings.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { institutionPassphrase } from '../../support/command-options.ts'
 import { labellingOf, type ImportOptions } from '../../support/options/import-options.ts'
-import { outageNotice } from '../../support/outage-notice.ts'
+import { outageNotice } from './outage-notice.ts'
 import { EXIT, explain, plain, print, printJson, say, table } from '../../support/output.ts'
 
 const PROGRESS_MS = 10_000

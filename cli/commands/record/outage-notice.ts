@@ -1,7 +1,7 @@
 /** For a command that waits through an outage, and so must say why nothing happens. */
-import { findOutage } from '../../client/transports/outage.ts'
-import type { Transport } from '../../client/transports/transport.ts'
-import { say } from './output.ts'
+import { findOutage } from '../../../client/transports/outage.ts'
+import type { Transport } from '../../../client/transports/transport.ts'
+import { say } from '../../support/output.ts'
 
 /** Returns a function to call now and then. It says when the network goes down, and when it is back. */
 export function outageNotice(transport: Transport): () => Promise<void> {
