@@ -127,11 +127,11 @@ export const SUMMARIES: Readonly<Record<string, string>> = {
   'emergency.askFirst':
     "Keeps a patient's current items at the levels R and V closed until she has answered.",
   'emergency.switchOutageReads':
-    'Says whether the institution reads its own charts in an outage. Its governance key signs the `change`.',
+    'Says whether the institution reads its own charts in an outage. The `signature` is that of its governance key over the `change`.',
   'emergency.reportOutageEmergency':
-    'Puts a break-glass of an outage up for review, with one `read` that the clinician signed. It opens nothing.',
+    'Puts an `emergency`, the break-glass of an outage, up for review, with one `read` that the clinician signed. It opens nothing.',
   'access.reportOutageRead':
-    "Enters a `read` of an outage in the patient's trail, once, and flags it if the ledger would refuse it.",
+    "Enters a `read` of an outage in the patient's trail, once, and flags it if the ledger would refuse it. The outage began at `sinceMs` and the read was at `readAtMs`, both by the hospital's clock. `emergency` is its break-glass, if any, and `grant` is what it opened, or null for a denial.",
   'guardians.name':
     "Sets the sender's `circle` of guardians, of whom `threshold` must approve a petition. Null removes all guardians.",
   'guardians.nameWithChoice':
@@ -192,7 +192,7 @@ export const SUMMARIES: Readonly<Record<string, string>> = {
   'membership.proposeWithTerms':
     "Proposes a `change` whose `terms` make it wait for new key shares, or name a removed member's successor.",
   'membership.proposeRebuild':
-    'Proposes a new node and operator key for another member. The `signature` is that member\'s governance("rebuild", canonical request), and counts as its yes ballot.',
+    'Proposes the new node and operator key that another member\'s `request` names. The `signature` is that member\'s governance("rebuild", canonical request), and counts as its yes ballot.',
   'membership.vote':
     'Casts a `ballot`, which cannot be changed. The `signature` is governance("ballot", canonical ballot).',
   'membership.withdraw':

@@ -25,7 +25,7 @@ t.test('steleActions binds all actions but the two generic ones', async (t) => {
 })
 
 t.test('every action that loads on demand is exported, and gets its arguments', async (t) => {
-  const inOwnChunks = ['listPatients', 'storeEntries']
+  const inOwnChunks = ['listPatients', 'registerRecord', 'storeEntries', 'uploadRecord']
   t.strictSame(Object.keys(onDemand), [...Object.keys(rarelyUsed), ...inOwnChunks].sort())
   const client = { callSigned: async (method, { account }) => [method, account] }
   const account = Uint8Array.of(7)

@@ -223,7 +223,7 @@ t.test('a contract that reaches for a table it has no permission for, or writes 
   t.equal(permissionOf('access', nodes.fullName), 'none')
   t.equal(permissionOf('toString', nodes.fullName), 'none')
   t.same(Object.entries(PERMISSIONS).filter(([, row]) => Object.entries(row).some(([table, right]) => table.startsWith('consent.') && right === 'write')).map(([name]) => name), ['consent'], 'only consent writes consents')
-  t.notOk(Object.values(PERMISSIONS.access).includes('write' as never), 'access writes nothing')
+  t.same(Object.entries(PERMISSIONS.access).filter(([, right]) => right === 'write').map(([table]) => table), ['access.outageReads'], 'access writes only which reads of outages it has listed')
 })
 
 t.test('versions of a contract answer for their own heights', async (t) => {

@@ -25,7 +25,7 @@ t.test('every table\'s key prefix stands in the README, and no two tables share 
   for (const name of new Set(builtInRegistry().contracts().map((contract) => contract.name))) {
     const modules = await Promise.all(globSync(join(folder, name, '**/*.ts')).map((file) => import(file)))
     const tables = new Set(modules.flatMap((module) => Object.values(module)).filter(isTable))
-    t.equal(tables.size === 0, name === 'access', `only access has no table of its own: ${name}`)
+    t.ok(tables.size > 0, `the tables of ${name} are found`)
     const text = readme(name)
     for (const table of tables) {
       t.ok(text.includes(`\`${prefixOf(table.id)}\``), `${name}.${table.name}`)

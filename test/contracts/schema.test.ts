@@ -29,7 +29,7 @@ const MACHINE_TEXT: ReadonlySet<string> = new Set([
 const POLICY_TEXT = 'policy.propose.policy.text'
 
 /** Lists of more than 64 items: the slots, keys and labels of a pack's entries, the packs, records, entries or withdrawals that a call names, and the tags of a rule. */
-const LONG_LISTS = /^(charts\.(registerPack|relabel)\.(slots|originals|labels\.(tags|keys|flags|indexes(\[\])?))|charts\.(withdraw|erase|eraseLinked)\.records|charts\.registerRound\.items\.(slots|tags|keys|flags|indexes(\[\])?)\[\]|charts\.reopen\.withdrawals|charts\.acceptLoss\.slots|charts\.planCompaction\.(positions|slots)|consent\.(direct|recordChoice\.parts\[\]|carryRefusal)\.terms\.rules\[\]\.(labels|filters\[\])\.tags|(access\.requestHit|search\.claim)\.handle|access\.found\.keys|access\.(requestChart|requestVolume\.request)\.selection\.keys|access\.opened\.packs\[\]\.slots)$/
+const LONG_LISTS = /^(charts\.(registerPack|relabel)\.(slots|originals|labels\.(tags|keys|flags|indexes(\[\])?))|charts\.(withdraw|erase|eraseLinked)\.records|charts\.registerRound\.items\.(slots|tags|keys|flags|indexes(\[\])?)\[\]|charts\.reopen\.withdrawals|charts\.acceptLoss\.slots|charts\.planCompaction\.(positions|slots)|consent\.(direct|recordChoice\.parts\[\]|carryRefusal)\.terms\.rules\[\]\.(labels|filters\[\])\.tags|(access\.requestHit|search\.claim)\.handle|access\.found\.keys|access\.(requestChart|requestVolume\.request)\.selection\.keys|access\.(opened|reportOutageRead\.grant)\.packs\[\]\.slots)$/
 
 /** The hashes of the packs and containers in a step of drug tracing. */
 const DRUG_ITEMS = /^drugs\.record\.steps\[\]\.action\|\w+\.(items|serials)$/

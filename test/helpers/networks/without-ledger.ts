@@ -36,6 +36,7 @@ const IDLE_PARTS = {
   custody: { admit() {}, isPredecessor() {}, requireKeeping() {}, current: {} },
   tombstones: { answer: () => [] },
   mayAnswer() {},
+  mayLookUp() {},
   isRegistered: async () => false,
   distinct: (accounts) => accounts,
   logger: silentLogger,
