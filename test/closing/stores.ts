@@ -30,7 +30,7 @@ const valueBytesMax = 0xffff_ffff
  * One that is being replaced also exists for a moment with the ending `.new`.
  */
 const WITHOUT_CONTENT =
-  /^(?:key\.json|lock(?:\.pid)?|erasures|cursor|dealings|repairs|links|recovery|compactions-\d+|(?:progress|terms)\.db(?:-\w+)?)(?:\.new)?$/
+  /^(?:key\.json|lock(?:\.pid)?|erasures|cursor|dealings|repairs|links|recovery|known-height|compactions-\d+|(?:progress|terms)\.db(?:-\w+)?)(?:\.new)?$/
 
 /** The custodian compresses its backup copies. */
 function inflated(bytes) {
