@@ -24,7 +24,9 @@ const forbidden = (message: string): SteleError =>
 export function nodeOutage(node: NodeView<'clock' | 'rules'>, reads: OutageReads): OutagePort {
   const { mode, rules, line } = reads
 
-  function requireOwn({ member }: Caller): void {
+  function requireOwn({ member, kind }: Caller): void {
+    if (kind === 'coin' || kind === 'anonymous')
+      throw forbidden('a coin or anonymous account reads nothing in an outage')
     if (member !== mode.member) throw forbidden("ask your own institution's node")
   }
 
