@@ -4,6 +4,7 @@
 //
 // A case has the row's `name`, and `send(caller)`. The `yield` returns the last success. Options:
 //   at, peers  the members that are "the institution" (default: 1) and its other parties
+//              With `peers: []` the request has no other party here, so every caller is refused.
 //   by         the one admitted caller to try, for a request that cannot be repeated
 //   secret     `[text, words]`: only callers with one of these words may find the text in the answer
 //   orElse     more codes with which this request refuses a caller
@@ -88,7 +89,8 @@ async function run(one, all) {
   }
   const groundsIn = (list) => new Set(list.flatMap((caller) => groundsOf(one.row, caller, one)))
   const unused = groundsIn(tried).difference(groundsIn(succeeded))
-  if (unused.size > 0 || (succeeded.length === 0 && callersOf(one.row).length > 0))
+  const admitsSomebody = callersOf(one.row).length > 0 && one.peers?.length !== 0
+  if (unused.size > 0 || (succeeded.length === 0 && admitsSomebody))
     faults.push(`no success as ${[...unused]}`, ...failures)
   return { faults, value }
 }
