@@ -54,8 +54,10 @@ t.test('a damaged series is an error, and another resource is no series', async 
 
 t.test('any order, division and repetition gives the same series', async (t) => {
   const holds = (points, picks) => {
-    const pieces = picks.map((pick) => batch(pick.map((at) => points[at % points.length])))
-    const [{ points: merged }] = mergeBatches([...pieces, batch(points.toReversed())], NONE)
+    // Totals that overlap count once, which count-once.test.ts checks.
+    const beats = (some) => batch(some, { measure: 'heart-rate' })
+    const pieces = picks.map((pick) => beats(pick.map((at) => points[at % points.length])))
+    const [{ points: merged }] = mergeBatches([...pieces, beats(points.toReversed())], NONE)
     const expected = [...new Set(points.map(String))].map((each) => each.split(',').map(Number))
     expected.sort((a, b) => a[0] - b[0] || a[1] - b[1] || a[2] - b[2])
     return isDeepStrictEqual(merged, expected)

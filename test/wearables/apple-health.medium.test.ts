@@ -161,7 +161,11 @@ t.test('a large export is never held whole', async (t) => {
       const others = Array.from({ length: 10 }, (_, at) =>
         appleRecord(`Other${chunk}_${at}`, 1, ''),
       )
-      yield Buffer.from(appleRecord('StepCount', 2, 'count').repeat(perChunk) + others.join(''))
+      const steps = Array.from({ length: perChunk }, (_, at) => {
+        const time = new Date((written + at) * 1000).toISOString()
+        return appleRecord('StepCount', 2, 'count', { startDate: time, endDate: time })
+      })
+      yield Buffer.from(steps.join('') + others.join(''))
     }
     yield Buffer.from('</HealthData>')
   }

@@ -62,7 +62,7 @@ Examples:
   stele device import fitbit.csv --time-zone America/Chicago --as ana
 
 The points belong to a device named "${IMPORT_LABEL}", whose key derives from your wallet.
-It is safe to import a file again: each point counts once.`,
+It is safe to import a file again, also with another time zone. Where exports overlap, the newest counts.`,
     )
     .action(importFiles)
 }
@@ -151,9 +151,11 @@ async function sendPoints(
     }
   }
   for (const file of files) {
-    const { unmapped, notes } = await reportWearableFile(file, options, add)
+    const { format, unmapped, notes } = await reportWearableFile(file, options, add)
     for (const { count } of unmapped) sent.unmapped += count
     for (const note of notes) say(table([[`note: ${file.name}: ${note}`]]))
+    // A batch shows how far its export reaches, so two exports must not share one.
+    if (format !== 'open-mhealth') for (const name of open.keys()) await close(name)
   }
   for (const name of open.keys()) await close(name)
   return sent

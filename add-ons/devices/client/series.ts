@@ -1,6 +1,7 @@
-/** Turns batches into series in which each point counts once, and reduces them for charts. */
+/** Turns batches into series in which each moment counts once, and reduces them for charts. */
 import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { MEASURES, type Measure } from '../../../primitives/terminology/measures.ts'
+import { compareReadings, countOnce, type Delivery } from '../clinical/count-once.ts'
 import type { Reading } from './batch.ts'
 import type { DeviceEntry, ReceivedBatch } from './entries.ts'
 
@@ -9,7 +10,7 @@ export interface DeviceSeries {
   readonly key: string
   readonly measure: Measure
   readonly source: string
-  /** Oldest first. */
+  /** Oldest first. Of a period that another one overlaps, only the part that counts is here. */
   readonly points: readonly Reading[]
   /** The points that were left out, because the device was stolen. */
   readonly suspect: number
@@ -34,10 +35,13 @@ export const isSuspect = (
   [, endMs]: Reading,
 ): boolean => Math.max(receivedMs, endMs) >= (thefts.get(key) ?? Infinity)
 
-const compare = (a: Reading, b: Reading): number => a[0] - b[0] || a[1] - b[1] || a[2] - b[2]
-
 const distinct = (points: Reading[]): Reading[] =>
-  points.sort(compare).filter((point, at) => at === 0 || compare(points[at - 1]!, point) !== 0)
+  points
+    .sort(compareReadings)
+    .filter((point, at) => at === 0 || compareReadings(points[at - 1]!, point) !== 0)
+
+const distinctCount = (batches: readonly Delivery[]): number =>
+  distinct(batches.flatMap(({ points }) => points)).length
 
 /** The order of the batches, and repeated batches or points, do not change the result. */
 export function mergeBatches(batches: readonly ReceivedBatch[], thefts: Thefts): DeviceSeries[] {
@@ -45,11 +49,12 @@ export function mergeBatches(batches: readonly ReceivedBatch[], thefts: Thefts):
   return [...groups.keys()].sort().map((name) => {
     const group = groups.get(name)!
     const { key, measure, source } = group[0]!
-    const points = distinct(
-      group.flatMap((batch) => batch.points.filter((point) => !isSuspect(thefts, batch, point))),
-    )
-    const all = thefts.has(key) ? distinct(group.flatMap((batch) => batch.points)) : points
-    return { key, measure, source, points, suspect: all.length - points.length }
+    const trusted = group.map((batch) => ({
+      receivedMs: batch.receivedMs,
+      points: batch.points.filter((point) => !isSuspect(thefts, batch, point)),
+    }))
+    const suspect = thefts.has(key) ? distinctCount(group) - distinctCount(trusted) : 0
+    return { key, measure, source, points: countOnce(measure, source, trusted), suspect }
   })
 }
 

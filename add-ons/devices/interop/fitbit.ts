@@ -4,6 +4,7 @@ import { readDates } from '../../../interop/table/dates.ts'
 import { TableDecoder } from '../../../interop/table/encoding.ts'
 import { parseNumber, provenMarks } from '../../../interop/table/numbers.ts'
 import type { DecimalMark } from '../../../interop/table/options.ts'
+import { LOCAL_SOURCES } from '../clinical/local-times.ts'
 import { wearableError } from './errors.ts'
 import { readRows, type Cell, type Row } from './fitbit-tables.ts'
 import type { WearableOptions } from './options.ts'
@@ -85,7 +86,7 @@ export async function* readFitbit(
       else if (before !== undefined && isCumulative) {
         const message = 'two rows give different totals for the same period; remove one'
         throw wearableError('WEARABLE_INVALID', message, { line, measure })
-      } else tally.add({ measure, startMs, endMs, value, source: 'Fitbit' }, line)
+      } else tally.add({ measure, startMs, endMs, value, source: LOCAL_SOURCES.fitbit }, line)
     }
   }
   yield tally.take()

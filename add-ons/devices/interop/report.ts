@@ -1,4 +1,4 @@
-/** Collects the points of a file for the next batch, and counts them in bounded memory. */
+/** Collects the points of a file for the next batch, and counts them. */
 import {
   isPlausible,
   MEASURES,
@@ -6,11 +6,13 @@ import {
   type Point,
 } from '../../../primitives/terminology/measures.ts'
 import { wearableError } from './errors.ts'
+import { PeriodTotal } from './period-totals.ts'
 import { tidy } from './units.ts'
 import type { WearableFormat } from '../../../interop/recognize-wearables.ts'
 
 export interface Totals {
   readonly count: number
+  /** Of a cumulative measure, it counts each moment of one source once. */
   readonly sum: number
   readonly min: number
   readonly max: number
@@ -49,6 +51,7 @@ export interface WearableReport {
 }
 
 const SOURCES_MAX = 1000
+const CUMULATIVE_POINTS_MAX = 20_000_000
 const TYPES_MAX = 1000
 const NAME_LENGTH_MAX = 200
 const TIME_RANGE_MS = [Date.UTC(1900, 0), Date.UTC(2200, 0)] as const
@@ -64,6 +67,8 @@ export class Tally {
   #batch: Point[] = []
   readonly #sources = new Map<string, string>()
   readonly #totals = new Map<Measure, Map<string | undefined, Mutable<Totals>>>()
+  readonly #periods = new Map<Measure, Map<string | undefined, PeriodTotal>>()
+  #periodCount = 0
   readonly #unmapped = new Map<string, Mutable<Unmapped>>()
 
   /** Takes the point, or counts it as unmapped if it cannot be true. */
@@ -80,6 +85,35 @@ export class Tally {
     const one = { count: 1, sum: value, min: value, max: value, startMs, endMs }
     const before = bySource.get(source)
     bySource.set(source, before === undefined ? one : combine(before, one))
+    if (!MEASURES[measure].isCumulative) return
+    this.#periodsOf(measure, source).add(startMs, endMs, value)
+    if (++this.#periodCount <= CUMULATIVE_POINTS_MAX) return
+    const details = { line, cumulativePointsMax: CUMULATIVE_POINTS_MAX }
+    throw wearableError('WEARABLE_TOO_LARGE', 'the file holds too many points', details)
+  }
+
+  #periodsOf(measure: Measure, source: string | undefined): PeriodTotal {
+    let bySource = this.#periods.get(measure)
+    if (bySource === undefined) this.#periods.set(measure, (bySource = new Map()))
+    let periods = bySource.get(source)
+    if (periods === undefined) bySource.set(source, (periods = new PeriodTotal()))
+    return periods
+  }
+
+  /** Replaces the plain sums by those in which each moment counts once. */
+  #countOnce(): void {
+    for (const [measure, bySource] of this.#periods) {
+      for (const [source, periods] of bySource) {
+        const totals = this.#totals.get(measure)!.get(source)!
+        const sum = periods.sum(measure)
+        // The two sums add in different orders, so they may differ by rounding.
+        if (totals.sum - sum > sum * 1e-9) {
+          const { display } = MEASURES[measure]
+          this.notes.add(`${display}: records of one source overlap, and that time counts once.`)
+        }
+        totals.sum = sum
+      }
+    }
   }
 
   skip(written: string, reason: string, line: number): void {
@@ -112,6 +146,7 @@ export class Tally {
   }
 
   report(file: string, format: WearableFormat): WearableReport {
+    this.#countOnce()
     const measures = (Object.keys(MEASURES) as Measure[]).flatMap((measure) => {
       const bySource = this.#totals.get(measure)
       return bySource === undefined ? [] : [measureTotals(measure, bySource)]
