@@ -127,7 +127,7 @@ const HOMES: readonly (readonly [RegExp, readonly string[]])[] = [
   [/^(?:preact|stele)(?:\/.*)?$/, ['portal']],
   [/^uqr$/, ['client']],
   [/^@lhncbc\/ucum-lhc$/, ['clinical']],
-  [/^(?:csv-parse|read-excel-file|fflate)(?:\/.*)?$/, ['interop']],
+  [/^(?:csv-parse|read-excel-file|fflate|@zip\.js\/zip\.js)(?:\/.*)?$/, ['interop']],
   [/^@cedar-policy\//, ['cedar']],
   [/^@docknetwork\//, ['privacy']],
   [/^pino$/, ['host']],

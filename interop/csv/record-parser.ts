@@ -1,5 +1,5 @@
 /** Cuts text into records with csv-parse, synchronously and within the limits. */
-import { CsvError, Parser } from 'csv-parse'
+import { bufferOf, CsvError, Parser } from '#csv'
 import { SteleError } from '../../primitives/error.ts'
 import type { CsvDialect } from './dialect.ts'
 import type { CsvLimits } from './limits.ts'
@@ -67,7 +67,7 @@ export class RecordParser extends Parser {
   }
 
   feed(text: string): void {
-    this._transform(Buffer.from(text), 'utf8', (error) => this.rethrow(error))
+    this._transform(bufferOf(text), 'utf8', (error) => this.rethrow(error))
   }
 
   finish(): void {

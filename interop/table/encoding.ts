@@ -1,6 +1,5 @@
 /** Decodes a text file in chunks, detecting UTF-8, UTF-16 and Windows-1252. */
-import { isAscii, isUtf8 } from 'node:buffer'
-import { TextDecoder } from 'node:util'
+import { concatBytes } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { LINE_BREAK } from '../csv/record-parser.ts'
 
@@ -8,6 +7,23 @@ import { LINE_BREAK } from '../csv/record-parser.ts'
 const NOT_WESTERN = /[\u0081-\u009f]|[\u00a1-\u00ff]{5}|[a-z][‚ƒ†‡ˆ‰‹ŽŸ][a-z]/
 /** An accented letter or a punctuation mark in UTF-8, as it looks in Windows-1252. */
 const UTF8_AS_WESTERN = /Ã[^\p{ASCII}]|â€/u
+
+const LENIENT_UTF8 = new TextDecoder('utf-8', { ignoreBOM: true })
+
+function isAscii(bytes: Uint8Array): boolean {
+  for (let at = 0; at < bytes.length; at++) if (bytes[at]! >= 0x80) return false
+  return true
+}
+
+function isUtf8(bytes: Uint8Array): boolean {
+  try {
+    new TextDecoder('utf-8', { fatal: true }).decode(bytes)
+    return true
+  } catch (error) {
+    if (error instanceof TypeError) return false
+    throw error
+  }
+}
 
 /** The encoding that a byte order mark shows, or the zero bytes of UTF-16 without one. */
 function encodingOfStart(bytes: Uint8Array): string | undefined {
@@ -65,7 +81,7 @@ export class TableDecoder {
     let text: string
     try {
       // Until a decoder is chosen, all bytes are ASCII.
-      if (this.decoder === undefined) text = Buffer.from(bytes).toString()
+      if (this.decoder === undefined) text = LENIENT_UTF8.decode(bytes)
       else text = this.decoder.decode(bytes, { stream: !isLast })
     } catch {
       const lossy = new TextDecoder(this.encoding).decode(bytes)
@@ -92,7 +108,7 @@ export class TableDecoder {
 
   /** Chooses the decoder at the first byte beyond ASCII. Returns the bytes to decode now. */
   private detect(chunk: Uint8Array, isLast: boolean): Uint8Array {
-    const bytes = Buffer.concat([this.pendingBytes, chunk])
+    const bytes = concatBytes(this.pendingBytes, chunk)
     const end = isLast ? bytes.length : endOfWholeCharacters(bytes)
     const wholeCharacters = bytes.subarray(0, end)
     this.pendingBytes = bytes.subarray(end)

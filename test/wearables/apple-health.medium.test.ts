@@ -101,10 +101,23 @@ t.test('bad input is refused with its cause', async (t) => {
     [gzipSync(good).subarray(0, -9), 'WEARABLE_INVALID', /gzip/],
     [`<HealthData><Record type="${'x'.repeat(2 ** 21)}`, 'WEARABLE_TOO_LARGE', /limit/],
     [`<HealthData>${'<a>'.repeat(20)}`, 'WEARABLE_TOO_LARGE', /limit/],
-    ['PK\x03\x04', 'WEARABLE_FORMAT', /export\.zip/],
+    ['PK\x03\x04', 'WEARABLE_INVALID', /ZIP archive is damaged/],
     ['<ClinicalDocument/>', 'WEARABLE_FORMAT', /export_cda/],
   ] as const)
     await t.rejects(readWearable(content), { code, message })
+})
+
+t.test('a record that is not read cannot refuse the file, or hide the next', async (t) => {
+  const steps = appleRecord('StepCount', 512, 'count', { sourceName: 'A&amp;B' })
+  for (const text of ['Oat\vbar', '\0', '&#11;', '&#x1F;', 'M&M', '&nbsp;', '<5 g', '\uffff']) {
+    const food = appleRecord('DietaryProtein', 12, 'g', { sourceName: text })
+    const note = `><MetadataEntry key="HKFoodType" value="${text}"/></Record>`
+    const content = appleExport(' '.repeat(20_000), food, steps.replace('/>', note), food)
+    for (const chunk of [Infinity, 3]) {
+      const { points } = await readWearable(content, {}, chunk)
+      t.match(points, { length: 1, 0: { value: 512, source: /^A&B$/ } }, JSON.stringify(text))
+    }
+  }
 })
 
 t.test('any records come back, in any encoding and chunks', async (t) => {

@@ -4,6 +4,7 @@ import { listInputFiles } from '../../../host/input-files.ts'
 import type { WearableReport } from '../interop/report.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
 import { print, printJson, say, table } from '../../../cli/support/output.ts'
+import { FILES_HELP, readListedFile } from './wearable-files.ts'
 import {
   wearableOptions,
   wearableOptionsOf,
@@ -17,17 +18,15 @@ export function registerDeviceCheck(device: Command): void {
     .description(
       'preview wearable data: its measures, totals and what is not mapped; needs no node',
     )
-    .argument(
-      '<file...>',
-      'Open mHealth JSON, Apple Health export.xml or Fitbit CSV (also gzipped), folders, or - for standard input',
-    )
+    .argument('<file...>', FILES_HELP)
   wearableOptions(command)
     .option('--json', 'print the report of each file as JSON')
     .addHelpText(
       'after',
       `
 Examples:
-  stele device check apple_health_export/export.xml
+  stele device check export.zip
+  stele device check libreview.csv --time-zone Europe/Berlin
   stele device check fitbit.csv --time-zone America/Chicago --json
   stele device check points.ndjson --schemas openmhealth/schema --schemas ieee-1752
 
@@ -40,13 +39,12 @@ async function check(
   paths: readonly string[],
   flags: WearableFlags & { readonly json?: boolean },
 ): Promise<void> {
-  const { reportWearableFile } = await import('../interop/read.ts')
   const options = await wearableOptionsOf(flags)
   const files: WearableReport[] = []
   const skipped: string[] = []
   for (const file of await listInputFiles(paths)) {
     try {
-      files.push(await reportWearableFile(file, options))
+      files.push(await readListedFile(file, options, 'checking'))
     } catch (error) {
       if (!file.inFolder || errorCode(error) !== 'WEARABLE_FORMAT') throw error
       skipped.push(file.name)

@@ -13,7 +13,7 @@ export function register(program: Command): void {
       'after',
       `
 Examples:
-  stele device import export.xml --as ana
+  stele device import export.zip --as ana
   stele device series --as ana
 
 See docs/add-ons/devices.md.`,

@@ -19,10 +19,10 @@ import {
 } from '../../../cli/support/open-portal.ts'
 import { print, printJson, say, table } from '../../../cli/support/output.ts'
 import { urlOf } from '../../../cli/support/rpc-connection.ts'
+import { FILES_HELP, readListedFile } from './wearable-files.ts'
 import { wearableOptions, wearableOptionsOf } from './wearable-options.ts'
 import type { WearableFlags } from './wearable-options.ts'
 
-const FILES_HELP = 'Open mHealth JSON, Apple Health export.xml or Fitbit CSV, folders, or -'
 const IMPORT_LABEL = 'Imported files'
 
 interface Input {
@@ -58,7 +58,7 @@ export function registerDeviceSend(device: Command): void {
       'after',
       `
 Examples:
-  stele device import apple_health_export/export.xml --as ana
+  stele device import export.zip --as ana
   stele device import fitbit.csv --time-zone America/Chicago --as ana
 
 The points belong to a device named "${IMPORT_LABEL}", whose key derives from your wallet.
@@ -104,13 +104,12 @@ async function importFiles(
 
 /** Reads each file once without sending, so that a damaged one stores nothing. A pipe cannot be. */
 async function checkInput(paths: readonly string[], flags: WearableFlags): Promise<Input> {
-  const { reportWearableFile } = await import('../interop/read.ts')
   const options = await wearableOptionsOf(flags)
   const files: ListedFile[] = []
   for (const file of await listInputFiles(paths)) {
     try {
       if (statSync(file.name, { throwIfNoEntry: false })?.isFile() === true)
-        await reportWearableFile(file, options)
+        await readListedFile(file, options, 'checking')
       files.push(file)
     } catch (error) {
       if (!file.inFolder || errorCode(error) !== 'WEARABLE_FORMAT') throw error
@@ -127,7 +126,6 @@ async function sendPoints(
   to: Destination,
   deliver: (batch: Batch) => Promise<unknown>,
 ): Promise<Sent> {
-  const { reportWearableFile } = await import('../interop/read.ts')
   const sent: Sent = { points: 0, batches: 0, leftOut: 0, unmapped: 0 }
   const open = new Map<string, Pick<Batch, 'measure' | 'source'> & { points: Reading[] }>()
   const close = async (name: string): Promise<void> => {
@@ -151,7 +149,7 @@ async function sendPoints(
     }
   }
   for (const file of files) {
-    const { format, unmapped, notes } = await reportWearableFile(file, options, add)
+    const { format, unmapped, notes } = await readListedFile(file, options, 'sending', add)
     for (const { count } of unmapped) sent.unmapped += count
     for (const note of notes) say(table([[`note: ${file.name}: ${note}`]]))
     // A batch shows how far its export reaches, so two exports must not share one.

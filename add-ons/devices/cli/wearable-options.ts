@@ -11,8 +11,8 @@ export interface WearableFlags extends Omit<WearableOptions, 'schemas'> {
 }
 
 export function wearableOptions(command: Command): Command {
-  const fitbit = (flags: string, help: string, choices: readonly string[]): Option =>
-    new Option(flags, `Fitbit: ${help} (default: derived from the file)`).choices(choices)
+  const derived = (flags: string, help: string, choices: readonly string[]): Option =>
+    new Option(flags, `${help} (default: derived from the file)`).choices(choices)
   return command
     .option(
       '--time-zone <zone>',
@@ -27,10 +27,14 @@ export function wearableOptions(command: Command): Command {
       '--body-schema <id>',
       'Open mHealth: each file is one body without a header, as in omh:heart-rate:2.0',
     )
-    .addOption(fitbit('--date-order <order>', 'order in a date such as 3/4/2025', DATE_ORDERS))
-    .addOption(fitbit('--decimal <mark>', 'decimal mark in a number such as 1.234', DECIMAL_MARKS))
-    .addOption(fitbit('--weight-unit <unit>', 'unit of Weight', WEIGHT_UNITS))
-    .addOption(fitbit('--distance-unit <unit>', 'unit of Distance', DISTANCE_UNITS))
+    .addOption(
+      derived('--date-order <order>', 'CSV: order in a date such as 3/4/2025', DATE_ORDERS),
+    )
+    .addOption(
+      derived('--decimal <mark>', 'Fitbit: decimal mark in a number such as 1.234', DECIMAL_MARKS),
+    )
+    .addOption(derived('--weight-unit <unit>', 'Fitbit: unit of Weight', WEIGHT_UNITS))
+    .addOption(derived('--distance-unit <unit>', 'Fitbit: unit of Distance', DISTANCE_UNITS))
 }
 
 /** Loads the schemas that the flags name. Throws `WEARABLE_SCHEMAS`. */
@@ -39,7 +43,7 @@ export async function wearableOptionsOf({
   ...flags
 }: WearableFlags): Promise<WearableOptions> {
   if (schemas === undefined) return flags
-  const { loadSchemas } = await import('../interop/omh-schemas.ts')
+  const { loadSchemas } = await import('../interop/omh-schema-folders.ts')
   return { ...flags, schemas: await loadSchemas(schemas) }
 }
 

@@ -1,4 +1,4 @@
-/** Streams the records of an Apple Health export.xml in bounded memory. */
+/** Streams the records of an Apple Health export.xml. */
 import { SaxesParser } from 'saxes'
 import type { Measure, Point } from '../../../primitives/terminology/measures.ts'
 import { createDecoder, encodingOf } from '../../../interop/fhir/import/text.ts'
@@ -33,6 +33,15 @@ const SLEEP = 'HKCategoryTypeIdentifierSleepAnalysis'
 const NOT_DATA = new Set(['ExportDate', 'Me', 'Correlation'])
 const NUMBER = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i
 
+/** XML forbids these control characters, but iOS writes them into names and notes. */
+const FORBIDDEN = /[[\p{Cc}\ufffe\uffff]--[\0\t\n\r]]/gv
+/** The parser would take everything up to the next semicolon for the name of an entity. */
+const BARE_AMPERSAND = /&(?![#\w]{1,10};)/g
+const OPEN_ENTITY = /&[#\w]{0,10}$/
+/** Faults in an attribute, after which the parser still finds the end of the tag. */
+const ATTRIBUTE_FAULT =
+  /^(?:duplicate attribute|undefined entity|malformed character entity|disallowed character\.)/
+
 /** `heldCharsMax` bounds what the parser holds: one tag, text or DOCTYPE. */
 export const APPLE_LIMITS = { heldCharsMax: 1024 * 1024, depthMax: 16, pressuresMax: 200_000 }
 
@@ -59,7 +68,11 @@ class ExportReader {
   /** Blood pressures that stood alone, and those that so far stood only in a Correlation. */
   readonly #alone = new Set<string>()
   readonly #nested = new Map<string, readonly [Point, line: number]>()
-  #tag = ''
+  #isInTag = false
+  /** The rule that an attribute of the current tag breaks. It matters only if the tag is read. */
+  #fault: string | undefined
+  /** The end of the last chunk, if it may be the start of an entity. */
+  #openEntity = ''
   #heldChars = 0
 
   constructor(tally: Tally) {
@@ -69,12 +82,14 @@ class ExportReader {
       throw this.#invalid('the XML defines entities, which an Apple Health export never does')
     })
     this.#parser.on('error', ({ message }) => {
-      // Exports of iOS 16 repeat an attribute in elements that are not read here.
-      if (message.includes('duplicate attribute') && this.#tag !== 'Record') return
       const rule = message.replace(/^[\d:]+ /, '').slice(0, 80)
-      throw this.#invalid('the XML is not well-formed or is cut short; export it again', { rule })
+      if (!this.#isInTag || !ATTRIBUTE_FAULT.test(rule)) throw this.#malformed(rule)
+      this.#fault ??= rule
     })
-    this.#parser.on('opentagstart', ({ name }) => (this.#tag = name))
+    this.#parser.on('opentagstart', () => {
+      this.#isInTag = true
+      this.#fault = undefined
+    })
     this.#parser.on('opentag', ({ name, attributes }) => this.#element(name, attributes))
     this.#parser.on('closetag', () => this.#open.pop())
   }
@@ -86,17 +101,21 @@ class ExportReader {
   write(text: string): void {
     const isStart = this.#parser.position === 0 && this.line === 1
     this.#heldChars += text.length
-    this.#parser.write(isStart ? text.trimStart() : text)
+    const whole = this.#openEntity + (isStart ? text.trimStart() : text)
+    this.#openEntity = OPEN_ENTITY.exec(whole.slice(-11))?.[0] ?? ''
+    const ready = whole.slice(0, whole.length - this.#openEntity.length)
+    this.#parser.write(ready.replaceAll(FORBIDDEN, ' ').replaceAll(BARE_AMPERSAND, '&amp;'))
     if (this.#heldChars > APPLE_LIMITS.heldCharsMax) throw this.#tooLarge('heldCharsMax')
   }
 
   end(): void {
-    this.#parser.close()
+    this.#parser.write(this.#openEntity).close()
     for (const [point, line] of this.#nested.values()) this.#tally.add(point, line)
   }
 
   #element(name: string, attributes: Attributes): void {
     this.#heldChars = 0
+    this.#isInTag = false
     const parent = this.#open.at(-1)
     if (this.#open.push(name) > APPLE_LIMITS.depthMax) throw this.#tooLarge('depthMax')
     if (parent === undefined && name !== 'HealthData') {
@@ -118,6 +137,7 @@ class ExportReader {
       else this.#tally.skip(type === SLEEP ? value : type, 'no measure', this.line)
       return
     }
+    if (this.#fault !== undefined) throw this.#malformed(this.#fault)
     const point = this.#point(measure, attributes)
     if (!isNested) this.#tally.add(point, this.line)
     if (measure.endsWith('-pressure')) this.#match(point, isNested)
@@ -154,6 +174,10 @@ class ExportReader {
     const ms = parseInstant(attributes[attribute]?.trim() ?? '')
     if (ms !== undefined) return ms
     throw this.#invalid('a record has no time like 2025-03-03 08:00:00 -0500', { attribute })
+  }
+
+  #malformed(rule: string): Error {
+    return this.#invalid('the XML is not well-formed or is cut short; export it again', { rule })
   }
 
   #invalid(message: string, details: object = {}): Error {

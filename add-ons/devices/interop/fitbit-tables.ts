@@ -1,14 +1,12 @@
 /** Cuts a Fitbit CSV export into its tables, and finds the rows and columns that hold measures. */
 import type { Measure } from '../../../primitives/terminology/measures.ts'
-import { guessDialect } from '../../../interop/csv/dialect.ts'
-import { CSV_LIMITS } from '../../../interop/csv/limits.ts'
-import { RecordParser } from '../../../interop/csv/record-parser.ts'
 import { isDateLike } from '../../../interop/table/dates.ts'
 import { isNumber } from '../../../interop/table/numbers.ts'
 import { cleanText, foldText, isMissingMarker, isMissingWord } from '../../../interop/table/text.ts'
 import { wearableError } from './errors.ts'
 import { fitbitHeader } from '../../../interop/recognize-wearables.ts'
 import type { Tally } from './report.ts'
+import { forEachRecord } from './table-text.ts'
 
 export interface Cell {
   readonly text: string
@@ -123,14 +121,7 @@ export function readRows(text: string, tally: Tally): Row[] {
     rows.push({ line, start: cells[start]!, end: cells[end], cells: found })
   }
 
-  const dialect = guessDialect(fitbitHeader(text) ?? '')
-  const parser = new RecordParser(
-    take,
-    { ...dialect, trim: dialect.delimiter !== '\t' },
-    CSV_LIMITS,
-  )
-  parser.allowInnerQuotes().feed(text)
-  parser.finish()
+  forEachRecord(text, fitbitHeader(text) ?? '', take)
   return rows
 }
 

@@ -1,7 +1,5 @@
 /** Reads a Fitbit CSV export. The file states no units, date order, decimal mark or time zone. */
 import { MEASURES, type Measure, type Point } from '../../../primitives/terminology/measures.ts'
-import { readDates } from '../../../interop/table/dates.ts'
-import { TableDecoder } from '../../../interop/table/encoding.ts'
 import { parseNumber, provenMarks } from '../../../interop/table/numbers.ts'
 import type { DecimalMark } from '../../../interop/table/options.ts'
 import { LOCAL_SOURCES } from '../clinical/local-times.ts'
@@ -9,14 +7,14 @@ import { wearableError } from './errors.ts'
 import { readRows, type Cell, type Row } from './fitbit-tables.ts'
 import type { WearableOptions } from './options.ts'
 import type { Tally } from './report.ts'
-import { parseClock, parseDay, type TimeZone } from './times.ts'
+import { readText } from './table-text.ts'
+import { readTimes } from './table-times.ts'
+import type { TimeZone } from './times.ts'
 import { convert } from './units.ts'
-import { readWhole } from './whole-file.ts'
 
 /** The whole file is held, because a late row may settle how to read an early one. */
 const BYTES_MAX = 16 * 1024 * 1024
 const FRACTIONAL = new Set<Measure>(['body-mass', 'body-mass-index', 'body-fat', 'distance'])
-const TIME_OF_DAY = /(?<!\d)\d\d?:\d\d.*$/
 
 type Values = ReadonlyMap<Measure, number>
 
@@ -58,8 +56,7 @@ export async function* readFitbit(
   options: WearableOptions,
   zone: TimeZone,
 ): AsyncGenerator<Point[]> {
-  const bytes = await readWhole(chunks, BYTES_MAX)
-  const rows = readRows(new TableDecoder(bytes).decode(bytes, { isLast: true }), tally)
+  const rows = readRows(await readText(chunks, BYTES_MAX), tally)
   const periods = readPeriods(rows, options, zone, tally)
   const values = readNumbers(rows, options.decimal)
   const units: Partial<Record<Measure, string | undefined>> = {
@@ -92,7 +89,13 @@ export async function* readFitbit(
   yield tally.take()
 }
 
-function deriveUnit(measure: Measure, rows: readonly Values[], line: number, tally: Tally): string {
+/** The unit of weights or distances that the other values show. Throws `WEARABLE_AMBIGUOUS`. */
+export function deriveUnit(
+  measure: Measure,
+  rows: readonly Values[],
+  line: number,
+  tally: Tally,
+): string {
   const { unit: own, display } = MEASURES[measure]
   const rule = UNIT_RULES[measure]
   if (rule === undefined || !rows.some((row) => row.get(measure))) return own
@@ -146,39 +149,12 @@ function readNumbers(rows: readonly Row[], named: DecimalMark | undefined): Valu
 
 function readPeriods(
   rows: readonly Row[],
-  { dateOrder }: WearableOptions,
+  options: WearableOptions,
   zone: TimeZone,
   tally: Tally,
 ): (readonly [startMs: number, endMs: number])[] {
-  const texts = [...new Set(rows.flatMap(({ start, end }) => [start, end ?? start]))]
-  const serials = 'format the column as dates'
-  const { cells, notes } = readDates(texts, {
-    dateOrder,
-    thisYear: new Date().getFullYear(),
-    serials,
-  })
-  const dates = new Map(texts.map((text, at) => [text, cells[at]!]))
-  for (const note of notes) if (note.endsWith(' first')) tally.notes.add(`Dates were read ${note}.`)
-
-  const refuse = (message: string, text: string, line: number, isAmbiguous = false): Error =>
-    wearableError(isAmbiguous ? 'WEARABLE_AMBIGUOUS' : 'WEARABLE_INVALID', message, {
-      line,
-      value: text.slice(0, 40),
-    })
-  const dayOf = (text: string, line: number): number => {
-    const date = dates.get(text)!
-    if (typeof date === 'string') return parseDay(date)!
-    if (date.kind === 'ambiguous') throw refuse(`${date.message}; ${date.rule}`, text, line, true)
-    throw refuse('a cell is not a date; write it like 2025-03-31', text, line)
-  }
-  const instantOf = (text: string, line: number): number => {
-    const day = dayOf(text, line)
-    const clock = parseClock(TIME_OF_DAY.exec(text)?.[0] ?? '')
-    if (clock === undefined) throw refuse('a cell has no time like 22:50 or 10:50PM', text, line)
-    const local = day + clock.ms
-    return clock.offsetMs === undefined ? zone.instant(local) : local - clock.offsetMs
-  }
-
+  const texts = rows.flatMap(({ start, end }) => [start, end ?? start])
+  const { dayOf, instantOf } = readTimes(texts, options, zone, tally)
   return rows.map(({ start, end, line }) => {
     if (end !== undefined) return [instantOf(start, line), instantOf(end, line)]
     return zone.day(dayOf(start, line))

@@ -59,7 +59,7 @@ const TIME_RANGE_MS = [Date.UTC(1900, 0), Date.UTC(2200, 0)] as const
 type Mutable<T> = { -readonly [K in keyof T]: T[K] }
 
 /** A copy, because a substring keeps the whole chunk that it came from in memory. */
-export const detached = (text: string): string => Buffer.from(text).toString()
+export const detached = (text: string): string => JSON.parse(JSON.stringify(text)) as string
 
 export class Tally {
   repeated = 0

@@ -5,7 +5,7 @@ import { wearableError } from './errors.ts'
 
 const EPOCH_DAY = maybeDayNumber('1970-01-01')!
 const CLOCK =
-  /^(\d\d?):([0-5]\d)(?::([0-5]\d|60)(?:[.,](\d+))?)?\s?(?:([ap])\.?m\.?)?\s?(?:(z|utc|gmt)?([+-])([01]\d|2[0-3]):?([0-5]\d)?|(z|utc|gmt))?$/i
+  /^(\d\d?):([0-5]\d)(?::([0-5]\d|60)(?:[.,](\d+))?)?\s?(?:([ap])\.? ?m\.?)?\s?(?:(z|utc|gmt)?([+-])([01]\d|2[0-3]):?([0-5]\d)?|(z|utc|gmt))?$/i
 
 export interface Clock {
   /** Since midnight. */
@@ -72,17 +72,26 @@ export class TimeZone {
   }
 
   /**
-   * The instant at which clocks show `localMs`. A time that occurs twice is the earlier one, and
-   * a time that the clocks skip moves forward.
+   * The instant at which clocks show `localMs`. A time that occurs twice is the earlier one, unless
+   * only the later follows `previousMs`. A time that the clocks skip moves forward.
    */
-  instant(localMs: number): number {
+  instant(localMs: number, previousMs = -Infinity): number {
     this.#isUsed = true
     const day = Math.floor(localMs / DAY_MS)
     const before = this.#offsetOnDay(day - 1)
     const after = this.#offsetOnDay(day + 2)
     if (before === after) return localMs - before
     const fits = (offset: number): boolean => this.#offsetAt(localMs - offset) === offset
-    return localMs - (fits(before) || !fits(after) ? before : after)
+    const isSecondTime = localMs - before < previousMs && previousMs < localMs - after
+    return localMs - (fits(after) && (isSecondTime || !fits(before)) ? after : before)
+  }
+
+  /** What the clocks show at an instant. */
+  local(ms: number): number {
+    this.#isUsed = true
+    const day = Math.floor(ms / DAY_MS)
+    const offset = this.#offsetOnDay(day)
+    return ms + (offset === this.#offsetOnDay(day + 1) ? offset : this.#offsetAt(ms))
   }
 
   /** Start and end of the local day with this date. */

@@ -1,4 +1,5 @@
 /** Reads a small input into memory. */
+import { joinBytes } from '../../../primitives/bytes.ts'
 import { wearableError } from './errors.ts'
 
 /** Throws `WEARABLE_TOO_LARGE` as soon as the input exceeds `bytesMax`. */
@@ -13,5 +14,5 @@ export async function readWhole(
     if ((length += chunk.length) <= bytesMax) continue
     throw wearableError('WEARABLE_TOO_LARGE', 'the file is larger than the limit', { bytesMax })
   }
-  return Buffer.concat(parts)
+  return joinBytes(parts)
 }

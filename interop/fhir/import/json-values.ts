@@ -2,6 +2,7 @@
  * Splits a stream of bytes into top-level JSON objects: one object, NDJSON, or the items of an
  * array. Holds one object at a time, and bounds its size and depth before it is parsed.
  */
+import { concatBytes, joinBytes, utf8Bytes } from '../../../primitives/bytes.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { parseJson, syntaxRule, type BundleLimits, type SourceValue } from './source.ts'
 import { createDecoder, encodingOf, refuseOtherFormats } from './text.ts'
@@ -47,7 +48,7 @@ export async function* withHead(
       yield chunk
       continue
     }
-    head = Buffer.concat([head, chunk])
+    head = concatBytes(head, chunk)
     if (head.length >= length) {
       yield head
       head = undefined
@@ -70,7 +71,7 @@ async function* toUtf8(
       isFirst = false
     }
     const hasMore = true
-    yield decode === undefined ? chunk : Buffer.from(decode(chunk, { file }, hasMore))
+    yield decode === undefined ? chunk : utf8Bytes(decode(chunk, { file }, hasMore))
   }
   // A last call without bytes throws if the file ends inside a character.
   decode?.(undefined, { file })
@@ -214,9 +215,7 @@ class Splitter {
   #finishValue(): SourceValue {
     const position = { file: this.#file, line: this.#startLine }
     const bytes =
-      this.#pendingChunks.length === 1
-        ? this.#pendingChunks[0]!
-        : Buffer.concat(this.#pendingChunks)
+      this.#pendingChunks.length === 1 ? this.#pendingChunks[0]! : joinBytes(this.#pendingChunks)
     this.#pendingChunks = []
     this.#pendingBytes = 0
     this.#itemCount = 0
