@@ -6,9 +6,10 @@ import type { Institution } from '../institution/core/institution.ts'
 import { awaitsRecovery } from '../institution/core/retry.ts'
 import { errorCode } from '../primitives/error.ts'
 import { DirectorySignature } from './auth/directory-signature.ts'
-import { Availability, NETWORK_DOWN } from './core/availability.ts'
+import { Availability } from './core/availability.ts'
 import type { GatewayContext, OpenOutage } from './core/context.ts'
 import { OutageReading } from './core/outage-reading.ts'
+import { NETWORK_DOWN } from './core/refusal.ts'
 
 /** No account has this id, so the custodian gives nothing out. */
 const NOBODY = new Uint8Array(32)

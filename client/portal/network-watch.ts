@@ -74,7 +74,11 @@ export function watchNetwork(
     // A node that reports an outage has waited for long enough, and so no frozen node is awaited.
     if (!isFirstUp) {
       const outage = await findOutage(transport)
-      if (outage && stops(outage, 'finality')) return 'down'
+      if (outage && stops(outage, 'finality')) {
+        // From now on only a working node ends the outage, and a round of late answers does not.
+        sinceMs = -Infinity
+        return 'down'
+      }
     }
     const isUp = isFirstUp || (await succeeds(Promise.any(others.map(ask))))
     sinceMs = isUp ? undefined : (sinceMs ?? startMs)

@@ -22,16 +22,13 @@ import { errorCode } from '../../primitives/error.ts'
 import type { GatewayContext } from './context.ts'
 import { OwnDeparture } from './own-departure.ts'
 import { OwnNode } from './own-node.ts'
-import { Refusal } from './refusal.ts'
+import { NETWORK_DOWN, Refusal } from './refusal.ts'
 
 const SCHEDULE = { firstMs: 0, intervalMs: 2_000, retryMs: 2_000 }
 /** How long a request, and a health probe, wait for a new check. */
 const RECHECK_MS = 500
 const PROBE_WAIT_MS = 5_000
 const RETRY_AFTER_MS = 5_000
-
-export const NETWORK_DOWN =
-  'the network is down: too few nodes are connected; follow the downtime procedure'
 
 interface Fault {
   readonly text: string

@@ -7,8 +7,8 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { findOutageReading, getOutageStatus } from '../../client/outage/find.ts'
-import { findOutage, isOutage } from '../../client/transports/outage.ts'
-import { ping } from '../../client/transports/silence.ts'
+import { isOutage } from '../../client/transports/outage.ts'
+import { ping, pingAll } from '../../client/transports/silence.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { RpcResult } from '../../primitives/rpc-types.ts'
 import { Availability } from './availability.ts'
@@ -92,8 +92,11 @@ export class OutageReading {
       const info = (await ping(own.transport)) as RpcResult<'node_info'> | undefined
       if (info?.outage === undefined) return undefined
       const open = await findOutageReading(own, { signal })
+      if (open === undefined) return undefined
       // If only the own node is cut off, the gateway gets complete answers through the others.
-      return open && (await findOutage(institution.client.transport)) ? open : undefined
+      // Answers that are merely late say nothing, and so do not end the reading.
+      const answers = await pingAll(institution.client.transport)
+      return answers.every((each) => each?.outage) ? open : undefined
     } catch (error) {
       // Nothing opens without the own node, and `Availability` reports its faults.
       if (signal.aborted || !(error instanceof SteleError)) throw error

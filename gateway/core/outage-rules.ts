@@ -1,9 +1,9 @@
 /** What a request in an outage is told, and the check of its sender that needs no quorum. */
 import { toHex } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
-import { NETWORK_DOWN, unavailable } from './availability.ts'
+import { unavailable } from './availability.ts'
 import type { GatewayContext, OpenOutage } from './context.ts'
-import type { Refusal } from './refusal.ts'
+import { NETWORK_DOWN, type Refusal } from './refusal.ts'
 
 /** The warning that every answer of an outage carries. It is plain ASCII, and fits a header. */
 export const outageWarning = ({ sinceMs }: OpenOutage): string =>

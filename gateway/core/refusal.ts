@@ -2,12 +2,16 @@
 import { randomBytes } from 'node:crypto'
 import { awaitsSuccession, isCustodianLeaving } from '../../custodian-api/succession.ts'
 import { causeOf, failureOf } from '../../client/failed-call.ts'
+import { isOutage } from '../../client/transports/outage.ts'
 import { isDiskFull } from '../../host/disk-full.ts'
 import { stackOf } from '../../host/source-stacks.ts'
 import { awaitsRecovery } from '../../institution/core/retry.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import { RECORD_LOST } from '../../primitives/custody/pack-fault.ts'
 import type { Logger } from '../../primitives/ports.ts'
+
+export const NETWORK_DOWN =
+  'the network is down: too few nodes are connected; follow the downtime procedure'
 
 /** An error for the caller. Its message is never logged, so it may quote the caller's own input. */
 export class Refusal extends SteleError {
@@ -123,7 +127,9 @@ function logAndTranslate(error: unknown, logger: Logger): Refusal {
       { trace, ...failureOf(error) },
       'a request found the network or the custodian unavailable',
     )
-    const message = `the network or the custodian is not available (${code}); try again`
+    const message = isOutage(error)
+      ? NETWORK_DOWN
+      : `the network or the custodian is not available (${code}); try again`
     return new Refusal(503, 'GATEWAY_UNAVAILABLE', message, { trace })
   }
   // The message of an unforeseen error, such as JSON's, can quote the data, so we log only the

@@ -16,6 +16,7 @@ import { toHex } from '../../primitives/bytes.ts'
 import { refused, seed, testGenesis } from './fake-node.ts'
 
 const TRANSACTION = seed(7)
+const UNABORTED = new AbortController().signal
 const FOREVER = { waitMs: Infinity }
 const ENDLESS = { retries: Infinity, firstDelayMs: 100, delayMsMax: 3_000 }
 
@@ -135,10 +136,21 @@ t.test('in an outage', { jobs: 16 }, async (t) => {
   })
 
   t.test('the gateway and the portal learn of it at their next look', async (t) => {
-    const look = (...states) => watchNetwork(scene(...states).transport, t.signal)()
+    const look = (...states) => watchNetwork(scene(...states).transport, UNABORTED)()
     t.equal(await look('finality', 'frozen'), 'down')
     t.equal(await look('commits', 'well'), 'up')
     t.equal(await look('shares'), 'up', 'people can sign in and change consents')
+  })
+
+  t.test('an outage ends only when a node works, not when answers are late', async (t) => {
+    const { nodes, transport } = scene('finality')
+    const look = watchNetwork(transport, UNABORTED)
+    t.equal(await look(), 'down')
+    const { request } = nodes[0]
+    nodes[0].request = (...all) => sleep(1_500).then(() => request.apply(nodes[0], all))
+    t.equal(await look(), 'down')
+    nodes[0].state = 'well'
+    t.equal(await look(), 'up')
   })
 })
 

@@ -119,7 +119,7 @@ export async function eventually<T>(ask: () => Promise<T>, satisfies: (answer: T
     } catch (error) {
       last = error
     }
-    if (performance.now() > deadline) throw new Error([`waited in vain; last: ${last instanceof Error ? `${String(last)} (${String(last.cause)})` : JSON.stringify(last)}`, ...await Promise.all([...reports].map((report) => report()))].join('\n'))
+    if (performance.now() > deadline) throw new Error([`waited in vain; last: ${last instanceof Error ? `${String(last)} (${String(last.cause)})` : JSON.stringify(last, (_, value) => typeof value === 'bigint' ? String(value) : value)}`, ...await Promise.all([...reports].map((report) => report()))].join('\n'))
     // Each question is work for the network, so a long wait asks less often.
     const pauseMs = Math.min(250, Math.max(50, (performance.now() - start) / 20))
     await new Promise((resolve) => setTimeout(resolve, pauseMs))
