@@ -76,11 +76,10 @@ export class NodeReadSessions implements VisitPort {
     const use = { ...READING, requester, subject, purpose: question.purpose, readerKey: ANY_KEY }
     const present = () => presentSources(parts)
     const pause = () => this.#turns.next()
+    const mayRead = (): boolean => typeof authorityFor(present(), use) !== 'string'
     // The time of a denial must not count the chart's records.
     const listsOlder =
-      question.older === true &&
-      recordCount(present().reader, subject) > 0 &&
-      typeof authorityFor(present(), use) !== 'string'
+      question.older === true && recordCount(present().reader, subject) > 0 && mayRead()
     // First, so that a record that is repacked meanwhile is in one of the two lists.
     const older = listsOlder ? await permittedOlderRecords(present, use, pause) : []
     const name = nameOf(use)
@@ -91,6 +90,8 @@ export class NodeReadSessions implements VisitPort {
     const versions =
       isResumed && question.records && watch.holdPermitted(present(), question.records.map(fromHex))
     if (watch !== undefined) this.#watches.set(name, { watch })
+    // A permitted read for the purpose BTG has no read session.
+    const isPermitted = watch !== undefined || (use.purpose === 'BTG' && mayRead())
     const state = {
       visit: watch?.id ?? null,
       count: watch?.changes.length ?? 0,
@@ -98,7 +99,7 @@ export class NodeReadSessions implements VisitPort {
       divided: watch !== undefined && isDivided(present().reader, subject),
       older: older.map((each) => ({ ...each, record: toHex(each.record) })),
       ...(watch && { revision: revisionOf(present().reader, subject) }),
-      ...(watch && unappliedField(this.#backlogs, present().reader, subject)),
+      ...(isPermitted && unappliedField(this.#backlogs, present().reader, subject)),
       ...(versions && { versions }),
       ...(isResumed && question.tags && { tags: [...watch.tags] }),
       ...mergedField(subject, mergedForReader(present(), use)),

@@ -87,6 +87,9 @@ export async function checkBacklogWarning(t, net) {
   const issue = { severity: 'warning', code: 'incomplete', diagnostics: WARNING }
   t.match(warned, { values: [10], issues: [issue] }, 'a search')
   t.match((await get(`Observation/${id}`)).headers.get('warning'), WARNING, 'a read')
+  const inEmergency = { 'x-purpose-of-use': 'BTG' }
+  const urgent = await net.fhir(READER, 'GET', `Observation/${id}`, undefined, inEmergency)
+  t.match(urgent.headers.get('warning'), WARNING, 'a read without a read session')
   for (const operation of ['$summary', '$everything'])
     t.match(await get(`Patient/${patient.id}/${operation}`), { status: 200, text: WARNING })
   const none = await get(`Condition?patient=${patient.id}`)
