@@ -26,7 +26,7 @@ export function readinessChecks(readings: NodeReadings, options: HealthOptions):
     check('quorum-writes', reaches(writeQuorum), reachable, `${reachable}, ${writeQuorum} needed to commit`),
     check('quorum-finality', reaches(certificateQuorum), reachable, `${reachable}, ${certificateQuorum} needed for certificates`),
     check('lag', lag <= options.lagMax && !syncing, `${lag} entries`, syncing ? `catching up, ${lag} entries behind` : `${lag} entries behind, ${options.lagMax} allowed`),
-    check('finality', finalityLagMs <= options.finalityLagMsMax, `${finalityLagMs} ms`, `blocks without certificate for ${finalityLagMs} ms`),
+    check('finality', finalityLagMs <= options.finalityLagMsMax, `${finalityLagMs} ms`, `blocks without certificate for ${Math.round(finalityLagMs)} ms`),
     check('storage', storage.ok && storage.freeBytes >= options.freeBytesMin, `${mebibytes(storage.freeBytes)} MiB free`, storage.ok ? `only ${mebibytes(storage.freeBytes)} MiB free` : 'the last write failed'),
     check('progress', stalls.length === 0, 'stores and executes', stalls.map(describeStall).join('; ')),
     ...(readings.clockOffsetMs === undefined ? [] : [clockCheck(readings.clockOffsetMs)]),

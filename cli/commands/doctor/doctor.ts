@@ -1,10 +1,11 @@
 /** `stele doctor`: checks an institution's machine and says what to do next. */
-import type { Command } from 'commander'
+import { Option, type Command } from 'commander'
 import { EXIT, print, printJson } from '../../support/output.ts'
 import { urlOf } from '../../support/rpc-connection.ts'
 
 interface Options {
   readonly config?: readonly string[]
+  readonly dir?: string
   readonly rpc?: readonly string[]
   readonly json?: boolean
 }
@@ -14,6 +15,11 @@ export function register(program: Command): void {
     .command('doctor')
     .description('check clock, disks, permissions, certificates, peers, key shares and versions')
     .option('--config <path...>', 'configuration files, or their folder (default: this folder)')
+    .addOption(
+      new Option('--dir <folder>', 'the folder from `stele setup`, instead of --config').conflicts(
+        'config',
+      ),
+    )
     .option(
       '--rpc <url>',
       "another member's node to compare clocks with while yours is down, repeatable",
@@ -24,7 +30,7 @@ export function register(program: Command): void {
       'after',
       `
 Examples:
-  stele doctor --config /etc/stele
+  stele doctor --dir /srv/stele
   stele doctor --config node.yaml --rpc https://stele.lake-clinic.example:8545 --json
 
 It also reads config.yaml, custodian.yaml and gateway.yaml beside the given files. Run it as the
@@ -35,7 +41,7 @@ Exits with 3 if a check fails, otherwise with 0, even with warnings.`,
     .action(run)
 }
 
-async function run({ config = ['.'], rpc = [], json }: Options): Promise<void> {
+async function run({ dir = '.', config = [dir], rpc = [], json }: Options): Promise<void> {
   const [{ examine }, { formatFindings }] = await Promise.all([
     import('./examine.ts'),
     import('./finding.ts'),
