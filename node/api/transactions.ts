@@ -5,11 +5,12 @@ import { receiptBundle } from '../../primitives/receipt.ts'
 import type { TransactionGate } from '../../rpc/methods/tx.ts'
 import type { TxReceipt, TxStatus } from '../../rpc/shapes/transaction.ts'
 import { committedReceipt } from '../chain/chain-store.ts'
+import { refuseReadInOutage } from '../transactions/reads-in-outage.ts'
 import { findArgsFault } from './args-fault.ts'
 import type { Head } from './head.ts'
 import type { NodeView } from './node-view.ts'
 
-type TransactionsNode = NodeView<'admission' | 'applier' | 'book' | 'driver' | 'finality' | 'mempool' | 'relay' | 'store' | 'throttle'>
+type TransactionsNode = NodeView<'admission' | 'applier' | 'book' | 'driver' | 'finality' | 'mempool' | 'outage' | 'relay' | 'store' | 'throttle'>
 
 /** Takes transactions at the door and tells what became of them. */
 export class NodeTransactions implements TransactionGate {
@@ -22,8 +23,8 @@ export class NodeTransactions implements TransactionGate {
   }
 
   async send(bytes: Uint8Array): Promise<TxStatus> {
-    const { admission, relay, driver, mempool } = this.#node.parts
-    const { transaction, known } = await admission.admit(bytes).catch(namePlace)
+    const { admission, relay, driver, mempool, outage } = this.#node.parts
+    const { transaction, known } = await admission.admit(bytes, (each) => refuseReadInOutage(each, outage.current)).catch(namePlace)
     if (!known) {
       relay.relay(transaction, mempool.isUrgent(transaction.key))
       driver.kick()

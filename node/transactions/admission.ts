@@ -47,10 +47,11 @@ export class Admission {
     this.#presentations = new PresentationQuota(ports.clock)
   }
 
-  /** Throws CODEC_*, TX_*, `TX_SIGNATURE_INVALID`, a code of authorisation, `ACCOUNT_THROTTLED` or `CONSENSUS_BUSY`. Nothing is kept of what is refused. */
-  async admit(bytes: Uint8Array): Promise<Admitted> {
+  /** Throws CODEC_*, TX_*, `TX_SIGNATURE_INVALID`, a code of authorisation, `ACCOUNT_THROTTLED` or `CONSENSUS_BUSY`. Nothing is kept of what is refused. `checkNew` may refuse one that is not known. */
+  async admit(bytes: Uint8Array, checkNew?: (transaction: Transaction) => void): Promise<Admitted> {
     const transaction = this.#ports.reader.read(bytes)
     const isKnown = this.#isKnown(transaction)
+    if (!isKnown) checkNew?.(transaction)
     if (!isKnown) this.#ports.mempool.mustHaveRoom(bytes.length, () => this.#looksUrgent(transaction))
     // Also of one that is known: its id says nothing of its signatures, and who passes these bytes on answers for them. Those that were here before are not verified again.
     if (!(await this.#ports.reader.verifyOne(transaction))) throw new SteleError({ code: 'TX_SIGNATURE_INVALID', message: 'the signature does not verify', details: { path: 'signatures[0]' } })

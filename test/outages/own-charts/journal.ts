@@ -7,6 +7,7 @@ import * as emergencies from '../../../client/emergency/index.ts'
 import * as stele from '../../../client/index.ts'
 import { duringOutage } from '../../../client/outage/client.ts'
 import { findOutageReading, getOutageStatus } from '../../../client/outage/find.ts'
+import { fallback } from '../../../client/transports/fallback.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { OUTAGE_READING_MS, outageRenewalBytes } from '../../../primitives/calls/outages.ts'
 import { readProgress, writeProgress } from '../../../storage/progress-file.ts'
@@ -89,6 +90,10 @@ export async function refusesAllElse(t, scene) {
   t.equal(await ask(awayDoctor, HOME, subject, emergency), 'RPC_FORBIDDEN')
   t.equal(await ask(bedside.doctor, HOME, fromHex(visitor.id), emergency), 'other-chart')
   t.equal(await ask(awayDoctor, AWAY, fromHex(visitor.id), emergency), 'off')
+  // `reachesTheTrails` checks that this request in the usual way leaves no entry.
+  const own = net.transport.nodes().find(({ name }) => name === net.site(HOME).rpc)
+  const usual = askAs(withTransport(bedside.doctor, fallback([own])), subject)
+  t.equal(await reasonOf(usual), 'CLIENT_NETWORK_DOWN')
 }
 
 /** For an outage in which blocks are still committed. */
