@@ -180,6 +180,7 @@ export const INTERACTIONS: readonly Interaction[] = [
     post: 'parameters',
     answer: async ({ reading, params }) => ({
       resource: await summary(reading, undefined, params),
+      warnings: reading.unapplied,
     }),
   },
   {
@@ -222,7 +223,10 @@ export const INTERACTIONS: readonly Interaction[] = [
   {
     path: 'Patient/:id/$summary',
     post: 'parameters',
-    answer: async ({ reading, id, params }) => ({ resource: await summary(reading, id, params) }),
+    answer: async ({ reading, id, params }) => ({
+      resource: await summary(reading, id, params),
+      warnings: reading.unapplied,
+    }),
   },
   { path: 'Patient/:id/:last', answer: searchCompartment },
   { path: 'Patient/:id/:last/_search', post: 'form', answer: searchCompartment },

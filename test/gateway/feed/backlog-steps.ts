@@ -92,6 +92,7 @@ export async function checkBacklogWarning(t, net) {
   t.match(urgent.headers.get('warning'), WARNING, 'a read without a read session')
   for (const operation of ['$summary', '$everything'])
     t.match(await get(`Patient/${patient.id}/${operation}`), { status: 200, text: WARNING })
+  t.match((await get(`Patient/${patient.id}/$summary`)).headers.get('warning'), WARNING)
   const none = await get(`Condition?patient=${patient.id}`)
   t.match(none, { status: 200, text: WARNING }, 'an empty result')
   t.notMatch((await get(`Patient?_id=${elsewhere.id}`)).text, WARNING, "another hospital's chart")
