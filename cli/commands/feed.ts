@@ -4,6 +4,7 @@ import { acceptFeedLoss, getFeedQueue } from '../../client/portal/feed.ts'
 import type { FeedGap, FeedQueueStatus } from '../../client/portal/feed.ts'
 import { commandText } from '../support/text/command-text.ts'
 import { EXIT, plain, print, printJson } from '../support/output.ts'
+import { configOptions } from '../support/own-files.ts'
 import { atOwnGateway, ownGatewayOptions, type OwnGatewayOptions } from '../support/own-gateway.ts'
 import { timeText } from '../support/usage.ts'
 
@@ -82,7 +83,8 @@ function describeGap({ lost, found, isTailUnknown, silent }: FeedGap): string[] 
 }
 
 export function adviseOnGap(gap: FeedGap, { config, gateway }: OwnGatewayOptions): string[] {
-  const files = ['--config', config, ...(gateway === undefined ? [] : ['--gateway', gateway])]
+  const files =
+    gateway === undefined ? configOptions(config) : ['--config', config, '--gateway', gateway]
   const lines = [
     'the queue has a gap, so the gateway takes no HL7 v2 message and no FHIR write',
     ...(gap.isKeyLost ? [KEY_LOST] : describeGap(gap)),

@@ -187,6 +187,9 @@ export async function removeMember(
     say(
       `keep the custodian of member ${member}, with its folder and master key, until its succession has ended`,
     )
+  say(
+    `keep the gateway of member ${member} running until its patients have moved, since the accounts in their browsers open only there; \`stele gateway --config gateway.yaml\` runs it alone`,
+  )
   say(nextText(next).join('\n'))
   say(
     `after that, and once a successor has recovered its charts and then made a backup, member ${member} destroys its custodian's folder and its gateway's data, which no erasure reaches any more`,

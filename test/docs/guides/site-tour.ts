@@ -101,6 +101,7 @@ const MEMBERSHIP: Guide = {
     'CODE --dir /srv/stele': '$code --dir $TOP/bay',
     '/srv/stele': CITY,
     '/etc/stele': CITY,
+    '/media/usb/offline': '$TOP/safe/city',
     'stele.east-clinic.example': 'localhost:8643',
     '--fingerprint DIGITS --network DIGITS': '$digits',
     'remove --member N': 'remove --member 4',
@@ -151,6 +152,7 @@ const MEMBERSHIP: Guide = {
   shows: [
     /bay is ready/,
     /member 4 is removed; node \d may be stopped/,
+    /keep the gateway of member 4 running/,
     /signed by members 1, 2, 5/,
     /epoch \d+ begins/,
   ],
