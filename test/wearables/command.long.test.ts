@@ -1,3 +1,5 @@
+import { truncateSync, writeFileSync } from 'node:fs'
+import { strToU8, zipSync } from 'fflate'
 import t from 'tap'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { nora } from '../helpers/inputs/fhir-files.ts'
@@ -13,7 +15,8 @@ const data = {
   ),
   'the-patient.json': JSON.stringify(nora()),
 }
-const stele = new CommandLine(t.testdir({ data }))
+const folder = t.testdir({ data })
+const stele = new CommandLine(folder)
 t.teardown(() => stele.stop())
 
 t.test('device check previews a folder as JSON, and a file as text', async (t) => {
@@ -34,6 +37,14 @@ t.test('device check previews a folder as JSON, and a file as text', async (t) =
     code: 1,
     stderr: /stele record check/,
   })
+})
+
+t.test('device check reads an archive in place, and names the limit of its size', async (t) => {
+  writeFileSync(`${folder}/export.zip`, zipSync({ 'a/export.xml': strToU8(data['export.xml']) }))
+  t.match(await stele.run('device', 'check', 'export.zip'), { code: 0, stdout: /total 12 steps/ })
+  // The file is sparse, and takes no space.
+  truncateSync(`${folder}/export.zip`, 2 ** 32 + 100)
+  t.match(await stele.run('device', 'check', 'export.zip'), { code: 1, stderr: /4 GiB or more/ })
 })
 
 t.test('record check points to stele device, and skips such files in a folder', async (t) => {
