@@ -4,7 +4,7 @@ import { SteleError } from '../../primitives/error.ts'
 import type { ReleaseSource } from '../../datasets/anonymize/make-release.ts'
 import type { SpecOptions } from '../../datasets/anonymize/options.ts'
 import { collect, integer } from '../support/command-options.ts'
-import { bad, EXIT, good, print, printJson } from '../support/output.ts'
+import { bad, EXIT, good, plain, print, printJson } from '../support/output.ts'
 import { formatReading, tableOptions } from '../support/options/table-options.ts'
 
 interface Options extends SpecOptions {
@@ -40,12 +40,13 @@ export function register(program: Command): void {
   tableOptions(program.command('anonymize')
     .description('make a table k-anonymous, or check such a release; needs no node')
     .argument('<table>', 'CSV file or .xlsx workbook, which is only read; - for standard input')
-    .option('--k <n>', 'minimum number of rows that share the same quasi-identifiers', integer(1, 1_000_000))
+    .option('--k <n>', 'minimum number of people who share the same quasi-identifiers', integer(1, 1_000_000))
     .option('--qi <columns>', 'quasi-identifiers, separated by commas: columns that others may know about a person, such as age or postcode', names)
     .option('--sensitive <columns>', 'columns to publish unchanged and protect with --l, --t or --beta', names)
     .option('--keep <columns>', 'other columns to publish unchanged', names)
     .option('--identifier <columns>', 'columns to remove; columns that no option names are removed too', names)
-    .option('--person <column>', 'column that identifies the person; it is removed, and two rows for one person are an error', collect((name: string) => name))
+    .option('--person <column>', 'column that identifies the person, so that her rows count once towards k; it is removed (default: a column named like patient_id, mrn, subject or id)', (name: string, before: readonly string[] | false = []) => [...(before || []), name])
+    .option('--no-person', 'count each row as a person, whatever the columns are called')
     .option('--l <n>', 'required distinct l-diversity of each sensitive column', fraction)
     .option('--t <share>', 'required t-closeness (equal distance) of each sensitive column', fraction)
     .option('--beta <n>', 'required β-likeness of each sensitive column', fraction)
@@ -69,6 +70,7 @@ Examples:
   stele anonymize visits.csv --algorithm local --k 10 --qi age,sex,zip --sensitive diagnosis --out release.csv --report report.html
   stele anonymize visits.csv --algorithm local --k 10 --qi age,sex,zip --weight age=5 --max-width age=9 --max-level sex=0 --suppression 0.02 --out release.csv
   stele anonymize visits.csv --k 5 --l 3 --t 0.3 --qi age,zip --sensitive diagnosis --hierarchies hierarchies/ --suppression 0.02 --out release.csv
+  stele anonymize stays.csv --person chart --k 5 --qi age,sex,admitted --sensitive diagnosis --out release.csv
   stele anonymize table.csv --definition table.yaml --k 10 --out release.parquet --json
   stele anonymize ward.xlsx --sheet Visits --date-order dmy --type ward=text --missing keep --k 5 --qi age,admitted,ward --out release.csv
   stele anonymize visits.csv --check release.csv --algorithm local --k 10 --qi age,sex,zip --sensitive diagnosis
@@ -109,15 +111,18 @@ async function run(input: string, options: Options): Promise<void> {
 
 async function check({ check: path, json }: Options, manifest: string, source: ReleaseSource): Promise<void> {
   const [{ checkAgainstOriginal }, { findingText }, { rulesOf }] = await Promise.all([import('../../datasets/anonymize/check-original.ts'), import('../../datasets/anonymize/check-file.ts'), import('../../datasets/anonymize/rules.ts')])
-  const { found, plan, reading } = await checkAgainstOriginal(path!, manifest, source)
-  const rules = rulesOf(plan.definition.policy, found.release, found.check, plan.definition.attributes)
-  if (json === true) printJson({ ok: found.ok, file: path, rows: found.release.rowCount, classes: found.release.classSizes.length, releaseHash: found.manifest.releaseHash, rules, findings: found.findings, warnings: found.warnings, reading })
+  const { found, plan, people, reading } = await checkAgainstOriginal(path!, manifest, source)
+  const rules = rulesOf(plan.definition.policy, found.release, found.check, plan.definition.attributes, found.people)
+  const warnings = [...found.warnings, ...people.warnings]
+  if (json === true) printJson({ ok: found.ok, file: path, rows: found.release.rowCount, classes: found.release.classSizes.length, releaseHash: found.manifest.releaseHash, rules, findings: found.findings, warnings, person: people.summary, reading })
   else {
     print(reading === undefined ? 'the release fits the table with every cell as written, which is how version 0.1.0 read it' : `${formatReading(reading)}\n`)
+    const { describePeople } = await import('../../datasets/anonymize/people/person-finder.ts')
+    print(plain(describePeople(people.summary)))
     for (const { rule, required, measured, ok } of rules) print(`${ok ? good('✓') : bad('✗')} ${rule}: ${measured}${required === '' ? '' : ` (asked ${required})`}`)
     for (const finding of found.findings) print(`${bad('✗')} ${findingText(finding)}`)
     const { printWarnings } = await import('../support/summary-text.ts')
-    printWarnings(found.warnings)
+    printWarnings(warnings)
     print(found.ok ? `${good('sound')} · ${found.release.rowCount} rows in ${found.release.classSizes.length} classes · release hash ${found.manifest.releaseHash}` : `${bad('not sound')}: do not publish ${path!}`)
   }
   if (!found.ok) process.exitCode = EXIT.verificationFailed

@@ -1,5 +1,6 @@
 import { bad, good, plain, print, table } from './output.ts'
 import { formatReading } from './options/table-options.ts'
+import { describePeople } from '../../datasets/anonymize/people/person-finder.ts'
 import type { ReleaseSummary } from '../../datasets/anonymize/summary.ts'
 import type { Warning } from '../../datasets/anonymize/protections.ts'
 
@@ -17,6 +18,7 @@ export function formatSummary({ input, output, algorithm, columns, counts, metri
   return [
     `${input.file} → ${output.file}`,
     formatReading(input.reading), '',
+    plain(describePeople(input.person)),
     `${counts.released} rows released, ${counts.suppressed} suppressed, ${counts.dropped} dropped as incomplete; ${counts.classes} classes of ${counts.smallest} to ${counts.largest} rows; ${algorithm}`,
     `information loss ${percent(metrics.loss)} · highest risk of one person ${percent(risk.prosecutorMax)} · of all ${percent(risk.marketer)} · average class size ÷ k ${metrics.averageClassSize} · discernibility ${metrics.discernibility}`,
     ...(riskBefore === undefined ? [] : [`before: ${percent(riskBefore.unique)} of the rows unique · ${percent(riskBefore.belowK)} in classes smaller than k · risk driven most by ${riskBefore.drivers[0]!.column}`]),

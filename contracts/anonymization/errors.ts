@@ -16,6 +16,7 @@ export const ANONYMIZATION_ERRORS = {
   ANONYMIZATION_HIERARCHY_UNCOVERED: 'a cell has a value that is not in its hierarchy; add the value to the hierarchy',
   ANONYMIZATION_HIERARCHY_ABSENT: 'the algorithm or the policy needs a hierarchy for this column; supply one or choose strict Mondrian',
   ANONYMIZATION_POLICY_INVALID: 'a bound of the policy is out of range, malformed or contradicts another; the details name the rule',
+  ANONYMIZATION_K_ABOVE_PEOPLE: 'k is larger than the number of different people; use a smaller k, or correct the column that names the person with --person or --no-person',
   ANONYMIZATION_K_ABOVE_ROWS: 'k is larger than the number of rows; use a smaller k or more rows',
   ANONYMIZATION_UNSATISFIABLE: 'even this algorithm\'s coarsest generalisation does not satisfy the policy; relax the bound in the details, or allow suppression',
   ANONYMIZATION_LIMIT_UNMET: 'more rows break the policy within the limits on generalisation than may be suppressed; the details give the limited columns and both counts. Relax a limit or the policy, or allow more suppression (`--suppression`)',

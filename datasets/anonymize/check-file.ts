@@ -4,6 +4,7 @@ import { checkRelease, droppedRows } from '../../contracts/anonymization/kernel/
 import type { Finding, Release, ReleaseCheck, Table } from '../../contracts/anonymization/kernel/index.ts'
 import { readManifest, rereadRelease } from './manifest.ts'
 import type { FileFinding, Manifest } from './manifest.ts'
+import { peopleFindings, peopleOfClasses } from './people/class-people.ts'
 import type { Plan } from './plan.ts'
 import { withoutProtections } from './protections.ts'
 import { bandsIgnored, releaseWarnings } from './warnings.ts'
@@ -16,6 +17,8 @@ export interface FileCheck {
   readonly manifest: Manifest
   readonly check: ReleaseCheck
   readonly fileHash: string
+  /** The different people in each class. Undefined if each row is a person, or the release is malformed. */
+  readonly people: Int32Array | undefined
   /** Empty unless `ok`. */
   readonly warnings: readonly Warning[]
 }
@@ -25,9 +28,10 @@ export const manifestPath = (path: string): string => `${path}.manifest.json`
 
 /**
  * Reads a written release and its manifest again and checks everything: the file's hash, every cell, the policy of the definition, counts and figures, and
- * the release hash. `original`: what it was made from; its incomplete rows are counted again. Throws only for files that cannot be read.
+ * the release hash. `original`: what it was made from; its incomplete rows are counted again, and so are the people in each class.
+ * `places`: where its rows stand in the release, if the caller has just made it. Throws only for files that cannot be read.
  */
-export async function checkFile(path: string, manifestFile: string, { definition }: Plan, original: Table): Promise<FileCheck> {
+export async function checkFile(path: string, manifestFile: string, { definition }: Plan, original: Table, places?: Int32Array): Promise<FileCheck> {
   const manifest = await readManifest(manifestFile)
   const { release, findings } = await rereadRelease(path, manifest.claims)
   const dropped = droppedRows(original, definition)
@@ -41,9 +45,11 @@ export async function checkFile(path: string, manifestFile: string, { definition
   if (fileHash !== manifest.fileHash) own.push({ code: 'RELEASE_HASH', rule: 'the bytes of the file are those that were written' })
   if (manifest.claims.rowCount !== release.rowCount) own.push({ code: 'RELEASE_COUNT', rule: `${manifest.claims.rowCount} rows, as the manifest says` })
   if (manifest.claims.droppedCount !== dropped) own.push({ code: 'RELEASE_COUNT', rule: `${dropped} incomplete rows dropped, as the original has them` })
+  const people = check.ok && own.length === 0 ? peopleOfClasses(release, definition, original, places) : undefined
+  if (people !== undefined) own.push(...peopleFindings(people, definition.policy))
   const ok = check.ok && own.length === 0
   const warnings = ok ? [...releaseWarnings(release, definition, original), ...bandsIgnored(release, definition)] : []
-  return { ok, findings: [...own, ...check.findings], release, manifest, check, fileHash, warnings }
+  return { ok, findings: [...own, ...check.findings], release, manifest, check, fileHash, people, warnings }
 }
 
 async function sha256Of(path: string): Promise<string> {

@@ -6,6 +6,7 @@ import type { FileCheck } from './check-file.ts'
 import { prepareLiterally } from './literal-table.ts'
 import { prepareRelease } from './make-release.ts'
 import type { ReleaseSource } from './make-release.ts'
+import type { FoundPeople } from './people/person-finder.ts'
 import type { Plan } from './plan.ts'
 import { applyProtections } from './protections.ts'
 import { bytesOfPipe, namingFile } from './table-file.ts'
@@ -13,6 +14,7 @@ import { bytesOfPipe, namingFile } from './table-file.ts'
 export interface OriginalCheck {
   readonly found: FileCheck
   readonly plan: Plan
+  readonly people: FoundPeople
   /** Undefined if the release fits only the cells as written, which is how version 0.1.0 read them. */
   readonly reading: TableReading | undefined
 }
@@ -29,7 +31,7 @@ export async function checkAgainstOriginal(
     orRefusal(async () => {
       const { loaded, plan } = await prepareRelease({ ...source, labelGaps })
       const found = await checkFile(path, manifest, plan, loaded.table)
-      return { found, plan, reading: loaded.reading }
+      return { found, plan, people: loaded.people, reading: loaded.reading }
     })
   const current = await check(false)
   if (!(current instanceof SteleError) && current.found.ok) return current
@@ -43,7 +45,8 @@ export async function checkAgainstOriginal(
   const literal = await orRefusal(async () => {
     const read = await prepareLiterally(source)
     const { plan } = applyProtections(read.table, read.plan)
-    return { found: await checkFile(path, manifest, plan, read.table), plan, reading: undefined }
+    const found = await checkFile(path, manifest, plan, read.table)
+    return { found, plan, people: read.people, reading: undefined }
   })
   if (!(literal instanceof SteleError) && literal.found.ok) return literal
   if (current instanceof SteleError) throw current

@@ -10,6 +10,8 @@ import type { NamedHierarchy } from './columns.ts'
 import { findHierarchies, hierarchyPath, refuseLargeHierarchy } from './hierarchy-files.ts'
 import { isLoaded } from './load-table.ts'
 import type { ReleaseSource } from './make-release.ts'
+import { PersonFinder } from './people/person-finder.ts'
+import type { FoundPeople } from './people/person-finder.ts'
 import { needsHierarchy, planRelease } from './plan.ts'
 import type { Plan } from './plan.ts'
 import { namingFile, readCsvFile } from './table-file.ts'
@@ -20,11 +22,21 @@ export async function prepareLiterally({
   spec,
   hierarchies,
   base,
-}: ReleaseSource): Promise<{ readonly table: Table; readonly plan: Plan }> {
+}: ReleaseSource): Promise<{
+  readonly table: Table
+  readonly plan: Plan
+  readonly people: FoundPeople
+}> {
   const names = spec.attributes.filter(isLoaded).map(({ name }) => name)
   const builder = new TableBuilder(names)
+  const finder = new PersonFinder(spec)
   let positions: number[] = []
+  const onRow = (cells: readonly string[]): void => {
+    finder.addRow(cells)
+    builder.addRow(positions.map((at) => cells[at]!))
+  }
   const onHeader = (header: readonly string[]): void => {
+    finder.setHeader(header)
     positions = names.map((name) => header.indexOf(name))
     if (!positions.includes(-1)) return
     const details = { column: names[positions.indexOf(-1)] }
@@ -33,14 +45,16 @@ export async function prepareLiterally({
   const { columns, delimiter } = spec
   await readCsvFile(
     input,
-    { onHeader, onRow: (cells) => builder.addRow(positions.map((at) => cells[at]!)) },
+    { onHeader, onRow },
     {
       bytes,
       ...(columns && { columns }),
       ...(delimiter !== undefined && { dialect: { delimiter } }),
     },
   )
-  const table = builder.build()
+  const built = builder.build()
+  const people = finder.find(built)
+  const table = { ...built, persons: people.persons }
 
   const { files } = await findHierarchies(hierarchies, names)
   const exact = [...files].filter(
@@ -56,5 +70,5 @@ export async function prepareLiterally({
     })
     given.set(attribute.name, { hierarchy, origin: 'file' })
   }
-  return { table, plan: planRelease(spec, table, given) }
+  return { table, people, plan: planRelease(spec, table, given) }
 }

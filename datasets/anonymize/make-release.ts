@@ -44,12 +44,17 @@ export async function prepareRelease(source: ReleaseSource): Promise<Prepared> {
   }
   const loaded = await loadTable(source, own)
   const { table, plan, warnings } = applyProtections(loaded.table, planFromReading(spec, loaded, own, source.labelGaps))
-  return { loaded: { ...loaded, table }, plan, warnings: [...unmatched, ...warnings] }
+  return { loaded: { ...loaded, table }, plan, warnings: [...loaded.people.warnings, ...unmatched, ...warnings] }
 }
 
 /** Runs the kernel. Throws `ANONYMIZATION_*`. */
-export function makeRelease({ loaded: { table }, plan: { definition } }: Prepared, onProgress: OnProgress): Release {
-  return anonymize(table, definition, { onProgress: ({ phase, done, total }) => onProgress(phase, done, total) })
+export function makeRelease({ loaded: { table, people }, plan: { definition } }: Prepared, onProgress: OnProgress, onPlaced?: (places: Int32Array) => void): Release {
+  try {
+    return anonymize(table, definition, { onPlaced, onProgress: ({ phase, done, total }) => onProgress(phase, done, total) })
+  } catch (cause) {
+    if (!(cause instanceof SteleError) || !people.repeats) throw cause
+    throw new SteleError({ code: cause.code, message: cause.message, details: { ...cause.details, personColumn: people.summary.column }, cause })
+  }
 }
 
 /** Rows that are joined before they are written. */

@@ -14,7 +14,8 @@ export interface SpecOptions extends ReadOptions {
   readonly sensitive?: readonly string[]
   readonly keep?: readonly string[]
   readonly identifier?: readonly string[]
-  readonly person?: string | readonly string[]
+  /** False: each row counts as a person. */
+  readonly person?: string | readonly string[] | false
   readonly algorithm?: 'local' | 'hierarchy' | 'strict' | 'relaxed' | 'datafly' | 'full-domain'
   /** Pairs of column and value. */
   readonly weight?: readonly (readonly [string, string])[]
@@ -54,6 +55,7 @@ export function specFrom(file: PartialSpec | undefined, options: SpecOptions): R
   return {
     attributes, policy, algorithm: options.algorithm === undefined ? base.algorithm ?? ALGORITHMS.hierarchy : ALGORITHMS[options.algorithm],
     ...(missingCells && { missing: missingCells }), ...(statistics && { statistics }), ...(columns && { columns }), ...(delimiter !== undefined && { delimiter }),
+    ...(options.person === false && { rowsArePeople: true }),
     reading: { ...options, missingMarkers: [...base.reading?.missingMarkers ?? [], ...options.missingMarkers ?? []] },
   }
 }
@@ -82,7 +84,8 @@ function withSettings(attributes: readonly AttributeSpec[], { weight = [], maxLe
 }
 
 function mergeAttributes(base: readonly AttributeSpec[], { qi = [], sensitive = [], keep = [], identifier = [], person }: SpecOptions): AttributeSpec[] {
-  const merged = new Map(base.map((attribute) => [attribute.name, attribute]))
+  // The option replaces the definition's choice of the person.
+  const merged = new Map(base.map((attribute) => [attribute.name, person !== undefined && attribute.person === true ? { ...attribute, person: false } : attribute]))
   const named = new Set<string>()
   const set = (names: readonly string[], role: AttributeSpec['role'], more: Partial<AttributeSpec> = {}): void => {
     for (const name of new Set(names)) {
@@ -95,6 +98,6 @@ function mergeAttributes(base: readonly AttributeSpec[], { qi = [], sensitive = 
   set(sensitive, 'sensitive')
   set(keep, 'insensitive')
   set(identifier, 'identifier')
-  if (person !== undefined) set([person].flat(), 'identifier', { person: true })
+  if (person !== undefined && person !== false) set([person].flat(), 'identifier', { person: true })
   return [...merged.values()]
 }

@@ -5,6 +5,7 @@ import {
   distinctValues,
   hierarchyFromPaths,
   MISSING_DEFAULT,
+  peopleByGroup,
   zipHierarchy,
 } from '../../contracts/anonymization/kernel/index.ts'
 import type { AttributeType, Table } from '../../contracts/anonymization/kernel/index.ts'
@@ -51,7 +52,7 @@ export function planFromReading(
     }
     if (!hasGaps) return { ...attribute, type }
     const isMeasured = type !== 'categorical' && !values.some(isOpenEnd)
-    const hasClass = table.rowCount - column.missing >= spec.policy.k
+    const hasClass = peopleWithValue(table, name) >= spec.policy.k
     if (!labelGaps && isMeasured && hasClass && takesRanges(attribute, spec, files.has(name))) {
       ranged.add(name)
       return { ...attribute, type }
@@ -130,11 +131,24 @@ function hierarchyFor(
   return { hierarchy: halvedRanges(ranges, rows), origin: 'automatic: ranges halved by rows' }
 }
 
+/** Counts the rows of each value. Several rows of one person count once, as they do for k. */
 function rowCounts(table: Table, name: string): RowCounts {
   const { values, codes } = columnOf(table, name)!
-  const counts = new Int32Array(values.length)
-  for (const code of codes) counts[code]!++
+  const counts = peopleIn(table, codes, values.length)
   return new Map(values.map((value, code) => [value, counts[code]!]))
+}
+
+function peopleWithValue(table: Table, name: string): number {
+  const { values, codes } = columnOf(table, name)!
+  const hasValue = codes.map((code) => Number(values[code] !== ''))
+  return peopleIn(table, hasValue, 2)[1]!
+}
+
+function peopleIn({ persons }: Table, groupOf: Int32Array, groups: number): Int32Array {
+  if (persons !== undefined) return peopleByGroup(persons, groupOf, groups)
+  const counts = new Int32Array(groups)
+  for (const group of groupOf) counts[group]!++
+  return counts
 }
 
 /** `SW1A 1AA`, sector `SW1A 1**`, district `SW1A ***`, area `SW*`. */

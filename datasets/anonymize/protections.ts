@@ -10,7 +10,7 @@ import type {
   Table,
 } from '../../contracts/anonymization/kernel/index.ts'
 import type { Plan } from './plan.ts'
-import { meansUnknown, mergeSpellings, numberKey, personKey, spellingKey } from './spellings.ts'
+import { meansUnknown, mergeSpellings, numberKey, spellingKey } from './spellings.ts'
 
 export interface Warning {
   readonly code:
@@ -24,6 +24,8 @@ export interface Warning {
     | 'hierarchy-not-found'
     | 'exact-range-ends'
     | 'values-counted-apart'
+    | 'rows-repeat'
+    | 'person-missing'
   readonly column: string
   readonly message: string
   /** Of rows (`homogeneous-classes`) or of information (`information-lost`), such as `0.3900`. */
@@ -51,10 +53,7 @@ export function applyProtections(table: Table, plan: Plan): ProtectedTable {
     const at = columns.findIndex((column) => column.name === name)
     const column = columns[at]!
     const isOwn = hasOwnHierarchy(origins.get(name))
-    if (attribute.person === true) {
-      // A marker stays a marker, whatever it is a spelling of.
-      columns[at] = mergeSpellings(column, (text) => (meansUnknown(text) ? text : personKey(text)))
-    } else if (hasModel(policy, name)) {
+    if (hasModel(policy, name)) {
       const listed = attribute.order ?? (isOwn ? attribute.hierarchy?.leaves : undefined)
       // The kernel already counts `7` and `7.0` as one number.
       if (type === 'categorical') {

@@ -35,19 +35,20 @@ export interface PublishInput {
  */
 export async function publish({ input, out, manifest, report, prepared, spec, utility, at, onProgress }: PublishInput): Promise<ReleaseSummary> {
   const { loaded, plan } = prepared
-  const release = makeRelease(out.endsWith('.parquet') ? { ...prepared, loaded: { ...loaded, table: withOneTextPerNumber(loaded.table, plan) } } : prepared, onProgress)
+  let places: Int32Array | undefined
+  const release = makeRelease(out.endsWith('.parquet') ? { ...prepared, loaded: { ...loaded, table: withOneTextPerNumber(loaded.table, plan) } } : prepared, onProgress, (placed) => { places = placed })
   const hash = releaseHash(release)
   const fileHash = await writeRelease(release, out, onProgress, plan.gapTypes)
   try {
     await writeText(manifest, manifestText(release, hash, fileHash))
     onProgress('checking', 0, 1)
-    const found = await checkFile(out, manifest, plan, loaded.table)
+    const found = await checkFile(out, manifest, plan, loaded.table, places)
     if (!found.ok) throw new SteleError({ code: 'RELEASE_UNSOUND', message: 'the release failed its own check and was deleted', details: { findings: found.findings.slice(0, 5).map(findingText) } })
     await demandUnchanged(input, loaded.sha256)
     const measured = utility ? measureUtility(loaded.table, plan.definition, release, hash, onProgress) : undefined
     const summary = summarise({
-      input: { file: nameOf(input), sha256: loaded.sha256, rows: loaded.table.rowCount, leftOut: loaded.leftOut, separator: loaded.reading.separator ?? spec.delimiter ?? ',', reading: loaded.reading },
-      output: { file: nameOf(out), sha256: fileHash, releaseHash: hash }, plan, release, original: loaded.table, rules: rulesOf(plan.definition.policy, found.release, found.check, plan.definition.attributes), warnings: [...found.warnings, ...prepared.warnings], ...(measured && { utility: measured }),
+      input: { file: nameOf(input), sha256: loaded.sha256, rows: loaded.table.rowCount, leftOut: loaded.leftOut, separator: loaded.reading.separator ?? spec.delimiter ?? ',', reading: loaded.reading, person: loaded.people.summary },
+      output: { file: nameOf(out), sha256: fileHash, releaseHash: hash }, plan, release, original: loaded.table, rules: rulesOf(plan.definition.policy, found.release, found.check, plan.definition.attributes, found.people), people: found.people, warnings: [...found.warnings, ...prepared.warnings], ...(measured && { utility: measured }),
     })
     if (report !== undefined) await writeText(report, renderReport(summary, { at }))
     return summary

@@ -38,6 +38,8 @@ export interface ReleaseSpec {
   /** Names of the columns of a file without a header. */
   readonly columns?: readonly string[]
   readonly delimiter?: string
+  /** Each row counts as a person, so no column is looked for that names one. */
+  readonly rowsArePeople?: boolean
   /** How to read the table. */
   readonly reading?: ReadOptions
 }

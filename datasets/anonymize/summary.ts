@@ -1,6 +1,8 @@
 import { rationalToText } from '../../contracts/anonymization/kernel/index.ts'
 import type { Policy, Release, Table } from '../../contracts/anonymization/kernel/index.ts'
 import type { TableReading } from '../../interop/table/options.ts'
+import { riskOfPeople } from './people/class-people.ts'
+import type { PersonSummary } from './people/person-finder.ts'
 import type { Plan } from './plan.ts'
 import { compareWithOriginal } from './report/comparison.ts'
 import type { Comparison } from './report/comparison.ts'
@@ -19,12 +21,12 @@ export interface Utility {
 
 /** Everything that is reported of a release: counts and shares, no row of it. */
 export interface ReleaseSummary extends Comparison {
-  readonly input: { readonly file: string; readonly sha256: string; readonly rows: number; readonly leftOut: readonly string[]; readonly separator: string; readonly reading: TableReading }
+  readonly input: { readonly file: string; readonly sha256: string; readonly rows: number; readonly leftOut: readonly string[]; readonly separator: string; readonly reading: TableReading; readonly person: PersonSummary }
   readonly output: { readonly file: string; readonly sha256: string; readonly releaseHash: string }
   readonly algorithm: string
   readonly policy: Policy
   readonly columns: readonly { readonly name: string; readonly role: string; readonly type: string; readonly hierarchy: string; readonly loss: string; readonly values: number }[]
-  readonly counts: { readonly released: number; readonly suppressed: number; readonly dropped: number; readonly classes: number; readonly smallest: number; readonly largest: number }
+  readonly counts: { readonly released: number; readonly suppressed: number; readonly dropped: number; readonly classes: number; readonly smallest: number; readonly largest: number; readonly fewestPeople: number }
   readonly metrics: { readonly loss: string; readonly averageClassSize: string; readonly discernibility: string }
   readonly risk: { readonly prosecutorMax: string; readonly prosecutorAverage: string; readonly marketer: string }
   readonly rules: readonly RuleCheck[]
@@ -48,6 +50,8 @@ export interface SummaryParts {
   readonly rules: readonly RuleCheck[]
   readonly warnings: readonly Warning[]
   readonly utility?: Utility
+  /** The different people in each class, where a person may have several rows. */
+  readonly people?: Int32Array | undefined
   /** The table that the release was made from, for the figures before anonymization. */
   readonly original?: Table | undefined
 }
@@ -56,18 +60,19 @@ export function summarise({ input, output, ...parts }: SummaryParts): ReleaseSum
   return { input, output, ...releaseFigures(parts) }
 }
 
-export function releaseFigures({ plan, release, rules, warnings, utility, original }: Omit<SummaryParts, 'input' | 'output'>): ReleaseFigures {
-  const { metrics, risk } = release
+export function releaseFigures({ plan, release, rules, warnings, utility, people, original }: Omit<SummaryParts, 'input' | 'output'>): ReleaseFigures {
+  const { metrics } = release
+  const risk = people === undefined ? release.risk : riskOfPeople(people)
   const share = (value: Parameters<typeof rationalToText>[0]): string => rationalToText(value, SHARE_DIGITS)
   const quasi = release.quasi.map(({ name, type, values }, at) => ({ name, role: 'quasi-identifier', type, hierarchy: plan.origins.get(name) ?? '', loss: share(metrics.ncpByColumn[at]!), values: values.length }))
   const payload = release.payload.map(({ name, role, type, values }) => ({ name, role, type, hierarchy: plan.origins.get(name) ?? '', loss: '0', values: values.length }))
   return {
     algorithm: release.algorithm, policy: plan.definition.policy, columns: [...quasi, ...payload],
-    counts: { released: release.rowCount, suppressed: release.suppressedCount, dropped: release.droppedCount, classes: metrics.classCount, smallest: metrics.smallestClass, largest: metrics.largestClass },
+    counts: { released: release.rowCount, suppressed: release.suppressedCount, dropped: release.droppedCount, classes: metrics.classCount, smallest: metrics.smallestClass, largest: metrics.largestClass, fewestPeople: people?.reduce((least, count) => Math.min(least, count), metrics.smallestClass) ?? metrics.smallestClass },
     metrics: { loss: share(metrics.ncp), averageClassSize: rationalToText(metrics.averageClassSize, 2), discernibility: String(metrics.discernibility) },
     risk: { prosecutorMax: share(risk.prosecutorMax), prosecutorAverage: share(risk.prosecutorAverage), marketer: share(risk.marketer) },
     rules, warnings, classSizes: binClassSizes(release.classSizes, plan.definition.policy.k), statistics: release.statistics.map(({ columns }) => columns.join(' × ')), ...(utility && { utility }),
-    ...compareWithOriginal(release, plan.definition, original),
+    ...compareWithOriginal(release, plan.definition, original, people),
   }
 }
 

@@ -4,7 +4,9 @@ import type { ColumnRequest, ReadOptions, TableReading } from '../../interop/tab
 import { readTable } from '../../interop/table/reader.ts'
 import { maybeFromHex, toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
+import { PersonColumns } from '../anonymize/people/person-columns.ts'
 import { fileChunks, namingFile } from '../anonymize/table-file.ts'
+import { refuseSecondAccounts } from './second-accounts.ts'
 import type { PersonRow } from './selection.ts'
 
 /**
@@ -15,8 +17,9 @@ export async function readPeople(path: string, columns: readonly string[], accou
   const { markers } = definition.missing ?? MISSING_DEFAULT
   const gap = markers.includes('') ? '' : markers[0] ?? ''
   const requests = [...columns, accountColumn].map((name) => requestOf(name, definition.attributes.find((attribute) => attribute.name === name)))
+  const personColumns = new PersonColumns({ missingMarkers: [...markers, ...options.missingMarkers ?? []] })
   return namingFile(path, async () => {
-    const { columns: read, lineAt, reading } = await readTable(fileChunks(path), { columns: requests }, { ...options, missingMarkers: [...markers, ...options.missingMarkers ?? []] })
+    const { columns: read, lineAt, reading } = await readTable(fileChunks(path), { columns: requests, onHeader: (names) => personColumns.setHeader(names), onRow: (_, cells) => personColumns.addRow(cells) }, { ...options, missingMarkers: [...markers, ...options.missingMarkers ?? []] })
     const account = read.at(-1)!
     const cells = read.slice(0, -1)
     const seen = new Set<string>()
@@ -26,6 +29,7 @@ export async function readPeople(path: string, columns: readonly string[], accou
       if (seen.size === seen.add(toHex(id)).size) throw new SteleError({ code: 'DATASET_PERSON_TWICE', message: 'an account has two rows', details: { row: row + 1, column: accountColumn } })
       return { account: id, row: cells.map(({ valueAt }) => valueAt(row) || gap) }
     })
+    refuseSecondAccounts(personColumns)
     return { people, reading }
   })
 }

@@ -1,4 +1,4 @@
-# One row for each condition, with what is known of its patient. A column `person` is added, which tells whose rows are one person's: `stele anonymize` takes one row a person (patients.yaml).
+# One row for each condition, with what is known of its patient. A column `person` is added, which tells whose rows are one person's: `stele anonymize` counts people by it.
 version: 1
 rows: Condition
 dates: year

@@ -45,6 +45,19 @@ const OWNER_COLUMN_TESTS: readonly ColumnTest[] = [
   holdsPatientReference,
 ]
 
+/** How surely a cell names its row's person, where 0 is the surest. Undefined if it names nobody. */
+export function ownerRank(heading: string, cell: string): number | undefined {
+  const rank = OWNER_COLUMN_TESTS.findIndex((namesOwner) => namesOwner(heading, cell))
+  return rank === -1 || NO_NUMBER.test(cell) ? undefined : rank
+}
+
+/** Whether some cell under this heading could name a person. */
+export const mayNameOwner = (heading: string): boolean =>
+  REFERENCE.test(heading) || ownerRank(heading, STAND_IN_NUMBER) !== undefined
+
+/** Whether the heading is one such as `id`, which may number only the row. */
+export const isRowNumberHeading = (heading: string): boolean => ROW_NUMBER.test(heading)
+
 /** Whether the heading names a person's number in a study, as `subject` and `USUBJID` do. */
 export const isStudyNumberHeading = (heading: string): boolean => STUDY_NUMBER.test(heading)
 

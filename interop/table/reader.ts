@@ -24,8 +24,10 @@ export interface TableRequest {
   readonly required?: readonly string[]
   /** How to read a further column, if at all. */
   readonly other?: (name: string) => ColumnRequest['expect'] | undefined
-  /** Called with the number of each row, from 1. It may throw to stop the reading. */
-  readonly onRow?: (row: number) => void
+  /** Called before the first row, with the names that `ReadTable.names` will have. */
+  readonly onHeader?: (names: readonly string[]) => void
+  /** Called with the number of each row, from 1, and all its cells. It may throw to stop the reading. */
+  readonly onRow?: (row: number, cells: readonly string[]) => void
 }
 
 export interface ReadColumn {
@@ -105,10 +107,11 @@ export async function readTable(
       collectedColumns = chooseColumns(header, request, options)
       names = distinctNames(header)
       for (const { name, position } of collectedColumns) names[position] = name
+      request.onHeader?.(names)
     },
     onRow: (cells, line) => {
       row++
-      request.onRow?.(row)
+      request.onRow?.(row, cells)
       lines.push(line)
       for (const column of collectedColumns) {
         const text = cells[column.position]!

@@ -42,7 +42,8 @@ const ascending = (members: readonly number[]): number[] => [...new Set(members)
 /** `stele dataset define`. */
 export async function define(options: DefineOptions): Promise<void> {
   await refuseTaken(options.out)
-  const spec = specFrom(await readDefinitionFile(options.definition), options)
+  // The table only gives the values. Each contribution is checked for one row a person when it is made.
+  const spec = { ...specFrom(await readDefinitionFile(options.definition), options), rowsArePeople: true }
   const { loaded, plan, warnings: planned } = await prepareRelease({ input: options.table, spec, labelGaps: true, base: options.definition, onProgress: () => undefined, ...(options.hierarchies !== undefined && { hierarchies: options.hierarchies }) })
   if (options.json !== true) say(formatReading(loaded.reading))
   const definition = { ...fitMode(plan.definition, loaded.table, options), ...levelMember(options.confidentiality) }

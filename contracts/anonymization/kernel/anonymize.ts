@@ -60,6 +60,7 @@ function keptSubset(table: Table, { kept, rowCount, definition: { policy } }: Pr
     if (policy.presence !== undefined || policy.kMap !== undefined) refuse('ANONYMIZATION_SUBSET_INVALID', { rule: 'δ-presence and k-map need a subset' })
     return undefined
   }
+  if (table.persons !== undefined) refuse('ANONYMIZATION_SUBSET_INVALID', { rule: 'a subset needs one row for each person' })
   if (subset.length !== table.rowCount || subset.some((flag) => flag > 1)) refuse('ANONYMIZATION_SUBSET_INVALID', { rule: 'one flag, 0 or 1, per row', flags: subset.length, rows: table.rowCount })
   const flags = kept === undefined ? subset : Uint8Array.from(kept, (row) => subset[row]!)
   const size = flags.reduce((sum, flag) => sum + flag, 0)
@@ -70,10 +71,11 @@ function keptSubset(table: Table, { kept, rowCount, definition: { policy } }: Pr
 
 function recode(prepared: Prepared, subset: Uint8Array | undefined, report: Report | undefined): Recoding {
   const { definition: { algorithm, policy }, quasi, payload, rowCount } = prepared
-  const judge = new ClassJudge(policy, payload, subset)
+  const judge = new ClassJudge(policy, payload, subset, prepared.persons)
   if (algorithm.name === 'local') return localRecoding(prepared, judge, subset, report)
   if (algorithm.name === 'datafly') return datafly(prepared, judge, subset)
   if (algorithm.name === 'full-domain') return fullDomain(prepared, judge, subset, algorithm.metric ?? 'loss', report)
+  if (algorithm.name === 'joint' && judge.countsPeople) refuse('ANONYMIZATION_PERSON_DUPLICATE', { rule: 'the algorithm joint adds up counts, so it needs one row for each person' })
   if (algorithm.name === 'joint') return jointMondrian(prepared, algorithm.siteFloor)
   const rows = allRows(rowCount)
   const whole = judge.broken(rows, 0, rowCount, 1)

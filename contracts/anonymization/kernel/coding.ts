@@ -13,8 +13,8 @@ interface Coded {
   /** Text of each rank. */
   readonly texts: readonly string[]
 }
-/** Numbers and dates: ranks of the distinct values present, ascending. `units[rank]` = value · 10^scale. */
-export interface NumericColumn extends Coded { readonly coding: 'numeric'; readonly units: readonly number[]; readonly scale: number; readonly hasGap?: true }
+/** Numbers and dates: ranks of the distinct values present, ascending. `units[rank]` = value · 10^scale. `persons`: as in `Prepared`. */
+export interface NumericColumn extends Coded { readonly coding: 'numeric'; readonly units: readonly number[]; readonly scale: number; readonly hasGap?: true; readonly persons?: Int32Array | undefined }
 /** Categories in a given order: ranks of the values present. */
 export interface OrderedColumn extends Coded { readonly coding: 'ordered' }
 /** Values with a hierarchy: the rank is the leaf; `texts` are all leaves, present or not. */

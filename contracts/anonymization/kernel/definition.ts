@@ -17,7 +17,7 @@ export interface AttributeDefinition {
   readonly hierarchy?: Hierarchy | undefined
   /** Order of categorical values for strict and relaxed Mondrian. Default: the tree order of the hierarchy, else code-unit order; never the order of rows. */
   readonly order?: readonly string[] | undefined
-  /** On an identifier: it names the person. Two rows with the same value are refused. */
+  /** On an identifier: it names the person. Two rows with the same value are refused, unless the table has `persons`. */
   readonly person?: boolean | undefined
   /** Level of the hierarchy to which rows are generalised before they leave their institution (data sets of mode `coded`); 0 or absent: they are not. */
   readonly coded?: number | undefined
@@ -63,7 +63,7 @@ export interface Presence { readonly min: Fraction; readonly max: Fraction; read
 
 /** What a release has to satisfy. All bounds are inclusive. */
 export interface Policy {
-  /** Rows per class at least. */
+  /** People per class at least. */
   readonly k: number
   readonly diversity?: readonly Diversity[] | undefined
   readonly closeness?: readonly Closeness[] | undefined

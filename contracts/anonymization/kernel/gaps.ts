@@ -43,6 +43,7 @@ export function withoutGap({ hasGap: _hasGap, ...column }: NumericColumn): Numer
   return {
     ...column,
     codes: column.codes.filter((rank) => rank > 0).map((rank) => rank - 1),
+    persons: column.persons?.filter((_, row) => column.codes[row]! > 0),
     units: column.units.slice(1),
     texts: column.texts.slice(1),
   }

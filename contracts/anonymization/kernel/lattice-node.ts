@@ -41,10 +41,6 @@ export class NodeJudge {
     this.limitRows = suppressionRows(limit, this.published)
   }
 
-  get hasModels(): boolean {
-    return this.judge.models.length > 0
-  }
-
   /** Sizes first, as they cost little; the models of a class only while the node may still be valid: of an invalid one `broken` and `suppressed` tell a part. */
   judgeNode(levels: readonly number[]): NodeVerdict {
     this.checked++
@@ -57,7 +53,7 @@ export class NodeJudge {
       return (valid &&= grouping.subsetRows[index]! > 0 && suppressed <= this.limitRows)
     }
     for (let index = 0; index < grouping.count && valid; index++) if (this.judge.brokenBySize(grouping.subsetRows[index]!, grouping.rows[index]!) !== undefined) strike(index)
-    if (!this.hasModels || !valid) return { grouping, broken, suppressed, valid }
+    if (!this.judge.readsRows || !valid) return { grouping, broken, suppressed, valid }
     this.judge.strikeBroken(rowsByClass(this.base, grouping), broken, strike)
     return { grouping, broken, suppressed, valid }
   }

@@ -3,6 +3,7 @@ import { MedianFinder } from './arithmetic/median.ts'
 import type { Median } from './arithmetic/median.ts'
 import { Records, partitionsToRecoding, wholePartition } from './partition.ts'
 import type { Partition } from './partition.ts'
+import { latestStarts } from './people.ts'
 import type { ClassTest, Recoding, Report } from './recoding.ts'
 import { rulerOf, widestColumn } from './width.ts'
 
@@ -81,10 +82,18 @@ function medianOf(records: Records, medians: MedianFinder, { start, end, low, hi
 }
 
 /** Cuts the gaps off at once, with the lowest values if they are fewer than `k`. Halving would leave a thin slice at each step. */
-function afterGaps({ data, stride }: Records, start: number, end: number, q: number, k: number): Median {
+function afterGaps(records: Records, start: number, end: number, q: number, k: number): Median {
+  const { data, stride } = records
   const ranks = Int32Array.from({ length: end - start }, (_, row) => data[(start + row) * stride + q + 1]!).sort()
-  const at = ranks[k - 1]!
+  const at = ranks[rowsOfLowest(records, start, end, q, k) - 1]!
   return { at, next: ranks.find((rank) => rank > at) ?? at }
+}
+
+/** How many of the lowest rows in column `q` it takes to hold `k` people. A partition always has that many. */
+function rowsOfLowest({ data, stride, persons }: Records, start: number, end: number, q: number, k: number): number {
+  if (persons === undefined) return k
+  const places = Int32Array.from({ length: end - start }, (_, row) => (start + row) * stride).sort((a, b) => data[a + q + 1]! - data[b + q + 1]!)
+  return latestStarts(places.map((place) => persons[data[place]!]!), k).findIndex((first) => first >= 0)
 }
 
 function countUpTo({ data, stride }: Records, start: number, end: number, q: number, rank: number): number {

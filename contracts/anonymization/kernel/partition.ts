@@ -15,12 +15,15 @@ export class Records {
   readonly rowCount: number
   /** Per column: whether rank 0 is an empty cell. */
   readonly hasGap: readonly boolean[]
+  /** The person of each row id, if a column has gaps and a person may have several rows. */
+  readonly persons: Int32Array | undefined
   private readonly scratch: Int32Array
 
   constructor(columns: readonly CodedColumn[], rows: Int32Array) {
     this.stride = columns.length + 1
     this.rowCount = rows.length
     this.hasGap = columns.map((column) => column.coding === 'numeric' && column.hasGap === true)
+    this.persons = columns.flatMap((column) => (column.coding === 'numeric' && column.hasGap === true ? [column.persons] : []))[0]
     this.data = new Int32Array(rows.length * this.stride)
     this.scratch = new Int32Array(rows.length * this.stride)
     for (let i = 0, at = 0; i < rows.length; i++, at += this.stride) this.data[at] = rows[i]!

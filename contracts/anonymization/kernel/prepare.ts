@@ -4,6 +4,7 @@ import type { CodedColumn } from './coding.ts'
 import { followsHierarchy, MISSING_DEFAULT } from './definition.ts'
 import type { Algorithm, AttributeDefinition, DatasetDefinition } from './definition.ts'
 import { codeWithGap } from './gaps.ts'
+import { countPeople } from './people.ts'
 import { refuse } from './refuse.ts'
 import { columnOf } from './table.ts'
 import type { Column, Table } from './table.ts'
@@ -19,11 +20,22 @@ export function prepare(table: Table, definition: DatasetDefinition): Prepared {
   const rowCount = kept?.length ?? table.rowCount
   if (rowCount === 0) refuse('ANONYMIZATION_TABLE_EMPTY', { rule: 'at least one complete row' })
   if (rowCount < definition.policy.k) refuse('ANONYMIZATION_K_ABOVE_ROWS', { k: definition.policy.k, rows: rowCount, rule: 'k ≤ rows' })
-  for (const { attribute, column } of attributes) if (attribute.person === true) checkPersons(column, kept)
+  for (const { attribute, column } of attributes) if (attribute.person === true && table.persons === undefined) checkPersons(column, kept)
+  const persons = repeatedPersons(table, kept, definition.policy.k)
   const quasi = attributes.filter(({ attribute }) => attribute.role === 'quasi-identifier').map(({ attribute, column }) => codeQuasi(definition.algorithm, attribute, column, kept))
+    .map((column) => (column.coding === 'numeric' && persons !== undefined ? { ...column, persons } : column))
   const payload = attributes.filter(({ attribute }) => attribute.role === 'sensitive' || attribute.role === 'insensitive').map(({ attribute, column }) => codePayload(attribute, column, kept))
   const numeric = (definition.statistics?.columns ?? []).map((name) => codeNumeric(definition.attributes.find((attribute) => attribute.name === name)!, columnOf(table, name)!, kept))
-  return { rowCount, droppedCount: table.rowCount - rowCount, kept, quasi, payload, numeric, definition }
+  return { rowCount, droppedCount: table.rowCount - rowCount, kept, persons, quasi, payload, numeric, definition }
+}
+
+/** The person of each kept row, unless each row is another person. Refuses fewer than k people. */
+function repeatedPersons({ persons: all }: Table, kept: Int32Array | undefined, k: number): Int32Array | undefined {
+  if (all === undefined) return undefined
+  const persons = kept?.map((row) => all[row]!) ?? all
+  const people = countPeople(persons)
+  if (people < k) refuse('ANONYMIZATION_K_ABOVE_PEOPLE', { k, people, rows: persons.length, rule: 'k ≤ people' })
+  return people === persons.length ? undefined : persons
 }
 
 function codeQuasi(algorithm: Algorithm, attribute: AttributeDefinition, column: Column, kept: Int32Array | undefined): CodedColumn {

@@ -8,6 +8,8 @@ export interface Prepared {
   readonly droppedCount: number
   /** Original row (0-based) of each kept row; undefined when none was dropped. */
   readonly kept: Int32Array | undefined
+  /** The person of each kept row; undefined when each row is another person. */
+  readonly persons: Int32Array | undefined
   /** Quasi-identifiers in the order of the definition. */
   readonly quasi: readonly CodedColumn[]
   /** Sensitive and insensitive columns in the order of the definition. */

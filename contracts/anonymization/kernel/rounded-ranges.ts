@@ -2,6 +2,7 @@
 import { maybeDayNumber } from '../../../primitives/calendar.ts'
 import type { NumericColumn } from './coding.ts'
 import { withoutGap } from './gaps.ts'
+import { peopleByGroup, peopleByOuterRank } from './people.ts'
 import { unitsToText } from './arithmetic/numbers.ts'
 import { quotient } from './arithmetic/whole.ts'
 
@@ -32,9 +33,9 @@ interface Axis {
 /**
  * Widens ranges so that their ends are bounds of bands. The classes stay the same.
  *
- * An end that at least `k` rows share stays. Any other moves into the gap beside it, as far as the
+ * An end that at least `k` people share stays. Any other moves into the gap beside it, as far as the
  * roundest bound, so no range gains a value of the table. Ends among the fewer than `k`
- * highest rows all become one bound above the maximum, and likewise at the minimum.
+ * highest people all become one bound above the maximum, and likewise at the minimum.
  */
 export function roundRanges({ column, low, high }: Ranges, k: number): Ranges {
   const { units } = column
@@ -76,17 +77,20 @@ export function roundRanges({ column, low, high }: Ranges, k: number): Ranges {
   }
 }
 
-/** The rows of each rank, and the ranks of the k-th lowest and k-th highest row. */
+/** The people of each rank, and the ranks of the k-th lowest and k-th highest person. */
 function outerRanks(
-  { units, codes }: NumericColumn,
+  { units, codes, persons }: NumericColumn,
   k: number,
 ): { readonly counts: Int32Array; readonly bottom: number; readonly top: number } {
-  const counts = new Int32Array(units.length)
-  for (const rank of codes) counts[rank]!++
+  const rows = new Int32Array(units.length)
+  for (const rank of codes) rows[rank]!++
+  const counts = persons ? peopleByGroup(persons, codes, units.length) : rows
+  const fromBelow = persons ? peopleByOuterRank(persons, codes, units.length, 'lowest') : rows
+  const fromAbove = persons ? peopleByOuterRank(persons, codes, units.length, 'highest') : rows
   let bottom = 0
   let top = units.length - 1
-  for (let rows = counts[bottom]!; rows < k; rows += counts[bottom]!) bottom++
-  for (let rows = counts[top]!; rows < k; rows += counts[top]!) top--
+  for (let people = fromBelow[bottom]!; people < k; people += fromBelow[bottom]!) bottom++
+  for (let people = fromAbove[top]!; people < k; people += fromAbove[top]!) top--
   return { counts, bottom, top }
 }
 

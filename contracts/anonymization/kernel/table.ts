@@ -3,8 +3,11 @@ import { refuse } from './refuse.ts'
 /** One column, dictionary-coded: `values[codes[row]]` is the text of a cell. `values` are distinct and stand in order of first appearance. */
 export interface Column { readonly name: string; readonly values: readonly string[]; readonly codes: Int32Array }
 
-/** A table by columns. All `codes` have `rowCount` entries. */
-export interface Table { readonly rowCount: number; readonly columns: readonly Column[] }
+/**
+ * A table by columns. All `codes` have `rowCount` entries. With `persons`, a number from 0 or `NOBODY` for each row, a person may have several rows and k counts people.
+ * Without it, each row is a person, as in every data set on the ledger.
+ */
+export interface Table { readonly rowCount: number; readonly columns: readonly Column[]; readonly persons?: Int32Array | undefined }
 
 /** Bounds of what one process takes. `rows` × columns × 4 bytes is the memory of the cells; the dictionaries come on top. */
 export interface TableLimits { readonly columns: number; readonly rows: number; readonly cellLength: number; readonly distinctPerColumn: number }

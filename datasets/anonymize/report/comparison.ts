@@ -23,9 +23,10 @@ export function compareWithOriginal(
   release: Release,
   definition: DatasetDefinition,
   original?: Table,
+  people?: Int32Array,
 ): Comparison {
   const { k } = definition.policy
-  const after = riskAfter(release, k)
+  const after = riskAfter(release, k, people)
   if (original === undefined)
     return { riskAfter: after, distributions: releasedDistributions(release) }
   const prepared = prepare(original, definition)

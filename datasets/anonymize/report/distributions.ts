@@ -1,6 +1,6 @@
 // The distribution of each quasi-identifier in a release, and beside it that of the original.
 import type { CodedColumn } from '../../../contracts/anonymization/kernel/coding.ts'
-import { cellText } from '../../../contracts/anonymization/kernel/index.ts'
+import { cellText, peopleByOuterRank } from '../../../contracts/anonymization/kernel/index.ts'
 import type { Release } from '../../../contracts/anonymization/kernel/index.ts'
 import type { Prepared } from '../../../contracts/anonymization/kernel/prepared.ts'
 import { classSpans } from '../../../contracts/anonymization/kernel/query-error.ts'
@@ -36,8 +36,8 @@ export function releasedDistributions({ quasi, classSizes, rowCount }: Release):
 }
 
 /**
- * Each bin has at least k original rows, and their count is rounded to a multiple of k. The rows of
- * a class are spread evenly over the original values that its cell covers.
+ * Each bin has the rows of at least k people, and their count is rounded to a multiple of k. The rows
+ * of a class are spread evenly over the original values that its cell covers.
  */
 export function comparedDistributions(original: Prepared, release: Release): Distribution[] {
   const { k } = original.definition.policy
@@ -46,8 +46,14 @@ export function comparedDistributions(original: Prepared, release: Release): Dis
     const rows = column.texts.map(() => 0)
     for (const rank of column.codes) rows[rank]!++
     const spread = spreadRows(rows, spans[q]!, release.classSizes)
+    // Everybody counts for one value only, so a bin has at least as many people as its values add up to.
+    const people = original.persons
+      ? [...peopleByOuterRank(original.persons, column.codes, rows.length, 'lowest')]
+      : rows
     const bins =
-      column.type === 'categorical' ? valueBins(column.texts, rows, k) : bandBins(column, rows, k)
+      column.type === 'categorical'
+        ? valueBins(column.texts, rows, k, people)
+        : bandBins(column, rows, k, people)
     const counts = bins.map(
       ({ ranks }) => Math.round(sum(ranks.map((rank) => rows[rank]!)) / k) * k,
     )
@@ -90,23 +96,33 @@ interface Bin {
   readonly ranks: readonly number[]
 }
 
-/** The most frequent values, and one bin for the others. Each has at least `least` rows. */
-function valueBins(texts: readonly string[], rows: readonly number[], least: number): Bin[] {
-  const ranks = [...rows.keys()].filter((r) => rows[r]! > 0).sort((a, b) => rows[b]! - rows[a]!)
-  let named = Math.min(BINS_MAX, ranks.filter((rank) => rows[rank]! >= least).length)
-  const rest = sum(ranks.slice(named).map((rank) => rows[rank]!))
-  if (rest > 0 && rest < least) named--
+/** The most frequent values, and one bin for the others. Each has at least `least` people. */
+function valueBins(
+  texts: readonly string[],
+  rows: readonly number[],
+  least: number,
+  people = rows,
+): Bin[] {
+  const ranks = [...rows.keys()].filter((r) => rows[r]! > 0).sort((a, b) => people[b]! - people[a]!)
+  let named = Math.min(BINS_MAX, ranks.filter((rank) => people[rank]! >= least).length)
+  const hasRest = named < ranks.length
+  if (hasRest && sum(ranks.slice(named).map((rank) => people[rank]!)) < least) named--
   return [
     ...ranks.slice(0, named).map((rank) => ({ label: texts[rank]! || EMPTY, ranks: [rank] })),
-    ...(rest > 0 ? [{ label: named > 0 ? OTHERS : 'all values', ranks: ranks.slice(named) }] : []),
+    ...(hasRest ? [{ label: named > 0 ? OTHERS : 'all values', ranks: ranks.slice(named) }] : []),
   ]
 }
 
-/** Bands with round bounds and at least k rows. The outer ones are open, to hide the extremes. */
-function bandBins(column: CodedColumn, rows: readonly number[], k: number): Bin[] {
+/** Bands with round bounds and at least k people. The outer ones are open, to hide the extremes. */
+function bandBins(
+  column: CodedColumn,
+  rows: readonly number[],
+  k: number,
+  people: readonly number[],
+): Bin[] {
   if (column.texts[0] === '' && rows[0]! > 0) {
-    const gaps = rows[0]! >= k ? [{ label: EMPTY, ranks: [0] }] : []
-    return [...bandBins(column, rows.with(0, 0), k), ...gaps]
+    const gaps = people[0]! >= k ? [{ label: EMPTY, ranks: [0] }] : []
+    return [...bandBins(column, rows.with(0, 0), k, people.with(0, 0)), ...gaps]
   }
   const { type, texts } = column
   const values = texts.map((text) =>
@@ -114,23 +130,23 @@ function bandBins(column: CodedColumn, rows: readonly number[], k: number): Bin[
   )
   const ranks = [...rows.keys()].filter((rank) => rows[rank]! > 0)
   // A hierarchy may have leaves such as `90+` in a column of numbers.
-  if (ranks.some((rank) => Number.isNaN(values[rank]))) return valueBins(texts, rows, k)
+  if (ranks.some((rank) => Number.isNaN(values[rank]))) return valueBins(texts, rows, k, people)
   ranks.sort((a, b) => values[a]! - values[b]!)
   const kthValue = (list: readonly number[], seen = 0): number =>
-    values[list.find((rank) => (seen += rows[rank]!) >= k)!]!
+    values[list.find((rank) => (seen += people[rank]!) >= k)!]!
   const step = stepFor(type, (kthValue(ranks.toReversed()) - kthValue(ranks)) / BINS_MAX)
   const bands: { readonly band: number; readonly ranks: number[] }[] = []
-  let left = sum(rows)
+  let left = sum(people)
   let inBand = Infinity
   let last = Number.NaN
   for (const rank of ranks) {
     const band = Math.floor(values[rank]! / step + 1e-9)
-    if (band !== last && inBand >= k && left >= k) {
+    if (bands.length === 0 || (band !== last && inBand >= k && left >= k)) {
       bands.push({ band, ranks: [] })
       inBand = 0
     }
     bands.at(-1)!.ranks.push(rank)
-    ;[left, inBand, last] = [left - rows[rank]!, inBand + rows[rank]!, band]
+    ;[left, inBand, last] = [left - people[rank]!, inBand + people[rank]!, band]
   }
   const bounds = bands.map(({ band }) => boundText(type, band * step))
   const under = type === 'date' ? 'before' : 'under'

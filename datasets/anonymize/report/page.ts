@@ -1,3 +1,4 @@
+import { describePeople } from '../people/person-finder.ts'
 import type { ReleaseFigures, ReleaseSummary } from '../summary.ts'
 import { barChart } from './charts.ts'
 import { distributionSection, driverSection } from './comparison.ts'
@@ -29,9 +30,9 @@ export function renderReport(summary: Reported, { at, title = summary.input?.fil
 const percent = (share: string): string => `${(Number(share) * 100).toFixed(2)} %`
 const whole = (number: number): string => number.toLocaleString('en')
 
-function tiles({ counts, metrics, risk, policy }: Reported): Html {
+function tiles({ counts, metrics, risk, policy, input }: Reported): Html {
   const items: [string, string][] = [
-    [whole(counts.released), 'rows released'], [whole(counts.suppressed + counts.dropped), 'rows left out'], [whole(counts.classes), 'equivalence classes'], [whole(counts.smallest), `rows in the smallest class (k = ${policy.k})`],
+    [whole(counts.released), 'rows released'], [whole(counts.suppressed + counts.dropped), 'rows left out'], [whole(counts.classes), 'equivalence classes'], [whole(counts.fewestPeople), `${input?.person.column ? 'people' : 'rows'} in the smallest class (k = ${policy.k})`],
     [percent(metrics.loss), 'information loss'], [percent(risk.prosecutorMax), 'highest risk of one person'],
   ]
   return html`<ul class="tiles">${items.map(([value, label]) => html`<li><b>${value}</b><span>${label}</span></li>`)}</ul>`
@@ -42,10 +43,10 @@ function warningSection({ warnings }: Reported): Html {
   return html`<section><h2 class="bad">Warnings</h2><ul>${warnings.map(({ message }) => html`<li>${message}</li>`)}</ul></section>`
 }
 
-function policySection({ rules, counts, output }: Reported): Html {
+function policySection({ rules, counts, input, output }: Reported): Html {
   const left = counts.dropped === 0 ? '' : ` ${whole(counts.dropped)} rows with missing cells were dropped before.`
   return html`<section><h2>Policy</h2>${dataTable('What was asked, and what the written file holds', ['rule', 'asked', 'measured', 'verdict'], rules.map(({ rule, required, measured, ok }) => [rule, required, measured, ok ? 'met' : 'NOT MET']))}
-<p class="quiet">${output === undefined ? 'Measured on the release.' : 'Measured on the file after it was written and read again.'}${left}</p></section>`
+<p class="quiet">${output === undefined ? 'Measured on the release.' : 'Measured on the file after it was written and read again.'}${left}${input === undefined ? '' : ` ${describePeople(input.person)}`}</p></section>`
 }
 
 function classSection({ classSizes, counts, metrics }: Reported): Html {

@@ -1,10 +1,11 @@
 // Compares the risk of re-identification before and after, and finds the columns that drive it.
 import { allRows, sortRows } from '../../../contracts/anonymization/kernel/row-order.ts'
 import type { SortKey } from '../../../contracts/anonymization/kernel/row-order.ts'
+import { peopleByGroup } from '../../../contracts/anonymization/kernel/index.ts'
 import type { Release } from '../../../contracts/anonymization/kernel/index.ts'
 import type { Prepared } from '../../../contracts/anonymization/kernel/prepared.ts'
 
-/** Shares are decimal texts, such as `0.0792`. */
+/** Shares are decimal texts, such as `0.0792`. A person's rows in one class count as one row. */
 export interface RiskProfile {
   /** One divided by the size of the smallest class. */
   readonly highest: string
@@ -20,15 +21,34 @@ export interface RiskProfile {
 export const shareText = (part: number, whole: number): string =>
   (whole === 0 ? 0 : Math.min(1, part / whole)).toFixed(4)
 
-export function riskAfter({ quasi, classSizes }: Release, k: number): RiskProfile {
+/** `people`: those of each class, where they differ from its rows. */
+export function riskAfter(
+  { quasi, classSizes }: Release,
+  k: number,
+  people = classSizes,
+): RiskProfile {
   const columns = quasi.map(({ name, codes, values }) => ({ name, codes, distinct: values.length }))
-  return profile(columns, classSizes, k, (count) => count)
+  return profile(columns, people, k, (count) => count)
 }
 
 /** Counts are rounded up to multiples of k, so that none describes fewer than k people. */
-export function riskBefore({ quasi, rowCount }: Prepared, k: number): RiskProfile {
+export function riskBefore({ quasi, rowCount, persons }: Prepared, k: number): RiskProfile {
   const columns = quasi.map(({ name, codes, texts }) => ({ name, codes, distinct: texts.length }))
-  return profile(columns, new Int32Array(rowCount).fill(1), k, (count) => Math.ceil(count / k) * k)
+  const weights = persons ? weighByPeople(columns, persons) : new Int32Array(rowCount).fill(1)
+  return profile(columns, weights, k, (count) => Math.ceil(count / k) * k)
+}
+
+/** Lets the first row of each class stand for the people in it, and the other rows for nobody. */
+function weighByPeople(columns: readonly SortKey[], persons: Int32Array): Int32Array {
+  const none = { codes: new Int32Array(persons.length), distinct: 1 }
+  const classes = columns.reduce((all, column) => combine(all, column), none)
+  // Rows that name nobody are still somebody's.
+  const people = peopleByGroup(persons, classes.codes, classes.distinct).map((count) => count || 1)
+  return classes.codes.map((index) => {
+    const weight = people[index]!
+    people[index] = 0
+    return weight
+  })
 }
 
 /** Entry `i` of the columns stands for `weights[i]` rows. */

@@ -72,7 +72,7 @@ t.test('what is odd in a table is refused by row, column and rule, and nothing i
     t.notOk(existsSync(place.out) || existsSync(manifestPath(place.out)), 'nothing is left behind')
     return found
   }
-  t.match(await of(people((cells, row) => (row === 7 ? ['p3', ...cells.slice(1)] : cells))), { code: 'ANONYMIZATION_PERSON_DUPLICATE', details: { row: 8 } })
+  t.match(await of(people((cells, row) => [`p${row % 2}`, ...cells.slice(1)])), { code: 'ANONYMIZATION_K_ABOVE_PEOPLE', details: { people: 2 } })
   t.match(await of(people((cells, row) => (row === 4 ? [cells[0]!, '', ...cells.slice(2)] : cells))), { code: 'ANONYMIZATION_CELL_MISSING', details: { row: 5, column: 'age' } })
   t.match(await of(people((cells, row) => (row === 4 ? [cells[0]!, ...cells.slice(2)] : cells))), { code: 'CSV_MALFORMED', details: { line: 6, cells: 5, expected: 6 } })
   t.match(await of(people(), { ...OPTIONS, k: 61 }), { code: 'ANONYMIZATION_K_ABOVE_ROWS' })
@@ -258,7 +258,7 @@ t.test('Adult, as published: 1,795 classes at k = 10 by strict Mondrian, the los
   t.match(summary, { counts: { released: 30_162, dropped: 2_399, classes: 1_795, smallest: 10 }, metrics: { loss: '0.1124', discernibility: '673672', averageClassSize: '1.68' } })
 })
 
-t.test('a table with several rows a person, as the example of conditions gives, is refused with the definition written beside it', async (t) => {
+t.test('the conditions of one person fill no class, with the definition that is written beside their table', async (t) => {
   const reference = 'urn:uuid:00000000-0000-4000-8000-000000000001'
   const conditions = ['86406008', '76272004', '50711007'].map((code) => ({ resource: { resourceType: 'Condition', subject: { reference }, onsetDateTime: '2020-05-01', clinicalStatus: { coding: [{ system: 'http://terminology.hl7.org/CodeSystem/condition-clinical', code: 'active' }] }, code: { coding: [{ system: 'http://snomed.info/sct', code }] } } }))
   const patient = { fullUrl: reference, resource: { resourceType: 'Patient', gender: 'male', birthDate: '1950-02-02', address: [{ postalCode: '02139' }] } }
@@ -267,5 +267,5 @@ t.test('a table with several rows a person, as the example of conditions gives, 
   t.equal(await runCli(['node', 'stele', 'deidentify', bundle, '--mapping', 'docs/examples/conditions.yaml', '--out', table, '--definition', definition]), 0)
   const spec = specFrom(readSpec(await readYamlFile(definition)), { k: 3 })
   const { loaded, plan } = await prepareRelease({ input: table, spec, base: definition, onProgress: quiet })
-  t.match(await refusal(async () => anonymize(loaded.table, plan.definition)), { code: 'ANONYMIZATION_PERSON_DUPLICATE', details: { row: 2, column: 'person' } })
+  t.match(await refusal(async () => anonymize(loaded.table, plan.definition)), { code: 'ANONYMIZATION_K_ABOVE_PEOPLE', details: { people: 1, rows: 3 } })
 })

@@ -72,11 +72,9 @@ t.test('spellings of one identifier are one person', async (t) => {
     ['Zoë', 'Zoe\u0308'],
     ['0042', '42'],
   ]) {
-    await t.rejects(
-      make({ age: AGES, chart: [first, 'a', 'b', second, 'c', 'd'] }, { person: 'chart' }),
-      { code: 'ANONYMIZATION_PERSON_DUPLICATE', details: { row: 4, firstRow: 1 } },
-      second,
-    )
+    const chart = [first, second, 'a', 'b', 'c', 'd']
+    const { input, counts } = (await make({ age: AGES, chart }, { person: 'chart' })).summary
+    t.strictSame([input.person.people, counts.classes], [5, 1], second)
   }
 })
 

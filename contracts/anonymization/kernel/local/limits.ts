@@ -2,6 +2,7 @@
 import type { CodedColumn, NumericColumn } from '../coding.ts'
 import type { AttributeDefinition } from '../definition.ts'
 import { withoutGap } from '../gaps.ts'
+import { latestStarts } from '../people.ts'
 import type { Prepared } from '../prepared.ts'
 import { toRational } from '../arithmetic/rational.ts'
 import type { Fraction } from '../arithmetic/rational.ts'
@@ -31,7 +32,7 @@ export interface LimitedGroups {
 
 /** Levels leave no choice, so they go first. Each width then divides the groups found so far. */
 export function limitedGroups(prepared: Prepared, scales: readonly Scale[]): LimitedGroups {
-  const { quasi, rowCount, definition } = prepared
+  const { quasi, rowCount, persons, definition } = prepared
   const attributeOf = ({ name }: CodedColumn): AttributeDefinition =>
     definition.attributes.find((each) => each.name === name)!
   const keys = quasi.flatMap((column) => {
@@ -61,7 +62,14 @@ export function limitedGroups(prepared: Prepared, scales: readonly Scale[]): Lim
     groups = groups.flatMap((group) => {
       if (unfit.has(group)) return [group]
       scale.count(order, group.start, group.end)
-      return bands(scale, k, fits).map(({ from, to, isKept }) => {
+      const rows = order.subarray(group.start, group.end)
+      const starts =
+        persons &&
+        latestStarts(
+          rows.map((row) => persons[row]!),
+          k,
+        )
+      return bands(scale, (end) => starts?.[end] ?? end - k, fits).map(({ from, to, isKept }) => {
         const band = { start: group.start + from, end: group.start + to }
         if (!isKept) unfit.add(band)
         return band
@@ -103,10 +111,15 @@ interface Band {
 }
 
 /**
- * Divides the counted values into bands that fit and have k rows. It leaves out as few rows as
+ * Divides the counted values into bands that fit and have k people. It leaves out as few rows as
  * possible, and then makes as few bands as possible. Dynamic programming in O(values).
+ * `latestStart` gives the last row at which a band that ends before a given row may start.
  */
-function bands({ ranks, rows, distinct }: Scale, k: number, fits: WidthTest): Band[] {
+function bands(
+  { ranks, rows, distinct }: Scale,
+  latestStart: (end: number) => number,
+  fits: WidthTest,
+): Band[] {
   const before = [0]
   for (let i = 0; i < distinct; i++) before.push(before[i]! + rows[i]!)
   // For the first i values: the least cost, and where the last band starts (−1: value left out).
@@ -117,7 +130,7 @@ function bands({ ranks, rows, distinct }: Scale, k: number, fits: WidthTest): Ba
   let head = 0
   let next = 0
   for (let end = 1; end <= distinct; end++) {
-    for (; before[end]! - before[next]! >= k; next++) {
+    for (; before[next]! <= latestStart(before[end]!); next++) {
       while (queue.length > head && costs[queue.at(-1)!]! > costs[next]!) queue.pop()
       queue.push(next)
     }

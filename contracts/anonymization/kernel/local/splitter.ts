@@ -56,7 +56,7 @@ export class Splitter {
               scale.count(this.order, start, end)
               return scale.distinct > 1
             })
-      const cut = this.rankedCuts(group, scales).find((each) => this.isAllowed(group, each))
+      const cut = this.bestCut(group, scales)
       if (cut === undefined) {
         yield group
         continue
@@ -68,30 +68,55 @@ export class Splitter {
     }
   }
 
-  /** The best cut first. Ties go to the lower column. */
-  private rankedCuts(group: Group, scales: readonly Scale[]): Cut[] {
+  /** Finds the best cut that the policy allows, and leaves its rows in `arranged`. */
+  private bestCut(group: Group, scales: readonly Scale[]): Cut | undefined {
+    for (const [attempt, least] of this.partSizes(group).entries()) {
+      // Comparing the cuts of an attempt leaves other counts in the scales.
+      if (attempt > 0) for (const scale of scales) scale.count(this.order, group.start, group.end)
+      const cut = this.rankedCuts(group, scales, least).find((each) => this.isAllowed(group, each))
+      if (cut !== undefined) return cut
+    }
+    return undefined
+  }
+
+  /**
+   * The least numbers of rows in a part with which to propose cuts. Where people have several rows,
+   * the first is what k people of this group have on average, and the others range from k upwards.
+   */
+  private partSizes({ start, end }: Group): number[] {
+    const { k } = this
+    const people = this.judge.peopleIn(this.order, start, end)
+    if (people === undefined) return [k]
+    const size = end - start
+    const sizes = [quotient(k * size, Math.max(1, people))]
+    for (let least = k; 2 * least <= size; least += quotient(least + 1, 2)) sizes.push(least)
+    return sizes
+  }
+
+  /** Cuts into parts of at least `least` rows, the best first. Ties go to the lower column. */
+  private rankedCuts(group: Group, scales: readonly Scale[], least: number): Cut[] {
     const size = group.end - group.start
     const cuts: Cut[] = []
     const wanted = this.judge.sizeDecides ? 1 : ALTERNATIVES
-    for (const scale of scales) cuts.push(...proposeCuts(scale, size, this.k, wanted))
+    for (const scale of scales) cuts.push(...proposeCuts(scale, size, least, wanted))
     cuts.sort((a, b) => b.gain - a.gain)
-    if (cuts.length < 2 || size > EXACT_CLASSES_MAX * this.k) return cuts
+    if (cuts.length < 2 || size > EXACT_CLASSES_MAX * least) return cuts
     const measured = cuts
       .slice(0, EXACT_CUTS_MAX)
-      .map((cut) => ({ cut, loss: this.lossAfter(group, cut, scales) }))
+      .map((cut) => ({ cut, loss: this.lossAfter(group, cut, scales, least) }))
       .sort((a, b) => a.loss - b.loss)
     return [...measured.map(({ cut }) => cut), ...cuts.slice(EXACT_CUTS_MAX)]
   }
 
   /** A part that has rows for more classes will keep less of its loss, so it counts for less. */
-  private lossAfter(group: Group, cut: Cut, scales: readonly Scale[]): number {
+  private lossAfter(group: Group, cut: Cut, scales: readonly Scale[], least: number): number {
     this.arrange(group, cut)
     let loss = 0
     let from = 0
     for (const size of cut.sizes) {
       let own = 0
       for (const scale of scales) own += scale.loss(this.arranged, from, from + size)
-      loss += quotient(own, quotient(size, this.k) + 2)
+      loss += quotient(own, quotient(size, least) + 2)
       from += size
     }
     return loss

@@ -5,6 +5,7 @@ import { distinctDiversity, hasEntropyDiversity, recursiveDiversity, wholeEntrop
 import { Histogram } from '../histogram.ts'
 import type { SensitiveColumn } from '../histogram.ts'
 import { hasEnhancedLikeness, likenessGain } from './likeness.ts'
+import { PersonCounter } from '../people.ts'
 import { compare, toRational } from '../arithmetic/rational.ts'
 import type { Rational } from '../arithmetic/rational.ts'
 import type { Recoding } from '../recoding.ts'
@@ -88,6 +89,7 @@ export class ClassJudge {
   private readonly allTotals: readonly Int32Array[]
   private readonly policy: Policy
   private readonly subset: Uint8Array | undefined
+  private readonly people: PersonCounter | undefined
   private readonly presence: readonly [min: Rational, max: Rational] | undefined
   /**
    * Whether classes are held against the released rows, which every reader sees: each class that is struck then changes what the rest are held against. Against all rows, as ARX does, nobody could
@@ -95,8 +97,9 @@ export class ClassJudge {
    */
   readonly isRelative: boolean
 
-  constructor(policy: Policy, payload: readonly PayloadColumn[], subset?: Uint8Array) {
+  constructor(policy: Policy, payload: readonly PayloadColumn[], subset?: Uint8Array, persons?: Int32Array) {
     this.policy = policy
+    this.people = persons && new PersonCounter(persons)
     this.subset = subset
     this.models = classModels(policy)
     const names = [...new Set(this.models.map(({ attribute }) => attribute))]
@@ -107,9 +110,19 @@ export class ClassJudge {
     this.presence = policy.presence === undefined ? undefined : [toRational(policy.presence.min, 'presence.min'), toRational(policy.presence.max, 'presence.max')]
   }
 
-  /** Whether the policy asks for k alone, so that sizes decide. */
+  /** Whether the policy asks for k alone and each row is a person, so that sizes decide. */
   get sizeDecides(): boolean {
-    return this.models.length === 0 && this.subset === undefined
+    return !this.readsRows && this.subset === undefined
+  }
+
+  /** Whether a person may have several rows, so that k rows can be too few. */
+  get countsPeople(): boolean {
+    return this.people !== undefined
+  }
+
+  /** Whether `broken` can find what `brokenBySize` does not. */
+  get readsRows(): boolean {
+    return this.models.length > 0 || this.countsPeople
   }
 
   /**
@@ -118,20 +131,28 @@ export class ClassJudge {
    */
   broken(data: Int32Array, first: number, last: number, stride: number): string | undefined {
     const inSubset = this.load(data, first, last, stride)
-    return this.brokenBySize(inSubset, last - first) ?? (inSubset === 0 ? undefined : this.brokenByModel())
+    return this.brokenBySize(inSubset, last - first) ?? (inSubset === 0 ? undefined : this.brokenByPeople() ?? this.brokenByModel())
   }
 
   /** Counts the sensitive values of a class, for `holds` and `measure`. Returns the rows of the subset in it. */
   load(data: Int32Array, first: number, last: number, stride: number): number {
     for (const histogram of this.histograms) histogram.clear()
+    this.people?.clear()
     let inSubset = 0
     for (let i = first; i < last; i++) {
       const row = data[i * stride]!
       if (this.subset !== undefined && this.subset[row] === 0) continue
       inSubset++
+      this.people?.add(row)
       for (const histogram of this.histograms) histogram.addRow(row)
     }
     return inSubset
+  }
+
+  /** The different people among the rows `order[first]` up to `order[last]`; undefined if each row is a person. */
+  peopleIn(order: Int32Array, first: number, last: number): number | undefined {
+    if (this.people !== undefined) this.load(order, first, last, 1)
+    return this.people?.count
   }
 
   /** Whether model `i` holds for the class that was loaded. */
@@ -180,6 +201,10 @@ export class ClassJudge {
       for (const rows of without) for (const row of rows) if (this.subset === undefined || this.subset[row] === 1) column.totals[column.codes[row]!]!--
       column.total = column.totals.reduce((sum, count) => sum + count, 0)
     }
+  }
+
+  private brokenByPeople(): string | undefined {
+    return this.people !== undefined && this.people.count < this.policy.k ? 'k' : undefined
   }
 
   private brokenByModel(): string | undefined {
