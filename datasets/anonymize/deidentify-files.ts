@@ -1,6 +1,7 @@
 import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { formatCsvRecord } from '../../primitives/csv-writer.ts'
+import type { ColumnQuestion } from '../../interop/deidentify/answers.ts'
 import type { ColumnReview } from '../../interop/deidentify/column-filter.ts'
 import { createDeidentifier } from '../../interop/deidentify/deidentifier.ts'
 import type { DeidentifierOptions } from '../../interop/deidentify/deidentifier.ts'
@@ -22,12 +23,14 @@ export interface DeidentifyInput extends DeidentifierOptions {
   readonly reading?: ReadOptions
   /** Told how each flat table was read. */
   readonly onReading?: (file: string, reading: TableReading) => void
+  /** Told at the end what a steward must answer. The questions quote cells, so they are not part of the result. */
+  readonly onQuestions?: ((questions: ColumnQuestion[]) => void) | undefined
   readonly onWarning?: (text: string) => void
   readonly onProgress?: (phase: string, done: number, total: number | undefined) => void
 }
 
 /** Writes the mapped rows to `out` and returns what was removed. Throws `FHIR_*`, `CSV_*`, `DEIDENTIFY_*`, naming the file. */
-export async function deidentifyFiles({ sources, mapping, reading = {}, onReading, onProgress, onWarning, labeller = createLabeller(), ...options }: DeidentifyInput, out: NewFile): Promise<DeidentifyReport & { readonly review: ColumnReview[] }> {
+export async function deidentifyFiles({ sources, mapping, reading = {}, onReading, onProgress, onWarning, onQuestions, labeller = createLabeller(), ...options }: DeidentifyInput, out: NewFile): Promise<DeidentifyReport & { readonly review: ColumnReview[] }> {
   const deidentifier = createDeidentifier(mapping, { ...options, labeller })
   // The header waits for the first rows, so that input which is refused leaves standard output empty.
   let hasHeader = false
@@ -45,6 +48,7 @@ export async function deidentifyFiles({ sources, mapping, reading = {}, onReadin
   }
   if (mapping.rows !== 'Row') {
     const fileCount = await withHeldRows((hold) => deidentifyFhir({ sources, labeller, onProgress, onWarning }, deidentifier, hold), write)
+    onQuestions?.(deidentifier.questions())
     return { ...deidentifier.report(), sources: fileCount, review: deidentifier.reviews() }
   }
   const files = await listFiles(sources, ['.csv', '.tsv', '.xlsx'])
@@ -54,6 +58,7 @@ export async function deidentifyFiles({ sources, mapping, reading = {}, onReadin
       await hold(await readRows(file, at + 1))
     }
   }, write)
+  onQuestions?.(deidentifier.questions())
   return { ...deidentifier.report(), review: deidentifier.reviews() }
 
   async function readRows(file: string, table: number): Promise<string[][]> {

@@ -11,11 +11,15 @@ export type SavedProposal =
  * Writes the mapping beside the table, or into the working directory if the table is `-`.
  * A failure is only a warning, because the table is already complete.
  */
-export async function saveProposal(tablePath: string, yaml: string): Promise<SavedProposal> {
+export async function saveProposal(
+  tablePath: string,
+  yaml: string,
+  kind: 'proposed' | 'answered' = 'proposed',
+): Promise<SavedProposal> {
   const { dir, name } = parse(tablePath === '-' ? 'deidentified' : tablePath)
   for (let attempt = 1; ; attempt++) {
     const suffix = attempt === 1 ? '' : `-${attempt}`
-    const path = join(dir, `${name}.proposed${suffix}.yaml`)
+    const path = join(dir, `${name}.${kind}${suffix}.yaml`)
     try {
       await writeFile(path, yaml, { flag: 'wx', mode: 0o600 })
       return { kind: 'saved', path }
@@ -25,7 +29,7 @@ export async function saveProposal(tablePath: string, yaml: string): Promise<Sav
       if (code === 'EEXIST') continue
       return {
         kind: 'failed',
-        warning: `the proposed mapping cannot be written to ${path} (${code})`,
+        warning: `the ${kind} mapping cannot be written to ${path} (${code})`,
       }
     }
   }

@@ -2,8 +2,9 @@
  * Decides which values of a text or number column are written.
  *
  * - A value that the mapping declares, and a known clinical code, is written under Safe Harbor.
- * - Another value that enough people share is written, and the column needs review. So is a number
- *   or a code in a column whose range or system is still to be declared.
+ * - Another value that enough people share is written, and the column needs review. So are both
+ *   answers of a column of yes and no, and a number or a code in a column whose range or system is
+ *   still to be declared.
  * - Every other value is removed.
  *
  * Sharing is known only after the last row, so `observe` must see every value before `finish` runs.
@@ -12,6 +13,7 @@ import { foldText } from '../table/text.ts'
 import { isDeclaredAge } from './age-columns.ts'
 import { isCodeIn } from './clinical-codes.ts'
 import { ANY_UNIT, type Declaration, type Range } from './declaration.ts'
+import { findAnswers, impliedAnswers } from './flags.ts'
 import type { ColumnMapping } from './mapping.ts'
 import { proposeDeclaration } from './proposal.ts'
 import { findConcern, type Concern } from './proposal-concerns.ts'
@@ -72,12 +74,14 @@ export class ColumnFilter {
   /** The declared range. It no longer holds once a number comes in another unit. */
   #declaredRange: Range | undefined
   #cachedProposal: Declaration | undefined
+  #cachedAnswers: ReadonlySet<string> | undefined
 
   constructor(column: ColumnMapping, at: number, report: ReportDraft) {
     this.#column = column
     this.#report = report
     this.#counts = report.columns[at]!
-    this.#declaredTexts = new Set(column.values?.map(foldText))
+    const { values = [] } = column
+    this.#declaredTexts = new Set([...values.map(foldText), ...impliedAnswers(values)])
     this.#omittedTexts = new Set(column.omit?.map(foldText))
     this.#declaredRange = column.range
   }
@@ -139,6 +143,17 @@ export class ColumnFilter {
     return { name: this.#column.name, proposed: isWithheld ? {} : proposed, concern }
   }
 
+  /** What the mapping must add to cover all that `finish` has returned, whatever the concerns. */
+  missingDeclaration(): Declaration {
+    return this.#counts.doubtful === 0 ? {} : this.#proposal()
+  }
+
+  /** Whether the value may stay without being declared: it is shared, or says yes or no. */
+  #isCategory(text: string): boolean {
+    this.#cachedAnswers ??= findAnswers(this.#tally.values())
+    return this.#tally.isShared(text) || this.#cachedAnswers.has(foldText(text))
+  }
+
   #split(cell: string): string[] {
     return this.#column.pick === 'all' ? cell.split('|').filter((text) => text !== '') : [cell]
   }
@@ -154,7 +169,7 @@ export class ColumnFilter {
     // An age beyond the declaration may be over 89, however many people share it.
     if (isDeclaredAge(this.#column)) return 'outOfRange'
     const { range, system } = this.#proposal()
-    if (this.#tally.isShared(text) || isInRange(range, text) || isCodeIn(system, text))
+    if (this.#isCategory(text) || isInRange(range, text) || isCodeIn(system, text))
       return 'unreviewed'
     if (this.#column.take === 'number') return 'outOfRange'
     const missesDeclaredRange = this.#declaredRange !== undefined && parseNumber(text) !== undefined
@@ -174,6 +189,7 @@ export class ColumnFilter {
     this.#cachedProposal = proposeDeclaration({
       column: this.#column,
       undeclared,
+      isListable: ({ text }) => this.#isCategory(text),
       hasRange: this.#declaredRange !== undefined,
       screened: this.#counts.screened,
       sourceUnit: hasOneUnit ? unit.text : undefined,

@@ -7,6 +7,8 @@ import type { JsonObject } from '../fhir/json.ts'
 import { createLabeller } from '../labels/labeller.ts'
 import type { Labeller } from '../labels/labeller.ts'
 import type { Confidentiality } from '../labels/verdict.ts'
+import { EXAMPLES_MAX, listQuestions } from './answers.ts'
+import type { ColumnQuestion } from './answers.ts'
 import { cellOf, stopped } from './cell.ts'
 import type { CellContext, Person } from './cell.ts'
 import { isFhirCode } from './clinical-codes.ts'
@@ -52,6 +54,8 @@ export interface Deidentifier {
   /** A row as it may be written. Call it once for each row, after the last was added. */
   finishRow(row: readonly string[]): string[]
   reviews(): ColumnReview[]
+  /** What a steward must answer about the finished rows. */
+  questions(): ColumnQuestion[]
   report(): DeidentifyReport
 }
 
@@ -181,7 +185,14 @@ export function createDeidentifier(mapping: Mapping, { asOf, projectKey, duplica
     return rowOf({ resourceType: 'Row', resource: record, date: undefined, subject: undefined, reference: '', confidentiality }, undefined, [], { ...personOfRow(record, key ?? place), owner: fillDownOwner(record, owner) })
   }
   const reviews = (): ColumnReview[] => filters.flatMap((filter) => filter?.review(context.asOf.year) ?? [])
-  return { addBundle, addResources, addRow, reviews, finishRow: (row) => row.map((cell, at) => filters[at]?.finish(cell) ?? cell), report: () => report }
+  const examples = mapping.columns.map(() => new Set<string>())
+  const finishRow = (row: readonly string[]): string[] => row.map((cell, at) => {
+    const finished = filters[at]?.finish(cell) ?? cell
+    if (finished !== '' && at < examples.length && examples[at]!.size < EXAMPLES_MAX) examples[at]!.add(finished)
+    return finished
+  })
+  const questions = (): ColumnQuestion[] => listQuestions(mapping, reviews(), examples.map((cells, at) => ({ examples: [...cells], proposal: filters[at]?.missingDeclaration() ?? {} })))
+  return { addBundle, addResources, addRow, reviews, questions, finishRow, report: () => report }
 }
 
 function toItem(origin: SourceResource): Item {

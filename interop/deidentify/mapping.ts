@@ -39,6 +39,8 @@ export interface ColumnMapping extends Declaration {
   readonly pick: Pick
   readonly role: ColumnRole
   readonly freeText: 'remove' | 'keep'
+  /** False while the column says `confirmed: false`, as a proposed one does. A column without the key was written by a person. */
+  readonly isConfirmed: boolean
   /** Digits after the point that a `number` keeps: a measurement of 14 digits marks its person like a number plate. */
   readonly decimals: number | undefined
 }
@@ -57,7 +59,7 @@ export interface Mapping {
 
 const COLUMNS_MAX = 256
 const DECIMALS_MAX = 6
-const NAME = /^[A-Za-z_][A-Za-z0-9_-]{0,63}$/
+const NAME = /^[\p{L}_][\p{L}\p{M}\p{N}_-]{0,63}$/u
 const TYPES = [...RESOURCE_TYPES, 'Row']
 
 const refuse = (message: string, details: Record<string, unknown>): SteleError => new SteleError({ code: 'DEIDENTIFY_MAPPING', message, details })
@@ -79,7 +81,7 @@ export function readMapping(source: unknown): Mapping {
   const columns = root['columns']
   if (!Array.isArray(columns) || columns.length === 0 || columns.length > COLUMNS_MAX) throw refuse('the mapping has no list of columns', { member: 'columns', rule: `a list of 1 to ${COLUMNS_MAX} columns` })
   const read = columns.map((column, at) => readColumn(column, at, rows))
-  const twice = read.find(({ name }, at) => read.findIndex((other) => other.name === name) !== at)
+  const twice = read.find(({ name }, at) => read.findIndex((other) => other.name.normalize() === name.normalize()) !== at)
   if (twice !== undefined) throw refuse('two columns have one name', { column: twice.name, rule: 'names of columns are unique' })
   if (hasPersonColumn({ rows }) && read.some(({ name }) => name === PERSON_COLUMN)) throw refuse('a column has a name that is taken', { column: PERSON_COLUMN, rule: `of rows for each ${rows}, the column ${PERSON_COLUMN} tells which are one person's` })
   const dates = choiceOf(root['dates'] ?? 'year', DATE_MODES, 'dates')
@@ -92,8 +94,8 @@ export function readMapping(source: unknown): Mapping {
 function readColumn(source: unknown, at: number, rows: string): ColumnMapping {
   const object = objectOf(source, `columns[${at}]`)
   const name = object['name']
-  if (typeof name !== 'string' || !NAME.test(name)) throw refuse('a column has no usable name', { member: `columns[${at}].name`, rule: 'a letter, then letters, digits, _ or -; at most 64' })
-  onlyMembers(object, ['name', 'from', 'path', 'where', 'take', 'pick', 'role', 'decimals', 'freeText', ...DECLARATION_KEYS], `columns[${at}]`, name)
+  if (typeof name !== 'string' || !NAME.test(name)) throw refuse('a column has no usable name', { member: `columns[${at}].name`, rule: 'a letter of any script, then letters, digits, _ or -; at most 64' })
+  onlyMembers(object, ['name', 'from', 'path', 'where', 'take', 'pick', 'role', 'decimals', 'freeText', 'confirmed', ...DECLARATION_KEYS], `columns[${at}]`, name)
   const take = choiceOf(object['take'] ?? 'text', TAKES, `columns[${at}].take`, name)
   const path = object['path'] ?? ''
   const needsPath = take !== 'count' && take !== 'present'
@@ -101,11 +103,13 @@ function readColumn(source: unknown, at: number, rows: string): ColumnMapping {
   if (typeof path !== 'string' || (path === '' && needsPath && !isEmptyHeading)) throw refuse('a column has no path', { member: `columns[${at}].path`, column: name, rule: 'a path to the value, or take: count or present' })
   const decimals = object['decimals']
   if (decimals !== undefined && (typeof decimals !== 'number' || !Number.isInteger(decimals) || decimals < 0 || decimals > DECIMALS_MAX)) throw refuse('the decimals of a column cannot be read', { member: `columns[${at}].decimals`, column: name, rule: `an integer from 0 to ${DECIMALS_MAX}` })
+  const isConfirmed = object['confirmed'] ?? true
+  if (typeof isConfirmed !== 'boolean') throw refuse('a column is neither confirmed nor unconfirmed', { member: `columns[${at}].confirmed`, column: name, rule: 'true or false, without quotes' })
   const from = typeOf(object['from'] ?? rows, `columns[${at}].from`, name)
   if ((from === 'Row') !== (rows === 'Row')) throw refuse('a column is read from another kind of source than the rows', { member: `columns[${at}].from`, column: name, rule: 'a flat table has only Row, and FHIR input only resource types' })
   return {
     ...readDeclaration(object, `columns[${at}]`),
-    name, decimals, from, path: isEmptyHeading ? [{ name: '' }] : readPath(path, from, `columns[${at}].path`, name), take,
+    name, decimals, isConfirmed, from, path: isEmptyHeading ? [{ name: '' }] : readPath(path, from, `columns[${at}].path`, name), take,
     pick: choiceOf(object['pick'] ?? 'first', PICKS, `columns[${at}].pick`, name), role: choiceOf(object['role'], ROLES, `columns[${at}].role`, name),
     freeText: choiceOf(object['freeText'] ?? 'remove', ['remove', 'keep'], `columns[${at}].freeText`, name),
     ...(object['where'] !== undefined && { where: readWhere(object['where'], from, `columns[${at}].where`, name) }),

@@ -9,13 +9,15 @@ export type Method = 'safe-harbor' | 'needs-review' | 'needs-expert-determinatio
 const keepsFreeText = ({ columns }: Mapping): boolean =>
   columns.some(({ take, freeText }) => take === 'text' && freeText === 'keep')
 
-/** The columns whose output holds values that the mapping does not declare. */
-export const unreviewedColumns = ({ columns }: DeidentifyReport): string[] =>
-  columns.filter(({ doubtful }) => doubtful > 0).map(({ name }) => name)
+/** The columns that nobody has confirmed, or whose output holds values that are not declared. */
+export const unreviewedColumns = (mapping: Mapping, { columns }: DeidentifyReport): string[] =>
+  columns
+    .filter(({ doubtful }, at) => doubtful > 0 || !mapping.columns[at]!.isConfirmed)
+    .map(({ name }) => name)
 
 export function methodOf(mapping: Mapping, report: DeidentifyReport): Method {
   if (mapping.dates !== 'year' || keepsFreeText(mapping)) return 'needs-expert-determination'
-  return unreviewedColumns(report).length > 0 ? 'needs-review' : 'safe-harbor'
+  return unreviewedColumns(mapping, report).length > 0 ? 'needs-review' : 'safe-harbor'
 }
 
 export function methodLine(mapping: Mapping, report: DeidentifyReport): string {
@@ -25,8 +27,8 @@ export function methodLine(mapping: Mapping, report: DeidentifyReport): string {
     return `method: dates moved per person; this is not Safe Harbor but ${expert}`
   if (methodOf(mapping, report) === 'needs-review')
     return (
-      'method: none yet (needs-review); the mapping does not declare what these columns hold: ' +
-      unreviewedColumns(report).join(', ')
+      'method: none yet (needs-review); nobody has confirmed what these columns hold: ' +
+      unreviewedColumns(mapping, report).join(', ')
     )
   return (
     'method: Safe Harbor, 45 CFR §164.514(b)(2); whether the remaining columns single anybody ' +

@@ -1,7 +1,7 @@
 /**
  * Finds reasons not to propose a column's values or range.
  *
- * These checks protect a steward who runs the proposed mapping without reading it. They can only
+ * These checks point a steward to what she could overlook when she confirms a column. They can only
  * withhold a proposal: no claim of Safe Harbor follows from the fact that they found nothing.
  */
 import { wordsOfName } from '../table/text.ts'

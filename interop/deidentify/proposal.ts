@@ -19,6 +19,8 @@ interface ObservedColumn {
   readonly column: ColumnMapping
   /** The distinct values that the mapping does not cover yet. */
   readonly undeclared: readonly TalliedValue[]
+  /** Whether a value may be listed: enough people share it, or it says yes or no. */
+  readonly isListable: (value: TalliedValue) => boolean
   /** Whether a declared range holds. It does not if a number came in another unit. */
   readonly hasRange: boolean
   /** How many values were already removed for the shape of an identifier. */
@@ -32,10 +34,10 @@ interface ObservedColumn {
  * more values, unless its numbers came in another unit than that of its range.
  */
 export function proposeDeclaration(observed: ObservedColumn): Declaration {
-  const { column, undeclared, hasRange, sourceUnit } = observed
+  const { column, undeclared, isListable, hasRange, sourceUnit } = observed
   const isDescribed = column.system !== undefined || (column.values ?? []).length > 0
   const isUnitWrong = column.range !== undefined && !hasRange
-  if (hasRange || (isDescribed && !isUnitWrong)) return listShared(undeclared)
+  if (hasRange || (isDescribed && !isUnitWrong)) return list(undeclared.filter(isListable))
 
   const heading = column.path.at(-1)?.name ?? ''
   const textProposal = column.take === 'text' ? proposeForText(observed, heading) : undefined
@@ -43,24 +45,25 @@ export function proposeDeclaration(observed: ObservedColumn): Declaration {
   return {
     unit: sourceUnit ?? findUnit(heading) ?? ANY_UNIT,
     range: proposeRange(undeclared),
-    ...listShared(undeclared.filter(({ number }) => number === undefined)),
+    ...list(undeclared.filter((value) => value.number === undefined && isListable(value))),
   }
 }
 
 /** Proposes a code system or a list of values. Undefined if the column needs a range instead. */
 function proposeForText(
-  { undeclared, screened }: ObservedColumn,
+  { undeclared, isListable, screened }: ObservedColumn,
   heading: string,
 ): Declaration | undefined {
+  const listable = undeclared.filter(isListable)
   // If most values were identifiers, the others only happen to look like numbers or codes.
   const isMostlyScreened = screened > countOccurrences(undeclared)
-  if (isMostlyScreened) return listShared(undeclared)
+  if (isMostlyScreened) return list(listable)
   const texts = undeclared.map(({ text }) => text)
   const system = suggestSystem(heading, texts)
   if (system !== undefined)
-    return { system, ...listShared(undeclared.filter(({ text }) => !isCodeIn(system, text))) }
-  const areCategories = undeclared.every(isShared) || isCodeMember(heading)
-  if (areCategories || !isMostlyNumbers(undeclared)) return listShared(undeclared)
+    return { system, ...list(listable.filter(({ text }) => !isCodeIn(system, text))) }
+  const areCategories = undeclared.every(isListable) || isCodeMember(heading)
+  if (areCategories || !isMostlyNumbers(undeclared)) return list(listable)
   return undefined
 }
 
@@ -72,9 +75,9 @@ function findUnit(heading: string): string | undefined {
   return isUnit(bracketed) ? bracketed : undefined
 }
 
-/** Lists the shared values in sorted order, which tells nothing about the first rows. */
-function listShared(values: readonly TalliedValue[]): Declaration {
-  const texts = values.filter(isShared).map(({ text }) => text)
+/** Lists the values in sorted order, which tells nothing about the first rows. */
+function list(values: readonly TalliedValue[]): Declaration {
+  const texts = values.map(({ text }) => text)
   return texts.length === 0 ? {} : { values: texts.sort() }
 }
 

@@ -1,13 +1,15 @@
 /** Formats a mapping with the proposed declarations as YAML, for a steward to read and run. */
 import type { JsonObject } from '../fhir/json.ts'
+import type { Answer, ColumnQuestion } from './answers.ts'
 import type { ColumnReview } from './column-filter.ts'
-import { DECLARATION_KEYS } from './declaration.ts'
+import { DECLARATION_KEYS, type Declaration } from './declaration.ts'
 import type { Mapping } from './mapping.ts'
 import type { Concern } from './proposal-concerns.ts'
 
-const INTRODUCTION = `# Proposed by stele deidentify. By running this mapping, you declare that its values and ranges
-# hold no name, employer, place smaller than a state, date, age over 89 or number of a person.
-# Read each column that is marked REVIEW or DECIDE. Delete a column that holds identifiers.
+const INTRODUCTION = `# Proposed by stele deidentify. It earns Safe Harbor only when no column is left unconfirmed.
+# Look at each such column in the table. Delete it here if it holds identifiers. Otherwise set
+# "confirmed" to true: you then declare that it holds no name, employer, place smaller than a state,
+# date, age over 89 or number of a person. In a terminal, the command asks you instead.
 # No rule finds all of these, so look for them under REVIEW too: names of places, coordinates,
 # numbers of a relative, a contact, a household or a site, and dates or ages written as plain numbers.
 # To remove a single value, move it from "values" to a list "omit".`
@@ -31,12 +33,21 @@ export function quote(value: unknown): string {
   )
 }
 
+/** A question about a column, and how the steward answered it. */
+export interface AnsweredQuestion extends ColumnQuestion {
+  readonly answer: Answer
+}
+
+/** Formats the mapping with the steward's answers. Every other reviewed column is unconfirmed. */
 export function formatProposedMapping(
   { source }: Mapping,
   reviews: readonly ColumnReview[],
+  answers: readonly AnsweredQuestion[] = [],
 ): string {
   const { columns, ...settings } = source
   const columnLines = (columns as JsonObject[]).flatMap((column) => {
+    const answered = answers.find(({ name }) => name === column['name'])
+    if (answered !== undefined) return formatAnswered(column, answered)
     const review = reviews.find(({ name }) => name === column['name'])
     return review === undefined ? formatListItem(column) : formatReviewed(column, review)
   })
@@ -45,11 +56,18 @@ export function formatProposedMapping(
   )
 }
 
+function formatAnswered(column: JsonObject, { answer, declaration }: AnsweredQuestion): string[] {
+  if (answer === 'leave-out') return [`# Left out: ${quote(column['name'])}`]
+  const kept =
+    answer === 'keep' ? withDeclaration(column, declaration) : withConversion(column, answer)
+  return formatListItem({ ...kept, confirmed: true })
+}
+
 /** Formats a column under its REVIEW or DECIDE mark. One that is left out becomes a comment. */
 function formatReviewed(column: JsonObject, review: ColumnReview): string[] {
   const { concern } = review
   const mark = concern === undefined ? '# REVIEW' : `# DECIDE: ${describeConcern(concern)}`
-  const lines = formatListItem(applyReview(column, review))
+  const lines = formatListItem({ ...applyReview(column, review), confirmed: false })
   if (concern?.action === 'leave-out') return [mark, ...lines.map((line) => `# ${line}`)]
   return [mark, ...lines]
 }
@@ -58,13 +76,20 @@ function formatReviewed(column: JsonObject, review: ColumnReview): string[] {
 function applyReview(column: JsonObject, { proposed, concern }: ColumnReview): JsonObject {
   if (concern?.action === 'take-age') return withConversion(column, 'age')
   if (concern?.action === 'take-year') return withConversion(column, 'year')
-  const { values, range } = proposed
   const declaredValues = (column['values'] ?? []) as string[]
+  const values = [...declaredValues, ...(proposed.values ?? [])]
+  return withDeclaration(column, { ...proposed, values })
+}
+
+function withDeclaration(
+  column: JsonObject,
+  { values = [], range, ...others }: Declaration,
+): JsonObject {
   return {
     ...column,
-    ...proposed,
+    ...others,
     ...(range !== undefined && { range: [range.min, range.max] }),
-    ...(values !== undefined && { values: [...declaredValues, ...values] }),
+    ...(values.length > 0 && { values: [...values] }),
   }
 }
 

@@ -21,7 +21,7 @@ export function formatDeidentifyReport(report: DeidentifyReport, mapping: Mappin
     ...(report.orphans > 0 ? [`! ${report.orphans} rows whose Patient resource is not in the sources`] : []),
     ...(report.withoutPatient > 0 ? [`! ${report.withoutPatient} resources are in no row, because their Patient resource is not in the sources`] : []),
     ...skippedLines(report), ...columnWarnings(report, mapping), ...levelLines(report, mapping),
-    ...(personColumn !== undefined ? [`! a person may have several rows, and k of them would hide nobody: \`stele anonymize --person ${personColumn}\` refuses that; for one row a person ${oneRowEach}`] : []),
+    ...(personColumn !== undefined ? [`! a person may have several rows: \`stele anonymize --person ${personColumn}\` counts her once; for one row a person ${oneRowEach}`] : []),
     '', table([['REMOVED', 'VALUES', 'STOPPED'], ...kinds]), '',
     `left in coarser form: ${coarse.ages} ages (${coarse.agesPooled} as 90+), ${coarse.years} years (${coarse.yearsPooled} pooled), ${coarse.zip3} ZIP areas (${coarse.zip3Restricted} as 000)${dates === 'shift' ? `, ${coarse.datesShifted} dates moved` : ''}`,
     ...columns,

@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { InvalidArgumentError, Option } from 'commander'
 import type { Command } from 'commander'
+import type { ColumnQuestion } from '../../../interop/deidentify/answers.ts'
 import { ageWarnings } from '../../../interop/deidentify/age-warnings.ts'
 import type { Mapping } from '../../../interop/deidentify/mapping.ts'
 import { methodOf, unreviewedColumns } from '../../../interop/deidentify/method.ts'
@@ -61,12 +62,21 @@ Examples:
 
 A mapping that would output one of the 18 Safe Harbor identifiers is rejected before any data is
 read. Rare texts are removed. Safe Harbor covers clinical codes, and the values and ranges that the
-mapping declares. For other columns, the command writes a proposed mapping beside the table: read
-it, and run again with it. Existing files are never overwritten.`)
+mapping declares. In a terminal, the command asks about each other column, and saves your answers
+as a mapping beside the table. Without one, or with --json, it writes a proposed mapping instead:
+set \`confirmed: true\` for each column that you have checked, and run again with it.
+Existing files are never overwritten.`)
     .action(run)
 }
 
 async function run(sources: readonly string[], options: Options): Promise<void> {
+  const { canAsk } = await import('./interview.ts')
+  const answered = await writeTable(sources, options, await canAsk(sources, options))
+  if (answered !== undefined) await writeTable(sources, { ...options, mapping: answered }, false)
+}
+
+/** Writes the table and its reports. If the steward answers questions, it writes only a mapping with her answers, and returns its path. */
+async function writeTable(sources: readonly string[], options: Options, mayAsk: boolean): Promise<string | undefined> {
   const [{ readMappingFile }, { openNewFile, refuseTaken }, { deidentifyFiles }, { formatDeidentifyReport }, { createProgress }] = await Promise.all([
     import('../../../datasets/anonymize/definition-file.ts'), import('../../../datasets/anonymize/new-file.ts'), import('../../../datasets/anonymize/deidentify-files.ts'), import('./deidentify-text.ts'), import('../../../datasets/anonymize/progress.ts'),
   ])
@@ -80,18 +90,24 @@ async function run(sources: readonly string[], options: Options): Promise<void> 
   try {
     const tables: ({ readonly file: string } & TableReading)[] = []
     const warnings: string[] = []
+    let questions: readonly ColumnQuestion[] = []
     const { review, ...removed } = await deidentifyFiles({
       sources, mapping: options.asOf === undefined ? mapping : { ...mapping, asOf: options.asOf }, asOf, duplicates: options.duplicates, onProgress: progress.show,
-      labeller, ceiling: options.confidentialityMax, onWarning: (warning) => warnings.push(warning),
+      labeller, ceiling: options.confidentialityMax, onWarning: (warning) => warnings.push(warning), onQuestions: mayAsk ? (found) => { questions = found } : undefined,
       ...(projectKey && { projectKey }), reading: options, onReading: (file, reading) => tables.push({ file: basename(file), ...reading }),
     }, out)
-    const report = { ...removed, method: methodOf(mapping, removed), unreviewed: unreviewedColumns(removed), ...(tables.length > 0 && { tables }) }
+    const report = { ...removed, method: methodOf(mapping, removed), unreviewed: unreviewedColumns(mapping, removed), ...(tables.length > 0 && { tables }) }
     progress.clear()
+    if (questions.length > 0 && report.method === 'needs-review') {
+      const { interview } = await import('./interview.ts')
+      const answered = await interview({ mapping, reviews: review, questions, tablePath: options.out })
+      if (answered !== undefined) return answered
+    }
     await out.finish()
     await writeWhole(options.report, `${JSON.stringify(report, null, 2)}\n`)
     await writeWhole(options.definition, definitionOf(mapping, pseudonymColumn(mapping, report)))
     const { requestReview } = await import('./review.ts')
-    const request = await requestReview(mapping, review, options.out)
+    const request = await requestReview(mapping, review, { tablePath: options.out, mappingPath: options.mapping })
     warnings.push(...ageWarnings(report, mapping), ...request.warnings)
     const result = { ...report, review, proposedMapping: request.proposedMapping, warnings }
     const text = [...tables.map((table) => `${table.file}: ${formatReading(table)}\n`), formatDeidentifyReport(report, mapping), ...request.lines, ...warnings.map((warning) => textTable([[`warning: ${warning}`]]))].join('\n')
@@ -99,6 +115,7 @@ async function run(sources: readonly string[], options: Options): Promise<void> 
     else if (options.json === true) printJson(result)
     else if (options.out === '-') say(text)
     else print(text)
+    return undefined
   } finally {
     progress.clear()
     await out.discard()

@@ -1,6 +1,7 @@
-// Safe Harbor covers only what a mapping declares, and the proposed mapping is safe to run.
+// Safe Harbor covers only what a person has declared or confirmed, and a proposal withholds the rest.
 import { existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { Readable } from 'node:stream'
 import { Command } from 'commander'
 import fc from 'fast-check'
 import t from 'tap'
@@ -56,10 +57,32 @@ async function run(source, mapping, ...options) {
   }
 }
 
-/** Runs a mapping, and then the proposed one as it was written. */
+const confirmAll = (proposal) =>
+  save('confirmed.yaml', read(proposal).replaceAll('confirmed: false', 'confirmed: true'))
+
+/** Runs a mapping, and then the proposed one with every column confirmed and nothing else changed. */
 async function runTwice(source, mapping) {
   const first = await run(source, mapping)
-  return { first, second: await run(source, first.proposal ?? mapping) }
+  return { first, second: await run(source, first.proposal ? confirmAll(first.proposal) : mapping) }
+}
+
+/** Runs the command as in a terminal, where the steward types these lines. */
+async function runAnswering(t, lines, source, mapping) {
+  const stdin = Object.assign(Readable.from(lines.map((line) => `${line}\n`)), { isTTY: true })
+  const restores = [
+    t.intercept(process, 'stdin', { value: stdin }),
+    t.intercept(process.stderr, 'isTTY', { value: true }),
+  ]
+  const stderr = t.capture(process.stderr, 'write', () => true)
+  try {
+    const result = await run(source, mapping)
+    const asked = stderr()
+      .map(({ args }) => args[0])
+      .join('')
+    return { ...result, asked, answered: /--mapping (\S+)/.exec(asked)?.[1] }
+  } finally {
+    for (const each of [stderr, ...restores]) each.restore()
+  }
 }
 
 const caseFiles = (name) => [join(CASES, `${name}.csv`), join(CASES, `${name}.yaml`)]
@@ -393,4 +416,107 @@ t.test('disguised dates, ages, initials and clusters are marked', async (t) => {
       (await runColumn(times(200, cellAt))).first.printed,
       new RegExp(`Do not release[^]*DECIDE.*${reason}`),
     )
+})
+
+/** Columns that no rule tells from measurements and categories. */
+const UNSUSPECTED = {
+  GPS_N: (at) => (41 + ((at * 37) % 100) / 997).toFixed(5),
+  Residence: (at) => ['Ashby', 'Millbrook', 'Stow'][at % 3],
+  Mth: (at) => 1 + ((at * 5) % 12),
+  hba1c: (at) => (5 + (at % 40) / 10).toFixed(1),
+  Alter: (at) => 40 + (at % 58),
+}
+
+function saveColumns(columns) {
+  const names = Object.keys(columns)
+  const rows = [names, ...times(120, (at) => names.map((name) => `${columns[name](at)}`))]
+  const mapping = saveMapping('Row', ...names.map((name) => ({ name, path: name })))
+  return [save('a.csv', rows.map((row) => formatCsvRecord(row)).join('')), mapping]
+}
+
+t.test('a proposal earns Safe Harbor only when each of its columns is confirmed', async (t) => {
+  const [source, mapping] = saveColumns(UNSUSPECTED)
+  const proposal = parse(read((await run(source, mapping)).proposal))
+  const names = Object.keys(UNSUSPECTED)
+  const subsets = fc.sample(fc.subarray(names), { seed: 1, numRuns: 8 })
+  for (const confirmed of [[], names, ...subsets]) {
+    const columns = proposal.columns.map((column) =>
+      confirmed.includes(column.name) ? { ...column, confirmed: true } : column,
+    )
+    const result = await run(source, save('b.json', JSON.stringify({ ...proposal, columns })))
+    const open = names.filter((name) => !confirmed.includes(name))
+    const method = open.length === 0 ? 'safe-harbor' : 'needs-review'
+    t.strictSame([result.method, result.unreviewed], [method, open])
+    t.equal(result.printed.includes(`not confirmed: ${open.join(', ')}`), open.length > 0)
+  }
+  const columns = proposal.columns.map(({ confirmed: _, ...column }) => column)
+  const earlier = await run(source, save('c.json', JSON.stringify({ ...proposal, columns })))
+  t.equal(earlier.method, 'safe-harbor', 'a mapping of an earlier release has no such key')
+  t.throws(() => readMapping({ ...proposal, columns: [{ ...columns[0], confirmed: 'no' }] }), {
+    code: 'DEIDENTIFY_MAPPING',
+  })
+})
+
+t.test('a value that is new in a confirmed column needs a new answer', async (t) => {
+  const { first } = await runColumn(
+    times(20, () => 'Ashby'),
+    { values: ['mild'], confirmed: true },
+  )
+  t.equal(parse(read(first.proposal)).columns[1].confirmed, false)
+})
+
+t.test('in a terminal, the command asks column by column and uses the answers', async (t) => {
+  const [source, mapping] = saveColumns(UNSUSPECTED)
+  const done = await runAnswering(t, ['d', '', 'yes', 'drop', 'D', 'keep', 'a'], source, mapping)
+  t.strictSame([done.method, done.header], ['safe-harbor', ['hba1c', 'Alter']])
+  t.strictSame(done.rows[57], ['6.7', '90+'])
+  t.match(done.asked, /Column 1 of 5: GPS_N\n +examples: "41.00000", "41.03711"/)
+  t.notMatch(read(done.answered), /41\.0|Ashby/)
+  t.strictSame((await run(source, done.answered)).rows, done.rows, 'the answers serve again')
+
+  const stopped = await runAnswering(t, ['drop', 'later', 'drop', 'keep'], source, mapping)
+  t.strictSame([stopped.method, stopped.unreviewed], ['needs-review', ['Residence', 'Alter']])
+  const resumed = await runAnswering(t, ['drop', 'keep'], source, stopped.answered)
+  t.strictSame([resumed.method, resumed.header], ['safe-harbor', ['hba1c', 'Alter']])
+  t.equal((await runAnswering(t, [], source, mapping)).method, 'needs-review')
+})
+
+t.test('a steward at the terminal can keep a column that the proposal withholds', async (t) => {
+  const files = saveColumns({ days: (at) => 1 + at * 3 })
+  const { method, rows, asked } = await runAnswering(t, ['keep'], ...files)
+  t.strictSame([method, rows[119]], ['safe-harbor', ['358']])
+  t.match(asked, /take care: nearly every person/)
+})
+
+t.test('a column of yes and no keeps both values, however rare one is', async (t) => {
+  const pairs = ['Y N', 'yes No', 'TRUE FALSE', '1 0', 'ja nein', 'Sí No', '是 否', 'pos neg']
+  const counts = fc.tuple(
+    fc.integer({ min: 1, max: 9 }),
+    fc.integer({ min: 1, max: 40 }),
+    fc.boolean(),
+  )
+  const samples = fc.sample(counts, { seed: 1, numRuns: pairs.length })
+  for (const [at, [few, many, isSwapped]] of samples.entries()) {
+    const [rare, usual] = isSwapped ? pairs[at].split(' ').reverse() : pairs[at].split(' ')
+    const cells = [...times(many, () => usual), ...times(few, () => rare)]
+    const { first, second } = await runColumn(cells)
+    t.strictSame([first.kept, second.kept, second.method], [cells, cells, 'safe-harbor'], rare)
+  }
+  const died = [...times(30, () => 'N'), 'Y']
+  t.strictSame((await runColumn([...died, 'ask Orla'])).second.kept, died)
+  const { first: earlier } = await runColumn(died, { values: ['N'] })
+  t.strictSame([earlier.method, earlier.kept], ['safe-harbor', died], 'as it was once proposed')
+  t.equal((await runColumn(died, { omit: ['Y'] })).second.kept.length, 30)
+  t.strictSame((await runColumn(['Y', 'N', 'A', 'B', 'C'])).first.kept, [], 'initials')
+})
+
+t.test('column names may be in any script', async (t) => {
+  const names = ['Größe', 'año_dx', '性别', 'लिंग', 'Пол']
+  const columns = Object.fromEntries(names.map((name) => [name, (at) => ['a', 'b'][at % 2]]))
+  const { second } = await runTwice(...saveColumns(columns))
+  t.strictSame([second.method, second.header], ['safe-harbor', names])
+  t.strictSame(
+    parse(second.definition).attributes.map(({ name }) => name),
+    names,
+  )
 })
