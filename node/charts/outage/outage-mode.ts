@@ -8,7 +8,7 @@ import type { Logger } from '../../../primitives/ports.ts'
 import type { OutageStatus } from '../../../rpc/shapes/outage.ts'
 import type { NodeParts } from '../../runtime/node-parts.ts'
 import type { Views } from './judge.ts'
-import type { LocalRules } from './local-rules.ts'
+import type { LocalRules } from '../../chain/outage-rules.ts'
 
 const LOOK_MS = 1_000
 /**

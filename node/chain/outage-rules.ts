@@ -1,8 +1,8 @@
 /** What a hospital's node has been told about outages, and the ledger does not know. */
 import { join } from 'node:path'
-import { exists } from '../../../host/files.ts'
-import { KeyedLock } from '../../../storage/keyed-lock.ts'
-import { readProgress, writeProgress } from '../../../storage/progress-file.ts'
+import { exists } from '../../host/files.ts'
+import { KeyedLock } from '../../storage/keyed-lock.ts'
+import { readProgress, writeProgress } from '../../storage/progress-file.ts'
 
 export interface Restriction {
   readonly kind: 'reader' | 'chart'
