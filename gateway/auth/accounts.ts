@@ -12,7 +12,7 @@ import { provenPeople, withLinked } from '../../client/staff/people.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import { ROLES, type Role } from '../../primitives/calls/attributes.ts'
 import { Clients, type ClientConfig } from '../clients/clients.ts'
-import { GatewayMark } from '../clients/mark.ts'
+import { GatewayMark, readAfreshMs } from '../clients/mark.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { barred, forbidden, unauthenticated, type Refusal } from '../core/refusal.ts'
 import {
@@ -21,6 +21,7 @@ import {
   type CertifiedCredentials,
   type Plan,
 } from './certifications.ts'
+import { inheritBars } from './earlier-sign-ins.ts'
 import { callerKeys, callersOf, entryOf, findOrEnrol, historyOf } from './enrolled.ts'
 import type { Enrolled, Profile } from './enrolled.ts'
 import { ReadBackApprovals } from './read-back.ts'
@@ -42,6 +43,8 @@ export interface Admitted {
 
 /** An administrator's change of a person's name reaches her requests after at most this long. */
 const NAME_AGE_MS_MAX = 60_000
+/** So does a change of her links, once her sign-in has been admitted. */
+const LINKS_AGE_MS_MAX = 60_000
 
 const UNSIGNED_READ_BACK =
   "this client's account is in the read-back group, but the client was added without read-back; the operator must run `stele identity group remove urn:stele:read-back`"
@@ -50,6 +53,8 @@ const UNSIGNED_READ_BACK =
 interface CachedCaller {
   /** When the name was last compared with the staff directory. */
   namedAtMs?: number
+  /** When a sign-in last passed `#requireMatched`. */
+  matchedAtMs?: number
   readonly client: Client
   enrolled: Enrolled
   /** The newest token's profile, so that two valid tokens cannot switch a role back and forth. */
@@ -104,6 +109,8 @@ export class CallerAccounts {
     if (isStaffSignIn(effective) && !caller.isDeclaredSignIn) await this.#declareSignIn(caller)
     if (hasNewName(caller)) await this.#publishName(caller)
     await readBackApproval
+    // This follows the name, by which an administrator finds the account, and precedes any role.
+    if (caller.isDeclaredSignIn) await this.#requireMatched(caller)
 
     const isUnchanged = needsNoChange(caller, onLedger.plan)
     const credentials = isUnchanged ? onLedger.held : await this.#certify(caller)
@@ -141,6 +148,26 @@ export class CallerAccounts {
   #declareSignIn(caller: CachedCaller): Promise<void> {
     return this.#exclusive(caller.enrolled.id, async () => {
       caller.isDeclaredSignIn ||= await markSignIn(this.#context, fromHex(caller.enrolled.account))
+    })
+  }
+
+  /** At a gateway that started afresh, throws unless the sign-in is matched and inherits no bar. */
+  async #requireMatched(caller: CachedCaller): Promise<void> {
+    const context = this.#context
+    const isRecent = (): boolean =>
+      performance.now() - (caller.matchedAtMs ?? -Infinity) < LINKS_AGE_MS_MAX
+    if (isRecent()) return
+    await this.#exclusive(caller.enrolled.id, async () => {
+      if (isRecent()) return
+      const afreshMs = await readAfreshMs(context)
+      if (afreshMs !== undefined) {
+        const { enrolled, newest } = caller
+        const { earlier, isSuspended } = await inheritBars(context, enrolled, newest.role, afreshMs)
+        const inheritedFrom = [...(enrolled.inheritedFrom ?? []), ...earlier]
+        if (earlier.length > 0) await this.#save(caller, { inheritedFrom })
+        if (isSuspended) throw suspendedRefusal(enrolled.account)
+      }
+      caller.matchedAtMs = performance.now()
     })
   }
 

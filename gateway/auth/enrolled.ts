@@ -44,6 +44,8 @@ export interface Enrolled extends Profile {
   readonly granted?: readonly CredentialKind[]
   /** The staff directory has yet to get the name. */
   readonly isUnlisted?: boolean
+  /** The person's earlier sign-ins whose bars this account has taken over, in hex. */
+  readonly inheritedFrom?: readonly string[]
 }
 
 export const callersOf = (context: GatewayContext): Promise<Store<Enrolled>> =>

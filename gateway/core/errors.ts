@@ -31,7 +31,7 @@ export const GATEWAY_ERRORS = {
   GATEWAY_CLIENT_CONFLICT:
     'The client cannot be saved, because its id or name is taken, it has changed meanwhile, or there are too many. Look at `stele client list`.',
   GATEWAY_DATA_LOST:
-    'This institution has had a gateway, but its folder or database is now empty. Check `dataDir` or `database`, or run `stele backup restore-gateway BACKUPS --config gateway.yaml`. With no backup, run `stele gateway --config gateway.yaml --start-afresh` once: every caller then gets a new account.',
+    'This institution has had a gateway, but its folder or database is now empty. Check `dataDir` or `database`, or run `stele backup restore-gateway BACKUPS --config gateway.yaml`. With no backup, run `stele gateway --config gateway.yaml --start-afresh` once: every caller then gets a new account, and staff wait until an administrator has linked theirs.',
   GATEWAY_DATA_OLD:
     "The gateway's folder or database is older than what the gateway has acknowledged. It rebuilds what it can, for which it needs its node and its custodian; send the request again. If the folder was replaced under a running gateway, restart that gateway. docs/operators/backup.md lists what is lost.",
   GATEWAY_STORE_TOO_NEW:

@@ -24,6 +24,9 @@ const MATCHES_MAX = 8
 const describe = ({ account, signIn }: StaffMember): string =>
   text.accountOf(text.waysIn[signIn], account.slice(0, 8))
 
+const hintOf = (other: StaffMember): string =>
+  other.suspended ? `${describe(other)}. ${text.suspended}` : describe(other)
+
 /** The person's shut accounts whose consents do not hold for the working account `heir`. */
 export function findNotPassedOn(heir: StaffMember, own: readonly StaffMember[]): string[] {
   if (heir.suspended) return []
@@ -186,11 +189,11 @@ function Link(props: Asking & { readonly person: StaffMember }): JSX.Element {
       <Found search={typed}>
         {({ staff }) => {
           const options = staff
-            .filter(
-              ({ account, kind, left }) => account !== person.account && isPerson(kind) && !left,
-            )
+            .filter(({ account, kind }) => account !== person.account && isPerson(kind))
+            // A new sign-in may belong to somebody who has left, and must then inherit her bars.
+            .filter(({ left }) => !left || person.signIn === 'unmatched')
             .slice(0, MATCHES_MAX)
-            .map((each) => ({ value: each.account, label: each.name, hint: describe(each) }))
+            .map((each) => ({ value: each.account, label: each.name, hint: hintOf(each) }))
           const hint = options.length === 0 ? text.noMatch : text.otherAccountHint
           return (
             <Choice<string>

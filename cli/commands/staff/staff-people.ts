@@ -155,26 +155,37 @@ const unlink = (options: Options): Promise<void> =>
 const accounts = (options: Omit<Options, 'account'> & Partial<Options>): Promise<void> =>
   withInstitution(options, async ({ client, member }) => {
     if (options.account !== undefined) return showPerson(client, options.account, options)
-    const [directory] = await getDirectories(client, {
-      members: [member],
-      filter: ({ left }) => !left,
-    })
+    const [directory] = await getDirectories(client, { members: [member] })
     const entries = directory?.staff ?? []
     const accountsOf = await provenPeople(
       client,
       entries.map(({ account }) => account),
     )
+    const signInOf = (id: Uint8Array): string =>
+      accountsOf(id).find(({ account }) => equalBytes(account, id))?.signIn ?? 'none'
+    // After the loss of a gateway's data, one of these is usually the person's earlier sign-in.
+    const signInsByName = Map.groupBy(
+      entries.filter(({ account }) => signInOf(account) !== 'none'),
+      ({ name }) => name,
+    )
     const unmatched = entries
-      .filter(({ account }) => accountsOf(account)[0]?.signIn === 'unmatched')
-      .map(({ account, name }) => ({ account, name }))
+      .filter(({ account, left }) => !left && signInOf(account) === 'unmatched')
+      .map(({ account, name }) => ({
+        account,
+        name,
+        namesakes: signInsByName
+          .get(name)!
+          .map((each) => each.account)
+          .filter((other) => other !== account),
+      }))
     if (options.json === true) return printJson({ unmatched })
     if (unmatched.length === 0) return print('no sign-in waits to be matched')
-    print(
-      table([
-        ['UNMATCHED SIGN-IN', 'ACCOUNT'],
-        ...unmatched.map(({ name, account }) => [name, toHex(account)]),
-      ]),
-    )
+    const rows = unmatched.map(({ name, account, namesakes }) => [
+      name,
+      toHex(account),
+      namesakes.map((other) => toHex(other)).join(' ') || '-',
+    ])
+    print(table([['UNMATCHED SIGN-IN', 'ACCOUNT', 'SIGN-INS OF THE SAME NAME'], ...rows]))
     say('for each, run `stele staff link` with --with or --only')
   })
 

@@ -35,7 +35,7 @@ export const text = {
   waysIn: { none: 'Portal or wallet', matched: 'Hospital sign-in', unmatched: 'Hospital sign-in' },
   accountOf: (wayIn: string, id: string): string => `${wayIn}, account ${id}`,
   unmatchedHint:
-    'Nobody has said whether this person has another account. Until then, a patient’s refusal of any colleague without a hospital sign-in also holds for this account.',
+    'Nobody has said whether this person has another account. Until then, a patient’s refusal of any colleague without a hospital sign-in also holds for this account. If the hospital has lost its gateway’s data, the account does not work yet: link it to the person’s earlier sign-in, so that refusals and suspensions pass on.',
   notShared:
     'Some consents hold for only one of these accounts. Link them again with the governance key, or ask the person to confirm the link under Account.',
   link: 'Link another account',

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { checkBackup } from '../../../cli/commands/doctor/backup.ts'
 import { startChild } from '../../../cli/devnet/children.ts'
+import { writeRecovery } from '../../../cli/setup/offline.ts'
 import { listFhirClients } from '../../../client/portal/clients.ts'
 import { createInvitation, listInvitations } from '../../../client/portal/invitations.ts'
 import { setYamlValue } from '../../../host/yaml-writer.ts'
@@ -14,13 +15,17 @@ import { eventually } from '../../helpers/dev.ts'
 import { testDirectory } from '../../helpers/directory.ts'
 import { startPostgres } from '../../helpers/networks/postgres.ts'
 import { startProduction } from '../../helpers/networks/production.ts'
+import { AfreshScene, configureSignIn } from './afresh-scene.ts'
 import { RollbackScene } from './rollback-scene.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }
 const WAIT_MS = 120_000
 const backup = { to: 'backups', stateDir: 'backup-state', passphraseFile: 'passphrase' }
-const configure = (net) => setYamlValue(net.configOf(1, 'node'), ['backup'], backup)
+async function configure(net) {
+  await setYamlValue(net.configOf(1, 'node'), ['backup'], backup)
+  await configureSignIn(net)
+}
 const isHere = (_member, role) => role !== 'gateway'
 const [net, postgres] = await Promise.all([
   startProduction(t, testDirectory(t), { members: 1, configure, isHere }),
@@ -144,11 +149,33 @@ t.test('a database that goes back in time, and is then emptied', LONG, async (t)
   await start()
   t.equal(await statusOf('Patient/third'), 200)
   t.same(await invited(), [])
+})
 
+t.test('a start afresh opens nothing that was closed to a member of staff', LONG, async (t) => {
+  const { sql } = postgres
+  const scene = new AfreshScene(net)
+  await scene.before(t)
   await net.kill(1, 'gateway')
   await sql('TRUNCATE stele_rows')
   t.same(await stele('gateway --config gateway.yaml --start-afresh'), { member: 1 })
   await start()
   t.same(await accounts(), [undefined])
+  await scene.check(t, stele, () => net.child(1, 'gateway').stop().then(start))
   await net.kill(1, 'gateway')
+})
+
+t.test('with fewer than four members, a restore without a backup stops early', LONG, async (t) => {
+  const { name, portal, passphrase } = net.site()
+  const site = { name, urls: { node: portal, portal, fhir: portal } }
+  await writeRecovery(at('.'), { site, passphrases: {} }, passphrase)
+  const { error } = await stele(
+    [
+      'restore --dir rebuilt --without-backup --offline . --governance-passphrase-file passphrase',
+      `--rpc ${net.site().rpc} --rpc-ca tls/ca.pem`,
+      '--certificate tls/chain.pem --key tls/key.pem --ca tls/ca.pem',
+    ].join(' '),
+  )
+  t.match(error, { code: 'RESTORE_NEEDS_BACKUP', message: /needs 4 members.* has 1/ })
+  const written = readdirSync(at('rebuilt')).filter((file) => !file.startsWith('restore.lock'))
+  t.strictSame(written, [])
 })
