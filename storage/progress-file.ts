@@ -15,7 +15,11 @@ export async function readProgress<T>(path: string): Promise<T | undefined> {
   }
 }
 
-export function writeProgress(path: string, value: unknown): Promise<void> {
+export function progressBytes(value: unknown): Buffer {
   const json = JSON.stringify(value)
-  return replaceFile(path, `${path}.new`, Buffer.from(`${json}\n${crc32(json)}\n`))
+  return Buffer.from(`${json}\n${crc32(json)}\n`)
+}
+
+export function writeProgress(path: string, value: unknown): Promise<void> {
+  return replaceFile(path, `${path}.new`, progressBytes(value))
 }

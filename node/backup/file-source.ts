@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { errorCode } from '../../primitives/error.ts'
 import { namesIn } from '../../state/snapshot/folder.ts'
 import { archiveFolder } from '../archive/store.ts'
+import { LocalRules } from '../chain/outage-rules.ts'
 import { ANNEX_FOLDERS, AnnexKeys, RESTORED_KEYS } from '../trail/annex-keys.ts'
 import { FILE_PART_BYTES, type Item } from './format.ts'
 
@@ -19,11 +20,15 @@ export function* fileItems(path: string, bytes: Uint8Array): Generator<Item> {
   }
 }
 
-/** Sealed notes, evidence and imported archives. Shares, queues and the mailbox stay out. */
+/**
+ * Sealed notes, evidence, officers' restrictions and imported archives. Shares, queues and the
+ * mailbox stay out.
+ */
 export async function* nodeFiles(dataDir: string): AsyncGenerator<Item> {
   for (const name of await namesIn(join(dataDir, 'notes')))
     if (/^[0-9a-f]{64}$/.test(name)) yield* settled(dataDir, `notes/${name}`)
   yield* settled(dataDir, 'evidence.ndjson')
+  yield* outageRestrictions(dataDir)
   yield* proofKeys(dataDir)
   for (const name of await namesIn(archiveFolder(dataDir))) {
     if (!/^\d+-\d+\.archive$/.test(name)) continue
@@ -33,6 +38,14 @@ export async function* nodeFiles(dataDir: string): AsyncGenerator<Item> {
       yield { kind: 'file', value: { path, data: data as Buffer, last: false } }
     yield* fileItems(path, new Uint8Array())
   }
+}
+
+/** The readers and charts that officers have shut out of reading in an outage. */
+async function* outageRestrictions(dataDir: string): AsyncGenerator<Item> {
+  const rules = new LocalRules(dataDir)
+  await rules.open()
+  const bytes = rules.backupBytes()
+  if (bytes !== undefined) yield* fileItems('data/outage-rules', bytes)
 }
 
 /** What finds and opens the archived proofs of the audit trail among the vault's blobs. */

@@ -8,7 +8,7 @@ const data = bytes({ max: 1_500_000 })
 
 /** No path can leave the folder, or name a ledger, a share store or a custodian's key store. */
 const PATH =
-  /^(genesis\.json|operator\.json|data\/evidence\.ndjson|(original|files|gateway|data\/(notes|snapshots|archive|trail))(\/\w[\w.-]*)+)$/
+  /^(genesis\.json|operator\.json|data\/(evidence\.ndjson|outage-rules)|(original|files|gateway|data\/(notes|snapshots|archive|trail))(\/\w[\w.-]*)+)$/
 
 /** No restore writes these files, because a patient may have stopped a link since the backup. */
 export const isHealthLink = (path: string): boolean =>

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { exists } from '../../host/files.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
-import { readProgress, writeProgress } from '../../storage/progress-file.ts'
+import { progressBytes, readProgress, writeProgress } from '../../storage/progress-file.ts'
 
 export interface Restriction {
   readonly kind: 'reader' | 'chart'
@@ -43,6 +43,16 @@ export class LocalRules {
 
   async open(): Promise<void> {
     this.#rules = exists(this.path) ? await readProgress<Rules>(this.path) : NONE
+  }
+
+  /**
+   * The file as a backup holds it, or undefined if nothing is closed. An outage and its break-glass
+   * stay behind. A damaged file is copied as an empty one, which is damaged too, so nothing opens.
+   */
+  backupBytes(): Uint8Array | undefined {
+    if (this.#rules === undefined) return new Uint8Array()
+    const { restrictions } = this.#rules
+    return restrictions.length === 0 ? undefined : progressBytes({ ...NONE, restrictions })
   }
 
   /** The change is on disk before it counts. It is not made while the file is damaged. */

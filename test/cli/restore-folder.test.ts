@@ -112,10 +112,12 @@ async function rebuiltFolder(dir) {
   show(9)
   const listed = { member: 1, sequence: 3, name: 'City', staff }
   const directory = toHex(signDirectory(chain.id, listed, signerOf('former operator')))
+  const answers = { directory_get: { directory }, identity_account: { member: 1 } }
   const callSigned = async (method, ...rest) =>
-    method === 'directory_get' ? { directory } : client.callSigned(method, ...rest)
+    answers[method] ?? client.callSigned(method, ...rest)
   const desk = { member: 1, client: { ...client, callSigned } }
-  const session = { options: { dir }, desk, passphrase: 'pass', nodePassphrase: async () => 'pass' }
+  const secrets = { governance: newSeed(), passphrase: 'pass', nodePassphrase: async () => 'pass' }
+  const session = { options: { dir }, desk, ...secrets }
   return { session, staff, gateway: loadGatewayConfig(paths.gateway) }
 }
 
@@ -141,6 +143,6 @@ t.test('a rebuild dates its loss from the vote, and says who is suspended', asyn
   const configs = { custodian: {}, gateway: {} }
   const steps = checkSteps({ folder, isSite: true, configs, formerOperatorKey: '', suspended })
   const ids = steps.filter(Boolean).map(({ id }) => id)
-  t.strictSame(ids, ['queue', 'suspended', 'settings', 'link', 'desk'])
+  t.strictSame(ids, ['queue', 'suspended', 'settings', 'link', 'outage', 'desk'])
   t.match(steps[1].text, `${suspended[0].account}  Dr Rao`)
 })

@@ -320,7 +320,12 @@ t.test('a restore without a backup is refused where it could not succeed', async
   const find = (members, protocol, key = `governance ${LOST}`) =>
     findLostMember(new Scene(members, protocol, [], new Set()).membership, signerOf(key).publicKey)
   t.has(find(4, NEWEST_PROTOCOL), { member: LOST })
-  t.throws(() => find(3, NEWEST_PROTOCOL), { code: 'RESTORE_NEEDS_BACKUP', message: /3 members/ })
+  const tooFew = {
+    code: 'RESTORE_NEEDS_BACKUP',
+    message: /needs 4 members, and this network has 3/,
+  }
+  t.throws(() => find(3, NEWEST_PROTOCOL), tooFew)
+  t.throws(() => find(3, 5), tooFew, 'no upgrade is advised that would not help')
   t.throws(() => find(4, 5), { code: 'RESTORE_NEEDS_BACKUP', message: /protocol 6/ })
   t.throws(() => find(4, NEWEST_PROTOCOL, 'rotated away'), { code: 'RESTORE_NOT_A_MEMBER' })
 })

@@ -75,3 +75,7 @@ t.test('a hospital that queues messages checks its queue once the gateway runs',
   t.same(stepIds({ ...site, custodian }).slice(-2), ['run', 'queue'])
   t.equal(stepIds(site).at(-1), 'run')
 })
+
+t.test('officers are told that their restrictions are as old as the backup', async (t) => {
+  t.same(stepIds({ isSite: true, protocol: 6 }).slice(-2), ['run', 'restrictions'])
+})

@@ -1,9 +1,11 @@
 /** What a rebuilt member takes over from its lost machine, once the vote has ended the old key. */
+import { setOutageReads } from '../../../client/actions/outage-reads.ts'
 import { provenAccounts } from '../../../client/proven-rows.ts'
 import { joinParts } from '../../../client/staff/fetch-parts.ts'
 import { loadGatewayConfig } from '../../../gateway/config/config.ts'
 import { startAfresh } from '../../../gateway/start-afresh.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import { createSigner } from '../../../primitives/signature.ts'
 import { openPart } from '../../../primitives/staff-directory/staff-directory-parts.ts'
 import { isStaffOf, openDirectory } from '../../../primitives/staff-directory/staff-directory.ts'
 import { sitePaths } from '../../setup/site.ts'
@@ -22,6 +24,9 @@ export async function takeOver(session: Session, formerKey: string): Promise<Sus
   const { dir } = session.options
   const copies = await fetchCopies(session)
   if (!hasNodeStarted(dir)) {
+    // The officers' restrictions are lost, so an outage would open what they had closed.
+    const governanceKey = createSigner(session.governance)
+    await setOutageReads(session.desk.client, { on: false, governanceKey })
     await carryDirectory(session, copies, formerKey)
     // The old gateway could make appointments until the vote, and their age limits are lost too.
     await startAfresh(loadGatewayConfig(sitePaths(dir).gateway), session.passphrase)

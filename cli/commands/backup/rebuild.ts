@@ -26,12 +26,13 @@ import type { RestoreOptions } from './restore-session.ts'
 import { isOldNodeRunning } from './restore-standing.ts'
 
 const WHAT_IS_MISSING = `The other members give back your charts, and your patients' accounts, numbers, consents and refusals.
-But whoever signs in through your identity provider gets a new account.
+But whoever signs in through your identity provider gets a new account, which works only once an
+administrator has linked it to her old one. Her suspension and patients' refusals then hold for it.
 Without a backup, these will be missing:
   - every setting that you changed after \`stele setup\`, such as senders, MLLP and e-mail
-  - the suspensions and ended roles of those people, until you disable them at the provider
-  - patients' refusals and consents that name one of them, until you link her old account to her new one
-  - registered clients, applications' connections, subscriptions, and the ids that clients chose
+  - the readers that officers barred and the charts that they closed for an outage, so reading in an outage is turned off
+  - registered clients, with their suspensions and the consents and refusals that name one of them
+  - applications' connections, subscriptions, and the ids that clients chose
   - patients' recovery codes and e-mail addresses, open invitations and health links
   - the details of appointments by staff, which fall to ordinary records until the desk renews them
   - HL7 v2 messages that were acknowledged from the queue, and not yet charted
@@ -54,7 +55,7 @@ export function findLostMember(
   }
   if (active.length < REBUILD_MEMBERS_MIN)
     throw notPossible(
-      `with ${active.length} members, the other nodes lack the key shares that bring your records back`,
+      `a restore without a backup needs ${REBUILD_MEMBERS_MIN} members, and this network has ${active.length}: with so few, the other nodes lack the key shares that bring your records back. See docs/operators/backup.md#fewer-than-four-members`,
     )
   if (!runsProtocol(membership, REBUILD_PROTOCOL))
     throw notPossible(

@@ -2,6 +2,7 @@
 import { exists } from '../../../host/files.ts'
 import { plainYaml } from '../../../host/yaml-writer.ts'
 import type { Manifest } from '../../../node/backup/format.ts'
+import { OUTAGES_PROTOCOL, runsProtocol } from '../../../primitives/protocol.ts'
 import type { RpcMembership } from '../../../primitives/rpc-types.ts'
 import { readSite, sitePaths } from '../../setup/site.ts'
 import { unitOf } from '../../setup/units.ts'
@@ -115,6 +116,7 @@ function stepsAfter(
     configs,
     foreign: ['--rpc', options.rpc, '--tls-from', configPath],
     isOvertaking,
+    hasOutages: runsProtocol(membership, OUTAGES_PROTOCOL),
     suspended,
   }
   const oldNode = nextSteps(membership, { own: ownFiles(configPath) }).filter(

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { canEndDelay } from '../../../custodian/backup/recovery.ts'
 import type { Manifest } from '../../../node/backup/format.ts'
-import { PLANS_PROTOCOL, runsProtocol } from '../../../primitives/protocol.ts'
+import { OUTAGES_PROTOCOL, PLANS_PROTOCOL, runsProtocol } from '../../../primitives/protocol.ts'
 import { MANUAL_FILES, siteFiles, voteCommand } from '../../support/own-files.ts'
 import { commandText } from '../../support/text/command-text.ts'
 import { step, type Step } from '../../support/text/steps.ts'
@@ -19,6 +19,8 @@ export interface Restored extends Omit<RestoreNote, 'height'> {
   readonly isOvertaking: boolean
   /** The options with which a command reaches the other member's node. */
   readonly foreign: readonly string[]
+  /** Whether the network's protocol has reading in an outage. */
+  readonly hasOutages: boolean
   /** Only without a backup. */
   readonly suspended?: readonly SuspendedAccount[]
 }
@@ -30,6 +32,11 @@ const NO_SHARES = 'The new node has no key shares. Change no other node until'
 export const NO_SPARE_STEP = step(
   'no-spare',
   "With fewer than four nodes, records need every node's key shares, and a backup holds none. Only the custodian's own folder and master key file, or a copy of them, bring its records back. Keep the old disk, and see docs/operators/backup.md#fewer-than-four-members",
+)
+
+const RESTRICTIONS_STEP = step(
+  'restrictions',
+  'The readers that are barred and the charts that are closed in an outage are as of the backup. Have a privacy officer check `stele outage list`, and repeat any later change.',
 )
 
 export const presentSteps = (steps: readonly MaybeStep[]): Step[] =>
@@ -75,19 +82,14 @@ export function startSteps(restored: Restored): MaybeStep[] {
   return [wasOnS3 && vault, ...(isSite ? [run] : byHand)]
 }
 
-function suspendedStep({ suspended = [] }: Restored): Step {
-  const advice =
-    'A sign-in gets a new account, for which no earlier suspension holds. Before you configure sign-in again, disable at your identity provider everyone who has left, is suspended, or has lost a role or licence.'
+function suspendedStep({ suspended = [] }: Restored): MaybeStep {
   const rows = suspended.map(({ name, account }) => `\n      ${account}  ${name}`).join('')
-  const found =
-    rows === ''
-      ? 'The staff directory lists no suspended account.'
-      : `These accounts of the staff directory are suspended, and a client among them must not be registered again:${rows}`
-  return step('suspended', `${advice} ${found}`)
+  const text = `A client that you register again gets a new account, so leave out any that is among these suspended accounts:${rows}`
+  return suspended.length > 0 && step('suspended', text)
 }
 
 /** What is left to do after a restore without a backup, whose settings say nothing of the old ones. */
-const rebuildSteps = (restored: Restored): Step[] => [
+const rebuildSteps = (restored: Restored): MaybeStep[] => [
   step(
     'queue',
     'If you ever had a sender with `acknowledge: queued`, writes wait until you give up the old queue. This says how, and otherwise exits with 0:',
@@ -100,8 +102,13 @@ const rebuildSteps = (restored: Restored): Step[] => [
   ),
   step(
     'link',
-    "Patients' refusals name a clinician's old account, and hold for her new one only once `stele staff link --with` has joined them. Link each at her first sign-in, before she opens a chart, and do not use --only. This lists those who wait:",
+    'Whoever signs in through your identity provider is refused until `stele staff link --with` joins her new account to her old one, which passes on refusals and suspensions. Add --offline to pass on consents too. Use --only just for people who never signed in before. This lists those who wait:',
     ...['staff', 'accounts', ...ownOptions(restored)],
+  ),
+  step(
+    'outage',
+    "Reading in an outage is off, because the officers' restrictions are lost. Turn it on only once they have barred those readers and closed those charts again:",
+    ...['outage', 'on', ...siteFiles(restored.folder).keys],
   ),
   step(
     'desk',
@@ -123,6 +130,7 @@ export function checkSteps(restored: Restored): MaybeStep[] {
         'The gateway now asks every member for the messages that it had queued, and applies them first. This exits with 0 once none is missing, and otherwise says what to do:',
         ...['feed', 'status', ...ownOptions(restored)],
       ),
+    restored.formerOperatorKey === undefined && restored.hasOutages && RESTRICTIONS_STEP,
     !isSite && step('shares', `${NO_SHARES} this exits with 0:`, ...sharesCommand(restored)),
     formatOne > 0 &&
       step(
@@ -162,7 +170,9 @@ export function remainingSteps(
     membership.nodes.some(({ member, connected }) => member === manifest.member && connected)
   const isOvertaking = Boolean(membership.plan ?? membership.underWay)
   const wasOnS3 = (configs.node['vault'] as { driver?: string } | null)?.driver === 's3'
-  const restored = { folder, isSite, configs, foreign, isOvertaking, wasOnS3, hasVault, formatOne }
+  const hasOutages = runsProtocol(membership, OUTAGES_PROTOCOL)
+  const contents = { configs, wasOnS3, hasVault, formatOne }
+  const restored = { ...contents, folder, isSite, foreign, isOvertaking, hasOutages }
   const delay = isDevelopment ? '' : ' This run announces it, and exits with 3.'
   const { masterPassphraseFile, masterPassphraseCommand } = configs.custodian
   return presentSteps([

@@ -13,7 +13,7 @@ import { PATIENCE_MS } from '../../hospital/engine.ts'
 import { cutLine } from '../namespace.ts'
 import { ALLERGEN, Bedside, textOf } from '../own-charts/bedside.ts'
 
-async function turnOn(net, member) {
+export async function turnOn(net, member) {
   const config = loadCustodianConfig(net.configOf(member, 'custodian'))
   const path = join(net.folderOf(member), 'governance.json')
   const governanceKey = createSigner(await readGovernanceKey(path, undefined, config))

@@ -8,6 +8,7 @@ import { createInterface } from 'node:readline'
 import { LAUNCHER } from '../../../cli/devnet/children.ts'
 import { SERVICE_KEYS, writeRecovery } from '../../../cli/setup/offline.ts'
 import { erasePatient, getChartLog } from '../../../client/actions/all.ts'
+import { getOutageReads } from '../../../client/actions/outage-reads.ts'
 import { getDirectories } from '../../../client/actions/staff/get-directories.ts'
 import { publishDirectory } from '../../../client/actions/staff/publish-directory.ts'
 import { sendAndWait } from '../../../client/actions/wait-for-receipt.ts'
@@ -24,6 +25,7 @@ import { ROLES } from '../../helpers/networks/production.ts'
 import { Connection, PATIENCE_MS, persist } from '../../hospital/engine.ts'
 import { OWN_KEYS } from '../operator.ts'
 import { Queue } from '../queue/queue.ts'
+import { turnOn } from './cut.ts'
 
 const SECOND_CHILD = { name: 'Odile Former', birthDate: `${new Date().getFullYear() - 3}-06-06` }
 const CLERK = 'Remy Rebuilt'
@@ -67,6 +69,7 @@ export class Rebuild {
     const entry = { account: clerk.signer().id, name: CLERK, title: null }
     await publishDirectory(institution.client, { add: [entry] })
     await this.#erasePatient()
+    await turnOn(net, member)
     if (this.#configs.custodian.senders === undefined) return
     this.#queue = new Queue(net, member)
     await this.#queue.fill()
@@ -206,6 +209,8 @@ export class Rebuild {
     const withdrawal = { contract: 'membership', call: 'announce', args: { record: null } }
     const byOldKey = sendAndWait(withTransport(old.client, other.transport), withdrawal)
     await assert.rejects(byOldKey, { code: 'SIGNER_NOT_ACTIVE' })
+    const { isOn } = await getOutageReads(other, { member })
+    assert.equal(isOn, false, "without the officers' restrictions, nothing opens in an outage")
 
     assert.match(await this.#sendOldResult(), /erased/)
     assert.deepEqual(await this.#findErased(), [], 'an erased patient has not returned')
