@@ -106,7 +106,7 @@ export class AfreshScene {
     for (const name of ['Dr Suspended', 'Dr Gone'])
       t.match(await this.#outcomeOf(name), /^403 .*is suspended/s, name)
 
-    const args = { account: fromHex(rowOf('Dr Suspended').account) }
+    const args = { account: fromHex(rowOf('Dr Suspended').account), without: [] }
     await stele.sendAndWait(this.#operator, { contract: 'identity', call: 'resume', args })
     await restart()
     t.equal(await this.#outcomeOf('Dr Suspended'), 'reads', 'a bar passes on only once')
