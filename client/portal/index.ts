@@ -121,8 +121,11 @@ export { hasLinks } from '../links/has-links.ts'
 export { explainErasures, type ExplainedErasure } from '../links/follow-ups.ts'
 export { previewErasure, type ErasurePreview, type LinkedRecord } from '../links/preview-erasure.ts'
 export {
+  coverageOf,
+  describeCoverage,
   describeStatement,
   KNOWN_TESTS,
   KNOWN_VACCINES,
   parseStatement,
+  type Coverage,
 } from './statement-words.ts'

@@ -1,9 +1,9 @@
 /** How the gateway asks the custodian for one fact from a patient's chart. */
 import { fixedBytes, oneOf, struct, u32, u64, variant, type Infer } from '../../primitives/codec.ts'
-import { topicSchema } from '../../privacy/record-proofs/statement.ts'
+import { plainTopicSchema, testTopicSchema } from '../../privacy/record-proofs/statement.ts'
 
-export const factRequest = struct({ subject: fixedBytes(32), topic: topicSchema, day: u32 })
-export type FactRequest = Infer<typeof factRequest>
+export const factRequest = struct({ subject: fixedBytes(32), topic: plainTopicSchema, day: u32 })
+export const testFactRequest = struct({ subject: fixedBytes(32), test: testTopicSchema, day: u32 })
 
 export const factAnswer = variant({
   found: u64,

@@ -16,6 +16,7 @@ export type AddOnRequest =
   | 'findVisits'
   | 'genomeStatus'
   | 'readFact'
+  | 'readTestFact'
   | 'studyOutcomes'
   | 'studyRows'
 

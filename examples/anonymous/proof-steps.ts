@@ -70,7 +70,7 @@ export const PROOF_STEPS: readonly Step<NetworkScene>[] = [
     async ({ network, stele }, say) => {
       const flags = ['--challenge', 'challenge.txt', '--genesis', network.genesis]
       const said = await stele.run('prove', 'verify', 'proof.txt', ...flags)
-      assert.match(said, /HbA1c result under 6\.5 %[^]*challenge +yours/)
+      assert.match(said, /HbA1c result under 6\.5 %[^]*LOINC 4548-4, [^]*challenge +yours/)
       assert.doesNotMatch(said, /6\.1|Okafor/)
       for (const line of said.trimEnd().split('\n')) say(line)
     },

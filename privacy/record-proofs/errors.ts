@@ -22,6 +22,10 @@ export const FACT_ERRORS = {
     'The proof does not show a current attestation key of the member that it names. Do not accept it.',
 } as const
 
+/** Why a hospital on release 0.5.0 or earlier attests no named test. */
+export const ONE_CODE_ONLY =
+  'this hospital runs an earlier release, which attests a result under one code only; write a LOINC code in place of the name of the test'
+
 export const factError = (
   code: keyof typeof FACT_ERRORS,
   message: string,

@@ -1,6 +1,7 @@
 /** What a patient can prove: each statement is a topic that the hospital attests, and a range. */
 import { array, oneOf, struct, text, u32, variant, where } from '../../primitives/codec.ts'
-import type { Infer } from '../../primitives/codec.ts'
+import type { Infer, Schema } from '../../primitives/codec.ts'
+import { withOptionalField } from '../../primitives/codec/codec-optional.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 
 /** Days since 1970, in UTC. */
@@ -19,24 +20,58 @@ const resultFields = {
   /** The greatest age of the result. */
   days: upTo(36_500),
 }
+/** The further codes under which a result counts. Each is of LOINC, or else a SNOMED CT concept. */
+const otherCodes = array(text({ max: 18, pattern: /^(?:\d{1,8}-\d|\d{6,18})$/ }), {
+  min: 1,
+  max: 64,
+})
+/** A result with `otherCodes` is converted to the unit. One without must be in that unit. */
+interface OtherCodes {
+  readonly otherCodes?: string[]
+}
+const withOtherCodes = <T>(plain: Schema<T>, full: Schema<T & Required<OtherCodes>>) =>
+  withOptionalField('otherCodes', plain, full) as Schema<T & OtherCodes>
+
+const rangeFields = {
+  ...resultFields,
+  /** `under` and `over` exclude their limit. `between` includes both. */
+  comparison: oneOf('under', 'over', 'between'),
+  limits: array(text({ max: 15, pattern: /^-?\d{1,9}(?:\.\d{1,4})?$/ }), { min: 1, max: 2 }),
+}
 /** Each product is a CVX code, or `SYSTEM|CODE`. */
 const vaccination = struct({
   products: array(text({ max: 128, pattern: /^(?:\d{1,3}|[!-{]+\|[!-{]+)$/ }), { min: 1, max: 64 }),
 })
 
+/** The topics that release 0.5.0 knows, in which a result has one code. */
+export const plainTopicSchema = variant({
+  age: struct({}),
+  result: struct(resultFields),
+  vaccination,
+})
+/** The topic of a result that counts under several codes. */
+export const testTopicSchema = struct({ ...resultFields, otherCodes })
+
 /** All that the hospital learns of a statement. */
-export const topicSchema = variant({ age: struct({}), result: struct(resultFields), vaccination })
+export const topicSchema = variant({
+  age: struct({}),
+  result: withOtherCodes(struct(resultFields), testTopicSchema),
+  vaccination,
+})
 export type Topic = Infer<typeof topicSchema>
+export type ResultTopic = Extract<Topic, { kind: 'result' }>['value']
+
+/** Lists every code under which a result counts. */
+export const coveredCodes = ({ code, otherCodes: others = [] }: ResultTopic): string[] => [
+  code,
+  ...others,
+]
+export const isLoinc = (code: string): boolean => code.includes('-')
 
 export const statementSchema = variant({
   age: struct({ years: upTo(150) }),
   result: where(
-    struct({
-      ...resultFields,
-      /** `under` and `over` exclude their limit. `between` includes both. */
-      comparison: oneOf('under', 'over', 'between'),
-      limits: array(text({ max: 15, pattern: /^-?\d{1,9}(?:\.\d{1,4})?$/ }), { min: 1, max: 2 }),
-    }),
+    withOtherCodes(struct(rangeFields), struct({ ...rangeFields, otherCodes })),
     ({ comparison, limits: [low, high] }) =>
       comparison === 'between' ? Number(low) <= Number(high) : high === undefined,
     'must have one limit, or for "between" a lower and an upper one',
@@ -48,8 +83,8 @@ export type Statement = Infer<typeof statementSchema>
 export function topicOf(statement: Statement): Topic {
   if (statement.kind === 'vaccination') return statement
   if (statement.kind === 'age') return { kind: 'age', value: {} }
-  const { code, unit, days } = statement.value
-  return { kind: 'result', value: { code, unit, days } }
+  const { code, unit, days, otherCodes: others } = statement.value
+  return { kind: 'result', value: { code, unit, days, ...(others && { otherCodes: others }) } }
 }
 
 export const QUANTITY_MAX = 1e9

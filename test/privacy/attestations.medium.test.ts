@@ -1,4 +1,5 @@
 // Attestations and the proofs made from them, with the real library.
+import { readFileSync } from 'node:fs'
 import fc from 'fast-check'
 import t from 'tap'
 import { withLibrary } from '#bbs'
@@ -6,9 +7,15 @@ import {
   newChallenge,
   readChallenge,
   readProof,
+  writeProof,
 } from '../../add-ons/record-proofs/client/format.ts'
-import { describeStatement, parseStatement } from '../../client/portal/statement-words.ts'
-import { toHex } from '../../primitives/bytes.ts'
+import { verifyRecordProof } from '../../add-ons/record-proofs/client/verify.ts'
+import {
+  describeCoverage,
+  describeStatement,
+  parseStatement,
+} from '../../client/portal/statement-words.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
 import {
   attest,
   attestationParams,
@@ -110,6 +117,25 @@ t.test('statements in words', async (t) => {
   t.throws(() => parseStatement('over 151'), /years must be from 1 to 150/)
 })
 
+t.test('only all the codes of a test earn its name, and the codes are said', async (t) => {
+  const whole = parseStatement(HBA1C)
+  t.match(
+    describeCoverage(whole),
+    /^It covers LOINC 4548-4, .*17856-6.*; SNOMED CT 43396009.* to %/,
+  )
+  t.notMatch(describeCoverage(whole), 'other codes for')
+  const { otherCodes } = whole.value
+  const said = (codes) => {
+    const statement = { ...whole, value: { ...whole.value, otherCodes: codes } }
+    return `${describeStatement(statement)}. ${describeCoverage(statement)}`
+  }
+  t.match(said(otherCodes.toReversed()), /^Newest HbA1c result/)
+  t.match(said(otherCodes.slice(1)), /^Newest LOINC 4548-4, .*There are other codes for HbA1c/)
+  t.match(said(otherCodes.with(0, otherCodes[1])), /^Newest LOINC/, 'one code twice')
+  t.notMatch(said([...otherCodes, '718-7']), 'HbA1c')
+  t.equal(describeCoverage(parseStatement('over 18')), undefined)
+})
+
 t.test('a challenge is read after a mail program has wrapped it', async (t) => {
   const challenge = newChallenge(parseStatement('HbA1c under 6.5 % in the last 90 days'))
   const wrapped = challenge.replaceAll(/.{30}(?=.)/g, '$&\r\n')
@@ -165,6 +191,12 @@ t.test('a range proof holds for its own statement and challenge only', LONG, asy
       INVALID,
       words,
     )
+  const oneCode = { ...challenge, statement: parseStatement(HBA1C.replace('HbA1c', '4548-4')) }
+  t.throws(
+    () => present(challenge, attested(oneCode, fixedPoint(6)), { secret, publicKey }),
+    { code: 'FACT_ATTESTATION_INVALID' },
+    'an attestation of one code proves nothing of the others',
+  )
 
   const failing = attested(challenge, fixedPoint(6.5))
   const prove = (from, key = secret) => present(challenge, from, { secret: key, publicKey })
@@ -173,6 +205,30 @@ t.test('a range proof holds for its own statement and challenge only', LONG, asy
     code: 'FACT_ATTESTATION_INVALID',
   })
   t.throws(() => prove(attestation, holderSecret(filled(9))), { code: 'FACT_ATTESTATION_INVALID' })
+})
+
+t.test('a proof of release 0.5.0 holds, and says its one code', LONG, async (t) => {
+  const file = new URL('../compat/664b2f58/record-proof.json', import.meta.url)
+  const made = JSON.parse(readFileSync(file, 'utf8'))
+  const challenge = readChallenge(made.challenge)
+  const options = { chain: fromHex(made.chain), challenge, nowMs: made.nowMs }
+  const { statement } = await verifyRecordProof(made.proof, options)
+  t.equal(
+    describeStatement(statement),
+    'Newest LOINC 4548-4 result under 6.5 %, from the last 90 days',
+  )
+  t.match(
+    describeCoverage(statement),
+    'It covers only LOINC 4548-4. There are other codes for HbA1c.',
+  )
+  const widened = { ...challenge, statement: parseStatement(HBA1C) }
+  await t.rejects(verifyRecordProof(made.proof, { ...options, challenge: widened }), {
+    code: 'PROOF_FACT_OTHER_CHALLENGE',
+  })
+  const changed = writeProof({ ...readProof(made.proof), challenge: widened })
+  await t.rejects(verifyRecordProof(changed, { ...options, challenge: widened }), {
+    code: 'PROOF_FACT_INVALID',
+  })
 })
 
 t.test('a prover that skips its own checks convinces nobody', LONG, async (t) => {

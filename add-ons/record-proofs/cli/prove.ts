@@ -10,6 +10,7 @@ import { portalOptions, withPortal, type PortalOptions } from '../../../cli/supp
 import { good, print, printJson, say } from '../../../cli/support/output.ts'
 import { urlOf } from '../../../cli/support/rpc-connection.ts'
 import { dayText, usage } from '../../../cli/support/usage.ts'
+import type { Statement } from '../client/index.ts'
 
 const HELP = `
 Examples:
@@ -20,10 +21,11 @@ Examples:
 
 Statements:
   over 18
-  HbA1c under 6.5 % in the last 90 days                     or "over"; a name or a LOINC code
-  8480-6 between 90 and 140 'mm[Hg]' in the last 30 days
+  HbA1c under 6.5 % in the last 90 days                     or "over"; covers all its usual codes
+  8480-6 between 90 and 140 'mm[Hg]' in the last 30 days    covers this one LOINC code
   vaccinated with 207,208                                   CVX codes, or SYSTEM|CODE
 
+Tests with a name: HbA1c, glucose, cholesterol, haemoglobin, weight and BMI.
 The members must have switched on the feature "credentials". See docs/add-ons/record-proofs.md.`
 
 const STATEMENT = 'what to prove, in words; see below'
@@ -80,6 +82,13 @@ async function textOf(given: string): Promise<string> {
   return Buffer.concat(await createReadStream(given, { end }).toArray()).toString('latin1')
 }
 
+/** Says a statement, and on a second line which codes it covers. */
+async function statementText(statement: Statement): Promise<string> {
+  const { describeCoverage, describeStatement } = await sdk()
+  const coverage = describeCoverage(statement)
+  return describeStatement(statement) + (coverage === undefined ? '' : `\n  ${coverage}`)
+}
+
 async function challenge(
   words: string[],
   options: { portal?: string; json?: boolean },
@@ -88,13 +97,13 @@ async function challenge(
   const statement = parseStatement(words.join(' '))
   const text = newChallenge(statement)
   const link = options.portal && challengeLink(new URL(options.portal).origin, text)
-  if (options.json === true) printJson({ statement, challenge: text, link })
-  else print(link ?? text)
+  if (options.json === true) return printJson({ statement, challenge: text, link })
+  say(`asks for: ${await statementText(statement)}`)
+  print(link ?? text)
 }
 
 async function make(words: string[], options: MakeOptions): Promise<void> {
-  const { describeStatement, makeRecordProof, parseStatement, proofLink, readChallenge } =
-    await sdk()
+  const { makeRecordProof, parseStatement, proofLink, readChallenge } = await sdk()
   const { out } = options
   if (words.length > 0 === (options.challenge !== undefined))
     throw usage('give either a statement or --challenge')
@@ -112,12 +121,12 @@ async function make(words: string[], options: MakeOptions): Promise<void> {
   })
   if (out !== undefined) writeFileSync(out, `${proof}\n`, { flag: 'wx', mode: 0o600 })
   if (options.json === true) return printJson({ statement: asked.statement, proof, link })
-  say(`proved: ${describeStatement(asked.statement)}`)
+  say(`proved: ${await statementText(asked.statement)}`)
   print(out === undefined ? link : `the proof is in ${resolve(out)}`)
 }
 
 async function verify(given: string, options: VerifyOptions): Promise<void> {
-  const { describeStatement, readChallenge, verifyRecordProof } = await sdk()
+  const { readChallenge, verifyRecordProof } = await sdk()
   const chain =
     options.genesis === undefined ? options.chain : chainIdOf(readGenesis(options.genesis))
   if (chain === undefined) throw usage('name the network that you trust, with --genesis or --chain')
@@ -126,7 +135,7 @@ async function verify(given: string, options: VerifyOptions): Promise<void> {
   const report = await verifyRecordProof(await textOf(given), { chain, challenge: asked })
   if (options.json === true) return printJson(report)
   const { statement, issuer, attestedMs, expiresMs, isReplayable } = report
-  print(`${good('✓')} ${describeStatement(statement)}`)
+  print(`${good('✓')} ${await statementText(statement)}`)
   print(`  attested   on ${dayText(attestedMs)} by ${issuer.name ?? `member ${issuer.member}`}`)
   print(`  expires    ${dayText(expiresMs)}, 00:00 UTC`)
   print(

@@ -5,8 +5,11 @@ export { challengeLink, newChallenge, PROOF_TEXT_MAX, proofLink, readChallenge }
 export { makeRecordProof, prepareRecordProofs } from './make.ts'
 export { verifyRecordProof, type RecordProofReport } from './verify.ts'
 export {
+  coverageOf,
+  describeCoverage,
   describeStatement,
   KNOWN_TESTS,
   KNOWN_VACCINES,
   parseStatement,
+  type Coverage,
 } from '../../../client/portal/statement-words.ts'

@@ -2,15 +2,21 @@
 import { loadLibrary } from '#bbs'
 import { fromHex, toHex, utf8Bytes } from '../../../primitives/bytes.ts'
 import { toJson } from '../../../primitives/codec.ts'
+import { errorCode, SteleError } from '../../../primitives/error.ts'
 import { decodeProofText } from '../../../primitives/proof-bundle.ts'
 import { blindRequest, holderSecret } from '../../../privacy/record-proofs/attestation.ts'
-import { factError } from '../../../privacy/record-proofs/errors.ts'
+import { factError, ONE_CODE_ONLY } from '../../../privacy/record-proofs/errors.ts'
 import {
   prepareRanges,
   present,
   type Challenge,
 } from '../../../privacy/record-proofs/presentation.ts'
-import { dayOf, topicOf, topicSchema } from '../../../privacy/record-proofs/statement.ts'
+import {
+  dayOf,
+  topicOf,
+  topicSchema,
+  type Topic,
+} from '../../../privacy/record-proofs/statement.ts'
 import type { Client } from '../../../client/create-client.ts'
 import { callPortalSigned, type PortalAddress } from '../../../client/gateway/call.ts'
 import { writeProof } from './format.ts'
@@ -32,6 +38,20 @@ export async function prepareRecordProofs(): Promise<void> {
   prepareRanges()
 }
 
+/** A gateway of release 0.5.0 or earlier takes a topic with several codes for a malformed one. */
+function explainRefusal(error: unknown, { kind, value }: Topic): unknown {
+  const isMalformed =
+    errorCode(error) === 'GATEWAY_BAD_REQUEST' && String(error).includes('the topic is malformed')
+  if (!isMalformed || kind !== 'result' || value.otherCodes === undefined) return error
+  const details = { reason: 'release' }
+  return new SteleError({
+    code: 'FACT_NOT_ATTESTED',
+    message: ONE_CODE_ONLY,
+    details,
+    cause: error,
+  })
+}
+
 /**
  * Proves a statement about the chart of the client's account at the hospital `at`. Returns the
  * proof as text. Throws `FACT_STATEMENT_FALSE`, `FACT_NOT_ATTESTED` and `FEATURE_OFF`.
@@ -47,16 +67,17 @@ export async function makeRecordProof(
   await loadLibrary()
   const secret = holderSecret(sealKeys.secretKey)
   const { commitment, proof: opening } = blindRequest(secret, id)
+  const topic = topicOf(challenge.statement)
   const { day, value, ...answer } = await callPortalSigned<AttestAnswer>(
     client,
     at,
     'proof_attest',
     {
-      topic: toJson(topicSchema, topicOf(challenge.statement)),
+      topic: toJson(topicSchema, topic),
       commitment: toHex(commitment),
       proof: toHex(opening),
     },
-  )
+  ).catch((error: unknown) => Promise.reject(explainRefusal(error, topic)))
   // A day of its own would mark this patient's proof.
   if (![-1, 1].some((sign) => dayOf(Date.now() + sign * CLOCK_TOLERANCE_MS) === day))
     throw factError('FACT_ATTESTATION_INVALID', 'the attestation is not for today')

@@ -1,16 +1,23 @@
 /** Decides which value of a chart's FHIR resources the hospital attests for a topic. */
 import { isFromPatientsApplication } from '../../../clinical/origin.ts'
+import type { Convert } from '../../../clinical/units/quantities.ts'
 import { readCoding, SYSTEM } from '../../../interop/fhir/codings.ts'
 import { asList, asObject, asText, type JsonObject } from '../../../interop/fhir/json.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 import {
+  coveredCodes,
   dateNumber,
   dayOf,
   fixedPoint,
+  isLoinc,
   QUANTITY_MAX,
+  type ResultTopic,
   type Topic,
 } from '../../../privacy/record-proofs/statement.ts'
 import type { FactAnswer } from '../../../custodian-api/messages/record-proofs.ts'
+import { agreedValue, readInUnit, type Reading } from './readings.ts'
+
+type Reason = Extract<FactAnswer['value'], string>
 
 export const RESOURCE_TYPES = { age: 'Patient', result: 'Observation', vaccination: 'Immunization' }
 
@@ -20,14 +27,16 @@ const VOID = new Set<unknown>(['entered-in-error', 'cancelled', 'registered'])
 const FINAL = new Set<unknown>(['final', 'amended', 'corrected'])
 
 const found = (value: number): FactAnswer => ({ kind: 'found', value: BigInt(value) })
-const refused = (value: Extract<FactAnswer['value'], string>): FactAnswer => ({
-  kind: 'refused',
-  value,
-})
+const refused = (value: Reason): FactAnswer => ({ kind: 'refused', value })
 
-/** `resources` are the chart's current ones of the topic's type. */
-export function findFact(resources: readonly JsonObject[], topic: Topic, day: number): FactAnswer {
-  if (topic.kind === 'result') return newestResult(resources, topic.value, day)
+/** `resources` are the chart's current ones of the topic's type. Without `convert`, no unit is converted. */
+export function findFact(
+  resources: readonly JsonObject[],
+  topic: Topic,
+  day: number,
+  convert?: Convert,
+): FactAnswer {
+  if (topic.kind === 'result') return newestResult(resources, topic.value, day, convert)
   if (topic.kind === 'vaccination') {
     const wanted = topic.value.products.map((each) => (each.includes('|') ? each : cvx(each)))
     const isWanted = (each: JsonObject): boolean =>
@@ -54,35 +63,43 @@ const codesOf = (concept: unknown): string[] =>
 /** Never falls back to an older result, which could hide a worse one. */
 function newestResult(
   observations: readonly JsonObject[],
-  { code, unit, days }: Extract<Topic, { kind: 'result' }>['value'],
+  topic: ResultTopic,
   today: number,
+  convert: Convert | undefined,
 ): FactAnswer {
+  const wanted = coveredCodes(topic).map(
+    (code) => `${isLoinc(code) ? SYSTEM.loinc : SYSTEM.snomed}|${code}`,
+  )
   const results = observations
     .filter((each) => !VOID.has(each['status']) && !isFromPatientsApplication(each))
     .flatMap((each) =>
-      [each, ...asList(each['component']).map(asObject)]
-        .filter((part) => codesOf(part?.['code']).includes(`${SYSTEM.loinc}|${code}`))
-        .map((part) => ({
-          ...timeOf(each),
-          isFinal: FINAL.has(each['status']),
-          quantity: asObject(part?.['valueQuantity']) ?? {},
-        })),
+      [each, ...asList(each['component']).map(asObject)].flatMap((part) => {
+        const codes = codesOf(part?.['code']).filter((code) => wanted.includes(code))
+        if (codes.length === 0) return []
+        const quantity = asObject(part?.['valueQuantity']) ?? {}
+        return [{ ...timeOf(each), isFinal: FINAL.has(each['status']), codes, quantity }]
+      }),
     )
   if (results.length === 0) return refused('absent')
   const newestMs = results.reduce((most, { fromMs }) => Math.max(most, fromMs), -Infinity)
   // Every result that may be the newest must give the same answer.
   const answers = results
     .filter(({ untilMs }) => untilMs >= newestMs)
-    .map(({ day, isFinal, quantity }) => {
+    .map(({ day, isFinal, codes, quantity }): Reading | Reason => {
       const { value, comparator } = quantity
-      const isExact = typeof value === 'number' && Math.abs(value) <= QUANTITY_MAX && !comparator
-      if (!isFinal || !isExact || day === undefined || day > today + 1) return refused('unclear')
-      if ((quantity['code'] ?? quantity['unit']) !== unit) return refused('unit')
-      return today - day > days ? refused('old') : found(fixedPoint(value))
+      const isExact = typeof value === 'number' && !comparator
+      if (!isFinal || !isExact || day === undefined || day > today + 1) return 'unclear'
+      const unit = asText(quantity['code'] ?? quantity['unit']) ?? ''
+      const reading = readInUnit({ value, unit, codes }, topic, convert)
+      if (reading === undefined) return 'unit'
+      if (!(Math.abs(reading.value) <= QUANTITY_MAX)) return 'unclear'
+      return today - day > topic.days ? 'old' : reading
     })
-  return answers.every(({ value }) => value === answers[0]!.value)
-    ? answers[0]!
-    : refused('unclear')
+  const reason = answers.find((each) => typeof each === 'string')
+  if (reason !== undefined)
+    return refused(answers.every((each) => each === reason) ? reason : 'unclear')
+  const value = agreedValue(answers.filter((each) => typeof each !== 'string'))
+  return value === undefined ? refused('unclear') : found(fixedPoint(value))
 }
 
 /** The earliest and latest moment that the date can mean, and its day if it names one. */

@@ -1,5 +1,6 @@
 /** Reads one fact from the records that the institution itself stored for a patient. */
 import { followChartLog } from '../../../client/charts/log-cache.ts'
+import { loadUnits } from '../../../clinical/units/load.ts'
 import type { JsonObject } from '../../../interop/fhir/json.ts'
 import { flagsOf } from '../../../primitives/calls/charts/chart-log.ts'
 import { decodeFlags } from '../../../primitives/calls/charts/pack-labels.ts'
@@ -7,7 +8,14 @@ import { readEntries, type ReadParts } from '../../../institution/charts/read-en
 import { resourceIn } from '../../../custodian/search/item-terms.ts'
 import { currentEntries } from '../../../custodian/search/read-items.ts'
 import { findFact, RESOURCE_TYPES } from './find-fact.ts'
-import type { FactAnswer, FactRequest } from '../../../custodian-api/messages/record-proofs.ts'
+import type { FactAnswer } from '../../../custodian-api/messages/record-proofs.ts'
+import type { Topic } from '../../../privacy/record-proofs/statement.ts'
+
+interface FactRequest {
+  readonly subject: Uint8Array
+  readonly topic: Topic
+  readonly day: number
+}
 
 const CHART_TIMEOUT_MS = 60_000
 
@@ -31,5 +39,6 @@ export async function readFact(
   }
   // A record that cannot be read may be the newest result.
   if (read < entries.length) return { kind: 'refused', value: 'unreadable' }
-  return findFact(resources, topic, day)
+  const convert = topic.kind === 'result' ? await loadUnits() : undefined
+  return findFact(resources, topic, day, convert)
 }

@@ -8,6 +8,11 @@ export function createService({ client, keys }: AddOnParts): AddOnService {
         const { readFact } = await import('./read-fact.ts')
         return readFact({ client, packs: keys.packs }, request)
       },
+      async readTestFact({ subject, test, day }) {
+        const { readFact } = await import('./read-fact.ts')
+        const topic = { kind: 'result', value: test } as const
+        return readFact({ client, packs: keys.packs }, { subject, topic, day })
+      },
     },
   }
 }

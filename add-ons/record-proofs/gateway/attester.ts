@@ -2,11 +2,13 @@
 import { getProof } from '../../../client/actions/get-proof.ts'
 import { sendAndWait } from '../../../client/actions/wait-for-receipt.ts'
 import type { AttestAnswer } from '../client/make.ts'
+import type { FactAnswer } from '../../../custodian-api/messages/record-proofs.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { credentialKeys, issuerRow } from '../../../primitives/calls/credentials.ts'
 import { encode, fromJson } from '../../../primitives/codec.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { attest, knowsSecret } from '../../../privacy/record-proofs/attestation.ts'
+import { ONE_CODE_ONLY } from '../../../privacy/record-proofs/errors.ts'
 import {
   dayOf,
   keyProofSince,
@@ -27,9 +29,10 @@ interface Params {
 const REASONS = {
   absent: 'this hospital has no current record of that',
   old: 'the newest result is older than the statement allows',
-  unit: 'the newest result is in another unit, and units are not converted',
+  unit: 'the newest result is in a unit that cannot be compared with that of the statement',
   unclear: 'the newest result is not one final, exact and dated number',
   unreadable: 'the hospital cannot read the whole chart now',
+  release: ONE_CODE_ONLY,
 }
 
 export class Attester {
@@ -41,7 +44,7 @@ export class Attester {
   }
 
   async attest(subject: Uint8Array, params: Params): Promise<AttestAnswer> {
-    const { client, custodian, member } = this.#context.institution
+    const { client, member } = this.#context.institution
     const keys = await this.#context.service(Issuer).keys()
     const topic = topicIn(params.topic)
     const request = { commitment: fromHex(params.commitment), proof: fromHex(params.proof) }
@@ -50,14 +53,25 @@ export class Attester {
     const day = dayOf(Date.now())
     // One chart at a time for each patient, so that nobody can occupy the custodian.
     const fact = await this.#context.locks.run(`attest ${toHex(subject)}`, () =>
-      custodian.readFact({ subject, topic, day }),
+      this.#readFact(subject, topic, day),
     )
-    if (fact.kind === 'refused')
-      throw new Refusal(409, 'FACT_NOT_ATTESTED', REASONS[fact.value], { reason: fact.value })
+    if (fact?.kind !== 'found') {
+      const reason = fact?.value ?? 'release'
+      throw new Refusal(409, 'FACT_NOT_ATTESTED', REASONS[reason], { reason })
+    }
     const value = Number(fact.value)
     const fields = { chain: client.chain.id, member, day, topic, value }
     const { signature } = attest(keys.attestation.secretKey, request, fields)
     return { day, value, signature: toHex(signature), issuer: await this.#issuerProofOf(day, keys) }
+  }
+
+  /** Returns undefined if the custodian is too old for a topic with several codes. */
+  #readFact(subject: Uint8Array, topic: Topic, day: number): Promise<FactAnswer | undefined> {
+    const { custodian } = this.#context.institution
+    if (topic.kind !== 'result' || topic.value.otherCodes === undefined)
+      return custodian.readFact({ subject, topic, day })
+    const test = { ...topic.value, otherCodes: topic.value.otherCodes }
+    return custodian.readTestFact({ subject, test, day })
   }
 
   /** One for all patients of a day. A proof of its own would show when a patient asked. */

@@ -21,7 +21,7 @@ import { Field, FileField, Form } from '../../../portal/ui/form.tsx'
 import { formatDate, formatMoment } from '../../../portal/ui/format.ts'
 import { Card, Facts, Note, Page } from '../../../portal/ui/page.tsx'
 import { UserError } from '../../../portal/ui/states.tsx'
-import { LinkToSend, plainly, useArrival } from './shared.tsx'
+import { Coverage, LinkToSend, plainly, useArrival } from './shared.tsx'
 import { FIRST_DRAFT, StatementFields, statementOf } from './statement-fields.tsx'
 
 export default function CheckProof(): JSX.Element {
@@ -125,6 +125,7 @@ function ProvenFact(props: { readonly report: RecordProofReport }): JSX.Element 
   return (
     <>
       <Card title={text.statement(statement)} tone="good">
+        <Coverage statement={statement} />
         <Facts
           items={[
             [text.from, institution(issuer.member).name],

@@ -8,6 +8,7 @@ import {
   proofLink,
   readChallenge,
   type Challenge,
+  type Statement,
 } from 'stele/portal'
 import { useNetwork, useSession } from '../../../portal/app/session.ts'
 import { text as common } from '../../../portal/text/common.ts'
@@ -18,7 +19,7 @@ import { download } from '../../../portal/ui/download.ts'
 import { Form, Select } from '../../../portal/ui/form.tsx'
 import { Loaded, useLoad } from '../../../portal/ui/load.tsx'
 import { Card, Note, Page } from '../../../portal/ui/page.tsx'
-import { LinkToSend, plainly, useArrival } from './shared.tsx'
+import { Coverage, LinkToSend, plainly, useArrival } from './shared.tsx'
 import { FIRST_DRAFT, StatementFields, statementOf } from './statement-fields.tsx'
 
 export default function MakeProof(): JSX.Element {
@@ -27,7 +28,7 @@ export default function MakeProof(): JSX.Element {
   const [account, setAccount] = useState(patientAccounts[0]!)
   const [draft, setDraft] = useState(FIRST_DRAFT)
   const [asked, setAsked] = useState<Challenge>()
-  const [made, setMade] = useState<{ proof: string; fact: string }>()
+  const [made, setMade] = useState<{ proof: string; statement: Statement }>()
   const change = useChange()
   const ready = useLoad(async () => {
     if ((await getFeature(account.client, 'credentials'))?.on !== true) return false
@@ -50,14 +51,15 @@ export default function MakeProof(): JSX.Element {
   const prove = async (): Promise<void> => {
     const challenge = asked ?? { statement: statementOf(draft), nonce: null }
     const proof = await makeRecordProof(account.client, institution(account.member), challenge)
-    setMade({ proof, fact: text.statement(challenge.statement) })
+    setMade({ proof, statement: challenge.statement })
   }
   const isPasting = asked === undefined && draft.kind === 'request'
 
   if (made !== undefined) {
     return (
       <Page title={text.ready} lead={text.readyHint}>
-        <Card title={made.fact} tone="good">
+        <Card title={text.statement(made.statement)} tone="good">
+          <Coverage statement={made.statement} />
           <LinkToSend link={proofLink(location.origin, made.proof)}>
             <Button icon="download" onClick={() => download(text.fileName, `${made.proof}\n`)}>
               {text.save}
@@ -82,6 +84,7 @@ export default function MakeProof(): JSX.Element {
         <Note>
           <p>{text.asked}</p>
           <p class="row-title">{text.statement(asked.statement)}</p>
+          <Coverage statement={asked.statement} />
           <p>{text.askedHint}</p>
         </Note>
       )}

@@ -2,6 +2,7 @@
 import type { ComponentChildren, JSX } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import { SteleError } from 'stele'
+import type { Statement } from 'stele/portal'
 import { text } from '../../../portal/text/add-ons/proofs.ts'
 import { Button } from '../../../portal/ui/button.tsx'
 import { ChangeStatus, useChange } from '../../../portal/ui/change.tsx'
@@ -40,6 +41,12 @@ export async function plainly(work: () => unknown): Promise<void> {
     if (UNREADABLE.test(code)) throw new UserError(text.unreadable)
     throw INVALID.test(code) ? new UserError(text.notTrue) : error
   }
+}
+
+/** Says which codes a statement about a result covers. Other statements have nothing to add. */
+export function Coverage({ statement }: { readonly statement: Statement }): JSX.Element | null {
+  const words = text.coverage(statement)
+  return words === undefined ? null : <p class="muted">{words}</p>
 }
 
 export function LinkToSend(props: {

@@ -3,6 +3,7 @@ import type { JSX } from 'preact'
 import { KNOWN_TESTS, KNOWN_VACCINES, parseStatement, type Statement } from 'stele/portal'
 import { text } from '../../../portal/text/add-ons/proofs.ts'
 import { Choice, Field, Select, type Option } from '../../../portal/ui/form.tsx'
+import { Coverage } from './shared.tsx'
 
 export const FIRST_DRAFT = {
   kind: 'age' as keyof typeof text.kinds,
@@ -23,7 +24,7 @@ export function statementOf(draft: StatementDraft): Statement {
   if (kind === 'vaccination') return parseStatement(`vaccinated with ${draft.vaccine.products}`)
   const limits = comparison === 'between' ? `${limit} and ${upperLimit}` : limit
   return parseStatement(
-    `${test.code} ${comparison} ${limits.replaceAll(',', '.')} ${test.unit} in ${draft.days} days`,
+    `${test.name} ${comparison} ${limits.replaceAll(',', '.')} ${test.unit} in ${draft.days} days`,
   )
 }
 
@@ -52,6 +53,7 @@ export function StatementFields(props: {
       {kind === 'result' && (
         <>
           <Select label={text.test} options={byName(KNOWN_TESTS)} {...bind('test')} />
+          <Coverage statement={parseStatement(`${test.name} over 0 ${test.unit} in 1 day`)} />
           <Select
             label={text.comparison}
             options={optionsOf(text.comparisons)}

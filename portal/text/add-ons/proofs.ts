@@ -1,10 +1,11 @@
 /** The words of the screens that make and check a proof. */
-import { describeStatement } from 'stele/portal'
+import { describeCoverage, describeStatement } from 'stele/portal'
 
 export const text = {
   /** Of a test or a vaccine that the SDK knows. */
   nameOf: (name: string): string => name,
   statement: describeStatement,
+  coverage: describeCoverage,
   title: 'Prove one fact',
   lead: 'Show that one thing in your record is true, without your name or your record.',
   what: 'Which fact?',
@@ -76,6 +77,7 @@ export const text = {
     unit: 'Your newest result is measured in other units, so we cannot compare it.',
     unclear: 'Your newest result is not a final, exact number, so we cannot use it.',
     unreadable: 'The hospital cannot read your whole record now. Try again later.',
+    release: 'This hospital must update its software before it can prove this test.',
     PROOF_FACT_TOO_LARGE: 'This file is too big to be a proof.',
     PROOF_FACT_MALFORMED: 'This is not a whole proof. Ask for it again.',
     PROOF_FACT_EXPIRED: 'This proof is out of date. Ask for a new one.',

@@ -15,6 +15,7 @@ import { addRecentResult } from '../../../examples/anonymous/proof-steps.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { checkScreen, DESKTOP, goTo, handOn, signInAs } from '../../helpers/clients/browser.ts'
 
+const HBA1C_CODES = /It covers LOINC 4548-4, .*17856-6/
 const see = (page, words) => page.getByText(words).first().waitFor()
 const press = (page, name) => page.getByRole('button', { name }).click()
 const linkOn = (page) => page.getByLabel('Link', { exact: true }).inputValue()
@@ -37,6 +38,7 @@ export async function proofsSteps(t, network, openDevice) {
   await addRecentResult(network.network)
   const office = await openDevice(`${network.gateway(2).portal}/#/check`, DESKTOP)
   await office.getByLabel('A test result').check()
+  await see(office, HBA1C_CODES)
   await press(office, 'Make a request')
   const request = await linkOn(office)
   await checkScreen(t, office, 'proof-check')
@@ -44,6 +46,7 @@ export async function proofsSteps(t, network, openDevice) {
   const phone = await openDevice(`${portal}/${new URL(request).hash}`)
   await signInAs(phone, 'Ben Okafor')
   await see(phone, 'Newest HbA1c result under 6.5 %, from the last 90 days')
+  await see(phone, HBA1C_CODES)
   await checkScreen(t, phone, 'proof-request')
   const seconds = await cpuTime(phone, async () => {
     await press(phone, 'Make the proof')
@@ -51,6 +54,7 @@ export async function proofsSteps(t, network, openDevice) {
   })
   t.comment(`a range proof took ${seconds} s of CPU in Chromium, at a load of ${loadavg()[0]}`)
   const link = await linkOn(phone)
+  await see(phone, HBA1C_CODES)
   await checkScreen(t, phone, 'proof-ready')
   t.notMatch(
     phone.sent.filter((each) => each.includes('proof_attest')).join(),
@@ -66,6 +70,7 @@ export async function proofsSteps(t, network, openDevice) {
   await office.getByLabel('Or a proof file').setInputFiles(await saved.path())
   await see(office, 'It was made for your request')
   await see(office, 'under 6.5 %')
+  await see(office, HBA1C_CODES)
   await checkScreen(t, office, 'proof-valid')
   await press(office, 'Back')
   await press(office, 'Make a request')
@@ -144,6 +149,17 @@ async function sdkSteps(t, network, shown, ben) {
   const { day, issuer } = readProof(flu)
   if (day === shown.day)
     t.strictSame(issuer, shown.issuer, 'all patients of a day show one proof of the key')
+  const newer = await network.fhir(1, 'POST', 'Observation', {
+    resourceType: 'Observation',
+    status: 'final',
+    subject: { reference: `Patient/${toHex(ben.id)}` },
+    code: { coding: [{ system: 'http://loinc.org', code: '59261-8' }] },
+    effectiveDateTime: new Date().toISOString(),
+    valueQuantity: { value: 99, system: 'http://unitsofmeasure.org', code: 'mmol/mol' },
+  })
+  t.equal(newer.status, 201)
+  await t.rejects(prove(ben, 'HbA1c under 11 % in 3650 days'), { code: 'FACT_STATEMENT_FALSE' })
+  await t.resolves(prove(ben, '4548-4 under 11 % in 3650 days'), 'one code is asked for alone')
   await t.rejects(prove(ben, 'over 150'), { code: 'FACT_STATEMENT_FALSE' })
   await t.rejects(prove(ben, 'vaccinated against measles'), { code: 'FACT_NOT_ATTESTED' })
   await t.rejects(prove(await network.person('adler'), 'over 18'), { code: 'GATEWAY_FORBIDDEN' })

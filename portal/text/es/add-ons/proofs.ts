@@ -1,5 +1,5 @@
 import type * as en from '../../add-ons/proofs.ts'
-import { KNOWN_TESTS, KNOWN_VACCINES } from 'stele/portal'
+import { coverageOf, KNOWN_VACCINES } from 'stele/portal'
 import { counted, DECIMAL_SIGN } from '../common.ts'
 
 const NAMES: Readonly<Record<string, string>> = {
@@ -22,10 +22,20 @@ export const text: typeof en.text = {
       if (known !== undefined) return `Recibió la vacuna contra: ${text.nameOf(known.name)}`
       return `Recibió una de estas vacunas: ${value.products.join(', ')}`
     }
-    const { code, comparison, limits, unit, days } = value
-    const name = KNOWN_TESTS.find((each) => each.code === code)?.name ?? `LOINC ${code}`
+    const { comparison, limits, unit, days } = value
+    const { codes, wholeTest: name = codes } = coverageOf(value)
     const numbers = limits.join(' y ').replaceAll('.', DECIMAL_SIGN)
     return `Último resultado de ${text.nameOf(name)}: ${text.comparisons[comparison].toLowerCase()} ${numbers} ${unit}, de hace ${counted(days, 'día')} como máximo`
+  },
+  coverage({ kind, value }) {
+    if (kind !== 'result') return undefined
+    const { codes, isSeveral, partOfTest } = coverageOf(value)
+    const covered = isSeveral
+      ? `Abarca ${codes}, con los resultados convertidos a ${value.unit}.`
+      : `Abarca solo ${codes}.`
+    const others =
+      partOfTest === undefined ? '' : ` Hay otros códigos de ${text.nameOf(partOfTest)}.`
+    return `${covered}${others} No cuenta un resultado más reciente con otro código.`
   },
   title: 'Demostrar un dato',
   lead: 'Demuestre que un dato de su expediente es cierto, sin dar su nombre ni su expediente.',
@@ -99,6 +109,7 @@ export const text: typeof en.text = {
     unit: 'Su último resultado está en otras unidades, así que no podemos compararlo.',
     unclear: 'Su último resultado no es un número exacto y definitivo, así que no podemos usarlo.',
     unreadable: 'El hospital no puede leer todo su expediente ahora. Inténtelo más tarde.',
+    release: 'Este hospital debe actualizar su programa para poder demostrar esta prueba.',
     PROOF_FACT_TOO_LARGE: 'Este archivo es demasiado grande para ser un comprobante.',
     PROOF_FACT_MALFORMED: 'Este comprobante no está completo. Pídalo de nuevo.',
     PROOF_FACT_EXPIRED: 'Este comprobante venció. Pida uno nuevo.',
