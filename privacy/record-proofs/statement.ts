@@ -26,7 +26,7 @@ const otherCodes = array(text({ max: 18, pattern: /^(?:\d{1,8}-\d|\d{6,18})$/ })
   max: 64,
 })
 /** A result with `otherCodes` is converted to the unit. One without must be in that unit. */
-interface OtherCodes {
+export interface OtherCodes {
   readonly otherCodes?: string[]
 }
 const withOtherCodes = <T>(plain: Schema<T>, full: Schema<T & Required<OtherCodes>>) =>

@@ -114,9 +114,11 @@ await t.test(
     t.equal((await readParquet(table.bytes)).rows.length, 24)
     const texts = [report, manifest].map(({ bytes }) => Buffer.from(bytes).toString())
     t.match(texts[0], /every rule of the policy is met/)
+    t.match(texts[0], /patients at City Hospital, Lakeside Clinic and St Brigid Hospital/)
     t.hasStrict(JSON.parse(texts[1]), {
       file: { sha256: sha256(table.bytes) },
       sites: [{ member: 1, patients: 8 }],
+      siteNames: { 1: 'City Hospital' },
     })
     const { id } = (await volunteerClient(net.institution(1), consenting[0])).signer()
     t.notMatch(texts.join(), new RegExp(`${toHex(id)}|volunteer-`))

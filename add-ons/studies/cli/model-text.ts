@@ -1,7 +1,7 @@
 /** A study's analyses and their results, for the terminal. */
 import { describeFit, type TextTable } from '../client/describe-fit.ts'
 import type { FittedModel, ModelFit } from '../client/model-types.ts'
-import type { Study } from '../client/study-types.ts'
+import type { SiteNames, Study } from '../client/study-types.ts'
 import { listAnalyses } from '../datasets/models/analyses.ts'
 import { analysisWords } from '../datasets/models/words.ts'
 import { bad, plain, table } from '../../../cli/support/output.ts'
@@ -24,8 +24,8 @@ export function analysisRows(study: Study): string[][] {
   return [...analyses, ...references]
 }
 
-function fitText(study: Study, fit: ModelFit): string {
-  const { patients, flow, missing, coefficients } = describeFit(study, fit)
+function fitText(study: Study, fit: ModelFit, siteNames: SiteNames | undefined): string {
+  const { patients, flow, missing, coefficients } = describeFit(study, fit, siteNames)
   const steps = flow.map((step) => [
     step.isExclusion ? `  ${step.label}` : step.label,
     step.patients,
@@ -37,14 +37,14 @@ function fitText(study: Study, fit: ModelFit): string {
     .join('\n\n')
 }
 
-export function modelText(study: Study, model: FittedModel): string {
+export function modelText(study: Study, model: FittedModel, siteNames?: SiteNames): string {
   const sections = listAnalyses(study).map((analysis) => {
     const words = plain(analysisWords(study, analysis))
     if (analysis.name === undefined)
-      return `model ${model.number}, ${dayText(model.timeMs)}: ${words}\n\n${fitText(study, model)}`
+      return `model ${model.number}, ${dayText(model.timeMs)}: ${words}\n\n${fitText(study, model, siteNames)}`
     const heading = `sensitivity analysis ${analysis.name}: ${words}`
     const result = model.sensitivity!.find(({ name }) => name === analysis.name)!
-    if ('fit' in result) return `${heading}\n\n${fitText(study, result.fit)}`
+    if ('fit' in result) return `${heading}\n\n${fitText(study, result.fit, siteNames)}`
     const { message, code } = result.refusal
     return `${heading}\n${bad(plain(`refused: ${message} (${code})`))}`
   })

@@ -1,4 +1,5 @@
 /** A patient's studies, at every institution of the wallet. */
+import { siteName } from '../client/site-names.ts'
 import { listPatientStudies, setEarlyStudyOptOut, setStudyOptOut } from '../client/studies.ts'
 import type { PatientStudy } from '../client/study-types.ts'
 import { studyError } from '../datasets/errors.ts'
@@ -17,12 +18,12 @@ type AtHospital = PatientStudy & { readonly member: number }
 export function showPatientStudies(items: readonly AtHospital[], json: boolean | undefined): void {
   if (json === true) return printJson({ items })
   if (items.length === 0) return print('your hospitals have approved no study')
-  const rows = items.map(({ id, study, member, institution, usedMs, optedOut }) => [
+  const rows = items.map(({ id, study, siteNames, member, institution, usedMs, optedOut }) => [
     study.name,
     id.slice(0, 8),
     study.title,
     institution,
-    String(member),
+    siteName(siteNames, member),
     usedMs.map(dayText).join(', ') || 'never',
     optedOut ? 'yes' : 'no',
   ])

@@ -63,7 +63,8 @@ function riskText(risk: StudyRisk): string {
 export const review = (name: string, options: PortalOptions): Promise<void> =>
   withPortal(options, async ({ client, at, call }) => {
     const offered = await call<OfferedStudy>('study_offer', { study: name })
-    if (options.json !== true) print(`${headline(offered)}\n\n${studyText(offered.study)}\n`)
+    if (options.json !== true)
+      print(`${headline(offered)}\n\n${studyText(offered.study, offered.siteNames)}\n`)
     say('the custodian is reading the charts of consenting patients')
     const risk = await getStudyRisk(client, at, offered.id)
     if (options.json === true) printJson({ ...offered, risk })

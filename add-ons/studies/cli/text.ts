@@ -1,5 +1,12 @@
 /** Studies in words, for the terminal. */
-import type { Study, StudyCodeSet, StudyStatus, StudyWait } from '../client/study-types.ts'
+import { siteList } from '../client/site-names.ts'
+import type {
+  SiteNames,
+  Study,
+  StudyCodeSet,
+  StudyStatus,
+  StudyWait,
+} from '../client/study-types.ts'
 import { stepsOf } from '../datasets/criteria.ts'
 import { columnText, stepText } from '../datasets/words.ts'
 import { table } from '../../../cli/support/output.ts'
@@ -17,7 +24,8 @@ function codesText(codes: readonly string[]): string {
   return `${codes.length} ${codes.length === 1 ? 'code' : 'codes'}: ${lists.join('; ')}`
 }
 
-export function studyText(study: Study): string {
+/** Without `siteNames`, as for a file that no gateway has seen, the sites go by their numbers. */
+export function studyText(study: Study, siteNames?: SiteNames): string {
   const { cohort, privacy, series } = study
   const conditions = stepsOf(study)
     .filter((step) => step !== 'cohort.age' || (cohort.ageMin ?? cohort.ageMax) !== undefined)
@@ -30,7 +38,7 @@ export function studyText(study: Study): string {
     ['title', study.title],
     ['description', study.description.trim().replaceAll('\n', ' ')],
     ['purpose', study.purpose === 'HRESCH' ? 'research' : 'public health'],
-    ['sites', study.sites.join(', ')],
+    ['sites', siteNames ? siteList(siteNames, study.sites) : study.sites.join(', ')],
     ['cohort', ['consenting patients', ...conditions].join(', ')],
     ...study.columns.map((column) => [`column ${column.name}`, columnText(column, study)]),
     ...(study.codeSets ?? []).map((each) => [`code set ${each.name}`, membersText(each)]),
@@ -59,7 +67,7 @@ export function statusText(status: StudyStatus): string {
       ({ number, timeMs, rows, classes, smallestClass }) =>
         `table ${number}, ${dayText(timeMs)}: ${rows} rows in ${classes} groups of at least ${smallestClass}`,
     ),
-    ...models.map((model) => modelText(study, model)),
+    ...models.map((model) => modelText(study, model, status.siteNames)),
     ...(series
       ? [
           `weeks counted: ${weeks}; margin ±${series.margin}; epsilon ${series.epsilonSpent} of ${study.series!.budget} spent`,

@@ -10,7 +10,8 @@ import {
   standardErrorText,
 } from './model-numbers.ts'
 import type { ModelEstimate, ModelFit, ModelTerm, PatientFlow } from './model-types.ts'
-import type { Study } from './study-types.ts'
+import { SITE, siteName } from './site-names.ts'
+import type { SiteNames, Study } from './study-types.ts'
 
 /** A table in English, with its numbers written out. */
 export interface TextTable {
@@ -52,13 +53,16 @@ export interface FitDescription {
 const EFFECTS = { linear: 'Coefficient', logistic: 'Odds ratio', cox: 'Hazard ratio' }
 const TICK_DIGITS = 3
 
-/** Gives the tables and plots of a study's main model, or of one of its sensitivity analyses. */
-export function describeFit(study: Study, fit: ModelFit): FitDescription {
+/**
+ * Gives the tables and plots of a study's main model, or of one of its sensitivity analyses.
+ * `siteNames` are those of the study's status.
+ */
+export function describeFit(study: Study, fit: ModelFit, siteNames?: SiteNames): FitDescription {
   return {
     patients: patientTable(study, fit),
     flow: fit.flow ? flowSteps(fit.flow, fit.patients) : [],
     missing: missingTable(fit),
-    coefficients: coefficientTable(study, fit),
+    coefficients: coefficientTable(study, fit, siteNames),
     forest: forestPlot(study, fit),
   }
 }
@@ -130,14 +134,21 @@ function missingTable({ flow }: ModelFit): TextTable {
   }
 }
 
-function termText(study: Study, { name, reference }: ModelTerm): string {
+function termText(study: Study, term: ModelTerm, siteNames?: SiteNames): string {
+  const { name, level, reference } = term
+  if (term.column === SITE)
+    return `${siteName(siteNames, Number(level))} against ${siteName(siteNames, Number(reference))}`
   if (reference !== undefined) return `${name} against ${reference}`
   const column = study.columns.find((each) => each.name === name)
   if (column?.kind === 'measurement') return `${name}, per unit (${column.unit})`
   return column?.kind === 'age' ? `${name}, per year` : name
 }
 
-function coefficientTable(study: Study, { kind, terms, patients }: ModelFit): TextTable {
+function coefficientTable(
+  study: Study,
+  { kind, terms, patients }: ModelFit,
+  siteNames: SiteNames | undefined,
+): TextTable {
   const isRatio = kind !== 'linear'
   // A level without a count of its own must not seem to hold every patient.
   const patientsOf = (term: ModelTerm): string =>
@@ -152,7 +163,7 @@ function coefficientTable(study: Study, { kind, terms, patients }: ModelFit): Te
       ...(isRatio ? [`${EFFECTS[kind]} (95 % interval)`] : []),
     ],
     rows: terms.map((term) => [
-      termText(study, term),
+      termText(study, term, siteNames),
       patientsOf(term),
       coefficientText(term),
       standardErrorText(term),

@@ -206,6 +206,9 @@ export interface Study {
   readonly reward?: { readonly coins: number }
 }
 
+/** The names of a study's hospitals, by member number. Release 0.5.0 and earlier send none. */
+export type SiteNames = Readonly<Record<number, string>>
+
 export interface StudyWait {
   readonly member: number
   readonly name: string
@@ -238,6 +241,7 @@ export interface StudyStatus {
   /** The id of its data set on the ledger. */
   readonly id: string
   readonly study: Study
+  readonly siteNames?: SiteNames
   readonly requestedMs: number
   /** `stopped`: cancelled, or a series whose budget is spent. */
   readonly state: 'running' | 'done' | 'failed' | 'stopped'
@@ -255,6 +259,7 @@ export interface StudyStatus {
 export interface OfferedStudy {
   readonly id: string
   readonly study: Study
+  readonly siteNames?: SiteNames
   readonly receivedMs: number
   /** The researcher's name from the staff directory, and the name of their institution. */
   readonly researcher: string
@@ -291,6 +296,7 @@ export interface StudyRisk {
 export interface PatientStudy {
   readonly id: string
   readonly study: Study
+  readonly siteNames?: SiteNames
   readonly researcher: string
   readonly institution: string
   /** When the patient's data went into a released table or a weekly count, oldest first. */

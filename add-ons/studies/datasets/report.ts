@@ -1,10 +1,21 @@
 /** The sections that a study adds to the report of its table. */
-import type { Study } from '../client/study-types.ts'
+import { siteList } from '../client/site-names.ts'
+import type { SiteNames, Study } from '../client/study-types.ts'
 import { dataTable, html, type Html } from '../../../datasets/anonymize/report/html.ts'
 import type { Findings } from './findings.ts'
 
 /** `findings` are undefined if a site's gateway is too old to send them. */
-export function studySections(study: Study, findings: Findings | undefined): Html {
+export function studySections(
+  study: Study,
+  findings: Findings | undefined,
+  siteNames?: SiteNames,
+): Html {
+  const sources = html`<section>
+    <h2>Hospitals</h2>
+    <p>
+      This table is from the records of consenting patients at ${siteList(siteNames, study.sites)}.
+    </p>
+  </section>`
   const hospitals = html`<section>
     <h2>Patients of several hospitals</h2>
     <ul>
@@ -15,8 +26,8 @@ export function studySections(study: Study, findings: Findings | undefined): Htm
     <h2>Records that were not read</h2>
     <p>${unreadText(study)}</p>
   </section>`
-  if (findings === undefined) return html`${unread}${hospitals}`
-  return html`${warningSection(findings)}${matchSection(findings)}${unread}${hospitals}`
+  if (findings === undefined) return html`${sources}${unread}${hospitals}`
+  return html`${warningSection(findings)}${sources}${matchSection(findings)}${unread}${hospitals}`
 }
 
 function warningSection({ warnings }: Findings): Html {

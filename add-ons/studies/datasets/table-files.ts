@@ -1,5 +1,5 @@
 /** Writes a study's table with its report and manifest. */
-import type { Study, StudyFile, StudyTable } from '../client/study-types.ts'
+import type { SiteNames, Study, StudyFile, StudyTable } from '../client/study-types.ts'
 import {
   releaseHash,
   releaseHeader,
@@ -24,6 +24,7 @@ export type TableFormat = 'csv' | 'parquet'
 /** Where a table comes from. Ids are in hex. */
 export interface Provenance {
   readonly study: Study
+  readonly siteNames?: SiteNames | undefined
   readonly table: StudyTable
   readonly findings?: Findings | undefined
   readonly chain: string
@@ -59,7 +60,7 @@ export function tableFiles(
   release: Release,
   provenance: Provenance,
 ): StudyFile[] {
-  const { study, table, sites, findings, ...ids } = provenance
+  const { study, siteNames, table, sites, findings, ...ids } = provenance
   const base = `${study.name}-${table.number}`
   const name = `${base}.${format}`
   const { bytes, derived } = tableBytes(format, release, study)
@@ -70,6 +71,7 @@ export function tableFiles(
     derived: derived.map(({ cells: _cells, ...column }) => column),
     ledger: { ...ids, release: table.release, releaseHash: releaseHash(release), time: at },
     sites,
+    siteNames,
     study,
     findings,
     notes: severalHospitalsTexts(study),
@@ -79,7 +81,7 @@ export function tableFiles(
   const { html } = releaseReport(release, definitionOf(study), {
     title,
     at: at.slice(0, 10),
-    preface: studySections(study, findings),
+    preface: studySections(study, findings, siteNames),
   })
   return [
     { name, bytes },

@@ -11,6 +11,7 @@ import type { GatewayContext } from '../../../gateway/core/context.ts'
 import { forbidden, Refusal } from '../../../gateway/core/refusal.ts'
 import { parseSentStudy } from './sent-study.ts'
 import { STEP_WAIT_MS, type Results } from './steps.ts'
+import { siteNamesOf } from './site-names.ts'
 import { offeredStudies, studyOf, valuesIn, type Offered } from './stores.ts'
 
 /** Undecided studies of one institution. */
@@ -84,10 +85,11 @@ export async function approvedStudy(
   throw studyError('STUDY_DECLINED', 'its steward does not approve the study')
 }
 
-export const viewOf = ({ offer, releases: _releases, ...rest }: Offered): OfferedStudy => ({
-  ...rest,
-  study: studyOf({ offer }),
-})
+export function viewOf(context: GatewayContext, offered: Offered): OfferedStudy {
+  const { offer, releases: _releases, ...rest } = offered
+  const study = studyOf({ offer })
+  return { ...rest, study, siteNames: siteNamesOf(context, study) }
+}
 
 export const listOffers = async (context: GatewayContext): Promise<Offered[]> =>
   (await valuesIn(offeredStudies(context))).toSorted((a, b) => b.receivedMs - a.receivedMs)
@@ -130,5 +132,5 @@ export async function decide(
   const decision = approve ? 'approved' : 'declined'
   const offered = await changeOffer(context, id, () => ({ decision }))
   context.service(Decisions).emit(id)
-  return viewOf(offered)
+  return viewOf(context, offered)
 }

@@ -13,6 +13,7 @@ import { makeModel } from './run-model.ts'
 import { countNextWeek } from './run-series.ts'
 import { makeTable } from './run-table.ts'
 import { Run } from './run.ts'
+import { siteNamesOf } from './site-names.ts'
 import { requestedStudies, studyFiles, studyOf, type Requested } from './stores.ts'
 
 const RETRY_PAUSE_MS = 3_000
@@ -56,6 +57,7 @@ export class Coordinator {
     return {
       id,
       study,
+      siteNames: siteNamesOf(this.#context, study),
       requestedMs,
       ...(end ?? { state: 'running', message: run?.activity ?? 'Starting.' }),
       waitingFor: run?.waitingFor ?? [],

@@ -7,6 +7,7 @@ import type { GatewayContext } from '../../../gateway/core/context.ts'
 import { listOffers } from './approvals.ts'
 import { isErased } from '../../../gateway/core/erased.ts'
 import { readLedger } from './studies-contract.ts'
+import { siteNamesOf } from './site-names.ts'
 import { offeredStudies, optOutKey, studyFiles, studyOf, type Offered } from './stores.ts'
 
 async function usesOf(
@@ -36,7 +37,9 @@ async function viewFor(
   const optOuts = (await (await studyFiles(context, 'optOuts')).get(optOutKey(offered))) ?? []
   const usedMs = await usesOf(context, offered, account)
   const optedOut = optOuts.includes(account)
-  return { id, study: studyOf(offered), researcher, institution, usedMs, optedOut }
+  const study = studyOf(offered)
+  const siteNames = siteNamesOf(context, study)
+  return { id, study, siteNames, researcher, institution, usedMs, optedOut }
 }
 
 /** No researcher's text reaches patients before a steward has approved it. */

@@ -16,7 +16,7 @@ export async function resultFiles(
   status: StudyStatus,
   { format, table: number }: { readonly format: TableFormat; readonly table?: number },
 ): Promise<StudyFile[]> {
-  const { id, study, tables, series, message } = status
+  const { id, study, siteNames, tables, series, message } = status
   if (study.model !== undefined)
     return [...modelFiles(status, format, number), modelReport(status, findModel(status, number))]
   if (series !== undefined && format !== 'csv')
@@ -37,6 +37,7 @@ export async function resultFiles(
   const { request, release, selections } = readDocument(fromBase64(stored!))
   return tableFiles(format, releaseOfForm(release), {
     study,
+    siteNames,
     table,
     findings: await (await studyFiles(context, 'findings')).get(table.release),
     chain: toHex(context.institution.client.chain.id),

@@ -149,10 +149,10 @@ function serveResearchers(api: PortalApi, context: GatewayContext): void {
 function serveStewards(api: PortalApi, context: GatewayContext): void {
   const method = methodsOf(api, (signer) => requireSteward(context, signer))
   method('study_offers', nothing, async (m) => ({
-    items: (await m.listOffers(context)).map(m.viewOf),
+    items: (await m.listOffers(context)).map((each) => m.viewOf(context, each)),
   }))
   method('study_offer', named, async (m, params) =>
-    m.viewOf(m.pickOffer(await m.listOffers(context), params.study)),
+    m.viewOf(context, m.pickOffer(await m.listOffers(context), params.study)),
   )
   method('study_risk', named, async (m, params, signer) => {
     const offered = m.pickOffer(await m.listOffers(context), params.study)

@@ -1,7 +1,7 @@
 /** A fitted model and its sensitivity analyses: their patients, coefficients and forest plots. */
 import { Fragment, type JSX } from 'preact'
 import { describeFit } from 'stele/portal'
-import type { FittedModel, ForestPlot, ModelFit, Study, TextTable } from 'stele/portal'
+import type { FittedModel, ForestPlot, ModelFit, SiteNames, Study, TextTable } from 'stele/portal'
 import { text } from '../../../portal/text/staff/studies.ts'
 import { Table } from '../../../portal/ui/list.tsx'
 import { Note } from '../../../portal/ui/page.tsx'
@@ -11,21 +11,26 @@ import { Warnings } from './warnings.tsx'
 
 const words = text.model
 
-export function Model(props: { readonly study: Study; readonly model: FittedModel }): JSX.Element {
-  const { study, model } = props
+interface Source {
+  readonly study: Study
+  readonly siteNames: SiteNames | undefined
+}
+
+export function Model(props: Source & { readonly model: FittedModel }): JSX.Element {
+  const { study, siteNames, model } = props
   const { warnings = [], sensitivity = [] } = model
   return (
     <>
       <Warnings warnings={warnings} />
       <h3 class="study-analysis">{words.main}</h3>
       <Lines lines={[analysisLine(study)]} />
-      <Fit study={study} fit={model} />
+      <Fit study={study} siteNames={siteNames} fit={model} />
       {sensitivity.map((result) => (
         <Fragment key={result.name}>
           <h3 class="study-analysis">{words.sensitivity(result.name)}</h3>
           <Lines lines={[analysisLine(study, result.name)]} />
           {'fit' in result ? (
-            <Fit study={study} fit={result.fit} />
+            <Fit study={study} siteNames={siteNames} fit={result.fit} />
           ) : (
             <Note tone="danger">
               <p class="study-warning">{words.refused(result.refusal.message)}</p>
@@ -38,8 +43,8 @@ export function Model(props: { readonly study: Study; readonly model: FittedMode
   )
 }
 
-function Fit({ study, fit }: { readonly study: Study; readonly fit: ModelFit }): JSX.Element {
-  const { patients, flow, missing, coefficients, forest } = describeFit(study, fit)
+function Fit({ study, siteNames, fit }: Source & { readonly fit: ModelFit }): JSX.Element {
+  const { patients, flow, missing, coefficients, forest } = describeFit(study, fit, siteNames)
   const steps: TextTable = { ...words.flow, rows: flow.map((step) => [step.label, step.patients]) }
   const tables = [steps, missing, patients].filter(({ rows }) => rows.length > 0)
   return (

@@ -159,7 +159,7 @@ function Results({ status }: { readonly status: StudyStatus }): JSX.Element | nu
       return (
         <Card key={model.number} title={title} lead={text.model.lead}>
           <div class="actions">{files}</div>
-          <Model study={study} model={model} />
+          <Model study={study} siteNames={status.siteNames} model={model} />
         </Card>
       )
     })

@@ -88,6 +88,10 @@ export async function modelSteps(
     const [withoutSugar, bySite] = sensitivity.map(({ fit }) => fit)
     t.equal(withoutSugar.patients, PATIENTS.length, "each site's one further patient is withheld")
     t.hasStrict(bySite.terms.at(-1), { name: '(site)=3', reference: '1', patients: PER_SITE })
+    t.match(
+      await study('status', parseStudy(file).name),
+      'St Brigid Hospital against City Hospital',
+    )
   })
 
   await t.test("a model's request gives no table and no accounts", LONG, async (t) => {

@@ -98,14 +98,15 @@ const MODEL = {
   warnings: ['Hardly any patient has a code.'],
 }
 
-const statusOf = (study, model) => ({ id: 'ab'.repeat(32), study, models: [model] })
+const siteNames = { 1: 'City Hospital', 2: 'Lakeside Clinic', 3: 'St Brigid Hospital' }
+const statusOf = (study, model) => ({ id: 'ab'.repeat(32), study, siteNames, models: [model] })
 const pageOf = (study, model) =>
   Buffer.from(modelReport(statusOf(study, model), model).bytes).toString()
 
 t.test('the page and the terminal show every analysis, with the released digits', async (t) => {
   const page = pageOf(STUDY, MODEL).replaceAll(/<[^>]+>/g, ' ')
   t.match(page, MODEL.warnings[0])
-  for (const text of [page, modelText(STUDY, MODEL)]) {
+  for (const text of [page, modelText(STUDY, MODEL, siteNames)]) {
     const missing = [
       'Consenting patients 135–139 In the cohort 95–99 Left out for missing values 5–9',
       'isolate nobody fewer than 5 Analysed 90',
@@ -116,7 +117,7 @@ t.test('the page and the terminal show every analysis, with the released digits'
       'Events of infarction, n (%) 30 (33.3 %) Follow-up in days, mean (SD) 280 (110)',
       'sex=female against male 40 0.30 (0.00 to 0.59) 0.10 1.35 (1.00 to 1.81)',
       '(intercept) 70 1200 (960 to 1440) 120',
-      '(site)=2 against 1 – 0.30',
+      'Lakeside Clinic against City Hospital – 0.30',
       REFUSAL.message,
     ].filter((words) => !text.replaceAll(/\s+/g, ' ').includes(words))
     t.strictSame(missing, [])
@@ -142,6 +143,25 @@ t.test('the request and the method name each analysis, and only what applies', a
   )
   t.match(studyText(STUDY), 'sex are compared with male')
   t.notMatch(method, 'Logistic')
+})
+
+t.test('people read the names of hospitals, and programs their numbers', async (t) => {
+  const all = 'City Hospital, Lakeside Clinic and St Brigid Hospital'
+  t.match(pageOf(STUDY, MODEL), `at 3 sites (${all})`)
+  t.match(studyText(STUDY, siteNames), all)
+  t.match(modelText(STUDY, MODEL), 'Member 2 against Member 1', 'from an earlier gateway')
+  const status = statusOf(STUDY, MODEL)
+  const [, manifest, sensitivity] = modelFiles(status, 'csv').map(({ bytes }) =>
+    Buffer.from(bytes).toString(),
+  )
+  t.strictSame(JSON.parse(manifest).siteNames, siteNames)
+  t.match(sensitivity, '(site)=2,(site)=1')
+  const marked = { ...status, siteNames: { 1: '<script>', 2: '\u001b[2J' } }
+  t.notMatch(Buffer.from(modelReport(marked, MODEL).bytes).toString(), '<script')
+  t.notMatch(
+    modelText(STUDY, MODEL, marked.siteNames) + studyText(STUDY, marked.siteNames),
+    '\u001b[2J',
+  )
 })
 
 t.test('the further tables follow the CSV and the manifest', async (t) => {

@@ -63,7 +63,7 @@ export function findModel(
  */
 export function modelFiles(status: StudyStatus, format: string, number?: number): StudyFile[] {
   if (format !== 'csv') throw studyError('STUDY_NO_RESULT', 'a model comes as CSV only')
-  const { id, study } = status
+  const { id, study, siteNames } = status
   const model = findModel(status, number)
   const base = `${study.name}-${model.number}`
   const name = `${base}.csv`
@@ -72,6 +72,7 @@ export function modelFiles(status: StudyStatus, format: string, number?: number)
     file: { name, sha256: sha256Hex(bytes) },
     ledger: { dataset: id },
     study,
+    siteNames,
     model,
   }
   const { sensitivity = [] } = model

@@ -1,4 +1,5 @@
 /** Turns a study's rows into the numbers of a model. */
+import { SITE } from '../../client/site-names.ts'
 import type { Study, StudyColumn } from '../../client/study-types.ts'
 import { NO_MEASUREMENT, OTHER, valuesOf } from '../columns.ts'
 import type { Vector } from './matrix.ts'
@@ -21,8 +22,6 @@ export interface Variable {
 const AGE_RANGE = 130
 /** The level of an outcome that counts as the event. */
 export const EVENT = 'yes'
-/** The column of the sites' intercepts. No column of a study can have this name. */
-export const SITE = '(site)'
 
 export const isFew = (count: number, k: number): boolean => count > 0 && count < k
 export const isComplete = (row: Row): boolean => !row.includes(NO_MEASUREMENT)

@@ -1,6 +1,7 @@
 /** Writes the method of a study from its definition, and says only what applies to its result. */
 import type { FittedModel, ModelFit } from '../../../client/model-types.ts'
-import type { Study, StudyColumn } from '../../../client/study-types.ts'
+import { siteList } from '../../../client/site-names.ts'
+import type { SiteNames, Study, StudyColumn } from '../../../client/study-types.ts'
 import { stepsOf } from '../../criteria.ts'
 import { columnText, stepText } from '../../words.ts'
 import { listAnalyses } from '../analyses.ts'
@@ -24,9 +25,13 @@ const ESTIMATION: Readonly<Record<ModelFit['kind'], string>> = {
 }
 
 /** Gives one paragraph each on the patients, the variables, the analysis and the rounding. */
-export function methodParagraphs(study: Study, model: FittedModel): string[] {
+export function methodParagraphs(
+  study: Study,
+  model: FittedModel,
+  siteNames?: SiteNames,
+): string[] {
   const paragraphs = [
-    cohortSentences(study),
+    cohortSentences(study, siteNames),
     columnSentences(study),
     analysisSentences(study, model),
     roundingSentences(model),
@@ -34,12 +39,12 @@ export function methodParagraphs(study: Study, model: FittedModel): string[] {
   return paragraphs.map((sentences) => sentences.join(' '))
 }
 
-function cohortSentences(study: Study): string[] {
+function cohortSentences(study: Study, siteNames: SiteNames | undefined): string[] {
   const { sites, privacy, codeSets = [] } = study
   const criteria = stepsOf(study).map((step) => stepText(study, step))
   const places = sites.length === 1 ? 'one site' : `${sites.length} sites`
   const sentences = [
-    `We analysed the records of consenting patients at ${places}, up to confidentiality ${privacy.confidentiality}, without device data.`,
+    `We analysed the records of consenting patients at ${places} (${siteList(siteNames, sites)}), up to confidentiality ${privacy.confidentiality}, without device data.`,
     criteria.length > 0
       ? `The cohort had these criteria: ${criteria.join('; ')}.`
       : 'The cohort had no further criterion.',

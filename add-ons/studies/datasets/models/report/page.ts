@@ -4,14 +4,15 @@ import { REPORT_STYLE } from '../../../../../datasets/anonymize/report/style.ts'
 import { utf8Bytes } from '../../../../../primitives/bytes.ts'
 import { describeFit, type TextTable } from '../../../client/describe-fit.ts'
 import type { FittedModel, ModelFit } from '../../../client/model-types.ts'
-import type { Study, StudyFile, StudyStatus } from '../../../client/study-types.ts'
+import type { StudyFile, StudyStatus } from '../../../client/study-types.ts'
 import { listAnalyses, type Analysis } from '../analyses.ts'
 import { analysisWords } from '../words.ts'
 import { flowChart, forestPlot } from './figures.ts'
 import { methodParagraphs } from './method.ts'
 import { MODEL_STYLE } from './style.ts'
 
-export function modelReport({ id, study }: StudyStatus, model: FittedModel): StudyFile {
+export function modelReport(status: StudyStatus, model: FittedModel): StudyFile {
+  const { id, study, siteNames } = status
   const day = new Date(model.timeMs).toISOString().slice(0, 10)
   const style = new Html(`<style>${REPORT_STYLE}${MODEL_STYLE}</style>`)
   const page = html`<!doctype html>
@@ -36,10 +37,10 @@ export function modelReport({ id, study }: StudyStatus, model: FittedModel): Stu
         </header>
         <main>
           ${warningSection(model)}
-          ${listAnalyses(study).map((analysis) => analysisSection(study, analysis, model))}
+          ${listAnalyses(study).map((analysis) => analysisSection(status, analysis, model))}
           <section>
             <h2>Method</h2>
-            ${methodParagraphs(study, model).map((text) => html`<p>${text}</p>`)}
+            ${methodParagraphs(study, model, siteNames).map((text) => html`<p>${text}</p>`)}
           </section>
         </main>
       </body>
@@ -57,14 +58,14 @@ function warningSection({ warnings = [] }: FittedModel): Html {
   </section>`
 }
 
-function analysisSection(study: Study, analysis: Analysis, model: FittedModel): Html {
+function analysisSection(status: StudyStatus, analysis: Analysis, model: FittedModel): Html {
   const { name } = analysis
   const title = name === undefined ? 'Main model' : `Sensitivity analysis: ${name}`
   const heading = html`<h2>${title}</h2>
-    <p>A ${analysisWords(study, analysis)}.</p>`
-  if (name === undefined) return fitSection(title, heading, study, model)
+    <p>A ${analysisWords(status.study, analysis)}.</p>`
+  if (name === undefined) return fitSection(title, heading, status, model)
   const result = model.sensitivity!.find((each) => each.name === name)!
-  if ('fit' in result) return fitSection(title, heading, study, result.fit)
+  if ('fit' in result) return fitSection(title, heading, status, result.fit)
   const { message, code } = result.refusal
   return html`<section class="opening">
     ${heading}
@@ -75,8 +76,13 @@ function analysisSection(study: Study, analysis: Analysis, model: FittedModel): 
 const table = ({ label, columns, rows }: TextTable): Html =>
   rows.length > 0 ? dataTable(label, columns, rows) : html``
 
-function fitSection(title: string, heading: Html, study: Study, fit: ModelFit): Html {
-  const { patients, flow, missing, coefficients, forest } = describeFit(study, fit)
+function fitSection(
+  title: string,
+  heading: Html,
+  { study, siteNames }: StudyStatus,
+  fit: ModelFit,
+): Html {
+  const { patients, flow, missing, coefficients, forest } = describeFit(study, fit, siteNames)
   // In print, a plot can fall on the next page, so its caption names its analysis.
   const plot = forestPlot({ ...forest, caption: `${title}. ${forest.caption}` })
   return html`<section>
