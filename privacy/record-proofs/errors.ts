@@ -4,7 +4,7 @@ import { SteleError } from '../../primitives/error.ts'
 export const FACT_ERRORS = {
   FACT_INPUT_INVALID: 'The statement or the challenge cannot be read. The message gives the rule.',
   FACT_NOT_ATTESTED:
-    "The patient's chart at this hospital does not hold the fact, so no proof was made. The message says why. Try another of the patient's hospitals.",
+    "The hospital cannot attest the fact from the patient's chart, so no proof was made. The message says why. Try another of the patient's hospitals.",
   FACT_STATEMENT_FALSE: 'The attested value does not meet the statement, so no proof was made.',
   FACT_ATTESTATION_INVALID:
     "The hospital's attestation is not for today or does not match its key on the ledger. Check the device's clock, and then tell the hospital.",

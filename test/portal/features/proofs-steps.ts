@@ -160,6 +160,8 @@ async function sdkSteps(t, network, shown, ben) {
   t.equal(newer.status, 201)
   await t.rejects(prove(ben, 'HbA1c under 11 % in 3650 days'), { code: 'FACT_STATEMENT_FALSE' })
   await t.resolves(prove(ben, '4548-4 under 11 % in 3650 days'), 'one code is asked for alone')
+  // The later steps on this network do not expect this result.
+  t.equal((await network.fhir(1, 'DELETE', `Observation/${newer.json.id}`)).status, 200)
   await t.rejects(prove(ben, 'over 150'), { code: 'FACT_STATEMENT_FALSE' })
   await t.rejects(prove(ben, 'vaccinated against measles'), { code: 'FACT_NOT_ATTESTED' })
   await t.rejects(prove(await network.person('adler'), 'over 18'), { code: 'GATEWAY_FORBIDDEN' })
