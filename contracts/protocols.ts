@@ -12,6 +12,7 @@ import { chartsV3 } from './charts/version-3.ts'
 import { chartsV4 } from './charts/version-4.ts'
 import { claims } from './claims/contract.ts'
 import { claimsV2 } from './claims/version-2.ts'
+import { claimsV3 } from './claims/version-3.ts'
 import { coin } from './coin/contract.ts'
 import { coinV2 } from './coin/version-2.ts'
 import { consentV2 } from './consent/version-2.ts'
@@ -107,7 +108,14 @@ const FIFTH: readonly Contract[] = [
 ]
 
 /** The versions that protocol 6 adds. */
-const SIXTH: readonly Contract[] = [accessV4, consentV6, emergencyV4, guardiansV4, identityV6]
+const SIXTH: readonly Contract[] = [
+  accessV4,
+  claimsV3,
+  consentV6,
+  emergencyV4,
+  guardiansV4,
+  identityV6,
+]
 
 /** A network may skip a protocol, so each brings the newest version of every changed contract. */
 const over = (older: readonly Contract[], newer: readonly Contract[]): Contract[] => [

@@ -16,4 +16,9 @@ export const CLAIMS_CODES = {
   CLAIM_DISPUTED: 'the patient disputes the claim; answer with `stele claim resolve` first',
 } as const
 
-export const refuse = refuserOf(CLAIMS_CODES)
+export const CLAIMS_V3_CODES = {
+  CLAIM_REPLACED:
+    'the provider has replaced this claim; `stele claim show` names the replacement, which takes this step',
+} as const
+
+export const refuse = refuserOf({ ...CLAIMS_CODES, ...CLAIMS_V3_CODES })

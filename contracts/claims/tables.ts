@@ -1,6 +1,7 @@
 /** The state of the `claims` contract. Only institutions can have it proven. */
+import { claimCorrectionRow } from '../../primitives/calls/claim-corrections.ts'
 import { insuranceClaimRow } from '../../primitives/calls/claims.ts'
-import { u32 } from '../../primitives/codec.ts'
+import { u32, u64 } from '../../primitives/codec.ts'
 import { hash32 } from '../../primitives/ids.ts'
 import { defineTable, idPart, u32Part } from '../runtime/table.ts'
 
@@ -48,4 +49,22 @@ export const relayed = defineTable({
   number: 5,
   key: [idPart, u32Part],
   value: u32,
+})
+
+/** claim → its links to other versions, and what a correction made of its money. From version 3. */
+export const corrections = defineTable({
+  contract,
+  name: 'corrections',
+  number: 6,
+  key: [idPart],
+  value: claimCorrectionRow,
+})
+
+/** (provider, payer) → the overpayments that the provider still owes. From version 3. */
+export const debts = defineTable({
+  contract,
+  name: 'debts',
+  number: 7,
+  key: [u32Part, u32Part],
+  value: u64,
 })

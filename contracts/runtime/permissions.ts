@@ -141,6 +141,7 @@ export const PERMISSIONS = {
   },
   claims: {
     ...COIN_WRITES, 'claims.claims': 'write', 'claims.fingerprints': 'write', 'claims.memberCounts': 'write', 'claims.memberClaims': 'write', 'claims.relayed': 'write',
+    'claims.corrections': 'write', 'claims.debts': 'write',
   },
   drugs: {
     ...COIN_WRITES,

@@ -210,6 +210,9 @@ export const contracts: Rows = {
   'claims.pay': ['institution', '(the payer)'],
   'claims.dispute': ['institution', '(the provider or the payer)'],
   'claims.resolve': ['institution', '(the payer)'],
+  'claims.replace': ['institution', '(the provider)'],
+  'claims.void': ['institution', '(the provider)'],
+  'claims.refund': ['institution', '(the provider in coins, and otherwise the payer)'],
 
   'drugs.product': ['institution', "(the GTIN's owner)"],
   'drugs.record': ['institution', '(the holder of the goods)'],

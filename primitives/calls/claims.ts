@@ -74,6 +74,9 @@ export const claimsCalls = {
   pay: struct({ claim, inCoins: boolean }),
   dispute: struct({ claim, reason }),
   resolve: struct({ claim, upheld: boolean }),
+  replace: struct({ claim, seed: hash32, document: hash32, fingerprint: hash32, total: u64 }),
+  void: struct({ claim }),
+  refund: struct({ claim, inCoins: boolean }),
 } as const
 
 export const claimsEvents = { changed: struct({ claim }) } as const

@@ -270,10 +270,16 @@ export const SUMMARIES: Readonly<Record<string, string>> = {
   'claims.adjudicate':
     'Says whether a `claim` is `denied`, and how many cents are `payable`. `decision` is the salted hash of the response.',
   'claims.pay':
-    'Pays a `claim` if `inCoins` is true, and otherwise marks it as settled outside the ledger.',
+    'Pays a `claim` if `inCoins` is true, and otherwise marks it as settled outside the ledger. From protocol 6, what its original was paid and what the provider owes are deducted.',
   'claims.dispute': "Relays the patient's dispute of a `claim`, with her `reason`.",
   'claims.resolve':
     'Ends the dispute of a `claim`. If it is `upheld`, an unpaid claim is cancelled.',
+  'claims.replace':
+    'Submits a replacement for a `claim`, to the same payer. `seed`, `document`, `fingerprint` and `total` are as in `claims.submit`. Its decision cancels the original, and only the difference is paid or owed.',
+  'claims.void':
+    'Cancels a `claim`, also after its payment. The provider then owes what it got for it.',
+  'claims.refund':
+    'Ends the debt from an overpaid `claim`. If `inCoins` is true, the provider pays it back. Otherwise the payer says that it got the money outside the ledger.',
   'drugs.product':
     'Describes the product with this `gtin`. `name` is hash("drug-text", its name), and the temperature `range` is in tenths of a degree Celsius.',
   'drugs.record':

@@ -2,7 +2,14 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { coin as coinAddOn } from '../../add-ons/coin/index.ts'
-import { claims, fingerprints, memberClaims, memberCounts } from '../../contracts/claims/tables.ts'
+import {
+  claims,
+  corrections,
+  debts,
+  fingerprints,
+  memberClaims,
+  memberCounts,
+} from '../../contracts/claims/tables.ts'
 import { balanceOf } from '../../contracts/coin/movements.ts'
 import { counted } from '../../add-ons/claims/gateway/disputes.ts'
 import { toHex } from '../../primitives/bytes.ts'
@@ -52,10 +59,19 @@ function setUp(coins = 1000n, genesis = {}) {
       pay: (inCoins = true, member = PAYER) => by(member, 'pay', { claim, inCoins }),
       dispute: (member = PAYER) => by(member, 'dispute', { claim, reason: 'not-received' }),
       resolve: (upheld, member = PAYER) => by(member, 'resolve', { claim, upheld }),
+      id: claim,
+      correction: () => world.reader.get(corrections, claim),
+      replace(original, changes, member = PROVIDER) {
+        const { payer: _, ...own } = terms(seed)
+        return by(member, 'replace', { ...own, claim: original.id, ...changes })
+      },
+      void: (member = PROVIDER) => by(member, 'void', { claim }),
+      refund: (inCoins, member) => by(member, 'refund', { claim, inCoins }),
     }
   }
   const balance = (member) => balanceOf(world.reader, world.institution(member).account)
-  return { world, terms, claimOf, balance }
+  const debt = () => world.reader.get(debts, PROVIDER, PAYER) ?? 0n
+  return { world, terms, claimOf, balance, debt }
 }
 
 t.test('a claim is adjudicated, and paid once', async (t) => {
@@ -202,6 +218,112 @@ t.test('in any order of steps, one service is paid at most once', async (t) => {
   })
   fc.assert(property, { seed: 1, numRuns: 25 })
   t.ok(balance(PROVIDER) > 0n, 'some orders reach a payment')
+})
+
+const allOk = (t, ...codes) => t.same(codes, Array(codes.length).fill('OK'))
+
+t.test('a replacement of a paid claim gets only the difference', async (t) => {
+  const { claimOf, balance, debt } = setUp()
+  const [a, b, c, d] = ['a', 'b', 'c', 'd'].map(claimOf)
+  allOk(t, a.submit(), a.decide(90n), a.pay())
+  t.same([b.replace(a, {}, PAYER), b.replace(a, {}, OTHER)], Array(2).fill('CLAIM_CALLER_INVALID'))
+  t.same([b.replace(a), c.replace(a), a.void()], ['OK', 'CLAIM_REPLACED', 'CLAIM_REPLACED'])
+  t.equal(a.row().state, 'paid', 'until the payer decides')
+  allOk(t, b.decide(130n), b.pay())
+  t.same([a.row().state, balance(PROVIDER), debt()], ['cancelled', 130n, 0n])
+  allOk(t, c.replace(b), c.decide(100n), c.pay())
+  t.same([balance(PROVIDER), debt(), c.correction().overpaid], [130n, 30n, 30n], 'no coins leave')
+  allOk(t, d.submit({ fingerprint: bytes32('other') }), d.decide(50n), d.pay())
+  t.same([balance(PROVIDER), debt(), d.correction().offset], [150n, 0n, 30n])
+})
+
+t.test('an original waits for its replacement, and counts again after a withdrawal', async (t) => {
+  const { claimOf, balance } = setUp()
+  const [a, b, c, d, other] = ['a', 'b', 'c', 'd', 'other'].map(claimOf)
+  const fingerprint = bytes32('other')
+  allOk(t, a.submit(), other.submit({ fingerprint }))
+  t.equal(b.replace(a, { fingerprint }), 'CLAIM_DUPLICATE', "another claim's services")
+  t.equal(other.replace(a), 'CLAIM_DUPLICATE', "another claim's id")
+  t.same(
+    [b.replace(a), a.decide(90n), b.withdraw(), a.decide(90n)],
+    ['OK', 'CLAIM_REPLACED', 'OK', 'OK'],
+  )
+  t.equal(c.submit(), 'CLAIM_DUPLICATE', 'the original has its services back')
+  t.same([c.replace(a), a.pay(), d.replace(c)], ['OK', 'CLAIM_REPLACED', 'OK'])
+  t.same([c.row().state, d.correction().replaces], ['cancelled', a.id])
+  allOk(t, d.decide(130n), d.pay())
+  t.same([a.pay(), balance(PROVIDER)], ['CLAIM_OUT_OF_TURN', 130n])
+})
+
+t.test('a replacement does not escape a dispute', async (t) => {
+  const [a, b] = ['a', 'b'].map(setUp().claimOf)
+  allOk(t, a.submit(), a.decide(90n), a.dispute())
+  t.same([b.replace(a), a.resolve(false), b.replace(a)], ['CLAIM_DISPUTED', 'OK', 'OK'])
+  t.same([a.dispute(), b.decide(90n), a.resolve(false)], ['OK', 'CLAIM_DISPUTED', 'OK'])
+})
+
+t.test('a voided payment is owed, and only the provider sends its coins back', async (t) => {
+  const { claimOf, balance, debt } = setUp()
+  const [a, b] = ['a', 'b'].map(claimOf)
+  allOk(t, a.submit(), a.decide(90n), a.pay())
+  t.same([a.void(PAYER), a.void(), a.void()], ['CLAIM_CALLER_INVALID', 'OK', 'CLAIM_OUT_OF_TURN'])
+  t.same([balance(PROVIDER), debt()], [90n, 90n])
+  t.same([a.refund(true, PAYER), a.refund(false, PROVIDER)], Array(2).fill('CLAIM_CALLER_INVALID'))
+  t.same([a.refund(true, PROVIDER), a.refund(true, PROVIDER)], ['OK', 'CLAIM_OUT_OF_TURN'])
+  t.same([balance(PROVIDER), balance(PAYER), debt()], [0n, 1000n, 0n])
+  allOk(t, b.submit(), b.decide(70n), b.pay(false), b.void())
+  t.same([b.refund(true, PROVIDER), b.refund(false, PAYER), debt()], ['COIN_BALANCE_LOW', 'OK', 0n])
+})
+
+t.test('protocol 5 has no corrections', async (t) => {
+  const [a, b] = ['a', 'b'].map(setUp(1000n, { v: 5 }).claimOf)
+  allOk(t, a.submit(), a.decide(90n), a.pay())
+  t.not(a.void(), 'OK')
+  t.not(b.replace(a), 'OK')
+  t.equal(a.row().state, 'paid')
+})
+
+t.test('after any corrections, the provider keeps what the live claims are due', async (t) => {
+  const { claimOf, balance, debt } = setUp(1_000_000n)
+  const replace = (claim, amount, next) =>
+    next().replace(claim, { fingerprint: bytes32(`${run} ${amount % 3n}`) })
+  const steps = {
+    submit: (_, amount, next) => next().submit({ fingerprint: bytes32(`${run} ${amount % 3n}`) }),
+    replace,
+    decide: (claim, amount) => claim.decide(amount),
+    settle: (claim, amount) => [claim.decide(amount), claim.pay()],
+    correct: (claim, amount, next) => [
+      replace(claim, amount, next),
+      steps.settle(made.at(-1), amount),
+    ],
+    deny: (claim) => claim.decide(0n, true),
+    withdraw: (claim) => claim.withdraw(),
+    void: (claim) => claim.void(),
+    uphold: (claim) => [claim.dispute(), claim.resolve(true)],
+    refund: (claim) => claim.refund(true, PROVIDER),
+  }
+  const names = fc.constantFrom('settle', 'correct', 'replace', ...Object.keys(steps))
+  const step = fc.tuple(names, fc.nat(2), fc.bigInt(1n, 500n))
+  const kept = () => balance(PROVIDER) - debt()
+  let run = 0
+  let made = []
+  const property = fc.property(fc.array(step, { minLength: 8, maxLength: 12 }), (order) => {
+    run++
+    made = []
+    const before = kept()
+    const next = () => made[made.push(claimOf(`${run} ${made.length}`)) - 1]
+    const known = () => made.filter((claim) => claim.row() !== undefined)
+    for (const [name, back, amount] of [['submit', 0, 0n], ['settle', 0, 200n], ...order])
+      steps[name](known().at(-1 - back) ?? known()[0], amount, next)
+    for (const claim of known()) if (claim.row().state === 'submitted') claim.withdraw()
+    for (const claim of known()) if (claim.row().state === 'adjudicated') claim.pay()
+    const live = known().filter((claim) => !isVoid(claim.row()))
+    return (
+      live.every((claim) => claim.row().state === 'paid' && !claim.correction()?.replacedBy) &&
+      kept() - before === live.reduce((all, claim) => all + claim.row().payable, 0n)
+    )
+  })
+  t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 30 }))
 })
 
 t.test('the keys for proofs are those of the tables', async (t) => {

@@ -56,6 +56,10 @@ export function* claims(world) {
   yield ['claims.pay', { claim, inCoins: false }, PAYER]
   yield ['claims.dispute', { claim, reason: 'not-received' }, { at: [1, 4] }]
   yield ['claims.resolve', { claim, upheld: false }, PAYER]
+  yield ['claims.void', { claim }]
+  yield ['claims.refund', { claim, inCoins: false }, PAYER]
+  const { payer: _, ...terms } = bill(world.fresh())
+  yield ['claims.replace', { claim, ...terms }]
   world.must(world.hospital, 'claims.submit', bill(seed))
   yield ['claims.withdraw', { claim: claimIdOf(1, seed) }]
 }

@@ -89,6 +89,33 @@ export const claims = {
     ...(d.chance(0.2) ? { denied: true, payable: 0n } : { denied: false, payable: total }),
   })),
   'claims.pay': onClaim('payer', isIn('adjudicated'), (d) => ({ inCoins: d.chance(0.7) })),
+  'claims.replace': often(0.5, (s, d) => {
+    const { by, args } = onClaim(
+      'provider',
+      () => true,
+      () => {
+        return { seed: d.bytes(), document: d.bytes(), fingerprint: d.bytes(), total: amountOf(d) }
+      },
+    )(s, d)
+    return {
+      by,
+      args,
+      done: ({ by, args }) => s.add('claim', { id: claimIdOf(by.member, args.seed) }),
+    }
+  }),
+  'claims.void': often(
+    0.5,
+    onClaim(
+      'provider',
+      ({ state }) => state === 'paid' || state === 'settled',
+      () => ({}),
+    ),
+  ),
+  'claims.refund': often(0.5, (s, d) => {
+    const inCoins = d.chance(0.5)
+    const wasPaid = ({ state, payable }) => state === 'cancelled' && payable > 0n
+    return onClaim(inCoins ? 'provider' : 'payer', wasPaid, () => ({ inCoins }))(s, d)
+  }),
   'claims.dispute': onClaim(
     'provider',
     () => true,
