@@ -25,6 +25,13 @@ fees:
   - code: 15780 # cosmetic
     allowed: 0
     covered: false
+modifiers: # percent of a code's fee; a line with another such modifier waits for review
+  - { code: 26, percent: 40 } # reading an image; TC gets the rest
+  - { code: 54, percent: 70 } # an operation
+  - { code: 55, percent: 20 } # the care after it
+  - { code: 56, percent: 10 } # the care before it
+  - { code: 80, percent: 16 } # an assistant
+  - { code: 50, percent: 150 } # both sides
 members:
   - id: EX1000001
     start: 2025-01-01

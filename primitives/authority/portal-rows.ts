@@ -219,6 +219,8 @@ export const portal: Rows = {
   claim_adjudicate: PAYERS,
   claim_pay: PAYERS,
   claim_resolve: PAYERS,
+  claim_review: PAYERS,
+  claim_refund: PAYERS,
   claim_own: ['account'],
   claim_dispute: ['patient'],
   claim_locate: ['peer', '(the payer)'],

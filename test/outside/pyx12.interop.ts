@@ -4,7 +4,15 @@ import { join } from 'node:path'
 import t from 'tap'
 import { adjudicate } from '../../add-ons/claims/interop/adjudicate.ts'
 import { write835 } from '../../add-ons/claims/interop/write-835.ts'
-import { example, FACTS, PAYMENT, PLAN, WRITER_CASES } from '../helpers/inputs/claim-files.ts'
+import {
+  CORRECTED_PAYMENTS,
+  example,
+  FACTS,
+  PAYMENT,
+  PLAN,
+  VISIT,
+  WRITER_CASES,
+} from '../helpers/inputs/claim-files.ts'
 import { pythonWithPyx12 } from './python.ts'
 
 /** Maps each file's name to the errors that pyx12 finds in it. Its slow XML maps are parsed once. */
@@ -24,6 +32,8 @@ t.test('pyx12 accepts our 835 files and the example 837P', { timeout: 280_000 },
   const good: Record<string, string> = { example: example('visit.837') }
   for (const [name, claim] of Object.entries(WRITER_CASES))
     good[name] = write835(claim, adjudicate(claim, PLAN, FACTS), PLAN.payer, PAYMENT)
+  for (const [name, payment] of Object.entries(CORRECTED_PAYMENTS))
+    good[name] = write835(VISIT, adjudicate(VISIT, PLAN, FACTS), PLAN.payer, payment)
   const input = JSON.stringify({ ...good, broken: good['paid']!.replace('CAS*CO', 'CAS*XX') })
   const python = join(await pythonWithPyx12(), 'python')
   const faults = JSON.parse(execFileSync(python, ['-c', VALIDATE], { input, encoding: 'utf8' }))

@@ -10,6 +10,7 @@ import { spanishSteps } from './chart/spanish-steps.ts'
 import { coinSteps } from './features/coin-steps.ts'
 import { writingSteps } from './chart/writing-steps.ts'
 import { drugSteps } from './features/drugs-steps.ts'
+import { correctionRules } from './features/claims-corrections.ts'
 import { claimRules } from './features/claims-rules.ts'
 import { claimSteps } from './features/claims-steps.ts'
 import { visitRules } from './features/claims-visits.ts'
@@ -37,6 +38,7 @@ t.jobs = 2
 t.test('the rules on claims', long(), async (t) => {
   await t.test('refused and denied claims', long(), (t) => claimRules(t, network))
   await t.test('claims that cite no visit', long(), (t) => visitRules(t, network, { withSynthea }))
+  await t.test('corrected claims', long(), (t) => correctionRules(t, network))
 })
 t.test("Ana's documents", long(), async (t) => {
   await t.test('a summary for any doctor', long(), (t) => linkSteps(t, network, openDevice))

@@ -2,17 +2,9 @@
 import type { Command } from 'commander'
 import { readInput } from '../../../host/input-file.ts'
 import { markedEncoding } from '../../../host/text.ts'
-import { adjudicate, asksForPayment, lineKeys } from '../interop/adjudicate.ts'
-import type {
-  Adjudication,
-  Adjustment,
-  Claim,
-  ClaimLine,
-  Days,
-  LineKey,
-  Remittance,
-} from '../interop/model.ts'
-import { comparable, type Plan } from '../interop/plan.ts'
+import type { Adjustment, Claim, ClaimLine, Days, Remittance } from '../interop/model.ts'
+import type { Plan } from '../interop/plan.ts'
+import { preview, type Previewed } from '../interop/preview.ts'
 import { formatCents } from '../interop/values.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { counted } from '../../../cli/support/text/chart-text.ts'
@@ -28,8 +20,6 @@ Nothing is stored or sent. In JSON, amounts are whole cents. See docs/add-ons/cl
 
 const ASSUMPTION =
   'This preview assumes that the chart has a visit for each line, that the patient is alive, and that no claim outside this file was paid.'
-
-const ASSUMED_VISIT = { reference: 'Encounter/assumed' }
 
 interface Options {
   readonly plan?: string
@@ -53,12 +43,17 @@ export function registerClaimCheck(claim: Command): void {
 async function run(path: string, options: Options): Promise<void> {
   const { readClaimFile, CLAIM_FILE_BYTES_MAX } = await import('../interop/read.ts')
   const file = readClaimFile(await bytesOf(path, CLAIM_FILE_BYTES_MAX))
-  const adjudications =
+  const priced =
     options.plan === undefined ? undefined : preview(file.claims, await planAt(options.plan))
-  if (options.json === true) return printJson({ ...file, adjudications })
+  const adjudications = priced?.adjudications
+  const warnings = [...file.warnings, ...(priced?.warnings ?? [])]
+  if (options.json === true) {
+    for (const warning of priced?.warnings ?? []) say(`warning: ${warning}`)
+    return printJson({ ...file, warnings, adjudications })
+  }
   const claims = file.claims.map((claim, index) => claimText(claim, adjudications?.[index]))
   print([...claims, ...file.remittances.map(remittanceText)].join('\n\n'))
-  for (const warning of file.warnings) say(`warning: ${warning}`)
+  for (const warning of warnings) say(`warning: ${warning}`)
   if (adjudications?.length) say(ASSUMPTION)
 }
 
@@ -75,27 +70,6 @@ async function planAt(path: string): Promise<Plan> {
   return readPlan(new TextDecoder(markedEncoding(bytes) ?? 'utf-8').decode(bytes))
 }
 
-/** Among other claims, one that asks for no payment has no adjudication. */
-function preview(claims: readonly Claim[], plan: Plan): (Adjudication | undefined)[] {
-  const isBatch = claims.some(asksForPayment)
-  const paidByMember = new Map<string, LineKey[]>()
-  return claims.map((claim, at) => {
-    if (isBatch && !asksForPayment(claim)) {
-      say(`warning: claim ${at + 1} of the file asks for no payment, and was not priced`)
-      return undefined
-    }
-    const member = comparable(claim.memberId)
-    const paidLines = paidByMember.get(member) ?? []
-    const lines = claim.lines.map((line) => ({ ...line, records: [ASSUMED_VISIT.reference] }))
-    const adjudication = adjudicate({ ...claim, lines }, plan, {
-      records: [ASSUMED_VISIT],
-      paidLines,
-    })
-    paidByMember.set(member, [...paidLines, ...lineKeys(claim, adjudication)])
-    return adjudication
-  })
-}
-
 const adjustmentsText = (adjustments: readonly Adjustment[]): string =>
   adjustments.map(({ group, code, amount }) => `${group}-${code} ${formatCents(amount)}`).join(', ')
 
@@ -107,7 +81,14 @@ function codeText({ code, modifiers, revenueCode = code }: ClaimLine): string {
   return revenueCode === code ? procedure : `${revenueCode} ${procedure}`
 }
 
-function claimText(claim: Claim, adjudication: Adjudication | undefined): string {
+function outcomeText({ outcome, paid, patientShare, replacedBy }: Previewed): string {
+  if (replacedBy !== undefined) return `reversed by claim ${replacedBy} of this file`
+  if (outcome === 'reversed') return 'nothing is paid'
+  if (outcome === 'review') return 'waits for review: nothing is paid until every line has a price'
+  return `${outcome}: the plan pays ${formatCents(paid)}, the patient ${formatCents(patientShare)}`
+}
+
+function claimText(claim: Claim, adjudication: Previewed | undefined): string {
   const { provider, payer, lines, institutional } = claim
   const facts = [
     [claim.use, claim.number],
@@ -120,11 +101,10 @@ function claimText(claim: Claim, adjudication: Adjudication | undefined): string
   ]
   const heading = ['LINE', 'DATE', 'CODE', 'UNITS', 'CHARGE']
   if (adjudication !== undefined) {
-    const { outcome, paid, patientShare } = adjudication
-    facts.push([
-      'outcome',
-      `${outcome}: the plan pays ${formatCents(paid)}, the patient ${formatCents(patientShare)}`,
-    ])
+    const { replaces } = adjudication
+    if (replaces !== undefined)
+      facts.push([claim.use === 'void' ? 'voids' : 'replaces', `claim ${replaces} of this file`])
+    facts.push(['outcome', outcomeText(adjudication)])
     heading.push('PAID', 'ADJUSTMENTS', 'REASON')
   }
   const rows = lines.map((line, index) => {
@@ -136,7 +116,7 @@ function claimText(claim: Claim, adjudication: Adjudication | undefined): string
       ...row,
       formatCents(decision.paid),
       adjustmentsText(decision.adjustments),
-      decision.reason,
+      decision.question?.text ?? decision.reason,
     ]
   })
   return `${table(facts)}\n\n${table([heading, ...rows])}`

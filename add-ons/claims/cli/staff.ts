@@ -1,18 +1,39 @@
 /** The claim commands of providers' and payers' staff. Their gateway does the work. */
 import { InvalidArgumentError, Option, type Command } from 'commander'
 import { claimsOffice, CLAIM_UPLOAD_BYTES_MAX } from '../client/index.ts'
-import type { Bill, ClaimsOffice } from '../client/index.ts'
+import type { Bill, ClaimsOffice, Submission } from '../client/index.ts'
 import { markedEncoding } from '../../../host/text.ts'
 import { counted } from '../../../cli/support/text/chart-text.ts'
 import { portalOptions, withPortal, type PortalOptions } from '../../../cli/support/open-portal.ts'
 import { EXIT, plain, print, printJson, say } from '../../../cli/support/output.ts'
 import { memberNumber } from '../../../cli/support/names/references.ts'
+import { usage } from '../../../cli/support/usage.ts'
+import { parseCharge } from '../interop/values.ts'
 import { bytesOf } from './check.ts'
-import { billText, listText } from './text.ts'
+import { billText, debtLines, listText, waitsForReview } from './text.ts'
 
 export function claimId(text: string): string {
   if (/^[0-9a-f]{6,64}$/i.test(text)) return text.toLowerCase()
   throw new InvalidArgumentError('Give the id of a claim, or its first 6 or more digits.')
+}
+
+function lineNumber(text: string): number {
+  if (/^[1-9]\d{0,8}$/.test(text)) return Number(text)
+  throw new InvalidArgumentError('Give the number of a line, from `stele claim show`.')
+}
+
+function cents(text: string): number {
+  if (/^\d{1,12}(?:\.\d\d?)?$/.test(text)) return parseCharge(text, { field: 'the amount' })
+  throw new InvalidArgumentError('Give an amount like 224.50.')
+}
+
+/** Ends the command as incomplete if the claim has no decision yet, and says how to go on. */
+function checkDecided(bill: Bill): Bill {
+  if (!waitsForReview(bill)) return bill
+  process.exitCode = EXIT.incomplete
+  const review = `stele claim review ${bill.id.slice(0, 12)} --line N --allow AMOUNT`
+  say(`no decision yet: answer each open line with \`${review}\`, or add its modifier to the plan`)
+  return bill
 }
 
 export const add = (claim: Command, name: string, description: string, example: string): Command =>
@@ -42,7 +63,12 @@ export function registerStaff(claim: Command): void {
       )
 
   claim.commandsGroup("A provider's clerks and administrators:")
-  add(claim, 'submit', 'send the claims of a file to a payer', 'examples/claims/ana.837 --as adler')
+  add(
+    claim,
+    'submit',
+    'send the claims, replacements and voids of a file to a payer',
+    'examples/claims/ana.837 --as adler',
+  )
     .argument('<file>', 'X12 837P or 837I, or FHIR Claim, at most 1 MiB')
     .option('--payer <member>', 'by name or number (default: the only payer)', memberNumber)
     .option(
@@ -72,8 +98,19 @@ export function registerStaff(claim: Command): void {
       )
     })
   step(['adjudicate', 'check the records, and decide each line', '--as diaz'], (office, id) =>
-    office.adjudicate(id),
+    office.adjudicate(id).then(checkDecided),
   )
+  step<{ line: number; allow?: number; deny?: boolean }>(
+    ['review', 'decide a line that waits for a person', '--line 1 --allow 224.00 --as diaz'],
+    async (office, id, { line, allow, deny }) => {
+      if (allow === undefined && deny !== true)
+        throw usage('give --allow with an amount, or --deny')
+      return checkDecided(await office.review(id, { line, allowed: allow ?? null }))
+    },
+  )
+    .requiredOption('--line <number>', 'the line', lineNumber)
+    .option('--allow <amount>', "the line's price, including the patient's share", cents)
+    .addOption(new Option('--deny', 'pay nothing for the line').conflicts('allow'))
   step<{ elsewhere?: boolean }>(
     ['pay', 'pay an adjudicated claim in coins', '--as diaz'],
     (office, id, { elsewhere }) => office.pay(id, { inCoins: elsewhere !== true }),
@@ -92,11 +129,18 @@ export function registerStaff(claim: Command): void {
     .addOption(new Option('--before <n>', 'continue an earlier list').argParser(Number))
     .action(async (options: PortalOptions & { before?: number }) => {
       const { before } = options
-      const page = await withOffice(options, (office) => office.list(before ? { before } : {}))
+      const { page, debts } = await withPortal(options, async ({ client, at }) => {
+        const page = await claimsOffice(client, at).list(before ? { before } : {})
+        return { page, debts: await debtLines(client, page.claims) }
+      })
       if (options.json === true) return printJson(page)
-      print(listText(page.claims))
+      print([listText(page.claims), ...debts].join('\n'))
       if (page.next !== null) say(`for older claims, add --before ${page.next}`)
     })
+  step<{ elsewhere?: boolean }>(
+    ['refund', "pay an overpayment back, in the provider's coins", '--as adler'],
+    (office, id, { elsewhere }) => office.refund(id, { inCoins: elsewhere !== true }),
+  ).option('--elsewhere', 'as the payer: confirm that the money came back outside the ledger')
   step(['show', 'show a claim with its lines', '--as adler'], (office, id) => office.show(id))
   add(
     claim,
@@ -126,11 +170,19 @@ async function submit(
   )
   if (results.some((result) => 'error' in result)) process.exitCode = EXIT.failure
   if (options.json === true) return printJson({ results })
-  for (const result of results) {
-    const outcome =
-      'error' in result
-        ? `refused: ${result.error.code}: ${result.error.message}`
-        : `${result.isNew ? 'submitted' : `was sent before, and is ${result.claim.state},`} as claim ${result.claim.id.slice(0, 12)}`
-    print(plain(`${result.number} ${outcome}`))
-  }
+  for (const result of results) print(plain(`${result.number} ${submissionText(result)}`))
+}
+
+function submissionText(result: Submission): string {
+  if ('error' in result) return `refused: ${result.error.code}: ${result.error.message}`
+  const { claim, isNew, use } = result
+  const id = claim.id.slice(0, 12)
+  if (use === 'void')
+    return isNew ? `voided claim ${id}` : `voids claim ${id}, which was ${claim.state} before`
+  if (!isNew) return `was sent before, and is ${claim.state}, as claim ${id}`
+  if (claim.replaces)
+    return `replaces claim ${claim.replaces.slice(0, 12)}, and is submitted as claim ${id}`
+  if (use === 'replacement')
+    return `is linked to no original, so the payer will review it; submitted as claim ${id}`
+  return `submitted as claim ${id}`
 }

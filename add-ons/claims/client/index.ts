@@ -28,7 +28,15 @@ export interface ClaimsOffice {
   ): Promise<Submission[]>
   withdraw(claim: string): Promise<Bill>
   setPlan(text: string): Promise<{ readonly fees: number; readonly members: number }>
+  /** A claim stays `submitted` while a line has a `question`. */
   adjudicate(claim: string): Promise<Bill>
+  /** Answers a line's question with the cents to allow, or null to deny it. Adjudicates again. */
+  review(
+    claim: string,
+    answer: { readonly line: number; readonly allowed: number | null },
+  ): Promise<Bill>
+  /** The provider pays an overpayment back in coins, or the payer says that it got it elsewhere. */
+  refund(claim: string, how: { readonly inCoins: boolean }): Promise<Bill>
   pay(claim: string, how: { readonly inCoins: boolean }): Promise<Bill>
   resolve(claim: string, answer: { readonly upheld: boolean }): Promise<Bill>
   /** A FHIR ClaimResponse in JSON, or an X12 835. */
@@ -55,6 +63,8 @@ export function claimsOffice(client: Client, at: PortalAddress): ClaimsOffice {
     withdraw: (claim) => call('claim_withdraw', { claim }),
     setPlan: async (text) => call('claim_plan', { file: hexOf(new TextEncoder().encode(text)) }),
     adjudicate: (claim) => call('claim_adjudicate', { claim }),
+    review: (claim, { line, allowed }) => call('claim_review', { claim, line, allowed }),
+    refund: (claim, { inCoins }) => call('claim_refund', { claim, inCoins }),
     pay: (claim, { inCoins }) => call('claim_pay', { claim, inCoins }),
     resolve: (claim, { upheld }) => call('claim_resolve', { claim, upheld }),
     remittance: async (claim, format) =>

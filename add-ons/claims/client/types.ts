@@ -21,6 +21,8 @@ export interface BillLine {
     readonly denial?: string
     readonly reason: string
   }
+  /** Only for the payer's staff: why the line waits for `review`. */
+  readonly question?: string
 }
 
 /** A claim as the ledger has it, with the details that the gateway holds. */
@@ -31,6 +33,22 @@ export interface Bill extends Pick<InsuranceClaimRow, 'provider' | 'payer' | 'st
   readonly payable: number
   /** Only for the patient, from the first dispute on, and from protocol 3 on. */
   readonly disputesLeft?: number
+  /** The ids of the original and of the replacement. */
+  readonly replaces?: string
+  readonly replacedBy?: string
+  /** For a decided replacement: what its original was paid. */
+  readonly paidBefore?: number
+  /** What the provider got too much, because this claim was voided or lowered a payment. */
+  readonly overpaid?: number
+  /** Only for staff: how much of `overpaid` a `refund` would pay back now. */
+  readonly refundable?: number
+  /** Only for staff: all that the provider owes this payer now. */
+  readonly owed?: number
+  /**
+   * Only for staff, and if it is less than `payable`: what `pay` sends or has sent. `offset` is the
+   * part of the provider's debt that the payer keeps instead.
+   */
+  readonly payment?: { readonly amount: number; readonly offset: number }
   /** Absent at the payer until it adjudicates, and once the patient is erased. */
   readonly details?: {
     /** The provider's own claim number. */
@@ -50,6 +68,12 @@ export interface BillPage {
 
 /** The result for one claim of a file. */
 export type Submission = { readonly number: string } & (
-  | { readonly claim: Bill; readonly isNew: boolean }
+  | {
+      /** For a void, this is the claim that it cancels. */
+      readonly claim: Bill
+      readonly isNew: boolean
+      /** Absent for an original claim. */
+      readonly use?: 'replacement' | 'void'
+    }
   | { readonly error: { readonly code: string; readonly message: string } }
 )

@@ -1,14 +1,16 @@
 /** Proves rows of the `claims` contract, and sends its calls as the institution. */
-import { claims as contract } from '../../../contracts/claims/contract.ts'
+import { claims } from '../../../contracts/claims/tables.ts'
+import { claimsV3 as contract, correctionOf, debtOf } from '../../../contracts/claims/version-3.ts'
+import { protocolAt } from '../../../contracts/membership/protocol.ts'
+import { remoteState } from '../../../datasets/remote-state.ts'
 import { fromHex, toHex, utf8Bytes } from '../../../primitives/bytes.ts'
-import {
-  claimKeys,
-  insuranceClaimRow,
-  type InsuranceClaimRow,
-} from '../../../primitives/calls/claims.ts'
+import { NO_CORRECTION, type ClaimCorrection } from '../../../primitives/calls/claim-corrections.ts'
+import { claimKeys, type InsuranceClaimRow } from '../../../primitives/calls/claims.ts'
+import { NO_END } from '../../../primitives/calls/directives/directives.ts'
 import { u32 } from '../../../primitives/codec.ts'
 import { hash } from '../../../primitives/hash.ts'
 import { hash32 } from '../../../primitives/ids.ts'
+import { CLAIM_CORRECTIONS_PROTOCOL } from '../../../primitives/protocol.ts'
 import type { GatewayContext } from '../../../gateway/core/context.ts'
 import { prove, proveAll, senderFor } from '../../../gateway/core/contract-calls.ts'
 import { badRequest, Refusal } from '../../../gateway/core/refusal.ts'
@@ -19,6 +21,9 @@ const PAGES_SEARCHED = 20
 
 export interface Proven extends InsuranceClaimRow {
   readonly id: string
+  readonly correction: ClaimCorrection
+  /** All that the provider owes the payer. */
+  readonly debt: bigint
 }
 
 /** Both texts hold a random salt. */
@@ -31,16 +36,20 @@ export const ruleBroken = (code: string, message = contract.codes[code] ?? code)
 
 /** Leaves out the ids that the ledger does not have. */
 export async function proveClaims(
-  context: GatewayContext,
+  { institution, signal }: GatewayContext,
   ids: readonly string[],
 ): Promise<Proven[]> {
-  const rows = await prove(
-    context,
-    insuranceClaimRow,
-    ids.map(fromHex).map(claimKeys.claims),
-    'linearizable',
-  )
-  return rows.flatMap((row, at) => (row ? [{ ...row, id: ids[at]! }] : []))
+  const state = remoteState(institution.client, 'linearizable', { signal })
+  const rows = await state.readEach(ids, (reader, id): Proven[] => {
+    const row = reader.get(claims, fromHex(id))
+    if (row === undefined) return []
+    if (protocolAt(reader, NO_END) < CLAIM_CORRECTIONS_PROTOCOL)
+      return [{ ...row, id, correction: NO_CORRECTION, debt: 0n }]
+    return [
+      { ...row, id, correction: correctionOf(reader, fromHex(id)), debt: debtOf(reader, row) },
+    ]
+  })
+  return rows.flat()
 }
 
 /** The ids of the institution's claims, newest first. */

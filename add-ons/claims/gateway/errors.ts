@@ -9,6 +9,10 @@ export const CLAIM_ERRORS = {
     "A line cites an Encounter or Procedure that is not in the patient's chart, or cites none and no visit was found on its date. Import the record of the service, and cite it if it is restricted. If the chart's times are in UTC, set `claimTimeZone` in the gateway's configuration.",
   CLAIM_NOT_STORED:
     'The patient has erased this claim, or forbids the collection of such records, so it was not submitted.',
+  CLAIM_ORIGINAL_UNKNOWN:
+    "A void names no claim of this patient, or a correction names several. Put the original's id from `stele claim list` in REF*F8, or in `related.claim.identifier` of a FHIR replacement.",
+  CLAIM_NOT_CORRECTABLE:
+    'The network runs a protocol that cannot replace or void this claim. Send the file again after the members have voted with `stele member upgrade`.',
   CLAIM_PLAN_MISSING: "The payer's gateway has no plan. Load one with `stele claim plan FILE`.",
   CLAIM_NOT_READABLE:
     "The payer may not read the claim, a cited record or the Patient record. It needs the patient's consent and a policy rule for HPAYMT; see docs/add-ons/claims.md.",

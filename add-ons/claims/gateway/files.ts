@@ -2,9 +2,10 @@
 import { Type } from 'typebox'
 import { Value } from 'typebox/value'
 import type { Bill } from '../client/types.ts'
-import type { Adjudication, Claim, Payer } from '../interop/model.ts'
+import type { Adjudication, Claim, Payer, Question, Review } from '../interop/model.ts'
 import { comparable } from '../interop/plan.ts'
-import { equalBytes } from '../../../primitives/bytes.ts'
+import { equalBytes, toHex } from '../../../primitives/bytes.ts'
+import { paymentOf, refundOf } from '../../../primitives/calls/claim-corrections.ts'
 import type { GatewayContext } from '../../../gateway/core/context.ts'
 import { closedAmong } from '../../../gateway/core/contract-calls.ts'
 import type { Ended } from '../../../gateway/core/lifetime.ts'
@@ -33,6 +34,12 @@ export interface ClaimCopy {
   readonly decisions: readonly string[]
   /** At the provider: the status of the ClaimResponse in the chart. */
   readonly response?: string
+  /** At the provider: the ids of the voids that named this claim. */
+  readonly voidedBy?: readonly string[]
+  /** At the payer, by line number: what a person must answer before there is a decision. */
+  readonly questions?: Readonly<Record<number, Question>>
+  /** At the payer, by line number: the answers. */
+  readonly reviews?: Readonly<Record<number, Review>>
 }
 
 const words = Type.String({ maxLength: 400 })
@@ -70,17 +77,63 @@ export function decisionOf(row: Proven, { decisions, claim }: ClaimCopy): Decisi
   return isBalanced && lines.length === claim.lines.length ? decision : undefined
 }
 
+/** What the payer has sent for a claim, or would send now. */
+export function paymentFor({
+  state,
+  payable,
+  correction,
+  debt,
+}: Proven): NonNullable<Bill['payment']> {
+  const owed = state === 'adjudicated' ? debt : correction.offset
+  const { amount, offset } = paymentOf(payable, correction.paidBefore, owed)
+  return { amount: Number(amount), offset: Number(offset) }
+}
+
+function correctionsOf(row: Proven): Partial<Bill> {
+  const { replaces, replacedBy, paidBefore, overpaid } = row.correction
+  const refundable = refundOf(row.correction, row.debt)
+  const payment = paymentFor(row)
+  return {
+    ...(replaces && { replaces: toHex(replaces) }),
+    ...(replacedBy && { replacedBy: toHex(replacedBy) }),
+    ...(paidBefore > 0n && { paidBefore: Number(paidBefore) }),
+    ...(overpaid > 0n && { overpaid: Number(overpaid) }),
+    ...(refundable > 0n && { refundable: Number(refundable) }),
+    ...(row.debt > 0n && { owed: Number(row.debt) }),
+    ...(row.state !== 'cancelled' && payment.amount < row.payable && { payment }),
+  }
+}
+
+/** Leaves out what concerns other patients' claims, and the questions for the payer's staff. */
+export function forPatient({ refundable: _r, owed: _o, payment: _p, ...bill }: Bill): Bill {
+  if (bill.details === undefined) return bill
+  const lines = bill.details.lines.map(({ question: _, ...line }) => line)
+  return { ...bill, details: { ...bill.details, lines } }
+}
+
 export function billOf(row: Proven, copy: ClaimCopy | undefined): Bill {
   const { id, provider, payer, state, dispute } = row
   const submittedMs = Number(row.submittedMs)
   const total = Number(row.total)
   const payable = Number(row.payable)
-  const bill = { id, provider, payer, state, dispute, submittedMs, total, payable }
+  const bill = {
+    id,
+    provider,
+    payer,
+    state,
+    dispute,
+    submittedMs,
+    total,
+    payable,
+    ...correctionsOf(row),
+  }
   if (copy === undefined) return bill
   const decided = decisionOf(row, copy)?.adjudication.lines
   const { number, currency, patient } = copy.claim
   const lines = copy.claim.lines.map(({ number, date, code, charge }, at) => {
-    return { number, date, code, charge, ...(decided && { decision: decided[at]! }) }
+    const question = state === 'submitted' && copy.questions?.[number]?.text
+    const outcome = decided ? { decision: decided[at]! } : question && { question }
+    return { number, date, code, charge, ...outcome }
   })
   const name = `${patient.given} ${patient.family}`.trim()
   return { ...bill, details: { number, patient: name, currency, lines } }

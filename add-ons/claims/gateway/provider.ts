@@ -4,13 +4,13 @@ import { Type } from 'typebox'
 import { getFeature } from '../../../client/features/index.ts'
 import type { Bill, Submission } from '../client/types.ts'
 import { catchUp } from '../../../client/proven-rows.ts'
-import { asksForPayment, claimFingerprint } from '../interop/adjudicate.ts'
-import type { Claim } from '../interop/model.ts'
+import { claimFingerprint } from '../interop/adjudicate.ts'
+import type { Claim, Decided } from '../interop/model.ts'
 import { readClaimFile } from '../interop/read.ts'
 import { unique } from '../interop/values.ts'
 import { write835 } from '../interop/write-835.ts'
 import { toFhirClaim, writeClaimResponse } from '../interop/write-fhir.ts'
-import { toHex, u32Bytes, utf8Bytes } from '../../../primitives/bytes.ts'
+import { fromHex, toHex, u32Bytes, utf8Bytes } from '../../../primitives/bytes.ts'
 import { claimIdOf, claimKeys, isVoid } from '../../../primitives/calls/claims.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import { domainBytes, type Domain } from '../../../primitives/hash.ts'
@@ -21,11 +21,13 @@ import { OpenChart } from '../../../gateway/fhir/write/shared/chart.ts'
 import { badRequest, Refusal, tooLarge } from '../../../gateway/core/refusal.ts'
 import { askMember } from '../../../gateway/core/peers.ts'
 import { chartOf, citeServices, resourceIdOf, servicesIn, storeIn } from './chart.ts'
+import { originalToReplace, voidOriginal } from './corrections.ts'
 import { parsing, refusal } from './errors.ts'
 import {
   billOf,
   ClaimCopies,
   decisionOf,
+  paymentFor,
   TEXT_BYTES_MAX,
   type ClaimCopy,
   type Decision,
@@ -44,10 +46,17 @@ interface Choices {
   readonly patient?: string
 }
 
-/** Release 0.2.0 did not read these fields, so its claim ids do not depend on them. */
-const LATER_FIELDS = new Set(['institutional', 'prescription', 'revenueCode', 'drug', 'inMinutes'])
-const withoutLaterFields = (key: string, value: unknown): unknown =>
-  LATER_FIELDS.has(key) ? undefined : value
+/** The fields that earlier releases did not read, so that their claim ids do not depend on them. */
+const CORRECTION_FIELDS = ['replaces', 'otherPayers']
+const FIELDS_AFTER_0_2_0 = ['institutional', 'prescription', 'revenueCode', 'drug', 'inMinutes']
+const UNREAD_FIELDS = [CORRECTION_FIELDS, [...CORRECTION_FIELDS, ...FIELDS_AFTER_0_2_0]]
+
+const textWithout = (claim: Claim, fields: readonly string[]): string =>
+  JSON.stringify(claim, (key, value: unknown) => (fields.includes(key) ? undefined : value))
+
+/** Whether the provider has replaced a claim, or voided it after its payment. */
+const isCorrected = ({ correction }: Proven): boolean =>
+  correction.replacedBy !== null || correction.reversed > 0n
 
 /** Reads the whole file, and submits the claim at `index`. */
 export async function submitFromFile(
@@ -62,7 +71,9 @@ export async function submitFromFile(
     if (!(error instanceof Refusal) || error.retryable) throw error
     return { error: { code: error.code, message: error.message } }
   })
-  return { count: claims.length, result: { number: claim.number, ...outcome } }
+  const { number, use } = claim
+  const kind = (use === 'replacement' || use === 'void') && 'claim' in outcome && { use }
+  return { count: claims.length, result: { number, ...outcome, ...kind } }
 }
 
 async function payerOf(context: GatewayContext, chosen: number | undefined): Promise<number> {
@@ -84,12 +95,11 @@ async function submit(
   payer: number,
   patient: string | undefined,
 ): Promise<{ claim: Bill; isNew: boolean }> {
-  if (!asksForPayment(claim)) throw ruleBroken('CLAIM_NOT_PAYABLE', 'the claim asks for no payment')
+  if (claim.use === 'information')
+    throw ruleBroken('CLAIM_NOT_PAYABLE', 'the claim asks for no payment')
   const timeZone = claim.timeZone ?? context.config.claimTimeZone
   const zoned = { ...claim, ...(timeZone !== undefined && { timeZone }) }
   const chart = await chartOf(context, zoned, patient)
-  const cited = await citeServices(chart, zoned)
-  if ('fault' in cited) throw refusal('CLAIM_NO_SERVICE_RECORD', cited.fault)
   // Other members lack the patient's tag key, and an erasure destroys it.
   const keyed = (domain: Domain, bytes: Uint8Array): Uint8Array =>
     createHmac('sha256', chart.tagKey)
@@ -100,14 +110,28 @@ async function submit(
   const fingerprint = keyed('claim-fingerprint', claimFingerprint(claim))
   const { member } = context.institution
   const id = toHex(claimIdOf(member, seed))
-  const formerId = toHex(claimIdOf(member, seedOf(JSON.stringify(claim, withoutLaterFields))))
+  const formerIds = UNREAD_FIELDS.map((fields) =>
+    toHex(claimIdOf(member, seedOf(textWithout(claim, fields)))),
+  )
   const copies = context.service(ClaimCopies)
+  const lock = `claims of ${chart.account}`
+  if (claim.use === 'void') {
+    const voided = () => voidOriginal(context, { claim, payer, chart }, id)
+    const { row, isNew } = await context.locks.run(lock, voided)
+    return { claim: billOf(row, await currentCopy(context, row)), isNew }
+  }
+  const cited = await citeServices(chart, zoned)
+  if ('fault' in cited) throw refusal('CLAIM_NO_SERVICE_RECORD', cited.fault)
 
-  return context.locks.run(`claims of ${chart.account}`, async () => {
-    const rows = await proveClaims(context, unique([id, formerId]))
-    const known = rows.find((row) => row.id === id || !isVoid(row))
+  return context.locks.run(lock, async () => {
+    const rows = await proveClaims(context, unique([id, ...formerIds]))
+    const known = rows.find((row) => row.id === id || !isVoid(row) || isCorrected(row))
     let [copy] = await copies.get([known?.id ?? id])
     if (known !== undefined) return { claim: billOf(known, copy), isNew: false }
+    const original =
+      claim.use === 'replacement'
+        ? await originalToReplace(context, { claim, payer, chart })
+        : undefined
     // The contract would refuse it too, but only after the chart has got the record.
     const [earlier] = await prove(
       context,
@@ -116,7 +140,11 @@ async function submit(
       'final',
     )
     const [billed] = await proveClaims(context, earlier ? [toHex(earlier)] : [])
-    if (billed !== undefined && !isVoid(billed)) {
+    const isReplaced = (row: Proven): boolean => {
+      const { replacedBy } = row.correction
+      return [row.id, replacedBy && toHex(replacedBy)].includes(original?.id ?? '')
+    }
+    if (billed !== undefined && !isVoid(billed) && !isReplaced(billed)) {
       const [first] = await copies.get([billed.id])
       throw ruleBroken(
         'CLAIM_DUPLICATE',
@@ -128,7 +156,9 @@ async function submit(
       throw refusal('CLAIM_NOT_STORED', "the patient's choices keep this claim out of the chart")
     const document = documentHash(copy.document)
     const total = BigInt(claim.total)
-    await send(context, 'submit', { seed, payer, document, fingerprint, total })
+    const terms = { seed, document, fingerprint, total }
+    if (original === undefined) await send(context, 'submit', { ...terms, payer })
+    else await send(context, 'replace', { ...terms, claim: fromHex(original.id) })
     return { claim: billOf(await findClaim(context, id), copy), isNew: true }
   })
 }
@@ -166,9 +196,10 @@ function responseOf(
   row: Proven,
   { claim }: ClaimCopy,
   { adjudication, payer, time }: Decision,
+  amount: number,
 ): object {
   const id = resourceIdOf(row.id)
-  const response = writeClaimResponse(claim, adjudication, payer, { id, time })
+  const response = writeClaimResponse(claim, adjudication, payer, { id, time, amount })
   // The reference gives it the claim's confidentiality.
   const request = { ...(response['request'] as object), reference: `Claim/${id}` }
   return { ...response, id, request, status: statusOf(row) }
@@ -196,8 +227,11 @@ export async function currentCopy(
     const decision = decisionOf(row, copy)
     if (decision === undefined) return copy
     try {
+      // The chart says nothing of the provider's debt, which comes from other patients' claims.
+      const { amount, offset } = paymentFor(row)
+      const response = responseOf(row, copy, decision, amount + offset)
       // A patient who keeps the response out of the chart still sees the decision under Bills.
-      await storeIn(context, copy.patient, JSON.stringify(responseOf(row, copy, decision)))
+      await storeIn(context, copy.patient, JSON.stringify(response))
       copy = { ...copy, response: statusOf(row) }
     } catch (error) {
       if (errorCode(error) === undefined) throw error
@@ -208,12 +242,23 @@ export async function currentCopy(
   })
 }
 
+/** The decision whose payment a replacement takes back, if this gateway still has it. */
+async function reversedBy(context: GatewayContext, row: Proven): Promise<Decided | undefined> {
+  const { replaces, paidBefore } = row.correction
+  if (replaces === null || paidBefore === 0n) return undefined
+  const original = await findClaim(context, toHex(replaces))
+  const copy = await currentCopy(context, original)
+  const adjudication = copy && decisionOf(original, copy)?.adjudication
+  return adjudication && { id: resourceIdOf(original.id), claim: copy.claim, adjudication }
+}
+
 export async function remittanceOf(
   context: GatewayContext,
   row: Proven,
   format: 'fhir' | 'x12',
 ): Promise<string> {
-  if (row.decision === null || (format === 'x12' && row.state === 'cancelled'))
+  const { reversed, replacedBy } = row.correction
+  if (row.decision === null || (format === 'x12' && row.state === 'cancelled' && reversed === 0n))
     throw ruleBroken('CLAIM_OUT_OF_TURN', `the claim is ${row.state}, so it has no remittance`)
   const copy = await currentCopy(context, row)
   if (!copy?.decisions.length)
@@ -224,9 +269,15 @@ export async function remittanceOf(
   const decision = decisionOf(row, copy)
   if (decision === undefined)
     throw refusal('CLAIM_MISMATCH', "the payer's decision differs from the ledger")
-  if (format === 'fhir') return `${JSON.stringify(responseOf(row, copy, decision), null, 2)}\n`
+  const { amount } = paymentFor(row)
+  if (format === 'fhir')
+    return `${JSON.stringify(responseOf(row, copy, decision, amount), null, 2)}\n`
   const { adjudication, payer, time } = decision
+  // A replaced claim keeps its remittance, because that of its replacement reverses it.
+  const isReversal = row.state === 'cancelled' && replacedBy === null
+  const reverses = isReversal ? undefined : await reversedBy(context, row)
+  const payment = isReversal ? { isReversal, amount: 0 } : { amount, ...(reverses && { reverses }) }
   return parsing(() =>
-    write835(copy.claim, adjudication, payer, { id: resourceIdOf(row.id), time }),
+    write835(copy.claim, adjudication, payer, { id: resourceIdOf(row.id), time, ...payment }),
   )
 }

@@ -4,6 +4,7 @@ import { CLAIM_UPLOAD_BYTES_MAX, DISPUTE_REASONS } from '../client/types.ts'
 import type { Bill, BillPage } from '../client/types.ts'
 import { equalBytes, fromHex, maybeFromHex, toHex } from '../../../primitives/bytes.ts'
 import type { Role } from '../../../primitives/calls/attributes.ts'
+import { refundOf } from '../../../primitives/calls/claim-corrections.ts'
 import type { GatewayContext } from '../../../gateway/core/context.ts'
 import type { PortalApi } from '../../../gateway/core/api.ts'
 import { CLOSED, hex32 } from '../../../gateway/core/schemas.ts'
@@ -12,7 +13,7 @@ import { methodsFor, RECORDS_OFFICE } from '../../../gateway/core/staff-methods.
 import { badRequest } from '../../../gateway/core/refusal.ts'
 import { withDisputesLeft } from './disputes.ts'
 import { refusal } from './errors.ts'
-import { billOf, ClaimCopies } from './files.ts'
+import { billOf, ClaimCopies, forPatient } from './files.ts'
 import {
   decisionHash,
   findClaim,
@@ -119,6 +120,20 @@ export function serveClaims(api: PortalApi, context: GatewayContext): void {
   payers('claim_adjudicate', fields({ claim }), (params) =>
     change(params.claim, async (row) => (await payer()).adjudicateClaim(context, row)),
   )
+  const allowed = Type.Union([Type.Integer({ minimum: 0, maximum: 1e15 }), Type.Null()])
+  payers('claim_review', fields({ claim, line: Type.Integer({ minimum: 1 }), allowed }), (params) =>
+    change(params.claim, async (row) => (await payer()).reviewLine(context, row, params)),
+  )
+  payers('claim_refund', fields({ claim, inCoins: Type.Boolean() }), ({ claim: prefix, inCoins }) =>
+    change(prefix, async (row, id) => {
+      if (member !== (inCoins ? row.provider : row.payer)) {
+        const rule = 'the provider refunds in coins, and the payer confirms a refund elsewhere'
+        throw ruleBroken('CLAIM_CALLER_INVALID', rule)
+      }
+      if (refundOf(row.correction, row.debt) > 0n)
+        await send(context, 'refund', { claim: id, inCoins })
+    }),
+  )
   payers('claim_pay', fields({ claim, inCoins: Type.Boolean() }), ({ claim: prefix, inCoins }) =>
     change(prefix, async ({ state }, id) => {
       if (state !== (inCoins ? 'paid' : 'settled'))
@@ -137,7 +152,7 @@ export function serveClaims(api: PortalApi, context: GatewayContext): void {
   api.signed('claim_own', fields({}), async (_, signer) => {
     const bills = await Promise.all((await proveClaims(context, await idsOf(signer))).map(current))
     const readable = bills.filter(({ details }) => details !== undefined)
-    return { bills: await withDisputesLeft(context, readable) }
+    return { bills: await withDisputesLeft(context, readable.map(forPatient)) }
   })
   const dispute = fields({ claim: hex32, reason: Type.Enum(DISPUTE_REASONS) })
   api.signed('claim_dispute', dispute, async ({ claim: own, reason }, signer) => {
@@ -146,7 +161,7 @@ export function serveClaims(api: PortalApi, context: GatewayContext): void {
       own,
       (row, id) => row.dispute?.state === 'open' || send(context, 'dispute', { claim: id, reason }),
     )
-    return (await withDisputesLeft(context, [bill]))[0]!
+    return (await withDisputesLeft(context, [forPatient(bill)]))[0]!
   })
 
   /** The claim, if the signer is the gateway of its `party`. */

@@ -16,7 +16,7 @@ export const CLAIM_FILE_ERRORS = {
   CLAIM_PLAN_INVALID:
     "The payer's plan file is invalid. The message names the key and the rule. See docs/add-ons/claims.md#claim-formats.",
   CLAIM_NOT_PAYABLE:
-    "The claim is a cancellation, asks for no payment, is in another currency than the plan's, or spans too many days, so it was not adjudicated. Submit an original claim in the plan's currency.",
+    "The claim asks for no payment, is in another currency than the plan's, or spans too many days, so it was not adjudicated. Submit an original claim in the plan's currency.",
 } as const
 
 /** An X12 segment by its position in the file, from 1, or the path of a field. */

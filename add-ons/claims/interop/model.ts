@@ -36,6 +36,13 @@ export interface Days {
   readonly endDate: string
 }
 
+/** What the payers before this one decided for a line. */
+export interface OtherPayers {
+  readonly paid: Cents
+  /** What the provider has agreed not to bill the patient. */
+  readonly writtenOff: Cents
+}
+
 export interface ClaimLine extends Days {
   /** From 1, and unique in the claim. */
   readonly number: number
@@ -59,6 +66,8 @@ export interface ClaimLine extends Days {
   readonly records: readonly string[]
   /** The provider's line control number (REF*6R), which an 835 returns. */
   readonly controlNumber: string
+  /** Absent if the claim does not give other payers' decisions for this line. */
+  readonly otherPayers?: OtherPayers
 }
 
 export interface Claim {
@@ -66,6 +75,8 @@ export interface Claim {
   readonly number: string
   /** `information` asks for no payment: an estimate, a draft or an encounter report. */
   readonly use: 'claim' | 'replacement' | 'void' | 'information'
+  /** Only in a replacement or a void: the payer's or the provider's number of the original. */
+  readonly replaces?: string
   /** ISO 4217. */
   readonly currency: string
   readonly provider: Party
@@ -92,14 +103,20 @@ export interface Claim {
 export interface LineKey extends Days {
   readonly person: string
   readonly code: string
-  /** Only those that make it another service, sorted. */
+  /** Only those that make it another service or a part of one, sorted. */
   readonly modifiers: readonly string[]
-  /** Each component on each side that the line bills, with its other modifiers. */
-  readonly parts: readonly string[]
+  /** What tells it from other services with this code and day, such as a repeat or an assistant. */
+  readonly variant: string
+  /** A bit for each part of the service that the line bills, whichever the side. */
+  readonly parts: number
+  /** A bit for each of no side, the left and the right. */
+  readonly sides: number
   /** The drug or the prescription, if the claim names one. */
   readonly item: string
-  /** What was allowed for the line, if it is decided and bills only one component. */
+  /** How much of the service's fee the line has used, if it is decided. */
   readonly allowed?: Cents
+  /** As in the line's decision. */
+  readonly serviceFee?: Cents
 }
 
 /** A part of a charge that is not paid. */
@@ -120,6 +137,26 @@ export type Denial =
   | 'not-covered'
   | 'diagnosis'
   | 'bundled'
+  | 'fee-used-up'
+  | 'needs-review'
+  | 'denied-in-review'
+  | 'reversed'
+
+/** Why a line waits for a person at the payer. */
+export interface Question {
+  /** For staff. It names the modifiers. */
+  readonly text: string
+  /** Whether an accepted line may bill the same service. */
+  readonly mayRepeat: boolean
+}
+
+/** A person's answer to a question. */
+export interface Review {
+  /** For the whole line. Null denies it. */
+  readonly allowed: Cents | null
+  /** Whether the question said that an accepted line may bill the same service. */
+  readonly mayRepeat: boolean
+}
 
 /** `charge` equals `paid` plus the adjustments. */
 export interface LineDecision {
@@ -133,11 +170,18 @@ export interface LineDecision {
   readonly denial?: Denial
   /** A short sentence for the patient. It holds no code and no personal data. */
   readonly reason: string
+  /** If the line bills a part of a service: the most that all parts get together. */
+  readonly serviceFee?: Cents
+  /** Only if the line waits for review. */
+  readonly question?: Question
 }
 
 export interface Adjudication {
-  /** `paid`: no line is denied. `partial`: some are. `denied`: all are. */
-  readonly outcome: 'paid' | 'partial' | 'denied'
+  /**
+   * `paid`: no line is denied. `partial`: some are. `denied`: all are. `review`: a line waits for a
+   * person, so this is no decision yet. `reversed`: in a preview, a void or a corrected claim.
+   */
+  readonly outcome: 'paid' | 'partial' | 'denied' | 'review' | 'reversed'
   readonly charge: Cents
   readonly allowed: Cents
   readonly paid: Cents
@@ -157,6 +201,10 @@ export interface Facts {
   readonly deathDate?: string
   /** `lineKeys(claim, adjudication)` of the earlier claims. */
   readonly paidLines: readonly LineKey[]
+  /** For a replacement: true if nothing says which claim it replaces, so that both may be paid. */
+  readonly isOriginalUnknown?: boolean
+  /** By line number. */
+  readonly reviews?: Readonly<Record<number, Review>>
 }
 
 export interface RemittedLine {
@@ -217,4 +265,17 @@ export interface Payment {
   readonly id: string
   /** When the payer decided or paid, as an ISO 8601 time. */
   readonly time: string
+  /** What the payer sends, if a correction or an overpayment makes that less than the decision. */
+  readonly amount?: Cents
+  /** For a replacement: the decision on its original, whose payment it takes back. */
+  readonly reverses?: Decided
+  /** Whether the claim is voided, so that its own payment is taken back. */
+  readonly isReversal?: boolean
+}
+
+export interface Decided {
+  /** As in `Payment`. */
+  readonly id: string
+  readonly claim: Claim
+  readonly adjudication: Adjudication
 }

@@ -4,9 +4,11 @@ import { CLOSED } from '../../../primitives/closed-object.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { refusal } from './errors.ts'
 import type { Cents, Payer } from './model.ts'
+import { SPLITS } from './modifiers.ts'
 import { dayOf, parseCharge, parseUnits } from './values.ts'
 
 export interface Fee {
+  readonly code: string
   /** For each unit. */
   readonly allowed: Cents
   /** For each day of service in a claim. */
@@ -36,6 +38,8 @@ export interface Plan {
   readonly payer: Payer
   readonly currency: string
   readonly fees: ReadonlyMap<string, Fee>
+  /** The share of a fee that a line with the modifier gets, in hundredths of a percent. */
+  readonly modifiers: ReadonlyMap<string, number>
   readonly members: ReadonlyMap<string, readonly Coverage[]>
 }
 
@@ -84,6 +88,7 @@ export const planFileSchema = Type.Object(
         CLOSED,
       ),
     ),
+    modifiers: Type.Optional(Type.Array(Type.Object({ code: text, percent: text }, CLOSED))),
     members: Type.Array(
       Type.Object({ id: text, start: text, end: optional, dependents: texts }, CLOSED),
     ),
@@ -107,9 +112,9 @@ function numberAt(field: string, value: string, parse = parseCharge): number {
 const unitsAt = (field: string, value: string | undefined): number | undefined =>
   value === undefined ? undefined : numberAt(field, value, parseUnits)
 
-function percentAt(field: string, value: string): number {
+function percentAt(field: string, value: string, percentMax = 100): number {
   const hundredths = numberAt(field, value.replace(/ ?%$/, ''))
-  if (hundredths > 100_00) throw invalidPlan(field, 'must be at most 100')
+  if (hundredths > percentMax * 100) throw invalidPlan(field, `must be at most ${percentMax}`)
   return hundredths
 }
 
@@ -127,6 +132,7 @@ function feesOf(file: PlanFile): Map<string, Fee> {
     const at = `fees.${index}`
     if (fees.has(comparable(fee.code))) throw invalidPlan(`${at}.code`, 'is listed twice')
     fees.set(comparable(fee.code), {
+      code: comparable(fee.code),
       allowed: numberAt(`${at}.allowed`, fee.allowed),
       maxUnits: unitsAt(`${at}.maxUnits`, fee.maxUnits),
       minutesPerUnit: unitsAt(`${at}.minutesPerUnit`, fee.minutesPerUnit),
@@ -150,6 +156,26 @@ function feesOf(file: PlanFile): Map<string, Fee> {
   return fees
 }
 
+/** A modifier may raise a fee, as 50 does for both sides. */
+const MODIFIER_PERCENT_MAX = 300
+
+function modifiersOf(file: PlanFile): Map<string, number> {
+  const shares = new Map<string, number>()
+  for (const [index, modifier] of (file.modifiers ?? []).entries()) {
+    const at = `modifiers.${index}`
+    const code = comparable(modifier.code)
+    if (shares.has(code)) throw invalidPlan(`${at}.code`, 'is listed twice')
+    shares.set(code, percentAt(`${at}.percent`, modifier.percent, MODIFIER_PERCENT_MAX))
+  }
+  for (const split of SPLITS) {
+    const largest = split.map((part) => Math.max(...part.map((each) => shares.get(each) ?? 0)))
+    if (largest.reduce((all, each) => all + each) <= 100_00) continue
+    const listed = split.flat().filter((each) => shares.has(each))
+    throw invalidPlan('modifiers', `must give the parts ${listed.join(', ')} at most 100% in all`)
+  }
+  return shares
+}
+
 export function planOf(file: PlanFile): Plan {
   const members = new Map<string, Coverage[]>()
   for (const [index, member] of file.members.entries()) {
@@ -162,5 +188,6 @@ export function planOf(file: PlanFile): Plan {
   }
   const { payer, currency = 'USD' } = file
   const digits = { taxId: comparable(payer.taxId), zip: comparable(payer.zip) }
-  return { payer: { ...payer, ...digits }, currency, fees: feesOf(file), members }
+  const prices = { fees: feesOf(file), modifiers: modifiersOf(file) }
+  return { payer: { ...payer, ...digits }, currency, ...prices, members }
 }

@@ -55,7 +55,7 @@ const repeats = (segment: Segment, first: number, size: number): number[] =>
       at >= first && (at - first) % size === 0 && segment.text(at) + segment.text(at + 1) !== '',
   )
 
-const adjustmentsOf = (segments: readonly Segment[]): Adjustment[] =>
+export const adjustmentsOf = (segments: readonly Segment[]): Adjustment[] =>
   all(segments, 'CAS').flatMap((cas) =>
     repeats(cas, 2, 3).map((at) => ({
       group: cas.required(1),

@@ -1,6 +1,16 @@
 /** Reads the claims of an 837P or 837I transaction set. */
 import { invalid, type Warn } from './errors.ts'
-import type { Claim, ClaimLine, Days, Diagnosis, Party, Patient } from './model.ts'
+import type {
+  Cents,
+  Claim,
+  ClaimLine,
+  Days,
+  Diagnosis,
+  OtherPayers,
+  Party,
+  Patient,
+} from './model.ts'
+import { adjustmentsOf } from './read-835.ts'
 import { SYSTEMS } from './systems.ts'
 import {
   balance,
@@ -90,7 +100,7 @@ function claimOf(
   const { provider, currency = '', payer, memberId = '', patient } = context
   if (!provider || !payer || !patient) throw invalid(clm.place(), 'is outside a subscriber loop')
   const [head, services] = loopsOf(loop, 'LX')
-  forbid(head, 'SV1', 'SV2')
+  forbid(head, 'SV1', 'SV2', 'SVD')
   // From the first SBR on, the names and amounts are those of other payers.
   const [own, otherPayers] = loopsOf(head, 'SBR')
   const diagnoses = limited(diagnosesOf(own, warn), 'diagnoses', clm.place())
@@ -106,15 +116,15 @@ function claimOf(
     clm.place(2),
     `the sum of ${service === 'SV1' ? 'SV102' : 'SV203'}`,
   )
-  const payments = all(otherPayers.flat(), 'AMT', 'D').map((amt) =>
-    parseCharge(amt.text(2), amt.place(2)),
-  )
   const isInformation = isReport || clm.text(19) === '08'
   const [facility = '', , frequency = ''] = clm.components(5, warn)
   const billType = /^\d\d\w$/.test(facility + frequency) ? `0${facility}${frequency}` : ''
+  const use = isInformation ? 'information' : (FREQUENCIES.get(frequency) ?? 'claim')
+  const replaces = find(own, 'REF', 'F8')?.text(2) || clm.required(1)
   const claim: Claim = {
     number: clm.required(1),
-    use: isInformation ? 'information' : (FREQUENCIES.get(frequency) ?? 'claim'),
+    use,
+    ...((use === 'replacement' || use === 'void') && { replaces }),
     currency,
     provider,
     payer,
@@ -123,11 +133,46 @@ function claimOf(
     diagnoses,
     lines,
     total,
-    paidByOthers: sum(payments, clm.place()),
+    paidByOthers: paidByOthersOf(clm, otherPayers.flat(), lines, warn),
     records: citations(loop),
     ...(statement && { institutional: { ...statement, billType } }),
   }
   return checked(claim, clm.place())
+}
+
+/** AMT*D is the sum of a payer's SVD02, less its adjustments of the whole claim. */
+function paidByOthersOf(
+  clm: Segment,
+  otherPayers: readonly Segment[],
+  lines: readonly ClaimLine[],
+  warn: Warn,
+): Cents {
+  const amounts = all(otherPayers, 'AMT', 'D')
+  const stated = sum(
+    amounts.map((amt) => parseCharge(amt.text(2), amt.place(2))),
+    clm.place(),
+  )
+  const ofLines = lines.map((line) => line.otherPayers?.paid ?? 0)
+  const adjusted = adjustmentsOf(otherPayers).map(({ amount }) => -amount)
+  const byLine = sum([...ofLines, ...adjusted], clm.place())
+  const place = amounts[0]?.place(2) ?? clm.place()
+  if (byLine > stated)
+    warn(place, "gives less than the other payers' SVD segments, so their amounts count")
+  if (stated > sum(ofLines, clm.place()) && lines.length > 1)
+    warn(place, 'gives a payment that no SVD segment assigns to a line, so it is divided by charge')
+  return Math.max(stated, byLine)
+}
+
+/** Each SVD starts one payer's decision on the line. */
+function otherPayersOf(line: Loop): OtherPayers | undefined {
+  const [, decisions] = loopsOf(line, 'SVD')
+  if (decisions.length === 0) return undefined
+  const place = line[0].place()
+  const payments = decisions.map(([svd]) => parseCharge(svd.text(2), svd.place(2)))
+  const writeOffs = adjustmentsOf(decisions.flat())
+    .filter(({ group }) => group === 'CO')
+    .map(({ amount }) => amount)
+  return { paid: sum(payments, place), writtenOff: Math.max(0, sum(writeOffs, place)) }
 }
 
 const citations = (segments: readonly Segment[]): string[] =>
@@ -162,12 +207,14 @@ function lineOf(loop: Loop, number: number, header: Header, warn: Warn): ClaimLi
   const drug = all(loop, 'LIN')
     .find((lin) => lin.text(2) === 'N4')
     ?.text(3)
+  const otherPayers = otherPayersOf(loop)
   return {
     number,
     ...service,
     records: records.length > 0 ? records : header.records,
     controlNumber: find(loop, 'REF', '6R')?.text(2) ?? '',
     ...(drug && { drug }),
+    ...(otherPayers && { otherPayers }),
   }
 }
 

@@ -2,9 +2,9 @@
 import { isTimeZone } from '../../../interop/time-zone.ts'
 import { invalid, type Warn } from './errors.ts'
 import { partyOf, type Field, type Resolve } from './fhir.ts'
-import type { Cents, Claim, ClaimLine, Days, Patient } from './model.ts'
+import type { Cents, Claim, ClaimLine, Days, OtherPayers, Patient } from './model.ts'
 import { ANAESTHESIA } from './services.ts'
-import { PAID_BY_OTHERS, SYSTEMS, TIME_ZONE } from './systems.ts'
+import { OTHER_PAYERS_OF_LINE, PAID_BY_OTHERS, SYSTEMS, TIME_ZONE } from './systems.ts'
 import {
   balance,
   checked,
@@ -38,9 +38,11 @@ export function readFhirClaim(claim: Field, resolve: Resolve, warn: Warn): Claim
   })
   const { records, ofItem } = citationsOf(claim, items)
   const charges = chargesOf(claim, items, warn)
+  const otherPayersOf = otherPayersIn(claim)
   const lines = items.map((item, index): ClaimLine => {
     const coding = serviceOf(item)
     const drug = drugOf(item)
+    const otherPayers = otherPayersOf(item)
     const sequence = item.text('sequence') || String(index + 1)
     if (!/^[1-9]\d{0,8}$/.test(sequence))
       throw invalid(item.at('sequence').place, 'must be a whole number from 1')
@@ -61,6 +63,7 @@ export function readFhirClaim(claim: Field, resolve: Resolve, warn: Warn): Claim
       records: ofItem(item),
       controlNumber: item.text('id'),
       ...(drug && { drug }),
+      ...(otherPayers && { otherPayers }),
     }
   })
 
@@ -77,9 +80,15 @@ export function readFhirClaim(claim: Field, resolve: Resolve, warn: Warn): Claim
   const type = claim.text('type.coding.code')
   const prescription = type === 'pharmacy' && claim.text('prescription.reference')
   const timeZone = timeZoneOf(claim)
+  const use = useOf(claim)
+  // A cancelled Claim is itself the original, whichever claim it once replaced.
+  const replaces = (use === 'replacement' && originalOf(claim, resolve)) || number
+  const paidByLine = lines.map(({ otherPayers }) => otherPayers?.paid ?? 0)
+  const paidInAll = payments.map((info) => info.at('valueQuantity').amount(parseCharge) ?? 0)
   const read: Claim = {
     number,
-    use: useOf(claim),
+    use,
+    ...((use === 'replacement' || use === 'void') && { replaces }),
     currency: currencyOf(claim, items),
     provider: partyOf(claim.at('provider'), resolve),
     payer: partyOf(
@@ -91,10 +100,7 @@ export function readFhirClaim(claim: Field, resolve: Resolve, warn: Warn): Claim
     diagnoses: diagnoses.map(({ coding }) => coding),
     lines,
     total: sum(charges, claim.at('total').place),
-    paidByOthers: sum(
-      payments.map((info) => info.at('valueQuantity').amount(parseCharge) ?? 0),
-      claim.place,
-    ),
+    paidByOthers: sum(payments.length > 0 ? paidInAll : paidByLine, claim.place),
     records,
     ...(type === 'institutional' && { institutional: statementOf(claim, lines) }),
     ...(prescription && { prescription }),
@@ -148,6 +154,22 @@ function timeZoneOf(claim: Field): string | undefined {
   const zone = info?.at('valueString')
   if (zone === undefined || isTimeZone(zone.string)) return zone?.string
   throw invalid(zone.place, 'must be an IANA time zone, such as America/Chicago')
+}
+
+/** Returns a function that reads the other payers' amounts which an item names. */
+function otherPayersIn(claim: Field): (item: Field) => OtherPayers | undefined {
+  const infos = new Map(claim.list('supportingInfo').map((info) => [info.text('sequence'), info]))
+  return (item) => {
+    const named = sequencesOf(item, 'informationSequence').flatMap((each) => infos.get(each) ?? [])
+    const amountsOf = (text: string): Cents[] =>
+      named
+        .filter((info) => info.text('code.text') === text)
+        .map((info) => info.at('valueQuantity').amount(parseCharge) ?? 0)
+    const paid = amountsOf(OTHER_PAYERS_OF_LINE.paid)
+    const writtenOff = amountsOf(OTHER_PAYERS_OF_LINE.writtenOff)
+    if (paid.length + writtenOff.length === 0) return undefined
+    return { paid: sum(paid, item.place), writtenOff: sum(writtenOff, item.place) }
+  }
 }
 
 const sequencesOf = (item: Field, name: string): string[] =>
@@ -245,10 +267,24 @@ function useOf(claim: Field): Claim['use'] {
   const status = claim.text('status')
   if (status === 'cancelled' || status === 'entered-in-error') return 'void'
   if (status === 'draft' || (claim.text('use') || 'claim') !== 'claim') return 'information'
-  const replaces = ({ system, code }: ReturnType<typeof codingOf>): boolean =>
-    system === SYSTEMS.relatedClaim && code === 'prior'
-  const related = claim.list('related').map((each) => codingOf(each.at('relationship')))
-  return related.some(replaces) ? 'replacement' : 'claim'
+  return priorOf(claim) ? 'replacement' : 'claim'
+}
+
+const priorOf = (claim: Field): Field | undefined =>
+  claim.list('related').find((each) => {
+    const { system, code } = codingOf(each.at('relationship'))
+    return system === SYSTEMS.relatedClaim && code === 'prior'
+  })
+
+/** The number of the claim that a replacement names, or else the id in its reference. */
+function originalOf(claim: Field, resolve: Resolve): string {
+  const prior = priorOf(claim)!
+  const original = prior.at('claim')
+  return (
+    resolve(original).text('identifier.value') ||
+    prior.text('claim.identifier.value', 'reference.value') ||
+    partyOf(original, resolve).id
+  )
 }
 
 function patientOf(reference: Field, coverage: Field, resolve: Resolve): Patient {

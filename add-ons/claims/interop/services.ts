@@ -1,25 +1,36 @@
 /** Says which service a line bills, on which days, and how many of the plan's units that is. */
 import { DAY_MS } from '../../../primitives/time.ts'
 import type { Cents, Claim, ClaimLine, Days, LineKey } from './model.ts'
+import {
+  ASSISTANTS,
+  BILATERAL,
+  COMPONENTS,
+  isDistinct,
+  namedParts,
+  SIDES,
+  splitOf,
+  SPLITS,
+  SURGICAL_CARE,
+  TEAMS,
+} from './modifiers.ts'
 import { comparable, type Fee } from './plan.ts'
 import { SYSTEMS } from './systems.ts'
 import { share, thousandthsOf, unique } from './values.ts'
 
-/** Modifiers for a side, a body part, a component, a repeat or the discarded rest of a drug. */
-const DISTINCT = /^(?:LT|RT|E[1-4]|[FT][1-9A]|L[CDM]|R[CI]|26|TC|59|X[EPSU]|76|77|91|JW)$/
-/** The professional and the technical component. */
-const COMPONENTS = ['26', 'TC']
-const SIDES = ['LT', 'RT']
-const BILATERAL = '50'
 /** The revenue codes under which a hospital bills for its physicians. */
 const PROFESSIONAL_FEE = /^09[6-8]\d$/
-const AMBULANCE = /^A0\d{3}$/
-/** The origin and the destination of an ambulance. */
-const ROUTE = /^[DEGHIJNPRS][DEGHIJNPRSX]$/
 export const ANAESTHESIA = /^0[01]\d{3}$/
 const ANAESTHESIA_MINUTES_PER_UNIT = 15
 /** The revenue codes for room and board, and for intensive and coronary care. */
 const ROOM = /^0(?:1\d|2[01])\d$/
+
+/** How long the care before and after an operation lasts at most: Medicare's global period. */
+const SURGICAL_CARE_DAYS = 90
+/** The smallest parts of a service. Each is one part of every split. */
+const SMALLEST_PARTS = SPLITS.reduce<(readonly string[])[][]>(
+  (found, split) => found.flatMap((parts) => split.map((part) => [...parts, part])),
+  [[]],
+)
 
 const dayNumber = (date: string): number => Date.parse(date) / DAY_MS
 
@@ -32,13 +43,24 @@ export function dayNumbers(days: Days): number[] {
   return Array.from({ length: dayCount(days) }, (_, at) => first + at)
 }
 
+export const includesDay = ({ date, endDate }: Days, day: number): boolean =>
+  dayNumber(date) <= day && day <= dayNumber(endDate)
+
 /** A room with a single date may bill a whole stay. One with a range says which days it bills. */
 export const isRoomRange = (line: ClaimLine): boolean =>
   ROOM.test(line.revenueCode ?? '') && dayCount(line) > 1
 
+export const modifiersOf = (line: ClaimLine): string[] =>
+  unique(line.modifiers.map(comparable)).filter(Boolean)
+
+/** Whether the modifiers bill care before or after an operation, but not the operation. */
+function isCareOnly(modifiers: readonly string[]): boolean {
+  return namedParts(SURGICAL_CARE, modifiers).length > 0 && !modifiers.includes('54')
+}
+
 /** An operation past midnight is one service. A room is not billed for the day of discharge. */
 function lastDayOf(line: ClaimLine): string {
-  if (line.inMinutes) return line.date
+  if (line.inMinutes || isCareOnly(modifiersOf(line))) return line.date
   if (!isRoomRange(line) || line.units === dayCount(line)) return line.endDate
   return new Date(Date.parse(line.endDate) - DAY_MS).toISOString().slice(0, 10)
 }
@@ -54,71 +76,126 @@ function itemOf({ prescription = '' }: Claim, { drug }: ClaimLine): string {
   )
 }
 
-/** A line that names no component bills both, but a hospital bills its own without a modifier. */
-function componentsOf(claim: Claim, line: ClaimLine, modifiers: readonly string[]): string[] {
-  const named = COMPONENTS.filter((each) => modifiers.includes(each))
-  if (named.length > 0) return named
-  if (claim.institutional === undefined) return COMPONENTS
-  return [PROFESSIONAL_FEE.test(line.revenueCode ?? '') ? '26' : 'TC']
+/** The component that a hospital bills without a modifier. Other such lines bill both. */
+export function impliedComponent(claim: Claim, line: ClaimLine): string | undefined {
+  if (claim.institutional === undefined) return undefined
+  if (modifiersOf(line).some((each) => splitOf(each) === COMPONENTS)) return undefined
+  return PROFESSIONAL_FEE.test(line.revenueCode ?? '') ? '26' : 'TC'
 }
 
 /** A line for both sides also covers one that names no side. */
-function sidesOf(line: ClaimLine): string[] {
-  const modifiers = line.modifiers.map(comparable)
+function sidesOf(modifiers: readonly string[]): number {
   const named = SIDES.filter((each) => modifiers.includes(each))
-  if (named.length === 1) return named
-  return named.length > 1 || modifiers.includes(BILATERAL) ? ['', ...SIDES] : ['']
+  if (named.length === 1) return 0b010 << SIDES.indexOf(named[0]!)
+  return named.length > 1 || modifiers.includes(BILATERAL) ? 0b111 : 0b001
 }
 
-function partsOf(claim: Claim, line: ClaimLine, modifiers: readonly string[]): string[] {
-  const others = modifiers.filter((each) => !COMPONENTS.includes(each) && !SIDES.includes(each))
-  return componentsOf(claim, line, modifiers).flatMap((component) =>
-    sidesOf(line).map((side) => [component, side, ...others].join()),
-  )
+function partsOf(modifiers: readonly string[]): number {
+  const named = SPLITS.map((split) => namedParts(split, modifiers))
+  return SMALLEST_PARTS.reduce((bits, parts, at) => {
+    const isBilled = named.every((each, split) => each.length === 0 || each.includes(parts[split]!))
+    return isBilled ? bits | (1 << at) : bits
+  }, 0)
 }
+
+export const isPart = ({ parts }: LineKey): boolean => parts !== (1 << SMALLEST_PARTS.length) - 1
+
+export const isTeamwork = ({ modifiers }: LineKey): boolean =>
+  modifiers.some((each) => TEAMS.includes(each))
+
+export const isAssistance = ({ modifiers }: LineKey): boolean =>
+  modifiers.some((each) => ASSISTANTS.includes(each))
 
 /** It leaves out the provider, whose id is spelled differently in each format. */
 export function keyOf(claim: Claim, line: ClaimLine): LineKey {
   const { memberId, patient } = claim
   const code = comparable(line.code)
-  const modifiers = unique(line.modifiers.map(comparable))
-    .filter((each) => DISTINCT.test(each) || (AMBULANCE.test(code) && ROUTE.test(each)))
-    .sort()
+  const written = modifiersOf(line).sort()
+  const roles = [...ASSISTANTS, ...TEAMS]
+  const modifiers = written.filter(
+    (each) => isDistinct(code, each) || splitOf(each) || roles.includes(each),
+  )
+  const variant = written
+    .filter((each) => isDistinct(code, each) && !SIDES.includes(each))
+    .concat(written.some((each) => ASSISTANTS.includes(each)) ? 'assistant' : [])
   const dependent = patient.dependent ? comparable(patient.given) : ''
   return {
     person: `${comparable(memberId || patient.reference)}|${dependent}`,
     code,
     modifiers,
-    parts: partsOf(claim, line, modifiers),
+    variant: variant.join(),
+    parts: partsOf(written.concat(impliedComponent(claim, line) ?? [])),
+    sides: sidesOf(written),
     item: itemOf(claim, line),
     date: line.date,
     endDate: lastDayOf(line),
   }
 }
 
-/** In whole or in part, and apart from the days. A line that names no drug may be for any drug. */
+/** Whichever parts they bill, and apart from the days. A line that names no drug may be for any drug. */
 export const isSameService = (a: LineKey, b: LineKey): boolean =>
   a.code === b.code &&
   a.person === b.person &&
   (a.item === b.item || a.item === '' || b.item === '') &&
-  a.parts.some((part) => b.parts.includes(part))
+  a.variant === b.variant &&
+  (a.sides & b.sides) !== 0
 
-/** `26` or `TC`, if the line bills only that component. */
-export const soleComponent = ({ parts }: LineKey): string | undefined =>
-  COMPONENTS.find((component) => parts.every((part) => part.startsWith(component)))
+/** Whether `care` is dated within the care before or after the operation that `other` belongs to. */
+function isCareFor(care: LineKey, other: LineKey): boolean {
+  if (!isCareOnly(care.modifiers)) return false
+  const daysAfter = dayNumber(care.date) - dayNumber(other.date)
+  if (Math.abs(daysAfter) > SURGICAL_CARE_DAYS) return false
+  return isCareOnly(other.modifiers) || care.modifiers.includes(daysAfter > 0 ? '55' : '56')
+}
 
-/** What was allowed for the other component of the same service, on the days of this line. */
-export function allowedForOtherComponent(key: LineKey, decided: readonly LineKey[]): Cents {
-  const own = soleComponent(key)
-  if (own === undefined) return 0
-  const other = COMPONENTS.find((each) => each !== own)!
-  const counterpart = { ...key, parts: key.parts.map((part) => part.replace(own, other)) }
-  return decided
-    .filter((each) => isSameService(counterpart, each))
-    .reduce((sum, each) => {
-      const sharedDays = daysWithin(each, [key]).filter(Boolean).length
-      return sum + Number(share(each.allowed ?? 0, BigInt(sharedDays), BigInt(dayCount(each))))
-    }, 0)
+/** An accepted line that bills the same service as another line. */
+export interface Related extends LineKey {
+  /** Whether it has other days, and counts as part of the same operation. */
+  readonly isOfOtherDay: boolean
+}
+
+/**
+ * Those of the lines for the same service that share its fee with `key`. The care before and after an
+ * operation may have its own date. It then belongs to the nearest operation, and gets the days of `key`.
+ */
+export function relatedTo(key: LineKey, sameService: readonly LineKey[]): Related[] {
+  const distanceOf = ({ date }: Days): number => Math.abs(dayNumber(date) - dayNumber(key.date))
+  const sharesDay = ({ date, endDate }: Days): boolean => date <= key.endDate && key.date <= endDate
+  const near = sameService.filter(
+    (each) => sharesDay(each) || isCareFor(key, each) || isCareFor(each, key),
+  )
+  const nearest = near
+    .filter(({ modifiers }) => !isCareOnly(modifiers))
+    .reduce((least, each) => Math.min(least, distanceOf(each)), Infinity)
+  return near.flatMap((each): Related | [] => {
+    if (sharesDay(each)) return { ...each, isOfOtherDay: false }
+    if (!isCareOnly(each.modifiers) && distanceOf(each) > nearest) return []
+    return { ...each, date: key.date, endDate: key.endDate, isOfOtherDay: true }
+  })
+}
+
+/** For each day of `key`, whether the related lines together bill all that it bills. */
+export function daysBilled(key: LineKey, related: readonly LineKey[]): boolean[] {
+  const first = dayNumber(key.date)
+  const bitsOf = ({ sides, parts }: LineKey): bigint =>
+    [0, 1, 2]
+      .filter((side) => sides & (1 << side))
+      .reduce((bits, side) => bits | (BigInt(parts) << BigInt(side * SMALLEST_PARTS.length)), 0n)
+  const missing = Array<bigint>(dayCount(key)).fill(bitsOf(key))
+  for (const each of related) {
+    const bits = bitsOf(each)
+    const last = Math.min(missing.length - 1, dayNumber(each.endDate) - first)
+    for (let at = Math.max(0, dayNumber(each.date) - first); at <= last; at++) missing[at]! &= ~bits
+  }
+  return missing.map((bits) => bits === 0n)
+}
+
+/** The share of an amount for all days of `line` that falls on the given days, by their numbers. */
+export function amountOn(days: readonly number[], line: Days, amount: Cents = 0): Cents {
+  const first = dayNumber(line.date)
+  const last = dayNumber(line.endDate)
+  const shared = days.filter((day) => first <= day && day <= last).length
+  return Number(share(amount, BigInt(shared), BigInt(last - first + 1)))
 }
 
 /**
@@ -142,9 +219,11 @@ export function daysWithin(days: Days, others: readonly Days[]): boolean[] {
 
 /**
  * In thousandths. Minutes become units to one decimal, as Medicare counts anaesthesia time.
- * They are one unit if the length of a unit is unknown.
+ * They are one unit if the length of a unit is unknown. So is the care before or after an
+ * operation, whose units count its days.
  */
 export function billedUnits(line: ClaimLine, fee: Fee): bigint {
+  if (isCareOnly(modifiersOf(line))) return 1000n
   if (!line.inMinutes) return thousandthsOf(line.units)
   const usual = ANAESTHESIA.test(line.code) ? ANAESTHESIA_MINUTES_PER_UNIT : line.units
   const tenths = share(10, thousandthsOf(line.units), thousandthsOf(fee.minutesPerUnit ?? usual))

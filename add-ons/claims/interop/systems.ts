@@ -22,11 +22,18 @@ export const SYSTEMS = {
   information: `${HL7}/claiminformationcategory`,
   relatedClaim: `${HL7}/ex-relatedclaimrelationship`,
   relationship: `${HL7}/subscriber-relationship`,
+  paymentAdjustment: `${HL7}/payment-adjustment-reason`,
   paymentType: `${HL7}/ex-paymenttype`,
 } as const
 
 /** FHIR R4 has no field for this amount, so it is the `code.text` of a `supportingInfo`. */
 export const PAID_BY_OTHERS = 'Paid by other payers'
+
+/** The same for the amounts of one line, which names them in its `informationSequence`. */
+export const OTHER_PAYERS_OF_LINE = {
+  paid: 'Paid by other payers for the item',
+  writtenOff: 'Written off under other payers for the item',
+} as const
 
 /** Nor has it one for the time zone of a claim's dates. */
 export const TIME_ZONE = 'Time zone'

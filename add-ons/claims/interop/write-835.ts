@@ -6,6 +6,7 @@ import type {
   Cents,
   Claim,
   ClaimLine,
+  Decided,
   LineDecision,
   Payer,
   Payment,
@@ -41,7 +42,8 @@ function qualifierOf({ system }: ClaimLine): string {
   return system === SYSTEMS.cpt || /hcpcs/i.test(system) ? 'HC' : 'ER'
 }
 
-function serviceOf(line: ClaimLine, decision: LineDecision): Elements[] {
+/** `signed` writes an amount, which is negative in a reversal. */
+function serviceOf(line: ClaimLine, decision: LineDecision, signed: typeof amount): Elements[] {
   const qualifier = qualifierOf(line)
   const revenueCode = qualifier === 'NU' ? '' : (line.revenueCode ?? '')
   const modifiers = line.modifiers.filter((each) => /^[A-Z0-9]{2}$/i.test(each)).slice(0, 4)
@@ -49,26 +51,28 @@ function serviceOf(line: ClaimLine, decision: LineDecision): Elements[] {
   const adjustments = decision.adjustments.filter((each) => each.amount !== 0)
   const isOneDay = line.date === line.endDate
   return [
-    ['SVC', procedure, amount(line.charge), amount(decision.paid), revenueCode, String(line.units)],
+    ['SVC', procedure, signed(line.charge), signed(decision.paid), revenueCode, String(line.units)],
     ['DTM', isOneDay ? '472' : '150', day(line.date)],
     ...when(!isOneDay, ['DTM', '151', day(line.endDate)]),
     ...unique(adjustments.map(({ group }) => group)).map((group) => [
       'CAS',
       group,
       ...adjustments.flatMap((each) =>
-        each.group === group ? [each.code, amount(each.amount), ''] : [],
+        each.group === group ? [each.code, signed(each.amount), ''] : [],
       ),
     ]),
     ['REF', '6R', clean(line.controlNumber, 50) || String(line.number)],
-    ...when(decision.allowed > 0, ['AMT', 'B6', amount(decision.allowed)]),
+    ...when(decision.allowed > 0, ['AMT', 'B6', signed(decision.allowed)]),
   ]
 }
 
-function claimOf(claim: Claim, adjudication: Adjudication, id: string): Elements[] {
+function claimOf({ claim, adjudication, id }: Decided, isReversal: boolean): Elements[] {
+  const signed = (cents: Cents): string => amount(isReversal ? -cents : cents)
   const { patient, institutional } = claim
   const { outcome, charge, paid, patientShare } = adjudication
-  const status = outcome === 'denied' ? '4' : claim.paidByOthers > 0 ? '2' : '1'
-  const owed = patientShare === 0 ? '' : amount(patientShare)
+  const isSecondary = claim.paidByOthers > 0 || claim.lines.some((line) => line.otherPayers)
+  const status = outcome === 'denied' ? '4' : isSecondary ? '2' : '1'
+  const owed = patientShare === 0 || isReversal ? '' : amount(patientShare)
   const memberId = clean(claim.memberId, 80)
   const member = memberId.length < 2 ? [] : ['MI', memberId]
   const name = [required(patient.family, 60), clean(patient.given, 35), ...empty(3)]
@@ -84,18 +88,18 @@ function claimOf(claim: Claim, adjudication: Adjudication, id: string): Elements
     [
       'CLP',
       required(claim.number, 38),
-      status,
-      amount(charge),
-      amount(paid),
+      isReversal ? '22' : status,
+      signed(charge),
+      signed(paid),
       owed,
       'ZZ',
-      id,
+      required(id, 50),
       ...bill,
     ],
     ['NM1', 'QC', '1', ...name, ...(patient.dependent ? [] : member)],
     ...when(patient.dependent && member.length > 0, ['NM1', 'IL', '1', ...empty(5), ...member]),
     ...statement,
-    ...claim.lines.flatMap((line, index) => serviceOf(line, adjudication.lines[index]!)),
+    ...claim.lines.flatMap((line, index) => serviceOf(line, adjudication.lines[index]!, signed)),
   ]
 }
 
@@ -107,8 +111,13 @@ export function write835(
   payment: Payment,
 ): string {
   const { provider, currency } = claim
-  const { paid } = adjudication
-  const id = required(payment.id, 50)
+  const { isReversal = false, reverses } = payment
+  const paid = payment.amount ?? adjudication.paid
+  const ofClaims = (isReversal ? -1 : 1) * adjudication.paid - (reverses?.adjudication.paid ?? 0)
+  // Negative for an overpayment that is now owed, and positive for one that is recovered.
+  const withheld = ofClaims - paid
+  // A reversal is another remittance than the payment, so it has another trace number.
+  const id = required(isReversal ? `R${payment.id}` : payment.id, 50)
   const control = String(1e8 + (Number.parseInt(sha256Hex(utf8Bytes(id)).slice(0, 8), 16) % 9e8))
   const moment = new Date(payment.time).toISOString().replaceAll(/\D/g, '')
   const date = moment.slice(0, 8)
@@ -134,7 +143,15 @@ export function write835(
       required(provider.id, 80, 2),
     ],
     ['LX', '1'],
-    ...claimOf(claim, adjudication, id),
+    ...(reverses ? claimOf(reverses, true) : []),
+    ...claimOf({ claim, adjudication, id: payment.id }, isReversal),
+    ...when(withheld !== 0, [
+      'PLB',
+      required(provider.id, 50),
+      `${date.slice(0, 4)}1231`,
+      `WO:${required(payment.id, 50)}`,
+      amount(withheld),
+    ]),
   ]
   const noSecret = ['00', ' '.repeat(10)]
   const parties = ['ZZ', sender.padEnd(15), 'ZZ', receiver.padEnd(15)]

@@ -1,11 +1,17 @@
 /** Writes a claim as a FHIR R4 Claim, and its adjudication as a ClaimResponse. */
 import type { JsonObject } from '../../../interop/fhir/json.ts'
 import type { Adjudication, Cents, Claim, Party, Payment } from './model.ts'
-import { isNpi, PAID_BY_OTHERS, SYSTEMS, TIME_ZONE } from './systems.ts'
+import { isNpi, OTHER_PAYERS_OF_LINE, PAID_BY_OTHERS, SYSTEMS, TIME_ZONE } from './systems.ts'
 import { formatCents } from './values.ts'
 
 const MINUTES = { unit: 'min', system: SYSTEMS.ucum, code: 'min' }
-const OUTCOMES = { paid: 'Accepted.', partial: 'Partly denied.', denied: 'Denied.' } as const
+const OUTCOMES = {
+  paid: 'Accepted.',
+  partial: 'Partly denied.',
+  denied: 'Denied.',
+  review: 'Waiting for review.',
+  reversed: 'Reversed.',
+} as const
 
 /** FHIR allows no control characters, and no empty text, list or object. */
 function pruned(value: unknown): unknown {
@@ -58,9 +64,24 @@ export function toFhirClaim(claim: Claim, options: FhirClaimOptions): JsonObject
   const information: JsonObject[] = records.map((record) => ({
     valueReference: /[/:]/.test(record) ? { reference: record } : { identifier: { value: record } },
   }))
-  if (claim.paidByOthers > 0) {
-    const { value } = money(claim.paidByOthers, currency)
-    information.push({ code: { text: PAID_BY_OTHERS }, valueQuantity: { value, unit: currency } })
+  /** Returns the sequence of the new entry. */
+  const addAmount = (text: string, cents: Cents): number => {
+    const { value } = money(cents, currency)
+    return information.push({ code: { text }, valueQuantity: { value, unit: currency } })
+  }
+  if (claim.paidByOthers > 0 || claim.lines.some((line) => line.otherPayers))
+    addAmount(PAID_BY_OTHERS, claim.paidByOthers)
+  const otherPayers = claim.lines.map(({ otherPayers }) =>
+    otherPayers === undefined
+      ? []
+      : [
+          addAmount(OTHER_PAYERS_OF_LINE.paid, otherPayers.paid),
+          addAmount(OTHER_PAYERS_OF_LINE.writtenOff, otherPayers.writtenOff),
+        ],
+  )
+  const original = {
+    claim: { identifier: { value: claim.replaces } },
+    relationship: concept(SYSTEMS.relatedClaim, 'prior'),
   }
   if (institutional?.billType)
     information.push({ code: concept(SYSTEMS.billType, institutional.billType) })
@@ -88,8 +109,7 @@ export function toFhirClaim(claim: Claim, options: FhirClaimOptions): JsonObject
     insurer: party(claim.payer),
     provider: providerOf(claim),
     priority: concept(SYSTEMS.priority, 'normal'),
-    related:
-      use === 'replacement' ? [{ relationship: concept(SYSTEMS.relatedClaim, 'prior') }] : [],
+    related: use === 'replacement' ? [original] : [],
     prescription: { reference: claim.prescription },
     supportingInfo: information.map((info, index) => ({
       sequence: index + 1,
@@ -101,11 +121,13 @@ export function toFhirClaim(claim: Claim, options: FhirClaimOptions): JsonObject
       diagnosisCodeableConcept: concept(system, code),
     })),
     insurance: [{ sequence: 1, focal: true, coverage: { reference: '#coverage' } }],
-    item: claim.lines.map((line) => ({
+    item: claim.lines.map((line, at) => ({
       id: line.controlNumber,
       sequence: line.number,
       diagnosisSequence: line.diagnoses.map((index) => index + 1),
-      informationSequence: line.records.map((record) => records.indexOf(record) + 1),
+      informationSequence: line.records
+        .map((record) => records.indexOf(record) + 1)
+        .concat(otherPayers[at]!),
       revenue: line.revenueCode && concept(SYSTEMS.revenue, line.revenueCode),
       productOrService:
         line.system === SYSTEMS.revenue && line.revenueCode
@@ -141,6 +163,7 @@ export function writeClaimResponse(
         amount: money(cents, currency),
       }),
     )
+  const { amount = adjudication.paid } = payment
   const notes = [...new Set(adjudication.lines.map(({ reason }) => reason))]
   return pruned({
     resourceType: 'ClaimResponse',
@@ -171,7 +194,11 @@ export function writeClaimResponse(
     payment: {
       type: concept(SYSTEMS.paymentType, 'complete'),
       date: payment.time.slice(0, 10),
-      amount: money(adjudication.paid, currency),
+      ...(amount !== adjudication.paid && {
+        adjustment: money(adjudication.paid - amount, currency),
+        adjustmentReason: concept(SYSTEMS.paymentAdjustment, 'a001'),
+      }),
+      amount: money(amount, currency),
     },
     processNote: notes.map((text, index) => ({ number: index + 1, type: 'display', text })),
   }) as JsonObject

@@ -37,12 +37,14 @@ export function Lines({
   ] as const
   return (
     <>
+      {bill.replaces && <p>{text.corrects}</p>}
+      {bill.replacedBy && <p>{text.corrected}</p>}
       <List>
-        {lines.map(({ number, date, code, charge, decision }) => (
+        {lines.map(({ number, date, code, charge, decision, question }) => (
           <Row
             key={number}
             title={`${text.service(code)} (${code})`}
-            detail={`${formatDate(Date.parse(`${date}T12:00`))}. ${isDecided ? text.decision(decision?.reason ?? '') : ''}`}
+            detail={`${formatDate(Date.parse(`${date}T12:00`))}. ${isDecided ? text.decision(decision?.reason ?? '') : (question ?? '')}`}
             aside={money(bill, charge)}
           />
         ))}

@@ -15,6 +15,7 @@ import { Loaded, useLoad } from '../../../portal/ui/load.tsx'
 import { Badge, Card, Note, Page } from '../../../portal/ui/page.tsx'
 import { Empty, UserError } from '../../../portal/ui/states.tsx'
 import { Lines, money, toneOf } from './lines.tsx'
+import { Debts, Reviews, Settlement, waitsForReview } from './settlement.tsx'
 
 /** The gateway's refusals say what staff should do, so they are shown as they are. */
 function explained(error: unknown): never {
@@ -22,12 +23,12 @@ function explained(error: unknown): never {
   throw isForStaff ? new UserError((error as Error).message) : error
 }
 
-const badgeOf = (bill: Bill): JSX.Element =>
-  bill.dispute?.state === 'open' ? (
-    <Badge tone="warning">{text.disputed}</Badge>
-  ) : (
-    <Badge tone={toneOf(bill)}>{text.states[bill.state]}</Badge>
-  )
+function badgeOf(bill: Bill): JSX.Element {
+  if (bill.dispute?.state === 'open') return <Badge tone="warning">{text.disputed}</Badge>
+  if (bill.replacedBy) return <Badge tone="info">{text.replaced}</Badge>
+  if (waitsForReview(bill)) return <Badge tone="warning">{text.needsReview}</Badge>
+  return <Badge tone={toneOf(bill)}>{text.states[bill.state]}</Badge>
+}
 
 export default function Claims(): JSX.Element {
   const { institution } = useNetwork()
@@ -80,6 +81,7 @@ export default function Claims(): JSX.Element {
                 <Upload office={office} payers={others} reload={load.reload} />
               )}
               {payers.includes(member) && role !== 'clerk' && <Upload office={office} />}
+              <Debts bills={claims} />
               {claims.length === 0 ? (
                 <Empty icon="inbox" title={text.none} />
               ) : (
@@ -124,7 +126,9 @@ function Upload(props: {
     const said = results.map((each) =>
       'error' in each
         ? text.refused(each.number, `${each.error.message}.`)
-        : text.submitted(each.number, each.isNew),
+        : each.use === 'void'
+          ? text.voided(each.number)
+          : text.submitted(each.number, each.isNew),
     )
     if (results.some((each) => 'error' in each)) throw new UserError(said.join(' '))
     setDone(said.join(' '))
@@ -166,7 +170,7 @@ function ClaimCard({
   readonly office: ClaimsOffice
   readonly id: string
 }): JSX.Element {
-  const { member } = useSession().staff!
+  const { member, role } = useSession().staff!
   const load = useLoad(() => office.show(id), [id])
   const change = useChange()
   const button = (label: string, work: () => Promise<unknown>): JSX.Element => (
@@ -183,22 +187,35 @@ function ClaimCard({
     const { state, dispute } = bill
     const isPayer = bill.payer === member
     const isOpen = dispute?.state === 'open'
-    const isDue = isPayer && state === 'adjudicated' && !isOpen
-    const isDecided = state !== 'submitted' && state !== 'cancelled'
+    const isDue = isPayer && state === 'adjudicated' && !isOpen && !bill.replacedBy
+    const isUndecided = state === 'submitted' && !bill.replacedBy
+    const isReversed = state === 'cancelled' && bill.overpaid !== undefined && bill.payable > 0
+    const isDecided = state !== 'submitted' && (state !== 'cancelled' || isReversed)
+    const review = (line: number, allowed: () => number | null): unknown =>
+      change.run(async () => {
+        await office.review(id, { line, allowed: allowed() }).then(load.reload, explained)
+      })
     return (
       <Card>
         <p>{badgeOf(bill)}</p>
         <Lines bill={bill} share={words.patientPays} />
+        <Settlement bill={bill} />
+        {isPayer && isUndecided && <Reviews bill={bill} busy={change.isPending} answer={review} />}
         {dispute && (
           <Note tone="warning">{text.dispute(words.reasons[dispute.reason], dispute.state)}</Note>
         )}
         <div class="actions">
-          {state === 'submitted' && isPayer && button(text.adjudicate, () => office.adjudicate(id))}
+          {isUndecided && isPayer && button(text.adjudicate, () => office.adjudicate(id))}
           {state === 'submitted' && !isPayer && button(text.withdraw, () => office.withdraw(id))}
           {isPayer && isOpen && button(text.uphold, () => office.resolve(id, { upheld: true }))}
           {isPayer && isOpen && button(text.reject, () => office.resolve(id, { upheld: false }))}
           {isDue && button(text.pay, () => office.pay(id, { inCoins: true }))}
           {isDue && button(text.settle, () => office.pay(id, { inCoins: false }))}
+          {bill.refundable !== undefined &&
+            role !== 'clerk' &&
+            button(text[isPayer ? 'refunded' : 'refund'](money(bill, bill.refundable)), () =>
+              office.refund(id, { inCoins: !isPayer }),
+            )}
           {isDecided && save('fhir', 'claim-response.json')}
           {isDecided && save('x12', 'remittance.835')}
         </div>

@@ -102,7 +102,8 @@ export async function* claims(scene) {
   const provider = gatewayOf(scene, 1)
   const payer = gatewayOf(scene, 4)
   const orElse = ['CLAIM_NOT_FOUND']
-  const bill = example('claims/ana.837').toString()
+  // The plan has no price for this modifier, so the line waits for review.
+  const bill = example('claims/ana.837').toString().replace('99213:25', '99213:52')
   const file = (number) => ({
     file: toHex(Buffer.from(bill.replace('ANA-1001', number))),
     index: 0,
@@ -116,7 +117,9 @@ export async function* claims(scene) {
   yield payer('claim_plan', { file: toHex(example('claims/plan.yaml')) })
   yield provider('claim_locate', { claim }, { peers: [4], orElse })
   yield payer('claim_adjudicate', { claim }, { by: 'payer' })
+  yield payer('claim_review', { claim, line: 1, allowed: 5000 })
   yield payer('claim_decision', { claim }, { peers: [1], orElse })
+  yield payer('claim_refund', { claim, inCoins: false })
   yield payer('claim_pay', { claim, inCoins: false })
   yield provider('claim_list')
   yield provider('claim_show', { claim })

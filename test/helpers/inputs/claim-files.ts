@@ -2,7 +2,8 @@
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { readPlan } from '../../../add-ons/claims/institution/plan.ts'
-import type { Claim, ClaimFile, Facts } from '../../../add-ons/claims/interop/model.ts'
+import { adjudicate } from '../../../add-ons/claims/interop/adjudicate.ts'
+import type { Claim, ClaimFile, Facts, Payment } from '../../../add-ons/claims/interop/model.ts'
 import { readClaimFile } from '../../../add-ons/claims/interop/read.ts'
 import { SYSTEMS } from '../../../add-ons/claims/interop/systems.ts'
 
@@ -31,6 +32,19 @@ export function withLines(...changes: Partial<Claim['lines'][number]>[]): Claim 
   return { ...VISIT, lines, total: lines.reduce((all, { charge }) => all + charge, 0) }
 }
 
+const original = withLines({})
+
+/** Payments for `VISIT` that a correction or an overpayment has changed. */
+export const CORRECTED_PAYMENTS: Record<string, Payment> = {
+  difference: {
+    ...PAYMENT,
+    amount: 12_15,
+    reverses: { id: 'D4E5', claim: original, adjudication: adjudicate(original, PLAN, FACTS) },
+  },
+  offset: { ...PAYMENT, amount: 70_00 },
+  voided: { ...PAYMENT, amount: 0, isReversal: true },
+}
+
 const BREAKOUT = 'É*~:^\n"\u0000李~SE*1*0001~'.repeat(9)
 
 /** Paid, partly paid and denied claims, and some that strain a writer. */
@@ -43,6 +57,14 @@ export const WRITER_CASES: Record<string, Claim> = {
     ...withLines({ units: 2.5, endDate: '2026-03-04', controlNumber: 'L1' }),
     paidByOthers: 1000,
   },
+  'secondary by line': {
+    ...withLines(
+      { otherPayers: { paid: 0, writtenOff: 3500 } },
+      { code: '15780', otherPayers: { paid: 3000, writtenOff: 1000 } },
+    ),
+    paidByOthers: 3000,
+  },
+  replacement: { ...VISIT, use: 'replacement', replaces: 'A1B2' },
   dependent: { ...VISIT, patient: { ...VISIT.patient, given: 'MIA', dependent: true } },
   stay: {
     ...withLines(

@@ -94,7 +94,15 @@ t.test('the fingerprint follows the service, not the document', async (t) => {
   t.strictSame(claimFingerprint({ ...VISIT, lines: VISIT.lines.toReversed() }), fingerprint)
   t.notSame(claimFingerprint({ ...VISIT, memberId: 'EX1000002' }), fingerprint)
   t.notSame(claimFingerprint(on('2026-03-03')), claimFingerprint(on('2026-03-02')))
-  t.strictSame(lineKeys(VISIT, adjudicate(VISIT, PLAN, FACTS)), lineKeys(VISIT).slice(0, 2))
+  const [visit, test] = lineKeys(VISIT)
+  t.strictSame(lineKeys(VISIT, adjudicate(VISIT, PLAN, FACTS)), [
+    { ...visit, allowed: 90_00, serviceFee: 0 },
+    { ...test, allowed: 13_50, serviceFee: 0 },
+  ])
+  const prints = [[], ['80'], ['54'], ['55']].map((modifiers) =>
+    claimFingerprint(withLines({ modifiers })).join(),
+  )
+  t.equal(new Set(prints).size, 4, 'one hospital can bill each part in a claim of its own')
 })
 
 t.test('charge = paid + adjustments, the 835 balances, and nothing is paid twice', async (t) => {
@@ -103,6 +111,9 @@ t.test('charge = paid + adjustments, the 835 balances, and nothing is paid twice
     modifiers: fc.subarray(['25', 'LT']),
     charge: fc.oneof(fc.nat(20_000), fc.integer({ min: 0, max: 1e14 })),
     units: fc.integer({ min: 1, max: 5000 }).map((each) => each / 1000),
+    otherPayers: fc.option(fc.record({ paid: fc.nat(9000), writtenOff: fc.nat(9000) }), {
+      nil: undefined,
+    }),
   })
   const property = fc.property(
     fc.array(line, { minLength: 1, maxLength: 8 }),
@@ -152,6 +163,9 @@ t.test('plans', async (t) => {
     ['2025-12-31', '2024-12-31', { field: 'members.1.end' }],
     ['2025-01-01', '01/02/2025', { field: 'members.0.start' }],
     ['maxUnits', 'maxUnit', { key: 'fees.0.maxUnit', didYouMean: 'maxUnits' }],
+    ['percent: 150', 'percent: 301', { field: 'modifiers.5.percent' }],
+    ['percent: 70', 'percent: 71', { field: 'modifiers' }],
+    ['code: 80', 'code: 26', { field: 'modifiers.4.code' }],
     ['[Mia]', '[Mia', { line: Number }],
   ]
   for (const [from, to, details] of cases)

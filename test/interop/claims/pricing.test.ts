@@ -30,7 +30,11 @@ const fees = [
   { code: '0250', allowed: 10 },
 ]
 const members = [{ id: 'EX1000001', start: '2025-01-01' }]
-const plan = readPlan(JSON.stringify({ payer: PLAN.payer, fees, members }))
+const modifiers = [
+  { code: '26', percent: 40 },
+  { code: '50', percent: 150 },
+]
+const plan = readPlan(JSON.stringify({ payer: PLAN.payer, fees, modifiers, members }))
 
 const claimOf = (...file: Parameters<typeof uncited837>): Claim =>
   read(uncited837(...file)).claims[0]!
@@ -192,10 +196,11 @@ t.test('a room is paid for no more nights than its dates have', async (t) => {
 
 t.test('the components of a service together get at most its fee', async (t) => {
   for (const [first, second, decision] of [
-    ['73560:26*60*UN*1', '73560:TC*90*UN*1', '30, 0'],
-    ['73560:TC*12*UN*1', '73560:26*90*UN*1', '12, 18'],
-    ['73560:26*25*UN*2', '73560:TC*90*UN*2', '25, 35'],
-    ['73560:26:LT*60*UN*1', '73560:RT:TC*90*UN*1', '30, 30'],
+    ['73560:26*60*UN*1', '73560:TC*90*UN*1', '12, 18'],
+    ['73560:TC*12*UN*1', '73560:26*90*UN*1', '12, 12'],
+    ['73560:26*25*UN*2', '73560:TC*90*UN*2', '24, 36'],
+    ['73560:26:LT*60*UN*1', '73560:RT:TC*90*UN*1', '12, 18'],
+    ['73560:26*60*UN*1', '73560*90*UN*1', '12, 18 OA-18:12'],
     ['71046:26*60*UN*1', '71046:TC*90*UN*1', '11, 24'],
   ]) {
     t.equal(decide(bill(line(first), line(second))), decision, first)
@@ -203,5 +208,5 @@ t.test('the components of a service together get at most its fee', async (t) => 
   }
   const reading = (day: number): Claim => bill(line('73560:26*60*UN*1', day))
   const facility = claimOf('I', ['SV2*0320*HC:73560*20*UN*1'], '20260302-20260302')
-  t.equal(decide(facility, reading(2), reading(3)), '20, 10, 30')
+  t.equal(decide(facility, reading(2), reading(3)), '18, 12, 12')
 })

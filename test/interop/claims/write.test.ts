@@ -5,6 +5,7 @@ import { write835 } from '../../../add-ons/claims/interop/write-835.ts'
 import { toFhirClaim, writeClaimResponse } from '../../../add-ons/claims/interop/write-fhir.ts'
 import { loadValidator } from '../../../interop/validation/validate.ts'
 import {
+  CORRECTED_PAYMENTS,
   FACTS,
   PAYMENT,
   PLAN,
@@ -54,6 +55,29 @@ t.test("a hospital's 835 returns its revenue codes, type of bill and statement",
     'SVC*HC:99213:25*125*63*0510*1~',
   ])
     t.match(text, part)
+})
+
+t.test('a remittance reverses what a correction takes back, and balances', async (t) => {
+  const adjudication = adjudicate(VISIT, PLAN, FACTS)
+  const summaries = Object.values(CORRECTED_PAYMENTS).map((payment) => {
+    const [remittance] = read(write835(VISIT, adjudication, PLAN.payer, payment)).remittances
+    const { total, claims, providerAdjustments } = remittance!
+    const withheld = providerAdjustments.map(({ code, amount }) => `${code} ${amount}`)
+    return [total, ...claims.map(({ status, paid }) => `${status} ${paid}`), ...withheld].join(', ')
+  })
+  t.strictSame(summaries, [
+    '1215, reversed -6300, processed 7515',
+    '7000, processed 7515, WO 515',
+    '0, reversed -7515, WO -7515',
+  ])
+  const response = writeClaimResponse(
+    VISIT,
+    adjudication,
+    PLAN.payer,
+    CORRECTED_PAYMENTS['offset']!,
+  )
+  t.strictSame(errorsOf(response), [])
+  t.match(read(response), { warnings: { length: 0 }, remittances: [{ total: 7000 }] })
 })
 
 t.test('a stored claim keeps its use', async (t) => {

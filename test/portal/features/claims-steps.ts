@@ -82,5 +82,30 @@ export async function claimSteps(t, network, openDevice) {
   t.equal(readClaimFile(readFileSync(await saved.path())).remittances[0].total, 75_15)
   await open(phone, 'Bills')
   await see(phone, 'says that the bill is right')
+
+  // A correction with a modifier that the plan lacks waits for a person, who allows less than was paid.
+  await open(hospital, 'Claims')
+  await submit(
+    text
+      .replace(':B:1', ':B:7')
+      .replace('ANA-1001', 'ANA-1003')
+      .replace('99213:25', '99213:52')
+      .replace('SE*30', 'SE*31')
+      .replace('HI*', 'REF*F8*ANA-1001~HI*'),
+  )
+  await see(hospital, 'ANA-1003 is submitted')
+  await open(payer, 'Claims')
+  await press(payer, 'Claim from City Hospital')
+  await press(payer, 'Adjudicate')
+  await see(payer, 'no price for 99213 with the modifier 52')
+  await payer.getByLabel('Price of line 1').fill('50')
+  await checkScreen(t, payer, 'claim-review')
+  await press(payer, 'Allow line 1')
+  await see(payer, 'City Hospital owes North University $36.00')
+  await checkScreen(t, payer, 'claim-overpaid')
+  await press(payer, 'Mark $36.00 as paid back elsewhere')
+  await payer.getByText('City Hospital owes').waitFor({ state: 'detached' })
+  await open(phone, 'Bills')
+  await see(phone, 'A newer bill corrects this one')
   await handOn(phone, hospital, payer)
 }

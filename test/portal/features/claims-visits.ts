@@ -9,11 +9,11 @@ import { example, encounter, uncited837 } from '../../helpers/inputs/claim-files
 import { CORPUS_ABSENT, corpusPath } from '../../helpers/corpus.ts'
 
 const portalOf = (network, member) => ({ member, portal: network.gateway(member).portal })
-const officeOf = (network, member) =>
+export const officeOf = (network, member) =>
   claimsOffice(network.institution(member).client, portalOf(network, member))
 
 /** Enrols the patient of a bundle at member 2, with a consent for the payer. */
-async function admit(network, bytes) {
+export async function admit(network, bytes) {
   const institution = network.institution(2)
   const wallet = createWallet({ chain: network.chain.id })
   const { tagKey } = wallet.addRelation(2)
@@ -28,7 +28,7 @@ async function admit(network, bytes) {
   await allowPayer(client, { account, member: 2, patient, tags: wallet.tags(0) }, 4, async () => {})
 }
 
-function chartOf(given, visits) {
+export function chartOf(given, visits) {
   const name = [{ family: 'Okafor', given: [given] }]
   const patient = { resourceType: 'Patient', id: given, name, birthDate: '1971-04-12' }
   const subject = { reference: `Patient/${given}` }

@@ -30,6 +30,18 @@ const DECISIONS: Readonly<Record<string, string>> = {
     'Se facturaron más unidades de las que permite el seguro.',
   'The professional and the technical part share one price.':
     'La parte profesional y la técnica comparten un solo precio.',
+  'The parts of this service share one price.':
+    'Las partes de este servicio comparten un solo precio.',
+  'A part of this service was already billed.': 'Una parte de este servicio ya se facturó.',
+  'Another component of this service got its whole price.':
+    'Otro componente de este servicio recibió todo su precio.',
+  'A person at the plan must check this service.':
+    'Una persona del seguro debe revisar este servicio.',
+  'A person at the plan set the price.': 'Una persona del seguro fijó el precio.',
+  'The plan does not pay for the service in this form.':
+    'El seguro no paga el servicio de esta forma.',
+  'The provider has corrected or cancelled this bill.':
+    'El proveedor corrigió o anuló esta factura.',
   'Some of these days were already billed.': 'Algunos de estos días ya se facturaron.',
   'On some days it is part of another service.': 'Algunos días es parte de otro servicio.',
   'Another plan has paid toward it.': 'Otro seguro contribuyó al pago.',
@@ -55,6 +67,8 @@ export const text: typeof en.text = {
   },
   service: (code) => SERVICES[english.service(code)] ?? 'Servicio',
   decision: (reason) => reason.replaceAll(/\S[^.]*\./g, (each) => DECISIONS[each] ?? each),
+  corrects: 'Esta factura corrige una anterior.',
+  corrected: 'Una factura más reciente corrige esta.',
   total: 'Facturado',
   planPays: 'El seguro paga',
   patientPays: 'El paciente paga',
