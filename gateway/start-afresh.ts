@@ -7,18 +7,22 @@
  */
 import { join } from 'node:path'
 import { takeLock } from '../host/lock.ts'
-import { AFRESH_KEY } from './clients/mark.ts'
+import { AFRESH_KEY, hasWorked } from './clients/mark.ts'
 import type { GatewayConfig } from './config/config.ts'
 import { Store } from './core/store.ts'
 import { deriveSecret, gatewayKeyOf } from './database/key.ts'
-import { withDatabase } from './database/rows.ts'
+import { openRows, withDatabase } from './database/rows.ts'
 import { databaseStorage, folderStorage, type Storage } from './database/storage.ts'
 
 export async function startAfresh(config: GatewayConfig, passphrase: string): Promise<void> {
+  const rows = await openRows(config)
+  const isInUse = await hasWorked(rows).finally(() => rows.close())
   const key = deriveSecret(await gatewayKeyOf(config, passphrase), 'store mark')
   const folder = config.file(config.dataDir)
   const declareDataOwn = async (storage: Storage): Promise<void> => {
     const store = await Store.open({ directory: 'mark', storage }, key)
+    // A run by mistake must not make the staff of a working gateway wait for an administrator.
+    if ((await store.get('state')) === 'own' && isInUse) return
     await store.put(AFRESH_KEY, Date.now())
     await store.put('state', 'own')
   }

@@ -32,7 +32,7 @@ export function wasBarred(
 
 /**
  * Throws a 403 until an administrator has matched the sign-in. Suspends it if one of the person's
- * other sign-ins was barred. Each counts once, so that an administrator can resume the account.
+ * other accounts was barred. Each counts once, so that an administrator can resume the account.
  * Returns those that were new, in hex, and whether it has suspended the account.
  */
 export async function inheritBars(
@@ -48,15 +48,16 @@ export async function inheritBars(
     throw forbidden(
       `this gateway has lost its record of who had which account; an administrator must first link your new account ${id} to your earlier one, under Staff or with \`stele staff link\``,
     )
-  const earlier = person
-    .filter(({ signIn }) => signIn !== 'none')
-    .map((each) => toHex(each.account))
-    .filter((other) => other !== id && !inheritedFrom.includes(other))
-  const standings = await Promise.all(earlier.map((other) => readStanding(context, fromHex(other))))
-  const isSuspended = standings.some((standing) => wasBarred(standing, role, afreshMs))
+  const others = person.filter((each) => ![id, ...inheritedFrom].includes(toHex(each.account)))
+  const bars = others.map(async ({ account: other, signIn }) => {
+    const standing = await readStanding(context, other)
+    // A sign-in that was suspended before protocol 3 is not marked as one.
+    return signIn === 'none' ? standing.suspended : wasBarred(standing, role, afreshMs)
+  })
+  const isSuspended = (await Promise.all(bars)).includes(true)
   if (isSuspended) {
     const suspension = { contract: 'identity', call: 'suspend', args: { account } } as const
     await sendAndWait(institution.client, suspension, { signal })
   }
-  return { earlier, isSuspended }
+  return { earlier: others.map((each) => toHex(each.account)), isSuspended }
 }

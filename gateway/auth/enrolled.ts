@@ -44,7 +44,7 @@ export interface Enrolled extends Profile {
   readonly granted?: readonly CredentialKind[]
   /** The staff directory has yet to get the name. */
   readonly isUnlisted?: boolean
-  /** The person's earlier sign-ins whose bars this account has taken over, in hex. */
+  /** The person's earlier accounts whose bars this account has taken over, in hex. */
   readonly inheritedFrom?: readonly string[]
 }
 

@@ -163,17 +163,14 @@ const accounts = (options: Omit<Options, 'account'> & Partial<Options>): Promise
     )
     const signInOf = (id: Uint8Array): string =>
       accountsOf(id).find(({ account }) => equalBytes(account, id))?.signIn ?? 'none'
-    // After the loss of a gateway's data, one of these is usually the person's earlier sign-in.
-    const signInsByName = Map.groupBy(
-      entries.filter(({ account }) => signInOf(account) !== 'none'),
-      ({ name }) => name,
-    )
+    // After the loss of a gateway's data, these usually hold the person's earlier accounts.
+    const byName = Map.groupBy(entries, ({ name }) => name)
     const unmatched = entries
       .filter(({ account, left }) => !left && signInOf(account) === 'unmatched')
       .map(({ account, name }) => ({
         account,
         name,
-        namesakes: signInsByName
+        namesakes: byName
           .get(name)!
           .map((each) => each.account)
           .filter((other) => other !== account),
@@ -185,8 +182,10 @@ const accounts = (options: Omit<Options, 'account'> & Partial<Options>): Promise
       toHex(account),
       namesakes.map((other) => toHex(other)).join(' ') || '-',
     ])
-    print(table([['UNMATCHED SIGN-IN', 'ACCOUNT', 'SIGN-INS OF THE SAME NAME'], ...rows]))
-    say('for each, run `stele staff link` with --with or --only')
+    print(table([['UNMATCHED SIGN-IN', 'ACCOUNT', 'ACCOUNTS OF THE SAME NAME'], ...rows]))
+    say(
+      'for each, run `stele staff link` with --only, or with --with for every other account of hers',
+    )
   })
 
 async function confirm(

@@ -154,6 +154,10 @@ t.test('a database that goes back in time, and is then emptied', LONG, async (t)
 t.test('a start afresh opens nothing that was closed to a member of staff', LONG, async (t) => {
   const { sql } = postgres
   const scene = new AfreshScene(net)
+  await net.kill(1, 'gateway')
+  // The data is whole, so this changes nothing, and nobody has to be matched.
+  await stele('gateway --config gateway.yaml --start-afresh')
+  await start()
   await scene.before(t)
   await net.kill(1, 'gateway')
   await sql('TRUNCATE stele_rows')
