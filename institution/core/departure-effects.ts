@@ -20,7 +20,7 @@ import type { RpcMembership, RpcPlannedChange } from '../../primitives/rpc-types
 
 const WAIT_MS = 5_000
 const NEVER_PASSES =
-  'health links, connected applications and devices, open invitations and requests, and the sign-in of staff'
+  "health links, connected applications and devices, open invitations and requests, officers' restrictions for an outage, and the sign-in of staff"
 
 /** The answer to `departure_status`. */
 export interface DepartureStatus {

@@ -11,6 +11,7 @@ function stepsFor({
   protocol = 3,
   isSite = false,
   gateway,
+  departed = [],
 }) {
   const manifest = { member: 1, formatOne: 0, configs: { node: {}, custodian, gateway } }
   const membership = {
@@ -19,7 +20,10 @@ function stepsFor({
     voters,
     asOf: { height: 9 },
     activations: [{ contract: 'membership', version: protocol, height: 1 }],
-    members: voters.map((member) => ({ member, name: `member-${member}`, active: true })),
+    members: [
+      ...voters.map((member) => ({ member, name: `member-${member}`, active: true })),
+      ...departed,
+    ],
     nodes: voters.map((node) => ({ node, member: node, connected })),
   }
   const replacement = {
@@ -78,4 +82,16 @@ t.test('a hospital that queues messages checks its queue once the gateway runs',
 
 t.test('officers are told that their restrictions are as old as the backup', async (t) => {
   t.same(stepIds({ isSite: true, protocol: 6 }).slice(-2), ['run', 'restrictions'])
+})
+
+t.test('a successor is told what an older backup lacks', async (t) => {
+  const lastStep = (successor) =>
+    stepsFor({ isSite: true, departed: [{ member: 5, name: 'park', successor }] }).at(-1)
+  t.match(lastStep(1), { id: 'predecessors', text: /charts of park/ })
+  t.equal(lastStep(2).id, 'run')
+})
+
+t.test('a gateway that is in no backup must start afresh', async (t) => {
+  t.ok(stepIds({}).includes('other-gateway'))
+  t.notOk(stepIds({ gateway: {} }).includes('other-gateway'))
 })

@@ -18,7 +18,7 @@ import { missingFiles } from './replacement.ts'
 import { hasNodeStarted } from './restore-folder.ts'
 import type { KeysOutcome } from './restore-keys.ts'
 import type { RestoreOptions, Session } from './restore-session.ts'
-import { checkSteps, filesStep, presentSteps, startSteps } from './steps.ts'
+import { checkSteps, filesStep, predecessorsOf, presentSteps, startSteps } from './steps.ts'
 
 /** The new node, and the membership once it was accepted. */
 interface Admitted {
@@ -117,6 +117,7 @@ function stepsAfter(
     foreign: ['--rpc', options.rpc, '--tls-from', configPath],
     isOvertaking,
     hasOutages: runsProtocol(membership, OUTAGES_PROTOCOL),
+    predecessors: predecessorsOf(membership, session.config.member),
     suspended,
   }
   const oldNode = nextSteps(membership, { own: ownFiles(configPath) }).filter(

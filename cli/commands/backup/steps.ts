@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { canEndDelay } from '../../../custodian/backup/recovery.ts'
 import type { Manifest } from '../../../node/backup/format.ts'
 import { OUTAGES_PROTOCOL, PLANS_PROTOCOL, runsProtocol } from '../../../primitives/protocol.ts'
+import type { RpcMembership } from '../../../primitives/rpc-types.ts'
 import { MANUAL_FILES, siteFiles, voteCommand } from '../../support/own-files.ts'
 import { commandText } from '../../support/text/command-text.ts'
 import { step, type Step } from '../../support/text/steps.ts'
@@ -21,6 +22,8 @@ export interface Restored extends Omit<RestoreNote, 'height'> {
   readonly foreign: readonly string[]
   /** Whether the network's protocol has reading in an outage. */
   readonly hasOutages: boolean
+  /** The names of the members whose charts have passed to this one. */
+  readonly predecessors: readonly string[]
   /** Only without a backup. */
   readonly suspended?: readonly SuspendedAccount[]
 }
@@ -38,6 +41,21 @@ const RESTRICTIONS_STEP = step(
   'restrictions',
   'The readers that are barred and the charts that are closed in an outage are as of the backup. Have a privacy officer check `stele outage list`, and repeat any later change.',
 )
+
+const OTHER_GATEWAY_STEP = step(
+  'other-gateway',
+  'This backup holds no gateway. If you ran one and its data is lost too, run `stele gateway --start-afresh` before you start it. Otherwise staff get new accounts, for which no suspension or refusal holds.',
+)
+
+export const predecessorsOf = ({ members }: RpcMembership, member: number): string[] =>
+  members.filter(({ successor }) => successor === member).map(({ name }) => name)
+
+const predecessorsStep = ({ predecessors }: Restored): MaybeStep =>
+  predecessors.length > 0 &&
+  step(
+    'predecessors',
+    `You keep the charts of ${predecessors.join(', ')}. If this backup is from before they passed to you, those patients' recovery codes and e-mail addresses are missing. Ask that operator to keep the old portal running, where a patient can save a wallet file, and tell your Patient desk.`,
+  )
 
 export const presentSteps = (steps: readonly MaybeStep[]): Step[] =>
   steps.filter((each) => typeof each === 'object')
@@ -77,7 +95,9 @@ export function startSteps(restored: Restored): MaybeStep[] {
     // That command would also wait for the other change, which may in turn wait for this custodian.
     !isOvertaking && step('wait', 'Wait until it votes:', 'member', 'wait', ...foreign),
     step('custodian', 'Start the custodian:', 'custodian', ...config('custodian.yaml')),
-    configs.gateway && step('gateway', 'Start the gateway:', 'gateway', ...config('gateway.yaml')),
+    configs.gateway
+      ? step('gateway', 'Start the gateway:', 'gateway', ...config('gateway.yaml'))
+      : OTHER_GATEWAY_STEP,
   ]
   return [wasOnS3 && vault, ...(isSite ? [run] : byHand)]
 }
@@ -102,7 +122,7 @@ const rebuildSteps = (restored: Restored): MaybeStep[] => [
   ),
   step(
     'link',
-    'Whoever signs in through your identity provider is refused until `stele staff link --with` joins her new account to her old one, which passes on refusals and suspensions. Add --offline to pass on consents too. Use --only just for people who never signed in before. This lists those who wait:',
+    'Whoever signs in through your identity provider is refused until `stele staff link --with` joins her new account to her old ones. Link all of them, also a portal account, since only that passes on refusals and suspensions. Add --offline to pass on consents too. Use --only just for people who never signed in before. This lists those who wait:',
     ...['staff', 'accounts', ...ownOptions(restored)],
   ),
   step(
@@ -131,6 +151,7 @@ export function checkSteps(restored: Restored): MaybeStep[] {
         ...['feed', 'status', ...ownOptions(restored)],
       ),
     restored.formerOperatorKey === undefined && restored.hasOutages && RESTRICTIONS_STEP,
+    restored.formerOperatorKey === undefined && predecessorsStep(restored),
     !isSite && step('shares', `${NO_SHARES} this exits with 0:`, ...sharesCommand(restored)),
     formatOne > 0 &&
       step(
@@ -172,7 +193,8 @@ export function remainingSteps(
   const wasOnS3 = (configs.node['vault'] as { driver?: string } | null)?.driver === 's3'
   const hasOutages = runsProtocol(membership, OUTAGES_PROTOCOL)
   const contents = { configs, wasOnS3, hasVault, formatOne }
-  const restored = { ...contents, folder, isSite, foreign, isOvertaking, hasOutages }
+  const predecessors = predecessorsOf(membership, manifest.member)
+  const restored = { ...contents, folder, isSite, foreign, isOvertaking, hasOutages, predecessors }
   const delay = isDevelopment ? '' : ' This run announces it, and exits with 3.'
   const { masterPassphraseFile, masterPassphraseCommand } = configs.custodian
   return presentSteps([
