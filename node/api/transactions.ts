@@ -5,10 +5,10 @@ import { receiptBundle } from '../../primitives/receipt.ts'
 import type { TransactionGate } from '../../rpc/methods/tx.ts'
 import type { TxReceipt, TxStatus } from '../../rpc/shapes/transaction.ts'
 import { committedReceipt } from '../chain/chain-store.ts'
-import { refuseReadInOutage } from '../transactions/reads-in-outage.ts'
 import { findArgsFault } from './args-fault.ts'
 import type { Head } from './head.ts'
 import type { NodeView } from './node-view.ts'
+import { refuseReadInOutage } from './reads-in-outage.ts'
 
 type TransactionsNode = NodeView<'admission' | 'applier' | 'book' | 'driver' | 'finality' | 'mempool' | 'outage' | 'relay' | 'store' | 'throttle'>
 
