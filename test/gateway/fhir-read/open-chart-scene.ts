@@ -56,10 +56,13 @@ export function assertPartOf(part, whole) {
   assert.equal(new Set(idsOf(part)).size, part.resources.length)
 }
 
-/** Repeats work until it takes the short way, since a busy keeper's answer may come too late. */
+/**
+ * Repeats work until it takes the short way, since a busy keeper's answer may come too late. Work on
+ * several accounts returns `isWhole` for the one that it is about.
+ */
 export async function shortly(work, attempts = 5) {
   const result = await work()
-  if (!result.opened.isWhole) return result
+  if (!(result.isWhole ?? result.opened.isWhole)) return result
   assert.ok(attempts > 1, 'the chart was read whole')
   return shortly(work, attempts - 1)
 }

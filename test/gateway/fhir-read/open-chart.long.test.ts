@@ -121,6 +121,10 @@ await t.test('a record that outlives its chart keeps no other in memory', LONG, 
 await t.test('pages lose nothing, and neither does an abort', LONG, async (t) => {
   const whole = await readWhole()
   const results = whole.resources.filter(isResult)
+  // Only `far` has doses, and they stay unloaded unless its chart is read whole.
+  const { subject, record } = whole.resources.find(({ descriptor }) =>
+    DOSES.types.includes(descriptor.resourceType),
+  )
   const { opened, pages } = await shortly(async () => {
     const { opened } = await openShort(doctor.client, both)
     let pages = 0
@@ -135,7 +139,8 @@ await t.test('pages lose nothing, and neither does an abort', LONG, async (t) =>
       )
       assertPartOf(opened.chart, whole)
     }
-    return { opened, pages }
+    const isWhole = opened.loadedSinceMs({ like: [{ subject, record }] }) === -Infinity
+    return { opened, pages, isWhole }
   })
   t.ok(pages > 1)
 
