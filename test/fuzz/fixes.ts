@@ -55,15 +55,15 @@ export const FIXES = {
   'endless-veto': {
     bug: 'A locked account vetoes the recovery that overrules its veto.',
     check: 'authority',
-    seed: 6,
-    keep: [7],
+    seed: 34,
+    keep: [108],
     edits: [{ file: 'contracts/guardians/overrule.ts', find: 'spared === undefined', put: 'true' }],
   },
   'unlocked-overrule': {
     bug: 'A recovery that overrules a veto outlasts an unlock.',
     check: 'authority',
     seed: 6,
-    keep: [35],
+    keep: [162, 260, 322, 354],
     edits: [{ file: 'contracts/identity/version-6.ts', find: 'open === undefined', put: 'true' }],
   },
   'uncapped-consent': {

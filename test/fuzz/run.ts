@@ -11,6 +11,7 @@ import { compacting } from './moves/compaction.ts'
 import { carrying, stopping } from './moves/consent.ts'
 import { drugs } from './moves/drugs.ts'
 import { paying, researching } from './moves/fairness.ts'
+import { correcting } from './moves/payments.ts'
 import { planning } from './moves/plans.ts'
 import { FEATURE_SETTINGS, featureVote, restoring, upgrade } from './moves/governance.ts'
 import { enrolment } from './moves/identity.ts'
@@ -114,6 +115,7 @@ export function planOf(seed) {
   if (seed % 9 === 4) themes.push(appointing)
   if (seed % 37 === 20) themes.push(inviting, onPaper, appointing)
   if (seed % 16 === 15) themes.push(inheriting)
+  if (seed % 20 === 12) themes.push(correcting)
   const isDivided = seed % 3 === 0
   if (isDivided) themes.push(volumes)
   const choices = (moves) =>

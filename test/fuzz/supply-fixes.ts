@@ -27,7 +27,7 @@ export const SUPPLY_FIXES = {
     bug: "A rival's report keeps the holder from dispensing a pack.",
     check: 'report',
     seed: 185,
-    keep: [0],
+    keep: [8],
     edits: [{ file: 'add-ons/drugs/gateway/verify.ts', find: '!isRightful', put: 'true' }],
   },
 }

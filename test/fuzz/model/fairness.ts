@@ -91,15 +91,42 @@ const JUDGES = {
   'trials.entry': entry,
 }
 
+const newClaim = (original) => ({ takesDispute: true, relayedBy: [], original })
+const cancel = (claim) => Object.assign(claim, { takesDispute: false, isCancelled: true })
+
+/** The claim whose place an undecided replacement will take. */
+const pendingOriginalOf = (claim) =>
+  claim.isDecided || claim.isCancelled ? undefined : claim.original
+
+/** A denied original stays denied, and so can still be disputed. */
+function endOriginal(claim) {
+  const original = pendingOriginalOf(claim)
+  if (original !== undefined && !original.isDenied) cancel(original)
+}
+
 /** These see the calls that took effect. */
 const EFFECTS = {
   'claims.submit': ({ claims }, { member, args }) =>
-    claims.set(idOf('claim-id', member, args.seed), { takesDispute: true, relayedBy: [] }),
-  'claims.withdraw': ({ claims }, { args }) =>
-    Object.assign(claims.get(args.claim), { takesDispute: false, isWithdrawn: true }),
+    claims.set(idOf('claim-id', member, args.seed), newClaim()),
+  'claims.withdraw': ({ claims }, { args }) => cancel(claims.get(args.claim)),
+  'claims.replace'({ claims }, { member, args }) {
+    const replaced = claims.get(args.claim)
+    const original = pendingOriginalOf(replaced)
+    if (original !== undefined) cancel(replaced)
+    claims.set(idOf('claim-id', member, args.seed), newClaim(original ?? replaced))
+  },
+  'claims.void'({ claims }, { args }) {
+    endOriginal(claims.get(args.claim))
+    cancel(claims.get(args.claim))
+  },
+  'claims.adjudicate'({ claims }, { args }) {
+    endOriginal(claims.get(args.claim))
+    Object.assign(claims.get(args.claim), { isDecided: true, isDenied: args.denied })
+  },
   'claims.resolve'({ claims }, { args }) {
     const claim = claims.get(args.claim)
-    claim.takesDispute = !args.upheld && !claim.isWithdrawn
+    if (args.upheld && !claim.isDecided) cancel(claim)
+    claim.takesDispute = !args.upheld && !claim.isCancelled
   },
   'anonymization.request': ({ requests }, { id, events }) =>
     requests.set(id, { until: events.requested.until, isAccepted: false, isSettled: false }),

@@ -13,7 +13,7 @@ import { limits } from './limits.ts'
 import { merging } from './merges.ts'
 import { inOutage } from './outages.ts'
 import { overruling } from './overrules.ts'
-import { claims, coin } from './payments.ts'
+import { claims, coin, correcting } from './payments.ts'
 import { reading } from './reading.ts'
 import { datasets, trials } from './research.ts'
 import { rounds } from './rounds.ts'
@@ -57,6 +57,7 @@ export const MOVES = Object.assign(
   reading,
   carrying,
   compacting,
+  correcting,
   disputes,
   inheriting,
   inviting,

@@ -89,6 +89,21 @@ export const claims = {
     ...(d.chance(0.2) ? { denied: true, payable: 0n } : { denied: false, payable: total }),
   })),
   'claims.pay': onClaim('payer', isIn('adjudicated'), (d) => ({ inCoins: d.chance(0.7) })),
+  'claims.dispute': onClaim(
+    'provider',
+    () => true,
+    () => ({ reason: 'not-mine' }),
+  ),
+  'claims.resolve': onClaim(
+    'payer',
+    ({ dispute }) => dispute?.state === 'open',
+    (d) => ({ upheld: d.chance(0.3) }),
+  ),
+}
+
+/** Corrections of claims, among the other steps of a claim. */
+export const correcting = {
+  ...claims,
   'claims.replace': often(0.5, (s, d) => {
     const { by, args } = onClaim(
       'provider',
@@ -116,14 +131,4 @@ export const claims = {
     const wasPaid = ({ state, payable }) => state === 'cancelled' && payable > 0n
     return onClaim(inCoins ? 'provider' : 'payer', wasPaid, () => ({ inCoins }))(s, d)
   }),
-  'claims.dispute': onClaim(
-    'provider',
-    () => true,
-    () => ({ reason: 'not-mine' }),
-  ),
-  'claims.resolve': onClaim(
-    'payer',
-    ({ dispute }) => dispute?.state === 'open',
-    (d) => ({ upheld: d.chance(0.3) }),
-  ),
 }
