@@ -62,6 +62,8 @@ export class Leadership {
   /** At the last look: this node's last index, and the highest that any voter had in its term. */
   #indexBefore = { own: 0, highest: 0 }
   #isAppendArriving = false
+  /** A node that stops declines the lead, or a reluctant successor would hand it straight back. */
+  #isStopping = false
 
   constructor({ self, timeoutMs, prefersNotToLead }: LeadershipOptions, ports: LeadershipPorts) {
     this.prefersNotToLead = prefersNotToLead
@@ -124,6 +126,7 @@ export class Leadership {
 
   /** Hands the lead to the best peer, and resolves with whether it has moved. */
   async handOver(cause: HandOverCause): Promise<boolean> {
+    this.#isStopping ||= cause === 'stopping'
     if (this.#transfer !== undefined && (await this.#transfer)) return this.#rest(cause)
     const electorate = this.#electorate()
     if (electorate.status.role !== 'leader') return false
@@ -135,7 +138,7 @@ export class Leadership {
 
   /** Whether the driver may start an election when its timer runs out. */
   mayCampaign(): boolean {
-    if (!this.#ports.mayLead()) return false
+    if (!this.#mayLead) return false
     if (this.stalls.length > 0) return this.#leaderlessLooks >= PATIENCE.lastResort
     if (!this.#isReluctant || this.#leaderlessLooks >= PATIENCE.reluctance) return true
     return this.#electorate().contenders.every(({ isReluctant }) => isReluctant)
@@ -176,8 +179,12 @@ export class Leadership {
     this.#ports.logger.info({ ...change }, 'the leader changed')
   }
 
+  get #mayLead(): boolean {
+    return !this.#isStopping && this.#ports.mayLead()
+  }
+
   get #canLead(): boolean {
-    return this.stalls.length === 0 && this.#ports.mayLead()
+    return this.stalls.length === 0 && this.#mayLead
   }
 
   get #isReluctant(): boolean {

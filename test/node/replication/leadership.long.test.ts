@@ -200,6 +200,14 @@ t.test('a node that prefers not to lead leads only if no other will', async (t) 
   await until(() => ALL.every((i) => partsOf(i).driver.leader === 4))
   t.same(causesAfter(term, 1), ['preference'])
   await Promise.all(ALL.map((i) => write(i)))
+  // Its stop takes long enough for its reluctant successor to look for a willing node again.
+  const { driver } = partsOf(3)
+  const handOver = driver.handOver.bind(driver)
+  driver.handOver = async (to) => {
+    const hasMoved = await handOver(to)
+    await looks(0, 3)
+    return hasMoved
+  }
   await cluster.stopNode(3)
   await write(1)
   t.same(causesAfter(term, 1), ['preference', 'stopping'])
