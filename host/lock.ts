@@ -39,7 +39,7 @@ export async function takeLock(path: string): Promise<() => Promise<void>> {
 function open(path: string): DatabaseSync {
   // Loaded here, so that the rest of `stele/node` works on Node 20, which has no SQLite.
   const sqlite = process.getBuiltinModule('node:sqlite') as { DatabaseSync: typeof DatabaseSync } | undefined
-  if (sqlite === undefined) throw unusable(path, `file locks need Node 24; this is Node ${process.versions.node}`)
+  if (sqlite === undefined) throw unusable(path, `file locks need Node 26; this is Node ${process.versions.node}`)
   try {
     return new sqlite.DatabaseSync(path, { timeout: 0 })
   } catch (error) {

@@ -5,8 +5,8 @@ import { compileCacheFolder } from '../host/compile-cache.js'
 import { findProgram, importProgram } from './find-program.js'
 
 const [major] = process.versions.node.split('.').map(Number)
-if (major < 24) {
-  process.stderr.write(`stele: needs Node 24; found ${process.versions.node}. On Linux, npm install brings Node 24 as an optional dependency; otherwise install Node 24 yourself.\n`)
+if (major < 26) {
+  process.stderr.write(`stele: needs Node 26; found ${process.versions.node}. On Linux, npm install brings Node 26 as an optional dependency; otherwise install Node 26 yourself.\n`)
   process.exit(1)
 }
 // Without a listener, SIGUSR1 opens a debugger through which any local user could read the keys. This covers starts that bypass node/stele.

@@ -33,7 +33,7 @@ t.test('every folder that the node reaches by imports is copied, and the builder
 t.test('the image runs as a user without rights, reports its health and starts the launcher', async (t) => {
   const stages = dockerfile.split(/^FROM /m).slice(1)
   t.equal(stages.length, 2)
-  for (const stage of stages) t.match(stage, /^node:24-bookworm-slim/)
+  for (const stage of stages) t.match(stage, /^node:26-bookworm-slim/)
   const last = stages.at(-1)!
   t.match(last, /^USER node$/m)
   t.match(last, /^HEALTHCHECK /m)

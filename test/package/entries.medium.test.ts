@@ -1,4 +1,4 @@
-// Goal: the entry points export what they promise, and what stands in on Node 20 equals Node 24's own.
+// Goal: the entry points export what they promise, and what stands in on Node 20 equals Node 26's own.
 import { argon2Sync } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'

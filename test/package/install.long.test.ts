@@ -31,7 +31,7 @@ const ROOT = resolve(import.meta.dirname, '../..')
 const folder = mkdtempSync(join(tmpdir(), 'st-package-'))
 t.teardown(() => rmSync(folder, { recursive: true, force: true }))
 
-// Without what `npm run` and tap add: the checkout's Node 24 must not stand in for the user's.
+// Without what `npm run` and tap add: the checkout's Node 26 must not stand in for the user's.
 const env = {
   ...process.env,
   ...SLOW_HEARTBEAT,

@@ -22,7 +22,7 @@ export async function runExamples(t, project, env, { net, rpc, custodian }) {
   await runWith('node')
   await runWith(join(project, 'node_modules/.bin/node'), 'small.json')
 
-  // test/docs/sdk-cases.ts runs the guide's example on Node 24.
+  // test/docs/sdk-cases.ts runs the guide's example on Node 26.
   const withContexts = { ...env, STELE_CONTEXTS: join(project, 'contexts.json') }
   const args = ['--experimental-websocket', 'first-record.js']
   t.match(await runIn(project, withContexts, 'node', ...args), /"valueString": ?"A\+"/)

@@ -49,7 +49,7 @@ async function startSites(t: Test, folder: string) {
 async function startProject(_: Test, folder: string) {
   const variables = {
     ...variablesFor(folder),
-    // Without what `npm run` adds: the checkout's Node 24 must not stand in for the user's.
+    // Without what `npm run` adds: the checkout's Node 26 must not stand in for the user's.
     PATH: process.env['PATH']!.split(':')
       .filter((path) => !path.includes('node_modules'))
       .join(':'),
