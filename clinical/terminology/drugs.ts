@@ -65,18 +65,16 @@ const wordsOf = (name: string): string[] =>
 /** One spelling for English, international and Spanish names: "phenytoin" and "fenitoína". */
 function spelling(word: string): string {
   if (word.length < 5) return word
-  return (
-    word
-      .replaceAll('ph', 'f')
-      // The h of "ch" and "th", and the e that Spanish puts before "sp" and "st".
-      .replaceAll(/(?<=[ct])h|^e(?=s[pt])/g, '')
-      .replaceAll('y', 'i')
-      // Doubled letters.
-      .replaceAll(/([a-z])\1/g, '$1')
-      // The endings, so that "cloruro" and "chloride" both become "clorid".
-      .replace(/(?:um|[aeo])$/, '')
-      .replace(/ur$/, 'id')
-  )
+  return word
+    .replaceAll('ph', 'f')
+    // The h of "ch" and "th", and the e that Spanish puts before "sp" and "st".
+    .replaceAll(/(?<=[ct])h|^e(?=s[pt])/g, '')
+    .replaceAll('y', 'i')
+    // Doubled letters.
+    .replaceAll(/([a-z])\1/g, '$1')
+    // The endings, so that "cloruro" and "chloride" both become "clorid".
+    .replace(/(?:um|[aeo])$/, '')
+    .replace(/ur$/, 'id')
 }
 
 /**
