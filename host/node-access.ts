@@ -1,5 +1,6 @@
 /** How a program under Node reaches a node: a private authority, a client certificate, a token. */
 import nodeTls from 'node:tls'
+import { defaultFetchAgent } from '../primitives/platform/fetch-agent-native.ts'
 import { onReload } from './reload.ts'
 import { describe, invalidTls, readCertificates, readKeySeries, type Pem } from './tls.ts'
 import { readToken } from './token.ts'
@@ -112,11 +113,11 @@ function tlsFor({
 
 /**
  * Node's `fetch` and `WebSocket` take TLS settings only through an undici agent, whose class Node
- * does not export. Its default agent is under a symbol that all versions of undici share.
+ * does not export. So the class is taken from the default agent.
  */
 function newAgent(connect: object): Dispatcher {
   void new Headers() // Loads undici.
-  const shared: unknown = Reflect.get(globalThis, Symbol.for('undici.globalDispatcher.1'))
+  const shared = defaultFetchAgent()
   if (!(shared instanceof Object) || !/^(EnvHttpProxy)?Agent$/.test(shared.constructor.name))
     throw invalidTls('the default agent of `fetch` was replaced; pass a `fetch` of your own', {})
   // Through a proxy, undici ignores `connect` and takes the server's settings from `requestTls`.

@@ -7,6 +7,7 @@ import https from 'node:https'
 import type { SecureContext } from 'node:tls'
 import { joinBytes } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
+import { defaultFetchAgent } from '../../primitives/platform/fetch-agent-native.ts'
 import { exchange as overFetch, tooLarge } from './exchange.ts'
 import type { HttpAnswer, HttpRequest } from './exchange.ts'
 
@@ -17,7 +18,6 @@ interface Settings {
 }
 
 const SETTINGS = Symbol.for('stele.connection')
-const DISPATCHER = Symbol.for('undici.globalDispatcher.1')
 
 /** Idle sockets close after `timeout`, before a node closes them, and keep no process alive. */
 const POOL = { keepAlive: true, maxFreeSockets: 64, timeout: 30_000 } as const
@@ -37,7 +37,7 @@ export async function exchange(request: HttpRequest, send?: typeof fetch): Promi
 
 /** False if a proxy, a mock or a tracer has replaced Node's `fetch` or its agent. */
 function isFetchUntouched(): boolean {
-  const dispatcher: object | undefined = Reflect.get(globalThis, DISPATCHER)
+  const dispatcher = defaultFetchAgent()
   return (
     (dispatcher === undefined || dispatcher.constructor.name === 'Agent') &&
     String(globalThis.fetch).includes('internal/deps/undici')

@@ -93,7 +93,7 @@ t.test('a terminal is asked without echo; no terminal is not asked', async (t) =
   const answer = readPassphrase({ terminal: { input, output } }, 'Passphrase of operator: ')
   input.write('typed words\n')
   t.equal(await answer, 'typed words')
-  t.equal(String(output.read()), 'Passphrase of operator: \n')
+  t.equal((await output.end().toArray()).join(''), 'Passphrase of operator: \n')
   const closed = readPassphrase({ terminal: { input: Object.assign(new PassThrough(), { isTTY: true }).end(), output } })
   await t.rejects(closed, { code: 'PASSPHRASE_MISSING' })
   await t.rejects(readPassphrase({ terminal: { input: new PassThrough(), output } }), { code: 'PASSPHRASE_MISSING' })
