@@ -20,7 +20,7 @@ export const pythonWithFhirclient = (): Promise<string> => pythonWith(['fhirclie
  * sources, of which one test imports a small part once.
  */
 export const pythonWithStatsmodels = (): Promise<string> =>
-  pythonWith(['statsmodels==0.14.6'], '--no-compile')
+  pythonWith(['statsmodels==0.15.0'], '--no-compile')
 
 /** The `bin` folder of a venv whose `python` can import aiosmtpd. */
 export const pythonWithAiosmtpd = (): Promise<string> => pythonWith(['aiosmtpd==1.4.6'])
