@@ -19,10 +19,10 @@ export const blockHeader = struct({
 export type BlockHeader = Infer<typeof blockHeader>
 
 /** A block on the wire and in the ledger: header bytes, the proposer's signature, complete transaction bytes in order. */
-export const blockEnvelope = struct({
+export const blockEnvelope = /* @__PURE__ */ (() => struct({
   header: bytes({ max: BLOCK_LIMITS.headerBytesMax }), signature: fixedBytes(64),
   transactions: array(bytes({ max: 64 * 1024 }), { max: BLOCK_LIMITS.transactionsMax }),
-})
+}))()
 export type BlockEnvelope = Infer<typeof blockEnvelope>
 
 /** Room for the header, the signature and the framing around `blockBytesMax` of transactions. */

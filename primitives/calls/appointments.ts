@@ -10,19 +10,22 @@ const level = oneOf(...APPOINTMENT_LEVELS)
 export const STOPPED_EPOCH = 0xffff_ffff
 
 /** A request by staff to appoint a representative. Its fields mean what those of a petition do. */
-export const nominationRow = struct({
-  subject: accountId,
-  aim: variant({ appointment: struct({ representative: accountId, level, invitedBy: accountId }) }),
-  by: oneOf('officers'),
-  epoch: u32,
-  needed: u32,
-  approvals: array(accountId, { max: 2 }),
-  startedMs: u64,
-  /** Zero for an unclaimed account, where nobody could veto. */
-  delayMs: u64,
-  readyMs: optional(u64),
-  completed: boolean,
-})
+export const nominationRow = /* @__PURE__ */ (() =>
+  struct({
+    subject: accountId,
+    aim: variant({
+      appointment: struct({ representative: accountId, level, invitedBy: accountId }),
+    }),
+    by: oneOf('officers'),
+    epoch: u32,
+    needed: u32,
+    approvals: array(accountId, { max: 2 }),
+    startedMs: u64,
+    /** Zero for an unclaimed account, where nobody could veto. */
+    delayMs: u64,
+    readyMs: optional(u64),
+    completed: boolean,
+  }))()
 export type Nomination = Infer<typeof nominationRow>
 
 /** It outlasts the appointment, because it caps the consents that the representative wrote. */

@@ -70,7 +70,8 @@ export function changesOf({ reason, amount }: Pick<Movement, 'reason' | 'amount'
 export const pageRow = array(hash32, { max: COIN_LIMITS.pageSize })
 
 /** An account's statement is its full `pages`, numbered from 0, and then `recent`. */
-export const balanceRow = struct({ balance: u64, pages: u32, recent: pageRow })
+export const balanceRow = /* @__PURE__ */ (() =>
+  struct({ balance: u64, pages: u32, recent: pageRow }))()
 export type BalanceRow = Infer<typeof balanceRow>
 
 /** `service` is null if a contract holds the coins under rules of its own. */
@@ -85,10 +86,11 @@ export const escrowRow = /* @__PURE__ */ (() =>
   }))()
 export type Escrow = Infer<typeof escrowRow>
 
-export const supplyRow = struct({ minted: u64, burned: u64 })
+export const supplyRow = /* @__PURE__ */ (() => struct({ minted: u64, burned: u64 }))()
 
 /** `each` is the cap for one person until the reward is settled, and then what each one gets. */
-export const rewardRow = struct({ sponsor: memberId, amount: u64, each: u64, settled: boolean })
+export const rewardRow = /* @__PURE__ */ (() =>
+  struct({ sponsor: memberId, amount: u64, each: u64, settled: boolean }))()
 export type Reward = Infer<typeof rewardRow>
 
 const key = (table: number, ...parts: readonly Uint8Array[]): Uint8Array =>

@@ -61,7 +61,8 @@ export const issuerRow = struct({ credentialKey: g2Point, attestationKey: g2Poin
 export type IssuerRow = Infer<typeof issuerRow>
 
 /** `policy`: the version whose declared attributes the slots stand for. */
-export const requestRow = struct({ ...claim, policy: u32, openingKey: g1Point, until: u64 })
+export const requestRow = /* @__PURE__ */ (() =>
+  struct({ ...claim, policy: u32, openingKey: g1Point, until: u64 }))()
 export type RequestRow = Infer<typeof requestRow>
 
 export const OPENING_REASONS = ['abuse', 'legal-order', 'patient-safety'] as const

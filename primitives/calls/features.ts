@@ -24,15 +24,17 @@ export const FEATURES = Object.keys(FEATURE_SETTINGS) as readonly Feature[]
 export const FEATURE_VOTE_MS = 30n * BLOCK_DAY_MS
 
 /** `revision` counts the changes of one feature from 1. */
-export const featureRow = struct({
-  revision: u32,
-  on: boolean,
-  settings: variant(VOTED_SETTINGS),
-})
+export const featureRow = /* @__PURE__ */ (() =>
+  struct({
+    revision: u32,
+    on: boolean,
+    settings: variant(VOTED_SETTINGS),
+  }))()
 export type FeatureRow = Infer<typeof featureRow>
 
 /** `change` is a `changeId`. */
-export const featureVoteRow = struct({ change: hash32, revision: u32, untilMs: u64 })
+export const featureVoteRow = /* @__PURE__ */ (() =>
+  struct({ change: hash32, revision: u32, untilMs: u64 }))()
 
 export const changeId = (change: FeatureRow): Uint8Array =>
   hash('feature-change', encode(featureRow, change))

@@ -40,7 +40,8 @@ export const trialRow = /* @__PURE__ */ (() =>
 export type TrialRow = Infer<typeof trialRow>
 
 /** `participants`: how many had enrolled before this version. */
-export const trialVersionRow = struct({ ...hashes, participants: u32, timeMs: u64 })
+export const trialVersionRow = /* @__PURE__ */ (() =>
+  struct({ ...hashes, participants: u32, timeMs: u64 }))()
 export type TrialVersionRow = Infer<typeof trialVersionRow>
 
 /** `version` and `consent` are those of the newest consent. */
@@ -67,8 +68,8 @@ export const trialEntryRow = /* @__PURE__ */ (() =>
   }))()
 export type TrialEntryRow = Infer<typeof trialEntryRow>
 
-export const slotRow = struct({ revision: u32, commitment: hash32 })
-export const resultsRow = struct({ results: hash32, timeMs: u64 })
+export const slotRow = /* @__PURE__ */ (() => struct({ revision: u32, commitment: hash32 }))()
+export const resultsRow = /* @__PURE__ */ (() => struct({ results: hash32, timeMs: u64 }))()
 
 const key = (table: number, ...parts: readonly (Uint8Array | number)[]): Uint8Array =>
   concatBytes(

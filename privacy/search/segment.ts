@@ -58,14 +58,15 @@ const part = bytes({ max: SEARCH_LIMITS.segmentBytesMax })
 /** Lets a vault tell a segment from other blobs, which begin with random bytes. */
 const MARK = utf8Bytes('stele/segment/v1')
 export const HEAD_MARK: Uint8Array = utf8Bytes('stele/segment/v2')
-const segmentSchema = struct({
-  subjects: part,
-  items: part,
-  directory: part,
-  lists: part,
-  /** The last chunk of a blob has at least 16 bytes. */
-  padding: bytes({ max: 16 }),
-})
+const segmentSchema = /* @__PURE__ */ (() =>
+  struct({
+    subjects: part,
+    items: part,
+    directory: part,
+    lists: part,
+    /** The last chunk of a blob has at least 16 bytes. */
+    padding: bytes({ max: 16 }),
+  }))()
 
 export const beginsSegment = (chunk: Uint8Array): boolean =>
   [MARK, HEAD_MARK].some((mark) => equalBytes(chunk.subarray(0, mark.length), mark))
