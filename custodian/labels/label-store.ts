@@ -60,6 +60,8 @@ export interface EarlierFiles {
 interface LabelServices extends EarlierFiles {
   /** Awaited before a write that may outdate the account's backup. */
   readonly beforeChange: (account: Uint8Array) => Promise<void>
+  /** Throws `CHART_ERASED` once an erasure of the whole account has begun. */
+  readonly requireNotErased: (account: Uint8Array) => Promise<void>
 }
 
 /** An account's log in memory. Only the holder of the account's lock uses it. */
@@ -99,6 +101,7 @@ export class LabelStore {
   readonly #files: LogFiles
   readonly #earlierFiles: EarlierFiles
   readonly #beforeChange: LabelServices['beforeChange']
+  readonly #requireNotErased: LabelServices['requireNotErased']
   readonly #locks = new KeyedLock()
   readonly #cache = new LRUCache<string, LoadedLog>({
     maxSize: CACHE.items,
@@ -111,6 +114,7 @@ export class LabelStore {
     this.#files = new LogFiles(directory, masterKey)
     this.#earlierFiles = services
     this.#beforeChange = services.beforeChange
+    this.#requireNotErased = services.requireNotErased
   }
 
   start(): Promise<void> {
@@ -350,8 +354,17 @@ export class LabelStore {
     frames: Iterable<Frame>,
     options: { sync: boolean },
   ): Promise<void> {
+    await this.#refuseNewLogIfErased(log.account)
     await this.#migrate(log)
     await this.#writeFrames(log, frames, options)
+  }
+
+  /**
+   * Keeps work that began before an erasure from bringing the log back. The erasure marks the
+   * account first, and then deletes the log under the lock that the caller holds.
+   */
+  async #refuseNewLogIfErased(account: Uint8Array): Promise<void> {
+    if (this.#files.changeToken(account) === undefined) await this.#requireNotErased(account)
   }
 
   async #writeFrames(
@@ -365,6 +378,7 @@ export class LabelStore {
   }
 
   async #rewrite(account: Uint8Array, frames: Iterable<string>): Promise<void> {
+    await this.#refuseNewLogIfErased(account)
     await this.#beforeChange(account)
     await this.#files.replace(account, frames)
   }

@@ -89,6 +89,7 @@ export class PatientStore {
     folder: Folder,
     masterKey: Uint8Array,
     beforeChange: (account: Uint8Array) => Promise<void> = async () => {},
+    requireNotErased: (account: Uint8Array) => Promise<void> = async () => {},
   ) {
     this.#beforeChange = beforeChange
     this.#files = new IndexedFiles(folder, PATIENT_FILES, masterKey)
@@ -103,6 +104,7 @@ export class PatientStore {
     this.stores = [this.#files, this.#index]
     this.labels = new LabelStore(join(folder.directory, 'labels'), masterKey, {
       beforeChange,
+      requireNotErased,
       labels: async (account) => (await this.#readFile(account)).labels,
       dropLabels: (account) =>
         this.#locks.run(toHex(account), async () => {

@@ -79,7 +79,7 @@ export class CustodianKeys {
     this.packs = new PackKeyStore(packs)
     this.enrolments = new IndexedFiles(options, ENROLMENT_FILES, masterKey)
     this.gatewayMarks = new EncryptedFiles({ directory: join(options.directory, 'gateway-marks') }, masterKey)
-    this.patients = new PatientStore(options, masterKey, (account) => this.unsaved.flag(account))
+    this.patients = new PatientStore(options, masterKey, (account) => this.unsaved.flag(account), (account) => this.requireNotErased(account))
     this.reviews = new ReviewStore(options, masterKey)
     this.tombstones = new TombstoneStore(options.directory, masterKey)
     this.meanings = new EncryptedFiles({ directory: join(options.directory, 'meanings') }, masterKey)

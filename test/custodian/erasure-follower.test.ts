@@ -1,4 +1,6 @@
 // A custodian's erasures on a chain in memory, with a real key store. The state stands in for proofs.
+import { readdirSync } from 'node:fs'
+import { join } from 'node:path'
 import t from 'tap'
 import { erasureList, erasures, packs, rows } from '../../contracts/charts/tables.ts'
 import { destroyAbandoned } from '../../custodian/erasure/destroy-keys.ts'
@@ -217,4 +219,23 @@ t.test('keys of an unregistered pack go when a block a day later lacks the pack'
   t.equal(await destroyAbandoned(parts, later - 1), 0)
   t.equal(await destroyAbandoned(parts, later), 1)
   t.same(await Promise.all(held.map(slots)), [[0], undefined])
+})
+
+t.test("work that began before a patient's erasure leaves no label log", async (t) => {
+  const { world, keys, follower, store, erase } = await scene(t)
+  const subject = world.patient.account
+  const { labels } = keys.patients
+  const verdicts = [{ name: 'Condition/1', confidentiality: 'R', sensitivities: [] }]
+  await store(['a'])
+  const { epoch, unsaved } = await labels.read(subject, (state) => state)
+  erase()
+  await follower().applyNew()
+  const mark = { digest: 'd', revision: 1, copies: [] }
+  for (const lateWork of [
+    () => labels.backedUp(subject, { epoch, unsaved, memosFrom: 0 }, mark),
+    () => labels.add(subject, { verdicts, resources: [] }, 'unsaved'),
+    () => labels.clear(subject),
+  ])
+    await t.rejects(lateWork, { code: 'CHART_ERASED' })
+  t.same(readdirSync(join(keys.directory, 'labels', 'files')), [])
 })
