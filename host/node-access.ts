@@ -1,6 +1,6 @@
 /** How a program under Node reaches a node: a private authority, a client certificate, a token. */
 import nodeTls from 'node:tls'
-import { defaultFetchAgent } from '../primitives/platform/fetch-agent-native.ts'
+import { defaultFetchAgent } from '../primitives/platform/fetch-agent.ts'
 import { onReload } from './reload.ts'
 import { describe, invalidTls, readCertificates, readKeySeries, type Pem } from './tls.ts'
 import { readToken } from './token.ts'
@@ -117,7 +117,7 @@ function tlsFor({
  */
 function newAgent(connect: object): Dispatcher {
   void new Headers() // Loads undici.
-  const shared = defaultFetchAgent()
+  const shared = defaultFetchAgent(process.versions['undici'])
   if (!(shared instanceof Object) || !/^(EnvHttpProxy)?Agent$/.test(shared.constructor.name))
     throw invalidTls('the default agent of `fetch` was replaced; pass a `fetch` of your own', {})
   // Through a proxy, undici ignores `connect` and takes the server's settings from `requestTls`.

@@ -7,7 +7,7 @@ import https from 'node:https'
 import type { SecureContext } from 'node:tls'
 import { joinBytes } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
-import { defaultFetchAgent } from '../../primitives/platform/fetch-agent-native.ts'
+import { defaultFetchAgent } from '../../primitives/platform/fetch-agent.ts'
 import { exchange as overFetch, tooLarge } from './exchange.ts'
 import type { HttpAnswer, HttpRequest } from './exchange.ts'
 
@@ -37,7 +37,7 @@ export async function exchange(request: HttpRequest, send?: typeof fetch): Promi
 
 /** False if a proxy, a mock or a tracer has replaced Node's `fetch` or its agent. */
 function isFetchUntouched(): boolean {
-  const dispatcher = defaultFetchAgent()
+  const dispatcher = defaultFetchAgent(process.versions['undici'])
   return (
     (dispatcher === undefined || dispatcher.constructor.name === 'Agent') &&
     String(globalThis.fetch).includes('internal/deps/undici')
