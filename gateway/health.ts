@@ -2,7 +2,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isCustodianLeaving } from '../custodian-api/succession.ts'
 import { checkNode, PROBE_MS, type HealthCheck } from '../institution/core/health-checks.ts'
-import type { Institution } from '../institution/core/institution.ts'
 import { awaitsRecovery } from '../institution/core/retry.ts'
 import { errorCode } from '../primitives/error.ts'
 import { DirectorySignature } from './auth/directory-signature.ts'
@@ -17,7 +16,7 @@ const NOBODY = new Uint8Array(32)
 export function gatewayHealth(context: GatewayContext): Promise<HealthCheck[]> {
   const { institution } = context
   const outage = context.service(OutageReading).current
-  if (outage !== undefined) return healthInOutage(institution, outage)
+  if (outage !== undefined) return healthInOutage(context, outage)
   return Promise.all([
     checkNode(institution.client),
     checkCustodian(institution.custodian.tagKey(NOBODY)),
@@ -27,9 +26,12 @@ export function gatewayHealth(context: GatewayContext): Promise<HealthCheck[]> {
 
 /** Only `writes` fails, so that a load balancer keeps the gateway while own charts can be read. */
 async function healthInOutage(
-  { custodian }: Institution,
+  context: GatewayContext,
   { untilMs }: OpenOutage,
 ): Promise<HealthCheck[]> {
+  // The refusals have their own schedule, and must have begun before a probe says so.
+  await context.service(Availability).catchUpWithOutage()
+  const { custodian } = context.institution
   const reading = `this hospital's own charts can be read until ${new Date(untilMs).toISOString()}`
   return [
     { name: 'node', ok: true, text: `the network is down, but ${reading}` },

@@ -159,6 +159,12 @@ export class Availability {
     }
   }
 
+  /** Checks the network until it is known to be down, but at most twice: an open check may be old. */
+  async catchUpWithOutage(): Promise<void> {
+    for (let round = 0; round < 2 && !this.isNetworkDown; round++)
+      await checkAgain(this.#dependenciesOf.reads, PROBE_WAIT_MS / 2)
+  }
+
   /** Checks everything afresh for a health probe, and reports whether writes are possible. */
   async check(): Promise<HealthCheck> {
     // Only health probes test the custodian's link: that costs a signed read, and only updates need
