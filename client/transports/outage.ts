@@ -12,7 +12,7 @@ import { hasToldOfOutage, pingAll } from './silence.ts'
 import type { ParamsSource, RequestOptions, Transport } from './transport.ts'
 
 /** Work gets this long before the nodes are asked. Voters that have just come back need a moment. */
-const ASK_AFTER_MS = 1_500
+export const ASK_AFTER_MS = 1_500
 const ASK_AGAIN_MS = 250
 
 /** Whether a call failed because the network is down, or its node is cut off from the others. */

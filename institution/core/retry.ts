@@ -5,7 +5,7 @@ import { awaitsSuccession } from '../../custodian-api/succession.ts'
 import { COMMIT_WAIT_MS } from '../../client/actions/commit-transaction.ts'
 import type { Client } from '../../client/create-client.ts'
 import { isRetryable } from '../../client/errors.ts'
-import { isOutage } from '../../client/transports/outage.ts'
+import { ASK_AFTER_MS, isOutage, requireNetwork } from '../../client/transports/outage.ts'
 import { isDiskFull } from '../../host/disk-full.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { retry as retryStep } from '../../primitives/async/retry.ts'
@@ -40,7 +40,18 @@ export function retry<T>(
     !isDiskFull(error) &&
     !awaitsRecovery(error) &&
     client.nowMs() < deadline
-  return retryStep(attempt, { when, pauseMs: IMPORT_DEFAULTS.pauseMs })
+  const startMs = performance.now()
+  // An outage can hide behind another error, such as the custodian's, so the nodes are asked too.
+  const attemptUnlessDown = async (): Promise<T> => {
+    try {
+      return await attempt()
+    } catch (error) {
+      if (when(error) && performance.now() - startMs >= ASK_AFTER_MS)
+        await requireNetwork(client.transport, 'finality')
+      throw error
+    }
+  }
+  return retryStep(attemptUnlessDown, { when, pauseMs: IMPORT_DEFAULTS.pauseMs })
 }
 
 /** As `retry`, for work that nobody waits for. Its pauses keep no stopping process alive. */
