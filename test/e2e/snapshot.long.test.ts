@@ -11,6 +11,7 @@ import { toHex } from '../../primitives/bytes.ts'
 import { createTransaction } from '../../primitives/transaction.ts'
 import { systemRandom } from '../../host/system.ts'
 import { enrolmentOf } from '../helpers/calls.ts'
+import { withholdAppends } from '../helpers/networks/withhold-appends.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { testDirectory } from '../helpers/directory.ts'
 import { readStoredState } from '../helpers/offline.ts'
@@ -72,8 +73,11 @@ t.test('a late node joins by snapshot under load, prunes, and serves what it lac
   const heightOf = async (i: number): Promise<number> => (await callRpc(processes.nodes[i]!.rpc, 'cluster_status')).height
   await eventually(() => heightOf(0), (height) => height >= 65)
 
+  // A replay of so few blocks could overtake the search for a snapshot.
+  const sendAppendsAgain = withholdAppends(processes.nodes.slice(0, LATE), LATE + 1)
   await processes.restart(LATE)
-  await eventually(() => callRpc(processes.nodes[LATE]!.rpc, 'cluster_status'), ({ height }) => height > 0)
+  await eventually(() => callRpc(processes.nodes[LATE]!.rpc, 'cluster_status'), ({ height }) => height >= 40)
+  sendAppendsAgain()
   await processes.kill(LATE)
   await processes.restart(LATE)
   await eventually(() => callRpc(processes.nodes[LATE]!.rpc, 'cluster_status'), ({ nodes }) => nodes.every(({ lag }) => lag !== null && lag < 20))
