@@ -1,4 +1,4 @@
-// Runs HAPI FHIR's validator, which shares no code with ours. Needs a JDK 17 or later, and Maven.
+// Runs HAPI FHIR's validator, which shares no code with ours. Needs JDK 25 and Maven.
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'

@@ -1,4 +1,4 @@
-// Provides Python tools that share no code with ours. Needs Python 3.11 or later, with venv.
+// Provides Python tools that share no code with ours. Needs Python 3.15, with venv.
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -10,7 +10,7 @@ const PACKAGES = ['fhirpy==2.3.1', 'smart-fetch==1.0.3']
 export const pythonWithClients = (): Promise<string> => pythonWith(PACKAGES)
 
 /** The `bin` folder of a venv whose `python` can import pyx12. */
-export const pythonWithPyx12 = (): Promise<string> => pythonWith(['pyx12==4.0.0'])
+export const pythonWithPyx12 = (): Promise<string> => pythonWith(['pyx12==4.1.0'])
 
 /** The `bin` folder of a venv whose `python` can import SMART's fhirclient. */
 export const pythonWithFhirclient = (): Promise<string> => pythonWith(['fhirclient==4.4.0'])

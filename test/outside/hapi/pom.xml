@@ -7,7 +7,7 @@
   <version>1</version>
   <packaging>pom</packaging>
   <properties>
-    <hapi.version>8.8.1</hapi.version>
+    <hapi.version>9.0.0</hapi.version>
   </properties>
   <dependencies>
     <dependency>
