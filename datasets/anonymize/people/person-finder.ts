@@ -1,7 +1,7 @@
 /** Decides which rows of a table are one person's, so that k can count people. */
 import { columnOf, countPeople, NOBODY } from '../../../contracts/anonymization/kernel/index.ts'
 import type { Column, Table } from '../../../contracts/anonymization/kernel/index.ts'
-import { isOwnBirthMember } from '../../../interop/deidentify/member-names.ts'
+import { isOwnBirthMember, isPersonNumber } from '../../../interop/deidentify/member-names.ts'
 import { isRowNumberHeading } from '../../../interop/deidentify/row-owner.ts'
 import type { Warning } from '../protections.ts'
 import type { ReleaseSpec } from '../spec.ts'
@@ -30,8 +30,8 @@ export interface FoundPeople {
 const SAMPLE_CELLS = 200_000
 /** A column with fewer values, or with more rows for each, holds categories and not people. */
 const SUSPECT = { valuesMin: 10, rowsPerValueMax: 50 } as const
-/** Where each row has its own `id`, it takes this share of repeated rows to doubt that column. */
-const REPEATS_BESIDE_ID = 1 / 3
+/** A column that was found is doubted if this share of its people are repeats, or so many are alike. */
+const DOUBT = { shareMin: 1 / 3, alikeMin: 3 } as const
 
 export const describePeople = ({ column, people }: PersonSummary): string =>
   column === null
@@ -76,8 +76,10 @@ export class PersonFinder {
       .filter(({ role }) => role === 'quasi-identifier')
       .map(({ name }) => columnOf(table, name)!)
     const chosen = this.#choose(quasi)
-    if (chosen.length === 0)
-      return { ...byRows, warnings: this.#repeatWarnings(quasi, rowCount, 0) }
+    if (chosen.length === 0) {
+      const everyRow = Int32Array.from({ length: rowCount }, (_, row) => row)
+      return { ...byRows, warnings: this.#repeatWarnings(quasi, everyRow) }
+    }
 
     const column = chosen.map(({ name }) => name).join(', ')
     const named = joinColumns(chosen)
@@ -87,16 +89,14 @@ export class PersonFinder {
       countPeople(named) + blanks === rowCount &&
       (blanks === 0 || !groupsLookLikePeople(filledDown(named), quasi))
     const persons = isOneRowEach ? named.map((_, row) => row) : named
-    // An `id` that differs in every row may number visits.
-    const isDoubtful = isOneRowEach && this.#named.length === 0 && isRowNumberHeading(column)
+    // The column may number visits, with one row or several for each.
+    const doubts =
+      this.#named.length === 0 ? this.#repeatWarnings(quasi, firstRowsOf(persons), column) : []
     return {
       persons,
       repeats: !isOneRowEach,
       summary: { column, people: countPeople(persons) },
-      warnings: [
-        ...(blanks > 0 ? [personMissing(column, blanks, isOneRowEach)] : []),
-        ...(isDoubtful ? this.#repeatWarnings(quasi, rowCount, REPEATS_BESIDE_ID) : []),
-      ],
+      warnings: [...(blanks > 0 ? [personMissing(column, blanks, isOneRowEach)] : []), ...doubts],
     }
   }
 
@@ -111,28 +111,41 @@ export class PersonFinder {
       return isQuasi || !groupsLookLikePeople(column.persons, quasi)
     }
     const candidates = columns.filter((each) => !isExcluded(each.name) && !namesSites(each))
-    // A hospital may issue one number for each stay, and another for the patient.
-    const repeating = candidates.find(
-      (each) =>
-        !isRowNumberHeading(each.name) &&
-        hasRepeats(each) &&
-        groupsLookLikePeople(each.persons, quasi),
-    )
+    // A hospital may issue one number for each stay, and another for the patient, which repeats more.
+    const [repeating] = candidates
+      .filter(
+        (each) =>
+          hasRepeats(each) && (isSurelyPersonal(each) || groupsLookLikePeople(each.persons, quasi)),
+      )
+      .sort((a, b) => a.people + a.blanks - (b.people + b.blanks))
     return repeating === undefined ? candidates.slice(0, 1) : [repeating]
   }
 
-  /** Warns if people seem to have several rows, and at least `shareMin` of the rows are repeats. */
-  #repeatWarnings(quasi: readonly Column[], rowCount: number, shareMin: number): Warning[] {
-    const hasEnough = ({ groups, count }: Grouping): boolean =>
-      groups.length - count >= groups.length * shareMin
+  /**
+   * Warns if `rows`, which counted as different people, seem to repeat people. `countedBy` is the
+   * column that told them apart, if there is one.
+   */
+  #repeatWarnings(allQuasi: readonly Column[], rows: Int32Array, countedBy?: string): Warning[] {
+    const rowCount = rows.length
+    const quasi = allQuasi.map((column) => ({
+      ...column,
+      codes: rows.map((row) => column.codes[row]!),
+    }))
+    const sample = Array.from(
+      rows.filter((row) => row < this.#sample.length),
+      (row) => this.#sample[row]!,
+    )
+    const hasEnough = (grouping: Grouping): boolean =>
+      countedBy === undefined || repeatsOften(grouping)
     const suspects = this.#header.flatMap((name, position) => {
       const others = quasi.filter((column) => column.name !== name)
       if (others.length < quasi.length && !isOwnBirthMember(name)) return []
-      const grouping = groupBy(this.#sample.map((cells) => cells[position] ?? ''))
+      const grouping = groupBy(sample.map((cells) => cells[position] ?? ''))
       const { groups, count } = grouping
-      const isCategory =
-        count < SUSPECT.valuesMin || groups.length > count * SUSPECT.rowsPerValueMax
-      const isSuspect = !isCategory && hasEnough(grouping) && groupsLookLikePeople(groups, others)
+      const isSuspect =
+        !isCategory(count, groups.length) &&
+        hasEnough(grouping) &&
+        groupsLookLikePeople(groups, others)
       return isSuspect ? [{ name, count }] : []
     })
     const [suspect] = suspects.sort((a, b) => b.count - a.count)
@@ -144,12 +157,42 @@ export class PersonFinder {
       suspect === undefined
         ? 'Far more rows have equal quasi-identifiers than chance explains'
         : `Rows with the same ${suspect.name} agree in their quasi-identifiers`
+    const counted =
+      countedBy === undefined
+        ? 'Each row counted as a person'
+        : `The column ${countedBy} may number visits. Each of its values counted as a person`
     const message =
-      `${sign}, so a person may have several rows. Each row counted as a person, and one ` +
+      `${sign}, so a person may have several rows. ${counted}, and one ` +
       "person's rows can fill a class. Name the person's column with --person, or pass " +
       '--no-person if each row is a different person.'
     return [{ code: 'rows-repeat', column: suspect?.name ?? quasi[0]!.name, message }]
   }
+}
+
+const isCategory = (values: number, rows: number): boolean =>
+  values < SUSPECT.valuesMin || rows > values * SUSPECT.rowsPerValueMax
+
+/** Whether a column such as `mrn` names people, even if their quasi-identifiers change. */
+const isSurelyPersonal = ({ name, people, persons }: PersonColumn): boolean =>
+  isPersonNumber(name) && !isRowNumberHeading(name) && !isCategory(people, persons.length)
+
+function repeatsOften({ groups, count }: Grouping): boolean {
+  const sizes = new Int32Array(count)
+  for (const group of groups) if (group !== NOBODY) sizes[group]!++
+  const repeats = sizes.reduce((sum, size) => sum + size - 1, 0)
+  return repeats >= groups.length * DOUBT.shareMin || sizes.some((size) => size >= DOUBT.alikeMin)
+}
+
+/** Lists the first row of each person. */
+function firstRowsOf(persons: Int32Array): Int32Array {
+  const isSeen = new Uint8Array(persons.length)
+  const rows: number[] = []
+  for (const [row, person] of persons.entries()) {
+    if (person === NOBODY || isSeen[person] === 1) continue
+    isSeen[person] = 1
+    rows.push(row)
+  }
+  return Int32Array.from(rows)
 }
 
 function personMissing(column: string, rows: number, isOneRowEach: boolean): Warning {

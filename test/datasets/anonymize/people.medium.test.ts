@@ -219,6 +219,31 @@ t.test('a number that repeats counts before one that is new for each stay', asyn
   t.strictSame(input.person, { column: 'mrn', people: 30 })
 })
 
+t.test("a visit's number is not taken for the person's without a warning", async (t) => {
+  const stay = (row) => 1000 + Math.floor(row / 2)
+  for (const named of [
+    (who, row) => ({ patient_no: stay(row), mrn: who }),
+    (who, row) => ({ patient_no: row, id: who }),
+  ])
+    t.equal((await make(visits(named))).input.person.people, 30)
+  const moving = visits((who, row) => ({ patient_no: row, mrn: who })).map((cells, row) => ({
+    ...cells,
+    born: `${1900 + (row % 97)}-01-01`,
+    sex: 'FM'[row % 2],
+  }))
+  t.equal((await make(moving)).input.person.column, 'mrn', 'although her rows differ')
+
+  for (const [named, column] of [
+    [(_, row) => ({ id: stay(row) }), 'born'],
+    [(_, row) => ({ patient_no: row }), 'born'],
+    [(who, row) => ({ patient_no: stay(row), Akte: who }), 'Akte'],
+  ])
+    t.strictSame(warned(await make(visits(named))), [`rows-repeat ${column}`])
+  const oneComesOften = visits((_, row) => ({ id: row })).filter(({ id }) => id < 6 || id % 6 === 0)
+  const { warnings } = await make(oneComesOften)
+  t.match(warnings.find(({ code }) => code === 'rows-repeat')?.message, 'id may number visits')
+})
+
 t.test('different people who share values by chance cause no warning', async (t) => {
   const resident = fc.record({ day: fc.nat(20_000), sex: fc.constantFrom('F', 'M') })
   const rows = fc.sample(fc.noBias(resident), { seed: 1, numRuns: 2_000 }).map(({ day, sex }) => {
