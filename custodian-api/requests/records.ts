@@ -6,7 +6,12 @@ import { visitsAnswer, visitsRequest } from '../messages/claims.ts'
 import { countRequest, genomeCount, genomeStatus } from '../messages/genomics.ts'
 import { heldAnswer, heldRequest, marksRequest } from '../messages/held-messages.ts'
 import { rankedRecords, rankingRequest } from '../messages/ranking.ts'
-import { factAnswer, factRequest, testFactRequest } from '../messages/record-proofs.ts'
+import {
+  factAnswer,
+  factRequest,
+  testFactAnswer,
+  testFactRequest,
+} from '../messages/record-proofs.ts'
 import { tokenKeys, tokensRequest } from '../messages/search-tokens.ts'
 import { bareRowsAnswer, rowsAnswer, rowsRequest } from '../messages/studies.ts'
 import { timelinePage, timelineRequest } from '../messages/timeline.ts'
@@ -75,7 +80,7 @@ export const RECORD_REQUESTS = {
   /** As `readFact`, for the newest result of a test that has several codes. */
   readTestFact: defineRequest({
     request: testFactRequest,
-    answer: tagged('fact', factAnswer),
+    answer: tagged('testFact', testFactAnswer),
     timeoutMs: TIMEOUT_MS.chart,
     ifUnknown: () => undefined,
     ...NO_NEW_DATA,

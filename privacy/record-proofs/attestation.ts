@@ -12,8 +12,14 @@ export interface Issue {
   readonly day: number
 }
 
-export interface Attestation extends Issue {
+/** A test with several codes may have several newest results. `value` is then the least of them. */
+export interface Values {
   readonly value: number
+  /** It equals `value` if it is absent. */
+  readonly greatest?: number
+}
+
+export interface Attestation extends Issue, Values {
   readonly signature: Uint8Array
 }
 
@@ -27,8 +33,15 @@ export interface BlindRequest {
 export const SECRET = 0
 export const HEADING = 1
 export const VALUE = 2
-export const attestationParams = (): ReturnType<typeof signatureParams> =>
-  signatureParams(ATTESTATION_LABEL, 3)
+export const GREATEST = 3
+
+/** Whether the greatest value is signed too. Other topics keep the three messages of release 0.5.0. */
+export const signsGreatest = (topic: Topic): boolean =>
+  topic.kind === 'result' && topic.value.otherCodes !== undefined
+
+/** The first three generators are the same for every topic. */
+export const attestationParams = (topic?: Topic): ReturnType<typeof signatureParams> =>
+  signatureParams(ATTESTATION_LABEL, topic && signsGreatest(topic) ? 4 : 3)
 
 const heading = struct({ chain: fixedBytes(32), member: u32, day: u32, topic: topicSchema })
 
@@ -47,6 +60,15 @@ export function scalarOf(value: number): Uint8Array {
   const scalar = new Uint8Array(32)
   new DataView(scalar.buffer).setBigUint64(0, BigInt(value), true)
   return scalar
+}
+
+/** The signed values of a topic, by their places. */
+export function valueMessages(
+  topic: Topic,
+  { value, greatest = value }: Values,
+): Map<number, Uint8Array> {
+  const messages = new Map([[VALUE, scalarOf(value)]])
+  return signsGreatest(topic) ? messages.set(GREATEST, scalarOf(greatest)) : messages
 }
 
 const opening = (commitment: Uint8Array): Uint8Array => {
@@ -87,15 +109,12 @@ export const knowsSecret = ({ commitment, proof }: BlindRequest, account: Uint8A
 export function attest(
   secretKey: Uint8Array,
   { commitment }: BlindRequest,
-  { topic, value, ...issue }: Issue & { readonly topic: Topic; readonly value: number },
+  { topic, ...fields }: Issue & Values & { readonly topic: Topic },
 ): Attestation {
-  const params = attestationParams()
-  const known = new Map([
-    [HEADING, headingOf(issue, topic)],
-    [VALUE, scalarOf(value)],
-  ])
+  const params = attestationParams(topic)
+  const known = new Map([[HEADING, headingOf(fields, topic)], ...valueMessages(topic, fields)])
   const signature = withLibrary((bbs) =>
     bbs.bbsBlindSignConstantTime(commitment, known, secretKey, params, false),
   )
-  return { ...issue, value, signature }
+  return { ...fields, signature }
 }

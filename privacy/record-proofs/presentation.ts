@@ -4,10 +4,19 @@ import { concatBytes, utf8Bytes } from '../../primitives/bytes.ts'
 import { encode, fixedBytes, optional, struct, type Infer } from '../../primitives/codec.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import { holds } from '../credentials/keys.ts'
-import { attestationParams, HEADING, headingOf, scalarOf, SECRET, VALUE } from './attestation.ts'
+import {
+  attestationParams,
+  GREATEST,
+  HEADING,
+  headingOf,
+  SECRET,
+  signsGreatest,
+  VALUE,
+  valueMessages,
+} from './attestation.ts'
 import type { Attestation, Issue } from './attestation.ts'
 import { factError } from './errors.ts'
-import { expiryOf, rangeOf, statementSchema, topicOf } from './statement.ts'
+import { expiryOf, rangeOf, statementSchema, topicOf, type Statement } from './statement.ts'
 
 /** A statement, with the verifier's nonce if the verifier asked for it. */
 export const challengeSchema = struct({
@@ -31,24 +40,34 @@ interface Terms {
   readonly context: Uint8Array
 }
 
+/** The places of the signed values that must be in the range: the worse one for each limit. */
+function boundedPlaces(statement: Statement): number[] {
+  if (statement.kind === 'vaccination') return []
+  if (statement.kind === 'age' || !signsGreatest(topicOf(statement))) return [VALUE]
+  return { under: [GREATEST], over: [VALUE], between: [VALUE, GREATEST] }[
+    statement.value.comparison
+  ]
+}
+
 /** What the prover and the verifier must agree on, beside the signature. */
 export function termsOf(challenge: Challenge, issue: Issue): Terms {
   const range = rangeOf(challenge.statement, issue.day)
   const heading = headingOf(issue, topicOf(challenge.statement))
   const params = range && prepareRanges()
+  const places = boundedPlaces(challenge.statement)
   return withLibrary((bbs) => ({
     revealed: new Map([[HEADING, heading]]),
-    bounds: range ? [bbs.generateBoundCheckBppStatement(range.min, range.max, params!, true)] : [],
-    equalities: range
-      ? [
-          bbs.generateWitnessEqualityMetaStatement(
-            new Set([
-              [0, VALUE],
-              [1, 0],
-            ]),
-          ),
-        ]
-      : [],
+    bounds: places.map(() =>
+      bbs.generateBoundCheckBppStatement(range!.min, range!.max, params!, true),
+    ),
+    equalities: places.map((place, at) =>
+      bbs.generateWitnessEqualityMetaStatement(
+        new Set([
+          [0, place],
+          [at + 1, 0],
+        ]),
+      ),
+    ),
     context: concatBytes(heading, encode(challengeSchema, challenge)),
   }))
 }
@@ -59,25 +78,23 @@ export function present(
   attestation: Attestation,
   { secret, publicKey }: { readonly secret: Uint8Array; readonly publicKey: Uint8Array },
 ): Uint8Array {
-  const { value, signature, day } = attestation
-  const params = attestationParams()
-  const scalar = scalarOf(value)
-  const messages = [secret, headingOf(attestation, topicOf(challenge.statement)), scalar]
+  const { value, greatest = value, signature, day } = attestation
+  const topic = topicOf(challenge.statement)
+  const params = attestationParams(topic)
+  const values = valueMessages(topic, attestation)
+  const messages = [secret, headingOf(attestation, topic), ...values.values()]
   const verified = holds((bbs) =>
     bbs.bbsVerifyConstantTime(messages, signature, publicKey, params, false),
   )
   if (!verified) throw factError('FACT_ATTESTATION_INVALID', "the attestation's signature is wrong")
   const range = rangeOf(challenge.statement, day)
-  if (range !== undefined && (value < range.min || value >= range.max))
+  if (range !== undefined && (value < range.min || greatest >= range.max))
     throw factError(
       'FACT_STATEMENT_FALSE',
       'the record does not meet this statement, so it cannot be proved',
     )
   const { revealed, bounds, equalities, context } = termsOf(challenge, attestation)
-  const hidden = new Map([
-    [SECRET, secret],
-    [VALUE, scalar],
-  ])
+  const hidden = new Map([[SECRET, secret], ...values])
   return withLibrary((bbs) =>
     bbs.generateCompositeProofG1WithDeconstructedProofSpec(
       [bbs.generatePoKBBSSignatureProverStatementConstantTime(params, revealed, false), ...bounds],
@@ -85,7 +102,9 @@ export function present(
       [],
       [
         bbs.generatePoKBBSSignatureWitnessConstantTime(signature, hidden, false),
-        ...bounds.map(() => bbs.generateBoundCheckBppWitness(scalar)),
+        ...boundedPlaces(challenge.statement).map((place) =>
+          bbs.generateBoundCheckBppWitness(values.get(place)!),
+        ),
       ],
       context,
     ),
@@ -106,7 +125,7 @@ export function verifyPresentation(
   // A day early is allowed, for clocks that differ at midnight.
   if (nowMs < (issue.day - 1) * DAY_MS)
     throw factError('PROOF_FACT_EXPIRED', 'the proof is dated in the future')
-  const params = attestationParams()
+  const params = attestationParams(topicOf(challenge.statement))
   const { revealed, bounds, equalities, context } = termsOf(challenge, issue)
   const verified = holds((bbs) =>
     bbs.verifyCompositeProofG1WithDeconstructedProofSpec(

@@ -75,6 +75,7 @@ function verdict(words, resources) {
   const statement = parseStatement(`${words} in the last 90 days`)
   const { kind, value } = findFact(resources, topicOf(statement), today, convert)
   const { min, max } = rangeOf(statement, today)
+  if (kind === 'within') return min <= value.least && value.greatest < max
   return kind === 'found' ? min <= value && value < max : value
 }
 
@@ -82,6 +83,10 @@ t.test('a named test counts under all its codes, in any of its units', async (t)
   const both = (percent, ifcc) => [
     coded('4548-4', percent, '%'),
     coded('59261-8', ifcc, 'mmol/mol'),
+  ]
+  const glucose = (mass, moles) => [
+    coded('2345-7', mass, 'mg/dL'),
+    coded('14749-6', moles, 'mmol/L'),
   ]
   const cases = [
     ['HbA1c under 7 %', [good, coded('17856-6', 11.2, '%')], false],
@@ -98,9 +103,16 @@ t.test('a named test counts under all its codes, in any of its units', async (t)
     ['HbA1c under 7 %', [good, coded('17856-6', 1.2, 'g/dL')], 'unit'],
     ['HbA1c under 7 %', [good, { ...coded('4549-2', 6, '%'), status: 'preliminary' }], 'unclear'],
     ['HbA1c between 6.5 and 6.5 %', both(6.5, 47), true],
-    ['HbA1c between 47 and 47 mmol/mol', both(6.5, 47), true],
-    ['HbA1c under 7 %', both(6.5, 75), 'unclear'],
-    ['HbA1c under 7 %', [coded('4548-4', 6.9, '%'), coded('17856-6', 7, '%')], 'unclear'],
+    ['HbA1c between 47 and 48 mmol/mol', both(6.5, 47), true],
+    ['HbA1c under 48 mmol/mol', both(6.5, 47), false],
+    ['HbA1c under 7 %', both(6.9, 53), false],
+    ['HbA1c over 7 %', both(7.1, 53), false],
+    ['HbA1c under 7 %', both(6.5, 75), false],
+    ['HbA1c under 7 %', [coded('4548-4', 6.9, '%'), coded('17856-6', 7, '%')], false],
+    ['4548-4 under 8 %', [coded('4548-4', 6.9, '%'), coded('4548-4', 7, '%')], 'unclear'],
+    ['glucose under 126 mg/dL', glucose(125, 7), false],
+    ['glucose under 126 mg/dL', glucose(100, 5.6), true],
+    ['glucose between 70 and 100 mg/dL', glucose(100, 5.6), false],
     ['glucose between 126 and 126.2 mg/dL', [coded('14749-6', 7, 'mmol/L')], true],
     ['glucose between 5.55 and 5.56 mmol/l', [coded('2340-8', 100, 'MG/DL')], true],
     ['glucose between 110 and 110 mg/dL', [coded('1558-6', 1.1, 'G/L')], true],

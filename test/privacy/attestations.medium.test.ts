@@ -49,8 +49,8 @@ const request = blindRequest(secret, account)
 const HBA1C = 'HbA1c under 6.5 % in the last 90 days'
 
 const ask = (words) => readChallenge(newChallenge(parseStatement(words)))
-const attested = ({ statement }, value) =>
-  attest(secretKey, request, { ...issue, topic: topicOf(statement), value })
+const attested = ({ statement }, value, greatest = value) =>
+  attest(secretKey, request, { ...issue, topic: topicOf(statement), value, greatest })
 const verify = (proof, challenge, other = {}) =>
   verifyPresentation(proof, challenge, { ...issue, publicKey, nowMs: day * DAY_MS, ...other })
 function meets(words, value, on = day) {
@@ -233,14 +233,14 @@ t.test('a proof of release 0.5.0 holds, and says its one code', LONG, async (t) 
 
 t.test('a prover that skips its own checks convinces nobody', LONG, async (t) => {
   const challenge = ask(HBA1C)
-  const { signature } = attested(challenge, fixedPoint(9))
+  const { signature } = attested(challenge, fixedPoint(5), fixedPoint(9))
   const { revealed, bounds, equalities, context } = termsOf(challenge, issue)
   const forge = (signed, ranges, links) =>
     withLibrary((bbs) =>
       bbs.generateCompositeProofG1WithDeconstructedProofSpec(
         [
           bbs.generatePoKBBSSignatureProverStatementConstantTime(
-            attestationParams(),
+            attestationParams(topicOf(challenge.statement)),
             revealed,
             false,
           ),
@@ -253,7 +253,8 @@ t.test('a prover that skips its own checks convinces nobody', LONG, async (t) =>
             signature,
             new Map([
               [0, secret],
-              [2, scalarOf(fixedPoint(signed))],
+              [2, scalarOf(fixedPoint(5))],
+              [3, scalarOf(fixedPoint(signed))],
             ]),
             false,
           ),
@@ -270,6 +271,27 @@ t.test('a prover that skips its own checks convinces nobody', LONG, async (t) =>
     'a range of another value',
   )
   t.throws(() => verify(forge(9, [], []), challenge), INVALID, 'no range')
+  const ofTheLeast = withLibrary((bbs) =>
+    bbs.generateWitnessEqualityMetaStatement(
+      new Set([
+        [0, 2],
+        [1, 0],
+      ]),
+    ),
+  )
+  t.throws(() => verify(forge(9, bounds, [ofTheLeast]), challenge), INVALID, 'the better report')
+})
+
+t.test('a statement must hold for both reports of one result', LONG, async (t) => {
+  const prove = (range) => {
+    const challenge = ask(`HbA1c ${range} % in the last 90 days`)
+    const attestation = attested(challenge, fixedPoint(6.9), fixedPoint(7))
+    verify(present(challenge, attestation, { secret, publicKey }), challenge)
+  }
+  for (const range of ['under 7', 'over 6.9', 'between 6 and 6.9', 'between 7 and 8'])
+    t.throws(() => prove(range), { code: 'FACT_STATEMENT_FALSE' }, range)
+  for (const range of ['under 7.1', 'over 6.8', 'between 6.9 and 7'])
+    t.doesNotThrow(() => prove(range), range)
 })
 
 t.test('a proof is bound to its issuer, and shares nothing with another', LONG, async (t) => {

@@ -4,7 +4,11 @@ import { fromHex, toHex, utf8Bytes } from '../../../primitives/bytes.ts'
 import { toJson } from '../../../primitives/codec.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
 import { decodeProofText } from '../../../primitives/proof-bundle.ts'
-import { blindRequest, holderSecret } from '../../../privacy/record-proofs/attestation.ts'
+import {
+  blindRequest,
+  holderSecret,
+  type Values,
+} from '../../../privacy/record-proofs/attestation.ts'
 import { factError, ONE_CODE_ONLY } from '../../../privacy/record-proofs/errors.ts'
 import {
   prepareRanges,
@@ -22,9 +26,8 @@ import { callPortalSigned, type PortalAddress } from '../../../client/gateway/ca
 import { writeProof } from './format.ts'
 import { provenKey } from './verify.ts'
 
-export interface AttestAnswer {
+export interface AttestAnswer extends Values {
   readonly day: number
-  readonly value: number
   readonly signature: string
   /** A proof bundle for the issuer's row. */
   readonly issuer: string
@@ -68,7 +71,7 @@ export async function makeRecordProof(
   const secret = holderSecret(sealKeys.secretKey)
   const { commitment, proof: opening } = blindRequest(secret, id)
   const topic = topicOf(challenge.statement)
-  const { day, value, ...answer } = await callPortalSigned<AttestAnswer>(
+  const { day, signature, issuer, ...values } = await callPortalSigned<AttestAnswer>(
     client,
     at,
     'proof_attest',
@@ -86,10 +89,10 @@ export async function makeRecordProof(
     member: at.member,
     day,
     genesis,
-    issuer: decodeProofText(utf8Bytes(answer.issuer)),
+    issuer: decodeProofText(utf8Bytes(issuer)),
   }
   const publicKey = provenKey(shown, chain)
-  const attestation = { chain, member: at.member, day, value, signature: fromHex(answer.signature) }
+  const attestation = { ...values, chain, member: at.member, day, signature: fromHex(signature) }
   return writeProof({
     ...shown,
     challenge,

@@ -14,8 +14,8 @@ import {
   type ResultTopic,
   type Topic,
 } from '../../../privacy/record-proofs/statement.ts'
-import type { FactAnswer } from '../../../custodian-api/messages/record-proofs.ts'
-import { agreedValue, readInUnit, type Reading } from './readings.ts'
+import type { FactAnswer, TestFactAnswer } from '../../../custodian-api/messages/record-proofs.ts'
+import { readInUnit } from './readings.ts'
 
 type Reason = Extract<FactAnswer['value'], string>
 
@@ -35,7 +35,7 @@ export function findFact(
   topic: Topic,
   day: number,
   convert?: Convert,
-): FactAnswer {
+): FactAnswer | TestFactAnswer {
   if (topic.kind === 'result') return newestResult(resources, topic.value, day, convert)
   if (topic.kind === 'vaccination') {
     const wanted = topic.value.products.map((each) => (each.includes('|') ? each : cvx(each)))
@@ -66,7 +66,7 @@ function newestResult(
   topic: ResultTopic,
   today: number,
   convert: Convert | undefined,
-): FactAnswer {
+): FactAnswer | TestFactAnswer {
   const wanted = coveredCodes(topic).map(
     (code) => `${isLoinc(code) ? SYSTEM.loinc : SYSTEM.snomed}|${code}`,
   )
@@ -82,24 +82,27 @@ function newestResult(
     )
   if (results.length === 0) return refused('absent')
   const newestMs = results.reduce((most, { fromMs }) => Math.max(most, fromMs), -Infinity)
-  // Every result that may be the newest must give the same answer.
+  // A statement must hold for every result that may be the newest.
   const answers = results
     .filter(({ untilMs }) => untilMs >= newestMs)
-    .map(({ day, isFinal, codes, quantity }): Reading | Reason => {
+    .map(({ day, isFinal, codes, quantity }): number | Reason => {
       const { value, comparator } = quantity
       const isExact = typeof value === 'number' && !comparator
       if (!isFinal || !isExact || day === undefined || day > today + 1) return 'unclear'
       const unit = asText(quantity['code'] ?? quantity['unit']) ?? ''
       const reading = readInUnit({ value, unit, codes }, topic, convert)
       if (reading === undefined) return 'unit'
-      if (!(Math.abs(reading.value) <= QUANTITY_MAX)) return 'unclear'
+      if (!(Math.abs(reading) <= QUANTITY_MAX)) return 'unclear'
       return today - day > topic.days ? 'old' : reading
     })
   const reason = answers.find((each) => typeof each === 'string')
   if (reason !== undefined)
     return refused(answers.every((each) => each === reason) ? reason : 'unclear')
-  const value = agreedValue(answers.filter((each) => typeof each !== 'string'))
-  return value === undefined ? refused('unclear') : found(fixedPoint(value))
+  const values = answers.filter((each) => typeof each !== 'string').map(fixedPoint)
+  const least = values.reduce((a, b) => Math.min(a, b))
+  const greatest = values.reduce((a, b) => Math.max(a, b))
+  if (topic.otherCodes === undefined) return least === greatest ? found(least) : refused('unclear')
+  return { kind: 'within', value: { least: BigInt(least), greatest: BigInt(greatest) } }
 }
 
 /** The earliest and latest moment that the date can mean, and its day if it names one. */

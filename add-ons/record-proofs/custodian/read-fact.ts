@@ -8,8 +8,8 @@ import { readEntries, type ReadParts } from '../../../institution/charts/read-en
 import { resourceIn } from '../../../custodian/search/item-terms.ts'
 import { currentEntries } from '../../../custodian/search/read-items.ts'
 import { findFact, RESOURCE_TYPES } from './find-fact.ts'
-import type { FactAnswer } from '../../../custodian-api/messages/record-proofs.ts'
-import type { Topic } from '../../../privacy/record-proofs/statement.ts'
+import type { FactAnswer, TestFactAnswer } from '../../../custodian-api/messages/record-proofs.ts'
+import type { OtherCodes, Topic } from '../../../privacy/record-proofs/statement.ts'
 
 interface FactRequest {
   readonly subject: Uint8Array
@@ -19,10 +19,16 @@ interface FactRequest {
 
 const CHART_TIMEOUT_MS = 60_000
 
+type Parts = Omit<ReadParts, 'signal'>
+type TestRequest = FactRequest & { readonly topic: { readonly value: Required<OtherCodes> } }
+
+/** A test with several codes gets its least and greatest value, and any other topic one value. */
+export function readFact(parts: Parts, request: TestRequest): Promise<TestFactAnswer>
+export function readFact(parts: Parts, request: FactRequest): Promise<FactAnswer>
 export async function readFact(
-  parts: Omit<ReadParts, 'signal'>,
+  parts: Parts,
   { subject, topic, day }: FactRequest,
-): Promise<FactAnswer> {
+): Promise<FactAnswer | TestFactAnswer> {
   const signal = AbortSignal.timeout(CHART_TIMEOUT_MS)
   const { chart } = await followChartLog(parts.client, subject, { signal })
   // The hospital does not vouch for what a patient's own device measured.

@@ -2,7 +2,7 @@
 import { getProof } from '../../../client/actions/get-proof.ts'
 import { sendAndWait } from '../../../client/actions/wait-for-receipt.ts'
 import type { AttestAnswer } from '../client/make.ts'
-import type { FactAnswer } from '../../../custodian-api/messages/record-proofs.ts'
+import type { FactAnswer, TestFactAnswer } from '../../../custodian-api/messages/record-proofs.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { credentialKeys, issuerRow } from '../../../primitives/calls/credentials.ts'
 import { encode, fromJson } from '../../../primitives/codec.ts'
@@ -55,18 +55,30 @@ export class Attester {
     const fact = await this.#context.locks.run(`attest ${toHex(subject)}`, () =>
       this.#readFact(subject, topic, day),
     )
-    if (fact?.kind !== 'found') {
+    if (fact === undefined || fact.kind === 'refused') {
       const reason = fact?.value ?? 'release'
       throw new Refusal(409, 'FACT_NOT_ATTESTED', REASONS[reason], { reason })
     }
-    const value = Number(fact.value)
-    const fields = { chain: client.chain.id, member, day, topic, value }
+    const values =
+      fact.kind === 'found'
+        ? { value: Number(fact.value) }
+        : { value: Number(fact.value.least), greatest: Number(fact.value.greatest) }
+    const fields = { chain: client.chain.id, member, day, topic, ...values }
     const { signature } = attest(keys.attestation.secretKey, request, fields)
-    return { day, value, signature: toHex(signature), issuer: await this.#issuerProofOf(day, keys) }
+    return {
+      day,
+      ...values,
+      signature: toHex(signature),
+      issuer: await this.#issuerProofOf(day, keys),
+    }
   }
 
   /** Returns undefined if the custodian is too old for a topic with several codes. */
-  #readFact(subject: Uint8Array, topic: Topic, day: number): Promise<FactAnswer | undefined> {
+  #readFact(
+    subject: Uint8Array,
+    topic: Topic,
+    day: number,
+  ): Promise<FactAnswer | TestFactAnswer | undefined> {
     const { custodian } = this.#context.institution
     if (topic.kind !== 'result' || topic.value.otherCodes === undefined)
       return custodian.readFact({ subject, topic, day })
