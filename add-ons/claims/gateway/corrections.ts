@@ -1,6 +1,6 @@
 /** The provider's side of a replacement or a void: it finds the original, and voids it. */
 import { hasProtocol } from '../../../institution/charts/chart-room.ts'
-import { claimsNamedBy } from '../interop/corrections.ts'
+import { originalsOf } from '../interop/corrections.ts'
 import type { Claim } from '../interop/model.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { isVoid } from '../../../primitives/calls/claims.ts'
@@ -50,13 +50,16 @@ function currentVersion(row: Proven, rows: ReadonlyMap<string, Proven>): Proven 
 /** Undefined if the correction names no claim that this gateway has. */
 function originalAmong(sent: readonly Sent[], { claim }: Correction): Proven | undefined {
   const rows = new Map(sent.map(({ id, row }) => [id, row]))
-  const named = new Set(claimsNamedBy(claim, sent).map(({ row }) => currentVersion(row, rows)))
-  const live = [...named].filter((row) => !isVoid(row))
-  if (live.length > 1) {
-    const ids = live.map(({ id }) => id.slice(0, 12)).join(', ')
+  const isLive = (row: Proven): boolean => !isVoid(row)
+  const named = originalsOf(claim, sent, {
+    newestOf: ({ row }) => currentVersion(row, rows),
+    isLive,
+  })
+  if (named.length > 1 && named.some(isLive)) {
+    const ids = named.map(({ id }) => id.slice(0, 12)).join(', ')
     throw refusal('CLAIM_ORIGINAL_UNKNOWN', `several claims have the original's number: ${ids}`)
   }
-  return live[0] ?? [...named].sort((a, b) => Number(b.submittedMs - a.submittedMs))[0]
+  return named.sort((a, b) => Number(b.submittedMs - a.submittedMs))[0]
 }
 
 const ledgerLinksClaims = ({ institution }: GatewayContext): Promise<boolean> =>
@@ -101,7 +104,7 @@ export async function voidOriginal(
   if (row === undefined)
     throw refusal(
       'CLAIM_ORIGINAL_UNKNOWN',
-      'no claim for this patient has the number that it voids',
+      'no claim for this patient has the number and a service that it voids; name the claim by its id',
     )
   const isLinked = await ledgerLinksClaims(context)
   if (!isLinked && !isVoid(row) && row.state !== 'submitted') throw needsUpgrade(row)

@@ -1,6 +1,7 @@
 /** Finds the claim that a replacement or a void corrects. */
-import type { Claim } from './model.ts'
+import type { Claim, ClaimLine } from './model.ts'
 import { comparable } from './plan.ts'
+import { unique } from './values.ts'
 
 /** As many digits of an id as `stele claim list` prints. */
 const ID_PREFIX_MIN = 12
@@ -14,27 +15,46 @@ export interface Earlier {
 
 export const isCorrection = ({ use }: Claim): boolean => use === 'replacement' || use === 'void'
 
+/** How the caller follows a claim to the version that counts now. */
+export interface Versions<E, V> {
+  readonly newestOf: (earlier: E) => V
+  /** False for a version that is denied or voided. */
+  readonly isLive: (version: V) => boolean
+}
+
+const overlap = (a: ClaimLine, b: ClaimLine): boolean => a.date <= b.endDate && b.date <= a.endDate
+
 const shareADay = (a: Claim, b: Claim): boolean =>
-  a.lines.some(({ date, endDate }) =>
-    b.lines.some((line) => line.date <= endDate && date <= line.endDate),
-  )
+  a.lines.some((own) => b.lines.some((line) => overlap(own, line)))
+
+const shareAService = (a: Claim, b: Claim): boolean =>
+  a.lines.some((own) => b.lines.some((line) => own.code === line.code && overlap(own, line)))
 
 /**
- * The claims that a correction may mean. It names one by the payer's number or by the provider's.
- * Some providers give one number to all claims of an account, so the days of service decide among
- * those. If the named number is unknown, the correction's own number counts, with a day in common.
+ * The newest versions of the claims that a correction may mean. It names one by the payer's number or
+ * by the provider's. If the named number is unknown, the correction's own number counts.
+ *
+ * Some providers give one number to all claims of an account, so that number alone finds nothing. A
+ * void must repeat a service of its original, and a replacement at least a day.
  */
-export function claimsNamedBy<E extends Earlier>(correction: Claim, earlier: readonly E[]): E[] {
+export function originalsOf<E extends Earlier, V>(
+  correction: Claim,
+  earlier: readonly E[],
+  { newestOf, isLive }: Versions<E, V>,
+): V[] {
+  const versionsOf = (found: readonly E[]): V[] => unique(found.map(newestOf))
   const named = comparable(correction.replaces ?? correction.number)
-  const numbered = (number: string): E[] =>
-    earlier.filter(({ claim }) => comparable(claim.number) === number)
-  const onItsDays = (found: E[]): E[] => found.filter(({ claim }) => shareADay(claim, correction))
   const byId = earlier.filter(
     ({ id = '' }) => named.length >= ID_PREFIX_MIN && comparable(id).startsWith(named),
   )
-  if (byId.length > 0) return byId
+  if (byId.length > 0) return versionsOf(byId)
+  const numbered = (number: string): E[] =>
+    earlier.filter(({ claim }) => comparable(claim.number) === number)
   const byNumber = numbered(named)
-  if (byNumber.length === 0) return onItsDays(numbered(comparable(correction.number)))
-  const narrowed = onItsDays(byNumber)
-  return narrowed.length > 0 ? narrowed : byNumber
+  const found = byNumber.length > 0 ? byNumber : numbered(comparable(correction.number))
+  const alike = versionsOf(found.filter(({ claim }) => shareAService(claim, correction)))
+  // A service that was denied or voided may have been billed anew.
+  if (alike.some(isLive)) return alike.filter(isLive)
+  if (alike.length > 0 || correction.use === 'void') return alike
+  return versionsOf(found.filter(({ claim }) => shareADay(claim, correction)))
 }

@@ -1,9 +1,8 @@
 /** Prices the claims of one file together, without a chart. */
 import { adjudicate, asksForPayment, lineKeys, reversed } from './adjudicate.ts'
-import { claimsNamedBy, isCorrection } from './corrections.ts'
+import { isCorrection, originalsOf } from './corrections.ts'
 import type { Adjudication, Claim, LineKey } from './model.ts'
 import { comparable, type Plan } from './plan.ts'
-import { unique } from './values.ts'
 
 const ASSUMED_VISIT = { reference: 'Encounter/assumed' }
 
@@ -27,6 +26,7 @@ interface Entry {
 }
 
 const newestOf = (entry: Entry): Entry => (entry.replacedBy ? newestOf(entry.replacedBy) : entry)
+const isLive = ({ claim }: Entry): boolean => asksForPayment(claim)
 
 /** A correction may change the member id or a name, but not both. */
 const isSamePatient = (a: Claim, b: Claim): boolean =>
@@ -46,14 +46,13 @@ function link(entries: readonly Entry[]): void {
           each.claim.provider.id === claim.provider.id &&
           isSamePatient(each.claim, claim),
       )
-      const newest = unique(claimsNamedBy(claim, own).map(newestOf))
-      return newest.filter((each) => asksForPayment(each.claim))
+      return originalsOf(claim, own, { newestOf, isLive })
     }
     let found = originalsAmong((each) => each.place < place)
     // A claim after a void bills anew, but one after its replacement has only arrived late.
-    if (found.length === 0 && claim.use === 'replacement')
+    if (!found.some(isLive) && claim.use === 'replacement')
       found = originalsAmong((each) => each.place > place && each.claim.use === 'claim')
-    if (found.length !== 1) continue
+    if (found.length !== 1 || !isLive(found[0]!)) continue
     entry.replaces = found[0]!
     found[0]!.replacedBy = entry
   }

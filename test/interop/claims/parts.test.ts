@@ -215,6 +215,27 @@ t.test("another payer's payment counts for the line that it names", async (t) =>
   t.same(secondary('', paid(60), ''), [30, 0, 0, 400, 1], 'no total')
 })
 
+t.test('a correction never takes the claim of another visit with the same number', async (t) => {
+  const claim = (use: Claim['use'], service: string, day: string): Claim => ({
+    ...bill(line(service, 2000, day)),
+    number: 'ACCOUNT',
+    use,
+    ...(use !== 'claim' && { replaces: 'ACCOUNT' }),
+  })
+  const visit = claim('claim', '99213', '0302')
+  const scan = claim('claim', '93306', '0302')
+  const linked = (...claims: Claim[]): unknown =>
+    preview(claims, plan).adjudications.at(-1)?.replaces
+  t.equal(linked(visit, claim('void', '99213', '0309')), undefined, 'another day')
+  t.equal(linked(visit, claim('replacement', '99214', '0309')), undefined, 'another day')
+  t.equal(linked(scan, claim('void', '99213', '0302')), undefined, 'another service')
+  const voided = [visit, claim('void', '99213', '0302'), scan]
+  t.equal(linked(...voided, claim('void', '99213', '0302')), undefined, 'voided before')
+  t.equal(linked(...voided, claim('replacement', '99214', '0302')), undefined, 'either of two')
+  t.equal(linked(visit, scan, claim('void', '93306', '0302')), 2)
+  t.equal(linked(visit, scan, claim('replacement', '99213:25', '0302')), 1)
+})
+
 t.test('a correction takes the place of its original', async (t) => {
   const first = { ...bill(line('99213')), number: 'A' }
   const fix = (use: Claim['use'], replaces: string, number = 'A', day = '0302'): Claim => {
