@@ -19,6 +19,8 @@ export const CLAIMS_CODES = {
 export const CLAIMS_V3_CODES = {
   CLAIM_REPLACED:
     'the provider has replaced this claim; `stele claim show` names the replacement, which takes this step',
+  CLAIM_AMOUNT_CHANGED:
+    'the amount is not what is due now, since other claims change a debt; `stele claim show` gives the amount',
 } as const
 
 export const refuse = refuserOf({ ...CLAIMS_CODES, ...CLAIMS_V3_CODES })

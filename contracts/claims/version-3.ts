@@ -194,24 +194,52 @@ function sendCoins(context: ApplyContext, to: number, amount: bigint, claim: Uin
 const paymentFor = (reader: Reader, claim: Uint8Array, row: Row): ReturnType<typeof paymentOf> =>
   paymentOf(row.payable, correctionOf(reader, claim).paidBefore, debtOf(reader, row))
 
+/** Refuses a payment that is out of turn, or that is not of the amount which its sender `signed`. */
+function paymentFault(
+  reader: Reader,
+  claim: Uint8Array,
+  row: Row,
+  signed?: bigint,
+): Checked<never> | undefined {
+  if (row.state !== 'adjudicated') return refuse('CLAIM_OUT_OF_TURN')
+  if (isDisputed(reader, claim)) return refuse('CLAIM_DISPUTED')
+  if (isReplaced(reader, claim)) return refuse('CLAIM_REPLACED')
+  const isOther = signed !== undefined && signed !== paymentFor(reader, claim, row).amount
+  return isOther ? refuse('CLAIM_AMOUNT_CHANGED') : undefined
+}
+
+function setOffDebt(context: ApplyContext, claim: Uint8Array, row: Row): void {
+  const { offset } = paymentFor(context, claim, row)
+  if (offset === 0n) return
+  amend(context, claim, { offset })
+  changeDebt(context, row, -offset)
+}
+
+/** Without coins, it says that the whole payable amount was paid, as it did in earlier versions. */
 const pay = step(
   claimsCalls.pay,
   ['payer'],
   (row, { claim, inCoins }, context) => {
-    if (row.state !== 'adjudicated') return refuse('CLAIM_OUT_OF_TURN')
-    if (isDisputed(context, claim)) return refuse('CLAIM_DISPUTED')
-    if (isReplaced(context, claim)) return refuse('CLAIM_REPLACED')
+    const refused = paymentFault(context, claim, row, inCoins ? undefined : row.payable)
+    if (refused !== undefined) return refused
     const { amount } = paymentFor(context, claim, row)
     const fault = inCoins && amount > 0n ? coinFault(context, row.provider, amount) : undefined
     return fault ?? pass({ ...row, state: inCoins ? 'paid' : 'settled' })
   },
   (row, { claim, inCoins }, context) => {
-    const { amount, offset } = paymentFor(context, claim, row)
+    const { amount } = paymentFor(context, claim, row)
     if (inCoins && amount > 0n) sendCoins(context, row.provider, amount, claim)
-    if (offset === 0n) return
-    amend(context, claim, { offset })
-    changeDebt(context, row, -offset)
+    setOffDebt(context, claim, row)
   },
+)
+
+/** Records a payment outside the ledger. Its amount shows which deductions the payer made. */
+const settle = step(
+  claimsCalls.settle,
+  ['payer'],
+  (row, { claim, amount }, context) =>
+    paymentFault(context, claim, row, amount) ?? pass({ ...row, state: 'settled' }),
+  (row, { claim }, context) => setOffDebt(context, claim, row),
 )
 
 const refundFor = (reader: Reader, claim: Uint8Array, row: Row): bigint =>
@@ -221,15 +249,15 @@ const refundFor = (reader: Reader, claim: Uint8Array, row: Row): bigint =>
 const refund = step(
   claimsCalls.refund,
   ['provider', 'payer'],
-  (row, { claim, inCoins }, context) => {
+  (row, { claim, inCoins, amount }, context) => {
     const sender = inCoins ? row.provider : row.payer
     if (context.caller.member !== sender) return refuse('CLAIM_CALLER_INVALID')
-    const amount = refundFor(context, claim, row)
-    if (amount === 0n) return refuse('CLAIM_OUT_OF_TURN')
+    const due = refundFor(context, claim, row)
+    if (due === 0n) return refuse('CLAIM_OUT_OF_TURN')
+    if (amount !== due) return refuse('CLAIM_AMOUNT_CHANGED')
     return (inCoins ? coinFault(context, row.payer, amount) : undefined) ?? pass(row)
   },
-  (row, { claim, inCoins }, context) => {
-    const amount = refundFor(context, claim, row)
+  (row, { claim, inCoins, amount }, context) => {
     if (inCoins) sendCoins(context, row.payer, amount, claim)
     amend(context, claim, { refunded: correctionOf(context, claim).refunded + amount })
     changeDebt(context, row, -amount)
@@ -249,5 +277,6 @@ export const claimsV3 = defineContract({
     replace,
     void: voidClaim,
     refund,
+    settle,
   },
 })

@@ -212,6 +212,7 @@ export const contracts: Rows = {
   'claims.resolve': ['institution', '(the payer)'],
   'claims.replace': ['institution', '(the provider)'],
   'claims.void': ['institution', '(the provider)'],
+  'claims.settle': ['institution', '(the payer)'],
   'claims.refund': ['institution', '(the provider in coins, and otherwise the payer)'],
 
   'drugs.product': ['institution', "(the GTIN's owner)"],

@@ -220,7 +220,7 @@ export const portal: Rows = {
   claim_pay: PAYERS,
   claim_resolve: PAYERS,
   claim_review: PAYERS,
-  claim_refund: PAYERS,
+  claim_refund: [...PAYERS, '(in coins, not the role payer)'],
   claim_own: ['account'],
   claim_dispute: ['patient'],
   claim_locate: ['peer', '(the payer)'],

@@ -76,7 +76,8 @@ export const claimsCalls = {
   resolve: struct({ claim, upheld: boolean }),
   replace: struct({ claim, seed: hash32, document: hash32, fingerprint: hash32, total: u64 }),
   void: struct({ claim }),
-  refund: struct({ claim, inCoins: boolean }),
+  refund: struct({ claim, inCoins: boolean, amount: u64 }),
+  settle: struct({ claim, amount: u64 }),
 } as const
 
 export const claimsEvents = { changed: struct({ claim }) } as const

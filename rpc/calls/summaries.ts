@@ -270,7 +270,7 @@ export const SUMMARIES: Readonly<Record<string, string>> = {
   'claims.adjudicate':
     'Says whether a `claim` is `denied`, and how many cents are `payable`. `decision` is the salted hash of the response.',
   'claims.pay':
-    'Pays a `claim` if `inCoins` is true, and otherwise marks it as settled outside the ledger. From protocol 6, what its original was paid and what the provider owes are deducted.',
+    'Pays a `claim` if `inCoins` is true, and otherwise marks it as settled outside the ledger. From protocol 6, what its original was paid and what the provider owes are deducted from the coins, and a payment elsewhere with such a deduction needs `claims.settle`.',
   'claims.dispute': "Relays the patient's dispute of a `claim`, with her `reason`.",
   'claims.resolve':
     'Ends the dispute of a `claim`. If it is `upheld`, an unpaid claim is cancelled.',
@@ -279,7 +279,9 @@ export const SUMMARIES: Readonly<Record<string, string>> = {
   'claims.void':
     'Cancels a `claim`, also after its payment. The provider then owes what it got for it.',
   'claims.refund':
-    'Ends the debt from an overpaid `claim`. If `inCoins` is true, the provider pays it back. Otherwise the payer says that it got the money outside the ledger.',
+    'Ends the debt from an overpaid `claim`, which must be `amount` cents. If `inCoins` is true, the provider pays it back. Otherwise the payer says that it got the money outside the ledger.',
+  'claims.settle':
+    'Says that `amount` cents were paid for a `claim` outside the ledger. That must be what is due after the deductions of `claims.pay`.',
   'drugs.product':
     'Describes the product with this `gtin`. `name` is hash("drug-text", its name), and the temperature `range` is in tenths of a degree Celsius.',
   'drugs.record':

@@ -10,6 +10,8 @@ import {
   memberClaims,
   memberCounts,
 } from '../../contracts/claims/tables.ts'
+import { correctionOf } from '../../contracts/claims/version-3.ts'
+import { refundOf } from '../../primitives/calls/claim-corrections.ts'
 import { balanceOf } from '../../contracts/coin/movements.ts'
 import { counted } from '../../add-ons/claims/gateway/disputes.ts'
 import { toHex } from '../../primitives/bytes.ts'
@@ -66,7 +68,9 @@ function setUp(coins = 1000n, genesis = {}) {
         return by(member, 'replace', { ...own, claim: original.id, ...changes })
       },
       void: (member = PROVIDER) => by(member, 'void', { claim }),
-      refund: (inCoins, member) => by(member, 'refund', { claim, inCoins }),
+      refund: (inCoins, member, amount = refundOf(correctionOf(world.reader, claim), debt())) =>
+        by(member, 'refund', { claim, inCoins, amount }),
+      settle: (amount, member = PAYER) => by(member, 'settle', { claim, amount }),
     }
   }
   const balance = (member) => balanceOf(world.reader, world.institution(member).account)
@@ -273,6 +277,22 @@ t.test('a voided payment is owed, and only the provider sends its coins back', a
   t.same([balance(PROVIDER), balance(PAYER), debt()], [0n, 1000n, 0n])
   allOk(t, b.submit(), b.decide(70n), b.pay(false), b.void())
   t.same([b.refund(true, PROVIDER), b.refund(false, PAYER), debt()], ['COIN_BALANCE_LOW', 'OK', 0n])
+})
+
+t.test('a refund or a payment elsewhere is refused if the debt has changed', async (t) => {
+  const { claimOf, balance, debt } = setUp()
+  const [a, b, c] = ['a', 'b', 'c'].map(claimOf)
+  const CHANGED = 'CLAIM_AMOUNT_CHANGED'
+  allOk(t, a.submit(), a.decide(90n), a.pay())
+  for (const claim of [b, c]) allOk(t, claim.submit({ fingerprint: claim.id }), claim.decide(50n))
+  allOk(t, a.void())
+  t.same([b.pay(false), b.settle(50n), debt()], [CHANGED, CHANGED, 90n], 'the payer sent all 50')
+  t.same([b.settle(0n, PROVIDER), b.settle(0n), debt()], ['CLAIM_CALLER_INVALID', 'OK', 40n])
+  t.same([b.row().state, b.settle(0n)], ['settled', 'CLAIM_OUT_OF_TURN'])
+  t.same([a.refund(true, PROVIDER, 90n), a.refund(false, PAYER, 90n)], [CHANGED, CHANGED])
+  t.same([a.refund(true, PROVIDER, 39n), balance(PROVIDER)], [CHANGED, 90n])
+  t.same([a.refund(true, PROVIDER, 40n), balance(PROVIDER)], ['OK', 50n])
+  t.same([c.settle(10n), c.settle(50n), debt()], [CHANGED, 'OK', 0n], 'the payer sent only 10')
 })
 
 t.test('protocol 5 has no corrections', async (t) => {

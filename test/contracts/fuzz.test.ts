@@ -1,5 +1,5 @@
 // Goal: calls are total and deterministic, a failed one writes nothing, and no sequence of calls breaks what the contracts promise.
-// Method: 1,200 seeded transactions of every call by every kind of account, their arguments made from the schemas' shapes over a pool of ids that exist.
+// Method: 2,200 seeded transactions of every call by every kind of account, their arguments made from the schemas' shapes over a pool of ids that exist.
 import t from 'tap'
 import { compareBytes, toHex } from '../../primitives/bytes.ts'
 import { CALLS } from '../../primitives/calls/index.ts'
@@ -84,7 +84,7 @@ function play(seed: number, check: (world: ContractWorld, transaction: Transacti
     fuzzer.ids.push(subject, subject, subject, world.recordId('a', subject), world.recordId('b', subject))
   }
   const log: string[] = []
-  for (let i = 0; i < 1800; i++) {
+  for (let i = 0; i < 2200; i++) {
     const { contract, call, schema } = fuzzer.pick(calls)
     // Mostly those who may, so that calls get beyond their first check.
     const likely = { features: ['institution1'], credentials: ['institution1'], coin: ['institution1'], claims: ['institution1'], drugs: ['institution1'], charts: ['institution1'], trials: ['institution1'], search: ['institution1', 'clinician1'], emergency: ['clinician1', 'auditor1'], guardians: ['patient1', 'patient2', 'institution1'], policy: ['institution1'], consent: ['patient1', 'patient2'], identity: ['institution1', 'institution2', 'patient1'], records: ['institution1'], access: ['clinician1', 'clinician2'], anonymization: ['institution1', 'institution2', 'researcher1'], membership: ['institution1', 'institution2'] }[contract]!

@@ -111,10 +111,12 @@ export function registerStaff(claim: Command): void {
     .requiredOption('--line <number>', 'the line', lineNumber)
     .option('--allow <amount>', "the line's price, including the patient's share", cents)
     .addOption(new Option('--deny', 'pay nothing for the line').conflicts('allow'))
-  step<{ elsewhere?: boolean }>(
+  step<{ elsewhere?: boolean; amount?: number }>(
     ['pay', 'pay an adjudicated claim in coins', '--as diaz'],
-    (office, id, { elsewhere }) => office.pay(id, { inCoins: elsewhere !== true }),
-  ).option('--elsewhere', 'move no coins, and mark it as settled outside the ledger')
+    (office, id, { elsewhere, amount }) => office.pay(id, { inCoins: elsewhere !== true, amount }),
+  )
+    .option('--elsewhere', 'move no coins, and mark it as settled outside the ledger')
+    .option('--amount <amount>', 'what is paid; --elsewhere needs it after a deduction', cents)
   step<{ answer: string }>(
     ['resolve', "answer a patient's dispute", '--answer uphold --as diaz'],
     (office, id, { answer }) => office.resolve(id, { upheld: answer === 'uphold' }),
@@ -137,10 +139,17 @@ export function registerStaff(claim: Command): void {
       print([listText(page.claims), ...debts].join('\n'))
       if (page.next !== null) say(`for older claims, add --before ${page.next}`)
     })
-  step<{ elsewhere?: boolean }>(
-    ['refund', "pay an overpayment back, in the provider's coins", '--as adler'],
-    (office, id, { elsewhere }) => office.refund(id, { inCoins: elsewhere !== true }),
-  ).option('--elsewhere', 'as the payer: confirm that the money came back outside the ledger')
+  step<{ elsewhere?: boolean; amount: number }>(
+    ['refund', "pay an overpayment back, in the provider's coins", '--amount 30.00 --as adler'],
+    (office, id, { elsewhere, amount }) =>
+      office.refund(id, { inCoins: elsewhere !== true, amount }),
+  )
+    .requiredOption(
+      '--amount <amount>',
+      'what is paid back: `to refund` in `stele claim show`',
+      cents,
+    )
+    .option('--elsewhere', 'as the payer: confirm that the money came back outside the ledger')
   step(['show', 'show a claim with its lines', '--as adler'], (office, id) => office.show(id))
   add(
     claim,

@@ -71,6 +71,7 @@ export async function billText(client: Client, bill: Bill): Promise<string> {
       payment ? formatCents(payment.amount) : '',
     ],
     ['overpaid', centsText(bill.overpaid)],
+    ['to refund', centsText(bill.refundable)],
     ['provider owes', bill.owed ? `${centsText(bill.owed)} in all, to this payer` : ''],
   ].filter(([, value]) => value !== '')
   const lines = (details?.lines ?? []).map(({ number, date, code, charge, decision, question }) => [

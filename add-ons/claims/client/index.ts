@@ -35,9 +35,16 @@ export interface ClaimsOffice {
     claim: string,
     answer: { readonly line: number; readonly allowed: number | null },
   ): Promise<Bill>
-  /** The provider pays an overpayment back in coins, or the payer says that it got it elsewhere. */
-  refund(claim: string, how: { readonly inCoins: boolean }): Promise<Bill>
-  pay(claim: string, how: { readonly inCoins: boolean }): Promise<Bill>
+  /**
+   * The provider pays an overpayment back in coins, or the payer says that it got it elsewhere.
+   * `amount` must be the bill's `refundable`.
+   */
+  refund(claim: string, how: { readonly inCoins: boolean; readonly amount: number }): Promise<Bill>
+  /** `amount` must be what is due. A payment elsewhere needs it if the bill has a `payment`. */
+  pay(
+    claim: string,
+    how: { readonly inCoins: boolean; readonly amount?: number | undefined },
+  ): Promise<Bill>
   resolve(claim: string, answer: { readonly upheld: boolean }): Promise<Bill>
   /** A FHIR ClaimResponse in JSON, or an X12 835. */
   remittance(claim: string, format: 'fhir' | 'x12'): Promise<string>
@@ -64,8 +71,9 @@ export function claimsOffice(client: Client, at: PortalAddress): ClaimsOffice {
     setPlan: async (text) => call('claim_plan', { file: hexOf(new TextEncoder().encode(text)) }),
     adjudicate: (claim) => call('claim_adjudicate', { claim }),
     review: (claim, { line, allowed }) => call('claim_review', { claim, line, allowed }),
-    refund: (claim, { inCoins }) => call('claim_refund', { claim, inCoins }),
-    pay: (claim, { inCoins }) => call('claim_pay', { claim, inCoins }),
+    refund: (claim, { inCoins, amount }) => call('claim_refund', { claim, inCoins, amount }),
+    pay: (claim, { inCoins, amount }) =>
+      call('claim_pay', { claim, inCoins, ...(amount !== undefined && { amount }) }),
     resolve: (claim, { upheld }) => call('claim_resolve', { claim, upheld }),
     remittance: async (claim, format) =>
       (await call<{ text: string }>('claim_remittance', { claim, format })).text,

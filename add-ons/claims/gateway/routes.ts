@@ -4,7 +4,6 @@ import { CLAIM_UPLOAD_BYTES_MAX, DISPUTE_REASONS } from '../client/types.ts'
 import type { Bill, BillPage } from '../client/types.ts'
 import { equalBytes, fromHex, maybeFromHex, toHex } from '../../../primitives/bytes.ts'
 import type { Role } from '../../../primitives/calls/attributes.ts'
-import { refundOf } from '../../../primitives/calls/claim-corrections.ts'
 import type { GatewayContext } from '../../../gateway/core/context.ts'
 import type { PortalApi } from '../../../gateway/core/api.ts'
 import { CLOSED, hex32 } from '../../../gateway/core/schemas.ts'
@@ -34,6 +33,7 @@ const file = Type.String()
 // These load the importer.
 const provider = () => import('./provider.ts')
 const payer = () => import('./payer.ts')
+const payments = () => import('./payments.ts')
 
 function bytesOf(text: string): Uint8Array {
   const bytes = maybeFromHex(text)
@@ -120,25 +120,19 @@ export function serveClaims(api: PortalApi, context: GatewayContext): void {
   payers('claim_adjudicate', fields({ claim }), (params) =>
     change(params.claim, async (row) => (await payer()).adjudicateClaim(context, row)),
   )
-  const allowed = Type.Union([Type.Integer({ minimum: 0, maximum: 1e15 }), Type.Null()])
+  const cents = Type.Integer({ minimum: 0, maximum: 1e15 })
+  const allowed = Type.Union([cents, Type.Null()])
   payers('claim_review', fields({ claim, line: Type.Integer({ minimum: 1 }), allowed }), (params) =>
     change(params.claim, async (row) => (await payer()).reviewLine(context, row, params)),
   )
-  payers('claim_refund', fields({ claim, inCoins: Type.Boolean() }), ({ claim: prefix, inCoins }) =>
-    change(prefix, async (row, id) => {
-      if (member !== (inCoins ? row.provider : row.payer)) {
-        const rule = 'the provider refunds in coins, and the payer confirms a refund elsewhere'
-        throw ruleBroken('CLAIM_CALLER_INVALID', rule)
-      }
-      if (refundOf(row.correction, row.debt) > 0n)
-        await send(context, 'refund', { claim: id, inCoins })
-    }),
-  )
-  payers('claim_pay', fields({ claim, inCoins: Type.Boolean() }), ({ claim: prefix, inCoins }) =>
-    change(prefix, async ({ state }, id) => {
-      if (state !== (inCoins ? 'paid' : 'settled'))
-        await send(context, 'pay', { claim: id, inCoins })
-    }),
+  const inCoins = Type.Boolean()
+  payers('claim_refund', fields({ claim, inCoins, amount: cents }), async (params, signer) => {
+    // The role payer spends a payer's coins, and not a provider's.
+    if (params.inCoins) requireRole(signer, ['administrator'])
+    return change(params.claim, async (row) => (await payments()).refundClaim(context, row, params))
+  })
+  payers('claim_pay', fields({ claim, inCoins, amount: Type.Optional(cents) }), (params) =>
+    change(params.claim, async (row) => (await payments()).payClaim(context, row, params)),
   )
   payers('claim_resolve', fields({ claim, upheld: Type.Boolean() }), ({ claim: prefix, upheld }) =>
     change(prefix, async ({ dispute }, id) => {

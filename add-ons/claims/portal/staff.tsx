@@ -184,13 +184,16 @@ function ClaimCard({
   const save = (format: 'fhir' | 'x12', name: string): JSX.Element =>
     button(text.formats[format], async () => download(name, await office.remittance(id, format)))
   const show = (bill: Bill): JSX.Element => {
-    const { state, dispute } = bill
+    const { state, dispute, refundable } = bill
     const isPayer = bill.payer === member
     const isOpen = dispute?.state === 'open'
     const isDue = isPayer && state === 'adjudicated' && !isOpen && !bill.replacedBy
     const isUndecided = state === 'submitted' && !bill.replacedBy
     const isReversed = state === 'cancelled' && bill.overpaid !== undefined && bill.payable > 0
     const isDecided = state !== 'submitted' && (state !== 'cancelled' || isReversed)
+    const mayRefund = role === 'administrator' || (isPayer && role === 'payer')
+    const pay = (inCoins: boolean): Promise<Bill> =>
+      office.pay(id, { inCoins, amount: bill.payment?.amount ?? bill.payable })
     const review = (line: number, allowed: () => number | null): unknown =>
       change.run(async () => {
         await office.review(id, { line, allowed: allowed() }).then(load.reload, explained)
@@ -209,12 +212,12 @@ function ClaimCard({
           {state === 'submitted' && !isPayer && button(text.withdraw, () => office.withdraw(id))}
           {isPayer && isOpen && button(text.uphold, () => office.resolve(id, { upheld: true }))}
           {isPayer && isOpen && button(text.reject, () => office.resolve(id, { upheld: false }))}
-          {isDue && button(text.pay, () => office.pay(id, { inCoins: true }))}
-          {isDue && button(text.settle, () => office.pay(id, { inCoins: false }))}
-          {bill.refundable !== undefined &&
-            role !== 'clerk' &&
-            button(text[isPayer ? 'refunded' : 'refund'](money(bill, bill.refundable)), () =>
-              office.refund(id, { inCoins: !isPayer }),
+          {isDue && button(text.pay, () => pay(true))}
+          {isDue && button(text.settle, () => pay(false))}
+          {refundable !== undefined &&
+            mayRefund &&
+            button(text[isPayer ? 'refunded' : 'refund'](money(bill, refundable)), () =>
+              office.refund(id, { inCoins: !isPayer, amount: refundable }),
             )}
           {isDecided && save('fhir', 'claim-response.json')}
           {isDecided && save('x12', 'remittance.835')}

@@ -57,9 +57,13 @@ export function* claims(world) {
   yield ['claims.dispute', { claim, reason: 'not-received' }, { at: [1, 4] }]
   yield ['claims.resolve', { claim, upheld: false }, PAYER]
   yield ['claims.void', { claim }]
-  yield ['claims.refund', { claim, inCoins: false }, PAYER]
+  yield ['claims.refund', { claim, inCoins: false, amount: 5n }, PAYER]
   const { payer: _, ...terms } = bill(world.fresh())
   yield ['claims.replace', { claim, ...terms }]
+  const replacement = claimIdOf(1, terms.seed)
+  const decided = { claim: replacement, decision: hash, denied: false, payable: 5n }
+  world.must(world.institution(4), 'claims.adjudicate', decided)
+  yield ['claims.settle', { claim: replacement, amount: 5n }, PAYER]
   world.must(world.hospital, 'claims.submit', bill(seed))
   yield ['claims.withdraw', { claim: claimIdOf(1, seed) }]
 }

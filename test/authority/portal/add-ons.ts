@@ -119,7 +119,7 @@ export async function* claims(scene) {
   yield payer('claim_adjudicate', { claim }, { by: 'payer' })
   yield payer('claim_review', { claim, line: 1, allowed: 5000 })
   yield payer('claim_decision', { claim }, { peers: [1], orElse })
-  yield payer('claim_refund', { claim, inCoins: false })
+  yield payer('claim_refund', { claim, inCoins: false, amount: 0 })
   yield payer('claim_pay', { claim, inCoins: false })
   yield provider('claim_list')
   yield provider('claim_show', { claim })

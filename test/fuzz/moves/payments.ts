@@ -1,6 +1,8 @@
 // The coin, and insurance claims.
 import { addMonths, monthAt } from '../../../contracts/coin/months.ts'
 import { claims as table } from '../../../contracts/claims/tables.ts'
+import { correctionOf, debtOf } from '../../../contracts/claims/version-3.ts'
+import { paymentOf, refundOf } from '../../../primitives/calls/claim-corrections.ts'
 import { claimIdOf } from '../../../primitives/calls/claims.ts'
 import { coinAccountId, paymentId } from '../../../primitives/calls/coin.ts'
 import { keysOf } from '../scene.ts'
@@ -63,7 +65,7 @@ export const coin = {
 const onClaim = (party, fits, argsOf) => (s, d) => {
   const { id } = recent(s, d, 'claim', (each) => fits(s.reader.get(table, each.id)))
   const row = s.reader.get(table, id)
-  return { by: s.institution(row[party]), args: { claim: id, ...argsOf(d, row) } }
+  return { by: s.institution(row[party]), args: { claim: id, ...argsOf(d, row, id) } }
 }
 
 const isIn = (state) => (row) => row.state === state
@@ -129,6 +131,19 @@ export const correcting = {
   'claims.refund': often(0.5, (s, d) => {
     const inCoins = d.chance(0.5)
     const wasPaid = ({ state, payable }) => state === 'cancelled' && payable > 0n
-    return onClaim(inCoins ? 'provider' : 'payer', wasPaid, () => ({ inCoins }))(s, d)
+    return onClaim(inCoins ? 'provider' : 'payer', wasPaid, (_, row, id) => {
+      const due = refundOf(correctionOf(s.reader, id), debtOf(s.reader, row))
+      return { inCoins, amount: d.chance(0.1) ? amountOf(d) : due }
+    })(s, d)
   }),
+  'claims.settle': often(0.5, (s, d) =>
+    onClaim('payer', isIn('adjudicated'), (_, row, id) => {
+      const due = paymentOf(
+        row.payable,
+        correctionOf(s.reader, id).paidBefore,
+        debtOf(s.reader, row),
+      )
+      return { amount: d.chance(0.1) ? amountOf(d) : due.amount }
+    })(s, d),
+  ),
 }

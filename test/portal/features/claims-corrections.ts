@@ -22,8 +22,8 @@ export async function correctionRules(t, network) {
   await Promise.all([payer.setPlan(plan), admit(network, chartOf('Zoe', visits))])
   const submit = async (...claim) => (await provider.submit(utf8Bytes(claimText(...claim))))[0]
   const settle = async ({ claim }) => {
-    await payer.adjudicate(claim.id)
-    return payer.pay(claim.id, { inCoins: false })
+    const { payment } = await payer.adjudicate(claim.id)
+    return payer.pay(claim.id, { inCoins: false, amount: payment?.amount })
   }
   const remitted = async ({ id }) => {
     const [{ total, claims }] = read(await provider.remittance(id, 'x12')).remittances
@@ -48,7 +48,11 @@ export async function correctionRules(t, network) {
   t.has(again, { payable: 90_00, payment: { amount: 0, offset: 90_00 }, owed: 40_00 })
   t.has(await submit('A', '99214', '02', 8, 'A'), { isNew: false, claim: { id: raised.id } })
   t.equal((await submit('X', '99213', '09', 8)).error?.code, 'CLAIM_ORIGINAL_UNKNOWN')
-  await t.rejects(payer.refund(raised.id, { inCoins: true }), { code: 'CLAIM_CALLER_INVALID' })
+  const otherVisit = await submit('A', '99213', '09', 8, 'A')
+  t.equal(otherVisit.error?.code, 'CLAIM_ORIGINAL_UNKNOWN', "another visit's void")
+  await t.rejects(payer.refund(raised.id, { inCoins: true, amount: 40_00 }), {
+    code: 'CLAIM_CALLER_INVALID',
+  })
 
   // A replacement for the same services is no duplicate of its original.
   const { claim: same } = await submit('B', '99213', '02', 7, 'A')
@@ -78,5 +82,17 @@ export async function correctionRules(t, network) {
   t.equal((await payer.review(stray.id, { line: 1, allowed: 55_50 })).payable, 55_50, 'a repeat')
   await t.rejects(payer.review(stray.id, { line: 1, allowed: 1 }), { code: 'CLAIM_OUT_OF_TURN' })
   t.match((await asPayer('list')).stdout, /owes north-university 40\.00/)
-  t.equal((await payer.refund(raised.id, { inCoins: false })).owed, undefined)
+  t.match(await asPayer('refund', raised.id, '--amount', '40'), { stderr: /administrator/ })
+
+  const CHANGED = { code: 'CLAIM_AMOUNT_CHANGED' }
+  const refund = (amount) => payer.refund(raised.id, { inCoins: false, amount })
+  await t.rejects(refund(130_00), CHANGED, 'a part was set against another claim')
+  t.match(await asPayer('pay', stray.id, '--elsewhere'), { stderr: /15\.50, not 55\.50/ })
+  t.equal((await refund(40_00)).owed, undefined)
+  t.equal((await refund(40_00)).owed, undefined, 'a repeat')
+  await t.rejects(refund(130_00), CHANGED, 'no repeat')
+  t.match(await asPayer('pay', stray.id, '--elsewhere', '--amount', '15.50'), {
+    stderr: /55\.50, not 15\.50/,
+  })
+  t.equal((await payer.pay(stray.id, { inCoins: false, amount: 55_50 })).state, 'settled')
 }
