@@ -103,7 +103,7 @@ function readColumn(source: unknown, at: number, rows: string): ColumnMapping {
   if (typeof path !== 'string' || (path === '' && needsPath && !isEmptyHeading)) throw refuse('a column has no path', { member: `columns[${at}].path`, column: name, rule: 'a path to the value, or take: count or present' })
   const decimals = object['decimals']
   if (decimals !== undefined && (typeof decimals !== 'number' || !Number.isInteger(decimals) || decimals < 0 || decimals > DECIMALS_MAX)) throw refuse('the decimals of a column cannot be read', { member: `columns[${at}].decimals`, column: name, rule: `an integer from 0 to ${DECIMALS_MAX}` })
-  const isConfirmed = object['confirmed'] ?? true
+  const isConfirmed = Object.hasOwn(object, 'confirmed') ? object['confirmed'] : true
   if (typeof isConfirmed !== 'boolean') throw refuse('a column is neither confirmed nor unconfirmed', { member: `columns[${at}].confirmed`, column: name, rule: 'true or false, without quotes' })
   const from = typeOf(object['from'] ?? rows, `columns[${at}].from`, name)
   if ((from === 'Row') !== (rows === 'Row')) throw refuse('a column is read from another kind of source than the rows', { member: `columns[${at}].from`, column: name, rule: 'a flat table has only Row, and FHIR input only resource types' })

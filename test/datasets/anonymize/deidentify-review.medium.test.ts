@@ -452,9 +452,11 @@ t.test('a proposal earns Safe Harbor only when each of its columns is confirmed'
   const columns = proposal.columns.map(({ confirmed: _, ...column }) => column)
   const earlier = await run(source, save('c.json', JSON.stringify({ ...proposal, columns })))
   t.equal(earlier.method, 'safe-harbor', 'a mapping of an earlier release has no such key')
-  t.throws(() => readMapping({ ...proposal, columns: [{ ...columns[0], confirmed: 'no' }] }), {
-    code: 'DEIDENTIFY_MAPPING',
-  })
+  // YAML reads a key whose `false` was only deleted as null.
+  for (const confirmed of ['no', null])
+    t.throws(() => readMapping({ ...proposal, columns: [{ ...columns[0], confirmed }] }), {
+      code: 'DEIDENTIFY_MAPPING',
+    })
 })
 
 t.test('a value that is new in a confirmed column needs a new answer', async (t) => {
