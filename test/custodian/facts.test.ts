@@ -99,6 +99,7 @@ t.test('a named test counts under all its codes, in any of its units', async (t)
     ['HbA1c under 48 mmol/mol', [coded('4548-4', 6.4, '%')], true],
     ['HbA1c over 7 %', [coded('59261-8', 53, 'mmol/mol')], false],
     ['HbA1c under 7 %', [good, coded('59261-8', 6, '%')], 'unit'],
+    ['HbA1c under 7 %', [good, coded('999791000000106', 6, '%')], 'unit'],
     ['HbA1c under 7 %', [good, coded('17856-6', 6, undefined)], 'unit'],
     ['HbA1c under 7 %', [good, coded('17856-6', 1.2, 'g/dL')], 'unit'],
     ['HbA1c under 7 %', [good, { ...coded('4549-2', 6, '%'), status: 'preliminary' }], 'unclear'],
@@ -169,7 +170,7 @@ t.test('under whichever codes and units results come, the newest decides', async
     const [otherUnit, written] = OTHER_UNITS[test.name]
     const resources = chart.map(({ day, place, value, isConverted }) => {
       const code = codes[place % codes.length]
-      return isConverted || code === '59261-8'
+      return isConverted || ['59261-8', '999791000000106'].includes(code)
         ? coded(code, written(value), otherUnit, `2026-03-${day}`)
         : coded(code, value, test.unit, `2026-03-${day}`)
     })

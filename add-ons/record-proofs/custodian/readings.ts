@@ -2,6 +2,7 @@
 import { LOINC_PREFIX, testOfLoinc } from '../../../clinical/terminology/tests.ts'
 import type { Convert } from '../../../clinical/units/quantities.ts'
 import { ucumCode } from '../../../clinical/units/spellings.ts'
+import { SYSTEM } from '../../../interop/fhir/codings.ts'
 import { coveredCodes, type ResultTopic } from '../../../privacy/record-proofs/statement.ts'
 
 interface Result {
@@ -12,7 +13,7 @@ interface Result {
 }
 
 /** HbA1c by the IFCC's method. Its per cent is on another scale than the usual one of the NGSP. */
-const IFCC_HBA1C = `${LOINC_PREFIX}59261-8`
+const IFCC_HBA1C = [`${LOINC_PREFIX}59261-8`, `${SYSTEM.snomed}|999791000000106`]
 /**
  * The decimals to which laboratories report HbA1c. Guidelines pair 6.5 % with 48 mmol/mol, so the
  * unrounded 47.5 must not prove "under 48".
@@ -33,7 +34,7 @@ export function readInUnit(
   const test = covered.map(testOfLoinc).find(Boolean)
   const from = ucumCode(unit, test) ?? unit
   const to = ucumCode(topic.unit, test) ?? topic.unit
-  const isIfccOnly = codes.every((code) => code === IFCC_HBA1C)
+  const isIfccOnly = codes.every((code) => IFCC_HBA1C.includes(code))
   if (from === '' || (isIfccOnly && from.startsWith('%'))) return undefined
   if (from === to) return value
   const unrounded = convert?.(value, from, to, [
