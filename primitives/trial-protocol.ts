@@ -14,6 +14,27 @@ export interface Outcome {
   readonly description?: string
 }
 
+export const FIELD_TYPES = ['number', 'integer', 'choice', 'text'] as const
+
+export interface TrialField {
+  /** The field's name in entries and in the export. */
+  readonly name: string
+  readonly label: string
+  readonly type: (typeof FIELD_TYPES)[number]
+  readonly unit?: string
+  readonly min?: number
+  readonly max?: number
+  readonly choices?: readonly string[]
+  readonly optional?: boolean
+}
+
+/** A case report form, which a site fills in once for each participant. */
+export interface TrialForm {
+  readonly name: string
+  readonly title?: string
+  readonly fields: readonly TrialField[]
+}
+
 /** It has an `nct`, a `name` or both. */
 export interface TrialProtocol {
   readonly nct?: string
@@ -28,6 +49,7 @@ export interface TrialProtocol {
   readonly start?: string
   readonly completion?: string
   readonly outcomes: readonly Outcome[]
+  readonly forms?: readonly TrialForm[]
 }
 
 /** One version. `change` tells participants what an amendment changes. */

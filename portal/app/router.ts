@@ -12,6 +12,8 @@ export interface Route {
   readonly isFor?: (session: Session) => boolean
   /** It also opens while the person acts for another. Other screens then do not. */
   readonly forWard?: true
+  /** A screen for staff that is translated. Their other screens open only in English. */
+  readonly isTranslated?: true
   /** Lists it in the navigation. On a phone, those after the first four go under "More". */
   readonly menu?: { readonly label: string; readonly icon: IconName; readonly order: number }
   /** The navigation leaves it out while this feature is off. Its address still opens it. */

@@ -27,7 +27,7 @@ interface FieldProps extends Labelled {
   readonly onInput: (value: string) => void
   readonly type?: 'text' | 'search' | 'password' | 'date' | 'number' | 'multiline'
   /** The keyboard that a phone shows. */
-  readonly inputMode?: 'email' | 'numeric'
+  readonly inputMode?: 'email' | 'numeric' | 'decimal'
   readonly required?: boolean
   readonly maxLength?: number
   /** Default: off, so that the browser does not store what was typed. */

@@ -251,6 +251,7 @@ export const portal: Rows = {
   trial_list: ['researcher', ...CLINICIANS],
   trial_show: ['researcher', ...CLINICIANS],
   trial_invite: ['researcher', ...CLINICIANS],
+  trial_forms: ['researcher', ...CLINICIANS],
   trial_entry: ['researcher', ...CLINICIANS],
   trial_own: ['localPatient'],
   trial_consent: ['patient'],

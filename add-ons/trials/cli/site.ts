@@ -1,10 +1,10 @@
 /** A site's commands: invite a patient, and commit a case report entry. */
 import type { Command } from 'commander'
-import type { Participation } from '../client/types.ts'
-import type { Entered } from '../gateway/entries.ts'
+import { TRIAL_FORM_NAME as NAME } from '../client/forms.ts'
+import type { EnteredTrialForm, Participation } from '../client/types.ts'
 import { PATIENT, patientOf, portalOptions, withPortal } from '../../../cli/support/open-portal.ts'
 import type { PortalOptions } from '../../../cli/support/open-portal.ts'
-import { print, printJson } from '../../../cli/support/output.ts'
+import { plain, print, printJson, say } from '../../../cli/support/output.ts'
 import { instant, usage } from '../../../cli/support/usage.ts'
 import { example, TRIAL } from './sponsor.ts'
 
@@ -12,8 +12,6 @@ interface EntryOptions extends PortalOptions {
   readonly visit: number
   readonly reason?: string
 }
-
-const NAME = /^[A-Za-z0-9][\w.-]{0,63}$/
 
 export function registerSite(trial: Command): void {
   const invite = trial
@@ -29,13 +27,13 @@ export function registerSite(trial: Command): void {
     .argument('<trial>', TRIAL)
     .argument('<patient>', PATIENT)
     .argument('<form>', 'one name for each visit and form, such as week-4')
-    .argument('<values...>', 'FIELD=VALUE; a correction gives all fields again')
+    .argument('<values...>', 'FIELD=VALUE; a correction keeps the other fields, and FIELD= clears one')
     .requiredOption('--visit <time>', 'day in UTC, or time with its zone, of the visit', instant)
     .option('--reason <text>', 'why an earlier entry of this form is corrected')
   example(
     portalOptions(entry),
     'entry SLEEP-2 MRN-1002 week-4 hours=6.5 awake=2 --visit 2026-03-09T14:30+01:00',
-    "entry SLEEP-2 MRN-1002 week-4 hours=5.5 awake=2 --visit 2026-03-09T14:30+01:00 --reason 'typo'",
+    "entry SLEEP-2 MRN-1002 week-4 hours=5.5 --visit 2026-03-09T14:30+01:00 --reason 'typo'",
   ).action(runEntry)
 }
 
@@ -72,10 +70,13 @@ async function runEntry(
   const entry = { trial, form, values: valuesOf(pairs), visitMs: options.visit }
   const entered = await withPortal(options, (portal) => {
     const patient = patientOf(text, portal, options)
-    return portal.call<Entered>('trial_entry', { ...entry, patient, reason: options.reason })
+    return portal.call<EnteredTrialForm>('trial_entry', { ...entry, patient, reason: options.reason })
   })
+  const { isNew, participant, revision, kept, isEarlierLost } = entered
+  if (isEarlierLost)
+    say('warning: the site no longer has the earlier values, so the form has only these fields')
   if (options.json === true) return printJson(entered)
-  const { isNew, participant, revision } = entered
   const outcome = isNew ? 'is now committed' : 'was already committed'
   print(`${form} of participant ${participant} ${outcome}, as revision ${revision}`)
+  if (kept !== undefined) say(`these fields keep their values: ${plain(kept.join(', '))}`)
 }

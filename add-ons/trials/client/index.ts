@@ -6,8 +6,10 @@ import { toHex } from '../../../primitives/bytes.ts'
 import { saltedHash } from '../../../primitives/trial-protocol.ts'
 import type { Client } from '../../../client/create-client.ts'
 import { callPortalSigned, type PortalAddress } from '../../../client/gateway/call.ts'
-import type { OwnTrial, TrialReport, TrialSummary } from './types.ts'
+import type { EnteredTrialForm, OwnTrial, ParticipantForms, Participation } from './types.ts'
+import type { TrialDetails, TrialEntry, TrialReport, TrialSummary } from './types.ts'
 
+export * from './forms.ts'
 export * from './types.ts'
 
 /** The patient's invitations and trials at one hospital. */
@@ -34,6 +36,31 @@ export async function leaveTrial(client: Client, at: PortalAddress, trial: strin
 export async function listTrials(client: Client, at: PortalAddress): Promise<TrialSummary[]> {
   return (await callPortalSigned<{ trials: TrialSummary[] }>(client, at, 'trial_list', {})).trials
 }
+
+/** For staff: a trial with its protocol, and their own site's participants. */
+export const getTrial = (client: Client, at: PortalAddress, trial: string): Promise<TrialDetails> =>
+  callPortalSigned(client, at, 'trial_show', { trial })
+
+/** For a site's staff: invites a patient by record number. Safe to repeat. */
+export const inviteToTrial = (
+  client: Client,
+  at: PortalAddress,
+  whom: { readonly trial: string; readonly patient: string },
+): Promise<{ state: Participation }> => callPortalSigned(client, at, 'trial_invite', whom)
+
+/** For a site's staff: a participant's stored forms, for as long as they can be corrected. */
+export const getTrialForms = (
+  client: Client,
+  at: PortalAddress,
+  whose: Pick<TrialEntry, 'trial' | 'patient'>,
+): Promise<ParticipantForms> => callPortalSigned(client, at, 'trial_forms', whose)
+
+/** For a site's staff: commits a form, or corrects it. Safe to repeat. */
+export const enterTrialForm = (
+  client: Client,
+  at: PortalAddress,
+  entry: TrialEntry,
+): Promise<EnteredTrialForm> => callPortalSigned(client, at, 'trial_entry', entry)
 
 /** For researchers, after the data lock. */
 export const getTrialReport = (

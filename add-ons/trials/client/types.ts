@@ -1,9 +1,9 @@
 /** What a gateway answers about clinical trials. Ids are in hex, and times are block times. */
 import type { Role } from '../../../primitives/calls/attributes.ts'
-import type { OutcomeChange } from '../../../primitives/trial-protocol.ts'
+import type { OutcomeChange, TrialField, TrialForm } from '../../../primitives/trial-protocol.ts'
 import type { ProtocolDocument, TrialProtocol } from '../../../primitives/trial-protocol.ts'
 
-export type { OutcomeChange, ProtocolDocument, TrialProtocol }
+export type { OutcomeChange, ProtocolDocument, TrialField, TrialForm, TrialProtocol }
 
 export const isTrialResearcher = (who: { kind: string; role: Role | undefined }): boolean =>
   (who.kind === 'researcher' || who.kind === 'clinician') && who.role === 'researcher'
@@ -54,6 +54,49 @@ export interface TrialDetails extends TrialSummary {
     readonly hasSignedConsent: boolean
   }[]
 }
+
+/** A record number, SYSTEM|VALUE or account. Whoever invited a participant may give their number. */
+export type TrialPatient = string | number
+
+export interface TrialEntry {
+  readonly trial: string
+  readonly patient: TrialPatient
+  readonly form: string
+  readonly visitMs: number
+  /** A correction keeps the fields that it leaves out. An empty value clears one. */
+  readonly values: Readonly<Record<string, string>>
+  /** Needed for a correction. */
+  readonly reason?: string
+  /** The revision that the author saw, or 0 for none. The entry is refused if there is a newer one. */
+  readonly after?: number
+}
+
+export interface EnteredTrialForm {
+  readonly isNew: boolean
+  readonly participant: number
+  readonly revision: number
+  /** The fields that a correction left out, and that keep their values. */
+  readonly kept?: readonly string[]
+  /** The site no longer has the revision before, so no field of it could be kept. */
+  readonly isEarlierLost?: true
+}
+
+/** The newest revision of a form. */
+export interface StoredTrialForm {
+  readonly form: string
+  readonly revision: number
+  /** Null if the site no longer has what the ledger names. */
+  readonly content: Pick<TrialEntry, 'visitMs' | 'values'> | null
+}
+
+/** Forms come only while they can be entered. `invited` stands for anyone who has not consented. */
+export type ParticipantForms =
+  | { readonly state: Exclude<Participation, 'enrolled'> }
+  | {
+      readonly state: 'enrolled'
+      readonly participant: number
+      readonly forms: readonly StoredTrialForm[]
+    }
 
 /** A trial as its participant sees it. */
 export interface OwnTrial {

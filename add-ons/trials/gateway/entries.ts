@@ -1,32 +1,19 @@
 /** A site's case report entries: commits them, and produces them after the data lock. */
-import { fromHex, toHex } from '../../../primitives/bytes.ts'
-import { slotRow, trialKeys } from '../../../primitives/calls/trials.ts'
+import { findTrialForm } from '../client/forms.ts'
+import type { EnteredTrialForm, TrialEntry } from '../client/types.ts'
+import { fromHex } from '../../../primitives/bytes.ts'
 import { canonicalJson } from '../../../primitives/request.ts'
 import type { GatewayContext } from '../../../gateway/core/context.ts'
-import { prove, closedAmong } from '../../../gateway/core/contract-calls.ts'
+import { closedAmong } from '../../../gateway/core/contract-calls.ts'
 import { badRequest } from '../../../gateway/core/refusal.ts'
-import type { ProvenTrial } from './catalogue.ts'
+import { newestDocument, type ProvenTrial } from './catalogue.ts'
+import { requireFit } from './entry-values.ts'
 import { refused } from './errors.ts'
 import { CLOCK_TOLERANCE_MS } from './findings.ts'
 import { send } from './trials-contract.ts'
-import { idsOf, Participants, randomHex, stateOf } from './participants.ts'
+import { idsOf, randomHex } from './participants.ts'
 import { bodyHash, commitmentOf, entryKey, SiteStore, type Opening } from './site-store.ts'
-
-export interface NewEntry {
-  readonly trial: string
-  readonly patient: string
-  readonly form: string
-  readonly visitMs: number
-  readonly values: Readonly<Record<string, string>>
-  /** Needed for a correction. */
-  readonly reason?: string
-}
-
-export interface Entered {
-  readonly isNew: boolean
-  readonly participant: number
-  readonly revision: number
-}
+import { newestOf, slotOf, withEnrolled, type Enrolled } from './stored-forms.ts'
 
 const NO_ENTRY = {
   invited: 'the patient has not consented to this trial',
@@ -34,48 +21,53 @@ const NO_ENTRY = {
   withdrawn: 'the patient has withdrawn from this trial',
 } as const
 
-/** The entry is on disk before its commitment goes to the ledger. A repeat changes nothing. */
+/** Commits a form, or a correction on top of its stored values. A repeat changes nothing. */
 export async function enter(
   context: GatewayContext,
-  { form: given, visitMs, values, reason, ...names }: NewEntry,
+  entry: TrialEntry,
   author: string,
-): Promise<Entered> {
-  if (visitMs > context.institution.client.nowMs() + CLOCK_TOLERANCE_MS)
+): Promise<EnteredTrialForm> {
+  if (entry.visitMs > context.institution.client.nowMs() + CLOCK_TOLERANCE_MS)
     throw badRequest('the visit is in the future')
-  const participants = context.service(Participants)
-  const store = context.service(SiteStore)
-  const { trial, patient } = await participants.resolve(names.trial, names.patient)
-  return store.withPatient(patient, async ({ links }) => {
-    const link = links.find((each) => each.trial === toHex(trial.id))
-    if (link === undefined) throw refused(NO_ENTRY.invited)
-    const [row] = await participants.rowsOf([link])
-    const state = stateOf(trial, link, row)
-    if (state !== 'enrolled') throw refused(NO_ENTRY[state])
+  const outcome = await withEnrolled(context, entry, author, (enrolled) =>
+    commit(context, enrolled, entry, author),
+  )
+  if ('state' in outcome) throw refused(NO_ENTRY[outcome.state])
+  return outcome
+}
 
-    const form = given.toLowerCase()
-    const ids = idsOf(link)
-    const entries = await store.entries()
-    const slot = context.secret(`trial slot ${link.participant} ${form}`)
-    const key = trialKeys.slots(trial.id, ids.participant, slot)
-    const [newest] = await prove(context, slotRow, [key], 'final')
-    const kept = newest && (await entries.get(entryKey(trial.id, newest.commitment)))
-    const participant = row!.number
-    const revision = newest?.revision ?? 0
-    if (
-      kept?.header.visitMs === visitMs &&
-      canonicalJson(kept.body.values) === canonicalJson(values)
-    )
-      return { isNew: false, participant, revision }
-    if (newest !== undefined && reason === undefined)
-      throw refused(`the form ${form} has been entered; give a reason to correct it (--reason)`)
+/** The entry is on disk before its commitment goes to the ledger. */
+async function commit(
+  context: GatewayContext,
+  { trial, patient, participant, link, addForm }: Enrolled,
+  { form: given, visitMs, values: changes, reason, after }: TrialEntry,
+  author: string,
+): Promise<EnteredTrialForm> {
+  const form = given.toLowerCase()
+  const [newest] = await newestOf(context, link, [form])
+  const revision = newest?.revision ?? 0
+  const stored = newest?.content ?? undefined
+  const values = { ...stored?.values, ...changes }
+  const kept = Object.keys(values).filter((name) => !Object.hasOwn(changes, name))
+  const outcome = { participant, ...(kept.length > 0 && { kept }) }
+  if (stored?.visitMs === visitMs && canonicalJson(stored.values) === canonicalJson(values))
+    return { isNew: false, ...outcome, revision }
+  if ((after ?? revision) !== revision)
+    throw refused(`the form ${form} is now at revision ${revision}; read it again`)
+  if (newest !== undefined && reason === undefined)
+    throw refused(`the form ${form} has been entered; give a reason to correct it (--reason)`)
+  requireFit(findTrialForm(newestDocument(trial)?.protocol, form), values, stored?.values)
 
-    const body = { salt: randomHex(), author, values, ...(reason !== undefined && { reason }) }
-    const header = { salt: randomHex(), form, visitMs, body: bodyHash(body) }
-    const commitment = commitmentOf({ header })
-    await entries.put(entryKey(trial.id, commitment), { patient, header, body })
-    await send(context, 'entry', { ...ids, slot, revision: revision + 1, commitment })
-    return { isNew: true, participant, revision: revision + 1 }
-  })
+  const body = { salt: randomHex(), author, values, ...(reason !== undefined && { reason }) }
+  const header = { salt: randomHex(), form, visitMs, body: bodyHash(body) }
+  const commitment = commitmentOf({ header })
+  await addForm(form)
+  const entries = await context.service(SiteStore).entries()
+  await entries.put(entryKey(trial.id, commitment), { patient, header, body })
+  const slot = slotOf(context, link, form)
+  await send(context, 'entry', { ...idsOf(link), slot, revision: revision + 1, commitment })
+  const lost = newest?.content === null && { isEarlierLost: true as const }
+  return { isNew: true, ...outcome, revision: revision + 1, ...lost }
 }
 
 /** Null for an entry that the site lacks. Values go only to the sponsor and the site itself. */

@@ -1,7 +1,7 @@
 /** A site's invitations, and its patients' consents and withdrawals. */
 import { randomBytes } from 'node:crypto'
 import { catchUp } from '../../../client/proven-rows.ts'
-import type { OwnTrial, Participation, TrialDetails } from '../client/types.ts'
+import type { OwnTrial, Participation, TrialDetails, TrialPatient } from '../client/types.ts'
 import { type Freshness } from '../../../datasets/remote-state.ts'
 import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
 import { participantRow, trialKeys, type ParticipantRow } from '../../../primitives/calls/trials.ts'
@@ -35,16 +35,17 @@ export class Participants {
   }
 
   /** The open trial of which this institution is a site, and the patient's account in hex. */
-  async resolve(name: string, identifier: string): Promise<{ trial: Trial; patient: string }> {
+  async resolve(name: string, who: TrialPatient, by: string): Promise<{ trial: Trial; patient: string }> {
     const trial = await this.#catalogue.find(name)
     if (!trial.sites.includes(this.#context.institution.member))
       throw forbidden('only a site of the trial may do that')
     if (trial.lockedMs !== null) throw refused('the data of this trial are locked')
+    const identifier = typeof who === 'number' ? await this.#invitedBy(by, trial, who) : who
     return { trial, patient: await this.#findPatient(identifier.trim()) }
   }
 
   async invite(name: string, identifier: string, by: string): Promise<{ state: Participation }> {
-    const { trial, patient } = await this.resolve(name, identifier)
+    const { trial, patient } = await this.resolve(name, identifier, by)
     if (newestDocument(trial) === undefined) throw refused('the sponsor has not sent the protocol')
     return this.#store.withPatient(patient, async ({ isErased, links, set }) => {
       if (isErased) throw noPatient()
@@ -54,7 +55,7 @@ export class Participants {
       if (state === 'withdrawn') throw refused('the patient has withdrawn from this trial')
       const invitedMs = this.#context.institution.client.nowMs()
       const invitedBy = [...new Set([...(link?.invitedBy ?? []), by])]
-      const fresh = { trial: id, participant: randomHex(), consents: [] }
+      const fresh = { trial: id, participant: randomHex(), consents: [], forms: [] }
       if (state === 'invited') await set(id, { ...(link ?? fresh), invitedMs, invitedBy })
       return { state }
     })
@@ -116,9 +117,7 @@ export class Participants {
 
   /** A patient is named only after consenting, and only to a `reader` who invited them. */
   async atSite(trial: Trial, reader: string): Promise<Pick<TrialDetails, 'invited' | 'own'>> {
-    const all = [...(await this.#store.allLinks())].flatMap(([patient, links]) =>
-      links.filter((link) => link.trial === toHex(trial.id)).map((link) => ({ patient, link })),
-    )
+    const all = await this.#linksTo(trial)
     const erased = await closedAmong(
       this.#context,
       all.map(({ patient }) => patient),
@@ -170,6 +169,22 @@ export class Participants {
   async #commitWithdrawal(link: Link): Promise<void> {
     const [row] = await this.rowsOf([link], 'linearizable')
     if (row?.withdrawnMs === null) await send(this.#context, 'withdraw', idsOf(link))
+  }
+
+  async #linksTo(trial: Trial): Promise<{ patient: string; link: Link }[]> {
+    return [...(await this.#store.allLinks())].flatMap(([patient, links]) =>
+      links.filter((link) => link.trial === toHex(trial.id)).map((link) => ({ patient, link })),
+    )
+  }
+
+  /** Finds a participant's account by their number. Anyone can count, so only the inviter may. */
+  async #invitedBy(staff: string, trial: Trial, number: number): Promise<string> {
+    const own = (await this.#linksTo(trial)).filter(({ link }) => link.invitedBy.includes(staff))
+    const rows = await this.rowsOf(own.map(({ link }) => link))
+    const found = own[rows.findIndex((row) => row?.number === number)]
+    if (found !== undefined) return found.patient
+    const message = 'you invited no participant with this number; give the record number'
+    throw refusal('TRIAL_PATIENT_NOT_FOUND', message)
   }
 
   #hasExpired(link: Link): boolean {

@@ -2,7 +2,7 @@
 import { Type, type Static, type TProperties, type TObject } from 'typebox'
 import { mayAskForAccess } from '../../../client/portal/access-request-terms.ts'
 import { isTrialResearcher, type TrialDetails } from '../client/types.ts'
-import { outcomesSchema, protocolSchema, windowSchema } from '../interop/schema.ts'
+import { formSchema, outcomesSchema, protocolSchema, windowSchema } from '../interop/schema.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { TRIAL_LIMITS } from '../../../primitives/calls/trials.ts'
 import type { GatewayContext } from '../../../gateway/core/context.ts'
@@ -14,8 +14,9 @@ import { Catalogue, newestDocument, reasonSchema, summaryOf } from './catalogue.
 import { enter, openEntries } from './entries.ts'
 import { Participants } from './participants.ts'
 import { dataOf, OPENINGS_AT_ONCE, reportOn } from './report.ts'
-import { SiteStore, ENTRY_BYTES_MAX, formSchema, valuesSchema, visitSchema } from './site-store.ts'
+import { SiteStore, ENTRY_BYTES_MAX, valuesSchema, visitSchema } from './site-store.ts'
 import { Sponsor } from './sponsor.ts'
+import { readForms } from './stored-forms.ts'
 
 const SWEEP_PAUSE_MS = 10 * 60_000
 
@@ -92,10 +93,13 @@ export function serveTrials(api: PortalApi, context: GatewayContext): void {
   staff('trial_invite', { trial: name, patient: name }, ({ trial, patient }, { account }) =>
     participants.invite(trial, patient, toHex(account)),
   )
+  const whose = { trial: name, patient: Type.Union([name, Type.Integer({ minimum: 1 })]) }
+  staff('trial_forms', whose, (params, { account }) => readForms(context, params, toHex(account)))
+  const after = Type.Optional(Type.Integer({ minimum: 0 }))
   const entry = { form: formSchema, visitMs: visitSchema, values: valuesSchema }
   staff(
     'trial_entry',
-    { trial: name, patient: name, ...entry, reason: Type.Optional(reasonSchema) },
+    { ...whose, ...entry, reason: Type.Optional(reasonSchema), after },
     (params, { account }) => enter(context, params, toHex(account)),
     { bodyBytesMax: ENTRY_BYTES_MAX },
   )

@@ -1,5 +1,6 @@
 /** What only a site knows: which patient is which participant, signed consents, and entries. */
 import { Type, type Static } from 'typebox'
+import { FIELDS_MAX, formSchema } from '../interop/schema.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 import { saltedHash } from '../../../primitives/trial-protocol.ts'
@@ -36,6 +37,8 @@ export interface Link {
   /** The accounts of the staff who invited the patient. */
   readonly invitedBy: readonly string[]
   readonly consents: readonly SignedConsent[]
+  /** The names of the forms that were sent to the ledger. Earlier releases did not keep them. */
+  readonly forms?: readonly string[]
   /** The patient's signed request to withdraw. It counts before the ledger has it. */
   readonly withdrawal?: string
 }
@@ -43,12 +46,11 @@ export interface Link {
 export const expiryOf = ({ consents, invitedMs }: Link): number =>
   consents.length === 0 ? invitedMs + INVITATION_MS : Infinity
 
-export const formSchema = Type.String({ pattern: '^[A-Za-z0-9][\\w.-]{0,63}$' })
 export const visitSchema = Type.Integer({ minimum: 0, maximum: 8e15 })
 export const valuesSchema = Type.Record(Type.String(), Type.String({ maxLength: 10_000 }), {
   propertyNames: formSchema,
   minProperties: 1,
-  maxProperties: 500,
+  maxProperties: FIELDS_MAX,
 })
 
 /** An entry has two layers, so that other sites can check its times without seeing its values. */

@@ -1,5 +1,6 @@
 /** The sponsor's steps. Each is safe to repeat, and returns once the ledger's change is final. */
 import type { TrialChange } from '../client/types.ts'
+import { faultOfForms } from '../interop/form-rules.ts'
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
 import { resultsRow, trialId, trialKeys } from '../../../primitives/calls/trials.ts'
 import { canonicalJson } from '../../../primitives/request.ts'
@@ -39,6 +40,7 @@ export class Sponsor {
     return this.#context.locks.run('sponsoring trials', async () => {
       if ((protocol.nct ?? protocol.name) === undefined)
         throw badRequest('the protocol needs an NCT number or a name')
+      requireSoundForms(protocol)
       const { member } = this.#context.institution
       const sites = distinct(named ? await memberNumbers(this.#context, named) : [member])
       const name = trialName(protocol)
@@ -74,6 +76,7 @@ export class Sponsor {
       const { id, windowDays } = trial
       const before = newestDocument(trial)?.protocol
       requireSameTrial(trial, terms.protocol.nct)
+      requireSoundForms(terms.protocol)
       const names = {
         ...(before?.nct && { nct: before.nct }),
         ...(before?.name && { name: before.name }),
@@ -147,6 +150,11 @@ export class Sponsor {
   #saltOf(id: Uint8Array): string {
     return toHex(this.#context.secret(`trial salt ${toHex(id)}`))
   }
+}
+
+function requireSoundForms({ forms }: TrialProtocol): void {
+  const fault = faultOfForms(forms)
+  if (fault !== undefined) throw badRequest(fault)
 }
 
 function requireSameTrial(trial: Trial, nct: string | undefined): void {

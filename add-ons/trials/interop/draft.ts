@@ -9,6 +9,7 @@ import {
   type TrialProtocol,
 } from '../../../primitives/trial-protocol.ts'
 import { invalidFile } from './errors.ts'
+import { faultOfForms } from './form-rules.ts'
 import { DOCUMENT_BYTES_MAX, outcomesSchema, protocolSchema, type TrialFile } from './schema.ts'
 
 type Unchecked<T> = { readonly [K in keyof T]?: T[K] | undefined }
@@ -51,6 +52,7 @@ export function draftOfFile(file: TrialFile): TrialDraft {
     start: tidy(file.start),
     completion: tidy(file.completion),
     outcomes,
+    forms: file.forms,
   }
   const { sites, windowDays } = file
   return { protocol, reported: outcomes, sites: sites && list(sites), windowDays }
@@ -83,6 +85,8 @@ export function protocolOf({ protocol }: TrialDraft): TrialProtocol {
     if (maybeDayNumber(day) === undefined)
       throw invalidFile(`${key} must be a date such as 2026-03-09, 2026-03 or 2026`, { date })
   }
+  const fault = faultOfForms(protocol.forms)
+  if (fault !== undefined) throw invalidFile(fault)
   return checked(protocolSchema, protocol, 'the protocol')
 }
 

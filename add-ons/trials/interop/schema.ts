@@ -2,7 +2,8 @@
 import { Type, type Static } from 'typebox'
 import { TRIAL_LIMITS } from '../../../primitives/calls/trials.ts'
 import { CLOSED } from '../../../primitives/closed-object.ts'
-import { OUTCOME_RANKS } from '../../../primitives/trial-protocol.ts'
+import { FIELD_TYPES, OUTCOME_RANKS } from '../../../primitives/trial-protocol.ts'
+import { TRIAL_FORM_NAME } from '../client/forms.ts'
 
 /** Of a protocol or of results, as JSON. */
 export const DOCUMENT_BYTES_MAX: number = 900 * 1024
@@ -27,6 +28,29 @@ export const outcomesSchema = Type.Array(
   { maxItems: OUTCOMES_MAX },
 )
 
+export const FIELDS_MAX = 500
+/** The name of a form or of a field. */
+export const formSchema = Type.String({ pattern: TRIAL_FORM_NAME.source })
+
+const field = Type.Object(
+  {
+    name: formSchema,
+    label: line,
+    type: Type.Enum([...FIELD_TYPES]),
+    unit: Type.Optional(words(64)),
+    min: Type.Optional(Type.Number()),
+    max: Type.Optional(Type.Number()),
+    choices: Type.Optional(Type.Array(line, { minItems: 1, maxItems: 100, uniqueItems: true })),
+    optional: Type.Optional(Type.Boolean()),
+  },
+  CLOSED,
+)
+const fields = Type.Array(field, { minItems: 1, maxItems: FIELDS_MAX })
+const forms = Type.Array(
+  Type.Object({ name: formSchema, title: Type.Optional(line), fields }, CLOSED),
+  { maxItems: 500 },
+)
+
 export const protocolSchema = Type.Object(
   {
     nct: Type.Optional(Type.String({ pattern: '^NCT\\d{8}$' })),
@@ -39,6 +63,7 @@ export const protocolSchema = Type.Object(
     start: Type.Optional(date),
     completion: Type.Optional(date),
     outcomes: outcomesSchema,
+    forms: Type.Optional(forms),
   },
   CLOSED,
 )
@@ -64,6 +89,7 @@ export const trialFileSchema = Type.Object(
     sites: Type.Optional(Type.Array(Type.Union([line, Type.Integer()]))),
     windowDays: Type.Optional(windowSchema),
     outcomes: Type.Object({ primary: listed, secondary: listed, other: listed }, CLOSED),
+    forms: Type.Optional(forms),
   },
   CLOSED,
 )

@@ -1,4 +1,5 @@
-/** Clinical trials: a patient's own, and those of a researcher's institution. */
+/** Clinical trials: a patient's own, and those of a researcher's or clinician's institution. */
+import { mayAskForAccess as hasClinicalRole } from 'stele/portal'
 import { isPatient, type Route } from '../../../portal/app/router.ts'
 import { text } from '../../../portal/text/add-ons/trial-menu.ts'
 
@@ -11,7 +12,8 @@ export const routes: readonly Route[] = [
   },
   {
     path: '/trial-reports',
-    isFor: ({ staff }) => staff?.role === 'researcher',
+    isFor: ({ staff }) => staff !== undefined && (staff.role === 'researcher' || hasClinicalRole(staff)),
+    isTranslated: true,
     menu: { label: text.trials, icon: 'pill', order: 175 },
     load: () => import('./staff.tsx'),
   },

@@ -1,8 +1,8 @@
-/** A researcher's trials, and the integrity report of each. */
+/** The institution's trials. A site's staff work with its participants, and researchers get the report. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { getTrialReport, listTrials } from 'stele/portal'
-import type { OutcomeChange, TrialReport, TrialSummary } from 'stele/portal'
+import { getTrial, getTrialReport, isTrialResearcher, listTrials } from 'stele/portal'
+import type { OutcomeChange, TrialPatient, TrialReport, TrialSummary } from 'stele/portal'
 import { useNetwork, useSession } from '../../../portal/app/session.ts'
 import { text as common } from '../../../portal/text/common.ts'
 import { staff as text } from '../../../portal/text/add-ons/trials.ts'
@@ -12,10 +12,13 @@ import { List, Row } from '../../../portal/ui/list.tsx'
 import { Loaded, useLoad } from '../../../portal/ui/load.tsx'
 import { Badge, Card, Facts, Note, Page } from '../../../portal/ui/page.tsx'
 import { Empty } from '../../../portal/ui/states.tsx'
+import { Participant } from './participant.tsx'
+import { Site } from './site.tsx'
 
 export default function Trials(): JSX.Element {
   const { institution } = useNetwork()
-  const { client, member } = useSession().staff!
+  const staff = useSession().staff!
+  const { client, member } = staff
   const load = useLoad(() => listTrials(client, institution(member)), [client])
   const [chosen, choose] = useState<TrialSummary>()
   if (chosen !== undefined) return <TrialPage trial={chosen} back={() => choose(undefined)} />
@@ -34,7 +37,7 @@ export default function Trials(): JSX.Element {
         {(trials) =>
           trials.length === 0 ? (
             <Empty icon="pill" title={text.none}>
-              <p class="muted">{text.noneHint}</p>
+              <p class="muted">{isTrialResearcher(staff) ? text.noneHint : text.noneAtSite}</p>
             </Empty>
           ) : (
             <Card>
@@ -51,8 +54,20 @@ function TrialPage(props: {
   readonly trial: TrialSummary
   readonly back: () => void
 }): JSX.Element {
-  const { trial, back } = props
   const { institution } = useNetwork()
+  const staff = useSession().staff!
+  const { client, member } = staff
+  const { id, sites } = props.trial
+  const load = useLoad(() => getTrial(client, institution(member), id), [client, id])
+  const [patient, open] = useState<TrialPatient>()
+  if (patient !== undefined && load.value !== undefined) {
+    const close = (): void => {
+      open(undefined)
+      load.reload()
+    }
+    return <Participant trial={load.value} patient={patient} reloadTrial={load.reload} back={close} />
+  }
+  const trial = load.value ?? props.trial
   const facts = [
     [text.sponsor, institution(trial.sponsor).name],
     [text.sites, joinWords(trial.sites.map((site) => institution(site).name))],
@@ -67,12 +82,17 @@ function TrialPage(props: {
       title={trial.title ?? text.noProtocol}
       tabTitle={text.title}
       lead={trial.name}
-      back={back}
+      back={props.back}
     >
-      <Card>
+      {sites.includes(member) && (
+        <Loaded load={load}>
+          {(details) => <Site trial={details} reload={load.reload} open={open} />}
+        </Loaded>
+      )}
+      <Card title={text.about}>
         <Facts items={facts} />
       </Card>
-      {trial.lockedMs === null ? <Note>{text.notLocked}</Note> : <Report id={trial.id} />}
+      {isTrialResearcher(staff) && (trial.lockedMs === null ? <Note>{text.notLocked}</Note> : <Report id={id} />)}
     </Page>
   )
 }

@@ -69,6 +69,8 @@ export const staff = {
   lead: 'The trials that your institution sponsors or is a site of.',
   none: 'No trials yet',
   noneHint: 'Register one with the command “stele trial register”.',
+  noneAtSite: 'A trial shows here once its sponsor names your institution as a site.',
+  about: 'About this trial',
   noProtocol: 'The sponsor has not sent the protocol',
   open: 'Open',
   locked: 'Locked',

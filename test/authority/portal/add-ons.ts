@@ -207,6 +207,7 @@ export async function* trials(scene) {
     visitMs: Date.now(),
     values: { hours: '6' },
   })
+  yield site('trial_forms', { trial, patient: MRN })
   yield site('trial_leave', { trial })
   yield sponsor('trial_lock', { trial })
   yield site('trial_openings', { trial, commitments: [] }, { peers: [4], orElse })

@@ -1,10 +1,11 @@
-// A trial on the sample network: staff use the command line, the patient and researcher the portal.
+// A trial on the sample network: the sponsor uses the command line, and the others the portal too.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { saveContext } from '../../../cli/demo/sample-context.ts'
 import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/clients/browser.ts'
 import { CommandLine } from '../../helpers/command-lines.ts'
+import { formSteps, inviteSteps } from './trial-visit-steps.ts'
 
 const EXAMPLES = resolve(import.meta.dirname, '../../../examples/trial')
 const TITLE = 'Morning light for better sleep'
@@ -33,12 +34,13 @@ async function startCommands(t, { network }) {
 
 /** `network` is from `startSampleNetwork`, and `openDevice` from `startBrowser`. */
 export async function trialSteps(t, network, openDevice) {
-  const [{ folder, sponsor, site }, phone, office] = await Promise.all([
+  const [{ folder, sponsor, site }, phone, office, doctor] = await Promise.all([
     startCommands(t, network),
     openDevice(network.gateway(1).portal),
     openDevice(network.gateway(4).portal, DESKTOP),
+    openDevice(network.gateway(3).portal),
   ])
-  await Promise.all([signInAs(phone, 'Ana Silva', '/more'), signInAs(office, 'Lindqvist', '/more')])
+  await Promise.all([signInAs(phone, 'Ana Silva', '/more'), signInAs(office, 'Lindqvist', '/more'), signInAs(doctor, 'Castellano', '/more')])
   const reopen = async () => {
     await goTo(phone, '/more')
     await phone.getByRole('link', { name: 'Trials' }).first().click()
@@ -52,6 +54,7 @@ export async function trialSteps(t, network, openDevice) {
   await see(phone, 'You have no trials or invitations')
 
   t.match(await sponsor('register protocol.yaml'), 'SLEEP-2 is now registered')
+  await inviteSteps(t, doctor, TITLE)
   await site('invite SLEEP-2 ana')
   await reopen()
   await press(phone, 'Agree and take part')
@@ -60,7 +63,8 @@ export async function trialSteps(t, network, openDevice) {
   await checkScreen(t, phone, 'trial-invitation')
   await agree('Agree and take part')
   const entry = `entry SLEEP-2 MRN-1002 week-4 hours=6.5 --visit ${daysAgo(30)}`
-  t.match(await site(entry), 'week-4 of participant 1 is now committed, as revision 1')
+  t.match(await site(entry, 'awake=2'), 'week-4 of participant 1 is now committed, as revision 1')
+  await formSteps(t, doctor, site, daysAgo(1))
 
   const amended = join(folder, 'amended.yaml')
   const first = readFileSync(join(EXAMPLES, 'protocol.yaml'), 'utf8')
@@ -79,12 +83,25 @@ export async function trialSteps(t, network, openDevice) {
 
   await sponsor('lock SLEEP-2')
   await sponsor('results SLEEP-2 results.yaml')
-  t.match(await site('list'), /SLEEP-2 .* reported +2 +1 +2 +Morning light/)
+  t.match(await site('list'), /SLEEP-2 .* reported +2 +1 +6 +Morning light/)
   const report = await sponsor('report SLEEP-2')
   t.match(report, new RegExp(`late .* participant 1 +week-4 +visit ${daysAgo(30).slice(0, 4)}`))
   t.match(report, /demoted +Total sleep time: was primary, is secondary/)
   t.match(report, /time frame +Night-time awakenings: was Week 4, is Week 6/)
-  t.match(await sponsor('export SLEEP-2'), /^site,.*\r\n3,1,week-4,2,.*,hours,5\.5\r\n$/)
+  const [heading, ...rows] = (await sponsor('export SLEEP-2')).trimEnd().split('\r\n')
+  t.match(heading, /^site,/)
+  t.strictSame(
+    rows.map((line) => line.split(',').toSpliced(4, 2).join()).sort(),
+    [
+      '3,1,call-1,1,lamp,works',
+      '3,1,week-4,2,awake,2',
+      '3,1,week-4,2,hours,5.5',
+      '3,1,week-8,3,hours,7.5',
+      '3,1,week-8,3,notes,Slept <b>well</b>',
+      '3,1,week-8,3,sleepiness,11',
+    ],
+    'no correction has dropped a field',
+  )
 
   await goTo(office, '/trial-reports')
   await press(office, TITLE)
@@ -93,6 +110,6 @@ export async function trialSteps(t, network, openDevice) {
   t.match(await row('Visit:'), /Participant 1, week-4[^]*Late/)
   t.match(await row('misread diary'), /Changed: hours[^]*Edited/)
   await checkScreen(t, office, 'trial-report')
-  t.strictSame(phone.faults, [])
-  await handOn(phone, office)
+  t.strictSame([...phone.faults, ...doctor.faults], [])
+  await handOn(phone, office, doctor)
 }

@@ -38,3 +38,62 @@ export const text: typeof en.text = {
   left: 'Usted salió del ensayo.',
   outdated: 'El ensayo cambió desde que abrió esta página. Léalo de nuevo.',
 }
+
+const RANKS: Readonly<Record<string, string>> = { primary: 'principal', secondary: 'secundario', other: 'otro' }
+const orNone = (words: string | undefined): string => words ?? 'ninguno'
+
+export const staff: typeof en.staff = {
+  title: 'Ensayos',
+  lead: 'Los ensayos que su institución patrocina o de los que es centro.',
+  none: 'Todavía no hay ensayos',
+  noneHint: 'Registre uno con el comando “stele trial register”.',
+  noneAtSite: 'Un ensayo aparece aquí cuando su patrocinador incluye a su institución como centro.',
+  about: 'Sobre este ensayo',
+  noProtocol: 'El patrocinador no ha enviado el protocolo',
+  open: 'Abierto',
+  locked: 'Cerrado',
+  sponsor: 'Patrocinador',
+  sites: 'Centros',
+  registered: 'Registrado',
+  version: 'Versión del protocolo',
+  enrolled: 'Incluidos',
+  enrolledCount: (all, left) => `${all}; retirados: ${left}`,
+  entries: 'Entradas',
+  entryCount: (count, days) => `${count}, cada una con un plazo de ${days} días desde su visita`,
+  notLocked: 'El informe de integridad estará disponible cuando el patrocinador cierre los datos.',
+  checking: 'Comprobando cada entrada con el registro…',
+  silent: (places) => `Sin respuesta de ${places}. Sus entradas constan como ausentes.`,
+  entryFindings: 'Entradas tardías, editadas, ausentes o alteradas',
+  amendments: 'Desenlaces cambiados tras la primera inclusión',
+  amendment: (version, day, enrolled) => `Versión ${version}, ${day}; incluidos: ${enrolled}`,
+  results: 'Desenlaces comunicados que difieren',
+  comparedWith: (version, times) =>
+    `Comparados con la versión ${version}, la última antes de la inclusión.` +
+    (times > 1 ? ` Los resultados se registraron ${times} veces; estos son los últimos.` : ''),
+  noResults: 'El patrocinador aún no ha comunicado resultados.',
+  nothing: 'No se encontró nada.',
+  withheld: 'El patrocinador no presentó un documento que coincida con el registro.',
+  findings: { late: 'Tardía', early: 'Antes de la visita', edited: 'Editada', missing: 'Ausente', mismatch: 'Alterada' },
+  entry: ({ participant, form }) => `Participante ${participant}${form === null ? '' : `, ${form}`}`,
+  entryDetail: ({ visitMs, committedMs, revision, fields, reason }, site, when) =>
+    [
+      `${site}.`,
+      visitMs === undefined ? `Revisión ${revision}.` : `Visita: ${when(visitMs)}.`,
+      `Registrada: ${when(committedMs)}.`,
+      fields && `Cambios: ${fields.join(', ')}.`,
+      reason && `Motivo: ${reason}`,
+    ]
+      .filter(Boolean)
+      .join(' '),
+  changes: { added: 'Añadido', dropped: 'Eliminado', promoted: 'Ascendido', demoted: 'Rebajado', 'time-frame': 'Plazo', redefined: 'Redefinido' },
+  changeDetail({ kind, before, after }) {
+    if (before === undefined || after === undefined) {
+      const { rank, timeFrame } = (before ?? after)!
+      return `Rango: ${RANKS[rank]}. Plazo: ${orNone(timeFrame)}.`
+    }
+    const [was, now] = [before, after].map(({ rank, timeFrame, description }) =>
+      kind === 'time-frame' ? timeFrame : kind === 'redefined' ? description : RANKS[rank],
+    )
+    return `Antes: ${orNone(was)}. Ahora: ${orNone(now)}.`
+  },
+}
