@@ -25,10 +25,23 @@ forms:
     fields:
       - { name: hours, label: Sleep a night, type: number, unit: hours, min: 0, max: 24 }
       - { name: awake, label: Awakenings a night, type: integer, min: 0, max: 30, optional: true }
-      - { name: headache, label: Headache, type: choice, choices: [none, mild, severe], optional: true }
+      - {
+          name: headache,
+          label: Headache,
+          type: choice,
+          choices: [none, mild, severe],
+          optional: true,
+        }
   - name: week-8
     title: Visit in week 8
     fields:
       - { name: hours, label: Sleep a night, type: number, unit: hours, min: 0, max: 24 }
-      - { name: sleepiness, label: Daytime sleepiness, type: integer, unit: points, min: 0, max: 24 }
+      - {
+          name: sleepiness,
+          label: Daytime sleepiness,
+          type: integer,
+          unit: points,
+          min: 0,
+          max: 24,
+        }
       - { name: notes, label: Notes, type: text, optional: true }

@@ -85,7 +85,13 @@ function Current({ path }: { readonly path: string }): JSX.Element {
   const routes = useRoutes()
   const route = routes.find((each) => each.path === path && mayOpen(each, session))
   if (route !== undefined)
-    return <Screen route={isEnglish() || route.isTranslated || !isForStaff(route, session) ? route : ENGLISH_ONLY} />
+    return (
+      <Screen
+        route={
+          isEnglish() || route.isTranslated || !isForStaff(route, session) ? route : ENGLISH_ONLY
+        }
+      />
+    )
   if (session === undefined) return <SignIn />
   return <Redirect from={path} to={menuOf(routes, session)[0]?.path ?? '/more'} />
 }

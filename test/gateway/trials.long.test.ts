@@ -109,6 +109,7 @@ t.test('clinical trials', SLOW, async (t) => {
   const visitMs = Date.now()
   const entry = { trial, patient: 'mrn-1', form: 'week-1', visitMs, values: { hours: '6.125' } }
   const enter = (changes, by = doctor) => by.call('entry', { ...entry, ...changes })
+  const formsOf = (patient, by = doctor) => by.call('forms', { trial, patient })
   const kindsOf = ({ entries }) => entries.map(({ kind, participant }) => `${kind} ${participant}`)
   const siteStore = (member) => gateways[member].context.service(SiteStore)
   let id
@@ -180,6 +181,7 @@ t.test('clinical trials', SLOW, async (t) => {
     t.match(await ana.own(), { version: 2, isCurrent: true, changes: ['Longer.'] })
     const correction = { values: { hours: '5' }, reason: 'a typing error' }
     await t.rejects(enter(correction), refusedFor(/current version/))
+    t.strictSame(await formsOf('MRN-1'), { state: 'consent-due' })
     await ana.agree()
     t.match(await enter(correction), { revision: 2 })
 
@@ -189,7 +191,13 @@ t.test('clinical trials', SLOW, async (t) => {
     const [unnamed] = (await monitor.call('show', { trial })).own
     t.strictSame([unnamed.number, unnamed.name], [2, null], 'only the inviter learns the name')
     await enter({ patient: 'MRN-3', visitMs: visitMs - 30 * DAY_MS }, doctor2)
+    const [colleagues] = (await formsOf('MRN-3', monitor)).forms
+    t.strictSame(colleagues.content.values, entry.values, 'the record number opens the forms')
+    await t.rejects(formsOf(2, monitor), { code: 'TRIAL_PATIENT_NOT_FOUND' })
+    await t.rejects(formsOf('MRN-1', doctor2), { code: 'TRIAL_PATIENT_NOT_FOUND' })
+    for (const by of [sponsor, ana]) await t.rejects(formsOf('MRN-1', by), FORBIDDEN)
     await eva.leave()
+    t.strictSame(await formsOf(2, doctor2), { state: 'withdrawn' })
     await t.rejects(enter({ patient: 'MRN-3', form: 'b' }, doctor2), refusedFor(/withdrawn/))
     await t.rejects(eva.agree(), refusedFor(/withdrawn/))
     await t.rejects(doctor2.call('invite', { trial, patient: 'MRN-3' }), refusedFor(/withdrawn/))
@@ -203,6 +211,7 @@ t.test('clinical trials', SLOW, async (t) => {
     await t.rejects(sponsor.call('results', results), refusedFor(/lock/))
     t.match(await sponsor.call('lock', { trial }), { trial: { withdrawn: 1, entries: 3 } })
     await t.rejects(enter({ form: 'week-2' }), refusedFor(/locked/))
+    await t.rejects(formsOf('MRN-1'), refusedFor(/locked/))
     await sponsor.call('results', results)
     t.match(await sponsor.call('results', results), { isNew: false, trial: { results: 1 } })
 
@@ -263,6 +272,48 @@ t.test('clinical trials', SLOW, async (t) => {
     t.strictSame(await Array.fromAsync((await siteStore(SITE).entries()).entries()), [])
     t.equal((await siteStore(SITE).allLinks()).size, 0)
     t.equal((await sponsor.call('show', { trial })).withdrawn, 1, 'the ledger shows nothing of it')
+  })
+
+  await t.test('a correction starts from the stored form', SLOW, async (t) => {
+    const trial = 'SLEEP-3'
+    const terms = { protocol: { ...protocol, name: trial }, sites: ['1'] }
+    const twice = { ...terms.protocol, forms: [protocol.forms[0], protocol.forms[0]] }
+    await t.rejects(sponsor.call('register', { ...terms, protocol: twice }), /defined twice/)
+    const { id } = (await sponsor.call('register', terms)).trial
+    const read = () => doctor.call('forms', { trial, patient: 'MRN-2' })
+    const save = (values, more) => enter({ trial, patient: 1, form: 'Week-4', values, ...more })
+    await doctor.call('invite', { trial, patient: 'MRN-2' })
+    t.strictSame(await read(), { state: 'invited' })
+    await ben.agree()
+    await t.rejects(save({ hours: '65' }), /hours must be at least 0 and at most 24 hours/)
+    await t.rejects(save({ awake: '1.5' }), /hours needs a value; awake must be a whole number/)
+    await t.rejects(save({ hours: '6', huors: '6' }), /no field huors; its fields are hours, /)
+    await save({ hours: '6', awake: '2', headache: 'mild' }, { after: 0 })
+
+    const correction = { reason: 'misread', after: 1 }
+    const made = { isNew: true, participant: 1, revision: 2, kept: ['awake'] }
+    t.strictSame(await save({ hours: '7', headache: '' }, correction), made)
+    t.strictSame(await save({ hours: '7', headache: '' }, correction), { ...made, isNew: false })
+    await t.rejects(save({ hours: '8' }, correction), refusedFor(/now at revision 2/))
+    const content = { visitMs, values: { hours: '7', awake: '2', headache: '' } }
+    const forms = [{ form: 'week-4', revision: 2, content }]
+    t.strictSame(await read(), { state: 'enrolled', participant: 1, forms })
+
+    await siteStore(SITE).withPatient(toHex(ben.id), ({ links, set }) => {
+      const { forms: _, ...older } = links.find((link) => link.trial === id)
+      return set(id, older)
+    })
+    t.strictSame((await read()).forms, forms, 'the forms of an earlier release are found')
+
+    const entries = await siteStore(SITE).entries()
+    for (const [key, kept] of await Array.fromAsync(entries.entries()))
+      await entries.put(key, { ...kept, body: { ...kept.body, values: { awake: '9' } } })
+    t.strictSame((await read()).forms, [{ ...forms[0], content: null }], 'altered values stay out')
+    const again = await save({ hours: '7' }, { reason: 'lost' })
+    t.strictSame(again, { isNew: true, participant: 1, revision: 3, isEarlierLost: true })
+    await erasePatient(ben.client)
+    const erased = await read().catch(({ code }) => ({ code }))
+    t.strictSame(erased, { code: 'TRIAL_PATIENT_NOT_FOUND' })
   })
 
   const corpus = corpusPath('trials')

@@ -27,7 +27,10 @@ export function registerSite(trial: Command): void {
     .argument('<trial>', TRIAL)
     .argument('<patient>', PATIENT)
     .argument('<form>', 'one name for each visit and form, such as week-4')
-    .argument('<values...>', 'FIELD=VALUE; a correction keeps the other fields, and FIELD= clears one')
+    .argument(
+      '<values...>',
+      'FIELD=VALUE; a correction keeps the other fields, and FIELD= clears one',
+    )
     .requiredOption('--visit <time>', 'day in UTC, or time with its zone, of the visit', instant)
     .option('--reason <text>', 'why an earlier entry of this form is corrected')
   example(
@@ -70,7 +73,11 @@ async function runEntry(
   const entry = { trial, form, values: valuesOf(pairs), visitMs: options.visit }
   const entered = await withPortal(options, (portal) => {
     const patient = patientOf(text, portal, options)
-    return portal.call<EnteredTrialForm>('trial_entry', { ...entry, patient, reason: options.reason })
+    return portal.call<EnteredTrialForm>('trial_entry', {
+      ...entry,
+      patient,
+      reason: options.reason,
+    })
   })
   const { isNew, participant, revision, kept, isEarlierLost } = entered
   if (isEarlierLost)

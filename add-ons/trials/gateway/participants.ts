@@ -35,7 +35,11 @@ export class Participants {
   }
 
   /** The open trial of which this institution is a site, and the patient's account in hex. */
-  async resolve(name: string, who: TrialPatient, by: string): Promise<{ trial: Trial; patient: string }> {
+  async resolve(
+    name: string,
+    who: TrialPatient,
+    by: string,
+  ): Promise<{ trial: Trial; patient: string }> {
     const trial = await this.#catalogue.find(name)
     if (!trial.sites.includes(this.#context.institution.member))
       throw forbidden('only a site of the trial may do that')

@@ -45,7 +45,11 @@ export async function withEnrolled<T>(
 }
 
 /** Reads every entry of the site, for a link that an earlier release made. */
-async function searchForms(context: GatewayContext, link: Link, patient: string): Promise<string[]> {
+async function searchForms(
+  context: GatewayContext,
+  link: Link,
+  patient: string,
+): Promise<string[]> {
   const names = new Set<string>()
   for await (const [key, entry] of (await context.service(SiteStore).entries()).entries())
     if (key.startsWith(link.trial) && entry.patient === patient) names.add(entry.header.form)

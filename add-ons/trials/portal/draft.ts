@@ -33,7 +33,11 @@ export function rangeOf({ min, max }: TrialField): string | undefined {
   return max === undefined ? text.atLeast(min) : text.between(min, max)
 }
 
-export function faultOfValue(field: TrialField, value: string, stored?: string): string | undefined {
+export function faultOfValue(
+  field: TrialField,
+  value: string,
+  stored?: string,
+): string | undefined {
   const fault = checkTrialValue(field, value, stored)
   if (fault !== 'range') return fault && text.faults[fault]
   return `${text.faults.range} ${rangeOf(field)}`

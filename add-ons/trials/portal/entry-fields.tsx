@@ -73,7 +73,13 @@ export function AddField(props: {
   }
   return (
     <div class="stack tight" onKeyDown={onKeyDown}>
-      <Field label={text.fieldName} hint={text.fieldNameHint} value={name} error={error} onInput={setName} />
+      <Field
+        label={text.fieldName}
+        hint={text.fieldNameHint}
+        value={name}
+        error={error}
+        onInput={setName}
+      />
       <div class="actions">
         <Button onClick={add}>{text.addField}</Button>
       </div>

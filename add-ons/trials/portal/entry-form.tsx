@@ -28,7 +28,12 @@ interface Props {
   readonly close: (saved?: string) => void
 }
 
-const freeField = (name: string): TrialField => ({ name, label: name, type: 'text', optional: true })
+const freeField = (name: string): TrialField => ({
+  name,
+  label: name,
+  type: 'text',
+  optional: true,
+})
 
 export function EntryForm({ trial, patient, who, name, forms, close }: Props): JSX.Element {
   const { institution } = useNetwork()
@@ -37,7 +42,8 @@ export function EntryForm({ trial, patient, who, name, forms, close }: Props): J
   const earlier = forms.find(({ form }) => form === name)
   const stored = earlier?.content ?? undefined
   const before = new Map(Object.entries(stored?.values ?? {}))
-  const storedOf = (field: TrialField): string | undefined => stored && (before.get(field.name) ?? '')
+  const storedOf = (field: TrialField): string | undefined =>
+    stored && (before.get(field.name) ?? '')
 
   const change = useChange()
   const [newName, setNewName] = useState('')
@@ -45,7 +51,8 @@ export function EntryForm({ trial, patient, who, name, forms, close }: Props): J
   const [typed, setTyped] = useState<ReadonlyMap<string, string>>(before)
   const [reason, setReason] = useState('')
   const [isChecked, setChecked] = useState(false)
-  const type = (field: string, value: string): void => setTyped((old) => new Map(old).set(field, value))
+  const type = (field: string, value: string): void =>
+    setTyped((old) => new Map(old).set(field, value))
 
   const defined = definition?.fields ?? []
   const others = [...typed.keys()].filter((each) => !defined.some((field) => field.name === each))
@@ -91,13 +98,28 @@ export function EntryForm({ trial, patient, who, name, forms, close }: Props): J
   const heading = name === undefined ? text.newForm : earlier ? text.correct(title) : title
   return (
     <Page title={heading} tabTitle={text.forms} lead={who} back={() => close()}>
-      {earlier && <Note tone={stored ? 'info' : 'warning'}>{stored ? text.correctHint : text.lost}</Note>}
+      {earlier && (
+        <Note tone={stored ? 'info' : 'warning'}>{stored ? text.correctHint : text.lost}</Note>
+      )}
       <Card>
         <Form onSubmit={save}>
           {name === undefined && (
-            <Field label={text.formName} hint={text.formNameHint} value={newName} error={shown(faults.name)} onInput={setNewName} />
+            <Field
+              label={text.formName}
+              hint={text.formNameHint}
+              value={newName}
+              error={shown(faults.name)}
+              onInput={setNewName}
+            />
           )}
-          <Field type="date" label={text.day} hint={earlier ? undefined : text.dayHint(trial.windowDays)} value={day} error={shown(faults.day)} onInput={setDay} />
+          <Field
+            type="date"
+            label={text.day}
+            hint={earlier ? undefined : text.dayHint(trial.windowDays)}
+            value={day}
+            error={shown(faults.day)}
+            onInput={setDay}
+          />
           {inputs.map(({ field, fault }) => (
             <ValueInput
               key={field.name}
@@ -110,14 +132,23 @@ export function EntryForm({ trial, patient, who, name, forms, close }: Props): J
           ))}
           {definition === undefined && <AddField taken={others} add={(field) => type(field, '')} />}
           {earlier && (
-            <Field label={text.reason} hint={text.reasonHint} value={reason} maxLength={REASON_LENGTH_MAX} error={shown(faults.reason)} onInput={setReason} />
+            <Field
+              label={text.reason}
+              hint={text.reasonHint}
+              value={reason}
+              maxLength={REASON_LENGTH_MAX}
+              error={shown(faults.reason)}
+              onInput={setReason}
+            />
           )}
           <ChangeStatus change={change} />
           <div class="actions">
             <Button kind="primary" submit busy={change.isPending}>
               {earlier ? text.saveCorrection : text.save}
             </Button>
-            <Button busy={change.isPending} onClick={() => close()}>{common.cancel}</Button>
+            <Button busy={change.isPending} onClick={() => close()}>
+              {common.cancel}
+            </Button>
           </div>
         </Form>
       </Card>

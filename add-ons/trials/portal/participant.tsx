@@ -29,11 +29,13 @@ export function Participant({ trial, patient, reloadTrial, back }: Props): JSX.E
   const [returned, setReturned] = useState<{ saved?: string | undefined }>({})
   const load = useLoad(
     () =>
-      getTrialForms(client, institution(member), { trial: trial.id, patient }).catch((error: unknown) => {
-        const code = errorCode(error)
-        if (code === 'TRIAL_PATIENT_NOT_FOUND') throw new UserError(text.noPatient)
-        throw code === 'TRIAL_REFUSED' ? new UserError(text.locked) : error
-      }),
+      getTrialForms(client, institution(member), { trial: trial.id, patient }).catch(
+        (error: unknown) => {
+          const code = errorCode(error)
+          if (code === 'TRIAL_PATIENT_NOT_FOUND') throw new UserError(text.noPatient)
+          throw code === 'TRIAL_REFUSED' ? new UserError(text.locked) : error
+        },
+      ),
     [client, trial.id, patient, returned],
   )
   const enrolled = load.value?.state === 'enrolled' ? load.value : undefined

@@ -12,7 +12,8 @@ export const routes: readonly Route[] = [
   },
   {
     path: '/trial-reports',
-    isFor: ({ staff }) => staff !== undefined && (staff.role === 'researcher' || hasClinicalRole(staff)),
+    isFor: ({ staff }) =>
+      staff !== undefined && (staff.role === 'researcher' || hasClinicalRole(staff)),
     isTranslated: true,
     menu: { label: text.trials, icon: 'pill', order: 175 },
     load: () => import('./staff.tsx'),

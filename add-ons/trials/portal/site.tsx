@@ -11,7 +11,12 @@ import { List, Row } from '../../../portal/ui/list.tsx'
 import { Badge, Card, Note } from '../../../portal/ui/page.tsx'
 import { UserError } from '../../../portal/ui/states.tsx'
 
-const TONES = { invited: 'info', enrolled: 'good', 'consent-due': 'warning', withdrawn: 'info' } as const
+const TONES = {
+  invited: 'info',
+  enrolled: 'good',
+  'consent-due': 'warning',
+  withdrawn: 'info',
+} as const
 const RECORD_NUMBER_LENGTH_MAX = 256
 
 interface Props {

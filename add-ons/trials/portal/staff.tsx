@@ -65,7 +65,9 @@ function TrialPage(props: {
       open(undefined)
       load.reload()
     }
-    return <Participant trial={load.value} patient={patient} reloadTrial={load.reload} back={close} />
+    return (
+      <Participant trial={load.value} patient={patient} reloadTrial={load.reload} back={close} />
+    )
   }
   const trial = load.value ?? props.trial
   const facts = [
@@ -92,7 +94,8 @@ function TrialPage(props: {
       <Card title={text.about}>
         <Facts items={facts} />
       </Card>
-      {isTrialResearcher(staff) && (trial.lockedMs === null ? <Note>{text.notLocked}</Note> : <Report id={id} />)}
+      {isTrialResearcher(staff) &&
+        (trial.lockedMs === null ? <Note>{text.notLocked}</Note> : <Report id={id} />)}
     </Page>
   )
 }

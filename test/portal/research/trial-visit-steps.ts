@@ -43,7 +43,9 @@ export async function formSteps(t, doctor, site, day) {
 
   await press(doctor, 'Visit in week 8')
   await see(doctor, 'These are the stored values')
-  const shown = await doctor.locator('form input').evaluateAll((all) => all.map(({ value }) => value))
+  const shown = await doctor
+    .locator('form input')
+    .evaluateAll((all) => all.map(({ value }) => value))
   t.strictSame(shown, [day, '6.5', '12', 'Slept <b>well</b>', ''])
   await site(`entry SLEEP-2 ana week-8 sleepiness=11 --visit ${day} --reason recounted`)
   const correct = async () => {

@@ -40,7 +40,11 @@ export async function trialSteps(t, network, openDevice) {
     openDevice(network.gateway(4).portal, DESKTOP),
     openDevice(network.gateway(3).portal),
   ])
-  await Promise.all([signInAs(phone, 'Ana Silva', '/more'), signInAs(office, 'Lindqvist', '/more'), signInAs(doctor, 'Castellano', '/more')])
+  await Promise.all([
+    signInAs(phone, 'Ana Silva', '/more'),
+    signInAs(office, 'Lindqvist', '/more'),
+    signInAs(doctor, 'Castellano', '/more'),
+  ])
   const reopen = async () => {
     await goTo(phone, '/more')
     await phone.getByRole('link', { name: 'Trials' }).first().click()

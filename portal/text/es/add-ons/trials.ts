@@ -39,7 +39,11 @@ export const text: typeof en.text = {
   outdated: 'El ensayo cambió desde que abrió esta página. Léalo de nuevo.',
 }
 
-const RANKS: Readonly<Record<string, string>> = { primary: 'principal', secondary: 'secundario', other: 'otro' }
+const RANKS: Readonly<Record<string, string>> = {
+  primary: 'principal',
+  secondary: 'secundario',
+  other: 'otro',
+}
 const orNone = (words: string | undefined): string => words ?? 'ninguno'
 
 export const staff: typeof en.staff = {
@@ -73,8 +77,15 @@ export const staff: typeof en.staff = {
   noResults: 'El patrocinador aún no ha comunicado resultados.',
   nothing: 'No se encontró nada.',
   withheld: 'El patrocinador no presentó un documento que coincida con el registro.',
-  findings: { late: 'Tardía', early: 'Antes de la visita', edited: 'Editada', missing: 'Ausente', mismatch: 'Alterada' },
-  entry: ({ participant, form }) => `Participante ${participant}${form === null ? '' : `, ${form}`}`,
+  findings: {
+    late: 'Tardía',
+    early: 'Antes de la visita',
+    edited: 'Editada',
+    missing: 'Ausente',
+    mismatch: 'Alterada',
+  },
+  entry: ({ participant, form }) =>
+    `Participante ${participant}${form === null ? '' : `, ${form}`}`,
   entryDetail: ({ visitMs, committedMs, revision, fields, reason }, site, when) =>
     [
       `${site}.`,
@@ -85,7 +96,14 @@ export const staff: typeof en.staff = {
     ]
       .filter(Boolean)
       .join(' '),
-  changes: { added: 'Añadido', dropped: 'Eliminado', promoted: 'Ascendido', demoted: 'Rebajado', 'time-frame': 'Plazo', redefined: 'Redefinido' },
+  changes: {
+    added: 'Añadido',
+    dropped: 'Eliminado',
+    promoted: 'Ascendido',
+    demoted: 'Rebajado',
+    'time-frame': 'Plazo',
+    redefined: 'Redefinido',
+  },
   changeDetail({ kind, before, after }) {
     if (before === undefined || after === undefined) {
       const { rank, timeFrame } = (before ?? after)!
