@@ -14,6 +14,9 @@ export interface Outcome {
   readonly description?: string
 }
 
+/** What a form or a field may be called. */
+export const TRIAL_FORM_NAME: RegExp = /^[A-Za-z0-9][\w.-]{0,63}$/
+
 export const FIELD_TYPES = ['number', 'integer', 'choice', 'text'] as const
 
 export interface TrialField {

@@ -1,8 +1,7 @@
 /** Checks a form's values against the protocol. The portal and the gateway use the same rules. */
 import type { TrialField, TrialForm, TrialProtocol } from '../../../primitives/trial-protocol.ts'
 
-/** What a form or a field may be called. */
-export const TRIAL_FORM_NAME: RegExp = /^[A-Za-z0-9][\w.-]{0,63}$/
+export { TRIAL_FORM_NAME } from '../../../primitives/trial-protocol.ts'
 
 export type TrialValueFault = 'missing' | 'number' | 'integer' | 'range' | 'choice'
 

@@ -2,8 +2,7 @@
 import { Type, type Static } from 'typebox'
 import { TRIAL_LIMITS } from '../../../primitives/calls/trials.ts'
 import { CLOSED } from '../../../primitives/closed-object.ts'
-import { FIELD_TYPES, OUTCOME_RANKS } from '../../../primitives/trial-protocol.ts'
-import { TRIAL_FORM_NAME } from '../client/forms.ts'
+import { FIELD_TYPES, OUTCOME_RANKS, TRIAL_FORM_NAME } from '../../../primitives/trial-protocol.ts'
 
 /** Of a protocol or of results, as JSON. */
 export const DOCUMENT_BYTES_MAX: number = 900 * 1024

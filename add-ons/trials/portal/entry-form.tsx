@@ -1,6 +1,6 @@
 /** Enters a case report form, or corrects it from its stored values. */
 import type { JSX } from 'preact'
-import { useState } from 'preact/hooks'
+import { useLayoutEffect, useState } from 'preact/hooks'
 import { enterTrialForm, errorCode, findTrialForm, TRIAL_FORM_NAME } from 'stele/portal'
 import type { StoredTrialForm, TrialDetails, TrialField, TrialPatient } from 'stele/portal'
 import { useNetwork, useSession } from '../../../portal/app/session.ts'
@@ -53,6 +53,11 @@ export function EntryForm({ trial, patient, who, name, forms, close }: Props): J
   const [isChecked, setChecked] = useState(false)
   const type = (field: string, value: string): void =>
     setTyped((old) => new Map(old).set(field, value))
+
+  // What a failed save said is no longer true once something is changed.
+  useLayoutEffect(() => {
+    if (change.state === 'failed') change.reset()
+  }, [newName, day, typed, reason])
 
   const defined = definition?.fields ?? []
   const others = [...typed.keys()].filter((each) => !defined.some((field) => field.name === each))

@@ -60,6 +60,7 @@ export async function formSteps(t, doctor, site, day) {
   await press(doctor, 'Back')
   await press(doctor, 'Visit in week 8')
   await correct()
+  await doctor.getByText('Nothing was saved').waitFor({ state: 'detached' })
   await checkScreen(t, doctor, 'trial-correction')
   await press(doctor, 'Save the correction')
   await see(doctor, 'The correction of “Visit in week 8” is saved')
