@@ -312,8 +312,7 @@ t.test('clinical trials', SLOW, async (t) => {
     const again = await save({ hours: '7' }, { reason: 'lost' })
     t.strictSame(again, { isNew: true, participant: 1, revision: 3, isEarlierLost: true })
     await erasePatient(ben.client)
-    const erased = await read().catch(({ code }) => ({ code }))
-    t.strictSame(erased, { code: 'TRIAL_PATIENT_NOT_FOUND' })
+    t.strictSame(await read(), { state: 'invited' }, 'an erased patient has no forms')
   })
 
   const corpus = corpusPath('trials')
