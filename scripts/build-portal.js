@@ -8,7 +8,8 @@ import { alsoIn, CATALOGUE, translated, TRANSLATIONS } from './portal-language.j
 const root = join(import.meta.dirname, '..')
 const target = join(root, 'dist/portal')
 const STAMP = 'SOURCES'
-const FOLDERS = ['main', 'add-ons', 'portal', 'client', 'clinical', 'privacy', 'primitives']
+const FOLDERS = ['main', 'add-ons', 'portal', 'client', 'clinical', 'interop', 'privacy', 'primitives']
+const IMPORT_LIBRARIES = '@zip.js/zip.js ajv-formats csv-parse saxes typebox xmlchars'.split(' ')
 const SCREENS = /^(?:main\/|add-ons\/[^/]+\/)?portal\//
 
 const hash = createHash('sha256')
@@ -72,6 +73,14 @@ if (!isBuilt()) {
   for (const name of ['LICENSE', ...notices.sort()]) {
     const notice = `\n## unpdf: ${name}\n\n${readFileSync(join(unpdf, name), 'utf8')}`
     writeFileSync(join(outDir, 'licenses.txt'), notice, { flag: 'a' })
+  }
+  // It also lacks the libraries of the worker that reads wearables' files. saxes ships no licence text.
+  for (const name of IMPORT_LIBRARIES) {
+    const folder = join(root, 'node_modules', name)
+    const { license, author } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
+    const file = readdirSync(folder).find((each) => /^licen[cs]e/i.test(each))
+    const terms = file ? readFileSync(join(folder, file), 'utf8') : `${license}, by ${author}\n`
+    writeFileSync(join(outDir, 'licenses.txt'), `\n## ${name}\n\n${terms}`, { flag: 'a' })
   }
   // The portal shows codes and their names, so its readers get the owners' notices too.
   const owners = `\n## NOTICE\n\n${readFileSync(join(root, 'NOTICE'), 'utf8')}`

@@ -117,11 +117,17 @@ export function folderOf(path: string): string {
 
 export const hasRules = (path: string): boolean => folderOf(path) in ALLOWED
 
+/** An add-on's worker may run that add-on's readers of files, whose types its screens name (ADR 0215). */
+const usesOwnReaders = (from: string, target: string, typeOnly: boolean): boolean =>
+  from.startsWith('add-ons/') &&
+  target.startsWith(`add-ons/${addOnOf(from)}/interop/`) &&
+  (typeOnly || from.endsWith('-worker.ts'))
+
 export function mayImport(from: string, target: string, typeOnly: boolean): boolean {
   const own = folderOf(from)
   const other = folderOf(target)
   if (PUBLIC_PATHS.includes(target)) return false
-  if (own === 'portal') return other === own
+  if (own === 'portal') return other === own || usesOwnReaders(from, target, typeOnly)
   if (own === other || other === 'primitives' || PUBLIC_PATHS.includes(from)) return true
   if (target === DURABLE_WRITES && /^(state\/|vault\/|storage$)/.test(own)) return true
   const allowed = `${ALLOWED[own] ?? ''} ${typeOnly ? (ALLOWED_TYPES[own] ?? '') : ''}`.split(/\s+/)

@@ -1,4 +1,5 @@
 /** Reads the pages of PDFs in a worker, which is stopped if a page takes too long. */
+import { startWorker } from '../app/start-worker.ts'
 
 export interface PdfRequest {
   /** Absent if the file is that of the last request. */
@@ -15,21 +16,12 @@ export interface PdfPage {
 }
 
 export type PdfAnswer = PdfPage | 'locked' | 'failed'
-type Policy = { createScriptURL(url: string): string }
 
 /** The first page includes the download of PDF.js. */
 const PAGE_MS_MAX = 45_000
 
-async function startWorker(): Promise<Worker> {
-  const { default: url } = await import('./pdf-worker.ts?worker&url')
-  const { trustedTypes } = self as {
-    trustedTypes?: { createPolicy(name: string, rules: Policy): unknown }
-  }
-  const policy = trustedTypes?.createPolicy('pdf', { createScriptURL: () => url }) as
-    | Policy
-    | undefined
-  return new Worker(policy?.createScriptURL(url) ?? url, { type: 'module' })
-}
+const startPdfWorker = async (): Promise<Worker> =>
+  startWorker((await import('./pdf-worker.ts?worker&url')).default)
 
 export class PdfReader {
   #worker: Promise<Worker> | undefined
@@ -63,7 +55,7 @@ export class PdfReader {
 
   async #ask(bytes: Uint8Array, number: number, draws: boolean): Promise<PdfAnswer> {
     if (this.#isClosed) return 'failed'
-    const worker = await (this.#worker ??= startWorker())
+    const worker = await (this.#worker ??= startPdfWorker())
     const { port1, port2 } = new MessageChannel()
     // A view would take along all the other records of its buffer.
     worker.postMessage({ bytes: bytes === this.#open ? undefined : bytes.slice(), number, draws }, [

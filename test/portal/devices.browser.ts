@@ -19,6 +19,7 @@ import { eventually } from '../helpers/dev.ts'
 import { enrolPhysician } from '../helpers/scenes/physician.ts'
 import { startSampleNetwork } from '../helpers/networks/sample-network.ts'
 import { dataPoint } from '../helpers/inputs/wearable-files.ts'
+import { importSteps } from './device-import-steps.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }
@@ -368,4 +369,8 @@ t.test('a patient and a carer use the portal and the commands', { ...LONG }, asy
   await shows('no longer shares device data', carer)
   t.strictSame([...page.faults, ...carer.faults], [])
   await handOn(page, carer)
+})
+
+t.test('a patient imports her own files in the portal', { ...LONG }, async (t) => {
+  await importSteps(t, net, await startBrowser(t))
 })

@@ -19,7 +19,7 @@ const UNTRANSLATED = ['staff', ...TRANSLATIONS]
 const STAFF_EXPORTS = ['staff', 'ask']
 /** Names, symbols, and words that both languages have. */
 const SAME =
-  /^(?:Stele|Genes|Prediabetes|COVID|Hospital|No|Normal|LOINC|SNOMED CT|RxNorm|ATC|mmHg|kcal|ms|kg|cm|lb|kB|mg\/dL|kg\/m|C|F|\P{L})*$/u
+  /^(?:Stele|Fitbit|LibreView|Dexcom Clarity|Open mHealth|Genes|Prediabetes|COVID|Hospital|No|Normal|LOINC|SNOMED CT|RxNorm|ATC|mmHg|kcal|ms|kg|cm|lb|kB|mg\/dL|kg\/m|C|F|\P{L})*$/u
 
 const setBrowser = (...languages) =>
   Object.defineProperty(navigator, 'languages', { value: languages, configurable: true })

@@ -1,15 +1,11 @@
 /** `stele device send` and `import`: the points of wearable files, as signed batches. */
 import { statSync } from 'node:fs'
 import type { Command } from 'commander'
-import { flushDevices, listDevices, registerDevice, sendBatch } from '../client/api.ts'
-import { BATCH_LIMITS, pointFault, secretOfSigner, signBatch } from '../client/batch.ts'
-import type { Batch, Destination, Reading } from '../client/batch.ts'
+import { flushDevices, sendBatch } from '../client/api.ts'
+import { BatchSender, importSender, openImportDevice, type SentPoints } from '../client/import.ts'
 import { listInputFiles, type ListedFile } from '../../../host/input-files.ts'
 import type { WearableOptions } from '../interop/options.ts'
-import { toHex } from '../../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
-import type { Point } from '../../../primitives/terminology/measures.ts'
-import { createSigner, type Signer } from '../../../primitives/signature.ts'
 import { readDeviceKey } from './options.ts'
 import {
   fetchSettings,
@@ -30,12 +26,8 @@ interface Input {
   readonly options: WearableOptions
 }
 
-interface Sent {
-  points: number
-  batches: number
-  /** Points that the gateway would refuse, such as the total of a day that has not ended. */
-  leftOut: number
-  unmapped: number
+interface Sent extends SentPoints {
+  readonly unmapped: number
 }
 
 export function registerDeviceSend(device: Command): void {
@@ -75,8 +67,8 @@ async function send(
   const input = await checkInput(paths, flags)
   const { chain, member } = await fetchSettings(flags.portal)
   const at = { member, portal: new URL(flags.portal).origin }
-  const sent = await sendPoints(input, signer, { chain, member }, (batch) => sendBatch(at, batch))
-  report(sent, 'sent', flags)
+  const sender = new BatchSender(signer, { chain, member }, (batch) => sendBatch(at, batch))
+  report(await sendPoints(input, sender), 'sent', flags)
 }
 
 async function importFiles(
@@ -85,18 +77,8 @@ async function importFiles(
 ): Promise<void> {
   const input = await checkInput(paths, flags)
   await withPortal(flags, async ({ client, at }) => {
-    const signer = createSigner(secretOfSigner(client.signer().signer, 'imported files'))
-    const key = toHex(signer.publicKey)
-    const known = (await listDevices(client, at)).devices.find((each) => each.key === key)
-    await registerDevice(client, at, { key, label: known?.label ?? IMPORT_LABEL })
-    const deliver = (batch: Batch): Promise<unknown> =>
-      sendBatch(at, batch).catch(async (error: unknown) => {
-        if (errorCode(error) !== 'DEVICE_SPOOL_FULL') throw error
-        await flushDevices(client, at)
-        return sendBatch(at, batch)
-      })
-    const to = { chain: toHex(client.chain.id), member: at.member }
-    const sent = await sendPoints(input, signer, to, deliver)
+    const device = await openImportDevice(client, at, IMPORT_LABEL)
+    const sent = await sendPoints(input, importSender(device))
     await flushDevices(client, at)
     report(sent, 'stored', flags)
   })
@@ -120,43 +102,16 @@ async function checkInput(paths: readonly string[], flags: WearableFlags): Promi
   throw new SteleError({ code: 'WEARABLE_FORMAT', message: 'the input holds no wearable data' })
 }
 
-async function sendPoints(
-  { files, options }: Input,
-  signer: Signer,
-  to: Destination,
-  deliver: (batch: Batch) => Promise<unknown>,
-): Promise<Sent> {
-  const sent: Sent = { points: 0, batches: 0, leftOut: 0, unmapped: 0 }
-  const open = new Map<string, Pick<Batch, 'measure' | 'source'> & { points: Reading[] }>()
-  const close = async (name: string): Promise<void> => {
-    const content = open.get(name)!
-    open.delete(name)
-    await deliver(signBatch(signer, to, content))
-    sent.points += content.points.length
-    sent.batches++
-  }
-  const add = async (points: readonly Point[]): Promise<void> => {
-    for (const { measure, startMs, endMs, value, source: written = '' } of points) {
-      const point = [Math.round(startMs), Math.round(endMs), value] as const
-      if (pointFault(measure, point, Date.now()) !== undefined) {
-        sent.leftOut++
-        continue
-      }
-      const source = written.replaceAll(/\p{Cc}/gu, ' ').slice(0, BATCH_LIMITS.sourceCharsMax)
-      const name = `${measure} ${source}`
-      if (!open.has(name)) open.set(name, { measure, source, points: [] })
-      if (open.get(name)!.points.push(point) === BATCH_LIMITS.pointsMax) await close(name)
-    }
-  }
+async function sendPoints({ files, options }: Input, sender: BatchSender): Promise<Sent> {
+  let unmapped = 0
   for (const file of files) {
-    const { format, unmapped, notes } = await readListedFile(file, options, 'sending', add)
-    for (const { count } of unmapped) sent.unmapped += count
-    for (const note of notes) say(table([[`note: ${file.name}: ${note}`]]))
+    const read = await readListedFile(file, options, 'sending', (points) => sender.add(points))
+    for (const { count } of read.unmapped) unmapped += count
+    for (const note of read.notes) say(table([[`note: ${file.name}: ${note}`]]))
     // A batch shows how far its export reaches, so two exports must not share one.
-    if (format !== 'open-mhealth') for (const name of open.keys()) await close(name)
+    if (read.format !== 'open-mhealth') await sender.finish()
   }
-  for (const name of open.keys()) await close(name)
-  return sent
+  return { ...(await sender.finish()), unmapped }
 }
 
 function report(sent: Sent, verb: string, { json }: { readonly json?: boolean }): void {

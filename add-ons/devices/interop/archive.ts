@@ -51,7 +51,7 @@ export async function listArchive(blob: Blob): Promise<ArchivedFile[]> {
 async function* unpack(entry: FileEntry): AsyncGenerator<Uint8Array> {
   if (entry.encrypted) {
     const message = 'the archive has a password; unpack it, or export it again without one'
-    throw wearableError('WEARABLE_FORMAT', message)
+    throw wearableError('WEARABLE_FORMAT', message, { cause: 'password' })
   }
   let fail: (error: unknown) => void
   const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>({

@@ -43,9 +43,9 @@ export async function* readFitbitArchive(
   const data = files.filter(isFitbitData)
   if (new Set(data.map(({ name }) => name)).size < data.length) {
     const message = 'the archive holds several exports of Fitbit; give one at a time'
-    throw wearableError('WEARABLE_FORMAT', message)
+    throw wearableError('WEARABLE_FORMAT', message, { cause: 'several-exports' })
   }
-  const zone = new TimeZone(options.timeZone ?? (await profileZone(files)))
+  const zone = new TimeZone(options.timeZone ?? (await profileZone(files)) ?? options.localTimeZone)
   const reader = new ArchiveReader(tally, zone)
   for (const file of files) {
     if (!isFitbitData(file)) {
@@ -62,7 +62,7 @@ export async function* readFitbitArchive(
     yield tally.take()
   }
   reader.finish(options)
-  if (zone.note !== undefined) tally.notes.add(zone.note)
+  if (zone.note !== undefined) tally.note(zone.note)
   yield tally.take()
 }
 

@@ -19,7 +19,8 @@ const FRACTIONAL = new Set<Measure>(['body-mass', 'body-mass-index', 'body-fat',
 type Values = ReadonlyMap<Measure, number>
 
 interface UnitRule {
-  readonly option: string
+  readonly option: keyof WearableOptions
+  readonly flag: string
   readonly evidence: string
   readonly ratio: (value: number, row: Values) => number
   /** The median ratio that each unit gives. The gaps between the ranges are ambiguous. */
@@ -29,7 +30,8 @@ interface UnitRule {
 const UNIT_RULES: Partial<Record<Measure, UnitRule>> = {
   // The wearer's height in metres, if the weight is in kilograms.
   'body-mass': {
-    option: '--weight-unit kg, lb or st',
+    option: 'weightUnit',
+    flag: '--weight-unit kg, lb or st',
     evidence: 'BMI',
     ratio: (weight, row) => Math.sqrt(weight / (row.get('body-mass-index') ?? 0)),
     ranges: [
@@ -40,7 +42,8 @@ const UNIT_RULES: Partial<Record<Measure, UnitRule>> = {
   },
   // The length of a step in metres, if the distance is in kilometres.
   distance: {
-    option: '--distance-unit km or mi',
+    option: 'distanceUnit',
+    flag: '--distance-unit km or mi',
     evidence: 'steps',
     ratio: (distance, row) => (distance * 1000) / (row.get('steps') ?? 0),
     ranges: [
@@ -106,12 +109,10 @@ export function deriveUnit(
   const median = ratios[ratios.length >> 1] ?? 0
   const [unit] = rule.ranges.find(([, min, max]) => median >= min && median <= max) ?? []
   if (unit === undefined) {
-    const message = `the file does not show the unit; name it with ${rule.option}`
-    throw wearableError('WEARABLE_AMBIGUOUS', message, { line, measure })
+    const message = `the file does not show the unit; name it with ${rule.flag}`
+    throw wearableError('WEARABLE_AMBIGUOUS', message, { line, measure, option: rule.option })
   }
-  tally.notes.add(
-    `${display} was read in ${unit}, which fits the ${rule.evidence}. To choose, give ${rule.option}.`,
-  )
+  tally.note({ kind: 'unit', measure, unit, evidence: rule.evidence, flag: rule.flag })
   return unit
 }
 
@@ -138,7 +139,7 @@ function readNumbers(rows: readonly Row[], named: DecimalMark | undefined): Valu
     if (!FRACTIONAL.has(measure)) return Math.max(...readings)
     const message =
       'a number can be read in two ways; name the decimal mark with --decimal point or comma'
-    throw wearableError('WEARABLE_AMBIGUOUS', message, details)
+    throw wearableError('WEARABLE_AMBIGUOUS', message, { ...details, option: 'decimal' })
   }
 
   return rows.map(

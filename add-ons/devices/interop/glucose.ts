@@ -53,9 +53,7 @@ function numberOf({ value, line }: GlucoseRow, tally: Tally): number | undefined
   if (isMissingWord(value)) tally.skip(value, 'no glucose value', line)
   else if (BEYOND_RANGE.test(value)) {
     tally.skip(value, "beyond the sensor's range", line)
-    tally.notes.add(
-      "Readings beyond the sensor's range have no number and are left out, so the lowest and highest values are missing.",
-    )
+    tally.note({ kind: 'beyond-range' })
   } else {
     const details = { line, value: value.slice(0, 40) }
     throw wearableError('WEARABLE_INVALID', 'a cell is not a number', details)

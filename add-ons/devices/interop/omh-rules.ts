@@ -1,6 +1,8 @@
 /** The Open mHealth and IEEE 1752 schemas that Stele maps: their measures, and built-in checks. */
+import { fullFormats } from 'ajv-formats/dist/formats.js'
+import { Check as fits, Errors } from 'typebox/schema'
 import type { Measure } from '../../../primitives/terminology/measures.ts'
-import { checkOf, createAjv, type Check, type SchemaId } from './omh-schemas.ts'
+import { brokenRule, type Check, type SchemaId } from './omh-schemas.ts'
 
 type Schema = Readonly<Record<string, unknown>>
 type Fields = Readonly<Record<string, Schema>>
@@ -15,7 +17,15 @@ const TEXT = { type: 'string' }
 const NUMBER = { type: 'number' }
 const quantity = (units: string): Schema => object({ value: NUMBER, unit: oneOf(units) })
 
-const TIME = { type: 'string', format: 'date-time' }
+/** A text in a format, as the check against published schemas understands that format. */
+function formatted(name: string, isValid: (text: string) => boolean): Schema {
+  const check = (value: unknown): boolean => typeof value === 'string' && isValid(value)
+  return { ...TEXT, '~refine': [{ check, error: () => `must match format "${name}"` }] }
+}
+
+const { validate: isDateTime } = fullFormats['date-time'] as { validate: (text: string) => boolean }
+const TIME = formatted('date-time', isDateTime)
+const UUID = formatted('uuid', (text) => (fullFormats.uuid as RegExp).test(text))
 const DURATION = quantity('ps, ns, us, ms, sec, min, h, d, wk, Mo, yr')
 const LENGTH = quantity('fm, pm, nm, um, mm, cm, m, km, in, ft, yd, mi')
 const PERCENT = quantity('%')
@@ -217,7 +227,7 @@ const HEADERS = {
   ),
   ieee: object(
     {
-      uuid: { type: 'string', format: 'uuid' },
+      uuid: UUID,
       source_creation_date_time: TIME,
       schema_id: SCHEMA_ID,
     },
@@ -225,16 +235,19 @@ const HEADERS = {
   ),
 }
 
-let ajv: ReturnType<typeof createAjv> | undefined
 const checks = new Map<string, Check>()
 
-function compiled(key: string, schema: () => Schema): Check {
-  if (!checks.has(key)) checks.set(key, checkOf((ajv ??= createAjv()).compile(schema())))
+/** The schema is interpreted, because the portal's content security policy forbids generated code. */
+function checkOf(key: string, build: () => Schema): Check {
+  if (!checks.has(key)) {
+    const schema = build()
+    checks.set(key, (value) => (fits(schema, value) ? undefined : brokenRule(Errors(schema, value)[1])))
+  }
   return checks.get(key)!
 }
 
 export const headerCheck = (kind: keyof typeof HEADERS): Check =>
-  compiled(kind, () => HEADERS[kind])
+  checkOf(kind, () => HEADERS[kind])
 
 /** The check of a body and the measure of each of its fields, if Stele maps the schema. */
 export function mappingOf({
@@ -247,7 +260,7 @@ export function mappingOf({
   const major = Number(/^([1-9])(?:\.|$)/.exec(version)?.[1] ?? Infinity)
   if (body === undefined || major > body.newest) return undefined
   return {
-    check: compiled(`${key}:${major}`, () => bodySchema(body, major)),
+    check: checkOf(`${key}:${major}`, () => bodySchema(body, major)),
     measures: body.measures,
   }
 }

@@ -2,10 +2,12 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { basename, dirname, resolve } from 'node:path'
 import { MissingRefError, type ValidateFunction } from 'ajv'
+import draft04 from 'ajv-draft-04'
+import formats from 'ajv-formats'
 import { errorCode } from '../../../primitives/error.ts'
 import { asObject, type JsonObject } from '../../../interop/fhir/json.ts'
 import { wearableError } from './errors.ts'
-import { checkOf, createAjv, type SchemaSet } from './omh-schemas.ts'
+import { brokenRule, type SchemaSet } from './omh-schemas.ts'
 
 const SCHEMA_FILE = /-\d+\.(?:\d+|x)\.json$/
 const IEEE = 'https://w3id.org/ieee/ieee-1752-schema/'
@@ -29,7 +31,13 @@ export async function loadSchemas(folders: readonly string[]): Promise<SchemaSet
     }
     for (const path of paths.sort()) schemas.set(path, await readSchema(path).catch(unusable(path)))
   }
-  const ajv = createAjv()
+  const ajv = new draft04.default({
+    strict: false,
+    strictNumbers: true,
+    validateSchema: false,
+    logger: false,
+  })
+  formats.default(ajv)
   const addresses = new Set<string>()
   for (const [folder, files] of Map.groupBy(schemas, ([path]) => dirname(path))) {
     const namespace =
@@ -45,7 +53,8 @@ export async function loadSchemas(folders: readonly string[]): Promise<SchemaSet
       const address = addressOf(namespace, `${name}-${version}.json`)
       if (!addresses.has(address)) return undefined
       try {
-        return checkOf(ajv.getSchema(address) as ValidateFunction)
+        const validate = ajv.getSchema(address) as ValidateFunction
+        return (value) => (validate(value) ? undefined : brokenRule(validate.errors!))
       } catch (error) {
         const [message, details] =
           error instanceof MissingRefError

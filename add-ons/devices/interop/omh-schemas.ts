@@ -1,7 +1,4 @@
-/** Validates Open mHealth and IEEE 1752 JSON against schemas. */
-import type { ValidateFunction } from 'ajv'
-import draft04 from 'ajv-draft-04'
-import formats from 'ajv-formats'
+/** What the checks of Open mHealth and IEEE 1752 JSON against schemas have in common. */
 
 export interface SchemaId {
   readonly namespace: string
@@ -17,25 +14,17 @@ export interface SchemaSet {
   readonly checkFor: (id: SchemaId) => Check | undefined
 }
 
-export function createAjv(): InstanceType<typeof draft04.default> {
-  const ajv = new draft04.default({
-    strict: false,
-    strictNumbers: true,
-    validateSchema: false,
-    logger: false,
-  })
-  formats.default(ajv)
-  return ajv
+interface Fault {
+  readonly instancePath: string
+  readonly message?: string
+  readonly params: object
 }
 
-export function checkOf(validate: ValidateFunction): Check {
-  return (value) => {
-    if (validate(value)) return undefined
-    // Of the errors of several alternatives, the deepest is the most specific.
-    const { instancePath, message, params } = validate.errors!.reduce((a, b) =>
-      b.instancePath.length > a.instancePath.length ? b : a,
-    )
-    const allowed = (params['allowedValues'] as unknown[] | undefined)?.join(', ')
-    return `${instancePath} ${message}${allowed ? `: ${allowed}` : ''}`.trim().slice(0, 300)
-  }
+/** Words one of a validator's errors. Of those of several alternatives, the deepest is the most specific. */
+export function brokenRule(faults: readonly Fault[]): string {
+  const { instancePath, message, params } = faults.reduce((a, b) =>
+    b.instancePath.length > a.instancePath.length ? b : a,
+  )
+  const allowed = (params as { allowedValues?: unknown[] }).allowedValues?.join(', ')
+  return `${instancePath} ${message}${allowed ? `: ${allowed}` : ''}`.trim().slice(0, 300)
 }

@@ -147,7 +147,7 @@ class PointReader {
     if (end !== undefined && !Number.isNaN(length)) return [end - length, end]
     const day = parseDay(asText(interval['date']) ?? '')
     if (day === undefined) return undefined
-    this.#tally.notes.add('A part of a day, such as "morning", was read as the whole day.')
+    this.#tally.note({ kind: 'part-of-day' })
     return this.#zone.day(day)
   }
 

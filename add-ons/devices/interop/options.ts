@@ -6,10 +6,12 @@ import type { SchemaSet } from './omh-schemas.ts'
 export const WEIGHT_UNITS = ['kg', 'lb', 'st'] as const
 export const DISTANCE_UNITS = ['km', 'mi'] as const
 
-/** Each field but `onProgress` has the name of its command-line option. */
+/** Each field but `localTimeZone` and `onProgress` has the name of its command-line option. */
 export interface WearableOptions {
   /** IANA name of the zone of times that state none. The default is UTC. */
   readonly timeZone?: string | undefined
+  /** Takes the place of UTC, if neither `timeZone` nor the file names a zone. */
+  readonly localTimeZone?: string | undefined
   /** Open mHealth: validate against these schemas too. */
   readonly schemas?: SchemaSet | undefined
   /** Open mHealth: the file is one body without a header, such as `omh:heart-rate:2.0`. */

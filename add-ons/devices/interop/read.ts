@@ -56,7 +56,7 @@ export async function* readWearableFile(
   options: WearableOptions = {},
 ): AsyncGenerator<Point[], WearableReport> {
   const file = fileOf(input)
-  const zone = new TimeZone(options.timeZone)
+  const zone = new TimeZone(options.timeZone ?? options.localTimeZone)
   const tally = new Tally()
   const start = await peek(file.open(), 4)
   try {
@@ -68,7 +68,7 @@ export async function* readWearableFile(
       const chunks = counted(start.chunks, progressOf(file.size, options))
       format = yield* readContent(gunzipped(chunks), tally, options, zone)
     }
-    if (zone.note !== undefined) tally.notes.add(zone.note)
+    if (zone.note !== undefined) tally.note(zone.note)
     return tally.report(file.name, format)
   } catch (error) {
     throw inFile(error, file.name)
@@ -143,7 +143,7 @@ async function exportIn(files: readonly ArchivedFile[]): Promise<ArchivedFile> {
     if (found.length === 1) return found[0]!
     if (found.length > 1) {
       const message = 'the archive holds several exports; unpack it and give the folder'
-      throw wearableError('WEARABLE_FORMAT', message)
+      throw wearableError('WEARABLE_FORMAT', message, { cause: 'several-exports' })
     }
   }
   const message =

@@ -7,6 +7,7 @@ import {
 } from '../../../primitives/terminology/measures.ts'
 import { wearableError } from './errors.ts'
 import { PeriodTotal } from './period-totals.ts'
+import { sentenceOf, type Remark } from './remarks.ts'
 import { tidy } from './units.ts'
 import type { WearableFormat } from '../../../interop/recognize-wearables.ts'
 
@@ -48,6 +49,8 @@ export interface WearableReport {
   readonly unmapped: readonly Unmapped[]
   /** What the reader assumed, and what a user of the sums must know. */
   readonly notes: readonly string[]
+  /** The same as data, for a screen that has its own words. */
+  readonly remarks: readonly Remark[]
 }
 
 const SOURCES_MAX = 1000
@@ -63,7 +66,7 @@ export const detached = (text: string): string => JSON.parse(JSON.stringify(text
 
 export class Tally {
   repeated = 0
-  readonly notes = new Set<string>()
+  readonly #remarks = new Map<string, Remark>()
   #batch: Point[] = []
   readonly #sources = new Map<string, string>()
   readonly #totals = new Map<Measure, Map<string | undefined, Mutable<Totals>>>()
@@ -107,13 +110,15 @@ export class Tally {
         const totals = this.#totals.get(measure)!.get(source)!
         const sum = periods.sum(measure)
         // The two sums add in different orders, so they may differ by rounding.
-        if (totals.sum - sum > sum * 1e-9) {
-          const { display } = MEASURES[measure]
-          this.notes.add(`${display}: records of one source overlap, and that time counts once.`)
-        }
+        if (totals.sum - sum > sum * 1e-9) this.note({ kind: 'records-overlap', measure })
         totals.sum = sum
       }
     }
+  }
+
+  /** Keeps each remark once. */
+  note(remark: Remark): void {
+    this.#remarks.set(sentenceOf(remark), remark)
   }
 
   skip(written: string, reason: string, line: number): void {
@@ -151,12 +156,8 @@ export class Tally {
       const bySource = this.#totals.get(measure)
       return bySource === undefined ? [] : [measureTotals(measure, bySource)]
     })
-    const overlaps = measures
-      .filter(({ sourcesOverlap }) => sourcesOverlap)
-      .map(
-        ({ measure }) =>
-          `${MEASURES[measure].display}: the sources overlap in time and may have counted the same activity. Do not add them up.`,
-      )
+    for (const { measure, sourcesOverlap } of measures)
+      if (sourcesOverlap) this.note({ kind: 'sources-overlap', measure })
     return {
       file,
       format,
@@ -164,7 +165,8 @@ export class Tally {
       repeated: this.repeated,
       measures,
       unmapped: [...this.#unmapped.values()],
-      notes: [...this.notes, ...overlaps],
+      notes: [...this.#remarks.keys()],
+      remarks: [...this.#remarks.values()],
     }
   }
 }

@@ -36,12 +36,13 @@ export function readTimes(
     serials: 'format the column as dates',
   })
   const dates = new Map(distinct.map((text, at) => [text, cells[at]!]))
-  for (const note of notes) if (note.endsWith(' first')) tally.notes.add(`Dates were read ${note}.`)
+  for (const note of notes) if (note.endsWith(' first')) tally.note({ kind: 'date-order', first: note.split(' ')[0]! })
 
   const refuse = (message: string, text: string, line: number, isAmbiguous = false): Error =>
     wearableError(isAmbiguous ? 'WEARABLE_AMBIGUOUS' : 'WEARABLE_INVALID', message, {
       line,
       value: text.slice(0, 40),
+      ...(isAmbiguous && { option: 'dateOrder' }),
     })
   const dayOf: TableTimes['dayOf'] = (text, line) => {
     const date = dates.get(dateOf(text))!

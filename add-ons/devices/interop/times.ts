@@ -2,6 +2,7 @@
 import { maybeDayNumber } from '../../../primitives/calendar.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 import { wearableError } from './errors.ts'
+import type { Remark } from './remarks.ts'
 
 const EPOCH_DAY = maybeDayNumber('1970-01-01')!
 const CLOCK =
@@ -64,11 +65,8 @@ export class TimeZone {
   }
 
   /** What the reader assumed, if any time needed the zone. */
-  get note(): string | undefined {
-    if (!this.#isUsed) return undefined
-    return this.#name === undefined
-      ? 'Times without a zone were read as UTC. Name the zone of the wearer with --time-zone.'
-      : `Times without a zone were read as ${this.#name}.`
+  get note(): Remark | undefined {
+    return this.#isUsed ? { kind: 'zone', zone: this.#name ?? null } : undefined
   }
 
   /**

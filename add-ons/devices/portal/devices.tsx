@@ -15,6 +15,7 @@ import { Badge, Card, Note, Page } from '../../../portal/ui/page.tsx'
 import { Empty } from '../../../portal/ui/states.tsx'
 import { Charts } from './charts.tsx'
 import { AddDevice, ReportStolen } from './dialogs.tsx'
+import { ImportFile } from './import-file.tsx'
 import { Rules } from './rules.tsx'
 import type { HospitalAccount } from './shared.ts'
 
@@ -82,6 +83,11 @@ function AtHospital(place: HospitalAccount): JSX.Element {
       {text.add.title}
     </Button>
   )
+  const showImported = (): void => {
+    change.reset()
+    setRound((before) => before + 1)
+    list.reload()
+  }
   return (
     <Loaded load={list}>
       {({ devices, rules }) => {
@@ -118,6 +124,7 @@ function AtHospital(place: HospitalAccount): JSX.Element {
                 </Note>
               )}
             </Card>
+            <ImportFile {...place} onChange={showImported} />
             {devices.length > 0 && <Rules {...place} rules={rules} onChange={list.reload} />}
             {devices.some(({ lastDataMs }) => lastDataMs !== undefined) && (
               <Charts client={client} devices={devices} round={round} />
