@@ -8,7 +8,16 @@ import { alsoIn, CATALOGUE, translated, TRANSLATIONS } from './portal-language.j
 const root = join(import.meta.dirname, '..')
 const target = join(root, 'dist/portal')
 const STAMP = 'SOURCES'
-const FOLDERS = ['main', 'add-ons', 'portal', 'client', 'clinical', 'interop', 'privacy', 'primitives']
+const FOLDERS = [
+  'main',
+  'add-ons',
+  'portal',
+  'client',
+  'clinical',
+  'interop',
+  'privacy',
+  'primitives',
+]
 const IMPORT_LIBRARIES = '@zip.js/zip.js ajv-formats csv-parse saxes typebox xmlchars'.split(' ')
 const SCREENS = /^(?:main\/|add-ons\/[^/]+\/)?portal\//
 

@@ -14,8 +14,8 @@ const steps = (day, count, sourceName) =>
 const zipOf = (...records) =>
   zipSync({ 'apple_health_export/export.xml': strToU8(appleExport(...records)) })
 const APPLE = zipOf(
-  steps('03', 4000, 'Her <b>watch</b>'),
-  steps('05', 5100, 'Her <b>watch</b>'),
+  steps('03', 4000, 'Her &lt;b&gt;watch&lt;/b&gt;'),
+  steps('05', 5100, 'Her &lt;b&gt;watch&lt;/b&gt;'),
   steps('03', 3900, 'Her phone'),
   appleRecord('DietaryWater', 250, 'mL'),
 )
@@ -47,7 +47,11 @@ export async function importSteps(t, net, open) {
   const at = { member: 1, portal: net.gateway().portal }
   const details = { who: 'a test', device: '', reason: '' }
   const stored = async (measure, source) => {
-    const all = await api.readDeviceSeries(ana.client, { subject: ana.id, purpose: 'TREAT', details })
+    const all = await api.readDeviceSeries(ana.client, {
+      subject: ana.id,
+      purpose: 'TREAT',
+      details,
+    })
     return all.find((each) => each.measure === measure && each.source === source)?.points
   }
   const page = await open(at.portal, PHONE, { timezoneId: 'America/Chicago' })
@@ -100,13 +104,19 @@ export async function importSteps(t, net, open) {
   await page.getByRole('progressbar', { name: 'Adding the readings' }).waitFor()
   pressed.resolve(await click('Stop the import'))
   await see(page, 'You stopped the import.')
-  t.match((await api.listDevices(ana.client, at)).devices, [{ label: 'Imported files', waiting: 2 }])
+  t.match((await api.listDevices(ana.client, at)).devices, [
+    { label: 'Imported files', waiting: 2 },
+  ])
 
   for (const round of ['after a stop', 'again']) {
     await choose('export.zip', APPLE)
     await add('3 readings')
     const counts = async (source) => (await stored('steps', source)).map(([, , value]) => value)
-    t.strictSame([await counts('Her <b>watch</b>'), await counts('Her phone')], [[4000, 5100], [3900]], round)
+    t.strictSame(
+      [await counts('Her <b>watch</b>'), await counts('Her phone')],
+      [[4000, 5100], [3900]],
+      round,
+    )
   }
   await page.getByRole('img', { name: 'Steps' }).waitFor()
 

@@ -241,13 +241,14 @@ const checks = new Map<string, Check>()
 function checkOf(key: string, build: () => Schema): Check {
   if (!checks.has(key)) {
     const schema = build()
-    checks.set(key, (value) => (fits(schema, value) ? undefined : brokenRule(Errors(schema, value)[1])))
+    checks.set(key, (value) =>
+      fits(schema, value) ? undefined : brokenRule(Errors(schema, value)[1]),
+    )
   }
   return checks.get(key)!
 }
 
-export const headerCheck = (kind: keyof typeof HEADERS): Check =>
-  checkOf(kind, () => HEADERS[kind])
+export const headerCheck = (kind: keyof typeof HEADERS): Check => checkOf(kind, () => HEADERS[kind])
 
 /** The check of a body and the measure of each of its fields, if Stele maps the schema. */
 export function mappingOf({

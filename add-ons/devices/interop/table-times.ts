@@ -36,7 +36,8 @@ export function readTimes(
     serials: 'format the column as dates',
   })
   const dates = new Map(distinct.map((text, at) => [text, cells[at]!]))
-  for (const note of notes) if (note.endsWith(' first')) tally.note({ kind: 'date-order', first: note.split(' ')[0]! })
+  for (const note of notes)
+    if (note.endsWith(' first')) tally.note({ kind: 'date-order', first: note.split(' ')[0]! })
 
   const refuse = (message: string, text: string, line: number, isAmbiguous = false): Error =>
     wearableError(isAmbiguous ? 'WEARABLE_AMBIGUOUS' : 'WEARABLE_INVALID', message, {

@@ -94,6 +94,7 @@ function AtHospital(place: HospitalAccount): JSX.Element {
         const waiting = devices.reduce((sum, device) => sum + device.waiting, 0)
         return (
           <>
+            <ImportFile {...place} onChange={showImported} />
             <Card title={text.yours} actions={add}>
               <ChangeStatus change={change}>{done}</ChangeStatus>
               {devices.length === 0 ? (
@@ -124,7 +125,6 @@ function AtHospital(place: HospitalAccount): JSX.Element {
                 </Note>
               )}
             </Card>
-            <ImportFile {...place} onChange={showImported} />
             {devices.length > 0 && <Rules {...place} rules={rules} onChange={list.reload} />}
             {devices.some(({ lastDataMs }) => lastDataMs !== undefined) && (
               <Charts client={client} devices={devices} round={round} />

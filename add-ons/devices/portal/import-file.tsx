@@ -147,7 +147,9 @@ function ChosenFile(
           {error !== undefined && <Problem error={explained(error)} />}
           <div role="status" class="status">
             {report && <p>{text.found(report.points, text.formats[report.format])}</p>}
-            {preview?.question && <Note tone="warning">{text.unclear(preview.question.value)}</Note>}
+            {preview?.question && (
+              <Note tone="warning">{text.unclear(preview.question.value)}</Note>
+            )}
           </div>
           {report && <Preview report={report} />}
           <Settings

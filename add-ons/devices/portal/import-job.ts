@@ -38,7 +38,10 @@ export interface Job {
 async function run(job: Job, device?: ImportDevice): Promise<ReadResult> {
   const { file, signal, onPercent } = job
   signal.throwIfAborted()
-  const options = { ...job.options, localTimeZone: new Intl.DateTimeFormat().resolvedOptions().timeZone }
+  const options = {
+    ...job.options,
+    localTimeZone: new Intl.DateTimeFormat().resolvedOptions().timeZone,
+  }
   const request: ReadRequest = {
     file,
     options,

@@ -56,7 +56,9 @@ function MeasureRow({ measure, count, sources }: MeasureTotals): JSX.Element {
   const lines = sources.map(({ source, sum, min, max }, at) => {
     const highest = valueText(measure, round(max))
     const range = min === max ? highest : text.range(formatNumber(round(min)), highest)
-    const values = MEASURES[measure].isCumulative ? text.total(valueText(measure, Math.round(sum))) : range
+    const values = MEASURES[measure].isCumulative
+      ? text.total(valueText(measure, Math.round(sum)))
+      : range
     return (
       <span key={at} class="muted">
         {source !== null && sources.length > 1 ? `${source}: ${values}` : values}

@@ -33,7 +33,9 @@ export function explained(error: unknown): unknown {
       : (PROBLEMS[code] ?? (code.startsWith('CSV_') ? 'damaged' : undefined))
   if (problem === undefined) return error
   const hasPlace = typeof line === 'number' && (problem === 'damaged' || problem === 'unit')
-  const message = hasPlace ? `${text.problems[problem]} ${text.atLine(line)}` : text.problems[problem]
+  const message = hasPlace
+    ? `${text.problems[problem]} ${text.atLine(line)}`
+    : text.problems[problem]
   return Object.assign(new UserError(message), { code })
 }
 

@@ -8,7 +8,11 @@ import type { WearableReport } from '../interop/report.ts'
 export type Question = keyof typeof text.questions
 type Values = Pick<WearableOptions, Question | 'timeZone'>
 
-const ORDERS: Readonly<Record<string, Values['dateOrder']>> = { day: 'dmy', month: 'mdy', year: 'ymd' }
+const ORDERS: Readonly<Record<string, Values['dateOrder']>> = {
+  day: 'dmy',
+  month: 'mdy',
+  year: 'ymd',
+}
 
 /** What the reader assumed, as the options that would change it. */
 export function settingsOf({ remarks }: WearableReport): Values {
@@ -35,7 +39,10 @@ export function Settings(props: {
         <Choice<string>
           key={name}
           label={text.questions[name].label}
-          options={Object.entries(text.questions[name].answers).map(([value, label]) => ({ value, label }))}
+          options={Object.entries(text.questions[name].answers).map(([value, label]) => ({
+            value,
+            label,
+          }))}
           value={values[name]}
           onChange={(value) => onChange({ [name]: value })}
         />

@@ -4,7 +4,10 @@ import type { Progress } from '../interop/input.ts'
 import { reportWearableFile } from '../interop/read.ts'
 import type { ReadRequest, ReadResult, WorkerNews } from './import-job.ts'
 
-async function read({ file, options, device }: ReadRequest, port: MessagePort): Promise<ReadResult> {
+async function read(
+  { file, options, device }: ReadRequest,
+  port: MessagePort,
+): Promise<ReadResult> {
   const tell = (news: WorkerNews): void => port.postMessage(news)
   let toldPercent = 0
   const onProgress = ({ readBytes, totalBytes }: Progress): void => {
@@ -26,7 +29,9 @@ async function read({ file, options, device }: ReadRequest, port: MessagePort): 
 
 function failureOf(error: unknown): WorkerNews {
   const { details = {} } = error as { details?: Record<string, unknown> }
-  return { failure: { code: errorCode(error) ?? 'INPUT_UNREADABLE', message: String(error), details } }
+  return {
+    failure: { code: errorCode(error) ?? 'INPUT_UNREADABLE', message: String(error), details },
+  }
 }
 
 addEventListener('message', ({ data, ports: [port] }: MessageEvent<ReadRequest>) => {

@@ -5,7 +5,7 @@ const counted = (count: number, one: string, many = `${one}s`): string =>
 
 export const text = {
   title: 'Import a file',
-  lead: 'Add readings from Apple Health, Fitbit, LibreView or Dexcom Clarity to your record.',
+  lead: 'From Apple Health, Fitbit, LibreView or Dexcom Clarity.',
   file: 'Choose your file',
   fileHint:
     'Choose the ZIP or CSV file just as you got it. A ZIP file may hold up to 16 GB when unpacked. You will see what is in it before we add anything.',
@@ -35,10 +35,13 @@ export const text = {
   count: (count: number): string => counted(count, 'reading'),
   total: (value: string): string => `${value} in all`,
   range: (lowest: string, highest: string): string => `${lowest} to ${highest}`,
-  repeated: (count: number): string => `The file repeats ${counted(count, 'reading')}. Each counts once.`,
+  repeated: (count: number): string =>
+    `The file repeats ${counted(count, 'reading')}. Each counts once.`,
   overlaps: {
-    'records-overlap': (name: string): string => `${name}: some readings cover the same time. That time counts once.`,
-    'sources-overlap': (name: string): string => `${name}: more than one device counted on the same days. We do not add them up.`,
+    'records-overlap': (name: string): string =>
+      `${name}: some readings cover the same time. That time counts once.`,
+    'sources-overlap': (name: string): string =>
+      `${name}: more than one device counted on the same days. We do not add them up.`,
   },
   notes: {
     'beyond-range':
@@ -46,7 +49,8 @@ export const text = {
     'part-of-day': 'We took a part of a day, such as “morning”, as the whole day.',
   },
   leftOut: (count: number): string => `We will leave out ${counted(count, 'item')}`,
-  leftOutWhy: 'We do not keep these kinds of data, or they have no value that we can use. These names are from the file.',
+  leftOutWhy:
+    'We do not keep these kinds of data, or they have no value that we can use. These names are from the file.',
   zone: 'In which time zone were the readings taken?',
   unclear: (value: string | undefined): string =>
     `We can read ${value === undefined ? 'this file' : `“${value}”`} in more than one way. Please answer below.`,
@@ -78,7 +82,8 @@ export const text = {
   stop: 'Stop the import',
   stopped:
     'You stopped the import. Readings that were already sent will stay. To add the rest, choose the file again. Nothing counts twice.',
-  done: (count: number): string => `Done. Your record has ${counted(count, 'reading')} from this file.`,
+  done: (count: number): string =>
+    `Done. Your record has ${counted(count, 'reading')} from this file.`,
   notYet: (count: number): string =>
     `We left out ${counted(count, 'reading')} from a time that is not over yet, such as today, or from before 1970.`,
   atLine: (line: number): string => `The problem is at line ${line}.`,
@@ -92,10 +97,13 @@ export const text = {
     people: 'This file is about more than one person. Export only your own readings.',
     tooLarge:
       'This file is too big. A ZIP file may hold 16 GB when unpacked. A CSV file may have 128 MB, or 16 MB from Fitbit. Export a shorter time.',
-    unreadable: 'We could not open this file. Save it on this phone or computer, and choose it again.',
-    refused: 'You told your hospital not to collect this kind of data. Change that under Sharing first.',
-    stopped: 'Imported files were stopped under Your devices. Try again to start them and add the rest.',
-    stolen: 'You reported your imported files as lost or stolen, so this account cannot import more.',
+    unreadable:
+      'We could not open this file. Save it on this phone or computer, and choose it again.',
+    refused: 'One of your privacy choices forbids your hospital to keep these readings.',
+    stopped:
+      'Imported files were stopped under Your devices. Try again to start them and add the rest.',
+    stolen:
+      'You reported your imported files as lost or stolen, so this account cannot import more.',
     tooManyDevices: 'Imported files count as a device, and you cannot add any more devices.',
     full: 'Your record has no room for more readings. Ask your hospital for help.',
   },

@@ -29,7 +29,7 @@ export const measures = {
 
 export const text = {
   title: 'Devices',
-  lead: 'A watch, scale or other device can add its readings to your record.',
+  lead: 'Add the readings of a watch, scale or other device to your record.',
   hospital: 'Hospital',
   yours: 'Your devices',
   none: 'You have no devices yet',

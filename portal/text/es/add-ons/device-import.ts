@@ -5,7 +5,7 @@ const readings = (count: number): string => counted(count, 'medición', 'medicio
 
 export const text: typeof en.text = {
   title: 'Importar un archivo',
-  lead: 'Agregue a su expediente mediciones de Salud de Apple, Fitbit, LibreView o Dexcom Clarity.',
+  lead: 'De Salud de Apple, Fitbit, LibreView o Dexcom Clarity.',
   file: 'Elija su archivo',
   fileHint:
     'Elija el archivo ZIP o CSV tal como lo recibió. Un ZIP puede contener hasta 16 GB al descomprimirlo. Verá lo que contiene antes de que agreguemos nada.',
@@ -29,15 +29,18 @@ export const text: typeof en.text = {
     'dexcom-clarity': 'Dexcom Clarity',
     'open-mhealth': 'Open mHealth',
   },
-  found: (count, format) => `Este archivo de ${format} tiene ${readings(count)} que podemos agregar.`,
+  found: (count, format) =>
+    `Este archivo de ${format} tiene ${readings(count)} que podemos agregar.`,
   period: 'Fechas',
   count: (count) => readings(count),
   total: (value) => `${value} en total`,
   range: (lowest, highest) => `De ${lowest} a ${highest}`,
   repeated: (count) => `El archivo repite ${readings(count)}. Cada una cuenta una sola vez.`,
   overlaps: {
-    'records-overlap': (name) => `${name}: algunas mediciones cubren el mismo tiempo. Ese tiempo cuenta una sola vez.`,
-    'sources-overlap': (name) => `${name}: más de un aparato contó en los mismos días. No los sumamos.`,
+    'records-overlap': (name) =>
+      `${name}: algunas mediciones cubren el mismo tiempo. Ese tiempo cuenta una sola vez.`,
+    'sources-overlap': (name) =>
+      `${name}: más de un aparato contó en los mismos días. No los sumamos.`,
   },
   notes: {
     'beyond-range':
@@ -45,7 +48,8 @@ export const text: typeof en.text = {
     'part-of-day': 'Tomamos una parte del día, como «la mañana», como el día entero.',
   },
   leftOut: (count) => `Dejaremos fuera ${counted(count, 'dato')}`,
-  leftOutWhy: 'No guardamos estos tipos de datos, o no tienen un valor que podamos usar. Los nombres vienen del archivo.',
+  leftOutWhy:
+    'No guardamos estos tipos de datos, o no tienen un valor que podamos usar. Los nombres vienen del archivo.',
   zone: '¿En qué zona horaria se tomaron las mediciones?',
   unclear: (value) =>
     `Podemos leer ${value === undefined ? 'este archivo' : `«${value}»`} de más de una forma. Responda abajo.`,
@@ -91,11 +95,15 @@ export const text: typeof en.text = {
     people: 'Este archivo es de más de una persona. Exporte solo sus propias mediciones.',
     tooLarge:
       'Este archivo es demasiado grande. Un ZIP puede contener 16 GB al descomprimirlo. Un CSV puede tener 128 MB, o 16 MB si es de Fitbit. Exporte un periodo más corto.',
-    unreadable: 'No pudimos abrir este archivo. Guárdelo en este teléfono o computadora y elíjalo otra vez.',
-    refused: 'Usted pidió a su hospital que no recoja este tipo de datos. Cámbielo primero en Compartir.',
-    stopped: 'Los archivos importados se detuvieron en Sus aparatos. Inténtelo otra vez para reactivarlos y agregar el resto.',
-    stolen: 'Usted avisó de la pérdida o el robo de sus archivos importados, así que esta cuenta no puede importar más.',
-    tooManyDevices: 'Los archivos importados cuentan como un aparato, y no puede agregar más aparatos.',
+    unreadable:
+      'No pudimos abrir este archivo. Guárdelo en este teléfono o computadora y elíjalo otra vez.',
+    refused: 'Una de sus opciones de privacidad prohíbe a su hospital guardar estas mediciones.',
+    stopped:
+      'Los archivos importados se detuvieron en Sus aparatos. Inténtelo otra vez para reactivarlos y agregar el resto.',
+    stolen:
+      'Usted avisó de la pérdida o el robo de sus archivos importados, así que esta cuenta no puede importar más.',
+    tooManyDevices:
+      'Los archivos importados cuentan como un aparato, y no puede agregar más aparatos.',
     full: 'Su expediente no tiene espacio para más mediciones. Pida ayuda a su hospital.',
   },
 }

@@ -28,7 +28,7 @@ export const measures: typeof en.measures = {
 
 export const text: typeof en.text = {
   title: 'Aparatos',
-  lead: 'Un reloj, una báscula u otro aparato puede agregar mediciones a su expediente.',
+  lead: 'Agregue a su expediente las mediciones de un reloj, una báscula u otro aparato.',
   hospital: 'Hospital',
   yours: 'Sus aparatos',
   none: 'Aún no tiene aparatos',
