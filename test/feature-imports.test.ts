@@ -236,3 +236,12 @@ t.test('cli/support/ holds only what two commands use, and imports no command', 
   // architecture.test.ts applies this to every import.
   t.notOk(mayImport(helper, 'cli/commands/chart/chart.ts', true))
 })
+
+t.test("of the portal, only an add-on's worker runs that add-on's readers", async (t) => {
+  const reader = 'add-ons/devices/interop/read.ts'
+  const worker = 'add-ons/devices/portal/import-worker.ts'
+  t.ok(mayImport(worker, reader, false))
+  t.notOk(mayImport('add-ons/devices/portal/devices.tsx', reader, false))
+  t.notOk(mayImport('portal/documents/pdf-worker.ts', reader, false))
+  t.notOk(mayImport(worker, 'add-ons/devices/client/api.ts', false))
+})

@@ -85,6 +85,8 @@ t.test("Fitbit's minutes become the days of the profile's zone", async (t) => {
   t.strictSame(periods('sleep-duration'), ['2026-03-05T05:00 2026-03-05T13:00'])
   t.ok(unmapped.includes('1 files altitude: not read'))
   t.strictSame((await readWearable(zip(FITBIT), { timeZone: 'UTC' })).values('steps'), [127])
+  const abroad = await readWearable(zip(FITBIT), { localTimeZone: 'UTC' })
+  t.strictSame(abroad.values('steps'), [7, 120], "the profile's zone goes before the browser's")
 })
 
 /** The archive, with another unpacked size in each header. */

@@ -67,7 +67,7 @@ t.test('ambiguous input stops with the line and an option that settles it', asyn
     await t.rejects(readWearable(csv), {
       code: 'WEARABLE_AMBIGUOUS',
       message,
-      details: { line: 2 },
+      details: { line: 2, option: Object.keys(options)[0] },
     })
     t.equal((await readWearable(csv, options)).points[0]!.value, value)
   }

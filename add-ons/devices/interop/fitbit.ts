@@ -99,7 +99,7 @@ export function deriveUnit(
   line: number,
   tally: Tally,
 ): string {
-  const { unit: own, display } = MEASURES[measure]
+  const { unit: own } = MEASURES[measure]
   const rule = UNIT_RULES[measure]
   if (rule === undefined || !rows.some((row) => row.get(measure))) return own
   const ratios = rows

@@ -6,7 +6,6 @@ import { startWorker } from '../../../portal/app/start-worker.ts'
 import { text } from '../../../portal/text/add-ons/device-import.ts'
 import type { WearableOptions } from '../interop/options.ts'
 import type { WearableReport } from '../interop/report.ts'
-import workerUrl from './import-worker.ts?worker&url'
 import type { HospitalAccount } from './shared.ts'
 
 export interface ReadRequest {
@@ -37,6 +36,7 @@ export interface Job {
 /** After an abort it waits for the batch that is under way, so that nothing arrives later. */
 async function run(job: Job, device?: ImportDevice): Promise<ReadResult> {
   const { file, signal, onPercent } = job
+  const { default: workerUrl } = await import('./import-worker.ts?worker&url')
   signal.throwIfAborted()
   const options = {
     ...job.options,
