@@ -1,4 +1,4 @@
-import { truncateSync, writeFileSync } from 'node:fs'
+import { appendFileSync, truncateSync, writeFileSync } from 'node:fs'
 import { strToU8, zipSync } from 'fflate'
 import t from 'tap'
 import { CommandLine } from '../helpers/command-lines.ts'
@@ -39,12 +39,15 @@ t.test('device check previews a folder as JSON, and a file as text', async (t) =
   })
 })
 
-t.test('device check reads an archive in place, and names the limit of its size', async (t) => {
-  writeFileSync(`${folder}/export.zip`, zipSync({ 'a/export.xml': strToU8(data['export.xml']) }))
+t.test('device check reads an archive in place, also beyond 4 GiB', async (t) => {
+  const zip = zipSync({ 'a/export.xml': strToU8(data['export.xml']) })
+  writeFileSync(`${folder}/export.zip`, zip)
   t.match(await stele.run('device', 'check', 'export.zip'), { code: 0, stdout: /total 12 steps/ })
-  // The file is sparse, and takes no space.
-  truncateSync(`${folder}/export.zip`, 2 ** 32 + 100)
-  t.match(await stele.run('device', 'check', 'export.zip'), { code: 1, stderr: /4 GiB or more/ })
+  // The file is sparse, and takes no space. Only the archive at its end has a directory.
+  writeFileSync(`${folder}/large.zip`, zip.subarray(0, 4))
+  truncateSync(`${folder}/large.zip`, 2 ** 32 + 100)
+  appendFileSync(`${folder}/large.zip`, zip)
+  t.match(await stele.run('device', 'check', 'large.zip'), { code: 0, stdout: /total 12 steps/ })
 })
 
 t.test('record check points to stele device, and skips such files in a folder', async (t) => {

@@ -3,7 +3,6 @@ import { openAsBlob } from 'node:fs'
 import { say, table } from '../../../cli/support/output.ts'
 import type { ListedFile } from '../../../host/input-files.ts'
 import type { Point } from '../../../primitives/terminology/measures.ts'
-import { wearableError } from '../interop/errors.ts'
 import type { Progress } from '../interop/input.ts'
 import type { WearableOptions } from '../interop/options.ts'
 import type { WearableReport } from '../interop/report.ts'
@@ -14,13 +13,6 @@ export const FILES_HELP =
 const MB = 1_000_000
 const STEP_BYTES_MIN = 50 * MB
 const STEPS_MAX = 20
-
-/** Node's Blob counts a file's size in 32 bits, so a larger archive would look cut short. */
-async function blobOf({ name, size }: ListedFile): Promise<Blob> {
-  const blob = await openAsBlob(name)
-  if (blob.size === size) return blob
-  throw wearableError('WEARABLE_TOO_LARGE', 'the packed archive has 4 GiB or more', { size })
-}
 
 /** `verb` starts each line of progress, as in "checking". */
 export async function readListedFile(
@@ -37,6 +29,6 @@ export async function readListedFile(
     const total = totalBytes === undefined ? '' : ` of ${Math.round(totalBytes / MB)}`
     say(table([[`${verb} ${file.name}: ${Math.round(readBytes / MB)}${total} MB`]]))
   }
-  const blob = file.size === undefined ? undefined : (): Promise<Blob> => blobOf(file)
+  const blob = file.size === undefined ? undefined : (): Promise<Blob> => openAsBlob(file.name)
   return reportWearableFile({ ...file, blob }, { ...options, onProgress }, onPoints)
 }
