@@ -236,6 +236,6 @@ t.test("work that began before a patient's erasure leaves no label log", async (
     () => labels.add(subject, { verdicts, resources: [] }, 'unsaved'),
     () => labels.clear(subject),
   ])
-    await t.rejects(lateWork, { code: 'CHART_ERASED' })
+    await t.rejects(lateWork, { code: /^CHART_ERASED$/ })
   t.same(readdirSync(join(keys.directory, 'labels', 'files')), [])
 })
