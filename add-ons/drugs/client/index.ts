@@ -5,7 +5,7 @@
 import type { Client } from '../../../client/create-client.ts'
 import { callPortalSigned, type PortalAddress } from '../../../client/gateway/call.ts'
 import type { Captured, Dispensed, DrugOrder, OwnRecall, Recall, StockLine } from './types.ts'
-import type { Trace, Verification } from './types.ts'
+import type { DrugPatient, Handled, Inspection, ScanStep, Trace, Verification } from './types.ts'
 
 export * from './types.ts'
 
@@ -13,6 +13,8 @@ type Action<P, T> = (client: Client, at: PortalAddress, params: P) => Promise<T>
 type Code = { readonly code: string }
 /** A record number, SYSTEM|VALUE, or an account in hex. */
 type Patient = { readonly patient: string }
+/** Recalled and expired goods are refused, unless staff take them in to set them aside. */
+type Scanned = Code & { readonly isSetAside?: boolean }
 /** `number` is the `po` of the EPCIS events. The buyer is by default the caller's institution. */
 type OrderName = { readonly number: string; readonly buyer?: string }
 
@@ -35,6 +37,32 @@ export async function captureEvents(
     recorded += part.recorded
   }
 }
+
+/** Says what a scanned item is and whether it can take the step, and records nothing. */
+export const inspectDrug: Action<Code & { step: ScanStep } & Partial<Patient>, Inspection> = (
+  client,
+  at,
+  params,
+) => callPortalSigned(client, at, 'drug_inspect', params)
+
+/** Records the arrival of a pack or container, at the site to which it was shipped. */
+export const receiveDrug: Action<Scanned, Handled> = (client, at, params) =>
+  callPortalSigned(client, at, 'drug_receive', params)
+
+/** Takes everything out of a container. Containers inside it stay packed. */
+export const unpackDrug: Action<Scanned, Handled> = async (client, at, params) => {
+  for (;;) {
+    const part = await callPortalSigned<Handled>(client, at, 'drug_unpack', params)
+    if (!part.isUnfinished) return part
+  }
+}
+
+/** Finds whom to dispense to. With `born` (YYYY-MM-DD), `patient` may also be a name. */
+export const findDrugPatients: Action<Patient & { born?: string }, { patients: DrugPatient[] }> = (
+  client,
+  at,
+  params,
+) => callPortalSigned(client, at, 'drug_patients', params)
 
 export const dispenseDrug: Action<Code & Patient, Dispensed> = (client, at, params) =>
   callPortalSigned(client, at, 'drug_dispense', params)

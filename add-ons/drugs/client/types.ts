@@ -5,7 +5,7 @@ const ORDER: readonly Role[] = ['pharmacist', 'administrator']
 const DISPENSE: readonly Role[] = [...ORDER, 'physician', 'nurse']
 const RECALL: readonly Role[] = [...ORDER, 'physician', 'researcher']
 
-/** `handle` is to capture, verify, trace and count. `dispense` includes seeing whom to call. */
+/** `handle` is to capture, receive, unpack, verify, trace and count. `dispense` also names patients. */
 export const DRUG_ROLES = {
   handle: [...DISPENSE, 'researcher', 'technician', 'clerk'] as readonly Role[],
   dispense: DISPENSE,
@@ -50,6 +50,60 @@ export interface Verification {
 export interface Dispensed extends Pick<Verification, 'isReported'> {
   /** False if the patient had the pack already. */
   readonly isNew: boolean
+}
+
+export type ScanStep = 'receive' | 'unpack' | 'dispense'
+
+/**
+ * Whether an item's place and state allow a step. `done`: the step is recorded already. `gone`: the
+ * item is dispensed, destroyed or unknown. `packed`: its container must take the step first.
+ */
+export type Readiness =
+  | 'ready'
+  | 'done'
+  | 'gone'
+  | 'elsewhere'
+  | 'sent away'
+  | 'not received'
+  | 'packed'
+  | 'single pack'
+  | 'container'
+  | 'no pharmacy'
+
+/** The packs of one lot. The texts are null while the manufacturer cannot be reached. */
+export interface PackLine {
+  readonly gtin: string
+  readonly name: string | null
+  readonly lot: string | null
+  /** YYYY-MM-DD. */
+  readonly expiry: string
+  readonly count: number
+  readonly fault: 'recalled' | 'expired' | null
+}
+
+/** A step needs the verdict `genuine` and the readiness `ready`. */
+export interface Inspection extends Verification {
+  readonly readiness: Readiness
+  readonly isContainer: boolean
+  /** The pack itself, or all packs in the container. Empty if another institution has it. */
+  readonly packs: readonly PackLine[]
+  readonly recalls: readonly RecallNotice[]
+}
+
+export interface Handled {
+  /** False if the step was recorded already. */
+  readonly isNew: boolean
+  /** The gateway ran out of time in a large container. The same call goes on from there. */
+  readonly isUnfinished: boolean
+}
+
+export interface DrugPatient {
+  readonly account: string
+  readonly name: string
+  readonly birthDate: string
+  /** Her record numbers. */
+  readonly numbers: readonly string[]
+  readonly deceased: boolean
 }
 
 export interface TracedEvent {

@@ -1,30 +1,20 @@
 /** Captures EPCIS events: checks them all, stores their details, and then records them. */
-import type { Captured, Dispensed } from '../client/types.ts'
-import { items } from '../../../contracts/drugs/tables.ts'
+import type { Captured } from '../client/types.ts'
 import type { Unit } from '../interop/epcis/model.ts'
 import { readEpcis } from '../interop/epcis/read.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import type { GatewayContext } from '../../../gateway/core/context.ts'
-import { findPatientAccount } from '../../../gateway/core/own-patients.ts'
-import { badRequest, notFound, Refusal } from '../../../gateway/core/refusal.ts'
-import { fromInput, idOf } from './codes.ts'
+import { badRequest, Refusal } from '../../../gateway/core/refusal.ts'
+import { fromInput } from './codes.ts'
 import { keepEvent, keepText } from './details.ts'
-import { notGenuine } from './errors.ts'
 import { openLedger, send } from './drugs-contract.ts'
+import { patientOf } from './find-patients.ts'
 import { Patients, type Pack } from './patients.ts'
 import { plan, type UsedEvent } from './plan.ts'
 import { withRecordedHashes } from './recorded-hashes.ts'
-import { scanItem } from './scans.ts'
-import { verify } from './verify.ts'
 
 /** A request must end before the caller's timeout. */
 const SENDING_MS_MAX = 30_000
-
-async function patientOf(context: GatewayContext, text: string): Promise<string> {
-  const found = await findPatientAccount(context.institution, text.trim())
-  if (found !== undefined) return found.patient
-  throw notFound('no single patient of this institution has that record number or identifier')
-}
 
 export async function capture(
   context: GatewayContext,
@@ -75,32 +65,4 @@ function packsIn(document: readonly UsedEvent[]): Pack[] {
   )
   if (packs.length === 0) throw badRequest('a patient is given, but nothing is dispensed')
   return packs
-}
-
-/** Verifies a scanned pack, and captures its dispensing now. */
-export async function dispense(
-  context: GatewayContext,
-  params: { readonly code: string; readonly patient: string },
-): Promise<Dispensed> {
-  const unit = await scanItem(await openLedger(context), params.code)
-  const patient = await patientOf(context, params.patient)
-  if (!('gtin' in unit)) throw badRequest('the code is that of a container')
-  const answer = await verify(context, params.code, { patient, inHand: true })
-  const { verdict, reason, isYours, isReported } = answer
-  if (isYours && verdict !== 'duplicate') return { isNew: false }
-  if (verdict !== 'genuine') throw notGenuine(verdict, reason)
-  const { rows } = await openLedger(context)
-  const { timeMs } = (await rows.read((reader) => reader.get(items, idOf(unit))))!
-  const document = JSON.stringify({
-    '@context': ['https://ref.gs1.org/standards/epcis/2.0.0/epcis-context.jsonld'],
-    type: 'ObjectEvent',
-    eventTime: new Date(Math.max(context.institution.client.nowMs(), Number(timeMs))),
-    eventTimeZoneOffset: '+00:00',
-    epcList: [`https://id.gs1.org/01/${unit.gtin}/21/${encodeURIComponent(unit.serial)}`],
-    action: 'OBSERVE',
-    bizStep: 'dispensing',
-    disposition: 'dispensed',
-  })
-  await capture(context, { document, patient })
-  return { isNew: true, ...(isReported && { isReported }) }
 }

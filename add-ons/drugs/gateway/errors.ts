@@ -3,7 +3,7 @@ import { Refusal } from '../../../gateway/core/refusal.ts'
 
 export const DRUG_ERRORS = {
   DRUG_NOT_GENUINE:
-    'The pack did not verify as genuine, so it was not dispensed. The details give the verdict. Set the pack aside.',
+    'The pack did not verify as genuine, so it was not received, unpacked or dispensed. The details give the verdict. Set the pack aside.',
 } as const
 
 export function notGenuine(verdict: string, reason: string | undefined): Refusal {

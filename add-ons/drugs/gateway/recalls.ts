@@ -21,7 +21,7 @@ export function holdersOf(reader: Reader, lot: Uint8Array): Recall['holders'] {
     .filter(({ held, outgoing, incoming }) => held + outgoing + incoming > 0)
 }
 
-async function noticeOf(details: Details, row: LotRow): Promise<RecallNotice> {
+export async function noticeOf(details: Details, row: LotRow): Promise<RecallNotice> {
   const { by, reason, timeMs } = row.recall!
   return {
     gtin: gtinText(row.gtin),

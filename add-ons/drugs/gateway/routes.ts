@@ -68,6 +68,21 @@ export function serveDrugs(api: PortalApi, context: GatewayContext): void {
     // JSON escapes the document's quotes and line ends.
     { bodyBytesMax: 2 * EPCIS_LIMITS.bytes },
   )
+  const step = Type.Enum(['receive', 'unpack', 'dispense'])
+  method('inspect', 'handle', { step, code, patient: Optional(text) }, (drugs, params, who) => {
+    if (params.patient !== undefined) demand('dispense', who)
+    return drugs.inspect(context, params)
+  })
+  const scanned = { code, isSetAside: Optional(Type.Boolean()) }
+  method('receive', 'handle', scanned, (drugs, params) => drugs.receive(context, params))
+  method('unpack', 'handle', scanned, (drugs, params) => drugs.unpack(context, params))
+  const sought = {
+    patient: Type.String({ maxLength: 200, pattern: '\\S' }),
+    born: Optional(Type.String({ pattern: '^\\d{4}-\\d\\d-\\d\\d$' })),
+  }
+  method('patients', 'dispense', sought, async (drugs, params) => ({
+    patients: await drugs.findPatients(context, params),
+  }))
   method('dispense', 'dispense', { code, patient: text }, (drugs, params) =>
     drugs.dispense(context, params),
   )

@@ -1,4 +1,4 @@
-/** Drug tracing: a patient's medicines, and the staff's packs, stock and recalls. */
+/** Drug tracing: a patient's medicines, and the staff's pharmacy, packs, stock and recalls. */
 import { hasDrugRole } from 'stele/portal'
 import { isPatient, type Route } from '../../../portal/app/router.ts'
 import { text } from '../../../portal/text/add-ons/drug-menu.ts'
@@ -11,6 +11,14 @@ export const routes: readonly Route[] = [
     feature: 'drugs',
     menu: { label: text.medicines, icon: 'pill', order: 56 },
     load: () => import('./own.tsx'),
+  },
+  {
+    path: '/pharmacy',
+    isFor: ({ staff }) => hasDrugRole('handle', staff?.role),
+    isTranslated: true,
+    feature: 'drugs',
+    menu: { label: text.pharmacy, icon: 'inbox', order: 279 },
+    load: () => import('./pharmacy/pharmacy.tsx'),
   },
   {
     path: '/drugs',

@@ -1,3 +1,7 @@
 import type * as en from '../../add-ons/drug-menu.ts'
 
-export const text: typeof en.text = { medicines: 'Medicamentos', drugs: 'Fármacos' }
+export const text: typeof en.text = {
+  medicines: 'Medicamentos',
+  pharmacy: 'Farmacia',
+  drugs: 'Fármacos',
+}
