@@ -54,6 +54,7 @@ export const text = {
   nothingChanged: 'This scan changed nothing.',
 
   nothingRecorded: 'This scan recorded nothing.',
+  nothingUnpacked: 'Nothing was unpacked.',
   spoiled: {
     recalled: { pack: 'Stop: this pack is recalled', container: 'Stop: this case has a recall' },
     expired: {

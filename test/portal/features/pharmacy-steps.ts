@@ -103,7 +103,7 @@ export async function pharmacySteps(t, network, openDevice) {
   const stepsOf = async (code) =>
     (await pharmacy(drugs.traceDrug, { code })).events.map(({ step }) => step).join(' ')
   await maker(drugs.registerProduct, { gtin, name: 'Amoxicillin 500 mg' })
-  await maker(drugs.captureEvents, { document: shipment() })
+  await maker(drugs.captureEvents, { document: shipment().toString() })
 
   const page = await openDevice(network.gateway(1).portal, DESKTOP)
   await signInAs(page, 'Adler', '/more')

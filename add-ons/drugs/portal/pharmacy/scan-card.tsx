@@ -57,7 +57,8 @@ export function ScanCard(props: {
 }): JSX.Element {
   const { code, scan, children } = props
   const { step, inspection, stop, change } = scan
-  const stopped = stop && { ...stop, advice: [...stop.advice, text.nothingRecorded] }
+  const effect = step === 'unpack' ? text.nothingUnpacked : text.nothingRecorded
+  const stopped = stop && { ...stop, advice: [...stop.advice, effect] }
   const isSettled = change.state === 'final'
   const outcome = isSettled ? (stopped ?? props.outcome) : undefined
   const isFailed = change.state === 'failed'

@@ -55,6 +55,7 @@ export const text: typeof en.text = {
   nothingChanged: 'Esta lectura no cambió nada.',
 
   nothingRecorded: 'Esta lectura no registró nada.',
+  nothingUnpacked: 'No se desempacó nada.',
   spoiled: {
     recalled: {
       pack: 'Alto: este envase fue retirado del mercado',
