@@ -63,6 +63,7 @@ export const text = {
     },
   },
   sendBack: 'Do not hand it out. Set it aside, to return it to its manufacturer or destroy it.',
+  sortOut: 'Set the affected goods aside, to return them to their manufacturer or destroy them.',
   callPatient: 'It was dispensed to this patient earlier. Ask the patient to bring it back.',
   notInStock: 'The ledger does not list it in your stock either.',
   setAside: 'Do not hand it out. Set it aside, and ask your supplier.',

@@ -1,6 +1,13 @@
 // The pharmacy's page: a case is received and unpacked, and packs are dispensed, all by scanning.
 import * as drugs from '../../../main/sdk/portal.ts'
-import { checkScreen, DESKTOP, handOn, see, signInAs } from '../../helpers/clients/browser.ts'
+import {
+  checkScreen,
+  DESKTOP,
+  handOn,
+  PHONE,
+  see,
+  signInAs,
+} from '../../helpers/clients/browser.ts'
 import { epcisDocument } from '../../helpers/inputs/epcis.ts'
 import { checkDigit } from '../../../add-ons/drugs/interop/gs1/elements.ts'
 
@@ -72,6 +79,13 @@ async function scan(page, code, title) {
   await type(page, ...parts)
   await newest(page).getByText(parts.join(' '), { exact: true }).waitFor()
   await outcome(page, title)
+}
+
+/** Runs in the page. Nothing may cover the outcome, and nobody has scrolled to it. */
+function isStopInView() {
+  const title = document.querySelector('[role=log] h2')
+  const { left, bottom } = title.getBoundingClientRect()
+  return document.elementFromPoint(left + 1, bottom - 1) === title
 }
 
 const isReady = (page) => page.locator('input:focus').waitFor()
@@ -195,4 +209,16 @@ export async function pharmacySteps(t, network, openDevice) {
   )
   t.strictSame(twice.map(({ isNew }) => isNew).sort(), [false, true], 'two scans at once')
   await handOn(page)
+
+  const phone = await openDevice(network.gateway(1).portal, PHONE, { locale: 'es-ES' })
+  await signInAs(phone, 'Adler', '/pharmacy')
+  await button(phone, 'Dispensar a un paciente').click()
+  await phone.getByLabel('Número de historia o nombre').fill('MRN-1001')
+  await button(phone, 'Buscar al paciente').click()
+  await button(phone, 'Ana Silva').click()
+  await isReady(phone)
+  await scan(phone, printed('R2'), 'Alto: este envase fue retirado del mercado')
+  await phone.waitForFunction(isStopInView)
+  await checkScreen(t, phone, 'pharmacy-spanish')
+  await phone.context().close()
 }

@@ -1,5 +1,6 @@
 /** Shows one scan: its outcome, and what the pack or container is. */
 import type { ComponentChildren, JSX } from 'preact'
+import { useEffect, useRef } from 'preact/hooks'
 import type { Inspection, PackLine } from 'stele/portal'
 import { dateWords } from 'stele/summary'
 import { text } from '../../../../portal/text/add-ons/pharmacy.ts'
@@ -10,6 +11,9 @@ import { Badge, Card, Facts, Note, type Tone } from '../../../../portal/ui/page.
 import { UserError } from '../../../../portal/ui/states.tsx'
 import type { Scan } from './use-scan.ts'
 import '../../../../portal/chart/language.ts'
+
+/** Room for the bars that cover the top and the bottom of a phone's screen. */
+const BARS_HEIGHT = '5rem'
 
 export interface Outcome {
   readonly tone: Tone
@@ -62,25 +66,32 @@ export function ScanCard(props: {
   const isSettled = change.state === 'final'
   const outcome = isSettled ? (stopped ?? props.outcome) : undefined
   const isFailed = change.state === 'failed'
+  const box = useRef<HTMLDivElement>(null)
+  // On a phone the card lies below the screen's edge, where a stop would go unseen.
+  useEffect(() => {
+    if (isSettled || isFailed) box.current!.scrollIntoView({ block: 'nearest' })
+  }, [change.state])
   return (
-    <Card {...(isFailed ? { tone: 'danger' } : outcome && { tone: outcome.tone })}>
-      {outcome && (
-        <Note tone={outcome.tone}>
-          <h2>{outcome.title}</h2>
-          {outcome.advice?.map((line) => (
-            <p key={line}>{line}</p>
-          ))}
-        </Note>
-      )}
-      {!isSettled && <ChangeStatus change={change} pending={text.working} />}
-      {inspection && <Goods inspection={inspection} />}
-      <Facts items={[[text.code, code.replaceAll('\u001d', ' ')]]} />
-      {isSettled && children && <div class="actions">{children}</div>}
-      {isFailed && !(change.error instanceof UserError) && (
-        <div class="actions">
-          <Button onClick={() => scan.start(step)}>{common.retry}</Button>
-        </div>
-      )}
-    </Card>
+    <div ref={box} style={{ scrollMarginBlock: BARS_HEIGHT }}>
+      <Card {...(isFailed ? { tone: 'danger' } : outcome && { tone: outcome.tone })}>
+        {outcome && (
+          <Note tone={outcome.tone}>
+            <h2>{outcome.title}</h2>
+            {outcome.advice?.map((line) => (
+              <p key={line}>{line}</p>
+            ))}
+          </Note>
+        )}
+        {!isSettled && <ChangeStatus change={change} pending={text.working} />}
+        {inspection && <Goods inspection={inspection} />}
+        <Facts items={[[text.code, code.replaceAll('\u001d', ' ')]]} />
+        {isSettled && children && <div class="actions">{children}</div>}
+        {isFailed && !(change.error instanceof UserError) && (
+          <div class="actions">
+            <Button onClick={() => scan.start(step)}>{common.retry}</Button>
+          </div>
+        )}
+      </Card>
+    </div>
   )
 }

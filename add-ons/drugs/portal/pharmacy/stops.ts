@@ -19,8 +19,9 @@ export function stopOf(step: ScanStep, inspection: Inspection): Stop | undefined
     const isOurs = readiness !== 'elsewhere' && readiness !== 'gone'
     const place = isOurs ? [] : [text.notInStock]
     const isGiven = step === 'dispense' && readiness === 'done'
+    const advice = isGiven ? text.callPatient : isContainer ? text.sortOut : text.sendBack
     return {
-      ...danger(title, isGiven ? text.callPatient : text.sendBack, ...place),
+      ...danger(title, advice, ...place),
       canSetAside: step !== 'dispense' && readiness === 'ready',
     }
   }

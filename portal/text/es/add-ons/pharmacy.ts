@@ -67,6 +67,7 @@ export const text: typeof en.text = {
     },
   },
   sendBack: 'No lo entregue. Apártelo para devolverlo a su fabricante o destruirlo.',
+  sortOut: 'Aparte los productos afectados para devolverlos a su fabricante o destruirlos.',
   callPatient: 'Ya se dispensó a este paciente. Pídale que lo devuelva.',
   notInStock: 'Tampoco figura en sus existencias.',
   setAside: 'No lo entregue. Apártelo y consulte a su proveedor.',
