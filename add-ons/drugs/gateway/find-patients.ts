@@ -1,4 +1,4 @@
-/** Finds the patient who gets a pack. Staff must know who she is: they cannot list patients. */
+/** Finds the patient who gets a pack, by an identifier or by a name with a birth date. */
 import type { DrugPatient } from '../client/types.ts'
 import { isAmong } from '../../../contracts/drugs/partners.ts'
 import type { GatewayContext } from '../../../gateway/core/context.ts'
