@@ -160,7 +160,7 @@ export async function* drugs(scene) {
   await api.captureEvents(clientOf(3), at(3), events('2-wholesaler'))
   yield pharmacy('drug_capture', events('3-pharmacy'))
   yield pharmacy('drug_receive', { code })
-  yield gatewayOf(scene, 3)('drug_unpack', { code: '(00)095210040000000014' })
+  yield pharmacy('drug_unpack', { code }, { stopsAt: 'DRUG_CONTAINER_INVALID' })
   yield pharmacy('drug_inspect', { step: 'dispense', code })
   yield pharmacy('drug_patients', { patient: MRN })
   yield pharmacy('drug_level', { site, gtin, level: 2 })
