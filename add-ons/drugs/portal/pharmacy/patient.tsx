@@ -9,7 +9,7 @@ import { Button } from '../../../../portal/ui/button.tsx'
 import { Field, Form } from '../../../../portal/ui/form.tsx'
 import { List, Row } from '../../../../portal/ui/list.tsx'
 import { Loaded, useLoad } from '../../../../portal/ui/load.tsx'
-import { Card, Facts, Note } from '../../../../portal/ui/page.tsx'
+import { Card, Note } from '../../../../portal/ui/page.tsx'
 import { UserError } from '../../../../portal/ui/states.tsx'
 
 export const nameOf = ({ name }: DrugPatient): string => name || text.noName
@@ -89,12 +89,11 @@ export function ChosenPatient(props: {
   const { patient, onChange } = props
   return (
     <Card title={nameOf(patient)} actions={<Button onClick={onChange}>{text.otherPatient}</Button>}>
-      <Facts
-        items={[
-          [text.birthDate, bornOf(patient)],
-          [text.number, patient.numbers.join(', ') || text.missing],
-        ]}
-      />
+      <p>
+        {text.born(bornOf(patient))}
+        <br />
+        {text.number}: {patient.numbers.join(', ') || text.missing}
+      </p>
       {patient.deceased && <Note tone="danger">{text.deceasedWarning}</Note>}
     </Card>
   )
