@@ -144,3 +144,29 @@ export async function importSteps(t, net, open) {
   await checkScreen(t, page, 'import-done')
   await handOn(page)
 }
+
+/** `client` is that of a patient without devices. */
+export async function stolenImportSteps(t, client, at) {
+  const open = () => api.openImportDevice(client, at, 'Imported files')
+  const send = async (device, value) => {
+    const sender = api.importSender(device)
+    await sender.add([{ measure: 'heart-rate', startMs: 1e12, endMs: 1e12, value }])
+    return sender.finish()
+  }
+  const devices = async () => (await api.listDevices(client, at)).devices
+  for (const value of [60, 61]) {
+    const device = await open()
+    t.match(await send(device, value), { points: 1 })
+    await api.revokeDevice(client, at, (await devices()).at(-1), 0)
+    await t.rejects(send(device, 180), { code: 'DEVICE_STOLEN' })
+  }
+  await send(await open(), 62)
+  await send(await open(), 62)
+  const states = (await devices()).map(({ state }) => state)
+  t.strictSame(states, ['stolen', 'stolen', 'active'], 'each theft costs one device')
+  await api.flushDevices(client, at)
+  const details = { who: 'a test', device: '', reason: '' }
+  const about = { subject: client.signer().id, purpose: 'TREAT', details }
+  const points = (await api.readDeviceSeries(client, about)).flatMap((each) => each.points)
+  t.strictSame(points, [[1e12, 1e12, 62]], 'only the newest device counts')
+}

@@ -19,7 +19,7 @@ import { eventually } from '../helpers/dev.ts'
 import { enrolPhysician } from '../helpers/scenes/physician.ts'
 import { startSampleNetwork } from '../helpers/networks/sample-network.ts'
 import { dataPoint } from '../helpers/inputs/wearable-files.ts'
-import { importSteps } from './device-import-steps.ts'
+import { importSteps, stolenImportSteps } from './device-import-steps.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }
@@ -369,6 +369,10 @@ t.test('a patient and a carer use the portal and the commands', { ...LONG }, asy
   await shows('no longer shares device data', carer)
   t.strictSame([...page.faults, ...carer.faults], [])
   await handOn(page, carer)
+})
+
+t.test('a patient can import after she reported her imports stolen', { ...LONG }, async (t) => {
+  await stolenImportSteps(t, (await newPatient()).client, at)
 })
 
 t.test('a patient imports her own files in the portal', { ...LONG }, async (t) => {

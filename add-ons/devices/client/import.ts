@@ -5,7 +5,7 @@ import { toHex } from '../../../primitives/bytes.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import { createSigner, type Signer } from '../../../primitives/signature.ts'
 import type { Point } from '../../../primitives/terminology/measures.ts'
-import { flushDevices, listDevices, registerDevice, sendBatch } from './api.ts'
+import { flushDevices, listDevices, registerDevice, sendBatch, type Device } from './api.ts'
 import { BATCH_LIMITS, pointFault, secretOfSigner, signBatch } from './batch.ts'
 import type { Batch, Destination, Reading } from './batch.ts'
 
@@ -25,15 +25,28 @@ export interface ImportDevice {
   readonly deliver: (batch: Batch) => Promise<unknown>
 }
 
+/** The first key in the patient's series that she has not reported stolen, and its device if any. */
+function usableKey(
+  patient: Signer,
+  devices: readonly Device[],
+): { secret: Uint8Array; key: string; known: Device | undefined } {
+  for (let thefts = 0; ; thefts++) {
+    const about = thefts === 0 ? 'imported files' : `imported files after theft ${thefts}`
+    const secret = secretOfSigner(patient, about)
+    const key = toHex(createSigner(secret).publicKey)
+    const known = devices.find((each) => each.key === key)
+    if (known?.state !== 'stolen') return { secret, key, known }
+  }
+}
+
 /** Registers the device whose key derives from the patient's. `label` names a new one. Safe to repeat. */
 export async function openImportDevice(
   client: Client,
   at: PortalAddress,
   label: string,
 ): Promise<ImportDevice> {
-  const secret = secretOfSigner(client.signer().signer, 'imported files')
-  const key = toHex(createSigner(secret).publicKey)
-  const known = (await listDevices(client, at)).devices.find((each) => each.key === key)
+  const { devices } = await listDevices(client, at)
+  const { secret, key, known } = usableKey(client.signer().signer, devices)
   await registerDevice(client, at, { key, label: known?.label ?? label })
   const deliver = (batch: Batch): Promise<unknown> =>
     sendBatch(at, batch).catch(async (error: unknown) => {

@@ -103,7 +103,7 @@ export const text = {
     stopped:
       'Imported files were stopped under Your devices. Try again to start them and add the rest.',
     stolen:
-      'You reported your imported files as lost or stolen, so this account cannot import more.',
+      'You reported your imported files as lost or stolen. Try again to import as a new device.',
     tooManyDevices: 'Imported files count as a device, and you cannot add any more devices.',
     full: 'Your record has no room for more readings. Ask your hospital for help.',
   },

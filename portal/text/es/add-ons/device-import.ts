@@ -101,7 +101,7 @@ export const text: typeof en.text = {
     stopped:
       'Los archivos importados se detuvieron en Sus aparatos. Inténtelo otra vez para reactivarlos y agregar el resto.',
     stolen:
-      'Usted avisó de la pérdida o el robo de sus archivos importados, así que esta cuenta no puede importar más.',
+      'Usted avisó de la pérdida o el robo de sus archivos importados. Inténtelo otra vez para importar como un aparato nuevo.',
     tooManyDevices:
       'Los archivos importados cuentan como un aparato, y no puede agregar más aparatos.',
     full: 'Su expediente no tiene espacio para más mediciones. Pida ayuda a su hospital.',
