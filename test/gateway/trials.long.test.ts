@@ -5,7 +5,7 @@ import t from 'tap'
 import { parseTrialFile, protocolOf, reportedOf } from '../../add-ons/trials/cli/file.ts'
 import { freePorts } from '../../cli/devnet/free-ports.ts'
 import { erasePatient } from '../../client/actions/erasure/erase.ts'
-import { certifyAttribute } from '../../client/actions/identity.ts'
+import { certifyAttribute, decertifyAttribute } from '../../client/actions/identity.ts'
 import { callPortalSigned } from '../../client/gateway/call.ts'
 import { consentToTrial, leaveTrial, listOwnTrials } from '../../add-ons/trials/client/index.ts'
 import { toIdentity } from '../../custodian-api/patients/patient-identity.ts'
@@ -80,6 +80,13 @@ async function startGateways(t) {
     if (kind === 'researcher') {
       const role = { account: id, attribute: 'role', value: kind, untilMs: Date.now() + DAY_MS }
       await certifyAttribute(network.institutions[member - 1], role)
+    }
+    if (kind === 'clinician') {
+      const licence = { account: id, attribute: 'licence', value: 'active' }
+      await certifyAttribute(network.institutions[member - 1], {
+        ...licence,
+        untilMs: Date.now() + DAY_MS,
+      })
     }
     if (kind === 'patient') {
       const identifiers = [{ system: 'urn:example:mrn', value: number }]
@@ -298,6 +305,12 @@ t.test('clinical trials', SLOW, async (t) => {
     const content = { visitMs, values: { hours: '7', awake: '2', headache: '' } }
     const forms = [{ form: 'week-4', revision: 2, content }]
     t.strictSame(await read(), { state: 'enrolled', participant: 1, forms })
+    const struckOff = await person(SITE, 'clinician')
+    const readAsHer = () => struckOff.call('forms', { trial, patient: 'MRN-2' })
+    t.strictSame((await readAsHer()).forms, forms)
+    const licence = { account: struckOff.id, attribute: 'licence' }
+    await decertifyAttribute(institutions[SITE - 1], licence)
+    await t.rejects(readAsHer(), { ...FORBIDDEN, message: /no active licence/ })
 
     await siteStore(SITE).withPatient(toHex(ben.id), ({ links, set }) => {
       const { forms: _, ...older } = links.find((link) => link.trial === id)

@@ -10,7 +10,7 @@ import { spanishSteps } from './chart/spanish-steps.ts'
 import { coinSteps } from './features/coin-steps.ts'
 import { writingSteps } from './chart/writing-steps.ts'
 import { drugSteps } from './features/drugs-steps.ts'
-import { pharmacySteps } from './features/pharmacy-steps.ts'
+import { lookupSteps, pharmacySteps } from './features/pharmacy-steps.ts'
 import { correctionRules } from './features/claims-corrections.ts'
 import { claimRules } from './features/claims-rules.ts'
 import { claimSteps } from './features/claims-steps.ts'
@@ -32,6 +32,7 @@ await t.test('a proof about a record', long(), (t) => proofsSteps(t, network, op
 await t.test('coins', long(), (t) => coinSteps(t, network, openDevice))
 await t.test('drug tracing', long(), (t) => drugSteps(t, network, openDevice))
 await t.test("a pharmacy's scans", long(), (t) => pharmacySteps(t, network, openDevice))
+await t.test("a pharmacy's search for patients", long(), (t) => lookupSteps(t, network))
 await t.test('an insurance claim', long(), (t) => claimSteps(t, network, openDevice))
 
 // These two have different patients, and only the first uses the gateway that it kills. Side by side, they

@@ -3,10 +3,11 @@ import { Type, type Static, type TObject, type TProperties } from 'typebox'
 import { DRUG_ROLES, hasDrugRole } from '../client/types.ts'
 import { EPCIS_LIMITS } from '../interop/epcis/errors.ts'
 import { toHex } from '../../../primitives/bytes.ts'
+import { requireLicence } from '../../../gateway/auth/standing.ts'
 import type { GatewayContext } from '../../../gateway/core/context.ts'
 import type { MethodOptions, PortalApi } from '../../../gateway/core/api.ts'
 import { CLOSED, hex32 } from '../../../gateway/core/schemas.ts'
-import type { Signer } from '../../../gateway/core/signatures.ts'
+import { hasRole, type Signer } from '../../../gateway/core/signatures.ts'
 import { forbidden } from '../../../gateway/core/refusal.ts'
 import { Patients } from './patients.ts'
 import { code, digits, tenths, text, whole } from './schemas.ts'
@@ -80,9 +81,10 @@ export function serveDrugs(api: PortalApi, context: GatewayContext): void {
     patient: Type.String({ maxLength: 200, pattern: '\\S' }),
     born: Optional(Type.String({ pattern: '^\\d{4}-\\d\\d-\\d\\d$' })),
   }
-  method('patients', 'dispense', sought, async (drugs, params) => ({
-    patients: await drugs.findPatients(context, params),
-  }))
+  method('patients', 'dispense', sought, async (drugs, params, who) => {
+    if (!hasRole(who, ['administrator'])) await requireLicence(context, who.account)
+    return { patients: await drugs.findPatients(context, params) }
+  })
   method('dispense', 'dispense', { code, patient: text }, (drugs, params) =>
     drugs.dispense(context, params),
   )

@@ -5,6 +5,7 @@ import { isTrialResearcher, type TrialDetails } from '../client/types.ts'
 import { formSchema, outcomesSchema, protocolSchema, windowSchema } from '../interop/schema.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { TRIAL_LIMITS } from '../../../primitives/calls/trials.ts'
+import { requireLicence } from '../../../gateway/auth/standing.ts'
 import type { GatewayContext } from '../../../gateway/core/context.ts'
 import type { MethodOptions, PortalApi } from '../../../gateway/core/api.ts'
 import { CLOSED, hex32 } from '../../../gateway/core/schemas.ts'
@@ -94,7 +95,10 @@ export function serveTrials(api: PortalApi, context: GatewayContext): void {
     participants.invite(trial, patient, toHex(account)),
   )
   const whose = { trial: name, patient: Type.Union([name, Type.Integer({ minimum: 1 })]) }
-  staff('trial_forms', whose, (params, { account }) => readForms(context, params, toHex(account)))
+  staff('trial_forms', whose, async (params, who) => {
+    if (!isTrialResearcher(who)) await requireLicence(context, who.account)
+    return readForms(context, params, toHex(who.account))
+  })
   const after = Type.Optional(Type.Integer({ minimum: 0 }))
   const entry = { form: formSchema, visitMs: visitSchema, values: valuesSchema }
   staff(

@@ -1,4 +1,5 @@
 // The pharmacy's page: a case is received and unpacked, and packs are dispensed, all by scanning.
+import { decertifyAttribute } from '../../../client/actions/identity.ts'
 import * as drugs from '../../../main/sdk/portal.ts'
 import {
   checkScreen,
@@ -9,6 +10,7 @@ import {
   signInAs,
 } from '../../helpers/clients/browser.ts'
 import { epcisDocument } from '../../helpers/inputs/epcis.ts'
+import { enrolPhysician } from '../../helpers/scenes/physician.ts'
 import { checkDigit } from '../../../add-ons/drugs/interop/gs1/elements.ts'
 
 const checked = (digits) => digits + checkDigit(digits)
@@ -99,6 +101,22 @@ async function choosePatient(page, name) {
   await button(page, 'Find the patient').click()
   await button(page, name).click()
   await isReady(page)
+}
+
+/** Checks who may find a patient, and by what. */
+export async function lookupSteps(t, network) {
+  const at = { member: 1, portal: network.gateway(1).portal }
+  const { id, client } = await enrolPhysician(network, 1)
+  const find = async (patient, more) =>
+    (await drugs.findDrugPatients(client, at, { patient, ...more })).patients
+  const [ben] = await find('MRN-1003')
+  t.equal(ben.name, 'Ben Okafor')
+  t.strictSame(await find(ben.account), [], 'an account from the ledger gives no name')
+  const born = { born: ben.birthDate }
+  t.strictSame(await find('Oka', born), [ben])
+  t.strictSame(await find(ben.account.slice(0, 12), born), [], 'nor does its start')
+  await decertifyAttribute(network.institution(1).client, { account: id, attribute: 'licence' })
+  await t.rejects(find('MRN-1003'), { code: 'GATEWAY_FORBIDDEN', message: /no active licence/ })
 }
 
 /** `network` is from `startSampleNetwork`, and `openDevice` from `startBrowser`. */
