@@ -25,8 +25,9 @@ export interface TrialField {
   readonly label: string
   readonly type: (typeof FIELD_TYPES)[number]
   readonly unit?: string
-  readonly min?: number
-  readonly max?: number
+  /** A fraction is text, such as `36.5`, because what is signed or hashed holds only integers. */
+  readonly min?: number | string
+  readonly max?: number | string
   readonly choices?: readonly string[]
   readonly optional?: boolean
 }

@@ -328,6 +328,22 @@ t.test('clinical trials', SLOW, async (t) => {
     t.strictSame(await read(), { state: 'invited' }, 'an erased patient has no forms')
   })
 
+  await t.test('a range with fractions is registered and enforced', SLOW, async (t) => {
+    const trial = 'FEVER'
+    const field = '{ name: c, label: Temperature, type: number, min: 34.5, max: 42.5 }'
+    const file = `name: ${trial}\ntitle: T\noutcomes: {}\nforms: [{ name: f, fields: [${field}] }]`
+    await sponsor.call('register', {
+      protocol: protocolOf(parseTrialFile(Buffer.from(file))),
+      sites: ['1'],
+    })
+    const patient = await person(SITE, 'patient', 'MRN-4')
+    await doctor.call('invite', { trial, patient: 'MRN-4' })
+    await patient.agree()
+    const save = (c) => enter({ trial, patient: 'MRN-4', form: 'f', values: { c } })
+    await t.rejects(save('42.6'), /c must be at least 34.5 and at most 42.5/)
+    t.match(await save('42.5'), { revision: 1 })
+  })
+
   const corpus = corpusPath('trials')
   await t.test(
     'all real records register',

@@ -26,5 +26,5 @@ export function checkTrialValue(
   if (type === 'text') return undefined
   if (type === 'choice') return choices?.includes(value) ? undefined : 'choice'
   if (!(type === 'integer' ? /^-?\d+$/ : /^-?\d+(?:\.\d+)?$/).test(value)) return type
-  return Number(value) < min || Number(value) > max ? 'range' : undefined
+  return Number(value) < Number(min) || Number(value) > Number(max) ? 'range' : undefined
 }

@@ -6,6 +6,7 @@ import { maybeDayNumber } from '../../../primitives/calendar.ts'
 import {
   OUTCOME_RANKS,
   type Outcome,
+  type TrialField,
   type TrialProtocol,
 } from '../../../primitives/trial-protocol.ts'
 import { invalidFile } from './errors.ts'
@@ -30,6 +31,15 @@ export interface TrialDraft {
 export const tidy = (text: string | number | undefined): string | undefined =>
   text?.toString().normalize('NFC').replaceAll(/\r\n?/g, '\n').trim() || undefined
 
+const boundOf = (bound: number | string): number | string =>
+  Number.isSafeInteger(bound) ? bound : String(bound)
+
+const withTextFractions = ({ min, max, ...field }: TrialField): TrialField => ({
+  ...field,
+  ...(min !== undefined && { min: boundOf(min) }),
+  ...(max !== undefined && { max: boundOf(max) }),
+})
+
 export function draftOfFile(file: TrialFile): TrialDraft {
   const outcomes = OUTCOME_RANKS.flatMap((rank) =>
     (file.outcomes[rank] ?? []).map(({ measure, timeFrame, description }) => ({
@@ -52,7 +62,7 @@ export function draftOfFile(file: TrialFile): TrialDraft {
     start: tidy(file.start),
     completion: tidy(file.completion),
     outcomes,
-    forms: file.forms,
+    forms: file.forms?.map((form) => ({ ...form, fields: form.fields.map(withTextFractions) })),
   }
   const { sites, windowDays } = file
   return { protocol, reported: outcomes, sites: sites && list(sites), windowDays }

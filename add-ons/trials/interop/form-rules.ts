@@ -9,7 +9,9 @@ function faultOfField({ type, min, max, choices }: TrialField): string | undefin
   if (type !== 'choice' && choices !== undefined) return 'has `choices`, so its type must be choice'
   if ((min ?? max) !== undefined && type !== 'number' && type !== 'integer')
     return 'has a range, so its type must be number or integer'
-  return (min ?? -Infinity) > (max ?? Infinity) ? 'has a `min` above its `max`' : undefined
+  return Number(min ?? -Infinity) > Number(max ?? Infinity)
+    ? 'has a `min` above its `max`'
+    : undefined
 }
 
 /** Describes the first fault, if there is one. */

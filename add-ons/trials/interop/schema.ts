@@ -1,5 +1,5 @@
 /** The shapes and limits of a protocol, of reported outcomes, and of Stele's own trial file. */
-import { Type, type Static } from 'typebox'
+import { Type, type Static, type TSchema } from 'typebox'
 import { TRIAL_LIMITS } from '../../../primitives/calls/trials.ts'
 import { CLOSED } from '../../../primitives/closed-object.ts'
 import { FIELD_TYPES, OUTCOME_RANKS, TRIAL_FORM_NAME } from '../../../primitives/trial-protocol.ts'
@@ -31,24 +31,27 @@ export const FIELDS_MAX = 500
 /** The name of a form or of a field. */
 export const formSchema = Type.String({ pattern: TRIAL_FORM_NAME.source })
 
-const field = Type.Object(
-  {
-    name: formSchema,
-    label: line,
-    type: Type.Enum([...FIELD_TYPES]),
-    unit: Type.Optional(words(64)),
-    min: Type.Optional(Type.Number()),
-    max: Type.Optional(Type.Number()),
-    choices: Type.Optional(Type.Array(line, { minItems: 1, maxItems: 100, uniqueItems: true })),
-    optional: Type.Optional(Type.Boolean()),
-  },
-  CLOSED,
-)
-const fields = Type.Array(field, { minItems: 1, maxItems: FIELDS_MAX })
-const forms = Type.Array(
-  Type.Object({ name: formSchema, title: Type.Optional(line), fields }, CLOSED),
-  { maxItems: 500 },
-)
+/** `bound` is the schema of a field's `min` and `max`. */
+function formsWith<Bound extends TSchema>(bound: Bound) {
+  const field = Type.Object(
+    {
+      name: formSchema,
+      label: line,
+      type: Type.Enum([...FIELD_TYPES]),
+      unit: Type.Optional(words(64)),
+      min: Type.Optional(bound),
+      max: Type.Optional(bound),
+      choices: Type.Optional(Type.Array(line, { minItems: 1, maxItems: 100, uniqueItems: true })),
+      optional: Type.Optional(Type.Boolean()),
+    },
+    CLOSED,
+  )
+  const fields = Type.Array(field, { minItems: 1, maxItems: FIELDS_MAX })
+  return Type.Array(Type.Object({ name: formSchema, title: Type.Optional(line), fields }, CLOSED), {
+    maxItems: 500,
+  })
+}
+const decimalText = Type.String({ pattern: '^-?\\d+(\\.\\d+)?(e[-+]\\d+)?$', maxLength: 32 })
 
 export const protocolSchema = Type.Object(
   {
@@ -62,7 +65,7 @@ export const protocolSchema = Type.Object(
     start: Type.Optional(date),
     completion: Type.Optional(date),
     outcomes: outcomesSchema,
-    forms: Type.Optional(forms),
+    forms: Type.Optional(formsWith(Type.Union([Type.Integer(), decimalText]))),
   },
   CLOSED,
 )
@@ -88,7 +91,7 @@ export const trialFileSchema = Type.Object(
     sites: Type.Optional(Type.Array(Type.Union([line, Type.Integer()]))),
     windowDays: Type.Optional(windowSchema),
     outcomes: Type.Object({ primary: listed, secondary: listed, other: listed }, CLOSED),
-    forms: Type.Optional(forms),
+    forms: Type.Optional(formsWith(Type.Number())),
   },
   CLOSED,
 )

@@ -2,6 +2,7 @@
 import t from 'tap'
 import { parseTrialFile, protocolOf } from '../../../add-ons/trials/cli/file.ts'
 import { checkTrialValue } from '../../../add-ons/trials/client/forms.ts'
+import { protocolHashes } from '../../../primitives/trial-protocol.ts'
 
 const HEAD = 'name: T\ntitle: T\noutcomes: {}\n'
 const read = (...fields) => {
@@ -35,4 +36,16 @@ t.test('values are checked by type and range, unless they are the stored ones', 
   t.strictSame(faults('type: integer, optional: true', ['', '3', '3.5']), ['ok', 'ok', 'integer'])
   t.strictSame(faults('type: choice, choices: [yes, no]', ['no', 'maybe']), ['ok', 'choice'])
   t.strictSame(faults(number, ['30', '31'], '30'), ['ok', 'range'])
+})
+
+t.test('a range with fractions can be hashed, and is compared as numbers', async (t) => {
+  const protocol = read('type: number, min: 9.5, max: 42.5')
+  t.doesNotThrow(() => protocolHashes({ salt: '00', protocol }))
+  t.strictSame(
+    ['9.4', '9.5', '42.5', '100'].map((value) =>
+      checkTrialValue(protocol.forms[0].fields[0], value),
+    ),
+    ['range', undefined, undefined, 'range'],
+  )
+  t.throws(() => read('type: number, min: 10.5, max: 9.5'), /`min` above/)
 })
