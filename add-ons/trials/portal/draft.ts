@@ -29,8 +29,8 @@ export function valueOf(field: TrialField, typed: string, stored?: string): stri
 }
 
 export function rangeOf({ min, max }: TrialField): string | undefined {
-  if (min === undefined) return max === undefined ? undefined : text.atMost(max)
-  return max === undefined ? text.atLeast(min) : text.between(min, max)
+  if (min === undefined) return max === undefined ? undefined : text.atMost(Number(max))
+  return max === undefined ? text.atLeast(Number(min)) : text.between(Number(min), Number(max))
 }
 
 export function faultOfValue(

@@ -41,7 +41,7 @@ export function ValueInput(props: {
     )
   }
   // A phone's keyboard for numbers has no minus sign.
-  const hasKeypad = isNumeric(field) && (field.min ?? -1) >= 0
+  const hasKeypad = isNumeric(field) && Number(field.min ?? -1) >= 0
   return (
     <Field
       {...{ label, hint, value, error, onInput }}
