@@ -75,6 +75,7 @@ export function combinationsOf(columns: readonly Column[], rowCount: number): Gr
  * more often than any two rows do.
  */
 export function rowsRepeatBeyondChance(quasi: readonly Column[], rowCount: number): boolean {
+  if (rowCount < 2 || quasi.length === 0) return false
   const chances = quasi.map((column) => Math.min(chanceOfMatch(column), chanceOfSameDay(column)))
   const least = Math.min(...chances)
   const pairsEqualIn = (columns: readonly Column[]): number => {
