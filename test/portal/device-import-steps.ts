@@ -91,7 +91,8 @@ export async function importSteps(t, net, open) {
   t.strictSame((await api.listDevices(ana.client, at)).devices, [], 'a preview stores nothing')
 
   // The first of the two batches is held back until she has pressed the button.
-  const [arrived, pressed] = [Promise.withResolvers(), Promise.withResolvers()]
+  const arrived = Promise.withResolvers()
+  const pressed = Promise.withResolvers()
   const hold = async (route) => {
     arrived.resolve()
     await pressed.promise
