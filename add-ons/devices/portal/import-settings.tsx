@@ -39,6 +39,7 @@ export function Settings(props: {
         <Choice<string>
           key={name}
           label={text.questions[name].label}
+          hint={name === 'dateOrder' ? text.checkDates : undefined}
           options={Object.entries(text.questions[name].answers).map(([value, label]) => ({
             value,
             label,

@@ -32,6 +32,7 @@ export const text = {
   found: (count: number, format: string): string =>
     `This file from ${format} has ${counted(count, 'reading')} that we can add.`,
   period: 'Dates',
+  checkDates: 'Check the dates above first. Readings that you add under wrong dates stay there.',
   count: (count: number): string => counted(count, 'reading'),
   total: (value: string): string => `${value} in all`,
   range: (lowest: string, highest: string): string => `${lowest} to ${highest}`,

@@ -32,6 +32,8 @@ export const text: typeof en.text = {
   found: (count, format) =>
     `Este archivo de ${format} tiene ${readings(count)} que podemos agregar.`,
   period: 'Fechas',
+  checkDates:
+    'Revise antes las fechas de arriba. Las mediciones con fechas equivocadas se quedan así.',
   count: (count) => readings(count),
   total: (value) => `${value} en total`,
   range: (lowest, highest) => `De ${lowest} a ${highest}`,
