@@ -19,7 +19,6 @@ import { oneWritePerMessage } from './one-write.ts'
 import type { P2pOptions } from './options.ts'
 import { skipUnheardEvents } from './unheard-events.ts'
 import { checkFrameGuard, withBoundedFrames } from './yamux-frames.ts'
-import { updateWindowsRarely } from './yamux-windows.ts'
 
 /** Both ends of a stream start with this window, so a whole block travels without waiting for a window update. */
 const STREAM_WINDOW_BYTES = 2 * 1024 * 1024
@@ -49,7 +48,6 @@ export interface Host {
 }
 
 export async function createHost(options: HostOptions, collaborators: HostCollaborators): Promise<Host> {
-  updateWindowsRarely(STREAM_WINDOW_BYTES)
   skipUnheardEvents()
   const listen = options.p2p.listen.map(parseAddress)
   const init = libp2pInit(await transportKeyPair(options.secret), options, collaborators)

@@ -3,15 +3,14 @@ import t from 'tap'
 import { allReachable, poll, startCluster, stopAll } from './cluster.ts'
 
 const calls = { data: 0, updates: 0 }
-// Wrapped before the first host is made, so that the change under test wraps this and only what gets through is counted.
-const { handleData, sendWindowUpdate } = YamuxStream.prototype
+const { handleData, handleWindowUpdate } = YamuxStream.prototype
 YamuxStream.prototype.handleData = function (frame) {
   calls.data++
   handleData.call(this, frame)
 }
-YamuxStream.prototype.sendWindowUpdate = function () {
+YamuxStream.prototype.handleWindowUpdate = function (frame) {
   calls.updates++
-  sendWindowUpdate.call(this)
+  handleWindowUpdate.call(this, frame)
 }
 
 t.test('small messages are not each answered with a window update, and large ones never starve', async (t) => {
