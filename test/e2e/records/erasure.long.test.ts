@@ -322,6 +322,16 @@ t.test('erasing a patient leaves nothing of them, and all of another patient', a
   // The level of her erased diagnosis is backed up in the institution's own chart, which needs a key.
   const institution = hospital.signer().id
   await eventually(() => own.door.tagKey(institution), Boolean)
+  // That backup leaves its mark in the institution's own label log, which must be the only one.
+  const labelsOf = (account) =>
+    own.keys.patients.labels.read(account, ({ mark, graph }) => ({
+      isMarked: mark !== undefined,
+      labels: graph.size,
+    }))
+  await eventually(
+    () => labelsOf(institution),
+    ({ isMarked }) => isMarked,
+  )
   await whileSettled(async () => {
     for (const record of [kept.record, oldKept]) t.same(await search(record), [], 'no key is back')
     t.same((await Array.fromAsync(own.keys.subjects())).map(toHex), [toHex(institution)])
@@ -334,7 +344,9 @@ t.test('erasing a patient leaves nothing of them, and all of another patient', a
       )
     }
     t.same(await objectsIn(join(own.dataDir, 'patient-index')), [])
-    t.same(readdirSync(join(own.dataDir, 'labels', 'files')), [])
+    t.equal(readdirSync(join(own.dataDir, 'labels', 'files')).length, 1)
+    t.same(await labelsOf(institution), { isMarked: true, labels: 0 })
+    t.same(await labelsOf(subject), { isMarked: false, labels: 0 })
   })
   await t.rejects(own.door.keepRelation(subject, card.tagKey), {
     details: { code: /^CHART_ERASED$/ },
