@@ -187,7 +187,10 @@ t.test('installed from a tarball', async (t) => {
       const verdict = createLabeller().judge('DocumentReference', ${JSON.stringify(LETTER)})
       console.log(verdict.confidentiality)`
     writeFileSync(join(project, 'label.js'), script)
-    t.equal(await run(project, 'node_modules/.bin/node', 'label.js'), 'N\n')
+    t.equal(
+      await run(project, `node_modules/node-linux-${process.arch}/bin/node`, 'label.js'),
+      'N\n',
+    )
   })
 
   await t.test('a browser bundle takes the portable halves', async (t) => {

@@ -20,7 +20,7 @@ export async function runExamples(t, project, env, { net, rpc, custodian }) {
   }
   // Each resource takes a transaction, so only one run stores the whole sample bundle.
   await runWith('node')
-  await runWith(join(project, 'node_modules/.bin/node'), 'small.json')
+  await runWith(join(project, `node_modules/node-linux-${process.arch}/bin/node`), 'small.json')
 
   // test/docs/sdk-cases.ts runs the guide's example on Node 26.
   const withContexts = { ...env, STELE_CONTEXTS: join(project, 'contexts.json') }
