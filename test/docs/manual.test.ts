@@ -1,4 +1,4 @@
-// Keeps the manual readable for a newcomer: a short changelog, two pages on old releases, plain
+// Keeps the manual readable for a newcomer: a short changelog, one guide on old releases, plain
 // words for patients and clinicians, and short table cells.
 import { readFileSync, readdirSync } from 'node:fs'
 import t from 'tap'
@@ -6,7 +6,7 @@ import { ROOT } from '../../docs/generate/sources.ts'
 
 const RELEASE_WORDS_MAX = 600
 const CELL_WORDS_MAX = 60
-const UPGRADING = ['docs/operators/upgrading.md', 'docs/operators/older-releases.md']
+const UPGRADING = 'docs/operators/upgrading.md'
 const NOT_A_GUIDE = /^docs\/(reference\/|contributors\/adr\/|errors\.md$)/
 /** Matches "0.2.0" and "release 0.2", but neither an IP address nor "0.4.0-dev". */
 const RELEASE = /(?<![\w.@])0\.[1-9]\.0(?!\.?\d|-dev)|\breleases?\s+0\.\d/gi
@@ -43,10 +43,9 @@ t.test('each release in the changelog is short, and has the same three parts', a
   }
 })
 
-t.test('only the guides to upgrading name old releases, protocols and formats', async (t) => {
-  const others = guides.filter((page) => !UPGRADING.includes(page))
-  for (const page of UPGRADING)
-    t.match(prose(page), new RegExp(RELEASE.source), 'the pattern finds releases')
+t.test('only the guide to upgrading names old releases, protocols and formats', async (t) => {
+  const others = guides.filter((page) => page !== UPGRADING)
+  t.match(prose(UPGRADING), new RegExp(RELEASE.source), 'the pattern finds releases')
   t.same(occurrences(others, RELEASE), [])
   // Contributors maintain the code that still runs old protocols and reads old formats.
   const forUsers = others.filter((page) => !page.startsWith('docs/contributors/'))

@@ -97,7 +97,7 @@ function show(location: string, report: Made, options: BackupOptions): void {
       `warning: the custodian holds the keys of ${formatOne} format 1 record versions, and this ` +
         `backup does not. Any that are not repacked are lost with the custodian's folder. Run ` +
         '`stele record repack --all`, or copy that folder: see ' +
-        'docs/operators/older-releases.md#format-1-records',
+        'docs/reference/operations/older-releases.md#format-1-records',
     )
   }
   if (report.damagedBlobs.length === 0) return

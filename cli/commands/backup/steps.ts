@@ -158,7 +158,7 @@ export function checkSteps(restored: Restored): MaybeStep[] {
         'format-1',
         `The custodian had the keys of ${formatOne} format 1 record versions. Any that ` +
           'were not repacked need a copy of its folder: see ' +
-          'docs/operators/older-releases.md#format-1-records',
+          'docs/reference/operations/older-releases.md#format-1-records',
       ),
   ]
 }

@@ -1,9 +1,9 @@
 /** Warns while the custodian has charts left to link, or to label again, or has format 1 records. */
 import { findingsOf, type Finding } from './finding.ts'
 
-const GUIDE = 'docs/operators/older-releases.md#linking-stored-records'
+const GUIDE = 'docs/reference/operations/older-releases.md#linking-stored-records'
 const LABELS_GUIDE = 'docs/reference/records/labelling.md#labelling-again-after-an-upgrade'
-const REPACK_GUIDE = 'docs/operators/older-releases.md#repacking-format-1-records'
+const REPACK_GUIDE = 'docs/reference/operations/older-releases.md#repacking-format-1-records'
 const FORMAT_ONE_GAUGE = /^stele_custodian_format_one_records(?:\{.*\})? ([1-9]\d*)$/m
 const GAUGE = /^stele_custodian_unlinked_charts\{.*state="(\w+)".*\} ([1-9]\d*)$/gm
 

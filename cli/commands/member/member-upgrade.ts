@@ -28,10 +28,10 @@ interface Options extends ConfirmOptions {
 }
 
 const ALLERGIES = `Protocol 3 also lets break-glass open restricted allergies (level R), unless the patient has refused.
-To decline that, pass a policy first: docs/operators/older-releases.md#allergies-and-labels.`
+To decline that, pass a policy first: docs/reference/operations/older-releases.md#allergies-and-labels.`
 
 const CURRENT_ITEMS = `Protocol 5 lets break-glass open current restricted medicines and a pregnancy of unclaimed and new patients.
-To decline that, see docs/operators/upgrading.md#current-medicines-in-an-emergency.`
+To decline that, see docs/reference/operations/older-releases.md#current-medicines-in-an-emergency.`
 
 const HELP = `
 Examples:

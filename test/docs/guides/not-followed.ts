@@ -23,6 +23,5 @@ export const NOT_RUN = {
   'operators/deployment.md': 'needs a Docker daemon and a Kubernetes cluster',
   'operators/high-availability.md': "its one command moves a gateway's data to a PostgreSQL server",
   'operators/manual-installation.md': 'creates system users and units, and writes to /etc and /var',
-  'operators/older-releases.md': 'needs a network and records that an older release made',
   'operators/upgrading.md': 'needs a network that still runs an older protocol',
 }

@@ -70,7 +70,7 @@ export const IDENTITY_EFFECTS = {
     demand(keys.size === 0, 'authority', () => 'an account was claimed twice')
     keys.add(sent.args.signKey)
     const account = ruled(facts, sent)
-    // Protocol 2 records no time of a claim (docs/operators/older-releases.md).
+    // Protocol 2 records no time of a claim (docs/reference/operations/older-releases.md).
     if (facts.protocol >= 3) account.handedOverMs = facts.now
   },
   'identity.addKey'(facts, { by, args: { key } }) {
