@@ -1,5 +1,5 @@
-// Builds the package into dist/: the SDK, the program and the portal. npm runs this on install, on
-// pack and for a git dependency, with whatever Node the user has, so it is plain JavaScript.
+// Builds the package into dist/: the SDK, the program, the portal and the manual. npm runs this on
+// install, on pack and for a git dependency, with whatever Node the user has, so it is plain JavaScript.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { cpSync, existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
@@ -23,9 +23,10 @@ if (!existsSync(TSC)) {
   process.exit(optional ? 0 : 1)
 }
 
-// The portal's build replaces its own folder, and only after a change: a gateway may be reading it.
+// The portal and the manual replace their own folders, and only after a change: a gateway may be
+// reading them.
 for (const name of existsSync(dist) ? readdirSync(dist) : [])
-  if (!name.startsWith('portal')) rmSync(join(dist, name), { recursive: true })
+  if (!name.startsWith('portal') && name !== 'docs') rmSync(join(dist, name), { recursive: true })
 
 async function runScript(name) {
   const { NODE_OPTIONS: _preloads, ...env } = process.env
@@ -35,8 +36,9 @@ async function runScript(name) {
   if (code !== 0) throw new Error(`scripts/${name} ended with ${code ?? signal}`)
 }
 
-// The three parts take about equally long, and none reads what another writes.
-const others = Promise.allSettled(['build-program.js', 'build-portal.js'].map(runScript))
+// The four parts take about equally long, and none reads what another writes.
+const scripts = ['build-program.js', 'build-portal.js', 'build-manual.js']
+const others = Promise.allSettled(scripts.map(runScript))
 try {
   compileEntries()
   writeShippedLock(root)
