@@ -26,6 +26,7 @@ import { serveMerges } from './portal/staff/merges.ts'
 import { servePaperChoices } from './portal/paper/routes.ts'
 import { serveStaffActs } from './portal/staff-acts/routes.ts'
 import { serveOutageLookup } from './portal/outage/lookup.ts'
+import { serveGuides } from './portal/guides.ts'
 import { servePages } from './portal/pages.ts'
 import { servePatientDetails } from './portal/staff/patient-details.ts'
 import { serveSamples } from './portal/samples.ts'
@@ -97,6 +98,7 @@ export async function servePortal(
   })
   app.setNotFoundHandler(() => Promise.reject(notFound()))
   servePages(app, context)
+  serveGuides(app)
   await serveSettings(app, context)
   // After a departure only the page itself is served, and it says who keeps the charts.
   app.addHook('preHandler', async ({ method, routeOptions: { url = '' } }) => {

@@ -13,6 +13,8 @@ export const OPEN_ROUTES = {
   admin: ['GET /healthz', 'GET /livez', 'GET /readyz', 'GET /metrics'],
   portal: [
     'GET /',
+    'GET /docs',
+    'GET /docs/*',
     'GET /icon.svg',
     'GET /licenses.txt',
     'GET /manifest.webmanifest',
