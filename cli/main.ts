@@ -12,7 +12,7 @@ translateUncaught()
  * and ends in the command's name. Run `npm run docs` after adding one or changing its description.
  */
 const GROUPS: Readonly<Record<string, readonly string[]>> = {
-  'Getting started:': ['up', 'demo', 'dev', 'context'],
+  'Getting started:': ['up', 'docs', 'demo', 'dev', 'context'],
   'Patients:': ['wallet/wallet', 'consent/consent', 'audit/audit', 'guardian/guardian', 'representative', 'notices', 'patient/patient'],
   'Clinicians:': ['patients', 'chart/chart', 'emergency/emergency', 'record/record', 'access/access'],
   'Hospital staff:': ['invite', 'identity/identity', 'staff/staff', 'custodian', 'custody/custody', 'erasure', 'gateway', 'client', 'feed'],

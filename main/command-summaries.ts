@@ -4,6 +4,7 @@
 // prettier-ignore
 export const SUMMARIES: Readonly<Record<string, string>> = {
   up: "run four institutions with portals and sample people on this machine; Ctrl-C stops them",
+  docs: "open the manual in a browser, with its search; Ctrl-C stops serving it",
   demo: "watch four local institutions share patient records, from consent to audit",
   dev: "run a development network on this machine; Ctrl-C stops it",
   context: "save a network and who you are on it, so that commands need fewer options",

@@ -15,7 +15,7 @@ export const TO_TRY = [
   'stele consent revoke --as ana --account rao',
 ]
 
-export function readyJson(network: SampleNetwork, context: SavedContext): object {
+export function readyJson(network: SampleNetwork, context: SavedContext, docs?: string): object {
   const { nodes, custodians, gateways, genesis, directory, people } = network
   return {
     nodes: nodes.map(({ id, name, rpc, metrics, p2p, pid, data }) => {
@@ -35,11 +35,12 @@ export function readyJson(network: SampleNetwork, context: SavedContext): object
     })),
     people,
     portal: gateways[0]!.portal,
+    docs,
     gateways: gateways.map(({ child, ...gateway }) => ({ ...gateway, pid: child.pid })),
   }
 }
 
-export function readyText(network: SampleNetwork, context: SavedContext): string {
+export function readyText(network: SampleNetwork, context: SavedContext, docs?: string): string {
   const { nodes, custodians, gateways, directory, isTemporary } = network
   const institutions = nodes.map(({ name, rpc, pid }, i) => [
     name,
@@ -72,6 +73,7 @@ export function readyText(network: SampleNetwork, context: SavedContext): string
     'The passphrases are stored next to the keys, so use synthetic data only.',
     '',
     `Open the portal: ${gateways[0]!.portal}`,
+    ...(docs === undefined ? [] : [`Read the manual: ${docs}`]),
     '',
     'Or try this in another terminal:',
     ...commands,

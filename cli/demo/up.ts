@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { FEATURES } from '../../primitives/calls/features.ts'
 import type { AddOn } from '../support/add-on.ts'
 import { contextsPath } from '../support/contexts/context-file.ts'
+import { serveManual } from '../support/manual-server.ts'
 import { explain, print, printJson, say } from '../support/output.ts'
 import { saveContext } from './sample-context.ts'
 import type { SavedContext } from './sample-context.ts'
@@ -30,6 +31,11 @@ export async function runUp(
   stopOnRequest(stopping)
   const stopped = once(signal, 'abort')
   let context: SavedContext | undefined
+  // The network is of use without the manual.
+  const docs = serveManual({ port: 0, signal }).catch((error: unknown) => {
+    if (!signal.aborted) warn(`the manual is not served: ${explain(error)}`)
+    return undefined
+  })
   try {
     const onProgress = json ? () => {} : say
     await network.start({ portBase, hasFeed: true, signal, onProgress, onWarning: warn })
@@ -50,8 +56,8 @@ export async function runUp(
       return saveContext(network, join(network.directory, 'contexts.json'))
     })
     reportExits(network, signal)
-    if (json) printJson(readyJson(network, context))
-    else print(readyText(network, context))
+    if (json) printJson(readyJson(network, context, await docs))
+    else print(readyText(network, context, await docs))
     await stopped
   } catch (error) {
     if (!signal.aborted) throw error

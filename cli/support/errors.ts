@@ -2,6 +2,8 @@
 export const COMMAND_ERRORS = {
   USAGE_EMPTY: 'An argument is empty, often because a shell variable is not set. The details give its position and the argument before it. Nothing was done.',
   SYSTEM_REFUSED: 'The operating system rejected an operation on a file or address. The details give the call, the path and the reason (ENOENT: not found; EACCES, EPERM: permission denied; ENOSPC: disk full; EISDIR, ENOTDIR: a folder instead of a file, or the reverse).',
+  MANUAL_MISSING: 'The manual was not built, so dist/docs is missing. In a checkout, run `npm run build`. Otherwise, install Stele again.',
+  MANUAL_PORT_IN_USE: 'Another program listens on the port for the manual. Choose another `--port`, or omit the option to get a free one.',
   USAGE_DATA_MISSING: 'Nothing to verify was named. Give --data DIR, `receipt FILE` or `proof FILE`.',
   USAGE_GENESIS_MISSING: 'Verification needs the genesis file. Give --genesis FILE, from a source you trust rather than from the node.',
   USAGE_ADDRESS: 'An address is missing or invalid. Give a multiaddress that other nodes can reach, such as /ip4/203.0.113.5/tcp/9000 or /dns4/node.example.org/tcp/9000.',
