@@ -37,7 +37,7 @@ export const ALERTS: Readonly<Record<string, string>> = {
   stele_p2p_bans_total: 'Any increase: warn. Contact that member.',
   stele_p2p_handler_failures_total: 'Any increase is a bug in this node. Please report it.',
   stele_p2p_frames_dropped_total: 'Steady growth, except for reason `unreachable`: warn. A peer or the network is too slow.',
-  stele_evidence_total: 'Any increase: page. A member equivocated ([runbook](../operators/runbooks.md#divergence-and-membership)).',
+  stele_evidence_total: 'Any increase: page. A member equivocated ([runbook](../operators/runbooks.md#steleevidence)).',
   stele_attestation_contradictions_total: 'Any increase: page. A member follows a different history ([runbook](../operators/runbooks.md#conflicting-attestations)).',
   stele_packs_without_spare: 'Above 0 for 15 min, with four or more voters: page. Bring the missing node back ([runbook](../operators/runbooks.md#stelepackswithoutspare)).',
   stele_packs_at_risk: 'Above 0 for 10 min: page. One more failure makes records unreadable ([runbook](../operators/keys.md#repair)).',
