@@ -61,6 +61,19 @@ const newKeys = (name: string) => `'${process.execPath}' -p 'JSON.stringify({ ke
   ...crypto.generateKeyPairSync("ec", { namedCurve: "P-384" }).publicKey.export({ format: "jwk" }),
   kid: "${name}", alg: "ES384" }] })' > ${name}.jwks.json`
 
+/** A guest's pharmacist is refused a chart, and gets it once the patient shares with the host. */
+const GUEST_READS = `echo 'a passphrase to try' > park.pass
+  PARK='--wallet park.json --passphrase-file park.pass'
+  stele wallet new $PARK --member city-hospital --card park.card
+  GUEST=$(stele identity enrol --as city-hospital --kind clinician --card park.card --name 'Jo Park (Elm Pharmacy)')
+  stele wallet enrolled $PARK --account $GUEST
+  stele identity certify --as city-hospital --account $GUEST --attribute role --value pharmacist
+  ! stele chart --subject $BEN $PARK --reason dispensing
+  SHARING=$(stele consent grant --as ben --member city-hospital --purpose TREAT --days 1)
+  stele chart --subject $BEN $PARK --reason dispensing > /dev/null
+  stele consent revoke $SHARING --as ben
+  stele audit --as ben`
+
 export const USUAL: Guide[] = [
   {
     page: 'integrators/hl7v2-feed.md',
@@ -115,6 +128,16 @@ export const USUAL: Guide[] = [
   { page: 'clinicians/emergency.md', shows: [/city-hospital/, /namesakes/] },
   { page: 'staff/emergency.md', shows: [/penicillin/, /Dr Rao/] },
   { page: 'staff/portal.md', shows: [/http:\/\/localhost/] },
+  {
+    page: 'staff/guests.md',
+    before: newKeys('elm-lab'),
+    after: GUEST_READS,
+    shows: [
+      /elm-lab is registered/,
+      /CLIENT_ACCESS_DENIED/,
+      /Jo Park \(Elm Pharmacy\), pharmacist at City Hospital, read \d+/,
+    ],
+  },
   { page: 'staff/merging.md', shows: [/merged/i] },
   {
     page: 'researchers/deidentification.md',
