@@ -1,4 +1,4 @@
-// What a patient closes stays closed, by every way in and out (docs/contributors/testing.md#marker-test).
+// What a patient closes stays closed, by every way in and out (test/closing/README.md).
 import assert from 'node:assert/strict'
 import t from 'tap'
 import { KEEPER_KINDS } from '../../privacy/keeper-kinds.ts'
