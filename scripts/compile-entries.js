@@ -10,14 +10,17 @@ const PROJECT = join(ROOT, 'node_modules/.cache/tsconfig.package.json')
 /** The launcher starts the bundle, and the build itself asks for the version. */
 const TOOLS = ['main/launch.js', 'host/compile-cache.js', 'host/build-version.ts']
 
-/** Returns the project's own files among those that the compiler read. */
-function compile(files) {
-  mkdirSync(dirname(PROJECT), { recursive: true })
+/**
+ * Compiles the files and what they import, and returns the checkout's own among them. The compiler's
+ * project file is written to `project`, which must lie in the checkout.
+ */
+export function compile(paths, { project = PROJECT, compilerOptions } = {}) {
+  mkdirSync(dirname(project), { recursive: true })
   const base = join(ROOT, 'tsconfig.build.json')
-  const project = { extends: base, include: [], files: files.map((path) => join(ROOT, path)) }
-  writeFileSync(PROJECT, JSON.stringify(project))
+  const files = paths.map((path) => join(ROOT, path))
+  writeFileSync(project, JSON.stringify({ extends: base, compilerOptions, include: [], files }))
   // Each further thread would infer the same types again.
-  const args = [TSC, '-p', PROJECT, '--singleThreaded', '--listFiles']
+  const args = [TSC, '-p', project, '--singleThreaded', '--listFiles']
   const options = { env: { GOGC: '200', ...process.env }, encoding: 'utf8', maxBuffer: 2 ** 26 }
   try {
     return execFileSync(process.execPath, args, options)

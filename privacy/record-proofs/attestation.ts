@@ -39,7 +39,10 @@ export const GREATEST = 3
 export const signsGreatest = (topic: Topic): boolean =>
   topic.kind === 'result' && topic.value.otherCodes !== undefined
 
-/** The first three generators are the same for every topic. */
+/**
+ * The first three generators are the same for every topic.
+ * @internal Its type is the proof library's, whose declarations `stele-sdk` does not ship.
+ */
 export const attestationParams = (topic?: Topic): ReturnType<typeof signatureParams> =>
   signatureParams(ATTESTATION_LABEL, topic && signsGreatest(topic) ? 4 : 3)
 
