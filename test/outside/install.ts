@@ -3,6 +3,7 @@ import { hasRelease, installRelease, RUNNING_RELEASES } from '../compat/released
 import { deployTool } from './deploy-tools.ts'
 import { installHapi, installIpsProfiles } from './hapi.ts'
 import { installLinkClient } from './health-link-steps.ts'
+import { installNode20 } from './node-20.ts'
 import { installPrometheus } from './prometheus.ts'
 import {
   pythonForExample,
@@ -17,6 +18,7 @@ const folders = await Promise.all([
   installHapi(),
   installIpsProfiles(),
   installLinkClient(),
+  installNode20(),
   installSmartClient(),
   pythonForExample(),
   pythonWithAiosmtpd(),

@@ -1,5 +1,5 @@
 // Goal: the package works for someone who installs it into an empty project outside the checkout.
-// Method: the real npm, with the machine's own Node on the PATH. Needs the npm registry or cache.
+// Method: the real npm, with Node 20 as the user's own. Needs the npm registry or cache.
 import {
   copyFileSync,
   existsSync,
@@ -17,13 +17,17 @@ import t from 'tap'
 import { SOURCES, versionOfSources } from '../../host/build-version.ts'
 import { bySize } from '../helpers/runner/size.ts'
 import { SLOW_HEARTBEAT } from '../helpers/networks/up.ts'
+import { NODE_20 } from '../outside/node-20.ts'
+import { compileIn } from './compile-in.ts'
 import { checkNotices, checkVersions } from './contents.ts'
 import { followGuide } from './follow-guide.ts'
 import { openGuide } from './guide.ts'
 import { runExamples } from './run-examples.ts'
 import { runIn } from './run-in.ts'
+import { useSdkPackage } from './sdk-steps.ts'
 import { LETTER } from './threads.ts'
 import { useProgram } from './use-program.ts'
+import { userEnvironment } from './user-environment.ts'
 
 t.setTimeout(1_800_000)
 
@@ -31,35 +35,11 @@ const ROOT = resolve(import.meta.dirname, '../..')
 const folder = mkdtempSync(join(tmpdir(), 'st-package-'))
 t.teardown(() => rmSync(folder, { recursive: true, force: true }))
 
-// Without what `npm run` and tap add: the checkout's Node 26 must not stand in for the user's.
-const env = {
-  ...process.env,
-  ...SLOW_HEARTBEAT,
-  NODE_OPTIONS: undefined,
-  npm_config_prefix: undefined,
-  npm_config_local_prefix: undefined,
-}
-env.PATH = env.PATH.split(':')
-  .filter((path) => !path.includes('node_modules'))
-  .join(':')
+const env = { ...(await userEnvironment()), ...SLOW_HEARTBEAT }
 
 const run = (cwd, ...line) => runIn(cwd, env, ...line)
 const stele = (project, ...args) => run(project, join(project, 'node_modules/.bin/stele'), ...args)
-const tsc = (project, ...args) =>
-  runIn(
-    project,
-    { ...env, GOGC: '400' },
-    process.execPath,
-    join(ROOT, 'node_modules/typescript/bin/tsc'),
-    '--strict',
-    // Parallel checkers repeat each other's work. The package's declarations are still checked.
-    '--singleThreaded',
-    '--skipDefaultLibCheck',
-    '--listFiles',
-    '--target',
-    'es2022',
-    ...args,
-  )
+const tsc = (project, ...args) => compileIn(project, env, ...args)
 
 const filesLike = (...patterns) =>
   globSync(patterns, { cwd: ROOT }).filter((path) => statSync(join(ROOT, path)).isFile())
@@ -82,6 +62,7 @@ function whatToPack() {
 }
 
 t.test('installed from a tarball', async (t) => {
+  t.equal(await run(folder, 'node', '--version'), `v${NODE_20}\n`)
   const [packed] = Object.values(
     JSON.parse(
       await run(ROOT, 'npm', 'pack', ...whatToPack(), '--json', '--pack-destination', folder),
@@ -179,6 +160,9 @@ t.test('installed from a tarball', async (t) => {
   await t.test('every process and thread runs, and so do the examples', async (t) => {
     const network = await useProgram(t, project, env)
     await runExamples(t, project, env, network)
+    const [, chainId] = /^chain +(\w+)$/m.exec(await network.stele('status'))
+    const addresses = { node: network.rpc, portal: network.portal, chainId }
+    await t.test('the package stele-sdk', (t) => useSdkPackage(t, env, addresses))
     await network.stop()
   })
 

@@ -1,4 +1,4 @@
-// Runs the compiled examples of the SDK with the machine's Node, and with the package's own.
+// Runs the compiled examples of the SDK with the user's Node 20, and with the package's own.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { runIn } from './run-in.ts'

@@ -46,7 +46,7 @@ async function serve(t, command, args, options) {
   return ready
 }
 
-/** Returns the network's folder, the address and the custodian of its first member, and `stop`. */
+/** Returns the network's folder, its first member's addresses and custodian, `stele` and `stop`. */
 export async function useProgram(t, project, inherited) {
   const threadsLog = join(project, 'threads.log')
   const preload = `--import=${import.meta.resolve('./record-threads.js')}`
@@ -115,5 +115,5 @@ export async function useProgram(t, project, inherited) {
     threadsOfSources(),
     'each kind of thread has run, and none has failed',
   )
-  return { net, rpc, custodian, stop }
+  return { net, rpc, portal: ready.portal, custodian, stele, stop }
 }

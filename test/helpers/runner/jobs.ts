@@ -80,9 +80,12 @@ const GROUPS = [
     'test/portal/left-out.browser.ts',
     'test/portal/writing-rules.long.test.ts',
   ],
-  ['gateway/studies.long.test', 'portal/patient.browser', 'portal/records.browser'].map(
-    (name) => `test/${name}.ts`,
-  ),
+  [
+    'gateway/studies.long.test',
+    'portal/patient.browser',
+    'portal/records.browser',
+    'package/sdk.browser',
+  ].map((name) => `test/${name}.ts`),
   // research.browser.ts stays apart: after its model, a site would refuse the rewarded table here.
   ['features', 'staff'].map((name) => `test/portal/${name}.browser.ts`),
   [
@@ -187,7 +190,7 @@ const WITHOUT_NETWORK = [
 
 /** The slower files that need a real disk, or that show how the product works on one. */
 const ON_DISK =
-  /^test\/(?:deploy|docs|outages|package\/(?!install)\w+|storage|node\/backup\/schedule)[/.]/
+  /^test\/(?:deploy|docs|outages|package\/(?!install|sdk)\w+|storage|node\/backup\/schedule)[/.]/
 
 const SOURCES = globSync('test/**/*.{ts,tsx,js,mjs,mts}', { cwd: ROOT }).sort()
 const textOf = (file) => readFileSync(join(ROOT, file), 'utf8')
