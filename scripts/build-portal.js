@@ -62,6 +62,11 @@ if (!isBuilt()) {
       chunkSizeWarningLimit: 1000,
       rolldownOptions: {
         input: ['index.html', 'viewer.html'].map((page) => join(root, 'portal', page)),
+        output: {
+          // The first screens list hundreds of chunks. Shared ones get one name, which compresses well.
+          chunkFileNames: ({ isDynamicEntry }) =>
+            `assets/${isDynamicEntry ? '[name]' : 'shared'}-[hash].js`,
+        },
         // The SDK has no side effects on import, so a page loads only the functions that it uses.
         treeshake: {
           moduleSideEffects: (id) => SCREENS.test(relative(root, id)) && !id.startsWith(CATALOGUE),
