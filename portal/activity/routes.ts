@@ -8,7 +8,14 @@ export const routes: readonly Route[] = [
     forWard: true,
     isFor: isPatient,
     menu: { label: menu.activity, icon: 'clock', order: 40 },
+    guide: 'docs/patients/who-read.md',
     load: () => import('./activity.tsx'),
   },
-  { path: '/activity/entry', forWard: true, isFor: isPatient, load: () => import('./entry.tsx') },
+  {
+    path: '/activity/entry',
+    forWard: true,
+    isFor: isPatient,
+    guide: 'docs/patients/who-read.md',
+    load: () => import('./entry.tsx'),
+  },
 ]

@@ -16,7 +16,12 @@ import { openSession, PortalContext, SettingsContext, usePortal } from './sessio
 import type { Portal, Session } from './session.ts'
 import { SwitchSlot } from './switch-slot.tsx'
 
-const DEPARTED: Route = { path: '', load: () => import('../departure/departed.tsx') }
+type Loadable = Pick<Route, 'load'>
+
+const DEPARTED: Loadable = { load: () => import('../departure/departed.tsx') }
+
+/** The welcome screen has no route: it stands in for any screen until the person has signed in. */
+const SIGN_IN_GUIDE = 'docs/patients/join.md'
 
 export function App(): JSX.Element {
   const network = useLoad(connect, [])
@@ -56,17 +61,24 @@ function Connected({ network }: { readonly network: Network }): JSX.Element {
   const path = usePath()
   const [acting, setActing] = useState<Session>()
   const chosen = useMemo(() => (acting ? { ...portal, session: acting } : portal), [portal, acting])
-  const isOwnScreen = useRoutes().some((route) => route.path === path && isPersonal(route))
+  const candidates = useRoutes().filter((each) => each.path === path)
+  const isOwnScreen = candidates.some(isPersonal)
   const shown = isOwnScreen ? portal : chosen
+  const route = candidates.find((each) => mayOpen(each, shown.session))
+  const guide = route?.guide ?? SIGN_IN_GUIDE
   const switcher = session && (
     <SwitchSlot own={session} acting={acting} isOwnScreen={isOwnScreen} onSwitch={setActing} />
   )
   return (
     <PortalContext.Provider value={chosen}>
-      <Frame path={path} switcher={switcher}>
+      <Frame
+        path={path}
+        guide={typeof guide === 'string' ? guide : guide(session)}
+        switcher={switcher}
+      >
         <PortalContext.Provider value={shown}>
           {/* The key drops all that a screen holds of one person before it shows another. */}
-          <Current key={`${path} ${shown.session?.ward?.key}`} path={path} />
+          <Current key={`${path} ${shown.session?.ward?.key}`} path={path} route={route} />
         </PortalContext.Provider>
       </Frame>
       {session && <AutoLock onLock={portal.signOut} />}
@@ -74,16 +86,21 @@ function Connected({ network }: { readonly network: Network }): JSX.Element {
   )
 }
 
-const ENGLISH_ONLY: Route = { path: '', load: () => import('./language-card.tsx') }
+const ENGLISH_ONLY: Loadable = { load: () => import('./language-card.tsx') }
 
 /** The patient desk is translated, because staff print there in the patient's language. */
 const isForStaff = ({ path, isFor }: Route, session: Session | undefined): boolean =>
   path === '/network' || (path !== '/desk' && isFor?.({ ...session!, staff: undefined }) === false)
 
-function Current({ path }: { readonly path: string }): JSX.Element {
+function Current({
+  path,
+  route,
+}: {
+  readonly path: string
+  readonly route: Route | undefined
+}): JSX.Element {
   const { session } = usePortal()
   const routes = useRoutes()
-  const route = routes.find((each) => each.path === path && mayOpen(each, session))
   if (route !== undefined)
     return (
       <Screen
@@ -96,7 +113,7 @@ function Current({ path }: { readonly path: string }): JSX.Element {
   return <Redirect from={path} to={menuOf(routes, session)[0]?.path ?? '/more'} />
 }
 
-function Screen({ route }: { readonly route: Route }): JSX.Element {
+function Screen({ route }: { readonly route: Loadable }): JSX.Element {
   const module = useLoad(route.load, [route])
   const [error, reset] = useErrorBoundary()
   if (error === undefined && module.value !== undefined) return <module.value.default />

@@ -1,7 +1,8 @@
-/** What surrounds every screen: banners, the header and the navigation. */
+/** What surrounds every screen: banners, the header, the navigation and the link to its guide. */
 import type { ComponentChildren, JSX } from 'preact'
 import { useEffect } from 'preact/hooks'
 import { text } from '../text/common.ts'
+import { GuideLink, type Guide } from '../ui/guide-link.tsx'
 import { Icon } from '../ui/icon.tsx'
 import { useLoad, useOnline } from '../ui/load.tsx'
 import { useNetworkDown, watchOutages } from '../ui/outage.ts'
@@ -12,12 +13,13 @@ import { usePortal, type Session } from './session.ts'
 
 interface Props {
   readonly path: string
+  readonly guide: Guide
   /** Says whose chart is open. */
   readonly switcher: ComponentChildren
   readonly children: ComponentChildren
 }
 
-export function Frame({ path, switcher, children }: Props): JSX.Element {
+export function Frame({ path, guide, switcher, children }: Props): JSX.Element {
   const { network, session, signOut } = usePortal()
   const isOnline = useOnline()
   useEffect(() => watchOutages(network.client), [network])
@@ -52,10 +54,13 @@ export function Frame({ path, switcher, children }: Props): JSX.Element {
         </div>
       </header>
       {session && <Menu session={session} path={path} />}
-      <main class="main">
-        {switcher}
-        {children}
-      </main>
+      <div class="main">
+        <main>
+          {switcher}
+          {children}
+        </main>
+        <GuideLink guide={guide} />
+      </div>
     </div>
   )
 }

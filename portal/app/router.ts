@@ -2,6 +2,7 @@
 import type { ComponentType } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import type { Feature } from 'stele/portal'
+import type { Guide } from '../ui/guide-link.tsx'
 import type { IconName } from '../ui/icon.tsx'
 import type { Session } from './session.ts'
 
@@ -18,6 +19,8 @@ export interface Route {
   readonly menu?: { readonly label: string; readonly icon: IconName; readonly order: number }
   /** The navigation leaves it out while this feature is off. Its address still opens it. */
   readonly feature?: Feature
+  /** The page that explains the screen. A function chooses it where kinds of user need different ones. */
+  readonly guide: Guide | ((session: Session | undefined) => Guide)
   readonly load: () => Promise<{ readonly default: ComponentType }>
 }
 

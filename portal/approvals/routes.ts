@@ -8,6 +8,7 @@ export const routes: readonly Route[] = [
     path: '/approvals',
     isFor: (session) => deskRoleOf(session) !== undefined,
     menu: { label: menus.approvals, icon: 'check', order: 236 },
+    guide: 'docs/staff/family.md',
     load: () => import('./approvals.tsx'),
   },
 ]

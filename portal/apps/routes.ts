@@ -2,5 +2,10 @@
 import { isAnyone, type Route } from '../app/router.ts'
 
 export const routes: readonly Route[] = [
-  { path: '/connect', isFor: isAnyone, load: () => import('./connect.tsx') },
+  {
+    path: '/connect',
+    isFor: isAnyone,
+    guide: (session) => (session?.staff ? 'docs/staff/apps.md' : 'docs/patients/apps.md'),
+    load: () => import('./connect.tsx'),
+  },
 ]

@@ -5,6 +5,7 @@ import { LanguageButtons } from '../app/language.tsx'
 import { useSettings } from '../app/session.ts'
 import { text as common } from '../text/common.ts'
 import { text } from '../text/departed.ts'
+import { GuideLink } from '../ui/guide-link.tsx'
 import { Card, Note, Page } from '../ui/page.tsx'
 import { OwnKeys } from './own-keys.tsx'
 
@@ -25,18 +26,21 @@ export default function Departed(): JSX.Element {
           <LanguageButtons look="quiet small" />
         </div>
       </header>
-      <main class="main">
-        <Page title={text.title(name)} lead={text.lead}>
-          {successor ? (
-            <Successor successor={successor} hasPassedCodes={hasPassedCodes} />
-          ) : (
-            <NoSuccessor settings={settings} />
-          )}
-          <OwnKeys settings={settings} />
-          <p>{text.noKeys(successor?.name)}</p>
-          <p class="muted">{text.staff}</p>
-        </Page>
-      </main>
+      <div class="main">
+        <main>
+          <Page title={text.title(name)} lead={text.lead}>
+            {successor ? (
+              <Successor successor={successor} hasPassedCodes={hasPassedCodes} />
+            ) : (
+              <NoSuccessor settings={settings} />
+            )}
+            <OwnKeys settings={settings} />
+            <p>{text.noKeys(successor?.name)}</p>
+            <p class="muted">{text.staff}</p>
+          </Page>
+        </main>
+        <GuideLink guide="docs/patients/join.md#if-your-hospital-leaves" />
+      </div>
     </div>
   )
 }

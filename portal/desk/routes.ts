@@ -8,6 +8,7 @@ export const routes: readonly Route[] = [
     path: '/desk',
     isFor: (session) => deskRoleOf(session) !== undefined,
     menu: { label: menus.desk, icon: 'search', order: 235 },
+    guide: 'docs/staff/privacy-officer.md',
     load: () => import('./desk.tsx'),
   },
 ]

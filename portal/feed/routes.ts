@@ -7,6 +7,7 @@ export const routes: readonly Route[] = [
     path: '/feed',
     isFor: ({ staff }) => staff?.role === 'administrator' || staff?.role === 'clerk',
     menu: { label: menus.feed, icon: 'inbox', order: 245 },
+    guide: 'docs/staff/feed.md',
     load: () => import('./feed.tsx'),
   },
 ]

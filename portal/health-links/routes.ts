@@ -2,5 +2,10 @@
 import { isPatient, type Route } from '../app/router.ts'
 
 export const routes: readonly Route[] = [
-  { path: '/sharing/summary', isFor: isPatient, load: () => import('./give.tsx') },
+  {
+    path: '/sharing/summary',
+    isFor: isPatient,
+    guide: 'docs/patients/any-doctor.md',
+    load: () => import('./give.tsx'),
+  },
 ]

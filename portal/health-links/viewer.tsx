@@ -16,6 +16,7 @@ import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { download } from '../ui/download.ts'
 import { Field, FileField, Form } from '../ui/form.tsx'
+import { GuideLink } from '../ui/guide-link.tsx'
 import { Card, Note, Page } from '../ui/page.tsx'
 import { UserError } from '../ui/states.tsx'
 import { BundleView } from './bundle-view.tsx'
@@ -47,9 +48,12 @@ export function Viewer(): JSX.Element {
     return () => removeEventListener('hashchange', take)
   }, [arrival])
   return (
-    <main class="main">
-      <Opening key={arrival.round} given={arrival.written} />
-    </main>
+    <div class="main">
+      <main>
+        <Opening key={arrival.round} given={arrival.written} />
+      </main>
+      <GuideLink guide="docs/patients/any-doctor.md" />
+    </div>
   )
 }
 

@@ -8,6 +8,7 @@ export const routes: readonly Route[] = [
     forWard: true,
     isFor: isPatient,
     menu: { label: menu.home, icon: 'home', order: 10 },
+    guide: 'docs/patients/README.md',
     load: () => import('./home.tsx'),
   },
 ]

@@ -2,6 +2,11 @@
 import { isAnyone, type Route } from '../app/router.ts'
 
 export const routes: readonly Route[] = [
-  { path: '/account/mail', isFor: isAnyone, load: () => import('./address.tsx') },
-  { path: '/outbox', load: () => import('./outbox.tsx') },
+  {
+    path: '/account/mail',
+    isFor: isAnyone,
+    guide: 'docs/patients/messages.md',
+    load: () => import('./address.tsx'),
+  },
+  { path: '/outbox', guide: 'docs/operators/mail.md', load: () => import('./outbox.tsx') },
 ]

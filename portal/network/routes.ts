@@ -2,7 +2,11 @@
 import type { Route } from '../app/router.ts'
 import { menus } from '../text/staff-menus.ts'
 
-const screen: Route = { path: '/network', load: () => import('./network.tsx') }
+const screen: Route = {
+  path: '/network',
+  guide: 'docs/reference/records/portal.md#the-network-page',
+  load: () => import('./network.tsx'),
+}
 
 export const routes: readonly Route[] = [
   {

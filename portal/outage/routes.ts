@@ -8,6 +8,7 @@ export const routes: readonly Route[] = [
     path: '/outage',
     isFor: (session) => deskRoleOf(session) === 'privacy-officer',
     menu: { label: menus.outage, icon: 'lock', order: 238 },
+    guide: 'docs/staff/privacy-officer.md',
     load: () => import('./restrictions.tsx'),
   },
 ]

@@ -8,12 +8,14 @@ export const routes: readonly Route[] = [
     forWard: true,
     isFor: isPatient,
     menu: { label: text.records, icon: 'record', order: 20 },
+    guide: 'docs/patients/README.md',
     load: () => import('./records.tsx'),
   },
   {
     path: '/erase',
     isFor: isPatient,
     menu: { label: text.erase, icon: 'trash', order: 70 },
+    guide: 'docs/patients/erase.md',
     load: () => import('./erase.tsx'),
   },
 ]

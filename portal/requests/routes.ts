@@ -8,7 +8,14 @@ export const routes: readonly Route[] = [
     path: '/ask',
     isFor: isClinician,
     menu: { label: menu.ask, icon: 'invite', order: 120 },
+    guide: 'docs/clinicians/portal.md#ask-for-access',
     load: () => import('./ask.tsx'),
   },
-  { path: '/home/requests', forWard: true, isFor: isPatient, load: () => import('./requests.tsx') },
+  {
+    path: '/home/requests',
+    forWard: true,
+    isFor: isPatient,
+    guide: 'docs/patients/share.md#when-someone-asks',
+    load: () => import('./requests.tsx'),
+  },
 ]

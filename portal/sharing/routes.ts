@@ -8,8 +8,21 @@ export const routes: readonly Route[] = [
     forWard: true,
     isFor: (session) => isPatient(session) || session.suspendedRelations.length > 0,
     menu: { label: menu.sharing, icon: 'people', order: 30 },
+    guide: 'docs/patients/share.md',
     load: () => import('./sharing.tsx'),
   },
-  { path: '/sharing/new', forWard: true, isFor: isPatient, load: () => import('./steps.tsx') },
-  { path: '/sharing/refuse', forWard: true, isFor: isPatient, load: () => import('./refuse.tsx') },
+  {
+    path: '/sharing/new',
+    forWard: true,
+    isFor: isPatient,
+    guide: 'docs/patients/share.md',
+    load: () => import('./steps.tsx'),
+  },
+  {
+    path: '/sharing/refuse',
+    forWard: true,
+    isFor: isPatient,
+    guide: 'docs/patients/share.md#refuse-a-person',
+    load: () => import('./refuse.tsx'),
+  },
 ]

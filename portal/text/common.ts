@@ -16,6 +16,7 @@ export const text = {
   menu: 'Main',
   more: 'More',
   lock: 'Lock',
+  guide: 'Guide to this screen',
   back: 'Back',
   cancel: 'Cancel',
   close: 'Close',

@@ -8,24 +8,28 @@ export const routes: readonly Route[] = [
     path: '/upload',
     isFor: isPatient,
     menu: { label: text.addDocument, icon: 'upload', order: 64 },
+    guide: 'docs/patients/add-and-correct.md',
     load: () => import('./upload.tsx'),
   },
   {
     path: '/corrections',
     isFor: isPatient,
     menu: { label: text.corrections, icon: 'inbox', order: 66 },
+    guide: 'docs/patients/add-and-correct.md',
     load: () => import('./own-reports.tsx'),
   },
   {
     path: '/write',
     isFor: (session) => writesNotes(session) || isOffice(session),
     menu: { label: text.addDocument, icon: 'plus', order: 246 },
+    guide: 'docs/staff/documents.md',
     load: () => import('./write.tsx'),
   },
   {
     path: '/reports',
     isFor: readsReports,
     menu: { label: text.corrections, icon: 'alert', order: 247 },
+    guide: 'docs/staff/documents.md',
     load: () => import('./received.tsx'),
   },
 ]

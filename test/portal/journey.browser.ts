@@ -23,6 +23,18 @@ const NUMBER = '5823'
 const follow = (page, name) => page.getByRole('link', { name }).first().click()
 const arrive = (page, name) => page.getByRole('heading', { name }).waitFor()
 
+const guideLink = (page) => page.getByRole('contentinfo').getByRole('link')
+
+/** Follows the screen's link to its guide, and checks that the new tab learns nothing of the portal's. */
+async function readGuide(t, page, path, title) {
+  const [tab] = await Promise.all([page.context().waitForEvent('page'), guideLink(page).click()])
+  await tab.getByRole('heading', { name: title, level: 1 }).waitFor()
+  t.equal(tab.url(), new URL(path, page.url()).href)
+  const known = await tab.evaluate(() => [window.opener, document.referrer, sessionStorage.length])
+  t.strictSame(known, [null, '', 0], 'the guide has no opener, referrer or session')
+  await tab.close()
+}
+
 function chartFile() {
   const bundle = JSON.parse(Buffer.from(generatePatientBundle(7, 0)))
   const entry = bundle.entry.find(({ resource }) => resource.resourceType === 'Patient')
@@ -53,6 +65,7 @@ t.test(
     ])
     await see(phone, 'Ana Silva')
     await checkScreen(t, phone, 'sign-in')
+    await readGuide(t, phone, '/docs/patients/join.html', 'Join')
 
     await signInAs(office, 'Kim Adler')
     await follow(office, 'Invite')
@@ -83,6 +96,8 @@ t.test(
     await follow(phone, 'Home')
     await follow(phone, 'Share my records')
     await phone.getByRole('searchbox').fill('adler')
+    await readGuide(t, phone, '/docs/patients/share.html', 'Share your records')
+    t.equal(await phone.getByRole('searchbox').inputValue(), 'adler', 'her work is still there')
     await phone.getByRole('button', { name: 'Kim Adler' }).click()
     await see(phone, 'rules do not let Kim Adler read')
     await press(phone, 'Back')
@@ -117,6 +132,20 @@ t.test(
     await see(phone, 'and got nothing')
     await goTo(phone, '/more')
     await checkScreen(t, phone, 'more')
+    await readGuide(t, phone, '/docs/patients/index.html', 'For patients')
+    for (const [page, guide] of [
+      [ward, 'docs/clinicians/portal.md'],
+      [office, 'docs/staff/portal.md'],
+    ]) {
+      await goTo(page, '/more')
+      await arrive(page, 'More')
+      const address = await guideLink(page).getAttribute('href')
+      t.equal(
+        address,
+        guide.replace('.md', '.html'),
+        'one screen has a guide for each kind of user',
+      )
+    }
 
     const own = net.network.gateways.flatMap(({ portal }) => portal)
     const origins = [...own, ...net.network.nodes.map(({ rpc }) => rpc)]

@@ -8,6 +8,7 @@ export const routes: readonly Route[] = [
     isFor: isPatient,
     feature: 'claims',
     menu: { label: text.bills, icon: 'inbox', order: 54 },
+    guide: 'docs/patients/add-ons.md',
     load: () => import('./bills.tsx'),
   },
   {
@@ -15,6 +16,7 @@ export const routes: readonly Route[] = [
     isFor: ({ staff }) => ['administrator', 'clerk', 'payer'].includes(staff?.role ?? ''),
     feature: 'claims',
     menu: { label: text.claims, icon: 'inbox', order: 270 },
+    guide: 'docs/add-ons/claims.md',
     load: () => import('./staff.tsx'),
   },
 ]

@@ -8,6 +8,7 @@ export const routes: readonly Route[] = [
     isFor: isPatient,
     feature: 'coin',
     menu: { label: text.coins, icon: 'coin', order: 52 },
+    guide: 'docs/patients/add-ons.md',
     load: () => import('./own.tsx'),
   },
   {
@@ -15,6 +16,7 @@ export const routes: readonly Route[] = [
     isFor: ({ staff }) => staff?.role === 'administrator' || staff?.role === 'clerk',
     feature: 'coin',
     menu: { label: text.coins, icon: 'coin', order: 260 },
+    guide: 'docs/add-ons/coin.md',
     load: () => import('./staff.tsx'),
   },
 ]

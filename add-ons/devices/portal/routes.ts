@@ -8,6 +8,7 @@ export const routes: readonly Route[] = [
     path: '/devices',
     isFor: isPatient,
     menu: { label: text.devices, icon: 'watch', order: 60 },
+    guide: 'docs/patients/devices.md',
     load: () => import('./devices.tsx'),
   },
   {
@@ -16,6 +17,7 @@ export const routes: readonly Route[] = [
       staff?.kind === 'clinician' &&
       !['administrator', 'clerk', 'payer', 'privacy-officer'].includes(staff.role ?? 'clerk'),
     menu: { label: text.alerts, icon: 'pulse', order: 125 },
+    guide: 'docs/add-ons/devices.md',
     load: () => import('./alerts.tsx'),
   },
 ]

@@ -10,6 +10,7 @@ export const routes: readonly Route[] = [
     isFor: isPatient,
     feature: 'drugs',
     menu: { label: text.medicines, icon: 'pill', order: 56 },
+    guide: 'docs/patients/add-ons.md',
     load: () => import('./own.tsx'),
   },
   {
@@ -18,6 +19,7 @@ export const routes: readonly Route[] = [
     isTranslated: true,
     feature: 'drugs',
     menu: { label: text.pharmacy, icon: 'inbox', order: 279 },
+    guide: 'docs/add-ons/drugs.md',
     load: () => import('./pharmacy/pharmacy.tsx'),
   },
   {
@@ -25,6 +27,7 @@ export const routes: readonly Route[] = [
     isFor: ({ staff }) => hasDrugRole('handle', staff?.role),
     feature: 'drugs',
     menu: { label: text.drugs, icon: 'pill', order: 280 },
+    guide: 'docs/add-ons/drugs.md',
     load: () => import('./staff.tsx'),
   },
 ]

@@ -7,6 +7,7 @@ export const routes: readonly Route[] = [
     path: '/genome',
     isFor: isPatient,
     menu: { label: menu.genome, icon: 'genome', order: 47 },
+    guide: 'docs/patients/add-ons.md',
     load: () => import('./genome.tsx'),
   },
 ]

@@ -8,7 +8,8 @@ export const routes: readonly Route[] = [
     isFor: isPatient,
     feature: 'credentials',
     menu: { label: text.proofs, icon: 'check', order: 48 },
+    guide: 'docs/patients/add-ons.md',
     load: () => import('./make.tsx'),
   },
-  { path: '/check', load: () => import('./check.tsx') },
+  { path: '/check', guide: 'docs/add-ons/record-proofs.md', load: () => import('./check.tsx') },
 ]

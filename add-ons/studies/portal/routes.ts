@@ -14,24 +14,28 @@ export const routes: readonly Route[] = [
     path: '/research',
     isFor: isPatient,
     menu: { label: menus.research, icon: 'flask', order: 45 },
+    guide: 'docs/patients/share.md#take-part-in-research',
     load: () => import('./research.tsx'),
   },
   {
     path: '/studies',
     isFor: isResearcher,
     menu: { label: menus.studies, icon: 'flask', order: 150 },
+    guide: 'docs/researchers/studies.md',
     load: () => import('./studies.tsx'),
   },
   {
     path: '/catalogue',
     isFor: isResearcher,
     menu: { label: menus.catalogue, icon: 'record', order: 155 },
+    guide: 'docs/researchers/studies.md',
     load: () => import('./catalogue.tsx'),
   },
   {
     path: '/study-approvals',
     isFor: isSteward,
     menu: { label: menus.approvals, icon: 'flask', order: 235 },
+    guide: 'docs/researchers/studies.md',
     load: () => import('./approvals.tsx'),
   },
 ]

@@ -8,6 +8,7 @@ export const routes: readonly Route[] = [
     path: '/trials',
     isFor: isPatient,
     menu: { label: text.trials, icon: 'pill', order: 46 },
+    guide: 'docs/patients/add-ons.md',
     load: () => import('./own.tsx'),
   },
   {
@@ -16,6 +17,7 @@ export const routes: readonly Route[] = [
       staff !== undefined && (staff.role === 'researcher' || hasClinicalRole(staff)),
     isTranslated: true,
     menu: { label: text.trials, icon: 'pill', order: 175 },
+    guide: 'docs/add-ons/trials.md',
     load: () => import('./staff.tsx'),
   },
 ]

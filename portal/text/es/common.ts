@@ -24,6 +24,7 @@ export const text: typeof en.text = {
   menu: 'Principal',
   more: 'Más',
   lock: 'Bloquear',
+  guide: 'Guía de esta pantalla (en inglés)',
   back: 'Volver',
   cancel: 'Cancelar',
   close: 'Cerrar',
