@@ -212,8 +212,15 @@ export async function checkScreen(t, page, name, ids = []) {
     mkdirSync(SCREENSHOTS, { recursive: true })
     await page.screenshot({ path: join(SCREENSHOTS, `${name}-${view}.png`), fullPage: true })
   }
+  if (SCREENSHOTS !== undefined) await savePhoneView(page, name)
   await page.setViewportSize(before)
   t.strictSame(faults, [], `${name} is accessible in both widths and themes`)
+}
+
+/** Saves what a phone shows without scrolling, in the light theme, which is how the manual shows it. */
+async function savePhoneView(page, name) {
+  await page.setViewportSize(PHONE)
+  await page.screenshot({ path: join(SCREENSHOTS, `${name}-${PHONE.width}-light.png`) })
 }
 
 /** Runs in the page. */
