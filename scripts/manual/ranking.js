@@ -12,13 +12,16 @@ const STOP_WORDS = new Set(
 const IDENTIFIER = /^[a-z\d]+(?:_[a-z\d]+)+$/i
 /** So many of the pages that mention an identifier are loaded to find the one that defines it. */
 const MENTIONS_MAX = 40
+const CHECKED_PAGES = 5
 
 /** @typedef {{ url: string, title: string, part: string, section?: string, excerpt: string }} Hit */
 
 /** @type {(query: string) => string} */
 function keywords(query) {
-  const kept = query.split(/\s+/).filter((word) => !STOP_WORDS.has(word.toLowerCase()))
-  return kept.length > 0 ? kept.join(' ') : query
+  // The index has the parts of a name such as `Patient/$everything`, without its symbols.
+  const words = query.split(/[\s/\p{S}]+/u).filter((word) => word !== '')
+  const kept = words.filter((word) => !STOP_WORDS.has(word.toLowerCase()))
+  return (kept.length > 0 ? kept : words).join(' ')
 }
 
 /** Returns Pagefind's results, best first. A result loads its page's text with `data()`. */
@@ -31,6 +34,22 @@ async function rankPages(query, withDecisions) {
     }),
   )
   return found.flat().sort((a, b) => b.score - a.score)
+}
+
+/**
+ * Tells whether the best results hold the query's words, apart from their endings. For a word that
+ * no page has, Pagefind takes ever shorter parts of it, and so finds "Z" for "zebra".
+ */
+async function holdWords(results, query) {
+  const pages = await Promise.all(results.slice(0, CHECKED_PAGES).map((result) => result.data()))
+  const texts = pages.map(({ meta, content }) => `${meta.part} ${content}`)
+  // "deidentify" finds "de-identify".
+  const text = texts.join(' ').toLowerCase().replaceAll('-', '')
+  const words =
+    keywords(query)
+      .toLowerCase()
+      .match(/[a-z\d]+/g) ?? []
+  return words.every((word) => text.includes(word.slice(0, Math.max(3, word.length - 4))))
 }
 
 /** Describes a page by its section that matches best. */
@@ -63,6 +82,7 @@ function describeDefinition({ url, meta, anchors, content }, id) {
  */
 export async function search(query, withDecisions) {
   const results = await rankPages(query, withDecisions)
+  if (!(await holdWords(results, query))) return []
   const hits = results.map((result) => async () => describePage(await result.data()))
   if (!IDENTIFIER.test(query)) return hits
   const id = query.toLowerCase()

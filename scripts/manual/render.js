@@ -1,5 +1,5 @@
 // Renders the manual's pages with Eleventy, and indexes them with Pagefind.
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join, posix, relative } from 'node:path'
 import Eleventy from '@11ty/eleventy'
 import * as pagefind from 'pagefind'
@@ -7,6 +7,14 @@ import { sitePages } from './markdown.js'
 import { readContents, readTitle, sidebarFor } from './sidebar.js'
 import { ASSETS, readText, ROOT } from './sources.js'
 
+const SEARCH_OPTIONS = {
+  keepIndexUrl: true,
+  // The pages' texts compress better in fewer files.
+  maxFragments: 100,
+  // Nobody searches for the bytes of a test vector.
+  excludeSelectors: ['.language-hex', '.language-vector'],
+}
+const PAGEFIND_LICENCE = join(ROOT, 'node_modules/pagefind/LICENSE/LICENSE')
 /** Pagefind also brings search boxes of its own, which the site does not use. */
 const UNUSED_SEARCH_FILES = /^pagefind-(?:.*ui|highlight)\b|^wasm\.unknown/
 
@@ -67,7 +75,7 @@ function succeeded(answer) {
 /** @type {(folder: string) => Promise<void>} */
 export async function indexPages(folder) {
   try {
-    const { index } = succeeded(await pagefind.createIndex({ keepIndexUrl: true }))
+    const { index } = succeeded(await pagefind.createIndex(SEARCH_OPTIONS))
     succeeded(await index.addDirectory({ path: folder }))
     for (const { path, content } of succeeded(await index.getFiles()).files) {
       if (UNUSED_SEARCH_FILES.test(path)) continue
@@ -75,6 +83,7 @@ export async function indexPages(folder) {
       mkdirSync(dirname(file), { recursive: true })
       writeFileSync(file, content)
     }
+    copyFileSync(PAGEFIND_LICENCE, join(folder, 'search/pagefind-license.txt'))
   } finally {
     await pagefind.close()
   }

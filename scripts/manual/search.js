@@ -60,7 +60,7 @@ async function showHits(count) {
     more.hidden = found.length <= count
     status.textContent =
       found.length === 0
-        ? `No page has “${query}”. Try fewer words.`
+        ? `No page has “${query}”. Check the spelling, or try fewer words.`
         : `${found.length} ${found.length === 1 ? 'page' : 'pages'} for “${query}”`
   } catch (error) {
     list.replaceChildren()
