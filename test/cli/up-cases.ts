@@ -15,6 +15,14 @@ import { processesOf, startUp } from '../helpers/networks/up.ts'
 
 const until = (holds: () => boolean) => eventually(async () => holds(), Boolean, 300_000)
 
+async function readManual(t, { docs, portal, gateways }) {
+  t.notOk(gateways.some((gateway) => new URL(gateway.portal).origin === new URL(docs).origin))
+  for (const site of [docs, `${portal}/docs`])
+    t.match(await (await fetch(`${site}/patients/join.html`)).text(), /<h1 id="join/)
+  t.equal((await fetch(`${docs}/search/pagefind.js`)).status, 200)
+  t.equal((await fetch(`${portal}/docs/search/pagefind.js`)).status, 404)
+}
+
 /** `project` has the package. Returns the line of JSON, and a function that stops the network. */
 export async function upAfterKill(t, project, env) {
   /** Too deep for the custodians' sockets. */
@@ -43,6 +51,9 @@ export async function upAfterKill(t, project, env) {
     people: [{ name: 'ana', kind: /^patient$/, accounts: [{ member: 1 }, { member: 3 }] }],
   })
   t.match(await start('package').ended, { code: 1, stderr: /already running/ })
+  await t.test('it serves the manual, and its search only apart from the portals', (t) =>
+    readManual(t, ready),
+  )
 
   async function stop() {
     process.kill(Number(readFileSync(join(data, 'up.lock.pid'), 'utf8')), 'SIGINT')

@@ -126,7 +126,7 @@ t.test('installed from a tarball', async (t) => {
   ])
   const compiled = new Set(paths.flatMap((path) => /^dist\/([^/]+)\//.exec(path)?.[1] ?? []))
   t.strictSame(
-    [...compiled].filter((name) => name !== 'program' && !SOURCES.includes(name)),
+    [...compiled].filter((name) => !['program', 'docs', ...SOURCES].includes(name)),
     [],
     'the version covers every folder',
   )

@@ -23,14 +23,18 @@ t.test('no file is served as a script or with one, and no policy allows one', as
     }
     const policy = response.headers.get('content-security-policy')
     const type = response.headers.get('content-type')
-    if (!/^default-src 'none'/.test(policy) || policy.includes('script-src')) faults.push(policy)
+    const allowsNoScript = policy.startsWith("default-src 'none'") && !policy.includes('script-src')
+    if (!allowsNoScript) faults.push(policy)
     if (!/^(?:text\/(?:html|css|plain)|image\/(?:png|svg))/.test(type)) faults.push(type)
     if (response.headers.get('x-content-type-options') !== 'nosniff') faults.push(name)
     if (/html|svg/.test(type) && body.includes('<script')) faults.push(name)
   }
   t.strictSame(faults, [])
   t.ok(refused.includes('search/pagefind.js'))
-  t.strictSame(refused, files.filter((name) => /^(?:search\/|SOURCES$)/.test(name)))
+  t.strictSame(
+    refused,
+    files.filter((name) => /^(?:search\/|SOURCES$)/.test(name)),
+  )
 })
 
 t.test("a folder's address leads to its page", async (t) => {

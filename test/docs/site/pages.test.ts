@@ -31,7 +31,10 @@ t.test('each page of docs/ has its address, and the pages that they link to foll
     name.replace('README.md', 'index.md').replace(/\.md$/, '.html'),
   )
   wanted.push('repository/CHANGELOG.html', 'repository/contracts/consent/index.html')
-  t.strictSame(wanted.filter((name) => !pages.has(name)), [])
+  t.strictSame(
+    wanted.filter((name) => !pages.has(name)),
+    [],
+  )
   t.ok(files.has('examples/patients.yaml.txt'))
 })
 
@@ -52,19 +55,28 @@ t.test('no anchor occurs twice on a page', async (t) => {
 t.test('no style loads anything, and none is inline, which the policy would block', async (t) => {
   for (const name of [...files].filter((each) => each.endsWith('.css')))
     t.notMatch(readFileSync(join(MANUAL_FOLDER, name), 'utf8'), /url\(|@import/, name)
-  t.strictSame(findings((html) => captures(html, /(<style|<[^>]* style=)/g)), [])
+  t.strictSame(
+    findings((html) => captures(html, /(<style|<[^>]* style=)/g)),
+    [],
+  )
 })
 
 t.test('every page links to the glossary', async (t) => {
   const without = [...pages].filter(([, html]) => !html.includes('/glossary.html">Glossary'))
-  t.strictSame(without.map(([name]) => name), [])
+  t.strictSame(
+    without.map(([name]) => name),
+    [],
+  )
 })
 
 t.test("a sidebar lists its audience's pages in the order of their README", async (t) => {
   const readme = readFileSync(join(PACKAGE_ROOT, 'docs/operators/README.md'), 'utf8')
   const listed = [...new Set(captures(readme, /\]\(([\w-]+)\.md/g))].map((name) => `${name}.html`)
   const links = sidebarOf('operators/backup.html')
-  t.strictSame(links.filter((link) => !link.includes('/')), ['index.html', ...listed])
+  t.strictSame(
+    links.filter((link) => !link.includes('/')),
+    ['index.html', ...listed],
+  )
   t.ok(links.includes('../patients/index.html'), 'it leads to the other audiences')
   t.notOk(links.includes('../patients/join.html'), 'but not to their pages')
   t.ok(sidebarOf('reference/spec/index.html').includes('bytes.html'), 'a subfolder opens')
