@@ -24,7 +24,6 @@ import { followGuide } from './follow-guide.ts'
 import { openGuide } from './guide.ts'
 import { runExamples } from './run-examples.ts'
 import { runIn } from './run-in.ts'
-import { useSdkPackage } from './sdk-steps.ts'
 import { LETTER } from './threads.ts'
 import { useProgram } from './use-program.ts'
 import { userEnvironment } from './user-environment.ts'
@@ -160,9 +159,6 @@ t.test('installed from a tarball', async (t) => {
   await t.test('every process and thread runs, and so do the examples', async (t) => {
     const network = await useProgram(t, project, env)
     await runExamples(t, project, env, network)
-    const [, chainId] = /^chain +(\w+)$/m.exec(await network.stele('status'))
-    const addresses = { node: network.rpc, portal: network.portal, chainId }
-    await t.test('the package stele-sdk', (t) => useSdkPackage(t, env, addresses))
     await network.stop()
   })
 

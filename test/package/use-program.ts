@@ -10,6 +10,7 @@ import { eventually } from '../helpers/dev.ts'
 import { startPostgres } from '../helpers/networks/postgres.ts'
 import { processesOf } from '../helpers/networks/up.ts'
 import { runIn } from './run-in.ts'
+import { useSdkPackage } from './sdk-steps.ts'
 import { JOBS, LETTER, threadsOfSources } from './threads.ts'
 
 const IMPORTED_LINES = 10
@@ -46,7 +47,7 @@ async function serve(t, command, args, options) {
   return ready
 }
 
-/** Returns the network's folder, its first member's addresses and custodian, `stele` and `stop`. */
+/** Returns the network's folder, the address and the custodian of its first member, and `stop`. */
 export async function useProgram(t, project, inherited) {
   const threadsLog = join(project, 'threads.log')
   const preload = `--import=${import.meta.resolve('./record-threads.js')}`
@@ -72,6 +73,12 @@ export async function useProgram(t, project, inherited) {
     const chart = await stele('chart ana --as rao --reason visit')
     for (const hospital of ['city-hospital', 'st-brigid'])
       t.match(chart, new RegExp(`Observation .* ${hospital}`))
+  })
+
+  // It needs the first gateway, which a later step stops.
+  await t.test('the package stele-sdk', async (t) => {
+    const [, chainId] = /^chain +(\w+)$/m.exec(await stele('status'))
+    await useSdkPackage(t, inherited, { node: rpc, portal: ready.portal, chainId })
   })
 
   await t.test('commands run a first load, and read a PDF', async (t) => {
@@ -115,5 +122,5 @@ export async function useProgram(t, project, inherited) {
     threadsOfSources(),
     'each kind of thread has run, and none has failed',
   )
-  return { net, rpc, portal: ready.portal, custodian, stele, stop }
+  return { net, rpc, custodian, stop }
 }
