@@ -1,6 +1,7 @@
 // The whole story in the portal, with no terminal: an invitation, a passkey, an import, a consent,
 // a read that the patient sees as it happens, a revocation and a refusal.
 import t from 'tap'
+import { buildManualIfChanged } from '../../host/portal-build.ts'
 import { generatePatientBundle } from '../../interop/fhir/generator.ts'
 import {
   checkScreen,
@@ -56,6 +57,7 @@ t.test(
   'a new patient shares her records, sees the read, and stops',
   { timeout: 800_000 },
   async (t) => {
+    await buildManualIfChanged()
     const net = await startSampleNetwork(t, { members: 2 })
     const openDevice = await startBrowser(t)
     const [office, phone, ward] = await Promise.all([
