@@ -8,7 +8,7 @@ export const routes: readonly Route[] = [
     path: '/approvals',
     isFor: (session) => deskRoleOf(session) !== undefined,
     menu: { label: menus.approvals, icon: 'check', order: 236 },
-    guide: 'docs/staff/family.md',
+    guide: 'docs/staff/family.md#recover-a-lost-wallet',
     load: () => import('./approvals.tsx'),
   },
 ]

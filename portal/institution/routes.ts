@@ -14,14 +14,14 @@ export const routes: readonly Route[] = [
     path: '/invite',
     isFor: hasRole('administrator', 'clerk'),
     menu: { label: menus.invite, icon: 'invite', order: 200 },
-    guide: 'docs/staff/portal.md',
+    guide: 'docs/staff/portal.md#portal-accounts',
     load: () => import('./invite.tsx'),
   },
   {
     path: '/import',
     isFor: hasRole('administrator', 'clerk'),
     menu: { label: menus.import, icon: 'upload', order: 210 },
-    guide: 'docs/staff/portal.md',
+    guide: 'docs/staff/portal.md#import',
     load: () => import('./import.tsx'),
   },
   {
@@ -35,7 +35,7 @@ export const routes: readonly Route[] = [
     path: '/staff',
     isFor: hasRole('administrator'),
     menu: { label: menus.staff, icon: 'people', order: 220 },
-    guide: 'docs/staff/portal.md',
+    guide: 'docs/staff/portal.md#staff',
     load: () => import('./staff.tsx'),
   },
   {
@@ -56,7 +56,7 @@ export const routes: readonly Route[] = [
     path: '/proposals',
     isFor: hasRole('administrator'),
     menu: { label: menus.proposals, icon: 'vote', order: 240 },
-    guide: 'docs/staff/portal.md',
+    guide: 'docs/staff/portal.md#proposals',
     load: () => import('./proposals.tsx'),
   },
 ]

@@ -8,5 +8,9 @@ export const routes: readonly Route[] = [
     guide: 'docs/patients/messages.md',
     load: () => import('./address.tsx'),
   },
-  { path: '/outbox', guide: 'docs/operators/mail.md', load: () => import('./outbox.tsx') },
+  {
+    path: '/outbox',
+    guide: 'docs/operators/mail.md#the-outbox',
+    load: () => import('./outbox.tsx'),
+  },
 ]

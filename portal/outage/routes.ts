@@ -8,7 +8,7 @@ export const routes: readonly Route[] = [
     path: '/outage',
     isFor: (session) => deskRoleOf(session) === 'privacy-officer',
     menu: { label: menus.outage, icon: 'lock', order: 238 },
-    guide: 'docs/staff/privacy-officer.md',
+    guide: 'docs/staff/privacy-officer.md#when-the-network-is-down',
     load: () => import('./restrictions.tsx'),
   },
 ]

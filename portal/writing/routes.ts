@@ -29,7 +29,7 @@ export const routes: readonly Route[] = [
     path: '/reports',
     isFor: readsReports,
     menu: { label: text.corrections, icon: 'alert', order: 247 },
-    guide: 'docs/staff/documents.md',
+    guide: 'docs/staff/documents.md#answer-a-report',
     load: () => import('./received.tsx'),
   },
 ]

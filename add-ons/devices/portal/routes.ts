@@ -17,7 +17,7 @@ export const routes: readonly Route[] = [
       staff?.kind === 'clinician' &&
       !['administrator', 'clerk', 'payer', 'privacy-officer'].includes(staff.role ?? 'clerk'),
     menu: { label: text.alerts, icon: 'pulse', order: 125 },
-    guide: 'docs/add-ons/devices.md',
+    guide: 'docs/add-ons/devices.md#alerts',
     load: () => import('./alerts.tsx'),
   },
 ]

@@ -19,7 +19,7 @@ export const routes: readonly Route[] = [
     isTranslated: true,
     feature: 'drugs',
     menu: { label: text.pharmacy, icon: 'inbox', order: 279 },
-    guide: 'docs/add-ons/drugs.md',
+    guide: 'docs/add-ons/drugs.md#receive-unpack-and-dispense',
     load: () => import('./pharmacy/pharmacy.tsx'),
   },
   {

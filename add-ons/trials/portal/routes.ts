@@ -17,7 +17,7 @@ export const routes: readonly Route[] = [
       staff !== undefined && (staff.role === 'researcher' || hasClinicalRole(staff)),
     isTranslated: true,
     menu: { label: text.trials, icon: 'pill', order: 175 },
-    guide: 'docs/add-ons/trials.md',
+    guide: 'docs/add-ons/trials.md#at-a-site-in-the-portal',
     load: () => import('./staff.tsx'),
   },
 ]
