@@ -2,17 +2,20 @@
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { explainAccess, getProof, toHex } from 'stele'
-import { isOfUnconfirmedOfficer, isOpeningCause } from 'stele/portal'
+import { isOfUnconfirmedOfficer, isOpeningCause, type BlockQuery } from 'stele/portal'
 import { navigate } from '../app/router.ts'
 import { momentWords, usePrinting } from '../chart/printing.ts'
+import { shownRequester } from '../ledger/shown.ts'
+import { BlockPage } from '../network/block.tsx'
 import { usePlaces } from '../sharing/sharer.ts'
 import { text } from '../text/activity-entry.ts'
+import { text as blockText } from '../text/block.ts'
 import { text as common, roleName } from '../text/common.ts'
 import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { download } from '../ui/download.ts'
 import { Select } from '../ui/form.tsx'
-import { formatMoment, formatTime } from '../ui/format.ts'
+import { formatMoment, formatNumber, formatTime } from '../ui/format.ts'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Card, Facts, Note, Page } from '../ui/page.tsx'
 import { isOwn, selectedEntry, useFeed } from './feed.ts'
@@ -29,6 +32,10 @@ interface Props {
 
 interface RequestProps {
   readonly request: Decision
+}
+
+interface LeadsToBlock {
+  readonly onOpenBlock: (request: Decision) => void
 }
 
 export default function EntryScreen(): JSX.Element {
@@ -50,6 +57,24 @@ export function EntryPage({
   const format = usePrinting() ? momentWords : formatMoment
   const { staff } = useSession()
   const { requester, member, count, decisions, listed } = entry
+  // The query stays out of the address, because the browser's history would keep a transaction id.
+  const [block, setBlock] = useState<{ query: BlockQuery; knownHeight?: number }>()
+  const requesterId = toHex(entry.decision.requester)
+  useEffect(() => {
+    shownRequester.set(requesterId)
+    return () => shownRequester.set(undefined)
+  }, [requesterId])
+  if (block !== undefined) {
+    return (
+      <BlockPage
+        {...block}
+        onOpen={(query) => setBlock({ query })}
+        onBack={() => setBlock(undefined)}
+      />
+    )
+  }
+  const openBlock = ({ decision, height }: Decision): void =>
+    setBlock({ query: { transaction: decision.request }, knownHeight: height })
   const { timeMs } = decisions[0]!
   const facts: [string, string][] = [
     [text.when, timeMs === undefined ? text.undated : format(timeMs)],
@@ -70,7 +95,7 @@ export function EntryPage({
       {listed.count > 0 && (
         <OpenedRecords entry={{ ...entry, ...listed }} title={text.onlyListed} />
       )}
-      <Requests entry={entry} />
+      <Requests entry={entry} onOpenBlock={openBlock} />
       {!isOwn(entry) && entry.client !== staff?.client && <p class="muted">{text.concern}</p>}
     </Page>
   )
@@ -104,7 +129,7 @@ function OwnWords({ entry: { details, detailsState } }: Props): JSX.Element {
 }
 
 /** The explanation and the proof of one of the visit's decisions. */
-function Requests({ entry }: Props): JSX.Element {
+function Requests({ entry, onOpenBlock }: Props & LeadsToBlock): JSX.Element {
   const { decisions } = entry
   const { ward } = useSession()
   const [key, setKey] = useState(entry.key)
@@ -129,7 +154,7 @@ function Requests({ entry }: Props): JSX.Element {
         </Card>
       )}
       {isExplained && <Explanation request={chosen} />}
-      <Proof key={chosen.key} request={chosen} />
+      <Proof key={chosen.key} request={chosen} onOpenBlock={onOpenBlock} />
     </>
   )
 }
@@ -166,7 +191,8 @@ function Explanation({ request: { client, decision, key, outage } }: RequestProp
   )
 }
 
-function Proof({ request: { client, decision, bundle } }: RequestProps): JSX.Element {
+function Proof({ request, onOpenBlock }: RequestProps & LeadsToBlock): JSX.Element {
+  const { client, decision, bundle, height } = request
   const saving = useChange('read')
   const save = (): Promise<boolean> =>
     saving.run(async () => {
@@ -182,6 +208,7 @@ function Proof({ request: { client, decision, bundle } }: RequestProps): JSX.Ele
         <Button icon="download" busy={saving.isPending} onClick={save}>
           {text.saveProof}
         </Button>
+        <Button onClick={() => onOpenBlock(request)}>{blockText.open(formatNumber(height))}</Button>
         <Button kind="quiet" to="/check">
           {text.checkProof}
         </Button>

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { parseBlockQuery, type BlockQuery } from 'stele/portal'
-import { blockText as text } from '../text/staff/network.ts'
+import { text } from '../text/block.ts'
 import { Button } from '../ui/button.tsx'
 import { Field, Form } from '../ui/form.tsx'
 

@@ -1,11 +1,14 @@
 /** One block that this device has verified, or the reason why it could not. */
 import type { JSX } from 'preact'
+import { useEffect } from 'preact/hooks'
 import { toHex } from 'stele'
 import { lookUpBlock, type BlockLookup, type BlockQuery } from 'stele/portal'
 import { useNetwork } from '../app/session.ts'
+import { BlockContents } from '../ledger/block-contents.tsx'
 import { BlockHeader, BlockSigners, describeResult } from '../ledger/block-facts.tsx'
+import { shownBlock } from '../ledger/shown.ts'
 import { text as ledgerText } from '../text/ledger.ts'
-import { blockText as text } from '../text/staff/network.ts'
+import { text } from '../text/block.ts'
 import { Button } from '../ui/button.tsx'
 import { formatNumber } from '../ui/format.ts'
 import { Loaded, useLoad } from '../ui/load.tsx'
@@ -14,10 +17,12 @@ import { BlockSearch, type OpensBlock } from './block-search.tsx'
 
 interface Props extends OpensBlock {
   readonly query: BlockQuery
+  /** The block of the transaction in `query`, if the caller knows it. It gives the page its title. */
+  readonly knownHeight?: number | undefined
   readonly onBack: () => void
 }
 
-export function BlockPage({ query, onOpen, onBack }: Props): JSX.Element {
+export function BlockPage({ query, knownHeight, onOpen, onBack }: Props): JSX.Element {
   const { client } = useNetwork()
   const lookup = useLoad((signal) => lookUpBlock(client, query, { signal }), [query])
   function show(found: BlockLookup): JSX.Element {
@@ -32,7 +37,8 @@ export function BlockPage({ query, onOpen, onBack }: Props): JSX.Element {
       </div>
     )
   }
-  const title = 'height' in query ? text.title(formatNumber(query.height)) : text.transaction
+  const height = 'height' in query ? query.height : knownHeight
+  const title = height === undefined ? text.transaction : text.title(formatNumber(height))
   return (
     <Page title={title} back={onBack}>
       <Loaded load={lookup} label={text.verifying}>
@@ -55,15 +61,20 @@ function Genesis(): JSX.Element {
   )
 }
 
-/** Shows the block, and the outcome of a transaction. It omits the events, which name accounts. */
+/** Shows the block, and the outcome of a transaction. It omits the events' data, which names accounts. */
 function Verified(
   props: OpensBlock & { readonly found: Extract<BlockLookup, { kind: 'verified' }> },
 ): JSX.Element {
   const { block, transaction, hadInvalidAnswer } = props.found
+  useEffect(() => {
+    shownBlock.set(block.height)
+    return () => shownBlock.set(undefined)
+  }, [block])
   return (
     <>
       <Note tone="good">{text.verified}</Note>
       {hadInvalidAnswer && <Note tone="warning">{text.hadInvalidAnswer}</Note>}
+      <BlockContents block={block} transaction={transaction} />
       {transaction && (
         <Card>
           <Facts

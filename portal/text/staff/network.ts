@@ -87,35 +87,3 @@ export const upkeepText = {
     expired: (end: string): string => `Expired on ${end}. Renew it.`,
   },
 }
-
-export const blockText = {
-  search: 'Block height or transaction id',
-  find: 'Find',
-  badQuery: 'Type a height such as 42, or all 64 characters of a transaction id.',
-  title: (height: string): string => `Block ${height}`,
-  open: (height: string): string => `Open block ${height}`,
-  transaction: 'Transaction',
-  position: 'Position',
-  positionIn: (position: number, count: number): string => `${position} of ${count}`,
-  verifying: 'Verifying…',
-  verified: 'This device verified the block’s hash and signatures. The block is final.',
-  hadInvalidAnswer: 'Another node’s answer failed verification. Tell the network’s administrators.',
-  noIds: 'Transaction ids are not listed, because anyone with an id can fetch its receipt.',
-  openParent: 'Open the parent',
-  again: 'Look again',
-  checkProof: 'Check a proof',
-  genesis: 'This is the genesis, with which the network began. Its hash is the network’s id.',
-  reasons: {
-    invalid:
-      'A node’s answer failed verification, so nothing is shown. It may have been altered. Tell the network’s administrators.',
-    superseded:
-      'The members discarded this block when they recovered the network. It no longer counts.',
-    notFinal:
-      'This is not final yet, so it cannot be verified. Too few nodes have signed it so far.',
-    pruned:
-      'The nodes that answered have pruned this block or its signatures, so it cannot be ' +
-      'verified here. Ask a member that keeps an archive.',
-    notFound:
-      'No node that answered knows this height or transaction id. A node may forget the transactions of blocks that it has pruned.',
-  },
-}
