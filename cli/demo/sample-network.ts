@@ -22,6 +22,7 @@ import type { EnrolledPerson } from './enrol-samples.ts'
 import { INSTITUTIONS } from './people.ts'
 import { sampleFeed, UNSENT_FEED } from './sample-feed.ts'
 import { configureGateways, startDevGateway, type DevGateway } from './sample-gateways.ts'
+import { listSampleNodes } from './sample-nodes.ts'
 import { startCustodian } from './start-custodian.ts'
 
 /** Marks a folder that is deleted when its network ends. */
@@ -133,6 +134,7 @@ export class SampleNetwork {
 
     onProgress('starting their gateways')
     listSamples(directory, this.people)
+    listSampleNodes(directory, this.nodes)
     const gateways = await Promise.allSettled(
       folders.map((each) => startDevGateway(each, signal, launch)),
     )

@@ -39,6 +39,13 @@ export interface PortalSettings {
   readonly childPrivacyAge?: number
 }
 
+/** The shell commands that stop one node of a sample network, and start it again. */
+export interface SampleNode {
+  readonly member: number
+  readonly stop: string
+  readonly start: string
+}
+
 export interface SamplePerson {
   readonly name: string
   readonly fullName: string

@@ -4,6 +4,7 @@ export type {
   OwnDepartureNotice,
   PortalInstitution,
   PortalSettings,
+  SampleNode,
   SamplePerson,
 } from '../gateway/settings.ts'
 export { provenStanding, type Standing } from './standing.ts'

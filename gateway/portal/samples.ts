@@ -1,8 +1,11 @@
-/** Hands out the wallets of the sample people. Only a development network starts with this. */
+/**
+ * Hands out the wallets of the sample people, and the commands of the tour. Only a development
+ * network starts with this.
+ */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { FastifyInstance } from 'fastify'
-import type { SamplePerson } from '../../client/gateway/settings.ts'
+import type { SampleNode, SamplePerson } from '../../client/gateway/settings.ts'
 import { exportWallet } from '../../client/wallet-file.ts'
 import { openWallet } from '../../keystore/wallet-store.ts'
 import { invalidConfig } from '../config/config.ts'
@@ -12,7 +15,7 @@ import { notFound } from '../core/refusal.ts'
 
 export function serveSamples(
   app: FastifyInstance,
-  { config, isDevelopment }: GatewayContext,
+  { config, institution, isDevelopment }: GatewayContext,
 ): void {
   const { samples, host } = config.portal!
   if (samples === undefined) return
@@ -22,6 +25,11 @@ export function serveSamples(
     readFileSync(join(config.file(samples), ...path), 'utf8')
   const people = JSON.parse(read('people.json')) as readonly SamplePerson[]
   app.get('/samples', async () => people)
+  // The tour must not stop the node that this gateway depends on.
+  app.get('/sample-nodes', async () => {
+    const nodes = JSON.parse(read('nodes.json')) as readonly SampleNode[]
+    return nodes.filter(({ member }) => member !== institution.member)
+  })
   app.get<{ Params: { name: string } }>('/samples/:name', async ({ params: { name } }) => {
     if (!people.some((each) => each.name === name)) throw notFound()
     const path = join(config.file(samples), name, 'wallet.json')

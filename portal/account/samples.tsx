@@ -7,6 +7,7 @@ import { fetchJson } from '../app/network.ts'
 import { usePortal } from '../app/session.ts'
 import { text } from '../text/account.ts'
 import { roleName } from '../text/common.ts'
+import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { joinWords } from '../ui/format.ts'
 import { List, Row } from '../ui/list.tsx'
@@ -14,7 +15,9 @@ import { Loaded, useLoad } from '../ui/load.tsx'
 import { Card } from '../ui/page.tsx'
 
 /** Keeps a sample person signed in over a reload. */
-const REMEMBERED = 'sample'
+export const REMEMBERED = 'sample'
+/** Holds the step of the tour, for as long as the tour runs. */
+export const TOUR_KEY = 'tour'
 
 export function Samples(): JSX.Element {
   const { network, signIn } = usePortal()
@@ -31,10 +34,20 @@ export function Samples(): JSX.Element {
     if (person !== undefined) void choose(person)
   }, [people.value])
 
+  function startTour(): void {
+    sessionStorage.setItem(TOUR_KEY, 'start')
+    location.reload()
+  }
+
   const placesOf = ({ members }: SamplePerson): string =>
     joinWords(members.map((member) => network.institution(member).name))
   return (
     <Card title={text.samples} lead={text.samplesLead}>
+      {!sessionStorage.getItem(TOUR_KEY) && (
+        <Button kind="primary" onClick={startTour}>
+          {text.tour}
+        </Button>
+      )}
       <Loaded load={people}>
         {(list) => (
           <List>

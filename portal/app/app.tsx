@@ -2,6 +2,7 @@
 import type { JSX } from 'preact'
 import { useEffect, useErrorBoundary, useMemo, useState } from 'preact/hooks'
 import { AutoLock } from '../account/auto-lock.tsx'
+import { TOUR_KEY } from '../account/samples.tsx'
 import { SignIn } from '../account/sign-in.tsx'
 import { text } from '../text/common.ts'
 import { Loaded, useLoad } from '../ui/load.tsx'
@@ -19,6 +20,7 @@ import { SwitchSlot } from './switch-slot.tsx'
 type Loadable = Pick<Route, 'load'>
 
 const DEPARTED: Loadable = { load: () => import('../departure/departed.tsx') }
+const TOUR: Loadable = { load: () => import('../tour/tour.tsx') }
 
 /** The welcome screen has no route: it stands in for any screen until the person has signed in. */
 const SIGN_IN_GUIDE = 'docs/patients/join.md'
@@ -66,6 +68,7 @@ function Connected({ network }: { readonly network: Network }): JSX.Element {
   const shown = isOwnScreen ? portal : chosen
   const route = candidates.find((each) => mayOpen(each, shown.session))
   const guide = route?.guide ?? SIGN_IN_GUIDE
+  const isTouring = Boolean(network.settings.hasSamples && sessionStorage.getItem(TOUR_KEY))
   const switcher = session && (
     <SwitchSlot own={session} acting={acting} isOwnScreen={isOwnScreen} onSwitch={setActing} />
   )
@@ -76,9 +79,10 @@ function Connected({ network }: { readonly network: Network }): JSX.Element {
         guide={typeof guide === 'string' ? guide : guide(session)}
         switcher={switcher}
       >
+        {isTouring && <Screen route={TOUR} />}
         <PortalContext.Provider value={shown}>
           {/* The key drops all that a screen holds of one person before it shows another. */}
-          <Current key={`${path} ${shown.session?.ward?.key}`} path={path} route={route} />
+          <Current key={`${path} ${shown.session?.ward?.key}`} {...{ path, route, isTouring }} />
         </PortalContext.Provider>
       </Frame>
       {session && <AutoLock onLock={portal.signOut} />}
@@ -95,17 +99,22 @@ const isForStaff = ({ path, isFor }: Route, session: Session | undefined): boole
 function Current({
   path,
   route,
+  isTouring,
 }: {
   readonly path: string
   readonly route: Route | undefined
+  readonly isTouring: boolean
 }): JSX.Element {
   const { session } = usePortal()
   const routes = useRoutes()
+  // The tour leads through staff screens in every language, and says that they are partly English.
   if (route !== undefined)
     return (
       <Screen
         route={
-          isEnglish() || route.isTranslated || !isForStaff(route, session) ? route : ENGLISH_ONLY
+          isEnglish() || isTouring || route.isTranslated || !isForStaff(route, session)
+            ? route
+            : ENGLISH_ONLY
         }
       />
     )

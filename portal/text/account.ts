@@ -4,6 +4,7 @@ export const text = {
   welcomeLead: 'See your records from every hospital, choose who can read them, and see who did.',
   samples: 'Try it as a sample person',
   samplesLead: 'These people and their records are made up.',
+  tour: 'Take the five-minute tour',
   outbox: 'E-mail outbox',
   roleAt: (role: string, places: string): string => `${role} at ${places}`,
   signingIn: 'Signing in…',

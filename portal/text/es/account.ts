@@ -6,6 +6,7 @@ export const text: typeof en.text = {
     'Vea sus registros de cada hospital, elija quién puede leerlos y sepa quién los leyó.',
   samples: 'Pruebe con una persona de ejemplo',
   samplesLead: 'Estas personas y sus registros son inventados.',
+  tour: 'Hacer el recorrido de 5 minutos',
   outbox: 'Bandeja de salida',
   roleAt: (role, places) => `${role} en ${places}`,
   signingIn: 'Entrando…',
