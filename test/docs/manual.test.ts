@@ -5,6 +5,8 @@ import t from 'tap'
 import { ROOT } from '../../docs/generate/sources.ts'
 
 const RELEASE_WORDS_MAX = 600
+const CHANGELOG_WORDS_MAX = 2200
+const GUIDE_WORDS_MAX = 80_000
 const CELL_WORDS_MAX = 60
 const UPGRADING = 'docs/operators/upgrading.md'
 const NOT_A_GUIDE = /^docs\/(reference\/|contributors\/adr\/|errors\.md$)/
@@ -41,6 +43,13 @@ t.test('each release in the changelog is short, and has the same three parts', a
     t.same(release.match(/^#+ .*/gm), ['### Before you upgrade', '### New', '### Changed'], name)
     t.ok(words <= RELEASE_WORDS_MAX, `${name} has ${words} of at most ${RELEASE_WORDS_MAX} words`)
   }
+})
+
+t.test('the guides and the changelog stay short, as `wc -w` counts', async (t) => {
+  const length = (pages: string[]) => pages.flatMap((page) => read(page).match(/\S+/g)).length
+  t.ok(length(guides) < GUIDE_WORDS_MAX, `the guides have ${length(guides)} words`)
+  const changelog = length(['CHANGELOG.md'])
+  t.ok(changelog < CHANGELOG_WORDS_MAX, `the changelog has ${changelog} words`)
 })
 
 t.test('only the guide to upgrading names old releases, protocols and formats', async (t) => {
