@@ -81,6 +81,9 @@ export const OUTAGES_PROTOCOL = 6
 /** The first protocol in which a replacement or a void takes the place of a decided claim. */
 export const CLAIM_CORRECTIONS_PROTOCOL = 6
 
+/** The first protocol in which a hospital's systems have lookups for a whole hospital's day. */
+export const SYSTEM_LOOKUPS_PROTOCOL = 6
+
 /** From protocol 5, a proposal of a protocol with this height switches after its deciding vote. */
 export const AFTER_DECIDING_VOTE = 0n
 

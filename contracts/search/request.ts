@@ -3,12 +3,14 @@ import { bytesToText } from '../../primitives/bytes.ts'
 import { ANONYMOUS_TERMS } from '../../primitives/calls/credentials.ts'
 import { purposeCovers } from '../../primitives/calls/purposes.ts'
 import {
+  LOOKUP_BUDGETS,
   SEARCH_BUDGETS,
   SEARCH_LIMITS,
   searchCalls,
   searchEvents,
 } from '../../primitives/calls/search.ts'
-import type { SearchedEvent, SearchRequest } from '../../primitives/calls/search.ts'
+import type { SearchBudget, SearchedEvent, SearchRequest } from '../../primitives/calls/search.ts'
+import { SYSTEM_LOOKUPS_PROTOCOL } from '../../primitives/protocol.ts'
 import { BLOCK_DAY_MS } from '../../primitives/time.ts'
 import { isNotPresented, NO_TARGET, pseudonymId } from '../credentials/anonymous.ts'
 import { requests } from '../credentials/tables.ts'
@@ -72,11 +74,17 @@ function isAllowed(context: CheckContext, args: SearchRequest): boolean {
   )
 }
 
+/** The daily limits of the caller and its institution for this kind of search. */
+function budgetFor({ block, caller }: CheckContext, kind: SearchRequest['kind']): SearchBudget {
+  if (kind !== 'patient' || block.protocol < SYSTEM_LOOKUPS_PROTOCOL) return SEARCH_BUDGETS[kind]
+  return caller.kind === 'service' ? LOOKUP_BUDGETS.system : LOOKUP_BUDGETS.person
+}
+
 /** Whose budget pays. Undefined if an anonymous account asks for another search, or a second one. */
 function spenderOf(context: CheckContext, { kind, purpose }: SearchRequest) {
   const { account } = context.caller
   if (context.caller.kind !== 'anonymous')
-    return { id: account, budget: SEARCH_BUDGETS[kind].account }
+    return { id: account, budget: budgetFor(context, kind).account }
   const isOther = isNotPresented(context, { kind: 'search', purpose, target: NO_TARGET })
   if (isOther || kind !== 'records' || context.get(openSearches, account)) return undefined
   return { id: pseudonymId(context.get(requests, account)!), budget: ANONYMOUS_TERMS }
@@ -106,10 +114,9 @@ export const request = call({
       account: context.caller.kind === 'anonymous' ? (spent?.terms ?? 0) : today(spent),
       member: today(context.get(memberSpending, context.caller.member, args.kind)),
     }
-    const left = Math.min(
-      spender.budget - used.account,
-      SEARCH_BUDGETS[args.kind].member - used.member,
-    )
+    // People can take the institution's count beyond the limit of its systems.
+    const leftToMember = Math.max(0, budgetFor(context, args.kind).member - used.member)
+    const left = Math.min(spender.budget - used.account, leftToMember)
     let outcome: SearchedEvent['outcome'] = args.fields.length > left ? 'budget-spent' : 'permit'
     if (!isAllowed(context, args)) outcome = 'forbidden'
     return pass({ outcome, dayMs, used, left, spender: spender.id })

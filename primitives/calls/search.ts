@@ -36,11 +36,25 @@ export const SEARCH_KINDS = ['records', 'patient', 'emergency', 'enrolment'] as 
 export type SearchKind = (typeof SEARCH_KINDS)[number]
 
 /** Terms for each UTC day. The second limit stops an institution from multiplying its accounts. */
-export const SEARCH_BUDGETS: Readonly<Record<SearchKind, { account: number; member: number }>> = {
+export interface SearchBudget {
+  readonly account: number
+  readonly member: number
+}
+
+export const SEARCH_BUDGETS: Readonly<Record<SearchKind, SearchBudget>> = {
   records: { account: 2_000, member: 100_000 },
   patient: { account: 100, member: 5_000 },
   emergency: { account: 20, member: 500 },
   enrolment: { account: 5_000, member: 5_000 },
+}
+
+/**
+ * From protocol 6, these replace the budget of the kind `patient` (ADR 0220). Both `member` limits
+ * apply to one count, so an institution's systems stop early and leave the rest to its people.
+ */
+export const LOOKUP_BUDGETS: Readonly<Record<'system' | 'person', SearchBudget>> = {
+  system: { account: 10_000, member: 20_000 },
+  person: { account: 100, member: 25_000 },
 }
 
 /** Storage receipts of a segment name it as this version of the record `segmentRecord`. */

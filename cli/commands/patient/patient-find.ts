@@ -6,7 +6,7 @@ import type { FindPatientInput, FoundPatient } from '../../../client/actions/fin
 import { toHex } from '../../../primitives/bytes.ts'
 import { PURPOSES, purposeCovers } from '../../../primitives/calls/purposes.ts'
 import type { Purpose } from '../../../primitives/calls/purposes.ts'
-import { SEARCH_BUDGETS } from '../../../primitives/calls/search.ts'
+import { LOOKUP_BUDGETS, SEARCH_BUDGETS } from '../../../primitives/calls/search.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
 import { searchError } from '../../../privacy/search/errors.ts'
 import { parseTerm } from '../../../privacy/search/terms.ts'
@@ -36,7 +36,7 @@ Examples:
   stele patient find 'Ana Silva' --born 1984-06-02 --as rao --emergency --reason unconscious
 
 Without --emergency it finds only accounts that have a consent for you. No node learns the identifier.
-The lookup appears in the audit trail of each account found. You have ${SEARCH_BUDGETS.patient.account} lookups a day, and ${SEARCH_BUDGETS.emergency.account} more
+The lookup appears in the audit trail of each account found. You have ${LOOKUP_BUDGETS.person.account} lookups a day, and ${SEARCH_BUDGETS.emergency.account} more
 for emergencies. If a hospital could not be searched, the exit code is 5.`
 
 export function registerFind(patient: Command): void {
@@ -109,9 +109,10 @@ async function run(text: string, options: FindOptions): Promise<void> {
 }
 
 function spent(emergency: boolean, cause: unknown): SteleError {
-  const { account, member } = SEARCH_BUDGETS[emergency ? 'emergency' : 'patient']
+  const { account } = emergency ? SEARCH_BUDGETS.emergency : LOOKUP_BUDGETS.person
   const kind = emergency ? 'emergency lookups' : 'lookups'
-  const message = `nothing was looked up: you have used today's ${account} ${kind}, or your institution its ${member}. A known account id still works`
+  const stillWorks = emergency ? 'A known account id' : 'A known account id, or --emergency,'
+  const message = `nothing was looked up: you have used today's ${account} ${kind}, or your institution has used all of its own. They renew at midnight UTC. ${stillWorks} still works`
   return new SteleError({ code: 'CLIENT_SEARCH_BUDGET_SPENT', message, cause })
 }
 

@@ -1,9 +1,9 @@
 /** Limits how many patients a clinician can look up in an outage, when the ledger cannot count them. */
-import { SEARCH_BUDGETS } from '../../../primitives/calls/search.ts'
+import { LOOKUP_BUDGETS } from '../../../primitives/calls/search.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 
 /** This lookup takes the place of the ordinary one too, and so has that one's daily budget. */
-export const LOOKUPS_PER_DAY = SEARCH_BUDGETS.patient.account
+export const LOOKUPS_PER_DAY = LOOKUP_BUDGETS.person.account
 
 export class LookupBudget {
   #day = 0

@@ -1,5 +1,9 @@
 // The search contract and the disclosure of hits, on a chain in memory.
+import assert from 'node:assert/strict'
 import t from 'tap'
+import { memberSpending } from '../../../contracts/search/tables.ts'
+import { writerOf } from '../../../contracts/runtime/table.ts'
+import { ROLES } from '../../../primitives/calls/attributes.ts'
 import { foundEvent, SEARCH_BUDGETS, SEARCH_LIMITS } from '../../../primitives/calls/search.ts'
 import { decode } from '../../../primitives/codec.ts'
 import { DAY_MS } from '../../helpers/worlds/chart-world.ts'
@@ -78,6 +82,52 @@ t.test('policy and the daily budget decide a search', async (t) => {
   t.equal(world.search(world.doctor, EMERGENCY).outcome, 'permit', 'emergencies have their own')
   world.wait(DAY_MS)
   t.equal(world.search(world.doctor, LOOKUP).outcome, 'permit')
+})
+
+function enrolSystem(world, label) {
+  const system = world.enroll(2, 'service', label)
+  world.certify(2, system.account, 'role', ROLES.physician, world.timeMs + 365n * DAY_MS)
+  return system
+}
+
+/** Looks patients up until the account has nothing left, and returns how many it was permitted. */
+function spendAll(world, actor) {
+  let permitted = 0
+  let left = world.search(actor, LOOKUP)
+  for (let terms = 1; left.outcome === 'permit';) {
+    permitted += terms
+    terms = Math.max(1, Math.min(left.remaining, SEARCH_LIMITS.termsMax))
+    left = world.search(actor, { ...LOOKUP, fields: Array(terms).fill('identifier') })
+  }
+  assert.deepEqual([left.outcome, left.remaining], ['budget-spent', 0])
+  return permitted
+}
+
+t.test("systems have a hospital's day of lookups, and leave some to its people", async (t) => {
+  const world = new SearchWorld()
+  const [first, second, third] = ['a', 'b', 'c'].map((label) => enrolSystem(world, label))
+  t.equal(world.search(first).remaining, 1_999, 'a search for records has its usual budget')
+  t.same(
+    [first, second, third].map((system) => spendAll(world, system)),
+    [10_000, 10_000, 0],
+  )
+  t.equal(spendAll(world, world.doctor), 100)
+  t.equal(spendAll(world, third), 0, "also once the count is beyond the systems' limit")
+
+  const spent = world.reader.get(memberSpending, 2, 'patient')
+  writerOf(world.state).put(memberSpending, [2, 'patient'], { ...spent, terms: 24_990 })
+  t.equal(spendAll(world, world.staff('colleague')), 10, 'the institution has 25,000 in all')
+  t.match(world.search(world.doctor, EMERGENCY), { outcome: 'permit', remaining: 19 })
+  world.wait(DAY_MS)
+  t.match(world.search(third, LOOKUP), { outcome: 'permit', remaining: 9_999 })
+})
+
+t.test('before protocol 6, a system has the lookups of a person', async (t) => {
+  const world = new SearchWorld({ v: 5 })
+  t.equal(spendAll(world, enrolSystem(world, 'a')), 100)
+  const spent = world.reader.get(memberSpending, 2, 'patient')
+  writerOf(world.state).put(memberSpending, [2, 'patient'], { ...spent, terms: 4_990 })
+  t.equal(spendAll(world, world.doctor), 10, 'and the institution has 5,000')
 })
 
 t.test('a patient is found under a consent, or in an emergency unless opted out', async (t) => {

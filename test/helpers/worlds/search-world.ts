@@ -25,8 +25,8 @@ const signedBy = (nodes, message) =>
   nodes.map((node) => ({ node, signature: signerOf(`node ${node}`).sign(message) }))
 
 export class SearchWorld extends ConsentWorld {
-  constructor() {
-    super()
+  constructor(genesis) {
+    super(genesis)
     this.deal()
     this.publish()
   }
