@@ -93,7 +93,9 @@ export async function servePortal(
 ): Promise<void> {
   await app.register(rateLimit, { max: REQUESTS_PER_MINUTE, timeWindow: 60_000 })
   app.setErrorHandler((error, _request, reply) => {
-    const { status, code, message, details, retryable } = refusalOf(error, context.logger)
+    const refusal = refusalOf(error, context.logger)
+    const { status, code, message, details, retryable } = refusal
+    if ('retryAfterMs' in details) reply.header('retry-after', refusal.retryAfter(0))
     return reply.code(status).send({ error: { code, message, details, retryable } })
   })
   app.setNotFoundHandler(() => Promise.reject(notFound()))

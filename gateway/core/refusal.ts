@@ -9,6 +9,7 @@ import { awaitsRecovery } from '../../institution/core/retry.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import { RECORD_LOST } from '../../primitives/custody/pack-fault.ts'
 import type { Logger } from '../../primitives/ports.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 
 export const NETWORK_DOWN =
   'the network is down: too few nodes are connected; follow the downtime procedure'
@@ -47,6 +48,9 @@ export const barred = (reason: 'suspended' | 'role' | 'licence', message: string
 export const notFound = (message = 'not found'): Refusal =>
   new Refusal(404, 'GATEWAY_NOT_FOUND', message)
 export const tooLarge = (message: string): Refusal => new Refusal(413, 'GATEWAY_TOO_LARGE', message)
+/** Refuses a request because a budget is spent that renews at midnight UTC. */
+export const spentForToday = (code: string, message: string, nowMs: number): Refusal =>
+  new Refusal(429, code, message, { retryAfterMs: DAY_MS - (nowMs % DAY_MS) })
 /**
  * Reports a lost record as 409. After 404 or 410, a client might delete what is now the only copy.
  */

@@ -27,6 +27,14 @@ const NAMED_MAX = 16
 /** For `findPatientsByIdentifier`: the search is not limited to this institution's patients. */
 const IS_LOCAL = false
 
+/** Reads the parameter `hospitals`. */
+function parseHospitals(params: URLSearchParams): 'all' | 'own' | undefined {
+  const [value, ...others] = new Set(params.getAll('hospitals'))
+  if (others.length > 0 || (value !== undefined && value !== 'all' && value !== 'own'))
+    throw badRequest('hospitals must be all or own')
+  return value
+}
+
 const hasNameAndBirthDate = ({ names, birthDates }: Person): boolean =>
   birthDates.length > 0 &&
   !isUnnamed({ ...NO_IDENTITY, names: names.map(({ text }) => text), birthDates: [...birthDates] })
@@ -173,13 +181,14 @@ export async function joinHospitals(
 ): Promise<string[]> {
   const named = params.getAll('patient').flatMap((list) => list.split(','))
   const ids = named.map((each) => each.replace(/^Patient\//, ''))
-  if (params.getAll('hospitals').some((each) => each !== 'all'))
-    throw badRequest('hospitals must be all')
+  const hospitals = parseHospitals(params)
+  if (hospitals === 'own' && ids.length > 0)
+    throw badRequest('hospitals=own cannot be combined with patient')
   if (!ids.every(isFhirId) || (isFirstPage && ids.length > NAMED_MAX))
     throw badRequest(`patient must be ID or Patient/ID, at most ${NAMED_MAX} times`)
   // A token for one patient has all its charts joined already, and may open no others.
-  if (reading.confined) return []
-  if (params.has('hospitals')) requireScope(reading.caller, 'Patient', 's')
+  if (reading.confined || hospitals === 'own') return []
+  if (hospitals === 'all') requireScope(reading.caller, 'Patient', 's')
 
   reading.tolerateChartOutages()
   const firstPatient = await readSurvivor(reading, subject)
@@ -187,7 +196,7 @@ export async function joinHospitals(
     reading.warn('suppressed', 'no other chart was joined, because that needs the Patient')
     return []
   }
-  const shouldSearch = isFirstPage && params.has('hospitals')
+  const shouldSearch = isFirstPage && hospitals === 'all'
   const search = shouldSearch ? new IdentifierSearch(reading) : undefined
   const candidates: Served[] = []
   for (const id of ids) {
@@ -199,16 +208,21 @@ export async function joinHospitals(
   return joined.filter((id) => !ids.includes(id))
 }
 
-/** Joins the charts of the one person who has the identifier, and returns her first account. */
+/**
+ * Joins the charts of the one person who has `identifier`, and returns her first account. With
+ * `hospitals=own`, it looks only at this hospital.
+ */
 export async function joinIdentified(
   reading: RequestReading,
-  texts: string[],
+  params: URLSearchParams,
 ): Promise<Uint8Array> {
   requireScope(reading.caller, 'Patient', 's')
+  const isLocal = parseHospitals(params) === 'own'
+  const texts = params.getAll('identifier')
   const token = texts.length === 1 ? parseToken(texts[0]!) : undefined
   if (token?.code === undefined) throw badRequest('give one identifier, as system|value')
   reading.tolerateChartOutages()
-  const found = await findPatientsByIdentifier(reading, [token], IS_LOCAL, showsNumber)
+  const found = await findPatientsByIdentifier(reading, [token], isLocal, showsNumber)
   const [firstPatient] = found
   if (firstPatient === undefined) {
     reading.requireNoOutageOrLoss()
@@ -222,12 +236,7 @@ export async function joinIdentified(
     throw new Refusal(412, 'GATEWAY_BAD_REQUEST', diagnostics, { issues })
   }
   const term = toIndexTerm({ system: token.system ?? '', value: token.code })
-  if (!reading.confined)
-    await joinAgreeing(
-      reading,
-      firstPatient,
-      found,
-      new IdentifierSearch(reading, term ? [term] : []),
-    )
+  const search = isLocal ? undefined : new IdentifierSearch(reading, term ? [term] : [])
+  if (!reading.confined) await joinAgreeing(reading, firstPatient, found, search)
   return fromHex(firstPatient.id)
 }

@@ -138,7 +138,7 @@ const describeListRule = (type: string): string =>
 /** Tells the reader of the statement what a search for this type must name, and where it looks. */
 function describeSearchRule({ type, filters }: TypeParameters): string {
   if (type === 'Patient')
-    return `A search without _id, identifier, name, family, given or birthdate ${describeListRule(type)}`
+    return `A search without _id, identifier, name, family, given or birthdate ${describeListRule(type)} With hospitals=own, an identifier is looked up only at this institution.`
   if (PROVIDER_TYPES.includes(type))
     return "A search without patient or _id is in this institution's directory."
   if (CATALOGUE_TYPES.has(type))

@@ -35,11 +35,11 @@ async function findAndJoinCharts(
 ): Promise<Uint8Array> {
   refuseOtherParameters(params, [
     'profile',
-    ...(id === undefined ? ['identifier'] : JOIN_PARAMETERS),
+    ...(id === undefined ? ['identifier', 'hospitals'] : JOIN_PARAMETERS),
   ])
   if (!params.getAll('profile').every((each) => PROFILE.test(each)))
     throw badRequest('profile must be that of the International Patient Summary')
-  if (id === undefined) return joinIdentified(reading, params.getAll('identifier'))
+  if (id === undefined) return joinIdentified(reading, params)
   const { subject } = await locate(reading, 'Patient', id)
   if (reading.isInstitutionChart(subject)) throw notFound()
   if (JOIN_PARAMETERS.some((name) => params.has(name)))

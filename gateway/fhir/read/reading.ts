@@ -24,7 +24,7 @@ import { RESOURCE_TYPES } from '../../../primitives/terminology/resource-types.t
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { outageWarning } from '../../core/outage-rules.ts'
-import { forbidden, recordLost } from '../../core/refusal.ts'
+import { forbidden, recordLost, type Refusal } from '../../core/refusal.ts'
 import type { OutcomeIssue } from '../http.ts'
 import { isLedgerId, prefixOf } from '../ids.ts'
 import { enrollerOf } from '../chart-facts.ts'
@@ -83,6 +83,8 @@ export class RequestReading {
   readonly #joined = new Map<Chart, string>()
   /** The error code of each chart that failed. Undefined if a failure ends the request. */
   #outages: Map<Chart, string> | undefined
+  /** The 429 of a lookup at other hospitals that the day's budget did not cover. */
+  #spentBudget: Refusal | undefined
 
   constructor(
     context: GatewayContext,
@@ -207,6 +209,19 @@ export class RequestReading {
       this.#issues.push({ severity: 'warning', code, diagnostics })
   }
 
+  /** Notes that other hospitals were not asked for a patient, because the day's budget is spent. */
+  noteSpentBudget(refusal: Refusal): void {
+    this.#spentBudget = refusal
+  }
+
+  /**
+   * Throws a 429 if the budget did not cover a lookup. Call it before reporting that a patient is
+   * unknown, and before an answer that has no place for a warning.
+   */
+  requireEveryLookupMade(): void {
+    if (this.#spentBudget !== undefined) throw this.#spentBudget
+  }
+
   /** What the response lacks although the caller may see it. */
   get issues(): OutcomeIssue[] {
     const gaps = new Set([...this.#gaps.map(({ text }) => text), ...this.unapplied])
@@ -271,10 +286,11 @@ export class RequestReading {
   }
 
   /**
-   * Throws a 503 for an outage, and a 409 for a permitted record that is lost for good. Call it
-   * before reporting that something does not exist.
+   * Throws a 429 for a spent budget, a 503 for an outage, and a 409 for a permitted record that is
+   * lost for good. Call it before reporting that something does not exist.
    */
   requireNoOutageOrLoss(): void {
+    this.requireEveryLookupMade()
     this.requireNoOutage()
     if (this.#gaps.length > 0) throw recordLost()
   }

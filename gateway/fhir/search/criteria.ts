@@ -17,8 +17,8 @@ export async function parseCriteria(name: string, text: string): Promise<Query> 
       `${name} must start with a type that charts hold, as in Observation?status=final`,
     )
   const params = new URLSearchParams(query.join('?'))
-  const shaping = [...params.keys()].find((each) =>
-    RESULT_PARAMETERS.includes(each.replace(/:iterate$/, '')),
+  const shaping = [...params.keys()].find(
+    (each) => each === 'hospitals' || RESULT_PARAMETERS.includes(each.replace(/:iterate$/, '')),
   )
   if (shaping !== undefined) throw badRequest(`${name} may not have ${shaping}`)
   const parsed = parseQuery(type, params, await parametersOf(type))

@@ -15,7 +15,7 @@ import type { Served } from '../read/served.ts'
 import { urlOf } from './bundle.ts'
 import { findPatientsByIdentifier } from './indexes.ts'
 import { parseToken } from './matching.ts'
-import { refuseOtherParameters } from './query.ts'
+import { asksOwnHospital, refuseOtherParameters } from './query.ts'
 
 const TARGETS_MAX = 32
 
@@ -67,7 +67,7 @@ export async function crossReference(
 ): Promise<FhirJson> {
   requireScope(reading.caller, 'Patient', 's')
   requireNetworkFor(reading.context, 'a cross-reference')
-  refuseOtherParameters(params, ['sourceIdentifier', 'targetSystem'])
+  refuseOtherParameters(params, ['sourceIdentifier', 'targetSystem', 'hospitals'])
   const [source, ...more] = params.getAll('sourceIdentifier').map(parseToken)
   const { system, code } = source ?? {}
   if (!system || !code || more.length > 0)
@@ -78,11 +78,12 @@ export async function crossReference(
   const base = baseUrlOf(reading.context)
   const id = code.replace(/^Patient\//, '')
   const isByPatientId = system === base && isFhirId(id)
-  // Other institutions are searched too.
-  const isLocal = false
+  const isLocal = asksOwnHospital(params)
   const found = await (isByPatientId
     ? reading.named([`Patient/${id}`])
     : findPatientsByIdentifier(reading, [{ system, code }], isLocal))
+  // A Parameters has no place for a warning, so a list without the other hospitals would look whole.
+  reading.requireEveryLookupMade()
   // An outage always fails the request. A record that is lost for good fails it only if nobody was
   // found, because a 404 would then claim that there is no such patient.
   if (found.length === 0) reading.requireNoOutageOrLoss()

@@ -7,7 +7,7 @@ import { forEachBounded } from '../../../primitives/bounded.ts'
 import { purposeCovers } from '../../../primitives/calls/purposes.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
 import { requireNetworkFor } from '../../core/outage-rules.ts'
-import { badRequest, forbidden, Refusal } from '../../core/refusal.ts'
+import { badRequest, forbidden, Refusal, spentForToday } from '../../core/refusal.ts'
 import { asLedgerRequester, tooCostly } from '../read/permits.ts'
 import type { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
@@ -16,6 +16,10 @@ import { PageReads } from './page-reads.ts'
 import { SEARCH_LIMITS } from './query.ts'
 
 const LOOKUPS_AT_ONCE = 4
+
+const LOOKUPS_SPENT =
+  "today's lookups at other hospitals are spent until midnight UTC, so the patient may have " +
+  'records there; hospitals=own asks only this hospital, and needs no lookup'
 
 type Failures = readonly { readonly name: string; readonly code: string }[]
 
@@ -28,12 +32,12 @@ function noteFailures(reading: RequestReading, failed: Failures): void {
  * Turns the errors of a search into refusals. These depend on the caller and the terms, never on a
  * patient.
  */
-function refusalOfSearch(error: unknown): unknown {
+function refusalOfSearch(error: unknown, spentMessage: string): unknown {
   switch (errorCode(error)) {
     case 'CLIENT_SEARCH_FORBIDDEN':
       return forbidden("the network's policy does not allow this search for this role and purpose")
     case 'CLIENT_SEARCH_BUDGET_SPENT':
-      return new Refusal(429, 'GATEWAY_RATE_LIMITED', "today's search budget is spent")
+      return spentForToday('GATEWAY_RATE_LIMITED', spentMessage, Date.now())
     case 'CLIENT_SEARCH_TOO_LARGE':
       return tooCostly('the search has too many codes for the size of the indexes')
     case 'SEARCH_CURSOR_INVALID':
@@ -84,8 +88,9 @@ async function otherAccounts(
     noteFailures(reading, failed)
     return accounts.map(({ subject }) => subject)
   } catch (error) {
-    const refusal = refusalOfSearch(error)
+    const refusal = refusalOfSearch(error, LOOKUPS_SPENT)
     if (!(refusal instanceof Refusal)) throw error
+    if (errorCode(error) === 'CLIENT_SEARCH_BUDGET_SPENT') reading.noteSpentBudget(refusal)
     reading.warn('suppressed', `other institutions were not searched: ${refusal.message}`)
     return []
   }
@@ -93,7 +98,7 @@ async function otherAccounts(
 
 /**
  * Finds the Patients that the caller may read and that show one of the identifiers. With `isLocal`,
- * it asks no other institution.
+ * it asks no other institution, and so spends none of the day's lookups.
  */
 export async function findPatientsByIdentifier(
   reading: RequestReading,
@@ -185,7 +190,7 @@ export async function* searchIndexByCode(
       yield page
     }
   } catch (error) {
-    throw refusalOfSearch(error)
+    throw refusalOfSearch(error, "today's search budget is spent until midnight UTC")
   }
 }
 

@@ -14,7 +14,7 @@ import type { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { entryOf, PageRequest } from './bundle.ts'
 import { findPatientsByIdentifier } from './indexes.ts'
-import { refuseOtherParameters, parseCount, SEARCH_LIMITS } from './query.ts'
+import { asksOwnHospital, refuseOtherParameters, parseCount, SEARCH_LIMITS } from './query.ts'
 
 const GRADE = 'http://hl7.org/fhir/StructureDefinition/match-grade'
 const IDENTIFIERS_MAX = 16
@@ -67,7 +67,7 @@ export async function matchPatient(
   body: FhirJson | undefined,
 ): Promise<FhirJson> {
   requireScope(reading.caller, 'Patient', 's')
-  refuseOtherParameters(params, ['onlyCertainMatches', 'count'])
+  refuseOtherParameters(params, ['onlyCertainMatches', 'count', 'hospitals'])
   const parameters = asList(body?.['parameter']).map(asObject)
   const resourceParameter = parameters.find((each) => each?.['name'] === 'resource')
   const patient = asObject(resourceParameter?.['resource']) ?? body
@@ -90,8 +90,7 @@ export async function matchPatient(
     : PATIENTS_OPENED.usual
   const limit = Math.min(wantedLimit, PATIENTS_OPENED.max)
 
-  const isLocal = false
-  const found = await findPatientsByIdentifier(reading, tokens, isLocal)
+  const found = await findPatientsByIdentifier(reading, tokens, asksOwnHospital(params))
   // A number that the other details contradict may be mistyped. So if the identifiers find nobody,
   // or only doubtful matches, search by name and birth date too.
   if (found.every(({ json }) => gradeOf(scoreMatch(patient, json)) === 'possible')) {
@@ -114,6 +113,8 @@ export async function matchPatient(
     .filter(({ score }) => !onlyCertain || gradeOf(score) === 'certain')
     .sort((a, b) => b.score - a.score)
     .slice(0, count)
+  // Her doubtful namesakes here may have been dropped, while the certain match is elsewhere.
+  if (best.length === 0) reading.requireEveryLookupMade()
   // `link` rewrites ids and references in place, to those that this caller knows.
   await reading.link(best.map(({ served }) => served))
   const entries = best.map(({ served, score }) =>

@@ -259,7 +259,8 @@ export async function planSearch(
   authorizeAndListJoins(caller, query)
   const ids = plainValues(query, '_id')
   const codes = plainValues(query, 'code')
-  const accounts = await findNamedAccounts(reading, query, isLocal)
+  const looksUpHere = isLocal || query.isOwnHospital === true
+  const accounts = await findNamedAccounts(reading, query, looksUpHere)
   const targets =
     type === 'Provenance' ? await readCitedResources(reading, query, ['target']) : undefined
   if (targets !== undefined) {
@@ -279,7 +280,7 @@ export async function planSearch(
     const validIds = requireWithinLimit(ids).filter(isFhirId)
     return { served: served.concat(await readByIds(reading, query, parameters, validIds)) }
   }
-  if (type === 'Patient') return planPatientSearch(reading, query, parameters, isLocal, paging)
+  if (type === 'Patient') return planPatientSearch(reading, query, parameters, looksUpHere, paging)
   if (PROVIDER_TYPES.includes(type)) return { charts: reading.institutionCharts }
   // A token for one patient is searched in her charts.
   if (confined) return { charts: confined, served }

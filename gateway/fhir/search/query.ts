@@ -49,6 +49,8 @@ export interface Query extends Conditions {
   offset: number
   summary?: string
   hasTotal: boolean
+  /** `hospitals=own`: a patient's identifier is looked up at this institution only. */
+  isOwnHospital?: boolean
   elements?: readonly string[]
 }
 
@@ -85,6 +87,15 @@ export function oneOf<T extends string>(name: string, value: string, allowed: re
   const found = allowed.find((each) => each === value)
   if (found === undefined) throw notSupported(`${name} must be one of: ${allowed.join(', ')}`)
   return found
+}
+
+/** Whether the request has `hospitals=own`. Refuses any other value. */
+export function asksOwnHospital(params: URLSearchParams): boolean {
+  if (params.getAll('hospitals').some((each) => each !== 'own'))
+    throw notSupported(
+      'hospitals must be own; without it, an identifier is sought at all hospitals',
+    )
+  return params.has('hospitals')
 }
 
 /** The values of a parameter's first occurrence without a modifier. Every match has one of them. */
@@ -136,6 +147,7 @@ export function parseQuery(
       query.summary = oneOf(name, text, ['true', 'text', 'data', 'count', 'false'])
     else if (name === '_total')
       query.hasTotal = oneOf(name, text, ['accurate', 'estimate', 'none']) !== 'none'
+    else if (name === 'hospitals') query.isOwnHospital = asksOwnHospital(params)
     else if (name === '_sort')
       query.sort.push(...values.map((value) => parseSortRule(value, parameters)))
     else if (/^_(?:rev)?include(?::iterate)?$/.test(name)) {
@@ -173,6 +185,11 @@ export function parseQuery(
       query.ignored.push([name, text])
     }
   }
+  // Ids and codes lead to other hospitals without a lookup, so the parameter would not hold there.
+  const looksPatientUp =
+    type === 'Patient' ? !params.has('_id') : query.patientIdentifiers.length > 0
+  if (query.isOwnHospital && !looksPatientUp)
+    throw badRequest('hospitals=own needs patient.identifier, or a search for Patient without _id')
   if (query.summary === 'text' && query.includes.length > 0)
     throw badRequest('_summary=text cannot be combined with _include or _revinclude')
   return params.has('_summary', 'count') ? { ...query, count: 0, summary: 'false' } : query

@@ -14,7 +14,7 @@ import { OWN_NUMBER_SYSTEM, parseTerm } from '../../../privacy/search/terms.ts'
 import type { PortalApi } from '../../core/api.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { OutageReading } from '../../core/outage-reading.ts'
-import { forbidden, Refusal } from '../../core/refusal.ts'
+import { forbidden, Refusal, spentForToday } from '../../core/refusal.ts'
 import { addToLog } from '../../core/request-log.ts'
 import { CLOSED } from '../../core/schemas.ts'
 import type { Signer } from '../../core/signatures.ts'
@@ -79,7 +79,7 @@ async function findAccounts(
   const { field, value } = termOf(params)
   const budget = context.service(LookupBudget)
   if (!budget.spend(toHex(signer.account), `${field} ${value}`, client.nowMs()))
-    throw new Refusal(403, 'CLIENT_SEARCH_BUDGET_SPENT', "today's lookups are used up")
+    throw spentForToday('CLIENT_SEARCH_BUDGET_SPENT', "today's lookups are used up", client.nowMs())
   const candidates = await askCustodian(context, params)
   const areFound = await state.readEach(candidates, (reader, subject) =>
     mayBeFound(reader, asker, subject, restrictions),

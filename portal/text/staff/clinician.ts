@@ -183,7 +183,8 @@ export const text = {
     CLIENT_CARD_INVALID: 'This is not an emergency card of this network. Scan it again.',
     CLIENT_CHART_TOO_LARGE: 'This chart is too large to open here. Use Search to open a part.',
     CLIENT_NO_EMERGENCY: 'This emergency has ended, or is about to. Declare it again.',
-    CLIENT_SEARCH_BUDGET_SPENT: 'You have used all of today’s searches. Try again tomorrow.',
+    CLIENT_SEARCH_BUDGET_SPENT:
+      'Nothing was searched: you or your institution have used today’s searches. They renew at midnight UTC. Ordinary and emergency searches are counted separately.',
     CLIENT_SEARCH_FORBIDDEN: 'The network’s rules do not let you make this search.',
     CLIENT_SEARCH_TOO_LARGE: 'This search is too large. Use fewer codes.',
     BREAK_GLASS_BARRED:

@@ -23,6 +23,7 @@ import { ed25519KeyId } from '../../../primitives/signature.ts'
 import { eventually } from '../../helpers/dev.ts'
 import { testDirectory } from '../../helpers/directory.ts'
 import { startSampleNetwork } from '../../helpers/networks/sample-network.ts'
+import { lookupSteps } from './lookup-steps.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 300_000 }
@@ -354,3 +355,5 @@ await t.test("an imported attachment leads to its own hospital's Binary", LONG, 
     t.equal((await app.get(served.content[0].attachment.url)).data, data)
   }
 })
+
+await t.test("the day's lookups", LONG, (t) => lookupSteps(t, { net, context, system, newChart }))

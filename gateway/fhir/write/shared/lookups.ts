@@ -225,8 +225,10 @@ export class Lookups {
     const searchParams = new URLSearchParams(query)
     // A search ignores empty values and result parameters, so the condition would match more than
     // its sender meant. They are refused, as is any name with `_` but `_id` and `_lastUpdated`.
+    // So is `hospitals`, since a condition always looks at this hospital alone.
     const hasIgnored = [...searchParams].some(
-      ([name, value]) => value === '' || /^_(?!id$|lastUpdated$)/.test(name),
+      ([name, value]) =>
+        value === '' || name === 'hospitals' || /^_(?!id$|lastUpdated$)/.test(name),
     )
     if (hasIgnored) throw badRequest('a condition takes only search parameters, each with a value')
     const search = (): Promise<string | undefined> => this.#search(reading, type, query, options)
