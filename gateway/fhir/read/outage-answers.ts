@@ -6,14 +6,9 @@ import { errorCode } from '../../../primitives/error.ts'
 import { notKeptHere } from '../../core/outage-rules.ts'
 import type { RequestReading } from './reading.ts'
 
-/**
- * Throws if a search for a patient has found nobody, and other hospitals could not be asked: a 503
- * in an outage, and a 429 if the day's budget is spent.
- */
-export function requirePatientFound(reading: RequestReading, count: number): void {
-  if (count > 0) return
-  if (reading.context.outage) throw notKeptHere()
-  reading.requireEveryLookupMade()
+/** In an outage, throws a 503 if a search for a patient has found nobody. */
+export function requirePatientFound({ context }: RequestReading, count: number): void {
+  if (context.outage && count === 0) throw notKeptHere()
 }
 
 /** Returns the answer if it rests on a read that the custodian has journalled, and else throws a 503. */

@@ -113,8 +113,6 @@ export async function matchPatient(
     .filter(({ score }) => !onlyCertain || gradeOf(score) === 'certain')
     .sort((a, b) => b.score - a.score)
     .slice(0, count)
-  // Her doubtful namesakes here may have been dropped, while the certain match is elsewhere.
-  if (best.length === 0) reading.requireEveryLookupMade()
   // `link` rewrites ids and references in place, to those that this caller knows.
   await reading.link(best.map(({ served }) => served))
   const entries = best.map(({ served, score }) =>
