@@ -17,7 +17,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
   'Clinicians:': ['patients', 'chart/chart', 'emergency/emergency', 'record/record', 'access/access'],
   'Hospital staff:': ['invite', 'identity/identity', 'staff/staff', 'custodian', 'custody/custody', 'erasure', 'gateway', 'client', 'feed'],
   'Researchers and data stewards:': ['search/search', 'credential/credential', 'dataset/dataset', 'deidentify/deidentify', 'anonymize'],
-  'Node operators:': ['setup', 'network/network', 'run', 'keygen', 'backup/key', 'init', 'start', 'status/status', 'doctor/doctor', 'outage/outage', 'node', 'member/member', 'policy/policy', 'feature/feature', 'backup/backup', 'backup/restore', 'vault/vault', 'snapshot', 'archive', 'hold', 'recovery'],
+  'Node operators:': ['setup', 'network/network', 'run', 'keygen', 'backup/key', 'init', 'start', 'status/status', 'health/health', 'doctor/doctor', 'outage/outage', 'node', 'member/member', 'policy/policy', 'feature/feature', 'backup/backup', 'backup/restore', 'vault/vault', 'snapshot', 'archive', 'hold', 'recovery'],
   'Auditors and developers:': ['alerts', 'verify/verify', 'proof', 'tx/tx'],
 }
 

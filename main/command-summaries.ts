@@ -42,6 +42,7 @@ export const SUMMARIES: Readonly<Record<string, string>> = {
   init: "create the genesis file of a new network, or a complete trial network",
   start: "run a node in the foreground; it logs JSON to stderr",
   status: "show the status of a node, or of every node with --cluster",
+  health: "check that a service on this machine is alive, or ready",
   doctor: "check clock, disks, permissions, certificates, peers, key shares and versions",
   outage: "control the reading of the hospital's own charts while the network is down",
   node: "make your institution's running node hand the lead to another",

@@ -10,7 +10,7 @@ export const EXCUSED = {
     clusterStatus, castBallot, stele up, stele demo, stele dev, stele context *, stele custodian,
     stele gateway, stele setup *, stele network *, stele run, stele keygen, stele key *, stele init,
     stele outage *, stele docs,
-    stele start, stele status, stele doctor, stele member *, stele feature *, stele vault *,
+    stele start, stele status, stele health, stele doctor, stele member *, stele feature *, stele vault *,
     stele snapshot *, stele archive *, stele hold *, stele recovery *, stele verify *, stele proof,
     stele tx *, stele node *, upkeep_*, upkeepStatus, reviewProposal`,
 

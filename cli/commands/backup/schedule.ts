@@ -9,6 +9,7 @@ import { keyPassphrase } from '../../../keystore/key-passphrase.ts'
 import type { Progress } from '../../../node/backup/backup.ts'
 import { ownerOf } from '../../../node/backup/catalogue.ts'
 import { isOnOwnDisk, requireDestination } from '../../../node/backup/destination.ts'
+import { heartbeatTask, removeHeartbeat } from '../../../node/backup/heartbeat.ts'
 import { placeAt } from '../../../node/backup/backup-storage.ts'
 import { presentMoment } from '../../../node/backup/retention.ts'
 import { hasBackupSince, lastDueMs, runScheduled } from '../../../node/backup/scheduled.ts'
@@ -91,8 +92,15 @@ export async function serve(path: string, isJson: boolean): Promise<never> {
   const { config, backup, logger, run, isDone, report } = await openSchedule(path, () => undefined)
   reloadOnHangup(logger)
   const tasks = new Tasks(logger)
+  const heartbeat = new Tasks(logger)
   // An interrupted backup is harmless, and the next run removes it.
-  stopOnSignal({ stop: async () => void tasks.stop() }, logger)
+  async function stop(): Promise<void> {
+    void tasks.stop()
+    await heartbeat.stop()
+    await removeHeartbeat(config)
+  }
+  stopOnSignal({ stop }, logger)
+  heartbeat.repeat(heartbeatTask(config))
   startSystemdWatchdog(logger)
   const intervalMs = surveyIntervalMs(config)
   const schedule = { firstMs: 0, intervalMs, retryMs: intervalMs }

@@ -4,13 +4,13 @@ import { dirname, join, resolve } from 'node:path'
 import { loadCustodianConfig, type CustodianConfig } from '../../../custodian-api/config/config.ts'
 import { loadGatewayConfig, type GatewayConfig } from '../../../gateway/config/config.ts'
 import { readGenesis } from '../../../host/genesis-file.ts'
-import { readText } from '../../../host/yaml.ts'
 import { loadConfig, type Config } from '../../../node/config/config.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import type { Genesis } from '../../../primitives/genesis.ts'
+import { configKind, type ConfigKind } from '../../support/config-kind.ts'
 import { findingsOf, type Finding } from './finding.ts'
 
-export type Part = 'node' | 'custodian' | 'gateway'
+export type Part = ConfigKind
 
 /** A part is absent if it has no file here, or if that file is invalid. */
 export interface Site {
@@ -24,19 +24,12 @@ export interface Site {
 const NAMES = { node: 'config.yaml', custodian: 'custodian.yaml', gateway: 'gateway.yaml' }
 const PARTS = ['node', 'custodian', 'gateway'] as const
 
-/** Each kind of file has one required key that the others lack. */
-function partOf(path: string): Part {
-  const text = readText(path)
-  const has = (key: string): boolean => new RegExp(`(?:^|[{,]\\s*)"?${key}"?\\s*:`, 'm').test(text)
-  return has('custodian') ? 'gateway' : has('operator') ? 'custodian' : 'node'
-}
-
 /** The given files, and the files with the usual names beside them or in the given folders. */
 function findFiles(given: readonly string[]): Site['paths'] {
   const paths: Site['paths'] = {}
   const folders = given.map((path) => {
     if (statSync(path, { throwIfNoEntry: false })?.isDirectory()) return resolve(path)
-    paths[partOf(path)] = resolve(path)
+    paths[configKind(path)] = resolve(path)
     return dirname(resolve(path))
   })
   for (const folder of folders)
