@@ -1,6 +1,7 @@
 /** The search parameters of FHIR R4 and US Core, as paths into a resource's JSON. */
-import { readJson } from '@medplum/definitions'
+import { readFileSync } from 'node:fs'
 import type { SearchParameter as Definition } from '@medplum/fhirtypes'
+import { definitionPath, type DefinitionFile } from './definition-paths.ts'
 import { asList, asObject, type JsonObject } from './json.ts'
 import { statedType } from './stated-type.ts'
 
@@ -75,9 +76,10 @@ const IHE_PARAMETERS = (
 
 /** Loads the parameters, by resource type and name. One that needs more of FHIRPath is left out. */
 export function readSearchParameters(): Map<string, Map<string, SearchParameter>> {
-  const entries = ['search-parameters', 'search-parameters-uscore'].flatMap(
-    (file) => (readJson(`fhir/r4/${file}.json`) as { entry: { resource: Definition }[] }).entry,
-  )
+  const readEntries = (file: DefinitionFile): { resource: Definition }[] =>
+    JSON.parse(readFileSync(definitionPath(file), 'utf8')).entry
+  const files = ['search-parameters.json', 'search-parameters-uscore.json'] as const
+  const entries = files.flatMap(readEntries)
   const byType = new Map<string, Map<string, SearchParameter>>()
   for (const resource of [...entries.map((each) => each.resource), ...IHE_PARAMETERS]) {
     const { code: name, type, url: definition, base, expression = '', target = [] } = resource

@@ -4,11 +4,10 @@
  * which many European languages share. The lists in this file are model-labelled.
  */
 import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { getDataDir } from '@medplum/definitions'
 import { PLAIN_WORDS, SALTS } from '../../clinical/terminology/drug-forms.ts'
 import { DRUG_TABLE } from '../../clinical/terminology/drug-table.ts'
 import { TEST_TABLE } from '../../clinical/terminology/test-table.ts'
+import { definitionPath } from '../fhir/definition-paths.ts'
 import { wordSet, wordsIn } from './words.ts'
 
 const oneOf = (parts: string): string => `(?:${wordsIn(parts).join('|')})`
@@ -84,8 +83,8 @@ function* placesAndLanguages(): Generator<string> {
 function readVocabulary(): ReadonlySet<string> {
   const terms = [MORE_WORDS, DRUG_TABLE, TEST_TABLE, SALTS, PLAIN_WORDS, ...placesAndLanguages()]
   const words = new Set(wordSet(terms.join(' ')))
-  for (const file of ['valuesets.json', 'v3-codesystems.json']) {
-    const json = readFileSync(join(getDataDir(), 'fhir/r4', file), 'latin1')
+  for (const file of ['valuesets.json', 'v3-codesystems.json'] as const) {
+    const json = readFileSync(definitionPath(file), 'latin1')
     for (const [line] of json.matchAll(/"(?:display|definition)" ?: ?"[^"]*"/g))
       for (const word of line.match(/(?<= )[a-z]{3,}(?=[ .,;")])/g) ?? []) words.add(word)
   }

@@ -1,9 +1,8 @@
 // Reads StructureDefinitions and value sets from the files of @medplum/definitions.
 import { closeSync, openSync, readSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
-import { join } from 'node:path'
-import { getDataDir } from '@medplum/definitions'
 import type { CodeSystemConcept, Resource, StructureDefinition, ValueSet } from '@medplum/fhirtypes'
+import { definitionPath, type DefinitionFile } from '../fhir/definition-paths.ts'
 
 /** The codes of a value set, by code system. */
 export type Codes = ReadonlyMap<string, ReadonlySet<string>>
@@ -11,20 +10,18 @@ export type Codes = ReadonlyMap<string, ReadonlySet<string>>
 const ENTRY_START = '"fullUrl"'
 const STRUCTURE = /^"fullUrl"\s*:\s*"http:\/\/hl7\.org\/fhir\/StructureDefinition\/(\w+)"/
 
-const pathOf = (file: string): string => join(getDataDir(), 'fhir/r4', file)
-
 /**
  * A reader for each StructureDefinition of a file, by name. Parsing all 35 MB takes a second and
  * much memory, so this notes where each entry lies, and a reader parses only its own.
  */
 export async function indexStructures(
-  file: string,
+  file: DefinitionFile,
 ): Promise<Map<string, () => StructureDefinition>> {
-  const bytes = await readFile(pathOf(file))
+  const bytes = await readFile(definitionPath(file))
   const readers = new Map<string, () => StructureDefinition>()
   for (const { start, end } of entrySpans(bytes)) {
     const name = STRUCTURE.exec(bytes.toString('utf8', start, start + 200))?.[1]
-    if (name !== undefined) readers.set(name, entryReader(pathOf(file), start, end))
+    if (name !== undefined) readers.set(name, entryReader(definitionPath(file), start, end))
   }
   return readers
 }
@@ -56,8 +53,8 @@ function entryReader(path: string, start: number, end: number): () => StructureD
 export async function readValueSets(): Promise<Map<string, Codes>> {
   const systems = new Map<string | undefined, string[]>()
   const composed: { url: string; compose: ValueSet['compose'] }[] = []
-  for (const file of ['valuesets.json', 'v3-codesystems.json']) {
-    const bytes = await readFile(pathOf(file))
+  for (const file of ['valuesets.json', 'v3-codesystems.json'] as const) {
+    const bytes = await readFile(definitionPath(file))
     // One entry at a time, because a whole file takes more heap than a large import.
     for (const { start, end } of entrySpans(bytes)) {
       const { resource } = JSON.parse(`{${bytes.toString('utf8', start, end)}`) as {
