@@ -1,5 +1,6 @@
 # Runs the folder STELE_DIR that `stele setup` made. See docs/operators/deployment.md.
 # STELE_BACKUPS is the folder that set-up got as --backups, if any.
+# A health check keeps the image's intervals.
 name: stele
 
 x-service: &service
@@ -25,8 +26,6 @@ x-service: &service
     no_proxy: *no-proxy
     HTTP_PROXY: ''
     http_proxy: ''
-  # The image's check asks port 8546, which set-up does not use.
-  healthcheck: { disable: true }
   # Empty folders hide these two, so a service sees only the secrets that it lists.
   tmpfs:
     - &hide-secrets /data/secrets:uid=1000,gid=1000,mode=0700
@@ -47,6 +46,7 @@ services:
   node:
     <<: *service
     command: [start, --config, /data/config.yaml]
+    healthcheck: { test: [CMD, stele, health, --config, /data/config.yaml] }
     # A read-only mount would still let the node connect to the custodian's socket.
     tmpfs: [*hide-secrets, *hide-link, /data/custodian, /data/gateway]
     secrets:
@@ -60,6 +60,7 @@ services:
   custodian:
     <<: *service
     command: [custodian, --config, /data/custodian.yaml]
+    healthcheck: { test: [CMD, stele, health, --config, /data/custodian.yaml] }
     tmpfs: [*hide-secrets]
     secrets:
       - { source: operator-passphrase, target: /data/secrets/operator-passphrase }
@@ -73,6 +74,7 @@ services:
   gateway:
     <<: *service
     command: [gateway, --config, /data/gateway.yaml]
+    healthcheck: { test: [CMD, stele, health, --config, /data/gateway.yaml] }
     secrets:
       - { source: operator-passphrase, target: /data/secrets/operator-passphrase }
       - { source: status-token, target: /data/secrets/status-token }
@@ -84,6 +86,7 @@ services:
   backup:
     <<: *service
     command: [backup, run, --config, /data/config.yaml]
+    healthcheck: { test: [CMD, stele, health, backup, --config, /data/config.yaml] }
     # It counts the custodian's format 1 keys, and must not reach the socket beside that folder.
     tmpfs: [*hide-secrets, *hide-link, '/data/custodian:uid=1000,gid=1000,mode=0700']
     secrets:

@@ -1,6 +1,7 @@
 # One institution whose keys `stele keygen` made. For a folder from `stele setup`, use compose-setup.yaml.
 # See docs/operators/deployment.md.
 # STELE_HOME is a folder with `institution` (keys, configuration and data) and `secrets`.
+# A health check keeps the image's intervals.
 name: stele
 
 x-service: &service
@@ -33,6 +34,7 @@ services:
   node:
     <<: *service
     command: [start, --config, /data/config.yaml]
+    healthcheck: { test: [CMD, stele, health, --config, /data/config.yaml] }
     secrets: [node-passphrase]
     volumes:
       - ${STELE_HOME:?set STELE_HOME}/institution:/data:ro
@@ -42,27 +44,27 @@ services:
   custodian:
     <<: *service
     command: [custodian, --config, /data/custodian.yaml]
+    healthcheck: { test: [CMD, stele, health, --config, /data/custodian.yaml] }
     secrets: [operator-passphrase, master-passphrase]
     volumes:
       - ${STELE_HOME}/institution:/data
       - custodian-tmp:/tmp
-    # The image's check would ask the node's port.
-    healthcheck: { disable: true }
 
   gateway:
     <<: *service
     command: [gateway, --config, /data/gateway.yaml]
+    healthcheck: { test: [CMD, stele, health, --config, /data/gateway.yaml] }
     secrets: [operator-passphrase]
     volumes:
       - ${STELE_HOME}/institution:/data:ro
       - ${STELE_HOME}/institution/gateway:/data/gateway
       - gateway-tmp:/tmp
-    healthcheck: { disable: true }
 
   backup:
     <<: *service
     profiles: [backup]
     command: [backup, run, --config, /data/config.yaml]
+    healthcheck: { test: [CMD, stele, health, backup, --config, /data/config.yaml] }
     secrets: [backup-passphrase]
     # It counts the custodian's format 1 keys, and must not reach the socket beside that folder.
     tmpfs: ['/data/custodian:uid=1000,gid=1000,mode=0700']
@@ -76,7 +78,6 @@ services:
       - ${STELE_HOME}/institution/backup-state:/data/backup-state
       - ${STELE_HOME}/backups:/backups
       - backup-tmp:/tmp
-    healthcheck: { disable: true }
 
 # Imports and genome indexes fill the temporary folder, so it is on disk and not in memory.
 volumes:

@@ -11,10 +11,11 @@ const MAIN = 'main/cli.ts'
 const COMMAND_LIST = 'cli/main.ts'
 /**
  * These packages have native code, WebAssembly or data beside their own files. Each must be among
- * the `dependencies` of package.json, or an installation would lack it.
+ * the `dependencies` of package.json, or an installation would lack it. The container image has
+ * only these and their own dependencies, so name those that `createRequire` loads too.
  */
-const EXTERNAL =
-  /^(?:@medplum\/definitions|classic-level|libsodium-sumo|msgpackr|sodium-native|unpdf)(?:\/|$)/
+export const EXTERNAL =
+  /^(?:@cedar-policy\/cedar-wasm|@docknetwork\/crypto-wasm|@medplum\/definitions|classic-level|libsodium-sumo|msgpackr|sodium-native|unpdf)(?:\/|$)/
 /** These are not installed. The libraries that try to load them work without them. */
 const OPTIONAL = ['bufferutil', 'pg-native', 'utf-8-validate']
 const COMMAND_IMPORT = 'import(`./commands/${path}.ts`)'

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseAllDocuments } from 'yaml'
 import { deployTool } from '../outside/deploy-tools.ts'
-import { ROOT } from './image.ts'
+import { ROOT } from './processes.ts'
 
 export const CHART = join(ROOT, 'ops/helm/stele')
 export const GUIDE = ['docs/operators/deployment.md', 'docs/reference/operations/containers.md']

@@ -24,7 +24,7 @@ import { eventually } from '../helpers/dev.ts'
 import { testDirectory } from '../helpers/directory.ts'
 import { deployTool } from '../outside/deploy-tools.ts'
 import { fakePorts } from '../rpc/support.ts'
-import { ROOT } from './image.ts'
+import { ROOT } from './processes.ts'
 import { gatewayAddOns } from '../helpers/networks/add-ons.ts'
 
 t.setTimeout(0)

@@ -1,8 +1,30 @@
 // Stands in for a kubelet: runs a rendered container as a process that has only its own mounts.
 import { spawn } from 'node:child_process'
-import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
+import { existsSync, lstatSync, mkdirSync, mkdtempSync, readdirSync, realpathSync } from 'node:fs'
+import { symlinkSync, unlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { below, mount, ROOT, watch } from './image.ts'
+import { ROOT, watch } from './processes.ts'
+
+/** Moves the container's absolute paths in `text` below `root`. */
+const below = (root, text) =>
+  text.replaceAll(/(?<=^|[\s="])\/(?=(?:app|data|etc|run|tmp|usr\/local|volumes)\b)/g, `${root}/`)
+
+/** Links `source` in at `target`. A linked folder above it becomes a folder of links. */
+function mount(root, target, source) {
+  let path = root
+  for (const part of target.split('/').slice(1)) {
+    if (existsSync(path) && lstatSync(path).isSymbolicLink()) {
+      const linked = realpathSync(path)
+      unlinkSync(path)
+      mkdirSync(path)
+      for (const name of readdirSync(linked)) symlinkSync(join(linked, name), join(path, name))
+    }
+    mkdirSync(path, { recursive: true })
+    path = join(path, part)
+  }
+  if (existsSync(path)) unlinkSync(path)
+  symlinkSync(realpathSync(source), path)
+}
 
 /** `secrets` has each Secret's files. `ports` replaces ports, since all pods share loopback. */
 export function createPod(folder, of, kind, { secrets, ports }) {
@@ -47,12 +69,19 @@ export function createPod(folder, of, kind, { secrets, ports }) {
     for (const each of container.volumeMounts) provide(root, each)
     const env = { ...process.env, PATH: `${ROOT}/node:${process.env.PATH}`, TMPDIR: `${root}/tmp` }
     for (const { name, value } of container.env) env[name] = below(root, value)
-    const [program, ...args] = container.command.map((part) => below(root, part))
-    const running = watch(spawn(program, args, { cwd: root, env }))
+    function run(command) {
+      const [program, ...args] = command.map((part) => below(root, part))
+      return watch(spawn(program, args, { cwd: root, env }))
+    }
+    const running = run(container.command)
     const port = (name) => portOf(container.ports.find((each) => each.name === name).containerPort)
     const probes = ['startup', 'liveness', 'readiness']
-      .flatMap((probe) => container[`${probe}Probe`]?.httpGet ?? [])
-      .map((get) => `${get.scheme}://localhost:${port(get.port)}${get.path}`)
+      .flatMap((probe) => container[`${probe}Probe`]?.exec ?? [])
+      .map(
+        ({ command }) =>
+          () =>
+            run(command).ended,
+      )
     return { ...running, root, port, probes }
   }
 }

@@ -15,7 +15,7 @@ import { startPostgres } from '../helpers/networks/postgres.ts'
 import { freePortBase, loneSite, PASSPHRASE, siteParent } from '../helpers/networks/site.ts'
 import { startSeaweed } from '../outside/seaweed.ts'
 import { GUIDE, printedFile, renderIn } from './chart.ts'
-import { watch } from './image.ts'
+import { watch } from './processes.ts'
 import { createPod } from './pod.ts'
 import { connectSystem } from './record-system.ts'
 
@@ -94,11 +94,8 @@ async function podOf(of, kind) {
 
 async function passesProbes({ ready, probes }) {
   await ready()
-  for (const url of probes)
-    await eventually(
-      () => fetch(url).then(async (answer) => ({ ok: answer.ok, text: await answer.text() })),
-      ({ ok }) => ok,
-    )
+  if (probes.length < 2) throw new Error('a startup or liveness probe is missing')
+  for (const probe of probes) await eventually(probe, ({ code }) => code === 0)
 }
 
 /** The gateway to which the Services of the portal and the FHIR API lead. */
@@ -130,7 +127,7 @@ t.test('the chart runs what `stele setup` made', SLOW, async (t) => {
   const node = start('node')
   const custodian = start('custodian')
   const single = start('gateway')
-  await early.ready()
+  await passesProbes(early)
   t.match(await stop(early), { code: 0 }, 'a backup that starts first waits for the node')
   await Promise.all([node, custodian, single].map(passesProbes))
 
@@ -173,5 +170,8 @@ t.test('the chart runs what `stele setup` made', SLOW, async (t) => {
     [...database, 'stele-link/ca.pem', 'stele-link/gateway.pem'],
     [...database, 'stele-vault/credentials'],
   ])
-  for (const each of [backup, served, custodian, node]) t.match(await stop(each), { code: 0 })
+  for (const each of [backup, served, custodian, node]) {
+    t.match(await stop(each), { code: 0 })
+    t.match(await each.probes[1](), { code: 1 }, 'a stopped service fails its liveness probe')
+  }
 })

@@ -19,20 +19,21 @@ export async function connectSystem(dir, stele, seen) {
     'content-type': 'application/fhir+json',
   }
 
-  /** Both requests are safe to repeat, as a sender does during a takeover. */
-  async function send(id, request) {
+  /** Each request is safe to repeat, as a sender does during a takeover. */
+  async function send(path, request) {
     async function once() {
-      const response = await fetch(`${urls.fhir}/fhir/Patient/${id}`, { headers, ...request })
+      const response = await fetch(`${urls.fhir}/fhir/Patient${path}`, { headers, ...request })
       return { status: response.status, body: await response.json() }
     }
     return eventually(once, ({ status }) => status !== 503)
   }
   return {
-    read: (id) => send(id),
+    read: (id) => send(`/${id}`),
+    search: (query) => send(`?${query}`),
     write(id, family) {
       const identifier = [{ system: 'https://city.example/mrn', value: id }]
       const patient = { resourceType: 'Patient', id, identifier, name: [{ family }] }
-      return send(id, { method: 'PUT', body: JSON.stringify(patient) })
+      return send(`/${id}`, { method: 'PUT', body: JSON.stringify(patient) })
     },
   }
 }

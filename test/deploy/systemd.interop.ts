@@ -9,7 +9,7 @@ import { startChild } from '../../cli/devnet/children.ts'
 import { argumentsOf, SERVICES } from '../../cli/setup/services.ts'
 import { testDirectory } from '../helpers/directory.ts'
 import { freePortBase, loneSite, siteParent, stele } from '../helpers/networks/site.ts'
-import { ROOT } from './image.ts'
+import { ROOT } from './processes.ts'
 
 t.setTimeout(600_000)
 

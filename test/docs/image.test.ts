@@ -1,9 +1,10 @@
-/** Goal: the image has what the node needs and nothing secret. Method: read Dockerfile and compose file, since no container engine runs where tests do. */
+/** Goal: the image has what the node needs and nothing secret. Method: read Dockerfile and compose file; test/deploy/image.interop.ts builds the image. */
 import { readFile, readdir } from 'node:fs/promises'
 import { posix } from 'node:path'
 import t from 'tap'
 import { ROOT, readSources } from '../../docs/generate/sources.ts'
 import { configSchema } from '../../node/config/config.ts'
+import { EXTERNAL } from '../../scripts/bundle-program.js'
 
 const text = (path: string): Promise<string> => readFile(new URL(path, ROOT), 'utf8')
 const dockerfile = await text('Dockerfile')
@@ -30,18 +31,31 @@ t.test('every folder that the node reaches by imports is copied, and the builder
   t.match(ignored, /^\*$/m, 'everything else stays outside')
 })
 
+t.test('the image has the packages and definitions that the program loads at run time', async (t) => {
+  const sources = await readSources()
+  const packages = Object.keys(JSON.parse(await text('package.json')).dependencies)
+  const required = sources
+    .filter(({ code }) => code.includes('createRequire('))
+    .flatMap(({ code }) => packages.filter((name) => code.includes(`'${name}`)))
+  t.ok(required.length > 0)
+  for (const name of required) t.match(name, EXTERNAL)
+  const readers = sources.filter(({ code }) => code.includes("'@medplum/definitions"))
+  t.same(readers.map(({ path }) => path), ['interop/fhir/definition-paths.ts'])
+})
+
 t.test('the image runs as a user without rights, reports its health and starts the launcher', async (t) => {
   const stages = dockerfile.split(/^FROM /m).slice(1)
   t.equal(stages.length, 2)
-  for (const stage of stages) t.match(stage, /^node:26-bookworm-slim/)
+  const { optionalDependencies } = JSON.parse(await text('package.json'))
+  for (const stage of stages) for (const cpu of ['x64', 'arm64']) t.equal(stage.split(/\s/)[0], `node:${optionalDependencies[`node-linux-${cpu}`]}-bookworm-slim`, "the base image has the package's Node")
   const last = stages.at(-1)!
   t.match(last, /^USER node$/m)
   t.match(last, /^HEALTHCHECK /m)
   t.match(last, /^ENTRYPOINT \["\/app\/node\/stele"\]$/m)
   t.notMatch(dockerfile, /passphrase|--allow-root/i)
-  const schema = configSchema as { properties: Record<'rpc' | 'admin', { properties: { port: { default?: number } } }> }
-  const { rpc, admin } = schema.properties
-  t.match(last, `:${String(admin.properties.port.default)}/livez`, 'the health check asks the default port')
+  const schema = configSchema as { properties: Record<'rpc', { properties: { port: { default?: number } } }> }
+  const { rpc } = schema.properties
+  t.match(last, `CMD ["stele", "health", ${/^CMD \["start", (.*)/m.exec(last)![1]}`, "the health check reads the default command's file")
   t.match(last, new RegExp(`^EXPOSE .*${String(rpc.properties.port.default)}`, 'm'))
 })
 

@@ -1,5 +1,6 @@
 // Installs the tools of the interop tier ahead of its tests, and prints where they are.
 import { hasRelease, installRelease, RUNNING_RELEASES } from '../compat/released.ts'
+import { installBaseImage } from './base-image.ts'
 import { deployTool } from './deploy-tools.ts'
 import { installHapi, installIpsProfiles } from './hapi.ts'
 import { installLinkClient } from './health-link-steps.ts'
@@ -27,6 +28,7 @@ const folders = await Promise.all([
   pythonWithStatsmodels(),
   installPrometheus(),
   deployTool('helm'),
+  installBaseImage(),
   ...(hasRelease() ? RUNNING_RELEASES.map((release) => installRelease(release)) : []),
 ])
 console.log(folders.join('\n'))

@@ -52,7 +52,7 @@ node:
   key: node.json
   passphrases: [node]
   admin: 8546
-  ready: /readyz
+  ready: [--ready]
   ports: {{ pick $ports "peers" "rpc" | toJson }}
 custodian:
   command: custodian
@@ -72,7 +72,7 @@ gateway:
   admin: 8548
   {{- if include "stele.hasDeployment" $ }}
   hasOwnPod: true
-  ready: /readyz?exclude=writes
+  ready: [--ready, --exclude, writes]
   {{- end }}
   ports:
     {{- if .portalUrl }}

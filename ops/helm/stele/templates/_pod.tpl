@@ -18,6 +18,20 @@ securityContext: {{ mergeOverwrite $context $chosen | toJson }}
   secret: { secretName: {{ required "tlsSecret is required" .Values.tlsSecret | quote }} }
 {{- end }}
 
+{{/* The probes that restart a frozen service. It takes a list of the service and its file. */}}
+{{- define "stele.liveness" -}}
+{{- $check := list "stele" "health" (first .) "--config" (print "/etc/stele/" (last .)) -}}
+startupProbe:
+  exec: { command: {{ toJson $check }} }
+  timeoutSeconds: 10
+  failureThreshold: 180
+livenessProbe:
+  exec: { command: {{ toJson $check }} }
+  timeoutSeconds: 10
+  periodSeconds: 30
+  failureThreshold: 4
+{{- end }}
+
 {{/* The templates below take a list of the root context and a container's name. */}}
 
 {{/* A container's own variable replaces a common one of the same name. */}}
@@ -126,18 +140,11 @@ volumeMounts:
     {{- range $portName, $port := .ports }}
     - { name: {{ $portName }}, containerPort: {{ $port }} }
     {{- end }}
-  startupProbe:
-    httpGet: { path: /livez, port: {{ $name }}-admin, scheme: HTTPS }
-    timeoutSeconds: 5
-    failureThreshold: 180
-  livenessProbe:
-    httpGet: { path: /livez, port: {{ $name }}-admin, scheme: HTTPS }
-    timeoutSeconds: 10
-    failureThreshold: 12
+  {{- include "stele.liveness" (list $name .file) | nindent 2 }}
   {{- if .ready }}
   readinessProbe:
-    httpGet: { path: {{ quote .ready }}, port: {{ $name }}-admin, scheme: HTTPS }
-    timeoutSeconds: 7
+    exec: { command: [stele, health, {{ $name }}, --config, /etc/stele/{{ .file }}, {{ join ", " .ready }}] }
+    timeoutSeconds: 10
     periodSeconds: {{ if .hasOwnPod }}3{{ else }}10{{ end }}
   {{- end }}
   {{- if .hasOwnPod }}

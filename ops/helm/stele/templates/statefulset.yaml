@@ -49,6 +49,7 @@ spec:
               ln -sf /run/secrets/stele/node.json /run/secrets/stele/operator.json /tmp/
               ln -sf /volumes/node/node /volumes/custodian/custodian /volumes/gateway/gateway /data/
               exec stele backup run --config /etc/stele/config.yaml
+          {{- include "stele.liveness" (list "backup" "config.yaml") | nindent 10 }}
           {{- include "stele.sandbox" (list . "backup") | nindent 10 }}
             - { name: node, mountPath: /volumes/node }
             - { name: custodian, mountPath: /volumes/custodian, readOnly: true }
