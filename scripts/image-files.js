@@ -12,7 +12,8 @@ const OWN_FILES = [
   'LICENSE',
   'NOTICE',
   'node/stele',
-  'ops',
+  // Operators keep their own settings in ops/, so the image takes only the files that it reads.
+  'ops/systemd',
   'dist/VERSION',
   'dist/package.json',
   'dist/docs',
