@@ -14,12 +14,12 @@ import { custodianMember } from '../charts/read.ts'
 import { everyoneAround, institutionOf, noticeRows } from '../guardians/notices.ts'
 import { isStandingGuardian, isSuspended, mayRepresent } from '../guardians/read.ts'
 import { accounts } from '../identity/accounts.ts'
-import { isPrivacyOfficerOf } from '../identity/officers.ts'
 import { call, defineContract, pass } from '../runtime/contract.ts'
-import type { Caller, IndexedEvent, IndexRow } from '../runtime/contract.ts'
+import type { IndexedEvent, IndexRow } from '../runtime/contract.ts'
 import type { Reader } from '../runtime/table.ts'
 import { EMERGENCY_CODES, refuse } from './codes.ts'
 import { breakGlassFault, isBarred } from './eligibility.ts'
+import { mayReview } from './reviewers.ts'
 import { emergencies, newest, unreviewed } from './tables.ts'
 
 type Parties = Pick<Emergency, 'subject' | 'clinician'>
@@ -65,24 +65,6 @@ const extend = call({
     context.emit('extended', emergencyEvents.extended, { emergency, subject, clinician })
   },
 })
-
-/** A privacy officer of the patient's institution or the clinician's, but not the clinician. */
-function mayReview(
-  reader: Reader,
-  parties: Parties,
-  caller: Caller,
-  timeMs: bigint,
-  protocol?: number,
-): boolean {
-  const isOfParty = [parties.subject, parties.clinician].some(
-    (id) => custodianMember(reader, reader.get(accounts, id)!.member) === caller.member,
-  )
-  return (
-    isOfParty &&
-    !equalBytes(caller.account, parties.clinician) &&
-    isPrivacyOfficerOf(reader, caller.account, caller.member, timeMs, protocol)
-  )
-}
 
 /** `unjustified` also ends the access. */
 const review = call({
