@@ -29,6 +29,7 @@ import { serveOutageLookup } from './portal/outage/lookup.ts'
 import { serveGuides } from './portal/guides.ts'
 import { servePages } from './portal/pages.ts'
 import { servePatientDetails } from './portal/staff/patient-details.ts'
+import { serveReviewNotes } from './portal/staff/review-notes.ts'
 import { serveSamples } from './portal/samples.ts'
 import { serveSettings } from './portal/settings.ts'
 import { serveStaff } from './portal/staff/staff.ts'
@@ -71,6 +72,7 @@ export const PARTS: readonly PortalPart[] = [
   serveFeedQueue,
   servePaperChoices,
   serveStaffActs,
+  serveReviewNotes,
   serveMerges,
   servePatientDetails,
   serveOutageLookup,

@@ -2,6 +2,7 @@
 export * from '../actions/emergency/break-glass.ts'
 export * from '../actions/emergency/emergency-choices.ts'
 export * from '../actions/emergency/emergency-reviews.ts'
+export * from '../actions/emergency/past-reviews.ts'
 export * from '../actions/family/notices.ts'
 export type { NoticeStep } from '../notices/next-steps.ts'
 export type { Notice, NoticeEvent } from '../notices/notice.ts'
@@ -14,3 +15,5 @@ export {
 } from './card.ts'
 export { EMERGENCY_CAUTION, HISTORY_CAUTION, outageCaution } from './caution.ts'
 export type { IdentityConflict } from './identity-conflict.ts'
+export { getEmergencyKeeper } from './keeper.ts'
+export { emergencyRequestFilter } from './requests.ts'

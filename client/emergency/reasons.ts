@@ -17,23 +17,29 @@ export interface StatedReasons {
   readonly reasonState: 'stated' | 'sealed' | 'no-request' | 'missing' | 'unavailable'
 }
 
+/** Whether an entry from the emergency's start on is a request that its clinician made while it lasted. */
+export function isRequestDuring(
+  { id, clinician, untilMs, reportedMs }: ListedEmergency,
+  entry: AuditEntry,
+): boolean {
+  const { requester, purpose, decision, basis } = entry.decision
+  if (purpose !== 'BTG' || !equalBytes(requester, clinician)) return false
+  if ((entry.outage === undefined) !== (reportedMs === undefined)) return false
+  return (decision === 'permit' && equalBytes(basis, id)) || timeOf(entry) < untilMs
+}
+
 export async function reasonsOf(
   client: Client,
-  { id, subject, clinician, sinceMs, untilMs, reportedMs }: ListedEmergency,
+  emergency: ListedEmergency,
   options: SignedOptions,
 ): Promise<StatedReasons> {
-  const isOfIt = (entry: AuditEntry): boolean => {
-    const { requester, purpose, decision, basis } = entry.decision
-    if (purpose !== 'BTG' || !equalBytes(requester, clinician)) return false
-    if ((entry.outage === undefined) !== (reportedMs === undefined)) return false
-    return (decision === 'permit' && equalBytes(basis, id)) || timeOf(entry) < untilMs
-  }
+  const { subject, sinceMs } = emergency
   const entries: AuditEntry[] = []
   const range = { sinceMs, untilMs: Infinity }
   try {
     // The nodes that do not answer were named with the notices.
     for await (const page of trailPages(client, [subject], range, () => {}, options))
-      entries.push(...page.filter(isOfIt))
+      entries.push(...page.filter((entry) => isRequestDuring(emergency, entry)))
   } catch (error) {
     if (errorCode(error) !== 'RPC_NOT_FOUND') throw error
     return { reasons: [], reasonState: 'sealed' }

@@ -63,6 +63,7 @@ export {
   type HelpedPerson,
   type WardLookup,
 } from './family/wards.ts'
+export * from './emergency-notes.ts'
 export * from './feed.ts'
 export { MEDICINES_CAUTION, SUMMARY_CAUTION } from '../emergency/caution.ts'
 export * from '../health-links/index.ts'

@@ -40,6 +40,8 @@ export const GATEWAY_ERRORS = {
     "The gateway cannot use PostgreSQL, and the message says why. Start the server, or correct `database` in the gateway's configuration.",
   GATEWAY_DATA_MISPLACED:
     "The gateway's data is not where its configuration says, or cannot be moved there. The message says what to do. See docs/operators/high-availability.md.",
+  GATEWAY_REVIEW_NOTE_EXISTS:
+    'The review of this emergency has a note already. A note cannot be changed.',
   GATEWAY_HANDED_OVER:
     "This institution is leaving the network, and has begun to pass its patients' accounts to the successor that the details name. Make the change at that member's portal once the departure is complete, or here if it is cancelled.",
   GATEWAY_INTERRUPTED:

@@ -97,6 +97,12 @@ export const portal: Rows = {
   listDuplicatePatients: OFFICE,
   suggestDuplicatePatients: OFFICE,
   patientDetails: STEWARDS,
+  review_note: [
+    'auditor',
+    'privacy-officer',
+    '(who may review that emergency, and whom the patient has not refused)',
+  ],
+  review_addNote: ['auditor', 'privacy-officer', '(as for `review_note`, on her own review)'],
   paper_choices: OFFICERS,
   paper_draft: OFFICERS,
   paper_waiting: OFFICERS,

@@ -2,6 +2,7 @@
 import { credentials, studies, claims, drugs, trials } from './portal/add-ons.ts'
 import { office, representatives, people, feed } from './portal/office.ts'
 import { writing, healthLinks, applications, patients } from './portal/patients.ts'
+import { reviewNotes } from './portal/reviews.ts'
 
 export const PORTAL_CASES = [
   office,
@@ -17,4 +18,5 @@ export const PORTAL_CASES = [
   drugs,
   feed,
   trials,
+  reviewNotes,
 ]

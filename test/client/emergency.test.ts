@@ -5,6 +5,7 @@ import { emergencyChartText } from '../../cli/commands/emergency/emergency-text.
 import { breakGlass } from '../../client/actions/emergency/break-glass.ts'
 import { emergenciesOf } from '../../client/emergency/history.ts'
 import { identityConflictOf } from '../../client/emergency/identity-conflict.ts'
+import { emergencyRequestFilter } from '../../client/emergency/requests.ts'
 import { bytes32 } from '../helpers/contract-world.ts'
 
 const [id, ana, rao, weber] = ['id', 'ana', 'rao', 'weber'].map(bytes32)
@@ -43,6 +44,30 @@ t.test('a review counts once, and not on the word of one node', async (t) => {
   t.match(emergenciesOf([...notices, reviewed, reviewed]), [
     { untilMs: 30, reviews: { length: 1 } },
   ])
+})
+
+t.test("an emergency's requests end where the clinician's next emergency begins", async (t) => {
+  const first = { id, subject: ana, clinician: rao, sinceMs: 10, untilMs: 100 }
+  const second = { ...first, id: bytes32('second'), sinceMs: 50, untilMs: 140 }
+  const ofColleague = { ...first, id: bytes32('third'), clinician: weber, sinceMs: 15 }
+  const entry = (timeMs, change, more) => {
+    const decision = { requester: rao, subject: ana, purpose: 'BTG', decision: 'permit' }
+    return { timeMs, decision: { ...decision, basis: bytes32('consent'), ...change }, ...more }
+  }
+  const cases = [
+    ['a read under it', entry(20, { basis: id }), true],
+    ['a read that rests on a consent', entry(20), true],
+    ['a refused request', entry(20, { decision: 'deny' }), true],
+    ['an earlier request', entry(5), false],
+    ['a read under the next one', entry(60, { basis: second.id }), false],
+    ['an ordinary read', entry(20, { purpose: 'TREAT' }), false],
+    ["a colleague's read", entry(20, { requester: weber }), false],
+    ['a read of a merged account', entry(20, { subject: bytes32('merged') }), false],
+    ['a read during an outage', entry(20, {}, { outage: { reportedMs: 30 } }), false],
+  ]
+  const includes = emergencyRequestFilter(first, [first, ofColleague, second])
+  for (const [name, each, expected] of cases) t.equal(includes(each), expected, name)
+  t.same([entry(99), entry(100)].map(emergencyRequestFilter(first, [first])), [true, false])
 })
 
 t.test('an empty summary says unknown, not none', async (t) => {

@@ -93,6 +93,7 @@ const valuesOf = (patient, word) => ({
   },
   'recoveries-sent': { [word]: { patient, createdMs: LATER, unsent: [], sent: [] } },
   'record-reports': { [patient]: [{ subject: patient, record: 'reported', message: word }] },
+  'review-notes': { [word]: { patient, note: { text: word, timeMs: LATER } } },
   'studies-cases': { [patient.slice(0, 8)]: { times: { [patient]: [1] } } },
   'studies-optouts': { [patient.slice(0, 8)]: [patient] },
   'studies-rows': { [word]: { patients: [patient], readMs: LATER, untilMs: LATER } },
