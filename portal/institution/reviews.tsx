@@ -1,30 +1,22 @@
-/** A privacy officer's queue of break-glass uses, and the alerts. Both update themselves. */
+/** A privacy officer's queue of break-glass uses, the alerts and past reviews. All update themselves. */
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { describeAlerts, listAlerts, toHex, watchAlerts } from 'stele'
-import {
-  listEmergencyReviews,
-  reviewEmergency,
-  type PendingReview,
-  type ReviewQueue,
-} from 'stele/emergency'
-import { getPatientDetails } from 'stele/portal'
-import { dateWords } from 'stele/summary'
+import { listEmergencyReviews, type PendingReview, type ReviewQueue } from 'stele/emergency'
 import { useNoticeWatch } from '../emergency/use-notice-watch.ts'
 import { RestrictionReminder } from '../outage/reminder.tsx'
-import { text as common } from '../text/common.ts'
 import { text } from '../text/staff/reviews.ts'
 import { Button } from '../ui/button.tsx'
-import { ChangeStatus, useChange } from '../ui/change.tsx'
-import { Dialog } from '../ui/dialog.tsx'
 import { formatMoment } from '../ui/format.ts'
 import { List, Row } from '../ui/list.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Badge, Card, Facts, Note, Page } from '../ui/page.tsx'
 import { Empty } from '../ui/states.tsx'
+import { PastReviews } from './past-reviews.tsx'
+import { ReviewDialog, type Outcome } from './review-dialog.tsx'
+import { Patient } from './review-patient.tsx'
+import { EmergencyReads, type ReviewedEmergency } from './review-reads.tsx'
 import { useStaff } from './use-staff.ts'
-
-type Outcome = keyof typeof text.outcomes
 
 const ALERTS_SHOWN = 100
 /** The reason travels with the first read, which follows the notice of the emergency. */
@@ -36,10 +28,16 @@ const clinicianOf = ({ person, clinicianName }: PendingReview): string =>
 export default function Reviews(): JSX.Element {
   const { client, kind } = useStaff()
   const queue = useLoad((signal) => listEmergencyReviews(client, { signal }), [client])
-  const isLive = useNoticeWatch(client, undefined, queue.reload)
+  /** Counts the notices and reviews since the page was opened. */
+  const [revision, setRevision] = useState(0)
+  const isLive = useNoticeWatch(client, undefined, () => {
+    queue.reload()
+    setRevision((count) => count + 1)
+  })
   const [asking, setAsking] = useState<{ review: PendingReview; outcome: Outcome }>()
   const [done, setDone] = useState<readonly string[]>([])
-  const change = useChange()
+  const [result, setResult] = useState<keyof typeof text.results>()
+  const [opened, open] = useState<ReviewedEmergency>()
   useEffect(() => {
     const awaitsReason = queue.value?.emergencies.some(
       ({ reasonState, sinceMs, reportedMs = sinceMs }) =>
@@ -48,19 +46,29 @@ export default function Reviews(): JSX.Element {
     const timer = awaitsReason ? setTimeout(queue.reload, REASON_PAUSE_MS) : undefined
     return () => clearTimeout(timer)
   }, [queue.value])
-  const record = ({ id }: PendingReview, outcome: Outcome): Promise<boolean> => {
-    setAsking(undefined)
-    return change.run(async () => {
-      await reviewEmergency(client, { emergency: id, outcome })
-      setDone((ids) => [...ids, toHex(id)])
-    })
+  function ask(review: PendingReview, outcome: Outcome): void {
+    setResult(undefined)
+    setAsking({ review, outcome })
   }
+  function finish({ id }: PendingReview, reached: typeof result): void {
+    setAsking(undefined)
+    if (reached === undefined) return
+    setResult(reached)
+    setDone((ids) => [...ids, toHex(id)])
+    setRevision((count) => count + 1)
+  }
+  if (opened !== undefined)
+    return <EmergencyReads emergency={opened} back={() => open(undefined)} />
   return (
     <Page title={text.title} lead={text.lead}>
       {!isLive && <Note tone="warning">{text.notLive}</Note>}
       <RestrictionReminder />
       <Card title={text.queue}>
-        <ChangeStatus change={change}>{text.recorded}</ChangeStatus>
+        <div role="status" class="status">
+          {result && (
+            <Note tone={result === 'noteMissing' ? 'warning' : 'good'}>{text.results[result]}</Note>
+          )}
+        </div>
         <Loaded load={queue}>
           {({ emergencies, gaps, stale }) => {
             const waiting = emergencies.filter(({ id }) => !done.includes(toHex(id)))
@@ -73,8 +81,8 @@ export default function Reviews(): JSX.Element {
                     <Pending
                       key={toHex(review.id)}
                       review={review}
-                      isBusy={change.isPending}
-                      onChoose={(outcome) => setAsking({ review, outcome })}
+                      onOpen={() => open({ ...review, clinicianName: clinicianOf(review) })}
+                      onChoose={(outcome) => ask(review, outcome)}
                     />
                   ))}
                 </List>
@@ -87,42 +95,24 @@ export default function Reviews(): JSX.Element {
       <Card title={text.alerts} lead={text.alertsLead}>
         {kind === 'auditor' ? <Alerts /> : <Note>{text.alertsNeedAuditor}</Note>}
       </Card>
+      <PastReviews revision={revision} onOpen={open} />
       {asking && (
-        <Dialog title={text.ask[asking.outcome]} onClose={() => setAsking(undefined)}>
-          <p class="row-title">{clinicianOf(asking.review)}</p>
-          <p>{text.effect[asking.outcome]}</p>
-          <div class="actions">
-            <Button kind="primary" onClick={() => record(asking.review, asking.outcome)}>
-              {text.record}
-            </Button>
-            <Button onClick={() => setAsking(undefined)}>{common.cancel}</Button>
-          </div>
-        </Dialog>
+        <ReviewDialog
+          emergency={{ ...asking.review, clinicianName: clinicianOf(asking.review) }}
+          outcome={asking.outcome}
+          onClose={(reached) => finish(asking.review, reached)}
+        />
       )}
     </Page>
   )
 }
 
-function Patient({ account }: { readonly account: string }): JSX.Element {
-  const { client, at } = useStaff()
-  const { value, error } = useLoad(() => getPatientDetails(client, at, account), [account])
-  if (value === undefined) return <>{error === undefined ? common.loading : text.patientUnread}</>
-  if (value.patient === null) return <>{text.patientElsewhere}</>
-  const { names, birthDates, identifiers } = value.patient
-  const parts = [
-    names[0] ?? text.patientUnnamed,
-    dateWords(birthDates[0] ?? ''),
-    identifiers[0]?.value,
-  ]
-  return <bdi>{parts.filter(Boolean).join(' · ')}</bdi>
-}
-
 function Pending(props: {
   readonly review: PendingReview
-  readonly isBusy: boolean
+  readonly onOpen: () => void
   readonly onChoose: (outcome: Outcome) => void
 }): JSX.Element {
-  const { review, isBusy, onChoose } = props
+  const { review, onOpen, onChoose } = props
   const { reasons, overdue, reviews } = review
   const reason = (
     <span class="written">{reasons.join('\n') || text.withoutReason[review.reasonState]}</span>
@@ -150,10 +140,13 @@ function Pending(props: {
       {reviews[0] && <p class="muted">{text.second(reviews[0].outcome)}</p>}
       {review.disputed && <p class="muted">{text.disputed}</p>}
       <div class="actions">
-        <Button icon="check" busy={isBusy} onClick={() => onChoose('justified')}>
+        <Button icon="eye" onClick={onOpen}>
+          {text.seeReads}
+        </Button>
+        <Button icon="check" onClick={() => onChoose('justified')}>
           {text.outcomes.justified}
         </Button>
-        <Button kind="danger" busy={isBusy} onClick={() => onChoose('unjustified')}>
+        <Button kind="danger" onClick={() => onChoose('unjustified')}>
           {text.outcomes.unjustified}
         </Button>
       </div>

@@ -5,8 +5,8 @@ import { PortalContext } from '../app/session.ts'
 
 interface Props {
   readonly title: string
-  /** Called on Escape. */
-  readonly onClose: () => void
+  /** Called on Escape. The dialog stays open if the event's default is prevented. */
+  readonly onClose: (event?: Event) => void
   readonly children: ComponentChildren
 }
 

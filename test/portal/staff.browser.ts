@@ -29,6 +29,7 @@ import { startSampleNetwork } from '../helpers/networks/sample-network.ts'
 import { nameContact } from './life/switch-steps.ts'
 import { outageSteps } from './outage-steps.ts'
 import { proposalSteps } from './proposal-steps.ts'
+import { followToReads, reviewElsewhere, reviewWithNote } from './review-steps.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }
@@ -307,14 +308,15 @@ await t.test('the portal for staff, and for emergencies', { timeout: 1_800_000 }
     await see(officer, /Silva.*1984/i)
     await see(officer, 'No alerts')
     await checkScreen(t, officer, 'reviews')
-    await button(officer, 'Justified').click()
-    await button(officer, 'Record the review').click()
+    await followToReads(t, officer)
+    await reviewWithNote(t, officer)
     await see(officer, 'Nothing waits for review')
     await see(phone, 'It was needed.')
     t.match((await listEmergencies(ana.client)).emergencies.at(-1).reviews, [
       { outcome: /^justified$/ },
     ])
     await officer.context().close()
+    await reviewElsewhere(t, { net, openDevice })
   })
 
   await t.test('the patient names a contact, and vetoes their request', LONG, async (t) => {

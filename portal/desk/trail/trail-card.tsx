@@ -4,7 +4,7 @@ import { useMemo, useState } from 'preact/hooks'
 import { groupVisits } from 'stele'
 import { EntryPage } from '../../activity/entry.tsx'
 import { EntryRows, NodeWarnings } from '../../activity/rows.tsx'
-import type { Entry } from '../../activity/trail.ts'
+import type { Decision, Entry } from '../../activity/trail.ts'
 import { useNetwork } from '../../app/session.ts'
 import { momentWords, usePageHeader, usePrinting } from '../../chart/printing.ts'
 import { useStaff } from '../../institution/use-staff.ts'
@@ -37,7 +37,19 @@ export function TrailCard(props: CardProps): JSX.Element {
   )
 }
 
-function TrailPage({ patient, close }: CardProps): JSX.Element {
+/** Narrows the trail to some requests, until the officer asks for all of it. */
+export interface TrailFocus {
+  /** Says which requests are shown, also on a printout. */
+  readonly sentence: string
+  readonly widenLabel: string
+  readonly includes: (request: Decision) => boolean
+}
+
+export function TrailPage(
+  props: Pick<CardProps, 'patient' | 'close'> & { readonly focus?: TrailFocus },
+): JSX.Element {
+  const { patient, close } = props
+  const [focus, setFocus] = useState(props.focus)
   const { client, at } = useStaff()
   const network = useNetwork()
   const [count, onProgress] = useState(0)
@@ -52,9 +64,18 @@ function TrailPage({ patient, close }: CardProps): JSX.Element {
   if (entry !== undefined) return <EntryPage entry={entry} back={() => setEntry(undefined)} />
   return (
     <Page title={text.title} lead={text.wording(patientName(patient))} back={close}>
-      <FilterFields filter={filter} onChange={setFilter} />
+      {focus === undefined ? (
+        <FilterFields filter={filter} onChange={setFilter} />
+      ) : (
+        <Note>
+          <p>{focus.sentence}</p>
+          <div class="actions no-print">
+            <Button onClick={() => setFocus(undefined)}>{focus.widenLabel}</Button>
+          </div>
+        </Note>
+      )}
       <Loaded load={load} label={text.reading(count)}>
-        {(whole) => <Matches {...{ patient, whole, filter, noting }} onOpen={setEntry} />}
+        {(whole) => <Matches {...{ patient, whole, filter, focus, noting }} onOpen={setEntry} />}
       </Loaded>
     </Page>
   )
@@ -64,18 +85,19 @@ function Matches(props: {
   readonly patient: CardProps['patient']
   readonly whole: WholeTrail
   readonly filter: TrailFilter
+  readonly focus: TrailFocus | undefined
   readonly noting: Noting
   readonly onOpen: (entry: Entry) => void
 }): JSX.Element {
-  const { patient, whole, filter, noting, onOpen } = props
+  const { patient, whole, filter, focus, noting, onOpen } = props
   const [rows, setRows] = useState(PAGE_ROWS)
   const shown = usePrinting() ? Infinity : rows
   const requests = useMemo(
-    () => whole.requests.filter((each) => fitsRequest(each, filter)),
-    [whole, filter],
+    () => whole.requests.filter(focus?.includes ?? ((each) => fitsRequest(each, filter))),
+    [whole, filter, focus],
   )
   const visits = useMemo(() => groupVisits(requests), [requests])
-  const changes = whole.changes.filter((each) => fitsChange(each, filter))
+  const changes = focus ? [] : whole.changes.filter((each) => fitsChange(each, filter))
   const total = whole.requests.length + whole.changes.length
   return (
     <>

@@ -36,7 +36,39 @@ export const text = {
       'This ends the access, and bars the clinician from this patient for 24 hours. Both are told. You cannot change it later.',
   },
   record: 'Record the review',
-  recorded: 'Your review is recorded. It is final.',
+  results: {
+    recorded: 'Your review is recorded. It is final.',
+    recordedWithNote: 'Your review is recorded, with your note. It is final.',
+    noteMissing: 'Your review is recorded. Check under “Past reviews” whether it has your note.',
+  },
+  alreadyReviewed:
+    'Your institution has already reviewed this, so this outcome and note are not recorded. See “Past reviews”.',
+  note: 'Note',
+  noteOptional: 'Note (optional)',
+  noteHint:
+    'Say why, and leave out clinical details. Only your institution’s privacy officers can read it. You cannot change it later.',
+  noteNotSaved: 'Your outcome is recorded, but your note is not saved yet.',
+  noteClosed:
+    'You cannot read or add a note here. The patient may have refused you or been erased, or your role may have ended.',
+  noteExists: 'This review has a note already, which cannot be changed.',
+  saveNote: 'Save the note',
+  withoutNote: 'Go on without a note',
+  addNote: 'Add a note',
+  noNote: 'None.',
+  past: 'Past reviews',
+  noPast: 'Your institution has recorded no review yet.',
+  more: 'Show older reviews',
+  reviewedBy: 'Reviewed by',
+  signed: (officer: string, when: string): string => `${officer} · ${when}`,
+  seeReads: 'See what was read',
+  readsTitle: 'What was read',
+  readsOnly: (clinician: string, when: string): string =>
+    `This shows only the requests of one emergency: ${clinician}, ${when}.`,
+  wholeTrail: 'Show the whole trail',
+  readsElsewhere: (keeper: string): string =>
+    `${keeper} keeps this chart. The records that were read, and the clinician’s reason, are in the patient’s trail there. Ask a privacy officer of ${keeper}.`,
+  readsWithoutPatient:
+    'The patient desk does not find this patient, so it cannot show the trail. The account may have been erased.',
   duringOutage: (reported: string): string =>
     `This was used during a network outage. It was reported ${reported}.`,
   flagged: 'Reads during an outage to look into',
