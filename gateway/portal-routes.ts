@@ -34,6 +34,7 @@ import { serveSamples } from './portal/samples.ts'
 import { serveSettings } from './portal/settings.ts'
 import { serveStaff } from './portal/staff/staff.ts'
 import { serveStaffPeople } from './portal/staff/staff-people.ts'
+import { serveBlockOutline } from './portal/staff/block-outline.ts'
 import { serveUpkeep } from './portal/staff/upkeep.ts'
 import { serveVotes } from './portal/staff/votes.ts'
 import { serveWalletCopies } from './portal/invitations/wallet-copies.ts'
@@ -83,6 +84,7 @@ export const PARTS: readonly PortalPart[] = [
   serveVotes,
   serveClusterStatus,
   serveUpkeep,
+  serveBlockOutline,
 ]
 
 /** The rate limit for one IP address, which a whole hospital may share. */

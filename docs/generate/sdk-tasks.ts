@@ -128,7 +128,7 @@ export const TASKS: readonly Task[] = [
   },
   {
     title: 'Govern and monitor the network',
-    files: /policy|proposals|governance|features|protocol|cluster|network-|upkeep/,
+    files: /policy|proposals|governance|features|protocol|cluster|network-|upkeep|block-outline/,
   },
   { title: 'Ask anonymously', files: /credentials\/|anonymous/ },
   { title: 'Run studies and trials', files: /^add-ons\/(studies|trials|genomics)\// },

@@ -1,6 +1,6 @@
 /**
- * Hands out the wallets of the sample people, and the commands of the tour. Only a development
- * network starts with this.
+ * Hands out the wallets of the sample people, the commands of the tour and the outlines of blocks.
+ * Only a development network starts with this.
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -12,11 +12,10 @@ import { invalidConfig } from '../config/config.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { isLoopback } from '../core/listener.ts'
 import { notFound } from '../core/refusal.ts'
+import { outlineBlock } from './staff/block-outline.ts'
 
-export function serveSamples(
-  app: FastifyInstance,
-  { config, institution, isDevelopment }: GatewayContext,
-): void {
+export function serveSamples(app: FastifyInstance, context: GatewayContext): void {
+  const { config, institution, isDevelopment } = context
   const { samples, host } = config.portal!
   if (samples === undefined) return
   if (!isDevelopment || !isLoopback(host))
@@ -29,6 +28,11 @@ export function serveSamples(
   app.get('/sample-nodes', async () => {
     const nodes = JSON.parse(read('nodes.json')) as readonly SampleNode[]
     return nodes.filter(({ member }) => member !== institution.member)
+  })
+  // Anybody may sign in as the sample administrator, so a visitor gets her outline too.
+  app.get<{ Params: { height: string } }>('/sample-blocks/:height', async ({ params }) => {
+    if (!/^[1-9]\d{0,14}$/.test(params.height)) throw notFound()
+    return outlineBlock(context, Number(params.height))
   })
   app.get<{ Params: { name: string } }>('/samples/:name', async ({ params: { name } }) => {
     if (!people.some((each) => each.name === name)) throw notFound()

@@ -8,7 +8,7 @@ import type { OwnAccount } from '../app/session.ts'
 import { transactionKind, type TransactionKind } from './transaction-kind.ts'
 
 /** A transaction's id in hex, and its kind. */
-export type KnownTransaction = readonly [string, TransactionKind]
+type KnownTransaction = readonly [string, TransactionKind]
 
 /** Returns only transactions whose receipts this device has verified. */
 export async function findOwnTransactions(

@@ -1,4 +1,4 @@
-/** Tells the kind of a transaction from its receipt, which names its events but not its call. */
+/** Tells the kind of a transaction from its events, or else from the contract that it called. */
 
 /** The events that say more than their contract does. The first that a receipt has decides. */
 const KINDS_BY_EVENT = {
@@ -42,17 +42,19 @@ export type TransactionKind =
   | 'unknown'
 
 interface Outcome {
+  /** A block's outline has it, but a receipt does not. */
+  readonly contract?: string
   readonly code: string
   readonly events: readonly { readonly contract: string; readonly name: string }[]
 }
 
-/** The kind is `unknown` for a call that leaves no event, and for a contract of a later release. */
-export function transactionKind({ code, events }: Outcome): TransactionKind {
+/** The kind is `unknown` for a receipt without events, and for a contract of a later release. */
+export function transactionKind({ contract: called, code, events }: Outcome): TransactionKind {
   if (code !== 'OK') return 'failed'
   const names = new Set(events.map(({ contract, name }) => `${contract}.${name}`))
   const byEvent = Object.entries(KINDS_BY_EVENT).find(([name]) => names.has(name))
   const byContract = Object.entries(KINDS_BY_CONTRACT).find(
-    ([contract]) => contract === events[0]?.contract,
+    ([contract]) => contract === (events[0]?.contract ?? called),
   )
   return (byEvent ?? byContract)?.[1] ?? 'unknown'
 }

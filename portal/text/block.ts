@@ -38,7 +38,7 @@ export const text = {
   hidden: (n: number, isRest: boolean): string =>
     `${counted(n, isRest ? 'other transaction' : 'transaction')}, of a kind that is not shown here`,
   whyHidden:
-    'Only the member institutions can list a whole block. This page describes the transaction that you looked up, and the reads and consents of the patient who is signed in.',
+    'Only the institutions’ administrators can list a whole block. This page describes the transaction that you looked up, and the reads and consents of the patient who is signed in.',
   noRecords: 'A block holds no medical record, and no name of a person.',
   kinds: {
     read: (n: number): string => counted(n, 'request to read records', 'requests to read records'),

@@ -20,6 +20,7 @@ export const OPEN_ROUTES = {
     'GET /manifest.webmanifest',
     'GET /service-worker.js',
     'GET /settings.json',
+    'GET /sample-blocks/:height',
     'GET /sample-nodes',
     'GET /samples',
     'GET /samples/:name',

@@ -82,6 +82,7 @@ export const portal: Rows = {
   client_remove: ADMINISTRATORS,
   clusterStatus: ADMINISTRATORS,
   upkeepStatus: ADMINISTRATORS,
+  blockOutline: ADMINISTRATORS,
   castBallot: [...ADMINISTRATORS, '(with a signature of the governance key)'],
   reviewProposal: ADMINISTRATORS,
   reviewPolicyUpgrade: ADMINISTRATORS,

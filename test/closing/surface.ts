@@ -12,7 +12,7 @@ export const EXCUSED = {
     stele outage *, stele docs,
     stele start, stele status, stele health, stele doctor, stele member *, stele feature *, stele vault *,
     stele snapshot *, stele archive *, stele hold *, stele recovery *, stele verify *, stele proof,
-    stele tx *, stele node *, upkeep_*, upkeepStatus, reviewProposal`,
+    stele tx *, stele node *, upkeep_*, upkeepStatus, blockOutline, reviewProposal`,
 
   'It manages accounts, keys, staff or clients. It decides who a reader is, and closes no fact.': `
     identity.enroll, identity.enrollUnclaimed, identity.claim, identity.certify, identity.decertify,

@@ -35,6 +35,14 @@ const command = (page) => page.locator('.tour code').innerText()
 const runCommand = async (page) =>
   promisify(execFile)('sh', ['-c', await command(page)], { cwd: '/' })
 
+/** The block of Ana's consent. */
+let consentHeight
+
+async function openBlock(page, height) {
+  await page.getByLabel('Block height or transaction id').fill(String(height))
+  await press(page, 'Find')
+}
+
 async function openAnasChart(page) {
   await press(page, 'Ana Silva')
   await page.getByRole('button', { name: 'Open', exact: true }).click()
@@ -98,7 +106,7 @@ await t.test('the first go, on a phone', LONG, async (t) => {
   await arrive(page, /^Block \d+$/)
   await check('4-block', await page.locator('dd code').allInnerTexts())
 
-  await t.test('a block shows a patient her consents, and a visitor only a count', async (t) => {
+  await t.test('a block shows its consents to Ana, a visitor and an administrator', async (t) => {
     const { client, id } = await net.person('ana')
     const [{ changedAt }] = await listPatientConsents(client, {
       account: client.signer(),
@@ -106,14 +114,20 @@ await t.test('the first go, on a phone', LONG, async (t) => {
       member: 1,
     })
     const visitor = await openDevice(`${portal}/#/network`, DESKTOP, {})
-    for (const each of [page, visitor]) {
-      await each.getByLabel('Block height or transaction id').fill(String(changedAt))
-      await press(each, 'Find')
+    const administrator = await openDevice(portal, DESKTOP, {})
+    await signInAs(administrator, 'Kim Adler')
+    await goTo(administrator, '/network')
+    consentHeight = changedAt
+    for (const each of [page, visitor, administrator]) {
+      await openBlock(each, consentHeight)
+      await see(each, /^\d consents? or refusals?$/)
     }
-    await see(page, /^\d consents? or refusals?$/)
-    await see(visitor, /^\d transactions?, of a kind that is not shown here$/)
-    t.equal(await visitor.getByText(/^\d consent/).count(), 0)
-    await visitor.context().close()
+    t.match(administrator.sent.join(), '/api/blockOutline')
+    const outline = await (await fetch(`${portal}/sample-blocks/${consentHeight}`)).text()
+    t.notMatch(outline, /[0-9a-f]{16}/, 'the outline has no id')
+    for (const height of ['0', 'x', '999999'])
+      t.equal((await fetch(`${portal}/sample-blocks/${height}`)).status, 404, height)
+    for (const each of [visitor, administrator]) await each.context().close()
   })
 
   await press(page, 'Continue as Dr Rao')
@@ -202,5 +216,10 @@ await t.test('a gateway without sample people has no tour', LONG, async (t) => {
   await arrive(page, 'New here?')
   t.notMatch(await page.locator('body').innerText(), /tour/i)
   t.notMatch(page.sent.join(), TOUR_SCRIPT)
+
+  t.equal((await fetch(`${portal}/sample-blocks/${consentHeight}`)).status, 404)
+  await goTo(page, '/network')
+  await openBlock(page, consentHeight)
+  await see(page, /^\d transactions?, of a kind that is not shown here$/)
   t.notMatch(page.sent.join(), '/sample')
 })

@@ -36,6 +36,7 @@ t.test('the most telling event decides, and nothing is guessed', async (t) => {
   t.equal(kindOf('charts', 'changed', 'erasureAnnounced'), 'erasure')
   t.equal(kindOf('consent', 'revoked', 'revokedFor'), 'revocation')
   t.equal(kindOf('coin'), 'unknown')
+  t.equal(transactionKind({ contract: 'coin', code: 'OK', events: [] }), 'coin')
   t.equal(kindOf('constructor', 'name'), 'unknown')
   t.equal(transactionKind({ code: 'ARGS_INVALID', events: [] }), 'failed')
 })

@@ -36,7 +36,7 @@ export const text: typeof en.text = {
   hidden: (n, isRest) =>
     `${counted(n, 'transacción', 'transacciones')}${isRest ? ' más' : ''}, de un tipo que no se muestra aquí`,
   whyHidden:
-    'Solo las instituciones de la red pueden listar un bloque entero. Esta página describe la transacción que usted buscó, y las lecturas y los permisos del paciente que inició sesión.',
+    'Solo los administradores de las instituciones pueden listar un bloque entero. Esta página describe la transacción que usted buscó, y las lecturas y los permisos del paciente que inició sesión.',
   noRecords: 'Un bloque no contiene registros médicos ni nombres de personas.',
   kinds: {
     read: (n) => counted(n, 'solicitud para leer registros', 'solicitudes para leer registros'),

@@ -92,6 +92,7 @@ export async function* office(scene) {
   yield call('client_remove', { id: settings.id })
   yield call('clusterStatus')
   yield call('upkeepStatus')
+  yield call('blockOutline', { height: 1 })
   yield call('reviewPolicyUpgrade')
   yield call('proposePolicyUpgrade')
   const source = example('policy/psychiatry.cedar').toString()
