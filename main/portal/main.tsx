@@ -3,6 +3,7 @@ import { render } from 'preact'
 import { AddOnsContext } from '../../portal/app/add-on.ts'
 import { App } from '../../portal/app/app.tsx'
 import { registerWorker } from '../../portal/app/offline.ts'
+import { watchExpiry } from '../../portal/resume/expiry.ts'
 import { ADD_ONS } from './add-ons.ts'
 import '../../portal/ui/theme.css'
 import '../../portal/ui/layout.css'
@@ -15,3 +16,4 @@ render(
   document.getElementById('app')!,
 )
 void registerWorker()
+watchExpiry()

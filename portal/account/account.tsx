@@ -26,8 +26,9 @@ import './account.css'
 
 export default function Account(): JSX.Element {
   const { name, sample, staff } = useSession()
+  const { SignOut } = usePortal()
   return (
-    <Page title={text.account} lead={name}>
+    <Page title={text.account} lead={name} actions={SignOut && <SignOut look="narrow-only" />}>
       {sample === undefined ? <Own vault={currentVault()!} /> : <Sample />}
       {staff && isEnglish() && <LinkedAccounts staff={staff} />}
       <MailCard />

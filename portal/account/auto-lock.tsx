@@ -14,7 +14,13 @@ const ACTIVITY = ['pointerdown', 'keydown', 'wheel', 'input', 'click']
 /** The first clock runs while the device sleeps, and the second cannot be set back. */
 const now = (): readonly [number, number] => [Date.now(), performance.now()]
 
-export function AutoLock({ onLock }: { readonly onLock: () => void }): JSX.Element | null {
+interface Props {
+  readonly onLock: () => void
+  /** Another tab has removed the wallet from this device. */
+  readonly onRemoved?: () => void
+}
+
+export function AutoLock({ onLock, onRemoved = onLock }: Props): JSX.Element | null {
   const [isWarning, setWarning] = useState(false)
   const last = useRef(now())
 
@@ -37,7 +43,7 @@ export function AutoLock({ onLock }: { readonly onLock: () => void }): JSX.Eleme
     // Only the warning's own button ends it, so that a tap on it cannot reach the page behind.
     for (const name of ACTIVITY) addEventListener(name, () => restartBefore(WARN_MS), options)
     document.addEventListener('visibilitychange', check, options)
-    removals.addEventListener('message', onLock, options)
+    removals.addEventListener('message', onRemoved, options)
     const timer = setInterval(check, CHECK_MS)
     return () => {
       stop.abort()

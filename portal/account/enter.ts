@@ -30,7 +30,7 @@ export async function refresh(portal: Portal, vault: Vault): Promise<Hospital[]>
 
 export async function enter(portal: Portal, vault: Vault): Promise<void> {
   const { wallet, isCodeNew, rotating = {} } = vault.keyring
-  const mayLeave = (): boolean => !/^#\/(?:join$|help$|connect\?)/.test(location.hash)
+  const mayLeave = (): boolean => !/^#\/(?:join$|help$|chart$|connect\?)/.test(location.hash)
   // The account's screen says where a lost device is not shut out yet.
   if (wallet.relations.some(({ account, seed }) => account && seed in rotating) && mayLeave())
     navigate('/account')

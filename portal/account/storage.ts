@@ -15,7 +15,8 @@ export interface StoredVault extends Locks {
 const DATABASE = 'stele'
 const TABLE = 'wallets'
 
-async function transact<T>(
+/** The table also has the salts of `resume/salt.ts`, whose names are no chain's. */
+export async function transact<T>(
   mode: IDBTransactionMode,
   work: (table: IDBObjectStore) => IDBRequest<T>,
 ): Promise<T> {

@@ -2,8 +2,9 @@
 import type { JSX } from 'preact'
 import { useEffect, useErrorBoundary, useMemo, useState } from 'preact/hooks'
 import { AutoLock } from '../account/auto-lock.tsx'
-import { TOUR_KEY } from '../account/samples.tsx'
+import { REMEMBERED, TOUR_KEY } from '../account/samples.tsx'
 import { SignIn } from '../account/sign-in.tsx'
+import { putChartLinkBack } from '../clinician/arrived-link.ts'
 import { text } from '../text/common.ts'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Page } from '../ui/page.tsx'
@@ -44,19 +45,43 @@ export function App(): JSX.Element {
   )
 }
 
+/** It is loaded when a member of staff signs in. */
+let staffWork: typeof import('../resume/sign-out.tsx') | undefined
+
+function lock(): void {
+  sessionStorage.removeItem(REMEMBERED)
+  history.replaceState(null, '', location.pathname)
+  putChartLinkBack()
+  // A new page is the only sure way to drop keys and records from memory.
+  location.reload()
+}
+
+async function signOut(): Promise<void> {
+  try {
+    await staffWork?.forgetWork()
+  } finally {
+    sessionStorage.clear()
+    lock()
+  }
+}
+
 function Connected({ network }: { readonly network: Network }): JSX.Element {
   const [session, setSession] = useState<Session>()
   const portal = useMemo<Portal>(
     () => ({
       network,
       session,
-      signIn: async (opened) => setSession(await openSession(network, opened)),
-      signOut() {
-        sessionStorage.clear()
-        // A new page is the only sure way to drop keys and records from memory.
-        history.replaceState(null, '', location.pathname)
-        location.reload()
+      async signIn(opened) {
+        const next = await openSession(network, opened)
+        if (next.staff) {
+          staffWork = await import('../resume/sign-out.tsx')
+          await staffWork.resumeWork(next.staff)
+        }
+        setSession(next)
       },
+      lock,
+      signOut,
+      SignOut: staffWork?.SignOut,
     }),
     [network, session],
   )
@@ -85,7 +110,7 @@ function Connected({ network }: { readonly network: Network }): JSX.Element {
           <Current key={`${path} ${shown.session?.ward?.key}`} {...{ path, route, isTouring }} />
         </PortalContext.Provider>
       </Frame>
-      {session && <AutoLock onLock={portal.signOut} />}
+      {session && <AutoLock onLock={lock} onRemoved={signOut} />}
     </PortalContext.Provider>
   )
 }

@@ -20,7 +20,7 @@ interface Props {
 }
 
 export function Frame({ path, guide, switcher, children }: Props): JSX.Element {
-  const { network, session, signOut } = usePortal()
+  const { network, session, lock, SignOut } = usePortal()
   const isOnline = useOnline()
   useEffect(() => watchOutages(network.client), [network])
   return (
@@ -42,11 +42,12 @@ export function Frame({ path, guide, switcher, children }: Props): JSX.Element {
           </span>
           {!session && <LanguageButtons look="quiet small" />}
           {session && (
-            <button class="button quiet small" onClick={signOut}>
+            <button class="button quiet small" onClick={lock}>
               <Icon name="lock" />
               {text.lock}
             </button>
           )}
+          {session && SignOut && <SignOut look="quiet small wide-only" />}
         </div>
         <div role="status">
           {!isOnline && <p class="strip offline">{text.offline}</p>}

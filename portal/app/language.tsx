@@ -1,6 +1,7 @@
 /** The language switch. Each language is a build of its own, which the gateway picks by a cookie. */
 import type { JSX } from 'preact'
 import { putLinkBack } from '../account/link.ts'
+import { putChartLinkBack } from '../clinician/arrived-link.ts'
 
 const LANGUAGES = { en: 'English', es: 'Español' }
 
@@ -9,6 +10,7 @@ export const isEnglish = (): boolean => document.documentElement.lang === 'en'
 function switchTo(language: string): void {
   document.cookie = `stele-language=${language}; Max-Age=31536000; SameSite=Lax`
   putLinkBack()
+  putChartLinkBack()
   location.reload()
 }
 

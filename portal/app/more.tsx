@@ -10,7 +10,7 @@ import { BAR_ITEMS, menuOf, useRoutes } from './screens.ts'
 import { usePortal, useSession } from './session.ts'
 
 export default function More(): JSX.Element {
-  const { signOut } = usePortal()
+  const { lock, SignOut } = usePortal()
   const session = useSession()
   const rest = menuOf(useRoutes(), session).slice(BAR_ITEMS)
   return (
@@ -25,9 +25,12 @@ export default function More(): JSX.Element {
         </Card>
       )}
       {isPatient(session) && <LanguageCard />}
-      <Button icon="lock" onClick={signOut}>
-        {text.lock}
-      </Button>
+      <div class="actions">
+        <Button icon="lock" onClick={lock}>
+          {text.lock}
+        </Button>
+        {SignOut && <SignOut />}
+      </div>
     </Page>
   )
 }

@@ -1,4 +1,4 @@
-/** Routes by the URL's fragment. A URL never holds a name, an id or anything else of a patient. */
+/** Routes by the URL's fragment. The portal puts no name, id or anything else of a patient into a URL. */
 import type { ComponentType } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import type { Feature } from 'stele/portal'

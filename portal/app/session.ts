@@ -1,5 +1,5 @@
 /** The person who is signed in. Their keys are only in memory, and go when the session ends. */
-import { createContext } from 'preact'
+import { createContext, type ComponentType } from 'preact'
 import { useContext } from 'preact/hooks'
 import { createClient, getAccountRow, toHex } from 'stele'
 import type { Account, Client, Holder, Wallet } from 'stele'
@@ -65,7 +65,12 @@ export interface Portal {
   readonly session: Session | undefined
   /** Starts the session, or starts it again after the wallet has gained an account. */
   signIn(opened: OpenWallet): Promise<void>
+  /** Drops the keys and records from memory. Staff find their work again when they unlock. */
+  lock(): void
+  /** Locks, and deletes that work. */
   signOut(): void
+  /** The button for `signOut`. Only staff have it, because nothing is kept of a patient's session. */
+  readonly SignOut?: ComponentType<{ readonly look?: string }> | undefined
 }
 
 export const PortalContext = createContext<Portal | undefined>(undefined)

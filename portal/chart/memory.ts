@@ -6,6 +6,8 @@ export interface Memory<T> {
   set(value: T): void
   /** A hook: the component is drawn again after each change. */
   use(): T
+  /** Calls `listener` after each change, for as long as the page lives. */
+  subscribe(listener: () => void): void
 }
 
 export function memory<T>(initial: T): Memory<T> {
@@ -17,6 +19,7 @@ export function memory<T>(initial: T): Memory<T> {
       value = next
       for (const listener of listeners) listener()
     },
+    subscribe: (listener) => void listeners.add(listener),
     use() {
       const [, redraw] = useState({})
       const drawn = value

@@ -1,8 +1,14 @@
 /** Steps within one screen that the browser's Back button undoes. The history gets only a number. */
 import { useEffect, useState } from 'preact/hooks'
 
-export function useSteps<T>(): { readonly current: T | undefined; push(value: T): void } {
-  const [steps, setSteps] = useState<readonly { mark: number; value: T }[]>([])
+interface Steps<T> {
+  readonly all: readonly { readonly mark: number; readonly value: T }[]
+  readonly current: T | undefined
+  push(value: T): void
+}
+
+export function useSteps<T>(): Steps<T> {
+  const [steps, setSteps] = useState<Steps<T>['all']>([])
   useEffect(() => {
     const goBack = ({ state }: PopStateEvent): void =>
       setSteps((all) => all.slice(0, all.findIndex(({ mark }) => mark === state) + 1))
@@ -10,6 +16,7 @@ export function useSteps<T>(): { readonly current: T | undefined; push(value: T)
     return () => removeEventListener('popstate', goBack)
   }, [])
   return {
+    all: steps,
     current: steps.at(-1)?.value,
     push(value) {
       const mark = Math.random()

@@ -1,6 +1,6 @@
 /** The page of a chart, for a patient or a clinician: its tabs, the sources of a line, or one record. */
 import type { ComponentChildren, JSX } from 'preact'
-import { useContext, useEffect, useMemo, useRef, useState } from 'preact/hooks'
+import { useContext, useEffect, useMemo, useRef } from 'preact/hooks'
 import type { Item, Line } from 'stele/summary'
 import { useNetwork } from '../app/session.ts'
 import { text } from '../text/chart/chart.ts'
@@ -10,19 +10,18 @@ import { download } from '../ui/download.ts'
 import { Note, Page } from '../ui/page.tsx'
 import { Problem } from '../ui/states.tsx'
 import { chosenItems, placeOfLine, type Choice } from './choice.ts'
-import { NO_FILTER } from './filter.ts'
 import { Gaps, type ShownChart } from './gaps.tsx'
 import { History } from './history.tsx'
 import { useWhenWhole, useWholeLoading, WholeContext } from './loading.ts'
 import { hasHistory, partLike } from './parts.ts'
 import { PatientHeading } from './patient-heading.tsx'
+import { usePlace, type PlaceKeeper } from './place.ts'
 import { momentWords, printPage, zoneWords } from './printing.ts'
 import { Progress } from './progress.tsx'
 import { useReading } from './reading.ts'
 import { RecordView } from './record.tsx'
 import { WholeStatus } from './rest.tsx'
-import { useSteps } from './steps.ts'
-import { Tabs, type View } from './tabs.tsx'
+import { Tabs } from './tabs.tsx'
 import './chart.css'
 
 interface Props {
@@ -41,6 +40,7 @@ interface Props {
   /** Whose chart it is, if its records do not say. */
   readonly owner?: string
   readonly recordActions?: (item: Item) => ComponentChildren
+  readonly placeKeeper?: PlaceKeeper
 }
 
 const buttons = (): HTMLElement[] => [
@@ -58,11 +58,10 @@ export function ChartViewer(props: Props): JSX.Element {
 function Screen(props: Props): JSX.Element {
   const { title, tabTitle, lead, back, chart, notices, children, everyday } = props
   const reading = useReading(useNetwork(), chart)
-  const [view, setView] = useState<View>({ tab: 'summary', filter: NO_FILTER, shown: {} })
+  const position = usePlace(reading, props.placeKeeper)
+  const { view, setView, choice } = position
   const whole = useContext(WholeContext)!
   const printWhole = useWhenWhole(chart, whole, printPage)
-  const steps = useSteps<Choice>()
-  const choice = steps.current
   const chosen = useMemo(() => (choice ? chosenItems(reading, choice) : []), [reading, choice])
   const [item] = chosen
   const cameFrom = useRef(-1)
@@ -72,7 +71,7 @@ function Screen(props: Props): JSX.Element {
 
   function open(items: readonly Item[], growth: Omit<Choice, 'keys'> = {}): void {
     if (item === undefined) cameFrom.current = buttons().findIndex((one) => one.matches(':focus'))
-    steps.push({ keys: new Set(items.map(({ key }) => key)), ...growth })
+    position.open({ keys: new Set(items.map(({ key }) => key)), ...growth })
   }
   function openLine(line: Pick<Line, 'records'>): void {
     const ids = new Set(line.records.map(({ record }) => record))

@@ -1,22 +1,24 @@
 /** Asks why a chart is opened, and then shows it, or why it is closed. */
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
+import { toHex } from 'stele'
 import { PURPOSE_WORDS } from 'stele/portal'
 import { navigate, usePath } from '../app/router.ts'
 import { useSession } from '../app/session.ts'
 import { useShown } from '../chart/held-chart.ts'
+import { work } from '../resume/work.ts'
 import { text as chartText } from '../text/chart/chart.ts'
 import { text } from '../text/staff/clinician.ts'
 import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { Form } from '../ui/form.tsx'
 import { List, Row } from '../ui/list.tsx'
-import { Loaded } from '../ui/load.tsx'
+import { Loaded, useLoad } from '../ui/load.tsx'
 import { Card, Note, Page } from '../ui/page.tsx'
 import { Problem } from '../ui/states.tsx'
 import { emergencyTarget } from './emergency.ts'
 import { firstUse, NotAllowed, UseFields } from './fields.tsx'
-import { openChart, readChosen, resetChart, type OpenChart } from './open-chart.ts'
+import { openChart, readChosen, resetChart, restoreChart, type OpenChart } from './open-chart.ts'
 import { PatientChart } from './patient-chart.tsx'
 import { isClinician, mayBreakGlass } from './roles.ts'
 import { personWords, placesOf, type RequestedPatient, type Use } from './target.ts'
@@ -25,6 +27,8 @@ import { useChartPurposes } from './purposes.ts'
 type Props = OpenChart & { readonly back: string }
 
 export default function Chart(): JSX.Element | null {
+  // This runs once, before the first drawing, which would otherwise leave the screen.
+  useState(restoreChart)
   const open = openChart.use()
   const [back] = useState(usePath().replace(/\/chart$/, ''))
   useEffect(() => {
@@ -32,6 +36,8 @@ export default function Chart(): JSX.Element | null {
   }, [open])
   if (open === undefined) return null
   if (open.state === 'chosen') return <Purpose {...open} back={back} />
+  if (open.state === 'linked' || open.state === 'restored') return <Opening {...open} back={back} />
+  if (open.state === 'ambiguous') return <Candidates {...open} back={back} />
   return open.state === 'open' ? <Opened {...open} back={back} /> : <Closed {...open} back={back} />
 }
 
@@ -81,6 +87,42 @@ function OpenForm(props: Props & { readonly purposes: readonly Use['purpose'][] 
   )
 }
 
+/** Reads a chart whose purpose is known. It names nobody before the ledger has decided. */
+function Opening({ target, use, back }: Props): JSX.Element {
+  const session = useSession()
+  const reading = useLoad(() => readChosen(session, use!), [target])
+  return (
+    <Page title={text.chart} back={back}>
+      <Loaded load={reading} label={text.opening}>
+        {() => null}
+      </Loaded>
+    </Page>
+  )
+}
+
+function Candidates({ target, use, candidates, back }: Props): JSX.Element {
+  return (
+    <Page title={text.whichOfLink} back={back}>
+      <Card title={text.resultFor(target.link!.number)}>
+        <Note tone="danger">{text.severalOfLink}</Note>
+        <List>
+          {candidates!.map(({ account, person }) => (
+            <Row
+              key={toHex(account.subject)}
+              icon="person"
+              title={person ? personWords(person) : text.nameUnread}
+              detail={text.recordsAt(account.source.name)}
+              onClick={() =>
+                resetChart({ target: { ...target, accounts: [account] }, use, state: 'linked' })
+              }
+            />
+          ))}
+        </List>
+      </Card>
+    </Page>
+  )
+}
+
 function Opened(props: Props): JSX.Element {
   const { target, use, ended = [], isChanged, isUnfollowed, back } = props
   const chart = useShown(props.chart!)
@@ -109,7 +151,9 @@ function Opened(props: Props): JSX.Element {
   return (
     <PatientChart hasApps {...{ target, chart, back, actions, notices }}>
       <ChangeStatus change={refreshing} pending={chartText.refreshing} />
+      {target.link && work.get().drafts.length > 0 && <Note>{text.draftWaits}</Note>}
       <p class="muted">
+        {target.link && `${text.openedByLink(target.link.number)} `}
         {text.openedFor(PURPOSE_WORDS[use!.purpose])}{' '}
         {target.hits ? text.onlyHits : text.mayBePartial}
       </p>

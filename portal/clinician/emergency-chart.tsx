@@ -9,6 +9,7 @@ import { useShown } from '../chart/held-chart.ts'
 import { usePrinting } from '../chart/printing.ts'
 import { ChartNotice } from '../outage/chart-notice.tsx'
 import { useOpenSinceMs } from '../outage/status.ts'
+import { work } from '../resume/work.ts'
 import { text } from '../text/staff/clinician.ts'
 import { text as outageText } from '../text/staff/outage.ts'
 import { text as common } from '../text/common.ts'
@@ -26,14 +27,17 @@ import {
 } from './emergency.ts'
 import { MatchNotice } from './matches.tsx'
 import { PatientChart } from './patient-chart.tsx'
+import { ReopenEmergency } from './reopen-emergency.tsx'
 
 const BACK = '/break-glass'
 
 export default function EmergencyChart(): JSX.Element | null {
   const open = emergency.use()
+  const before = work.get().emergency
   useEffect(() => {
-    if (open === undefined) navigate(BACK, { replace: true })
-  }, [open])
+    if (open === undefined && before === undefined) navigate(BACK, { replace: true })
+  }, [open, before])
+  if (open === undefined && before) return <ReopenEmergency before={before} back={BACK} />
   if (open !== 'over') return open ? <Opened open={open} /> : null
   return (
     <Page title={text.overTitle} back={BACK}>

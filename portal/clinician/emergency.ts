@@ -2,7 +2,7 @@
 import { toHex } from 'stele'
 import type { Client } from 'stele'
 import { EMERGENCY_CAUTION, listEmergencies, openBreakGlass } from 'stele/emergency'
-import type { EmergencyChart } from 'stele/emergency'
+import type { EmergencyChart, ListedEmergency } from 'stele/emergency'
 import { errorCode, MEDICINES_CAUTION, SUMMARY_CAUTION } from 'stele/portal'
 import { peopleIn, type OpenedChart } from 'stele/summary'
 import type { Session } from '../app/session.ts'
@@ -11,11 +11,12 @@ import type { ShownChart } from '../chart/gaps.tsx'
 import { HeldChart } from '../chart/held-chart.ts'
 import { memory } from '../chart/memory.ts'
 import { isNetworkUp, refreshOutageStatus } from '../outage/status.ts'
+import { keep, kept } from '../resume/work.ts'
 import { text } from '../text/staff/clinician.ts'
 import { text as outageText } from '../text/staff/outage.ts'
 import { UserError } from '../ui/states.tsx'
 import { explain } from './problems.ts'
-import { isOf, personWords, shownOf, type RequestedPatient } from './target.ts'
+import { isOf, personWords, shownOf, storable, type RequestedPatient } from './target.ts'
 
 type Declaration = EmergencyChart['emergencies'][number]
 
@@ -31,15 +32,36 @@ export interface Emergency {
   readonly isUnchecked?: boolean
 }
 
+export type EmergencyToReopen = Pick<Emergency, 'target' | 'reason' | 'ids' | 'untilMs'>
+
+export interface OwnDeclaration extends Pick<Declaration, 'id' | 'subject' | 'untilMs'> {
+  readonly sinceMs: number
+  /** The name and birth date in the chart, when she last read it. */
+  readonly name: string | undefined
+}
+
 export const emergency = memory<Emergency | 'over' | undefined>(undefined)
 /** A patient who was chosen on another screen. */
 export const emergencyTarget = memory<RequestedPatient | undefined>(undefined)
 
-/** The name and birth date in each chart that this session has opened, by account in hex. */
-export const emergencyNames = new Map<string, string>()
+export const declaredHere = kept('declared')
 
-/** What this session has declared, by id in hex. The ledger cannot list emergencies in an outage. */
-export const declaredHere = new Map<string, Declaration & { readonly sinceMs: number }>()
+export const isUnjustified = ({ reviews }: ListedEmergency): boolean =>
+  reviews.some(({ outcome }) => outcome === 'unjustified')
+
+/** Notes these emergencies, each with the name that its account has in `resources`. */
+function noteDeclared(
+  emergencies: readonly Declaration[],
+  resources: ShownChart['resources'],
+): void {
+  const noted = emergencies.map(({ id, subject, untilMs }) => {
+    const [person] = peopleIn(resources.filter(isOf(subject)))
+    const name = person && personWords(person)
+    return { id, subject, untilMs, sinceMs: untilMs - ACCESS_MS, name }
+  })
+  const others = declaredHere.get().filter(({ subject }) => !noted.some(isOf(subject)))
+  declaredHere.set([...others, ...noted])
+}
 
 const ACCESS_MS = 4 * 3_600_000
 const TICK_MS = 1000
@@ -51,16 +73,19 @@ export function closeEmergency(next?: 'over'): void {
   const open = emergency.get()
   if (typeof open === 'object') open.chart.close()
   emergency.set(next)
+  keep({ emergency: undefined })
 }
 
 /** The cautions that do not depend on the records, for a chart that is still loading. */
 const standingCaution = (isFull: boolean): string =>
   isFull ? EMERGENCY_CAUTION : [MEDICINES_CAUTION, EMERGENCY_CAUTION, SUMMARY_CAUTION].join(' ')
 
+/** `isWanted` is asked when the chart has come, since she may have opened another by then. */
 export async function openEmergency(
   session: Session,
   { target, reason }: Pick<Emergency, 'target' | 'reason'>,
   step: 'summary' | 'full',
+  isWanted = (): boolean => true,
 ): Promise<void> {
   const { client } = session.staff!
   const subjects = target.accounts.map(({ subject }) => subject)
@@ -77,13 +102,12 @@ export async function openEmergency(
       onDeclared: (declared) => void declarations.set(toHex(declared.subject), declared),
     }).catch((error: unknown) => {
       if (errorCode(error) !== 'CLIENT_ACCESS_DENIED') return explain(error)
+      // A chart that stays closed keeps no name, and a refused second step leaves the summary.
+      if (step === 'summary') noteDeclared(emergencies(), [])
       throw new UserError(outageSinceMs() === undefined ? text.emergencyDenied : outageText.denied)
     })
   function withCaution(shown: ShownChart, caution: string): ShownChart {
-    for (const subject of subjects) {
-      const [person] = peopleIn(shown.resources.filter(isOf(subject)))
-      if (person !== undefined) emergencyNames.set(toHex(subject), personWords(person))
-    }
+    noteDeclared(emergencies(), shown.resources)
     return { ...shown, caution, isEmergencySummary: !isFull(), outageSinceMs: outageSinceMs() }
   }
   const describe = (found: EmergencyChart): ShownChart =>
@@ -98,17 +122,12 @@ export async function openEmergency(
       : await HeldChart.opening(open, describe, describePart)
   // The SDK may have met the outage before the page did.
   if (outageSinceMs() !== undefined && isNetworkUp.get()) await refreshOutageStatus(client)
-  for (const each of emergencies())
-    declaredHere.set(toHex(each.id), { ...each, sinceMs: each.untilMs - ACCESS_MS })
+  if (!isWanted()) return chart.close()
   closeEmergency()
-  emergency.set({
-    target,
-    reason,
-    ids: emergencies().map(({ id }) => toHex(id)),
-    untilMs: Math.min(...emergencies().map(({ untilMs }) => untilMs)),
-    isFull: isFull(),
-    chart,
-  })
+  const ids = emergencies().map(({ id }) => toHex(id))
+  const untilMs = Math.min(...emergencies().map((each) => each.untilMs))
+  emergency.set({ target, reason, ids, untilMs, isFull: isFull(), chart })
+  keep({ emergency: { target: storable(target), reason, ids, untilMs } })
   // One long timer would run late after the device has slept.
   timers = [
     setInterval(() => endIfOver(client), TICK_MS),
@@ -129,8 +148,7 @@ async function checkReviews(client: Client): Promise<void> {
   const open = emergency.get()
   if (typeof open !== 'object') return
   const isEnded = list?.emergencies.some(
-    ({ id, reviews }) =>
-      open.ids.includes(toHex(id)) && reviews.some(({ outcome }) => outcome === 'unjustified'),
+    (each) => open.ids.includes(toHex(each.id)) && isUnjustified(each),
   )
   const isUnchecked = list === undefined || list.unread.length > 0
   if (isEnded === true) closeEmergency('over')

@@ -3,7 +3,7 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { findPatient, toHex } from 'stele'
 import type { FoundPatient } from 'stele'
-import { useNetwork, useSession } from '../app/session.ts'
+import { useNetwork, useSession, type Session } from '../app/session.ts'
 import { memory } from '../chart/memory.ts'
 import { withPlaceNames } from '../chart/sources.ts'
 import { text } from '../text/staff/clinician.ts'
@@ -13,7 +13,7 @@ import { Form } from '../ui/form.tsx'
 import { List, Row } from '../ui/list.tsx'
 import { Card, Note, Page } from '../ui/page.tsx'
 import { Empty } from '../ui/states.tsx'
-import { ReasonField, SearchGaps, useIdentifier } from './fields.tsx'
+import { ReasonField, SearchGaps, useIdentifier, type SoughtNumber } from './fields.tsx'
 import { choosePatient } from './open-chart.ts'
 import { explain } from './problems.ts'
 import { mayBreakGlass } from './roles.ts'
@@ -26,17 +26,25 @@ interface Lookup extends FoundPatient {
 /** Kept, because a day has few lookups. */
 const lastLookup = memory<Lookup | undefined>(undefined)
 
+export async function lookUpNumber(
+  { staff, details }: Session,
+  sought: SoughtNumber,
+  reason: string,
+): Promise<Lookup> {
+  const input = { ...sought, details: { ...details, reason }, survivors: true }
+  const result = await findPatient(staff!.client, input).catch(explain)
+  return { ...result, reason, number: sought.identifier.replace(/^[^|]*\|/, '') }
+}
+
 export default function Find(): JSX.Element {
-  const { staff, details } = useSession()
+  const session = useSession()
   const identifier = useIdentifier()
   const [reason, setReason] = useState('')
   const looking = useChange('read')
   const found = lastLookup.use()
   async function find(): Promise<void> {
     lastLookup.set(undefined)
-    const input = { ...identifier.value(), details: { ...details, reason } }
-    const result = await findPatient(staff!.client, { ...input, survivors: true }).catch(explain)
-    lastLookup.set({ ...result, reason, number: input.identifier.replace(/^[^|]*\|/, '') })
+    lastLookup.set(await lookUpNumber(session, identifier.value(), reason))
   }
   return (
     <Page title={text.find} lead={text.findLead}>
@@ -55,7 +63,7 @@ export default function Find(): JSX.Element {
   )
 }
 
-function Found(lookup: Lookup): JSX.Element {
+export function Found(lookup: Lookup): JSX.Element {
   const { number, reason, failed, unindexed } = lookup
   const session = useSession()
   const accounts = withPlaceNames(useNetwork(), lookup.accounts)

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact'
 import { toHex } from 'stele'
 import type { FoundPatient } from 'stele'
-import { memory } from '../chart/memory.ts'
+import { kept } from '../resume/work.ts'
 import { text } from '../text/staff/clinician.ts'
 import { Button } from '../ui/button.tsx'
 import { List, Row } from '../ui/list.tsx'
@@ -18,7 +18,7 @@ export interface Matches extends Pick<FoundPatient, 'failed'> {
 }
 
 /** Kept, so that the clinician can go on to the next chart without another lookup. */
-export const lastMatches = memory<Matches | undefined>(undefined)
+export const lastMatches = kept('matches')
 
 export function MatchList(props: {
   readonly onChoose: (account: PatientAccount, reason: string) => void

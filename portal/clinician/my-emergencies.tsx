@@ -8,6 +8,7 @@ import { navigate } from '../app/router.ts'
 import type { Network } from '../app/network.ts'
 import { useNetwork, useSession } from '../app/session.ts'
 import { useOpenSinceMs } from '../outage/status.ts'
+import { work } from '../resume/work.ts'
 import { text } from '../text/staff/clinician.ts'
 import { text as outageText } from '../text/staff/outage.ts'
 import { formatMoment } from '../ui/format.ts'
@@ -16,8 +17,8 @@ import { Loaded, useLoad } from '../ui/load.tsx'
 import { Card, Note } from '../ui/page.tsx'
 import { Empty, UserError } from '../ui/states.tsx'
 import { Countdown } from './countdown.tsx'
-import { declaredHere, emergency, emergencyNames } from './emergency.ts'
-import type { PatientAccount, RequestedPatient } from './target.ts'
+import { declaredHere, emergency, isUnjustified } from './emergency.ts'
+import { isOf, type PatientAccount, type RequestedPatient } from './target.ts'
 
 export async function accountOf(
   network: Network,
@@ -34,9 +35,9 @@ async function listOpen(network: Network, client: Client, isInOutage: boolean) {
     ? { emergencies: [], unread: [] }
     : await listEmergencies(client)
   const listed = emergencies.filter(
-    ({ clinician }) => toHex(clinician) === toHex(client.signer().id),
+    (each) => toHex(each.clinician) === toHex(client.signer().id) && !isUnjustified(each),
   )
-  const own = (isInOutage ? [...declaredHere.values()] : listed).filter(
+  const own = (isInOutage ? declaredHere.get() : listed).filter(
     ({ untilMs }) => untilMs > client.nowMs(),
   )
   const open = await Promise.all(
@@ -56,8 +57,8 @@ export function MyEmergencies(props: {
     () => listOpen(network, client, isInOutage),
     [client, isInOutage, current === 'over'],
   )
-  const isLoaded = (id: Uint8Array): boolean =>
-    typeof current === 'object' && current.ids.includes(toHex(id))
+  const isCurrent = (id: Uint8Array): boolean =>
+    work.get().emergency?.ids.includes(toHex(id)) === true
   return (
     <Card title={text.mine}>
       <Loaded load={list}>
@@ -71,13 +72,13 @@ export function MyEmergencies(props: {
                 <Row
                   key={toHex(id)}
                   title={text.patientAt(
-                    emergencyNames.get(toHex(subject)) ?? text.unnamed(open.length - at),
+                    declaredHere.get().find(isOf(subject))?.name ?? text.unnamed(open.length - at),
                     source.name,
                   )}
                   detail={text.declaredAt(formatMoment(sinceMs))}
                   aside={<Countdown untilMs={untilMs} />}
                   onClick={() =>
-                    isLoaded(id)
+                    isCurrent(id)
                       ? navigate('/break-glass/chart')
                       : props.onReopen({ accounts: [{ subject, source }] })
                   }

@@ -3,6 +3,7 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { text } from '../text/staff/clinician.ts'
 import { Field, Select, type Option } from '../ui/form.tsx'
+import { systemUri } from './parse-link.ts'
 
 const OTHER = ''
 
@@ -35,6 +36,6 @@ export function useNumberKind(local: readonly Option<string>[]): {
       )}
     </>
   )
-  const typedSystem = typed.trim().replace(/^(?=\d+(?:\.\d+)+$)/, 'urn:oid:')
+  const typedSystem = systemUri(typed.trim())
   return { fields, kind: chosen === OTHER ? typedSystem : chosen }
 }

@@ -2,7 +2,7 @@
  * The one chart that a clinician has open. It is followed also while another screen shows, so that
  * it leaves memory as soon as the consent ends.
  */
-import { fetchHits, toHex, watchChart } from 'stele'
+import { fetchHits, watchChart } from 'stele'
 import type { MergedChart } from 'stele'
 import { errorCode } from 'stele/portal'
 import { openChart as openMergedChart } from 'stele/summary'
@@ -13,13 +13,19 @@ import { withFirstPart } from '../chart/first-part.ts'
 import type { ShownChart } from '../chart/gaps.tsx'
 import { HeldChart } from '../chart/held-chart.ts'
 import { memory } from '../chart/memory.ts'
+import { keep, work } from '../resume/work.ts'
+import { candidatesIn, type Candidate } from './candidates.ts'
 import { forgetHits } from './hits.ts'
 import { explain } from './problems.ts'
-import { isOf, shownOf, type PatientAccount, type RequestedPatient, type Use } from './target.ts'
+import { idsOf, isOf, shownOf, storable } from './target.ts'
+import type { PatientAccount, RequestedPatient, Use } from './target.ts'
 
 export interface OpenChart {
   readonly target: RequestedPatient
-  readonly state: 'chosen' | 'open' | 'refused' | 'ended'
+  /** `chosen` waits for a purpose. `linked`, and `restored` after a lock, have one already. */
+  readonly state: 'chosen' | 'linked' | 'restored' | 'ambiguous' | 'open' | 'refused' | 'ended'
+  /** Whom an `ambiguous` link may mean. */
+  readonly candidates?: readonly Candidate[]
   readonly use?: Use | undefined
   readonly chart?: HeldChart
   /** The accounts whose consent ended while the chart was open. */
@@ -40,8 +46,19 @@ export function resetChart(next?: OpenChart): void {
   openChart.set(next)
 }
 
-const idsOf = ({ accounts }: RequestedPatient): string =>
-  accounts.map(({ subject }) => toHex(subject)).join()
+const KEPT_STATES: readonly OpenChart['state'][] = ['linked', 'restored', 'ambiguous', 'open']
+
+openChart.subscribe(() => {
+  const { state, target, use } = openChart.get() ?? {}
+  const isKept = state !== undefined && KEPT_STATES.includes(state)
+  keep({ chart: isKept ? { target: storable(target!), use: use! } : undefined })
+})
+
+/** Chooses the chart that was open before a lock or a reload, unless she has chosen another since. */
+export function restoreChart(): void {
+  const { chart } = work.get()
+  if (chart && !openChart.get()) resetChart({ ...chart, state: 'restored' })
+}
 
 /** Goes to the chart, below the path `from`. One that is open already is not read again. */
 export function choosePatient(from: string, target: RequestedPatient, use?: Use): void {
@@ -76,8 +93,9 @@ async function read(
 export async function readChosen(session: Session, use: Use): Promise<void> {
   const { target, state } = openChart.get()!
   const { signal } = following
+  const mayBeSeveral = target.link?.isChecked === false && target.accounts.length > 1
   const onPart = (part: ShownChart): void => {
-    if (signal.aborted || state === 'open') return
+    if (signal.aborted || state === 'open' || mayBeSeveral) return
     openChart.set({ target, use, state: 'open', chart: new HeldChart(part) })
   }
   const result = await read(session, target, use, { signal, onPart }).catch((error: unknown) => {
@@ -90,8 +108,16 @@ export async function readChosen(session: Session, use: Use): Promise<void> {
   const found = result?.found
   const isDenied = ({ code }: { readonly code: string }): boolean => code === 'CLIENT_ACCESS_DENIED'
   if (!found || (target.hits && found.resources.length === 0 && found.missing.every(isDenied)))
-    return resetChart({ target: bare(target), use, state: state === 'open' ? 'ended' : 'refused' })
-  resetChart({ target, use, state: 'open', chart: result.chart })
+    return resetChart(closedChart({ target, use, state }))
+  const candidates = mayBeSeveral && candidatesIn(target.accounts, found.resources)
+  if (candidates) {
+    result.chart.close()
+    return resetChart({ target, use, state: 'ambiguous', candidates })
+  }
+  const link = target.link && { ...target.link, isChecked: true }
+  // A chart that was erased during the lock may open empty.
+  const note = state === 'restored' && found.resources.length === 0 ? undefined : target.note
+  resetChart({ target: { ...target, link, note }, use, state: 'open', chart: result.chart })
   const isRead = ({ subject }: PatientAccount): boolean =>
     target.hits ? found.resources.some(isOf(subject)) : !found.failed.some(isOf(subject))
   const accounts = withAdded(target.accounts, found.added).filter(isRead)
@@ -99,7 +125,17 @@ export async function readChosen(session: Session, use: Use): Promise<void> {
 }
 
 /** Hits name diagnoses, so they go with the access. */
-const bare = ({ accounts, note }: RequestedPatient): RequestedPatient => ({ accounts, note })
+function bare({ accounts, note, link }: RequestedPatient): RequestedPatient {
+  return { accounts, note, link }
+}
+
+/** What is left of a chart whose reading was denied. */
+function closedChart({ target, use, state }: OpenChart): OpenChart {
+  // The chart may have been erased during the lock, so not even the name is left.
+  if (state === 'restored')
+    return { target: { ...bare(target), note: undefined }, use, state: 'ended' }
+  return { target: bare(target), use, state: state === 'open' ? 'ended' : 'refused' }
+}
 
 function follow(session: Session, account: PatientAccount, all: number, { purpose }: Use): void {
   const { signal } = following

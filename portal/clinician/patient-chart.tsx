@@ -1,17 +1,28 @@
 /** A chart under the name that it gives itself. Accounts that disagree on that are shown apart. */
 import type { ComponentChildren, JSX } from 'preact'
-import { useMemo, useState } from 'preact/hooks'
+import { useLayoutEffect, useMemo, useState } from 'preact/hooks'
 import { identityConflictOf } from 'stele/portal'
 import { keyOf, patientKey, peopleIn, type Person } from 'stele/summary'
 import { LaunchApp } from '../apps/launch.tsx'
 import type { ShownChart } from '../chart/gaps.tsx'
+import type { PlaceKeeper } from '../chart/place.ts'
 import { ChartViewer } from '../chart/viewer.tsx'
+import { keep, work } from '../resume/work.ts'
 import { text } from '../text/staff/clinician.ts'
 import { Choice } from '../ui/form.tsx'
 import { Note } from '../ui/page.tsx'
 import { AddNote, WithdrawOwn } from '../writing/chart-actions.tsx'
 import { contradictsNote } from './note-check.ts'
-import { personWords, placesOf, type RequestedPatient } from './target.ts'
+import { idsOf, personWords, placesOf, type RequestedPatient } from './target.ts'
+
+/** Keeps the reader's place over a lock. A place in another chart is never used. */
+function placeKeeperOf(accounts: string): PlaceKeeper {
+  const { place } = work.get()
+  return {
+    initial: place?.accounts === accounts ? place : undefined,
+    onChange: (next) => keep({ place: next && { ...next, accounts } }),
+  }
+}
 
 export function PatientChart(props: {
   readonly target: RequestedPatient
@@ -38,12 +49,23 @@ export function PatientChart(props: {
       accounts: all.filter(({ key }, at) => all.findIndex((each) => each.key === key) === at),
     }
   }, [resources])
-  const [chosen, choose] = useState<string>()
-  const only = isApart ? (accounts.find(({ key }) => key === chosen) ?? accounts[0]) : undefined
+  const ids = idsOf(target)
+  const { whose } = work.get()
+  const [chosen, choose] = useState(whose?.accounts === ids ? whose.key : undefined)
+  // Another person's records must not take the place of those that she was reading.
+  const isChosenGone = chosen !== undefined && !accounts.some(({ key }) => key === chosen)
+  const first = isApart && !isChosenGone ? accounts[0] : undefined
+  const only = first && (accounts.find(({ key }) => key === chosen) ?? first)
+  const whoseKey = only?.key ?? chosen
+  useLayoutEffect(() => {
+    keep({ whose: whoseKey === undefined ? undefined : { accounts: ids, key: whoseKey } })
+    return () => keep({ whose: undefined })
+  }, [ids, whoseKey])
   const shown = useMemo(() => {
+    if (isChosenGone) return { ...chart, resources: [] }
     if (only === undefined) return chart
     return { ...chart, resources: resources.filter((each) => patientKey(each) === only.key) }
-  }, [chart, only])
+  }, [chart, only, isChosenGone])
 
   const personAt = (key: string): Person | undefined =>
     people.find(({ account }) => account === key)
@@ -54,6 +76,7 @@ export function PatientChart(props: {
   const warnings = (
     <>
       {isApart && <Note tone="danger">{text.conflict}</Note>}
+      {isChosenGone && !chart.isLoading && <Note tone="warning">{text.chosenGone}</Note>}
       {replaced.length > 0 && <Note>{text.merged(replaced.join('; '))}</Note>}
       {note && contradictsNote(people, note, { isApart }) && (
         <Note tone="danger">{text.noteDiffers(personWords(note))}</Note>
@@ -78,6 +101,7 @@ export function PatientChart(props: {
       chart={shown}
       notices={warnings}
       back={back}
+      placeKeeper={placeKeeperOf(ids)}
       actions={
         <>
           {mayWrite && <AddNote resources={shown.resources} />}
@@ -87,7 +111,7 @@ export function PatientChart(props: {
       }
       recordActions={(item) => mayWrite && <WithdrawOwn key={item.key} item={item} />}
     >
-      {only && (
+      {(only || (isChosenGone && accounts.length > 0)) && (
         <Choice
           label={text.whoseRecords}
           options={accounts.map(({ key, source }) => ({
@@ -95,7 +119,7 @@ export function PatientChart(props: {
             label: personWords(personAt(key)),
             hint: source.name,
           }))}
-          value={only.key}
+          value={whoseKey!}
           onChange={choose}
         />
       )}

@@ -1,7 +1,10 @@
 /** The screens of clinicians. A researcher gets only the search, and what it finds. */
-import type { Route } from '../app/router.ts'
+import { isAnyone, type Route } from '../app/router.ts'
 import { text } from '../text/chart/chart-menu.ts'
+import { LINK_PATH, watchForChartLinks } from './arrived-link.ts'
 import { isClinician, mayBreakGlass, maySearch, readsCharts } from './roles.ts'
+
+watchForChartLinks()
 
 export const routes: readonly Route[] = [
   {
@@ -55,5 +58,18 @@ export const routes: readonly Route[] = [
     isFor: isClinician,
     guide: 'docs/clinicians/emergency.md',
     load: () => import('./emergency-chart.tsx'),
+  },
+  {
+    path: LINK_PATH,
+    isFor: isClinician,
+    guide: 'docs/clinicians/portal.md',
+    load: () => import('./link.tsx'),
+  },
+  {
+    path: LINK_PATH,
+    forWard: true,
+    isFor: isAnyone,
+    guide: 'docs/clinicians/portal.md',
+    load: () => import('./link-for-others.tsx'),
   },
 ]

@@ -21,7 +21,9 @@ import { placesOf, type RequestedPatient } from './target.ts'
 const HITS_SHOWN = 5
 
 /** Two accounts are one patient only if the patient's own notes link them. */
-function byPatient({ hits, patients }: LastSearch): Required<RequestedPatient>[] {
+type PatientHits = Omit<RequestedPatient, 'hits'> & Pick<LastSearch, 'hits'>
+
+function byPatient({ hits, patients }: LastSearch): PatientHits[] {
   const notes = new Map(
     patients.flatMap((patient) => patient.accounts.map(({ subject }) => [toHex(subject), patient])),
   )

@@ -18,7 +18,9 @@ export interface RequestedPatient {
   /** What the patient wrote in their note. Nobody has verified it. */
   readonly note?: Pick<ListedPatient, 'name' | 'birthDate'> | undefined
   /** Only these records are wanted. */
-  readonly hits?: readonly SearchHit[]
+  readonly hits?: readonly Pick<SearchHit, 'subject' | 'record' | 'source'>[]
+  /** Set if a link named the patient. Until it is checked, the accounts may be of different people. */
+  readonly link?: { readonly number: string; readonly isChecked: boolean } | undefined
 }
 
 export interface Use {
@@ -32,6 +34,19 @@ export const isOf =
   (subject: Uint8Array) =>
   (other: { readonly subject: Uint8Array }): boolean =>
     toHex(other.subject) === toHex(subject)
+
+export const idsOf = ({ accounts }: RequestedPatient): string =>
+  accounts.map(({ subject }) => toHex(subject)).join()
+
+/** Leaves out what the browser must not store: the descriptors of hits, and all else that a lookup adds. */
+export function storable({ accounts, note, hits, link }: RequestedPatient): RequestedPatient {
+  return {
+    accounts: accounts.map(({ subject, source }) => ({ subject, source })),
+    note,
+    link,
+    ...(hits && { hits: hits.map(({ subject, record, source }) => ({ subject, record, source })) }),
+  }
+}
 
 export const placesOf = (accounts: readonly Pick<PatientAccount, 'source'>[]): string =>
   joinWords([...new Set(accounts.map(({ source }) => source.name))])

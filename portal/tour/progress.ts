@@ -44,7 +44,7 @@ function storeProgress(): void {
   if (current) sessionStorage.setItem(TOUR_KEY, current.step.name + (current.isDone ? DONE : ''))
 }
 
-// Locking the portal clears the storage, and must not end the tour.
+// Signing out clears the storage, and must not end the tour.
 addEventListener('pagehide', storeProgress)
 
 export function setProgress(step: Step, isDone = false): void {

@@ -25,6 +25,12 @@ interface Origin {
   readonly patient: NamedPatient | undefined
 }
 
+/** Whom the form on the screen is for. */
+export interface Writing {
+  readonly from: Origin | undefined
+  readonly patient: NamedPatient | undefined
+}
+
 /** The chart from which the form is being opened. */
 export const origin = memory<Origin | undefined>(undefined)
 

@@ -1,4 +1,4 @@
-/** What was typed or chosen but not saved. It outlives a screen, and stays only in memory. */
+/** What was typed or chosen but not saved. It outlives a screen, and for staff also a lock. */
 import { addDocument, DOCUMENT_LIMITS as LIMITS, errorCode } from 'stele/portal'
 import type { AddedDocument, DocumentKind, NamedPatient } from 'stele/portal'
 import type { Network } from '../app/network.ts'
@@ -18,6 +18,9 @@ export interface DocumentDraft {
 
 export interface StaffDraft extends DocumentDraft {
   readonly patient: NamedPatient
+  readonly changedMs: number
+  /** The names of files that were attached before a lock or a reload, which does not keep files. */
+  readonly lostFiles: readonly string[]
 }
 
 export function newDraft(kind: DocumentKind): DocumentDraft {

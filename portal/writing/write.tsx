@@ -6,8 +6,8 @@ import { DOCUMENT_LIMITS, findDocumentPatients } from 'stele/portal'
 import type { AddedDocument, NamedPatient } from 'stele/portal'
 import { differsFrom } from 'stele/summary'
 import { useNetwork, useSession } from '../app/session.ts'
-import { memory } from '../chart/memory.ts'
 import { personWords } from '../clinician/target.ts'
+import { isWorkStored, keep, kept, work } from '../resume/work.ts'
 import { text as menu } from '../text/writing-menu.ts'
 import { text } from '../text/staff/writing-staff.ts'
 import { text as shared } from '../text/writing.ts'
@@ -17,13 +17,13 @@ import { Field, Form, Select } from '../ui/form.tsx'
 import { List, Row } from '../ui/list.tsx'
 import { Card, Note, Page } from '../ui/page.tsx'
 import { UserError } from '../ui/states.tsx'
-import { origin, Withdraw, Withdrawn } from './chart-actions.tsx'
-import { isTyped, newDraft, saveDraft, type DocumentDraft, type StaffDraft } from './drafts.ts'
+import { origin, Withdraw, Withdrawn, type Writing } from './chart-actions.tsx'
+import { isTyped, newDraft, saveDraft, type StaffDraft } from './drafts.ts'
 import { DocumentFields, Saved } from './fields.tsx'
+import { Discard, LostFiles, withoutAttached } from './kept-draft.tsx'
 import { isOffice } from './roles.ts'
 
-/** One for each patient, so that words about one can never be saved under another. */
-const drafts = memory<readonly StaffDraft[]>([])
+const drafts = kept('drafts')
 
 type Choose = (patient: NamedPatient) => void
 
@@ -32,12 +32,24 @@ function explainLicence(error: unknown): never {
   throw isUnlicensed ? new UserError(text.unlicensed, { cause: error }) : error
 }
 
+/** Starts with the patient of the chart that led here, or with the one before a lock. */
+function startWriting(): Writing {
+  const from = origin.get()
+  return (from ? undefined : work.get().writing) ?? { from, patient: from?.patient }
+}
+
 export default function Write(): JSX.Element {
   const place = useNetwork().institution(useSession().staff!.member).name
   // The next visit, from the menu, must not start with this patient.
-  const [from] = useState(origin.get)
-  useLayoutEffect(() => origin.set(undefined), [])
-  const [patient, choose] = useState(from?.patient)
+  const [start] = useState(startWriting)
+  const { from } = start
+  useLayoutEffect(() => {
+    origin.set(undefined)
+    return () => keep({ writing: undefined })
+  }, [])
+  const [patient, choose] = useState(start.patient)
+  useLayoutEffect(() => keep({ writing: { from, patient } }), [patient])
+  const isFromChart = patient !== undefined && patient.account === from?.patient?.account
   const unfinished = drafts.use().map((each) => each.patient)
   return (
     <Page
@@ -52,7 +64,7 @@ export default function Write(): JSX.Element {
           lead={patient.numbers.join(', ')}
           actions={<Button onClick={() => choose(undefined)}>{text.otherPatient}</Button>}
         >
-          {from?.person && patient !== from.patient && differsFrom(from.person, patient) && (
+          {from?.person && !isFromChart && differsFrom(from.person, patient) && (
             <Note tone="danger">{text.differs(personWords(from.person))}</Note>
           )}
           <Editor patient={patient} />
@@ -129,12 +141,20 @@ function Editor({ patient }: { readonly patient: NamedPatient }): JSX.Element {
   const draft = drafts.use().find(isOwn) ?? {
     ...newDraft(isOffice(session) ? 'scan' : 'note'),
     patient,
+    changedMs: Date.now(),
+    lostFiles: [],
   }
-  const change = (part: Partial<DocumentDraft>): void =>
-    drafts.set([{ ...draft, ...part }, ...drafts.get().filter((each) => !isOwn(each))])
+  const others = (): StaffDraft[] => drafts.get().filter((each) => !isOwn(each))
+  function change(part: Partial<StaffDraft>): void {
+    const attached = (part.files ?? []).filter((file) => !draft.files.includes(file))
+    const lostFiles = withoutAttached(draft.lostFiles, attached)
+    drafts.set([{ ...draft, lostFiles, ...part, changedMs: Date.now() }, ...others()])
+  }
+  const isStored = isWorkStored.use()
   async function save(): Promise<void> {
     // A limit on the field would cut a pasted text short without a word.
     if (draft.body.length > DOCUMENT_LIMITS.textMax) throw new UserError(text.tooLong)
+    if (draft.lostFiles.length > 0) throw new UserError(text.needsLostFiles)
     setAdded(await saveDraft(network, session.staff!, patient.account, draft).catch(explainLicence))
     drafts.set(drafts.get().filter((each) => each !== draft))
   }
@@ -176,10 +196,17 @@ function Editor({ patient }: { readonly patient: NamedPatient }): JSX.Element {
           />
         )}
       </DocumentFields>
+      <LostFiles names={draft.lostFiles} onChange={(lostFiles) => change({ lostFiles })} />
+      {!isStored && <Note tone="warning">{text.notKept}</Note>}
       <ChangeStatus change={saving} pending={shared.saving} />
-      <Button kind="primary" submit busy={saving.isPending}>
-        {text.saveFor(patient.name || personWords(patient))}
-      </Button>
+      <div class="actions">
+        <Button kind="primary" submit busy={saving.isPending}>
+          {text.saveFor(patient.name || personWords(patient))}
+        </Button>
+        {drafts.get().some(isOwn) && !saving.isPending && (
+          <Discard onDiscard={() => drafts.set(others())} />
+        )}
+      </div>
     </Form>
   )
 }

@@ -39,6 +39,7 @@ import {
 import { press, unlockWithPasskey } from '../helpers/clients/portal-join.ts'
 import { startSampleNetwork } from '../helpers/networks/sample-network.ts'
 import { shutOutSteps } from './chart/shut-out-steps.ts'
+import { resumeSteps } from './resume-steps.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }
@@ -379,6 +380,10 @@ t.test('staff join, and are locked out when idle', LONG, async (t) => {
   t.equal(await page.getByText('Dr Ode').count(), 0)
   await page.context().close()
 })
+
+t.test('a doctor follows links, and goes on after a lock', LONG, (t) =>
+  resumeSteps(t, net, openDevice),
+)
 
 t.test("a thief's wallet copy ends with his key, and the patient reviews", LONG, async (t) => {
   const [ana, rao] = await Promise.all(['ana', 'rao'].map(net.person))

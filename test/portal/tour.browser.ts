@@ -84,7 +84,7 @@ await t.test('the first go, on a phone', LONG, async (t) => {
   await press(page, 'Continue as Dr Rao')
   await says(page, 'You are Dr Rao')
   await check('2-read')
-  // Locking clears the tab's storage, and the tour goes on all the same.
+  // The tour goes on after a lock.
   await page.getByRole('button', { name: 'Lock' }).click()
   await press(page, 'Continue as Dr Rao')
   await openAnasChart(page)

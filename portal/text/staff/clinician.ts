@@ -48,6 +48,21 @@ export const text = {
     `These results are incomplete. We could not search everything at ${places}.`,
   unindexed: (places: string): string => `Nothing can be searched at ${places}.`,
 
+  link: 'Link to a chart',
+  lookingFor: (number: string): string => `Looking up ${number}…`,
+  linkProblems: {
+    gone: 'This page no longer has the link, so no chart was opened. Open the link again from your hospital’s system.',
+    malformed:
+      'This link does not name a patient in the right form, so no chart was opened. Tell your IT team.',
+  },
+  whichOfLink: 'Which patient do you mean?',
+  severalOfLink:
+    'This number has several charts, and they may belong to different people. Choose by the name and date of birth.',
+  nameUnread: 'No name that you can read',
+  openedByLink: (number: string): string =>
+    `Opened by a link to the number ${number}. Check the name and date of birth.`,
+  draftWaits: 'You have an unsaved draft. It stays with its own patient, under Add a document.',
+
   chart: 'Patient’s chart',
   openTitle: 'Open the chart',
   openLead: 'The patient sees who opened it, and why.',
@@ -84,6 +99,7 @@ export const text = {
   conflict:
     'These records may belong to different people: the names or dates of birth differ. They are shown apart.',
   merged: (who: string) => `The hospital has merged another chart into this one: ${who}.`,
+  chosenGone: 'The records that you were reading are no longer open to you.',
   whoseRecords: 'Whose records to show',
 
   search: 'Search records',
@@ -171,6 +187,8 @@ export const text = {
   extendTold: 'The patient and the privacy officer will be told again. It gives you no more time.',
   overTitle: 'Emergency access has ended',
   over: 'The records were removed from this screen. If the emergency goes on, declare it again.',
+  notReopened: 'We cannot check whether this emergency is still open, so the chart stays closed.',
+  declareAgain: 'Declare it again',
   notChecked: 'We cannot check just now whether an officer has ended this access.',
   mine: 'My open emergencies',
   noneOpen: 'You have no open emergency',

@@ -1,0 +1,86 @@
+/** Looks up the patient whom a link from the hospital's own system names, and opens the chart. */
+import type { JSX } from 'preact'
+import { useLayoutEffect, useState } from 'preact/hooks'
+import { href, navigate } from '../app/router.ts'
+import { useNetwork, useSession } from '../app/session.ts'
+import { withPlaceNames } from '../chart/sources.ts'
+import { text } from '../text/staff/clinician.ts'
+import { Button } from '../ui/button.tsx'
+import { Loaded, useLoad } from '../ui/load.tsx'
+import { Note, Page } from '../ui/page.tsx'
+import { LINK_PATH, takeChartLink, type ArrivedLink } from './arrived-link.ts'
+import { Found, lookUpNumber } from './find.tsx'
+import { resetChart } from './open-chart.ts'
+import { parseChartLink, type LinkedNumber } from './parse-link.ts'
+
+/** After this, whoever unlocks the page may not be the one who opened the link. */
+const LINK_WAITS_MS = 10 * 60_000
+
+type Outcome = LinkedNumber | 'gone' | 'malformed'
+
+function outcomeOf(link: ArrivedLink | undefined): Outcome {
+  if (link === undefined || Date.now() - link.arrivedMs > LINK_WAITS_MS) return 'gone'
+  return parseChartLink(link.fragment) ?? 'malformed'
+}
+
+export default function ChartLink(): JSX.Element {
+  const [outcome, setOutcome] = useState<Outcome>()
+  useLayoutEffect(() => {
+    function follow(link: ArrivedLink | undefined): void {
+      // Whatever becomes of the link, the chart before it must not pass for the linked one.
+      resetChart()
+      setOutcome(outcomeOf(link))
+    }
+    function followNext(): void {
+      const link = takeChartLink()
+      if (link) follow(link)
+    }
+    follow(takeChartLink())
+    addEventListener('hashchange', followNext)
+    return () => removeEventListener('hashchange', followNext)
+  }, [])
+  return (
+    <Page title={text.link}>
+      {typeof outcome === 'string' && (
+        <div role="alert">
+          <Note tone="warning">{text.linkProblems[outcome]}</Note>
+        </div>
+      )}
+      {typeof outcome === 'object' && <Lookup linked={outcome} />}
+      <div class="actions">
+        <Button to="/patients">{text.patients}</Button>
+        <Button to="/find">{text.find}</Button>
+      </div>
+    </Page>
+  )
+}
+
+function Lookup({ linked }: { readonly linked: LinkedNumber }): JSX.Element {
+  const network = useNetwork()
+  const session = useSession()
+  const { number, system } = linked
+  const lookup = useLoad(
+    async (signal) => {
+      const sought =
+        system === undefined
+          ? { identifier: number, hospitals: [network.settings.member] }
+          : { identifier: `${system}|${number}` }
+      const found = await lookUpNumber(session, sought, '')
+      // A hospital that did not answer may have the patient who is meant, so she chooses.
+      if (found.accounts.length === 0 || !found.complete) return found
+      // Meanwhile she may have left, or another link may have come.
+      if (signal.aborted || location.hash !== href(LINK_PATH)) return undefined
+      const accounts = withPlaceNames(network, found.accounts)
+      const target = { accounts, link: { number, isChecked: false } }
+      resetChart({ target, use: { purpose: 'TREAT', reason: '' }, state: 'linked' })
+      navigate('/find/chart', { replace: true })
+      return undefined
+    },
+    [linked],
+  )
+  return (
+    <Loaded load={lookup} label={text.lookingFor(number)}>
+      {(found) => found && <Found {...found} />}
+    </Loaded>
+  )
+}
