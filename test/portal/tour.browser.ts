@@ -44,6 +44,8 @@ async function openBlock(page, height) {
 }
 
 async function openAnasChart(page) {
+  // The welcome screen shows while Dr Rao is signed in, and has a button for Ana too.
+  await arrive(page, 'My patients')
   await press(page, 'Ana Silva')
   await page.getByRole('button', { name: 'Open', exact: true }).click()
 }
