@@ -32,7 +32,7 @@ export const CLIENT_ERRORS = {
   CLIENT_VETO_OVERRULED: 'the veto has ended every request except a recovery that the hospital has approved with its governance key; ask a guardian to stop it, or the hospital to unlock the account',
   CLIENT_PETITION_NOT_READY: 'the request cannot take effect now: it needs more approvals (`collecting`), its delay is running (`waiting`), it was vetoed or overtaken (`void`), or it has expired. The details say which',
   CLIENT_FINGERPRINT_DIFFERS: 'the request is not for the keys with this fingerprint, so nothing was approved. Ask the patient to read it out again. If it still differs, someone else is trying to take the account',
-  CLIENT_NO_EMERGENCY: 'the second step of break-glass needs your open emergency for this patient; take the first step with `stele emergency open` or breakGlass',
+  CLIENT_NO_EMERGENCY: 'the second step of break-glass, or resuming it, needs your open emergency for this patient; take the first step with `stele emergency open` or breakGlass',
   CLIENT_CARD_INVALID: 'this is not an emergency card of this network; the details give the rule. Scan it again, or give the account ids',
   CLIENT_ACCOUNTS_LINKED: 'one account of this person would serve at several of your hospitals, which shows the member institutions for good that your accounts there are one patient. Nothing was sent. Give one account of theirs for each hospital, or accept this with --allow-linking',
   CLIENT_KEY_REQUEST_INVALID: 'this is not a usable request from `stele wallet recover request`; the details say why. Ask the patient to send it again',

@@ -70,6 +70,19 @@ export async function firstStep(
   return found?.declaration ?? declare(client, subject, options)
 }
 
+/** Returns the emergency that the ledger has open, and never declares one. */
+export async function resumeStep(
+  client: Client,
+  subject: Uint8Array,
+  options: ChartOptions,
+): Promise<Declaration> {
+  const isInOutage = outageOf(client) !== undefined
+  const found = isInOutage ? undefined : await findOpen(client, subject, options)
+  if (found === undefined)
+    throw clientError('CLIENT_NO_EMERGENCY', { details: { subject: toHex(subject) } })
+  return found.declaration
+}
+
 export async function secondStep(
   client: Client,
   subject: Uint8Array,

@@ -9,7 +9,7 @@ import { checkFilter } from '../charts/filter.ts'
 import type { Client } from '../create-client.ts'
 import { invalidCall } from '../invalid.ts'
 import { CARD_ACCOUNTS_MAX } from './card.ts'
-import { catchUp, firstStep, type Declaration } from './declaration.ts'
+import { catchUp, firstStep, secondStep, type Declaration } from './declaration.ts'
 import type { BreakGlassInput, BreakGlassOptions } from './types.ts'
 
 export interface Declared extends Required<Pick<MergedChart, 'failed' | 'added'>> {
@@ -64,8 +64,9 @@ export async function declareAll(
       distinct.set(toHex(subject), subject)
       added.push({ subject, via })
       // The merge may have come after the first step.
-      const declared = await attempt(subject, firstStep(client, subject, options))
-      const isDone = declared === undefined || step === firstStep
+      const begin = step === secondStep ? firstStep : step
+      const declared = await attempt(subject, begin(client, subject, options))
+      const isDone = declared === undefined || step === begin
       results.push(isDone ? declared : await attempt(subject, step(client, subject, options)))
     }
   }

@@ -63,7 +63,8 @@ export default function BreakGlass(): JSX.Element {
     const person = { name, birthDate }
     const result = await lookUpInEmergency(network, session, number ?? { person }, reason)
     if (number && !number.hospitals) return result
-    lastMatches.set({ ...result, reason, sought: number?.identifier ?? personWords(person) })
+    const typed = number?.identifier ?? personWords(person)
+    lastMatches.set({ ...result, reason, sought: typed, foundMs: Date.now() })
     if (result.accounts.length === 1) return result
     // The list of matches stands above the form.
     scrollTo(0, 0)

@@ -13,7 +13,7 @@ import type { Matches } from './matches.tsx'
 import { placesOf } from './target.ts'
 
 type Sought = SoughtNumber | { readonly person: NonNullable<FindPatientInput['person']> }
-type Found = Omit<Matches, 'sought' | 'reason'>
+type Found = Omit<Matches, 'sought' | 'reason' | 'foundMs'>
 
 const namesOf = (network: Network, members: readonly number[]): string =>
   placesOf(members.map((member) => ({ source: network.institution(member) })))

@@ -84,7 +84,7 @@ const standingCaution = (isFull: boolean): string =>
 export async function openEmergency(
   session: Session,
   { target, reason }: Pick<Emergency, 'target' | 'reason'>,
-  step: 'summary' | 'full',
+  step: 'summary' | 'full' | 'resume',
   isWanted = (): boolean => true,
 ): Promise<void> {
   const { client } = session.staff!
@@ -103,7 +103,7 @@ export async function openEmergency(
     }).catch((error: unknown) => {
       if (errorCode(error) !== 'CLIENT_ACCESS_DENIED') return explain(error)
       // A chart that stays closed keeps no name, and a refused second step leaves the summary.
-      if (step === 'summary') noteDeclared(emergencies(), [])
+      if (step !== 'full') noteDeclared(emergencies(), [])
       throw new UserError(outageSinceMs() === undefined ? text.emergencyDenied : outageText.denied)
     })
   function withCaution(shown: ShownChart, caution: string): ShownChart {

@@ -61,11 +61,7 @@ function Lookup({ linked }: { readonly linked: LinkedNumber }): JSX.Element {
   const { number, system } = linked
   const lookup = useLoad(
     async (signal) => {
-      const sought =
-        system === undefined
-          ? { identifier: number, hospitals: [network.settings.member] }
-          : { identifier: `${system}|${number}` }
-      const found = await lookUpNumber(session, sought, '')
+      const found = await lookUpNumber(session, { identifier: `${system}|${number}` }, '')
       // A hospital that did not answer may have the patient who is meant, so she chooses.
       if (found.accounts.length === 0 || !found.complete) return found
       // Meanwhile she may have left, or another link may have come.

@@ -15,6 +15,7 @@ export interface Matches extends Pick<FoundPatient, 'failed'> {
   /** What the clinician typed. */
   readonly sought: string
   readonly reason: string
+  readonly foundMs: number
 }
 
 /** Kept, so that the clinician can go on to the next chart without another lookup. */

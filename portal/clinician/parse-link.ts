@@ -2,8 +2,8 @@
 
 export interface LinkedNumber {
   readonly number: string
-  /** Without it, the number is a record number of the hospital that serves the portal. */
-  readonly system?: string
+  /** A bare number could be one patient's record number, and another's at the laboratory. */
+  readonly system: string
 }
 
 const VALUE_MAX = 200
@@ -14,7 +14,7 @@ const isValue = (value: string): boolean =>
   value.length <= VALUE_MAX && /[\p{L}\p{N}]/u.test(value) && !FORBIDDEN.test(value)
 
 /**
- * Undefined if the link is malformed. Nothing is guessed: with a misspelt, empty or repeated
+ * Undefined if the link is malformed. Nothing is guessed: with a missing, misspelt or repeated
  * parameter, the rest of the link could name another patient.
  */
 export function parseChartLink(fragment: string): LinkedNumber | undefined {
@@ -27,8 +27,8 @@ export function parseChartLink(fragment: string): LinkedNumber | undefined {
   }
   const number = values.get('number')
   const system = values.get('system')
-  if (number === undefined) return undefined
-  return system === undefined ? { number } : { number, system: systemUri(system) }
+  if (number === undefined || system === undefined) return undefined
+  return { number, system: systemUri(system) }
 }
 
 /** HL7 v2 systems name an issuer by its bare OID. */

@@ -41,8 +41,8 @@ export function ReopenEmergency(props: {
       const isOpen = await isStillOpen(session, before)
       if (signal.aborted) return
       if (!isOpen) return closeEmergency('over')
-      // The first step reads all that the open emergency allows, so also a full chart.
-      await openEmergency(session, before, 'summary', () => work.get().emergency === before)
+      // This reads all that the open emergency allows, so also a full chart.
+      await openEmergency(session, before, 'resume', () => work.get().emergency === before)
     },
     [before],
   )

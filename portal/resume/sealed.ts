@@ -52,11 +52,14 @@ function withoutFiles(work: Work): Work {
   return { ...work, drafts }
 }
 
-/** Leaves out old drafts and ended emergencies, which other work would otherwise keep alive. */
+/** Leaves out old drafts, old matches and ended emergencies, which other work would otherwise keep alive. */
 function withoutExpired(work: Work, nowMs: number): Work {
   const drafts = work.drafts.filter(({ changedMs }) => nowMs < changedMs + KEPT_MS)
   const declared = work.declared.filter(({ untilMs }) => nowMs < untilMs)
-  return { ...work, drafts, declared }
+  const { emergency, matches, ...rest } = work
+  const isOpen = emergency !== undefined && nowMs < emergency.untilMs
+  const isRecent = matches !== undefined && nowMs < matches.foundMs + KEPT_MS
+  return { ...rest, ...(isOpen && { emergency }), ...(isRecent && { matches }), drafts, declared }
 }
 
 export async function sealWork(key: Uint8Array, work: Work, nowMs: number): Promise<string> {

@@ -17,6 +17,7 @@ import {
   MEDICINES_CAUTION,
   SUMMARY_CAUTION,
 } from '../../client/emergency/caution.ts'
+import { openBreakGlass } from '../../client/emergency/index.ts'
 import { appointRepresentative } from '../../client/family/index.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
@@ -122,6 +123,16 @@ t.test('the officer sees the name and the reason, and can end the access', SLOW,
   t.same(await json('emergency', 'reviews', '--as', 'weber'), [])
   const [other] = await json('emergency', 'reviews', '--as', 'novak')
   await stele('emergency', 'review', other.id, 'justified', '--as', 'novak')
+
+  const { client } = await person('rao')
+  const details = { who: 'Dr Rao', device: 'ward 3', reason: 'a fall' }
+  const resume = (subjects) => openBreakGlass(client, { subjects, step: 'resume', details })
+  const { accounts } = people.find(({ name }) => name === 'ana')
+  const { chart } = await resume(accounts.map(({ account }) => fromHex(account)))
+  t.match(chart.emergencies, { length: 1, 0: { isNew: false } }, 'resuming declares nothing')
+  t.match(chart.failed, { length: 1, 0: { error: { code: 'CLIENT_NO_EMERGENCY' } } })
+  await t.rejects(resume([fromHex(ben)]), { code: 'CLIENT_NO_EMERGENCY' })
+
   const partly = await cli.run(...step('extend', 'ana'), '--json')
   t.equal(partly.code, 5)
   t.match(JSON.parse(partly.stdout), {

@@ -145,7 +145,7 @@ export async function resumeSteps(t, net, openDevice) {
     await checkScreen(t, page, 'resumed-draft')
     await press(page, 'Remove wound.png')
 
-    await goTo(page, `/chart?number=${otto.number}`)
+    await goTo(page, linkTo(otto.number))
     await heading(page, 'Otto Falk')
     await see(page, 'You have an unsaved draft')
     await page.getByRole('link', { name: 'Add a note' }).click()

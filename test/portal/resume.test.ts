@@ -30,19 +30,19 @@ t.test('a link gives back exactly the number and system that it was made of', as
     return found?.number === number && found.system === system
   })
   t.doesNotThrow(() => fc.assert(property, RUNS))
-  t.strictSame(parseChartLink('#/chart?number=MRN-1'), { number: 'MRN-1' })
   t.equal(parseChartLink('#/chart?system=1.2.3&number=1').system, 'urn:oid:1.2.3')
 })
 
 t.test('a link that could mean another patient is refused', async (t) => {
-  const queries = ['', 'system=a', 'number=', 'number=-', 'number=1&number=2', 'system=&number=1']
-  queries.push('sytem=a&number=1', 'number=a|1', 'system=a%7Cb&number=1', 'number=1%FF')
-  queries.push('number=1%0A2', 'number=1&2', `number=${'1'.repeat(201)}`)
+  const numbers = ['', '-', '1&number=2', 'a|1', '1%FF', '1%0A2', '1&2', '1'.repeat(201)]
+  const queries = numbers.map((number) => `system=a&number=${number}`)
+  queries.push('', 'system=a', 'number=1', 'system=&number=1', 'sytem=a&number=1')
+  queries.push('system=a%7Cb&number=1')
   for (const query of queries) t.equal(parseChartLink(`#/chart?${query}`), undefined, query)
-  t.equal(parseChartLink('#/join?number=1'), undefined)
-  const extra = fc.string({ minLength: 1 }).filter((name) => name !== 'system')
-  const property = fc.property(extra, fc.string(), (name, value) => {
-    return parseChartLink(`#/chart?number=1&${new URLSearchParams([[name, value]])}`) === undefined
+  t.equal(parseChartLink('#/join?system=a&number=1'), undefined)
+  const property = fc.property(fc.string({ minLength: 1 }), fc.string(), (name, value) => {
+    const extra = new URLSearchParams([[name, value]])
+    return parseChartLink(`#/chart?system=a&number=1&${extra}`) === undefined
   })
   t.doesNotThrow(() => fc.assert(property, RUNS), 'so is any further parameter')
 })
@@ -77,7 +77,13 @@ t.test('a file leaves its name, over any number of locks', async (t) => {
 
 t.test('work ends after its time, and other work keeps no old draft alive', async (t) => {
   const endMs = NOW_MS + KEPT_MS
-  const work = { ...NO_WORK, drafts: [draft()], declared: [{ name: 'Ida', untilMs: endMs }] }
+  const work = {
+    ...NO_WORK,
+    drafts: [draft()],
+    declared: [{ name: 'Ida', untilMs: endMs }],
+    emergency: { reason: 'unconscious', untilMs: endMs },
+    matches: { sought: 'Ida Berg', foundMs: NOW_MS },
+  }
   const entry = await sealWork(key, work, NOW_MS)
   t.strictSame(await openWork(key, entry, endMs - 1), work)
   t.equal(await openWork(key, entry, endMs), undefined)

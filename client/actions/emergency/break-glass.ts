@@ -2,7 +2,7 @@
 import { isNarrowed, type ChartFilter } from '../../charts/filter.ts'
 import type { WholeChartOptions } from '../../charts/types.ts'
 import type { Client } from '../../create-client.ts'
-import { firstStep, secondStep } from '../../emergency/declaration.ts'
+import { firstStep, resumeStep, secondStep } from '../../emergency/declaration.ts'
 import { checkInput } from '../../emergency/declare-all.ts'
 import { EmergencyReading } from '../../emergency/emergency-reading.ts'
 import { orInOutage } from '../../emergency/in-outage.ts'
@@ -51,8 +51,11 @@ export async function extendBreakGlass(
 }
 
 export interface OpenBreakGlassInput extends Omit<BreakGlassInput, keyof ChartFilter> {
-  /** `summary` is the step of `breakGlass`, and `full` that of `extendBreakGlass`. */
-  readonly step: 'summary' | 'full'
+  /**
+   * `summary` is the step of `breakGlass`, and `full` that of `extendBreakGlass`. `resume` declares
+   * nothing: an account without an open emergency fails with `CLIENT_NO_EMERGENCY`.
+   */
+  readonly step: 'summary' | 'full' | 'resume'
 }
 
 /**
@@ -64,7 +67,7 @@ export async function openBreakGlass(
   { step, ...input }: OpenBreakGlassInput,
   options: BreakGlassOptions & Pick<WholeChartOptions, 'keep' | 'onReadingWhole'> = {},
 ): Promise<OpenedChart<EmergencyChart>> {
-  const declare = step === 'full' ? secondStep : firstStep
+  const declare = { summary: firstStep, full: secondStep, resume: resumeStep }[step] ?? firstStep
   checkInput(input)
   return orInOutage(client, options, async (through) =>
     (await EmergencyReading.after(declare, through, input, options)).open(),
