@@ -9,7 +9,7 @@ import { text } from '../text/staff/clinician.ts'
 import { text as outageText } from '../text/staff/outage.ts'
 import { UserError } from '../ui/states.tsx'
 import type { SoughtNumber } from './fields.tsx'
-import type { Matches } from './matches.tsx'
+import type { Matches } from './kept-emergency.ts'
 import { placesOf } from './target.ts'
 
 type Sought = SoughtNumber | { readonly person: NonNullable<FindPatientInput['person']> }

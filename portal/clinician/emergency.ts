@@ -15,29 +15,14 @@ import { keep, kept } from '../resume/work.ts'
 import { text } from '../text/staff/clinician.ts'
 import { text as outageText } from '../text/staff/outage.ts'
 import { UserError } from '../ui/states.tsx'
+import type { Declaration, EmergencyToReopen } from './kept-emergency.ts'
 import { explain } from './problems.ts'
 import { isOf, personWords, shownOf, storable, type RequestedPatient } from './target.ts'
 
-type Declaration = EmergencyChart['emergencies'][number]
-
-export interface Emergency {
-  readonly target: RequestedPatient
-  readonly reason: string
-  /** In hex, one for each account. */
-  readonly ids: readonly string[]
-  /** When the first of them ends. */
-  readonly untilMs: number
+export interface Emergency extends EmergencyToReopen {
   readonly isFull: boolean
   readonly chart: HeldChart
   readonly isUnchecked?: boolean
-}
-
-export type EmergencyToReopen = Pick<Emergency, 'target' | 'reason' | 'ids' | 'untilMs'>
-
-export interface OwnDeclaration extends Pick<Declaration, 'id' | 'subject' | 'untilMs'> {
-  readonly sinceMs: number
-  /** The name and birth date in the chart, when she last read it. */
-  readonly name: string | undefined
 }
 
 export const emergency = memory<Emergency | 'over' | undefined>(undefined)

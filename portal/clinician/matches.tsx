@@ -1,7 +1,6 @@
 /** Keeps the charts that a name or a hospital's number has found apart, since they may be namesakes'. */
 import type { JSX } from 'preact'
 import { toHex } from 'stele'
-import type { FoundPatient } from 'stele'
 import { kept } from '../resume/work.ts'
 import { text } from '../text/staff/clinician.ts'
 import { Button } from '../ui/button.tsx'
@@ -9,14 +8,6 @@ import { List, Row } from '../ui/list.tsx'
 import { Card, Note } from '../ui/page.tsx'
 import { SearchGaps } from './fields.tsx'
 import { isOf, type PatientAccount, type RequestedPatient } from './target.ts'
-
-export interface Matches extends Pick<FoundPatient, 'failed'> {
-  readonly accounts: readonly PatientAccount[]
-  /** What the clinician typed. */
-  readonly sought: string
-  readonly reason: string
-  readonly foundMs: number
-}
 
 /** Kept, so that the clinician can go on to the next chart without another lookup. */
 export const lastMatches = kept('matches')

@@ -10,7 +10,7 @@ import { Loaded, useLoad } from '../ui/load.tsx'
 import { Page } from '../ui/page.tsx'
 import { UserError } from '../ui/states.tsx'
 import { closeEmergency, emergencyTarget, isUnjustified, openEmergency } from './emergency.ts'
-import type { EmergencyToReopen } from './emergency.ts'
+import type { EmergencyToReopen } from './kept-emergency.ts'
 
 /** The SDK would declare a new emergency in the last minute of one, and opening takes time too. */
 const LAST_MS = 120_000

@@ -1,8 +1,7 @@
 /** What a member of staff is working on in this tab. It outlives a lock or a reload, and has no record. */
 import { memory, type Memory } from '../chart/memory.ts'
 import type { Place } from '../chart/place.ts'
-import type { EmergencyToReopen, OwnDeclaration } from '../clinician/emergency.ts'
-import type { Matches } from '../clinician/matches.tsx'
+import type { EmergencyToReopen, Matches, OwnDeclaration } from '../clinician/kept-emergency.ts'
 import type { RequestedPatient, Use } from '../clinician/target.ts'
 import type { Writing } from '../writing/chart-actions.tsx'
 import type { StaffDraft } from '../writing/drafts.ts'
