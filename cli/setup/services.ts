@@ -23,7 +23,9 @@ export function argumentsOf(dir: string, service: Service): string[] {
 export function loadConfigs(dir: string) {
   const paths = sitePaths(dir)
   if (!exists(paths.config))
-    throw usage('there is no network yet; run `stele network found` or `stele network join` first')
+    throw usage(
+      `${dir} has no network yet; run \`stele network found\` or \`stele network join\` first`,
+    )
   const node = loadConfig(paths.config)
   const custodian = loadCustodianConfig(paths.custodian)
   return { node, custodian, gateway: loadGatewayConfig(paths.gateway), backup: node.backup }

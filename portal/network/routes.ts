@@ -4,7 +4,7 @@ import { menus } from '../text/staff-menus.ts'
 
 const screen: Route = {
   path: '/network',
-  guide: 'docs/reference/records/portal.md#the-network-page',
+  guide: 'docs/staff/portal.md#network',
   load: () => import('./network.tsx'),
 }
 

@@ -8,7 +8,7 @@ export const routes: readonly Route[] = [
     forWard: true,
     isFor: isPatient,
     menu: { label: text.records, icon: 'record', order: 20 },
-    guide: 'docs/patients/README.md',
+    guide: 'docs/patients/README.md#home-and-records',
     load: () => import('./records.tsx'),
   },
   {

@@ -23,7 +23,7 @@ export const text = {
   read: {
     title: 'Read',
     task: 'You are Dr Rao, at another clinic. Choose Ana Silva, and then “Open”.',
-    done: 'This is Ana’s chart. The network checked her consent and recorded the read before it released the keys.',
+    done: 'This is Ana’s chart. The network checked her consent and recorded the read before it released the keys. Below, her two hospitals disagree about a dose.',
   },
   refused:
     'Ana’s choices do not let Dr Rao read this. As Ana, share with him again, or end what keeps him out.',

@@ -86,9 +86,10 @@ box.addEventListener('input', () => {
 })
 box.addEventListener('click', () => showHits(HITS_PER_STEP))
 withDecisions.addEventListener('change', () => showHits(HITS_PER_STEP))
-form.addEventListener('submit', (event) => {
+form.addEventListener('submit', async (event) => {
   event.preventDefault()
-  void showHits(HITS_PER_STEP)
+  await showHits(HITS_PER_STEP)
+  list.querySelector('a')?.focus()
 })
 more.addEventListener('click', async () => {
   const shown = list.children.length

@@ -22,6 +22,12 @@ export async function runExamples(t, project, env, { net, rpc, custodian }) {
   await runWith('node')
   await runWith(join(project, `node_modules/node-linux-${process.arch}/bin/node`), 'small.json')
 
+  // npm 10 leaves no link to the package's Node, so the README must name it by its path.
+  const readme = readFileSync(join(project, 'node_modules/stele/README.md'), 'utf8')
+  const [, command] = /run `(\S+ consent\.mts)`/.exec(readme)
+  writeFileSync(join(project, 'consent.mts'), /^```ts\n(.*?)^```$/ms.exec(readme)[1])
+  t.match(await runIn(project, env, 'sh', '-c', `${command} ${rpc} ${net}`), /^receipt valid$/m)
+
   // test/docs/sdk-cases.ts runs the guide's example on Node 26.
   const withContexts = { ...env, STELE_CONTEXTS: join(project, 'contexts.json') }
   const args = ['--experimental-websocket', 'first-record.js']

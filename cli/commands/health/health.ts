@@ -17,8 +17,9 @@ Examples:
   stele health --config gateway.yaml --ready --exclude writes
   stele health --dir /srv/stele --ready
 
-The exit code is 0 if all is well, 1 if a service is stopped or frozen, and 3 if it is alive but
-not ready. Restart a service only after 1: a restart restores neither a quorum nor keys.
+The exit code is 0 if all is well, 1 if a service is stopped or frozen or its file cannot be read,
+2 for a wrong command, and 3 if a service is alive but not ready. A restart does not help after 3,
+since it restores neither a quorum nor keys.
 
 It reads no key, passphrase or token. Only --ready needs STELE_TLS_CERTIFICATE and STELE_TLS_KEY,
 and only if admin.tls has a clientCa. To find the cause of a fault, run \`stele doctor\`.`

@@ -24,7 +24,7 @@ export const text: typeof en.text = {
   read: {
     title: 'Leer',
     task: 'Usted es Dr Rao, de otra clínica. Elija a Ana Silva y luego “Open”.',
-    done: 'Este es el historial de Ana. La red comprobó su permiso y anotó la lectura antes de entregar las claves.',
+    done: 'Este es el historial de Ana. La red comprobó su permiso y anotó la lectura antes de entregar las claves. Más abajo, sus dos hospitales difieren en una dosis.',
   },
   refused:
     'Las decisiones de Ana no permiten que Dr Rao lea esto. Como Ana, comparta otra vez con él o retire lo que se lo impide.',

@@ -41,6 +41,9 @@ await t.test('the right page is among the first three hits', { timeout: 300_000 
     'lost phone': 'patients/join.html',
     'HL7 feed': 'integrators/hl7v2-feed.html',
     'How do I stop sharing my records?': 'patients/share.html',
+    'delete my data': 'patients/erase.html',
+    'forgot password': 'patients/join.html',
+    'stele health': 'operators/monitoring.html',
     'break the glass': 'clinicians/emergency.html',
     'merge duplicate patients': 'staff/merging.html',
     deidentification: 'researchers/deidentification.html',
@@ -52,6 +55,8 @@ await t.test('the right page is among the first three hits', { timeout: 300_000 
   for (const code of ['CLIENT_UNREACHABLE', 'NO_LEADER', 'backup_damaged'])
     t.equal((await search(page, code))[0], `errors.html#${code.toLowerCase()}`)
   t.equal((await search(page, 'tx_send'))[0], 'reference/rpc.html#tx_send')
+  await page.getByRole('searchbox').press('Enter')
+  await page.locator('.results li:first-child a:focus').waitFor()
   t.strictSame(await search(page, 'zzqqxx'), [], 'a word that no page has finds nothing')
 
   const backups = pagesOf(await search(page, 'backups'))
