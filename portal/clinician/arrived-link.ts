@@ -4,7 +4,7 @@ import { currentPath } from '../app/router.ts'
 export const LINK_PATH = '/chart'
 
 export interface ArrivedLink {
-  /** Such as `#/chart?number=1001`. */
+  /** Such as `#/chart?system=urn:example:mrn&number=1001`. */
   readonly fragment: string
   readonly arrivedMs: number
 }

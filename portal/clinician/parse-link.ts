@@ -7,6 +7,8 @@ export interface LinkedNumber {
 }
 
 const VALUE_MAX = 200
+/** The search index lists the numbers of every system under this one too. */
+const ANY_SYSTEM = 'urn:stele:own-number'
 /** A bar would end the system, and U+FFFD stands for bytes that were not UTF-8. */
 const FORBIDDEN = /[|\p{Cc}\uFFFD]/u
 
@@ -27,7 +29,7 @@ export function parseChartLink(fragment: string): LinkedNumber | undefined {
   }
   const number = values.get('number')
   const system = values.get('system')
-  if (number === undefined || system === undefined) return undefined
+  if (number === undefined || system === undefined || system === ANY_SYSTEM) return undefined
   return { number, system: systemUri(system) }
 }
 

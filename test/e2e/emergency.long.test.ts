@@ -132,6 +132,8 @@ t.test('the officer sees the name and the reason, and can end the access', SLOW,
   t.match(chart.emergencies, { length: 1, 0: { isNew: false } }, 'resuming declares nothing')
   t.match(chart.failed, { length: 1, 0: { error: { code: 'CLIENT_NO_EMERGENCY' } } })
   await t.rejects(resume([fromHex(ben)]), { code: 'CLIENT_NO_EMERGENCY' })
+  const mistyped = { subjects: [fromHex(ben)], step: 'Resume', details }
+  await t.rejects(openBreakGlass(client, mistyped), { code: 'CLIENT_CALL_INVALID' })
 
   const partly = await cli.run(...step('extend', 'ana'), '--json')
   t.equal(partly.code, 5)

@@ -5,6 +5,7 @@ import t from 'tap'
 import { parseChartLink } from '../../portal/clinician/parse-link.ts'
 import { dropExpired } from '../../portal/resume/expiry.ts'
 import { entryKey, entryName, KEPT_MS, openWork, sealWork } from '../../portal/resume/sealed.ts'
+import { OWN_NUMBER_SYSTEM } from '../../privacy/search/terms.ts'
 
 const RUNS = { seed: 101, numRuns: 300 }
 const NOW_MS = 1_800_000_000_000
@@ -37,7 +38,7 @@ t.test('a link that could mean another patient is refused', async (t) => {
   const numbers = ['', '-', '1&number=2', 'a|1', '1%FF', '1%0A2', '1&2', '1'.repeat(201)]
   const queries = numbers.map((number) => `system=a&number=${number}`)
   queries.push('', 'system=a', 'number=1', 'system=&number=1', 'sytem=a&number=1')
-  queries.push('system=a%7Cb&number=1')
+  queries.push('system=a%7Cb&number=1', `system=+${OWN_NUMBER_SYSTEM}&number=1`)
   for (const query of queries) t.equal(parseChartLink(`#/chart?${query}`), undefined, query)
   t.equal(parseChartLink('#/join?system=a&number=1'), undefined)
   const property = fc.property(fc.string({ minLength: 1 }), fc.string(), (name, value) => {

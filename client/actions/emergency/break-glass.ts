@@ -7,6 +7,7 @@ import { checkInput } from '../../emergency/declare-all.ts'
 import { EmergencyReading } from '../../emergency/emergency-reading.ts'
 import { orInOutage } from '../../emergency/in-outage.ts'
 import type { BreakGlassInput, BreakGlassOptions, EmergencyChart } from '../../emergency/types.ts'
+import { invalidCall } from '../../invalid.ts'
 import type { OpenedChart } from '../open-chart.ts'
 
 export type { BreakGlassInput, BreakGlassOptions, EmergencyChart }
@@ -67,7 +68,8 @@ export async function openBreakGlass(
   { step, ...input }: OpenBreakGlassInput,
   options: BreakGlassOptions & Pick<WholeChartOptions, 'keep' | 'onReadingWhole'> = {},
 ): Promise<OpenedChart<EmergencyChart>> {
-  const declare = { summary: firstStep, full: secondStep, resume: resumeStep }[step] ?? firstStep
+  const declare = { summary: firstStep, full: secondStep, resume: resumeStep }[step]
+  if (declare === undefined) throw invalidCall('step', 'must be summary, full or resume')
   checkInput(input)
   return orInOutage(client, options, async (through) =>
     (await EmergencyReading.after(declare, through, input, options)).open(),
