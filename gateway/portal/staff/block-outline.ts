@@ -7,10 +7,12 @@ import { getBlock } from '../../../client/actions/get-head.ts'
 import type { TransactionOutline } from '../../../client/portal/block-outline.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
 import { decode } from '../../../primitives/codec.ts'
+import { errorCode } from '../../../primitives/error.ts'
 import { receiptSchema } from '../../../primitives/receipt.ts'
 import { decodeTransaction } from '../../../primitives/transaction.ts'
 import type { PortalApi } from '../../core/api.ts'
 import type { GatewayContext } from '../../core/context.ts'
+import { notFound } from '../../core/refusal.ts'
 import { CLOSED } from '../../core/schemas.ts'
 import { requireRole } from '../../core/signatures.ts'
 
@@ -27,7 +29,10 @@ export async function outlineBlock(
   { institution: { client }, signal }: GatewayContext,
   height: number,
 ): Promise<TransactionOutline[]> {
-  const { transactions, receipts } = await getBlock(client, { height }, { bodies: true, signal })
+  const block = getBlock(client, { height }, { bodies: true, signal })
+  const { transactions, receipts } = await block.catch((error: unknown) => {
+    throw errorCode(error) === 'RPC_NOT_FOUND' ? notFound('no node has this block') : error
+  })
   return transactions!.map((bytes, position) => {
     const { contract } = decodeTransaction(fromHex(bytes), client.chain.id).body
     const { code, events } = decode(receiptSchema, fromHex(receipts![position]!))
