@@ -22,6 +22,7 @@ import type { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { SEARCH_LIMITS } from '../../primitives/calls/search.ts'
 import { SteleError } from '../../primitives/error.ts'
+import { KeyedLock } from '../../storage/keyed-lock.ts'
 import { SharedSearch, type Matches, type Searched } from './shared-search.ts'
 
 export interface CheckParts {
@@ -54,6 +55,8 @@ export interface CheckResult {
 
 /** The shared search of each client, and so of each institution. */
 const searches = new WeakMap<Client, SharedSearch>()
+/** Lets this process make one change at a time to an account's check. */
+const checkChanges = new KeyedLock()
 
 /** Searches for the identifiers that were not checked for her account, if she has one. A failure only defers. */
 export async function lookElsewhere(
@@ -222,7 +225,7 @@ async function sendClaim(
   try {
     await sendRawTransaction(client, transaction, signal && { signal })
     await waitForReceipt(client, transaction.id, { resend: transaction, ...(signal && { signal }) })
-    // It is noted again, because a check that began at the same moment may have overwritten it.
+    // It is noted again, because another process's check may have overwritten it.
     await updateCheck(parts, account, withClaim)
     return { kind: 'sent' }
   } catch (error) {
@@ -240,14 +243,16 @@ async function sendClaim(
  * Changes the account's check, and returns the new one. It reads first, because the custodian and
  * staff may check one account at once.
  */
-async function updateCheck(
+function updateCheck(
   { custodian }: CheckParts,
   account: Uint8Array,
   change: (stored: IdentityCheck) => IdentityCheck,
 ): Promise<IdentityCheck> {
-  const check = change(await custodian.reviews('check', { account }))
-  await custodian.reviews('keepCheck', { account, check })
-  return check
+  return checkChanges.run(toHex(account), async () => {
+    const check = change(await custodian.reviews('check', { account }))
+    await custodian.reviews('keepCheck', { account, check })
+    return check
+  })
 }
 
 /** Builds the doubt for a patient whom another institution has recorded as dead. */

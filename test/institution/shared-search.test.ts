@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import t from 'tap'
+import { tellPatients } from '../../institution/enrolment/identity-elsewhere.ts'
 import { SharedSearch } from '../../institution/enrolment/shared-search.ts'
 
 const { signal } = new AbortController()
@@ -67,4 +68,16 @@ t.test("another's death stops her only while the member that reported it fails",
     const [found] = await Promise.all([['a'], ['dead']].map((each) => shared.find(each, signal)))
     t.equal(found.isDead, failing === 2)
   }
+})
+
+t.test('two checks of one account at once keep what each has looked up', async (t) => {
+  let stored = { terms: [], claims: [] }
+  async function reviews(kind, { check }) {
+    if (kind === 'keepCheck') stored = check
+    return stored
+  }
+  const finish = (term) =>
+    tellPatients({ custodian: { reviews } }, new Uint8Array(32), { terms: [term], living: [] })
+  await Promise.all(['a', 'b'].map(finish))
+  t.strictSame(stored.terms, ['a', 'b'])
 })

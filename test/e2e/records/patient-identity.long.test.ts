@@ -330,6 +330,7 @@ t.test('the custodian checks by itself, and the doctor shows what it finds', asy
   // Two checks at once must not lose the claim by which a dispute finds the account.
   const impostor = await addUnchecked('999-29-5183')
   await Promise.all([checkElsewhere(lake, impostor), checkElsewhere(lake, impostor)])
+  t.same(await lake.door.reviews('unchecked', {}), [], 'nor the note that the check is done')
   const [{ event }] = await claimsOf(ida)
   await stele.answerClaim(ida.client, { claim: event.claim, answer: 'disputed' })
   for (const value of dead) await addUnchecked(value)
