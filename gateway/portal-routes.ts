@@ -27,6 +27,7 @@ import { servePaperChoices } from './portal/paper/routes.ts'
 import { serveStaffActs } from './portal/staff-acts/routes.ts'
 import { serveOutageLookup } from './portal/outage/lookup.ts'
 import { serveGuides } from './portal/guides.ts'
+import { serveOpenings } from './portal/openings/routes.ts'
 import { servePages } from './portal/pages.ts'
 import { servePatientDetails } from './portal/staff/patient-details.ts'
 import { serveReviewNotes } from './portal/staff/review-notes.ts'
@@ -74,6 +75,7 @@ export const PARTS: readonly PortalPart[] = [
   servePaperChoices,
   serveStaffActs,
   serveReviewNotes,
+  serveOpenings,
   serveMerges,
   servePatientDetails,
   serveOutageLookup,

@@ -2613,6 +2613,55 @@ export interface SignedMethods {
     }
     readonly result: RpcChartGaps
   }
+  /** Tells which charts have new records that a reader may open. */
+  chart_news: {
+    readonly params: {
+      readonly charts: ReadonlyArray<{
+        /** account id */
+        readonly subject: string
+        /** the height up to which the reader has seen the chart */
+        readonly after: number
+        readonly purpose: 'BIORCH' | 'BTG' | 'CAREMGT' | 'CLINTRCH' | 'CLINTRCHNPC' | 'CLINTRCHPC' | 'CLINTRL' | 'CLMATTCH' | 'COC' | 'COVAUTH' | 'COVERAGE' | 'DISASTER' | 'DONAT' | 'DSRCH' | 'ELIGDTRM' | 'ELIGVER' | 'ENROLLM' | 'ERTREAT' | 'ETREAT' | 'FAMRQT' | 'FRAUD' | 'GOV' | 'HACCRED' | 'HCOMPL' | 'HDECD' | 'HDIRECT' | 'HDM' | 'HLEGAL' | 'HMARKT' | 'HOPERAT' | 'HOUTCOMS' | 'HPAYMT' | 'HPRGRP' | 'HQUALIMP' | 'HRESCH' | 'HSYSADMIN' | 'HTEST' | 'LABELING' | 'MEMADMIN' | 'METAMGT' | 'MILCDM' | 'MILDCRG' | 'PATADMIN' | 'PATRQT' | 'PATSFTY' | 'PERFMSR' | 'POARCH' | 'POPHLTH' | 'PRECLINTRCH' | 'PUBHLTH' | 'PWATRNY' | 'RECORDMGT' | 'REMITADV' | 'SUPNWK' | 'SYSDEV' | 'THREAT' | 'TRAIN' | 'TRANSRCH' | 'TREAT'
+      }>
+      /** for an institution: an account of its own, or any reader of charts that it keeps */
+      readonly reader?: string
+      /** `local` (default): this node's current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum */
+      readonly consistency?: 'local' | 'linearizable'
+    }
+    readonly result: {
+      /** block height; 0 is genesis */
+      readonly height: number
+      /** in the order of `charts` */
+      readonly items: ReadonlyArray<{
+        /** account id */
+        readonly subject: string
+        readonly status: 'news' | 'none' | 'delayed' | 'closed'
+      }>
+    }
+  }
+  /** Names the new records that the holder of a chart permit may open. */
+  chart_newRecords: {
+    readonly params: {
+      /** transaction id */
+      readonly request: string
+      /** the height up to which the reader has seen the chart */
+      readonly after: number
+    }
+    readonly result: {
+      /** the 1,000 latest arrivals at most */
+      readonly items: readonly {
+        /** record id */
+        readonly record: string
+        readonly version: number
+      }[]
+      /** of all new records, up to 10,000 */
+      readonly count: number
+      /** there are more than `count` */
+      readonly isCountCut: boolean
+      /** block height; 0 is genesis */
+      readonly height: number
+    }
+  }
   /** Tells whether a reader's rights to a chart are unchanged, and which records changed. */
   visit_check: {
     readonly params: {

@@ -11,6 +11,8 @@ import { readAccounts } from '../charts/read-accounts.ts'
 import type { FindName } from '../charts/record-names.ts'
 import type { ChartResource, WholeChartOptions } from '../charts/types.ts'
 import type { Client } from '../create-client.ts'
+import type { ChartNews } from '../news/chart-news.ts'
+import type { SeenAccount } from '../news/seen.ts'
 import type { MergedChart, MergedChartInput } from './read-chart.ts'
 
 export type OpenChartInput = Omit<MergedChartInput, keyof ChartFilter | 'part'>
@@ -51,6 +53,14 @@ export interface OpenedChart<Chart extends MergedChart = MergedChart> {
   forget(subject: Uint8Array): void
 }
 
+export interface OpenedChartWithNews extends OpenedChart {
+  /**
+   * Adds the records that have arrived after the heights of `since`, which `sinceOf` gives. With no
+   * heights it is a first opening, and nothing is new. It reads no whole chart.
+   */
+  loadNews(since: readonly SeenAccount[], options?: WholeChartOptions): Promise<ChartNews>
+}
+
 type Accounts = Map<AccountLoads, Held>
 type Step = (account: AccountLoads, held: Held) => Promise<Held> | Held
 
@@ -86,7 +96,7 @@ const nameFinder =
   (record) =>
     accounts.map((names) => names.get(record)).find(Boolean)
 
-class ChartInParts implements OpenedChart {
+class ChartInParts implements OpenedChartWithNews {
   chart: MergedChart = { resources: [], missing: [], faults: [], requests: [], failed: [] }
   #accounts: Accounts = new Map()
   #lastLoad: Promise<unknown> = Promise.resolve()
@@ -141,6 +151,19 @@ class ChartInParts implements OpenedChart {
   loadAll(options: WholeChartOptions = {}): Promise<void> {
     const step: Step = (account, held) => (held.choice ? account.readWhole(held, options) : held)
     return this.#load(step, options)
+  }
+
+  async loadNews(
+    since: readonly SeenAccount[],
+    options: WholeChartOptions = {},
+  ): Promise<ChartNews> {
+    const { NewsReading } = await import('../news/chart-news.ts')
+    const reading = new NewsReading(since)
+    const step: Step = (account, held) =>
+      reading.readAccount(account.newsSource(held, options), held)
+    await this.#load(step, options)
+    const read = [...this.#accounts.keys()].map(({ subject }) => subject)
+    return reading.result(read, this.chart)
   }
 
   forget(subject: Uint8Array): void {
@@ -213,7 +236,7 @@ export async function openChart(
   client: Client,
   input: OpenChartInput,
   options: WholeChartOptions = {},
-): Promise<OpenedChart> {
+): Promise<OpenedChartWithNews> {
   const opened = new ChartInParts()
   await opened.open(client, input, options)
   return opened

@@ -6,6 +6,7 @@
  */
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
+import type { NewsSource } from '../news/chart-news.ts'
 import { outageOf } from '../outage/marks.ts'
 import { buildRequest, START } from '../packs/decide-chart.ts'
 import { nameRecords, type NamedChart } from '../packs/named-records.ts'
@@ -91,6 +92,13 @@ export class AccountLoads {
     return (await this.#choose(load, held, listed)) ?? this.readWhole(joined(load.reports), options)
   }
 
+  /** Starts the load that reads the account's news. */
+  newsSource(held: Held, options: WholeChartOptions): NewsSource {
+    const load = this.#startLoad(held, options)
+    const { client } = this.#shared
+    return { client, subject: this.subject, mergedInto: this.#mergedInto, load }
+  }
+
   /** Reads the whole account, which replaces all that was held. */
   readWhole(earlier: Report, options: WholeChartOptions, start?: ChartCursor): Promise<Held> {
     return this.#collectWhole(earlier, options, ({ reading }) => reading.pages(start))
@@ -103,7 +111,9 @@ export class AccountLoads {
   ): Promise<Held> {
     const load = this.#startLoad({ ...NOTHING, faults, requests }, options)
     const { resources } = await load.collect(readPages(load), this.#mergedInto)
-    return { resources, ...joined(load.reports), names: load.names, cited: load.cited, permits: [] }
+    const { names, cited, reading } = load
+    const height = reading.decided?.receipt.height
+    return { resources, ...joined(load.reports), names, cited, permits: [], height }
   }
 
   /**
@@ -211,14 +221,17 @@ export class AccountLoads {
     const opened = new Map(held.resources.map((each) => [toHex(each.record), each]))
     const permits = [...held.permits]
     let choice = await (listed ? withPages(ask, held.choice!, listed) : askAnew(NO_CHOICE))
+    const { news = [] } = held
     for (let attempt = 1; choice !== undefined; attempt++) {
       const { records, height } = choice
       const findLacking = (): Uint8Array[] =>
         [...records].flatMap(([id, { record, version }]) =>
           opened.get(id)?.version === version ? [] : [record],
         )
+      const lackingNews = news.filter((id) => !opened.has(id) && !records.has(id))
+      const wanted = [...findLacking(), ...lackingNews.map((id) => fromHex(id))]
       const [page, isInForce] = await Promise.all([
-        load.collect(load.reading.named(findLacking(), 'body'), this.#mergedInto),
+        load.collect(load.reading.named(wanted, 'body'), this.#mergedInto),
         attempt > 1 || this.#areInForce(load, held.permits),
       ])
       if (page.missing.length > 0 || (load.reading.decided && load.reading.hasOlder)) break
@@ -235,15 +248,17 @@ export class AccountLoads {
         (attempt > 1 ||
           (await orElse(this.#findVolume(load, height), false, load.options)) === null)
       if (stands) {
-        const isKept = ([id]: readonly [string, unknown]): boolean => records.has(id)
+        const kept = new Set([...records.keys(), ...news.filter((id) => opened.has(id))])
+        const isKept = ([id]: readonly [string, unknown]): boolean => kept.has(id)
         return {
-          resources: [...records.keys()].map((id) => opened.get(id)!),
+          resources: [...kept].map((id) => opened.get(id)!),
           ...joined(load.reports),
           // After a change, the names of records that are not held are read again.
           names: attempt > 1 ? new Map([...load.names].filter(isKept)) : load.names,
           cited: new Map([...load.cited].filter(isKept)),
           choice,
           permits,
+          news,
         }
       }
       choice = attempt < ATTEMPTS ? await askAnew(choice) : undefined

@@ -17,6 +17,10 @@ export interface Held extends ChartContents {
   readonly choice?: Choice
   /** The requests that opened the records. Each holds until one of its records is closed. */
   readonly permits: readonly Uint8Array[]
+  /** For an account that was read whole: the block of its last decision. */
+  readonly height?: number | undefined
+  /** The ids in hex of the new records, which stay whatever a keeper names. */
+  readonly news?: readonly string[]
 }
 
 /** What the accounts of one opened chart share. */

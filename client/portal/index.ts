@@ -132,3 +132,7 @@ export {
   parseStatement,
   type Coverage,
 } from './statement-words.ts'
+export { listOpenings, saveOpening, sinceOf, type Opening } from '../news/openings.ts'
+export { markPatients, type NewsStatus } from '../news/marks.ts'
+export { listRecentCharts, type RecentChart } from '../news/recent.ts'
+export type { SeenAccount } from '../news/seen.ts'

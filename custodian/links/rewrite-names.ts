@@ -28,6 +28,7 @@ import { findNamedReferences } from '../../interop/fhir/displays.ts'
 import { flagsOf, historyOf, newestOf } from '../../primitives/calls/charts/chart-log.ts'
 import { recordIdOf, tagsOf, type ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
 import { NAMED_MAX, type VersionLimit } from '../../primitives/calls/charts/charts.ts'
+import { asNoNews } from '../../primitives/calls/charts/no-news.ts'
 import { decodeFlags, firstHalf } from '../../primitives/calls/charts/pack-labels.ts'
 import { hasTag, linkedFold, madeFrom } from '../../primitives/calls/charts/record-links.ts'
 import { groupBy } from '../../primitives/collections/group-by.ts'
@@ -254,7 +255,7 @@ async function nextVersion(
     record,
     version: entry.version + 1,
     changedAt: entry.changedAt,
-    tags: distinct([...tagsOf(entry), ...waitingTags]),
+    tags: asNoNews(distinct([...tagsOf(entry), ...waitingTags])),
     descriptor: Buffer.from(Buffer.from(descriptor).toString().replace(MEMOS, '')),
     content: withPlaceholders(bytes, json, named),
     note: withKeyedDigest(note, tags),

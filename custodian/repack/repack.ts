@@ -11,6 +11,7 @@ import { collectPages } from '../../client/pages.ts'
 import type { KeyReader } from '../stores/read-keys.ts'
 import type { Labeller } from '../../interop/labels/labeller.ts'
 import { highest } from '../../interop/labels/verdict.ts'
+import { asNoNews } from '../../primitives/calls/charts/no-news.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
@@ -101,7 +102,8 @@ export async function repackChart(
   const { copies, left } = await readCopies(services, before, originalsToRepack, options)
   const entries = labelRecords(copies, tags, services.labeller).map((entry, i) => {
     const { record, latest, note, confidentiality: oldLevel } = copies[i]!
-    return { ...entry, record, version: latest + 1, continues: true, note, oldLevel }
+    const tags = asNoNews(entry.tags)
+    return { ...entry, tags, record, version: latest + 1, continues: true, note, oldLevel }
   })
 
   let repacked = 0

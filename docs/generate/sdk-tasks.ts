@@ -59,7 +59,7 @@ export const TASKS: readonly Task[] = [
   {
     title: 'Read and search',
     files:
-      /^client\/(charts|search|health-links)\/|actions\/(read-(chart|record)|open-chart|request-|search|list-records|get-chart|find-institutions|.*aggregate)|copies/,
+      /^client\/(charts|news|search|health-links)\/|actions\/(read-(chart|record)|open-chart|request-|search|list-records|get-chart|find-institutions|.*aggregate)|copies/,
     everyday: {
       listPatients: 'Lists the patients who share with the signing clinician, with their accounts.',
       readChart: 'Reads and decrypts the permitted records of one account. Check `missing`.',

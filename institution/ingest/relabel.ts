@@ -169,7 +169,12 @@ function planLabels(
       todays?.stayCopy && isAboveNormal(todays) && !hasStayCopy(scope.tags, entry)
     if (lacksStayCopy) {
       // A descriptor cannot change, so the copy needs a new version of the same content.
-      plan.lackingCopy.push({ ...todays, isChange: true, onlyAfter: entry.version })
+      plan.lackingCopy.push({
+        ...todays,
+        isChange: true,
+        isRestated: true,
+        onlyAfter: entry.version,
+      })
       plan.changed.push({ ...change, getsStayCopy: true })
     } else if (!isSame) plan.changed.push(change)
   }

@@ -20,6 +20,8 @@ export interface JudgedVersion {
   readonly found: ChartRecord
   /** It becomes a new version, needs none, or stays out because its record is withdrawn or erased. */
   readonly verdict: 'new' | 'not needed' | RemovedVersion['state']
+  /** It is new, but has the content of the version before it. */
+  readonly hasSameContent?: boolean
 }
 
 type RemovalStates = ReadonlyMap<FhirResource, RemovedVersion['state']>

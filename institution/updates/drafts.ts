@@ -21,6 +21,7 @@ import { digestOf, stateOf } from '../../interop/updates/state.ts'
 import type { Resource, Update } from '../../interop/updates/view.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { groupBy } from '../../primitives/collections/group-by.ts'
+import { saysTheSame } from '../charts/news-rule.ts'
 import { latestVersion } from '../charts/stored-chart.ts'
 import type { CurrentChart } from './current-chart.ts'
 import { atLeast, keyTagsOf } from '../charts/tagged-chart.ts'
@@ -222,6 +223,7 @@ function draftVersion(
     ...(movedFrom && { isMoved: true, movedFrom }),
     isCurrent: true,
     isChange: known !== undefined,
+    isRestated: known !== undefined && saysTheSame(known.resource, resource),
   }
   return { ...known, chart, resource, draft }
 }

@@ -108,6 +108,7 @@ export async function draftCopies(
       moreTags: keyTagsOf(resource),
       isCurrent: true,
       isMoved: true,
+      isRestated: true,
       isChange: counterpart !== undefined,
     }
     const madeInto = copies

@@ -18,12 +18,14 @@ import { forEachBounded } from '../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { tagsOf } from '../../primitives/calls/charts/chart-log.ts'
 import { withoutCurrentMark } from '../../primitives/calls/charts/current-mark.ts'
+import { asNews, asNoNews } from '../../primitives/calls/charts/no-news.ts'
 import { encodeFlags, LABEL_KINDS } from '../../primitives/calls/charts/pack-labels.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { LINKS_PROTOCOL } from '../../primitives/protocol.ts'
 import type { TagMeaning } from '../../privacy/tags.ts'
 import { hasProtocol } from '../charts/chart-room.ts'
 import { encodeNote, keyedDigest } from '../charts/entry-note.ts'
+import { isBookkeeping } from '../charts/news-rule.ts'
 import { secretOf, type RecordScope } from '../charts/record-lookup.ts'
 import { recordIdIn } from '../charts/record-names.ts'
 import {
@@ -92,6 +94,8 @@ export interface WrittenResource extends FhirResource, Moved, Pick<Linkable, 'ma
   readonly onlyAfter?: number
   /** The update rules have compared it with the current version, and it replaces that. */
   readonly isChange?: boolean
+  /** It tells readers nothing that the hospital had not stored, as after a rereading or a move. */
+  readonly isRestated?: boolean
   /** It is a Patient, which the custodian merges into the stored one. */
   readonly joins?: 'create' | 'update'
   /** The types of other records that it may change, as a cancellation does. Default: all. */
@@ -139,6 +143,8 @@ export interface NewVersion extends Pick<EntryInput, 'record' | 'version'> {
   readonly known: KnownResource
   /** It is the first packed version of a record that began in format 1. */
   readonly continues: boolean
+  /** It tells readers nothing new. */
+  readonly isNoNews: boolean
   /**
    * When the source changed it. This is never in the future, or a source whose clock was once ahead
    * would block its own corrections.
@@ -247,7 +253,12 @@ async function judgeVersions(
       : await findBlockingVersion(resource, stored.closed, nowMs)
     const removalState = blockingVersion?.state ?? barred.get(known)
     if (removalState !== undefined) judged.push({ known, found, verdict: removalState })
-    else judged.push({ known, found, verdict: isCovered ? 'not needed' : 'new' })
+    else if (isCovered) judged.push({ known, found, verdict: 'not needed' })
+    else {
+      // The same content needs a new version if its level has risen.
+      const hasSameContent = !isChange && (await history.at(-1)?.isSame()) === true
+      judged.push({ known, found, verdict: 'new', hasSameContent })
+    }
   }
   return judged
 }
@@ -260,7 +271,7 @@ function numberVersions(
 ): NewVersion[] {
   const rounds: NewVersion[][] = []
   const versionsPerRecord = new Map<string, number>()
-  for (const { known, found } of toStore) {
+  for (const { known, found, hasSameContent = false } of toStore) {
     const { record, original, packed } = found
     // Counted by record, because two names can lead to one record of release 0.1.0.
     const round = versionsPerRecord.get(toHex(record)) ?? 0
@@ -269,7 +280,9 @@ function numberVersions(
     const version = latestVersion(found) + round + 1
     rounds[round] ??= []
     const changedMs = clampChangedMs(known.resource, nowMs)
-    rounds[round].push({ known, record, version, continues, changedMs })
+    const { isRestated = false }: WrittenResource = known.resource
+    const isNoNews = isRestated || hasSameContent || isBookkeeping(known.resource)
+    rounds[round].push({ known, record, version, continues, changedMs, isNoNews })
   }
   // An original message or document stands for the versions that its records have by then, so it is
   // sorted after them.
@@ -389,7 +402,7 @@ async function buildEntries(
   const { parts } = chart
   const { tagOf, entryOf } = entryMakerOf(parts, scope)
   const withStayCopy = stayCopySealer(scope.tags, parts.client.random)
-  const unlinked = plan.versions.map(({ changedMs, ...version }) => {
+  const unlinked = plan.versions.map(({ changedMs, isNoNews, ...version }) => {
     const { resource, digest } = version.known
     const { content, marks = [] } = withoutDisplays.get(resource) ?? {}
     const value = content ? keyedDigest(scope.tags, fromHex(digest)) : fromHex(digest)
@@ -404,10 +417,11 @@ async function buildEntries(
     // alone.
     const hasId = Boolean(resource.id ?? fullUrlOf(resource))
     const recordTag = hasId ? [] : scope.tags.padding(version.record).slice(0, 1)
+    const allTags = [...tags, ...recordTag, ...new Set(marks.map(tagOf))]
     const plain = {
       ...entry,
       content: content ?? entry.content,
-      tags: [...tags, ...recordTag, ...new Set(marks.map(tagOf))],
+      tags: isNoNews ? asNoNews(allTags) : asNews(allTags),
       ...version,
       note,
     }

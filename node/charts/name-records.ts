@@ -3,20 +3,31 @@
  * reader can put them in order (ADR 0182). Nothing in the result depends on a withheld record.
  */
 import { authorityFor, type ChartUse, type UseSources } from '../../contracts/access/authority.ts'
-import { entryFilter } from '../../contracts/access/chart-decision.ts'
+import { entryFilter, partOf } from '../../contracts/access/chart-decision.ts'
 import { placeFinder } from '../../contracts/charts/placement.ts'
 import { ChartIndex } from '../../contracts/charts/volumes/chart-index.ts'
 import { IndexedEntries } from '../../contracts/charts/volumes/entries.ts'
 import { isDivided, Volumes } from '../../contracts/charts/volumes/volumes.ts'
-import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { flagsOf, type ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
+import { WHOLE_CHART } from '../../primitives/calls/charts/chart-requests.ts'
 import { marksOf } from '../../primitives/calls/charts/link-tags.ts'
 import { decodeFlags } from '../../primitives/calls/charts/pack-labels.ts'
 import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { NamedRecords, RecordGroup } from '../../rpc/methods/volume.ts'
 import { worthSearching } from './find-volume.ts'
+import type { EntryPermit } from './permits.ts'
 
 const EVERYTHING = { classes: [], keys: [], changedAfter: 0n }
+
+/**
+ * Whether the permit is for a reading of the chart's bodies. A search hit's is not, and its holder may
+ * be an anonymous account that the ledger would not let list the chart.
+ */
+export const mayName = ({ decision, opened }: EntryPermit): boolean =>
+  equalBytes(decision.record, WHOLE_CHART) &&
+  partOf(decision) === 'body' &&
+  opened.capacity !== 'recovery'
 
 function describe(entry: ChartEntry): RecordGroup {
   const { class: coarse, summary } = decodeFlags(flagsOf(entry))

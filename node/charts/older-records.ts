@@ -40,11 +40,12 @@ export async function permittedOlderRecords(
   return found
 }
 
-function permittedAt(
+/** The format 1 record at a position of its chart, if the reader may open it. */
+export function permittedAt(
   sources: UseSources,
   use: OlderUse,
   position: number,
-  onSecondStep: (() => void) | undefined,
+  onSecondStep?: () => void,
 ): OlderRecord | undefined {
   const { reader } = sources
   const { subject, requester, action, purpose } = use

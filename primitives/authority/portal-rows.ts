@@ -126,6 +126,10 @@ export const portal: Rows = {
   startImport: OFFICE,
   importStatus: ['administrator', '(or other office staff, for their own import)'],
 
+  opening_list: ['localAccount'],
+  opening_save: ['localAccount'],
+  opening_recent: ['localAccount'],
+  opening_forgetNames: ['localAccount'],
   putWalletCopy: ['localAccount'],
   ownWalletCopy: ['localAccount'],
   offerWallet: ['localAccount'],

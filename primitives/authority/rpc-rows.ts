@@ -93,6 +93,8 @@ export const rpc: Rows = {
   chart_originals: CHART_KEEPERS,
   volume_next: [...ANY_SIGNER, '(only a permitted reader is told of volumes)'],
   chart_access: ['account'],
+  chart_news: ['account', '(an institution also for its own accounts and charts)'],
+  chart_newRecords: ['grantee', '(who holds the permit)'],
   policy_purposes: ['account'],
   policy_chartPurposes: ['account'],
   chart_shares: ['grantee', '(who holds the permit)'],

@@ -10,9 +10,10 @@ import { accountId, auth, hash, oneOf, transactionId } from '../schema.ts'
 import { chartAccess, chartRecords } from '../shapes/chart-reader.ts'
 import type { ChartAccess, ChartRecords } from '../shapes/chart-reader.ts'
 import { callerOf } from '../signed.ts'
+import { chartNewsMethods, type ChartNewsPort } from './chart-news.ts'
 import { gaps, type GapsPort } from './damage.ts'
 
-export interface ChartReaderPort extends GapsPort {
+export interface ChartReaderPort extends GapsPort, ChartNewsPort {
   access(subject: string, purpose: Purpose, caller: Caller): Promise<ChartAccess>
   records(request: string, after: string | undefined, caller: Caller): Promise<ChartRecords>
 }
@@ -76,4 +77,4 @@ const records = defineMethod({
     ports.chart.records(request, after, callerOf(context)),
 })
 
-export const chartReaderMethods = [access, records, gaps] as const
+export const chartReaderMethods = [access, records, gaps, ...chartNewsMethods] as const

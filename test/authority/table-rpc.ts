@@ -131,6 +131,11 @@ async function* charts({ callers: { patient, doctor, auditor } }) {
     { subject, purpose: 'TREAT' },
     { secret: ['read', 'patient grantee anyRepresentative'] },
   )
+  yield rpc(
+    'chart_news',
+    { charts: [{ subject, after: 0, purpose: 'TREAT' }] },
+    { secret: ['news', 'patient grantee anyRepresentative'] },
+  )
   const asked = { subject: patient.id, purpose: 'TREAT', details: DETAILS, auditors: [auditor.id] }
   const read = () =>
     paramsSentBy(doctor.client, (client) =>
@@ -156,6 +161,7 @@ async function* charts({ callers: { patient, doctor, auditor } }) {
   }
   for (const name of ['chart_entries', 'chart_gaps', 'chart_records', 'volume_records'])
     yield rpc(name, { request }, { orElse: ['RELEASE_REFUSED'] })
+  yield rpc('chart_newRecords', { request, after: 0 }, { orElse: ['RELEASE_REFUSED'] })
   yield rpc('volume_next', sent.volume_next)
   yield rpc('visit_check', { reader: toHex(doctor.id), subject, purpose: 'TREAT' })
   yield rpc('visit_add', { request })

@@ -16,7 +16,7 @@ const ATTEMPTS = 3
 const nameOf = ({ record, version }): string => `${toHex(record)}/${version}`
 
 /** Returns her permit for no record. Undefined if the ledger gives her none. */
-async function getPermit(doctor, input) {
+export async function getPermit(doctor, input) {
   try {
     const permit = await requestChart(doctor, { ...input, records: [doctor.random.bytes(32)] })
     return permit.decision.decision === 'permit' ? permit : undefined

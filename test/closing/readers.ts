@@ -11,6 +11,7 @@ import { flushIndex } from '../../institution/ingest/flush-index.ts'
 import { eventually } from '../helpers/dev.ts'
 import { askAboutChart } from './keeper.ts'
 import { isPolled, listsOf, readLists, typesIn, WARD_LISTS } from './lists.ts'
+import { askForNews } from './news.ts'
 import { Sightings } from './words.ts'
 
 const details = { who: 'Dr Lind', device: 'ward', reason: 'Found unconscious' }
@@ -152,6 +153,16 @@ export const READERS = {
       const input = { subject: stele.fromHex(story.account), ...TREATMENT }
       const opened = await unlessDenied(stele.readChart(story.doctor, input))
       return askAboutChart(scene, story, input, opened)
+    },
+  },
+  'marks and counts of news': {
+    party: 'hospital',
+    covers: ['chart_news', 'chart_newRecords'],
+    // A file or a drug is no news by itself, and nor is a moved record.
+    shows: (fact, story) => !fact.isInPart && (fact === story.allergy || !story.route.moves),
+    async read(_scene, story) {
+      const input = { subject: stele.fromHex(story.account), ...TREATMENT }
+      return askForNews(story, input, await unlessDenied(stele.readChart(story.doctor, input)))
     },
   },
   'the application': {

@@ -348,6 +348,7 @@ export const ROUTES = {
       const admission = facts.adtOf({ ...stranger, facts: [] }, 0)
       return [admission, facts.oruOf(stranger, 0, { visit }), facts.moveOf(story, number, visit)]
     }),
+    moves: true,
     suits: ({ isBeforehand }) => !isBeforehand,
   },
   'ORU that a merged duplicate has too': {
@@ -359,6 +360,7 @@ export const ROUTES = {
         facts.mergeOf(story, number),
       ],
     ),
+    merges: true,
     afterClosing: confirmDuplicate,
     suits: ({ destroys, reach }) => destroys === true && reach === 'chart',
   },

@@ -9,6 +9,7 @@ import * as stele from '../../client/index.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import { CLOSINGS, granteesOf, ORDINARY_CONSENT } from './closings.ts'
 import { factOf, oruOf, patientOf, resourceOf } from './facts.ts'
+import { markOf } from './news.ts'
 import { newAccountsOf, ownChart, READERS } from './readers.ts'
 import { ingest, ROUTES } from './routes.ts'
 import { wordOf, wordsIn } from './words.ts'
@@ -102,6 +103,7 @@ export class Story {
   /** Sends the facts, and finds their records in the patient's own view of her chart. */
   async plant() {
     if (this.closing.isBeforehand) await this.close()
+    this.heightBeforeFacts = (await markOf(this, 0)).height
     const answers = await this.route.send(this.scene, this, 0)
     const chart = (await ownChart(this)).map((hit) => ({
       hit,

@@ -36,7 +36,7 @@ export const EXCUSED = {
     record_history, access_audit, access_explain, access_patients, access_releaseCheck, access_permits,
     alert_list, chart_changes, chart_originals, chart_erasures, chart_erasureReceipts, search_log,
     feed.senders, feed.message, feed.decisions, findOwnPatients, patientDetails, document_patients,
-    findPatientInOutage, review_note, review_addNote,
+    findPatientInOutage, review_note, review_addNote, opening_*,
     lookUpPatients, feed.queue, feed.acceptLoss, stele feed *,
     healthLink_list, POST /fhir/Patient/$match, GET /fhir/Patient/$ihe-pix, POST /fhir/Patient/$ihe-pix,
     GET /fhir/_import/:id, DELETE /fhir/_import/:id, GET /fhir/Subscription, GET /fhir/Subscription/:id,

@@ -86,6 +86,8 @@ const valuesOf = (patient, word) => ({
   'mail-outbox': { [word]: { accounts: ['contact', patient], message: { timeMs: LATER } } },
   'mail-queue': { [word]: { accounts: ['contact', patient], untilMs: LATER } },
   mismatches: { [`caller ${patient}`]: { [word]: LATER } },
+  'opening-names': { [word]: { subjects: [patient], box: word, untilMs: LATER } },
+  openings: { [patient]: [{ subject: word }] },
   'patient-uploads': { [patient]: [{ id: word }] },
   'patient-writes': { [patient]: { [word]: 1 } },
   'approval-requests': {

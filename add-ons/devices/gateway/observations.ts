@@ -9,6 +9,7 @@ import {
 } from '../../../institution/charts/resource-entry.ts'
 import type { FhirResource } from '../../../interop/fhir/fhir-resource.ts'
 import { utf8Bytes } from '../../../primitives/bytes.ts'
+import { asNoNews } from '../../../primitives/calls/charts/no-news.ts'
 import { LABEL_KINDS, type LabelKind } from '../../../primitives/calls/charts/pack-labels.ts'
 import { sha256Hex } from '../../../primitives/hash.ts'
 import {
@@ -183,5 +184,6 @@ export function deviceEntry(resource: FhirResource, tagOf: Tagger): EntryContent
       return tagOf(meaning)
     },
   })
-  return { ...entry, tags: entry.tags.filter((tag) => !dates.has(tag)) }
+  // Readings stream in all day, and have a screen of their own.
+  return { ...entry, tags: asNoNews(entry.tags.filter((tag) => !dates.has(tag))) }
 }

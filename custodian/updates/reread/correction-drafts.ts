@@ -120,6 +120,7 @@ function draftCorrection(
       madeInto: successors.map((id) => nameOf(made.get(id)!.resource)),
     }),
     isCurrent: true,
+    isRestated: true,
     isChange: storedRecord !== undefined,
   }
   return {

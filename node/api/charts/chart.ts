@@ -16,6 +16,7 @@ import { CHARTS_PROTOCOL, HANDOFF_PROTOCOL, ROUNDS_PROTOCOL } from '../../../pri
 import { shareAnswer } from '../../../privacy/packs/share-messages.ts'
 import type { ShareAnswer } from '../../../privacy/packs/share-messages.ts'
 import type { ChartPort, DealParams } from '../../../rpc/methods/chart.ts'
+import type { ChartNewsQuery, ChartsWithNews, NewRecords } from '../../../rpc/methods/chart-news.ts'
 import type { OfferedPack, OfferedRound } from '../../../rpc/methods/chart-group.ts'
 import type { ChartGaps } from '../../../rpc/shapes/damage.ts'
 import type { TransactionGate } from '../../../rpc/methods/tx.ts'
@@ -49,6 +50,7 @@ import { ChartReader } from './chart-reader.ts'
 import { chartState, listRows } from './chart-rows.ts'
 import type { Head } from '../head.ts'
 import type { NodeView } from '../node-view.ts'
+import { ChartNews } from './news.ts'
 import { listOriginals } from './originals.ts'
 
 type ChartNode = NodeView<keyof PermitParts | 'config' | 'rules'>
@@ -119,6 +121,7 @@ export class NodeChart implements ChartPort {
   readonly #head: Head
   readonly #transactions: TransactionGate
   readonly #forReaders: ChartReader
+  readonly #news: ChartNews
 
   constructor(node: ChartNode, service: ChartService, head: Head, transactions: TransactionGate) {
     this.#node = node
@@ -126,6 +129,7 @@ export class NodeChart implements ChartPort {
     this.#head = head
     this.#transactions = transactions
     this.#forReaders = new ChartReader(node.parts, service.backlogs)
+    this.#news = new ChartNews(node.parts, service.backlogs)
   }
 
   get #reader(): Reader {
@@ -288,6 +292,20 @@ export class NodeChart implements ChartPort {
     const inOutage = outages.pageOf(request, caller.account)
     if (inOutage !== undefined) return outages.olderRecords(inOutage)
     return this.#forReaders.records(await this.#permitOf(request, caller), after)
+  }
+
+  async news(query: ChartNewsQuery, caller: Caller, signal: AbortSignal): Promise<ChartsWithNews> {
+    requireCharts(this.#node.parts)
+    return this.#news.mark(query, caller, signal)
+  }
+
+  async newRecords(
+    request: string,
+    after: number,
+    caller: Caller,
+    signal: AbortSignal,
+  ): Promise<NewRecords> {
+    return this.#news.name(await this.#permitOf(request, caller), after, signal)
   }
 
   async erasures(): Promise<ErasureCount> {

@@ -2,17 +2,17 @@
 import type { UseSources } from '../../../contracts/access/authority.ts'
 import { partOf } from '../../../contracts/access/chart-decision.ts'
 import { protocolAt } from '../../../contracts/membership/protocol.ts'
-import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
-import { chartRequest, WHOLE_CHART } from '../../../primitives/calls/charts/chart-requests.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import { chartRequest } from '../../../primitives/calls/charts/chart-requests.ts'
 import { decode } from '../../../primitives/codec.ts'
 import type { NamedRecords, NextVolume } from '../../../rpc/methods/volume.ts'
 import type { VolumePort, VolumeQuery } from '../../../rpc/methods/volume.ts'
 import type { Caller } from '../../../rpc/ports.ts'
 import { authorityByVolumes, findVolume } from '../../charts/find-volume.ts'
 import { mergedField, mergedForReader } from '../../charts/merged-accounts.ts'
-import { nameVolume } from '../../charts/name-records.ts'
+import { mayName, nameVolume } from '../../charts/name-records.ts'
 import { finalPermit, releaseRefused, requireInForce } from '../../charts/permits.ts'
-import type { EntryPermit, PermitParts } from '../../charts/permits.ts'
+import type { PermitParts } from '../../charts/permits.ts'
 import { presentSources } from './chart-reader.ts'
 import { notFound } from './chart.ts'
 import type { NodeView } from '../node-view.ts'
@@ -28,15 +28,6 @@ export function sourcesOfNextBlock(parts: NodeView<'clock' | 'world'>['parts']):
   const present = presentSources(parts)
   return { ...present, protocol: protocolAt(present.reader, BigInt(parts.world.height + 1)) }
 }
-
-/**
- * Whether the permit is for a reading of the chart's bodies. A search hit's is not, and its holder may
- * be an anonymous account that the ledger would not let list the chart.
- */
-const mayName = ({ decision, opened }: EntryPermit): boolean =>
-  equalBytes(decision.record, WHOLE_CHART) &&
-  partOf(decision) === 'body' &&
-  opened.capacity !== 'recovery'
 
 export class NodeVolumes implements VolumePort {
   readonly #node: NodeView<keyof PermitParts>
