@@ -84,6 +84,9 @@ export const CLAIM_CORRECTIONS_PROTOCOL = 6
 /** The first protocol in which a hospital's systems have lookups for a whole hospital's day. */
 export const SYSTEM_LOOKUPS_PROTOCOL = 6
 
+/** The first protocol in which a snapshot's manifest lists its parts in pages. */
+export const PAGED_SNAPSHOTS_PROTOCOL = 6
+
 /** From protocol 5, a proposal of a protocol with this height switches after its deciding vote. */
 export const AFTER_DECIDING_VOTE = 0n
 

@@ -71,11 +71,11 @@ async function open({ data, genesis: genesisOption }: Options) {
 }
 
 async function list(options: Options): Promise<void> {
-  const { there, dataDir } = await open(options)
+  const [{ there, dataDir }, { partCount, totalBytes }] = await Promise.all([open(options), import('../../state/snapshot/format.ts')])
   const found = []
   for (const { folder, height } of there) {
-    const { id, manifest: { chunks, index } } = await folder.manifest(height)
-    found.push({ height, index: Number(index), id: toHex(id), parts: chunks.length, bytes: chunks.reduce((sum, { bytes }) => sum + bytes, 0), certified: await folder.proof(height) !== undefined, path: folder.of(height) })
+    const { id, manifest } = await folder.manifest(height)
+    found.push({ height, index: Number(manifest.index), id: toHex(id), parts: partCount(manifest), bytes: totalBytes(manifest), certified: await folder.proof(height) !== undefined, path: folder.of(height) })
   }
   if (options.json === true) return printJson({ snapshots: found })
   if (found.length === 0) return print(`no snapshot in ${join(dataDir, 'snapshots')} yet`)
@@ -107,9 +107,9 @@ async function verify(wanted: number | undefined, options: Options): Promise<voi
 }
 
 async function create(options: Options): Promise<void> {
-  const [place, { createOffline }] = await Promise.all([open(options), import('../../node/snapshot/offline.ts')])
+  const [place, { createOffline }, { partCount }] = await Promise.all([open(options), import('../../node/snapshot/offline.ts'), import('../../state/snapshot/format.ts')])
   const height = await createOffline(place)
   const { id, manifest } = await place.kept.manifest(height)
-  if (options.json === true) return printJson({ height, id: toHex(id), parts: manifest.chunks.length, path: place.kept.of(height) })
+  if (options.json === true) return printJson({ height, id: toHex(id), parts: partCount(manifest), path: place.kept.of(height) })
   print(`${good('✓')} snapshot of height ${height} in ${place.kept.of(height)}`)
 }

@@ -7,7 +7,8 @@ import { nodeFileSystem } from '../../state/fs/node-file-system.ts'
 import { hasLedger, readLedger, type LedgerImage } from '../../state/ledger/image.ts'
 import { RecordReader, SMALL_RECORD_BYTES } from '../../state/ledger/reader.ts'
 import { ENTRY_PREFIX_BYTES } from '../../state/ledger/record.ts'
-import { chunkName, SnapshotFolder } from '../../state/snapshot/folder.ts'
+import { SnapshotFolder } from '../../state/snapshot/folder.ts'
+import { pageFile } from '../../state/snapshot/parts.ts'
 import { snapshotsFolder } from '../snapshot/install.ts'
 import { fileItems } from './file-source.ts'
 import type { Item, Manifest } from './format.ts'
@@ -108,11 +109,15 @@ async function* baseSnapshot(
     const proof = height > from && height <= to ? await folder.proof(height) : undefined
     if (proof === undefined) continue
     const path = `data/snapshots/${basename(folder.of(height))}`
-    const { manifest, bytes } = await folder.manifest(height)
+    const parts = folder.parts(await folder.manifest(height))
+    const { manifest, bytes } = parts.read
     yield* fileItems(`${path}/manifest`, bytes)
     yield* fileItems(`${path}/proof`, proof)
-    for (const [n, entry] of manifest.chunks.entries())
-      yield* fileItems(`${path}/${chunkName(n)}`, await folder.chunk(height, n, entry))
+    const pages = 'pages' in manifest ? manifest.pages.length : 0
+    for (let page = 0; page < pages; page++)
+      yield* fileItems(`${path}/${pageFile(page)}`, await parts.pageBytes(page))
+    for await (const { n, entry } of parts.entries())
+      yield* fileItems(`${path}/${parts.fileOf(n)}`, await parts.chunk(n, entry))
     return
   }
   throw unusable('the ledger is pruned and has no snapshot to start from', dataDir)

@@ -62,8 +62,3 @@ export class DiskReadings {
     this.#freeBytes = 0
   }
 }
-
-/** Bytes of all files below a folder. */
-export function folderBytes(folder: string): Promise<number> {
-  return new FolderSize(folder, Infinity).read()
-}

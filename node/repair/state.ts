@@ -8,6 +8,7 @@ import type { Logger } from '../../primitives/ports.ts'
 import { openDatabase } from '../../state/db/database.ts'
 import type { Ledger } from '../../state/ledger/ledger.ts'
 import type { SnapshotFolder } from '../../state/snapshot/folder.ts'
+import { unfinishedInstall } from '../../state/snapshot/install.ts'
 import { isDamage } from '../../state/db/errors.ts'
 import { openStoredState, openWorldState } from '../../state/world/world-state.ts'
 import type { WorldState } from '../../state/world/world-state.ts'
@@ -83,16 +84,31 @@ export async function openSoundState(directory: string, ports: StatePorts): Prom
   }
 }
 
-async function openFresh(directory: string, { ledger, chain, genesis, limits, snapshots, signal, logger, onDamaged }: StatePorts): Promise<WorldState> {
+async function openFresh(directory: string, ports: StatePorts): Promise<WorldState> {
+  const { ledger, chain, genesis, snapshots, signal, logger, onDamaged } = ports
   if (ledger.firstHeight() > 1) {
     // The first blocks are gone: the snapshot they ended with, and the ledger from there on, are the whole state.
     const height = await groundSnapshot(snapshots, ledger, logger, signal)
     logger.info({ height }, 'the state is restored from this node\'s snapshot')
-    return restoreState(watchDatabase(await openDatabase(directory), onDamaged), snapshots, height, limits.lifetimeMsMax, signal)
+    return restoreOrResume(directory, height, ports)
   }
   const world = openWorldState(watchDatabase(await openDatabase(directory), onDamaged), { chain })
   await writeGenesisState(world, genesis, chain)
   return world
+}
+
+/** Restoring terabytes takes days, so it goes on with the parts that an earlier start installed from the same snapshot. */
+async function restoreOrResume(directory: string, height: number, ports: StatePorts): Promise<WorldState> {
+  const { limits, snapshots, signal, onDamaged } = ports
+  const database = watchDatabase(await openDatabase(directory), onDamaged)
+  try {
+    return await restoreState(database, snapshots, height, limits.lifetimeMsMax, signal)
+  } catch (error) {
+    await database.close()
+    if (errorCode(error) !== 'SNAPSHOT_OTHER_BEGUN') throw error
+    await setAside(directory, ports, error)
+    return restoreOrResume(directory, height, ports)
+  }
 }
 
 /** The oldest whole snapshot here from which the ledger goes on: blocks before it are served no more, and a newer one would hide those that the ledger still holds. `SNAPSHOT_NOT_FOUND`. */
@@ -101,11 +117,11 @@ async function groundSnapshot(snapshots: SnapshotFolder, ledger: Ledger, logger:
     const index = ledger.indexOfHeight(height)
     if (index === undefined || index > ledger.hardState().commit || await snapshots.proof(height) === undefined) continue
     try {
-      const { block, manifest } = await snapshots.manifest(height)
-      if (!equalBytes(block, ledger.entry(index)?.hash ?? new Uint8Array(0))) continue
-      for (const [n, entry] of manifest.chunks.entries()) {
+      const parts = snapshots.parts(await snapshots.manifest(height))
+      if (!equalBytes(parts.read.block, ledger.entry(index)?.hash ?? new Uint8Array(0))) continue
+      for await (const { n, entry } of parts.entries()) {
         signal.throwIfAborted()
-        await snapshots.chunk(height, n, entry)
+        await parts.chunk(n, entry)
       }
       return height
     } catch (error) {
@@ -127,6 +143,10 @@ async function openChecked(directory: string, ports: StatePorts): Promise<WorldS
     mustBeSound(faults.filter(({ file }) => !isTable(file!)))
     world = await openWorld(directory, ports)
     mustBeSound(faults)
+    if (ports.ledger.firstHeight() > 1 && unfinishedInstall(world.rows()) !== undefined) {
+      await world.close()
+      return void ports.onRebuild(REBUILDING)
+    }
     if (world.isEmpty && ports.ledger.firstHeight() === 1) await writeGenesisState(world, ports.genesis, ports.chain)
     mustStandOnLedger(world, ports.ledger)
     if (leftToScrub || ports.justProved === true) return world

@@ -1,10 +1,11 @@
 import { existsSync } from 'node:fs'
-import { mkdir, readFile, rename, rm } from 'node:fs/promises'
+import { mkdir, readFile, rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import { SteleError, errorCode } from '../../primitives/error.ts'
 import { syncDirectory, writeWhole } from '../../host/durable-file.ts'
+import { folderBytes, removeGently } from '../../state/snapshot/files.ts'
 import { SnapshotFolder } from '../../state/snapshot/folder.ts'
-import { folderBytes, hasRoom } from '../chain/disk-usage.ts'
+import { hasRoom } from '../chain/disk-usage.ts'
 import { MOUNTS, mustBeOneDisk } from '../chain/one-disk.ts'
 
 const JOIN = 'join'
@@ -31,7 +32,7 @@ export async function hasRoomToJoin(dataDir: string, bytes: number): Promise<boo
 /** Deletes what was begun of snapshots that this node has come past by itself: nobody goes on with them, and each takes several times its bytes. */
 export async function dropPassedJoin(dataDir: string, chain: Uint8Array, height: number): Promise<void> {
   const begun = await new SnapshotFolder(join(joinFolder(dataDir), STAGED.snapshots), chain).heights()
-  if (begun.every((each) => each <= height)) await rm(joinFolder(dataDir), { recursive: true, force: true })
+  if (begun.every((each) => each <= height)) await removeGently(joinFolder(dataDir))
 }
 
 /** From here on the installation counts: everything staged is durable and checked, and `completeJoin` goes on after any crash. `keeps`: what is replaced stays, for the operator. */
@@ -55,9 +56,9 @@ export async function completeJoin(dataDir: string, mounts = MOUNTS): Promise<nu
   for (const name of Object.values(STAGED)) await replace(join(folder, name), join(dataDir, name), join(replaced, name))
   await syncDirectory(replaced)
   await syncDirectory(dataDir)
-  if (!keeps) await rm(replaced, { recursive: true, force: true })
+  if (!keeps) await removeGently(replaced)
   // Last of all: as long as the note is there, the next start comes by here.
-  await rm(folder, { recursive: true, force: true })
+  await removeGently(folder)
   await syncDirectory(dataDir)
   return height
 }

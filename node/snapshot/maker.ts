@@ -1,3 +1,5 @@
+import { randomUUID } from 'node:crypto'
+import { mkdir } from 'node:fs/promises'
 import type { Logger } from '../../primitives/ports.ts'
 import { gently } from '../../host/gently.ts'
 import { decode } from '../../primitives/codec.ts'
@@ -6,8 +8,11 @@ import { reach } from '../../primitives/member-history.ts'
 import type { MemberSetLink } from '../../primitives/member-history.ts'
 import type { Finality } from '../../primitives/receipt.ts'
 import type { ReplayWindow } from '../../contracts/index.ts'
+import { openDatabase } from '../../state/db/database.ts'
 import type { Ledger } from '../../state/ledger/ledger.ts'
+import { folderBytes, removeGently } from '../../state/snapshot/files.ts'
 import type { SnapshotFolder } from '../../state/snapshot/folder.ts'
+import { totalBytes } from '../../state/snapshot/format.ts'
 import { WrittenKeys } from '../../state/snapshot/renew.ts'
 import type { Renewal } from '../../state/snapshot/renew.ts'
 import { writeSnapshot } from '../../state/snapshot/write.ts'
@@ -15,11 +20,11 @@ import type { SnapshotSource } from '../../state/snapshot/write.ts'
 import type { WorldState } from '../../state/world/world-state.ts'
 import { historyPeaks } from '../chain/block-index.ts'
 import type { ChainStore } from '../chain/chain-store.ts'
-import { folderBytes } from '../chain/disk-usage.ts'
 import type { ExecutedBlock } from '../chain/executed-block.ts'
 import type { ChainRules } from '../chain/chain-rules.ts'
 import { PROOF_BYTES_MAX, buildProof, checkProof, encodeProof, isUnprovable, snapshotProof } from './proof.ts'
 import type { SnapshotProof } from './proof.ts'
+import { manifestVersion } from './version.ts'
 import { packWindow } from './window.ts'
 
 export interface SnapshotMakerPorts {
@@ -48,6 +53,8 @@ const FETCH_MS = 60_000
 const RETRY_MS = 500
 /** The same, after what proves a snapshot was neither here nor to be had from others, in ms. */
 const UNPROVABLE_RETRY_MS = 30_000
+/** The database for the rows that blocks replace during a snapshot. It has one reader, and needs little memory. */
+const SCRATCH_OPTIONS = { blockCacheBytes: 4 * 1024 * 1024, writeBufferBytes: 16 * 1024 * 1024 }
 
 /** Makes snapshots beside the running node, one at a time, and keeps the newest of them. */
 export class SnapshotMaker {
@@ -56,6 +63,7 @@ export class SnapshotMaker {
   readonly written = new WrittenKeys()
   readonly #abort = new AbortController()
   #working: Promise<void> = Promise.resolve()
+  #sweeping: Promise<void> = Promise.resolve()
   #busy = false
   #certifying: Promise<void> | undefined
   #retry: NodeJS.Timeout | undefined
@@ -84,21 +92,26 @@ export class SnapshotMaker {
   /** Takes up what an earlier run left. */
   async start(): Promise<void> {
     const { folder, ledger, store } = this.#ports
-    await folder.sweep()
     for (const height of await folder.heights()) {
       // Below the first block kept here nothing can be proved any more, nor gone on from. Above the last one, which may be ahead of the state, lies what a lost majority took with it.
-      if (height < store.floor || height > ledger.lastHeight()) await folder.remove(height)
+      if (height < store.floor || height > ledger.lastHeight()) await folder.discard(height)
       else if (await folder.proof(height) === undefined) this.#waiting.push(height)
       else this.#newest = height
     }
+    this.#sweeping = this.#sweep(await folder.leftovers()).catch((error: unknown) => this.#ports.onFailure(error))
     await this.#measure(Math.max(this.#newest, ...this.#waiting))
     this.certify()
+  }
+
+  /** Deletes what an earlier run left unfinished. That can be millions of files, so the start does not wait for it. */
+  async #sweep(paths: readonly string[]): Promise<void> {
+    for (const path of paths) await removeGently(path, this.#abort.signal)
   }
 
   async #measure(height: number): Promise<void> {
     if (height === 0) return
     try {
-      this.#lastBytes = (await this.#ports.folder.manifest(height)).manifest.chunks.reduce((sum, { bytes }) => sum + bytes, 0)
+      this.#lastBytes = totalBytes((await this.#ports.folder.manifest(height)).manifest)
     } catch (error) {
       if (!isUnprovable(error)) throw error
       this.#ports.logger.warn({ height, code: errorCode(error) }, 'the last snapshot is damaged: the next scheduled height gets a new one')
@@ -112,16 +125,27 @@ export class SnapshotMaker {
 
   /** The state database has just come to stand at this block, and window and database show nothing later until this returns. */
   reached(block: ExecutedBlock): void {
-    const { world, window, logger } = this.#ports
+    const { folder, world, window, logger } = this.#ports
     if (this.#abort.signal.aborted) return
     if (this.#busy) {
       logger.warn({ height: block.height }, 'a snapshot is left out: the one before is not finished')
       return
     }
     this.#busy = true
-    const held = world.hold()
+    const scratch = `${folder.of(block.height)}.replaced-${randomUUID()}`
+    const held = world.hold(async () => {
+      await mkdir(scratch, { recursive: true, mode: 0o700 })
+      return openDatabase(scratch, SCRATCH_OPTIONS)
+    })
+    const release = async (): Promise<void> => {
+      await held.release()
+      await removeGently(scratch)
+    }
     const content = window.content(block.header.timeMs)
-    this.#working = this.#make(block, held, packWindow(content), this.written.beginAt(block.height)).finally(() => { this.#busy = false })
+    this.#working = this.#make(block, held, packWindow(content), this.written.beginAt(block.height)).finally(() => {
+      this.#busy = false
+      this.#sweeping = Promise.all([this.#sweeping, release()]).then(() => undefined, (error: unknown) => this.#ports.onFailure(error))
+    })
   }
 
   async #make(block: ExecutedBlock, held: ReturnType<WorldState['hold']>, parts: ReturnType<typeof packWindow>, renewal: Renewal | undefined): Promise<void> {
@@ -129,6 +153,8 @@ export class SnapshotMaker {
     const { height } = block
     const startedMs = performance.now()
     try {
+      // Leftovers may have this snapshot's name, and take the space that it needs.
+      await this.#sweeping
       const source = { ...this.#sourceOf(block, held), window: parts, databaseBytes: await world.sizeBytes() }
       const heights = await folder.heights()
       const renews = renewal !== undefined && heights.includes(renewal.height) ? renewal : undefined
@@ -145,10 +171,8 @@ export class SnapshotMaker {
       this.#waiting.push(height)
       this.certify()
     } catch (error) {
-      if (errorCode(error) === 'SNAPSHOT_ABANDONED') logger.warn({ height, code: 'SNAPSHOT_ABANDONED' }, (error as Error).message)
+      if (errorCode(error) === 'SNAPSHOT_ABANDONED') logger.warn({ height, code: 'SNAPSHOT_ABANDONED', cause: errorCode((error as Error).cause) }, (error as Error).message)
       else if (!this.#abort.signal.aborted) onFailure(error)
-    } finally {
-      held.release()
     }
   }
 
@@ -169,7 +193,7 @@ export class SnapshotMaker {
     const { data, kind } = ledger.entry(index)!
     return {
       view: held.rows, stateRoot: header.stateRoot, block: { data, receipts: receiptBytes },
-      head: { v: 1, chain, height: BigInt(height), index: BigInt(index), header: headerBytes, previous: { term: ledger.term(index - 1) ?? 0, noop: ledger.isNoop(index - 1) }, change: kind === 'change', peaks: historyPeaks(held.rows, height) },
+      head: { v: manifestVersion(held.rows, height), chain, height: BigInt(height), index: BigInt(index), header: headerBytes, previous: { term: ledger.term(index - 1) ?? 0, noop: ledger.isNoop(index - 1) }, change: kind === 'change', peaks: historyPeaks(held.rows, height) },
     }
   }
 
@@ -236,7 +260,7 @@ export class SnapshotMaker {
 
   /** While members are missing nothing becomes final, and each snapshot is the whole state once more. Whichever block is certified next covers the newest. */
   async #dropOldWaiting(): Promise<void> {
-    while (this.#waiting.length > KEPT) await this.#ports.folder.remove(this.#waiting.shift()!)
+    while (this.#waiting.length > KEPT) await this.#ports.folder.remove(this.#waiting.shift()!, this.#abort.signal)
   }
 
   /** The steps between member sets that others have told, or an older snapshot proves. */
@@ -288,7 +312,7 @@ export class SnapshotMaker {
     const next = prunes ? heights.find((height) => height > floor) : undefined
     const fetched = [...this.#fetched.values()].filter(({ atMs }) => performance.now() - atMs < FETCH_MS).map(({ height }) => height)
     const newest = heights.filter((height) => height >= floor).slice(-KEPT)
-    for (const height of heights) if (![ground, next, ...newest, ...fetched].includes(height)) await folder.remove(height)
+    for (const height of heights) if (![ground, next, ...newest, ...fetched].includes(height)) await folder.remove(height, this.#abort.signal)
   }
 
   /** Gives up what is under way; unfinished files are deleted by the next start. */
@@ -296,6 +320,7 @@ export class SnapshotMaker {
     this.#abort.abort()
     clearTimeout(this.#retry)
     await this.#working
+    await this.#sweeping
     await this.#certifying
   }
 }

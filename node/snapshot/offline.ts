@@ -10,6 +10,7 @@ import { openOffline } from '../chain/offline-stores.ts'
 import { recoverTip, recoverWindow } from '../chain/load-tip.ts'
 import { PROOF_BYTES_MAX, buildProof, encodeProof, snapshotProof } from './proof.ts'
 import { snapshotWindow } from './restore.ts'
+import { manifestVersion } from './version.ts'
 import { packWindow } from './window.ts'
 
 /** `folder`: the snapshots of the node itself. `kept`: where the new one goes. */
@@ -34,14 +35,14 @@ export async function createOffline({ dataDir, genesis, rules, folder, kept }: O
     await writeSnapshot(kept, {
       view: held.rows, databaseBytes: await world.sizeBytes(), stateRoot: block.header.stateRoot, window: packWindow(window.content(block.header.timeMs)), block: { data: ledger.entry(index)!.data, receipts: await store.receipts(height) },
       head: {
-        v: 1, chain, height: BigInt(height), index: BigInt(index), header: block.envelope.header, previous: { term: ledger.term(index - 1) ?? 0, noop: ledger.isNoop(index - 1) }, change: ledger.entry(index)!.kind === 'change',
+        v: manifestVersion(held.rows, height), chain, height: BigInt(height), index: BigInt(index), header: block.envelope.header, previous: { term: ledger.term(index - 1) ?? 0, noop: ledger.isNoop(index - 1) }, change: ledger.entry(index)!.kind === 'change',
         peaks: historyPeaks(held.rows, height),
       },
     }, { pace: () => Promise.resolve() })
     await kept.writeProof(height, encodeProof(proof))
     return height
   } finally {
-    held.release()
+    await held.release()
     await stores.close()
   }
 }

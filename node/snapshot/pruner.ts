@@ -49,7 +49,7 @@ export async function pruneBlocks({ keepBlocks, lifetimeMsMax }: PruneOptions, {
       if (!isUnprovable(error)) throw error
       logger.error({ code: errorCode(error), height, path: folder.of(height) }, 'a snapshot kept here is damaged, and no blocks are pruned upon it; look at the disk')
       // Under load it would stay the only one old enough. The newest proves the members of the past to others.
-      if (height !== heights.at(-1)) await folder.remove(height)
+      if (height !== heights.at(-1)) await folder.remove(height, signal)
       continue
     }
     const index = ledger.indexOfHeight(height)

@@ -1,4 +1,3 @@
-import { join } from 'node:path'
 import { equalBytes } from '../../primitives/bytes.ts'
 import { decodeBlock } from '../../primitives/block.ts'
 import { decode } from '../../primitives/codec.ts'
@@ -6,37 +5,25 @@ import { leafHash, MerkleAccumulator, merkleRoot } from '../../primitives/merkle
 import type { WindowContent } from '../../contracts/index.ts'
 import type { Database } from '../../state/db/database.ts'
 import { blockWrites, receiptWrites, transactionWrites } from '../../state/db/indexes.ts'
-import { checkChunk, chunkName, readStored } from '../../state/snapshot/folder.ts'
 import type { SnapshotFolder } from '../../state/snapshot/folder.ts'
 import { SNAPSHOT_LIMITS, blockChunkSchema, invalidSnapshot } from '../../state/snapshot/format.ts'
 import type { ReadManifest } from '../../state/snapshot/format.ts'
 import { SnapshotInstall } from '../../state/snapshot/install.ts'
+import { SnapshotParts } from '../../state/snapshot/parts.ts'
 import { openWorldState } from '../../state/world/world-state.ts'
 import type { WorldState } from '../../state/world/world-state.ts'
 import { isReceiptsOf, readBlock } from '../chain/block-check.ts'
 import { historyPeakRows, historyRows } from '../chain/block-index.ts'
 import { checkWindow, unpackWindow } from './window.ts'
 
-/** One kind of parts of a snapshot whose files lie in `folder`, each compared with the manifest. `SNAPSHOT_CHUNK_CORRUPT`. */
-async function partsOf(folder: string, { manifest }: ReadManifest, kind: 'window' | 'block'): Promise<Uint8Array[]> {
-  const parts: Uint8Array[] = []
-  for (const [n, entry] of manifest.chunks.entries()) {
-    if (entry.kind !== kind) continue
-    const bytes = await readStored(join(folder, chunkName(n)))
-    checkChunk(entry, bytes, { chunk: n })
-    parts.push(bytes)
-  }
-  return parts
-}
-
 /** The replay window as it stood after the block of the snapshot at `height`. SNAPSHOT_*. */
 export async function snapshotWindow(snapshots: SnapshotFolder, height: number): Promise<WindowContent> {
-  return unpackWindow(await partsOf(snapshots.of(height), await snapshots.manifest(height), 'window'))
+  return unpackWindow(await snapshots.parts(await snapshots.manifest(height)).lastParts('window'))
 }
 
 /** The snapshot's block and its receipts, compared with the certified header and its roots. */
 export async function snapshotBlock(folder: string, read: ReadManifest): Promise<{ readonly data: Uint8Array; readonly receipts: readonly Uint8Array[] }> {
-  const [bytes] = await partsOf(folder, read, 'block')
+  const [bytes] = await new SnapshotParts(folder, read).lastParts('block')
   const part = decode(blockChunkSchema, bytes!, { maxBytes: SNAPSHOT_LIMITS.chunkBytesMax })
   const envelope = decodeBlock(part.data)
   const isWhole = equalBytes(envelope.header, read.manifest.header) && equalBytes(merkleRoot(envelope.transactions), read.header.txRoot)
@@ -48,7 +35,7 @@ export async function snapshotBlock(folder: string, read: ReadManifest): Promise
 export async function finishRestoredState(world: WorldState, parts: string, read: ReadManifest, lifetimeMsMax: number): Promise<void> {
   const { manifest, header, block } = read
   const height = Number(manifest.height)
-  checkWindow(unpackWindow(await partsOf(parts, read, 'window')), world.view(), header.timeMs, lifetimeMsMax)
+  checkWindow(unpackWindow(await new SnapshotParts(parts, read).lastParts('window')), world.view(), header.timeMs, lifetimeMsMax)
   const { data, receipts } = await snapshotBlock(parts, read)
   const history = MerkleAccumulator.restore(height, manifest.peaks)
   const rows = [...historyPeakRows(height, manifest.peaks), ...historyRows(history.appendHash(leafHash(block))), ...blockWrites(height, block, Number(manifest.index)), ...receiptWrites(height, receipts)]
@@ -59,13 +46,14 @@ export async function finishRestoredState(world: WorldState, parts: string, read
   await world.flush([], world.position, rows)
 }
 
-/** Builds a state in an empty database from a snapshot in this node's own folder. The world owns the database from then on. SNAPSHOT_*, or `signal`'s reason. */
+/** Builds a state in an empty database from a snapshot in this node's own folder, or goes on where that was interrupted. The world owns the database from then on. SNAPSHOT_*, or `signal`'s reason. */
 export async function restoreState(database: Database, snapshots: SnapshotFolder, height: number, lifetimeMsMax: number, signal: AbortSignal | undefined): Promise<WorldState> {
   const read = await snapshots.manifest(height)
   const install = await SnapshotInstall.open(database, read)
-  for (const [n, entry] of read.manifest.chunks.entries()) {
+  const parts = snapshots.parts(read)
+  for await (const { n, entry } of parts.entries()) {
     signal?.throwIfAborted()
-    await install.take(n, await snapshots.chunk(height, n, entry))
+    if (!(await install.has(n))) await install.take(n, entry, await parts.chunk(n, entry))
   }
   await install.finish()
   const world = openWorldState(database, { chain: read.manifest.chain })

@@ -1,9 +1,8 @@
 import { SteleError } from '../../primitives/error.ts'
 import type { SnapshotFolder } from '../../state/snapshot/folder.ts'
-import { unpackIndexRows } from '../../state/snapshot/format.ts'
+import { partCount, totalBytes, unpackIndexRows } from '../../state/snapshot/format.ts'
 import { checkStateChunk } from '../../state/snapshot/install.ts'
-import { joinTops } from '../../state/snapshot/tree.ts'
-import type { TopSlot } from '../../state/snapshot/tree.ts'
+import { TopJoiner } from '../../state/snapshot/tree.ts'
 import { bytesToText } from '../../primitives/bytes.ts'
 import { invalidSnapshot } from '../../state/snapshot/format.ts'
 import type { MemberPeriod } from '../../primitives/member-history.ts'
@@ -31,23 +30,23 @@ export async function verifySnapshot(folder: SnapshotFolder, height: number, { c
   if (proof === undefined) throw new SteleError({ code: 'SNAPSHOT_NOT_CERTIFIED', message: 'nothing here proves that the snapshot\'s block is final', details: { height } })
   const { finality } = checkProof(read, proof, chain, trusted)
   const pace = gently(signal, share)
-  const { chunks } = read.manifest
-  const tops: TopSlot[] = []
+  const parts = folder.parts(read)
+  const joiner = new TopJoiner()
   const rows = { state: 0, index: 0, window: 0, block: 0 }
-  for (const [n, entry] of chunks.entries()) {
-    const bytes = await folder.chunk(height, n, entry)
-    if (entry.kind === 'state') tops.push(...checkStateChunk(entry, bytes, read.header.stateRoot).built.tops)
+  for await (const { n, entry } of parts.entries()) {
+    const bytes = await parts.chunk(n, entry)
+    if (entry.kind === 'state') joiner.add(checkStateChunk(entry, bytes, read.header.stateRoot).built.tops)
     const found = entry.kind === 'index' ? unpackIndexRows(bytes).length : entry.rows
     if (found !== entry.rows) throw invalidSnapshot('a part holds as many rows as its manifest says', { chunk: n })
     if (entry.kind === 'window') unpackWindow([bytes])
     rows[entry.kind] += entry.rows
-    onProgress(n + 1, chunks.length)
+    onProgress(n + 1, partCount(read.manifest))
     await pace()
   }
-  if (joinTops(tops).root !== bytesToText(read.header.stateRoot)) throw invalidSnapshot('the parts together give the state root', { height })
+  if (joiner.finish().root !== bytesToText(read.header.stateRoot)) throw invalidSnapshot('the parts together give the state root', { height })
   await snapshotBlock(folder.of(height), read)
   return {
-    height, id: read.id, parts: chunks.length, bytes: chunks.reduce((sum, { bytes }) => sum + bytes, 0), leaves: rows.state, listRows: rows.index, windowRows: rows.window,
+    height, id: read.id, parts: partCount(read.manifest), bytes: totalBytes(read.manifest), leaves: rows.state, listRows: rows.index, windowRows: rows.window,
     certifiedBy: finality.certificate.signatures.map(({ node }) => node),
   }
 }

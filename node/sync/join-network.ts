@@ -38,9 +38,17 @@ export async function joinWithNetwork(ports: JoinNetworkPorts): Promise<number |
   const network = await ports.createNetwork()
   await network.start()
   takePartInGossip(network)
-  const told = createProgress(ports)
+  const tell = createProgress(ports)
+  let tries = 1
+  let furthestParts = 0
+  const told: JoinPorts['onProgress'] = (progress) => {
+    // A download of days is often interrupted. Only tries that bring it no further count.
+    if (progress.parts > furthestParts) tries = 1
+    furthestParts = Math.max(furthestParts, progress.parts)
+    tell(progress)
+  }
   try {
-    for (let tries = 1; ; tries++) {
+    for (; ; tries++) {
       if (signal.aborted) throw new SteleError({ code: 'NODE_STOPPING', message: 'the node is stopping', retryable: true })
       try {
         await ports.learn(network)

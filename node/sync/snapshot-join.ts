@@ -15,7 +15,8 @@ import type { LedgerOrigin } from '../../state/ledger/create.ts'
 import type { Entry, HardState, StoredAttestation, StoredCertificate } from '../../state/ledger/record.ts'
 import { NO_HASH } from '../../state/ledger/record.ts'
 import { syncDirectory, writeWhole } from '../../host/durable-file.ts'
-import { SnapshotFolder, readStored } from '../../state/snapshot/folder.ts'
+import { readStored, removeGently } from '../../state/snapshot/files.ts'
+import { SnapshotFolder } from '../../state/snapshot/folder.ts'
 import { readManifest } from '../../state/snapshot/format.ts'
 import type { ReadManifest } from '../../state/snapshot/format.ts'
 import { SnapshotInstall } from '../../state/snapshot/install.ts'
@@ -64,7 +65,7 @@ export async function joinBySnapshot(ports: JoinPorts): Promise<number | undefin
   } catch (error) {
     // Nothing is kept of a manifest that enough members vouch for and that does not hold together, of a state that an earlier try left damaged, and of what does not fit on the disk.
     const isFull = !(await ports.hasRoom(0))
-    if (isFull || errorCode(error) === 'SNAPSHOT_INVALID' || isDamage(error)) await rm(joinFolder(dataDir), { recursive: true, force: true })
+    if (isFull || errorCode(error) === 'SNAPSHOT_INVALID' || isDamage(error)) await removeGently(joinFolder(dataDir))
     if (!isFull) throw error
     ports.logger.warn({ code: errorCode(error) }, 'the disk became full while a snapshot was taken; what was there of it is deleted')
     return undefined
@@ -116,7 +117,7 @@ export function originAfter({ entry, previous, certificate }: SnapshotEnd, { har
 /** What was begun for this very snapshot is gone on with; anything else is deleted. */
 async function prepareFolder(chosen: ChosenSnapshot, ports: JoinPorts): Promise<void> {
   const parts = partsFolder(chosen, ports)
-  if (!(await isSame(join(parts, 'manifest'), chosen.read, ports.chain))) await rm(joinFolder(ports.dataDir), { recursive: true, force: true })
+  if (!(await isSame(join(parts, 'manifest'), chosen.read, ports.chain))) await removeGently(joinFolder(ports.dataDir))
   await mkdir(parts, { recursive: true, mode: 0o700 })
   await writeWhole(join(parts, 'proof'), chosen.proofBytes)
   await writeWhole(join(parts, 'manifest'), chosen.read.bytes)

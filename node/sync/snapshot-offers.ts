@@ -5,7 +5,7 @@ import { faultyMax } from '../../primitives/member-set.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import type { MemberPeriod } from '../../primitives/member-history.ts'
 import type { SyncProtocol } from '../../p2p/sync-protocol.ts'
-import { SNAPSHOT_LIMITS, invalidSnapshot, readManifest } from '../../state/snapshot/format.ts'
+import { SNAPSHOT_LIMITS, invalidSnapshot, readManifest, totalBytes } from '../../state/snapshot/format.ts'
 import type { ReadManifest } from '../../state/snapshot/format.ts'
 import { checkProof } from '../snapshot/proof.ts'
 import type { SnapshotProof } from '../snapshot/proof.ts'
@@ -59,7 +59,7 @@ export async function chooseSnapshot(above: number, ports: OfferPorts): Promise<
 }
 
 async function fits({ read: { manifest } }: ChosenSnapshot, { hasRoom, logger }: OfferPorts): Promise<boolean> {
-  const bytes = manifest.chunks.reduce((sum, chunk) => sum + chunk.bytes, 0)
+  const bytes = totalBytes(manifest)
   const fitting = await hasRoom(bytes)
   if (!fitting) logger.warn({ height: Number(manifest.height), bytes }, 'a snapshot is far ahead, and the disk has no room for it')
   return fitting

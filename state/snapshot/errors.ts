@@ -8,7 +8,7 @@ export const SNAPSHOT_ERRORS = {
   SNAPSHOT_NOT_CERTIFIED: 'This node has no certificate for the snapshot\'s block. Wait until the block is final, or ask a member that has the certificate.',
   SNAPSHOT_OTHER_BEGUN: 'This folder holds a different, unfinished snapshot. Finish that one, or delete it.',
   SNAPSHOT_UNAVAILABLE: 'No member currently serves the missing snapshot chunks. The node retries automatically.',
-  SNAPSHOT_ABANDONED: 'The node gave up a snapshot, because over two million rows changed while it was written, or it needs more parts than a manifest holds. Blocks are not affected, and the node tries again at its next snapshot height.',
+  SNAPSHOT_ABANDONED: 'The node gave up a snapshot, because its disk failed or became full, or because it needs more than 524,288 parts before protocol 6. Blocks are not affected, and the node tries again at its next snapshot height.',
   SNAPSHOT_NOT_NEEDED: 'This node already has everything that the snapshot contains.',
 } as const
 

@@ -1,27 +1,15 @@
-import { mkdir, open, readFile, readdir, rename, rm, stat } from 'node:fs/promises'
+import { mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { syncDirectory, writeWhole } from '../../host/durable-file.ts'
-import { equalBytes } from '../../primitives/bytes.ts'
-import { errorCode, SteleError } from '../../primitives/error.ts'
-import { sha256 } from '../../primitives/hash.ts'
+import { errorCode } from '../../primitives/error.ts'
+import { readStored, removeGently } from './files.ts'
 import { invalidSnapshot, readManifest } from './format.ts'
-import type { ChunkEntry, ReadManifest } from './format.ts'
-import { isUnreadable } from '../fs/unreadable.ts'
+import type { ReadManifest } from './format.ts'
+import { SnapshotParts, fileNotFound } from './parts.ts'
 
 const MANIFEST = 'manifest'
 const PROOF = 'proof'
 const HEIGHT_DIGITS = 16
-
-/** A file of a snapshot. One that the disk does not give back reads as empty: it is lost like an altered one, and whoever checks it finds damage. */
-export async function readStored(path: string): Promise<Uint8Array> {
-  try {
-    const content = await readFile(path)
-    return new Uint8Array(content.buffer, content.byteOffset, content.length)
-  } catch (error) {
-    if (!isUnreadable(error)) throw error
-    return new Uint8Array(0)
-  }
-}
 
 /** Makes the bytes of a file durable that was written by somebody else. */
 export async function syncFile(path: string): Promise<void> {
@@ -49,14 +37,6 @@ function exists(path: string): Promise<boolean> {
     throw error
   })
 }
-
-/** Deletes one file at a time. A recursive `rm` queues them all, ahead of the ledger's next write. */
-export async function removeGently(folder: string): Promise<void> {
-  for (const name of await namesIn(folder)) await rm(join(folder, name), { recursive: true, force: true })
-  await rm(folder, { recursive: true, force: true })
-}
-
-export const chunkName = (n: number): string => `${String(n).padStart(6, '0')}.part`
 
 /** A folder with one snapshot per subfolder, named by its height. A subfolder without a manifest is unfinished; one without a proof of finality is not served yet. */
 export class SnapshotFolder {
@@ -97,17 +77,13 @@ export class SnapshotFolder {
     await syncDirectory(this.of(height))
   }
 
-  /** Part `n`, compared with the manifest's digest. `SNAPSHOT_NOT_FOUND`, `SNAPSHOT_CHUNK_CORRUPT`. */
-  async chunk(height: number, n: number, entry: ChunkEntry): Promise<Uint8Array> {
-    const bytes = await this.#file(height, chunkName(n))
-    checkChunk(entry, bytes, { height, chunk: n })
-    return bytes
-  }
+  /** The parts of the snapshot with this manifest. */
+  parts(read: ReadManifest): SnapshotParts { return new SnapshotParts(this.of(Number(read.manifest.height)), read) }
 
   /** Begins a snapshot: an empty folder that does not count until `finish`. */
   async begin(height: number): Promise<string> {
     const folder = `${this.of(height)}.new`
-    await rm(folder, { recursive: true, force: true })
+    await removeGently(folder)
     await mkdir(folder, { recursive: true, mode: 0o700 })
     return folder
   }
@@ -116,21 +92,26 @@ export class SnapshotFolder {
     const folder = `${this.of(height)}.new`
     await writeWhole(join(folder, MANIFEST), manifest)
     await syncDirectory(folder)
-    await rm(this.of(height), { recursive: true, force: true })
+    await this.remove(height)
     await rename(folder, this.of(height))
     await syncDirectory(this.path)
   }
 
-  async remove(height: number): Promise<void> {
-    // Without its manifest it does not count any more, whatever a crash leaves of the rest.
+  /** Makes a snapshot a leftover. Without its manifest it does not count any more, whatever a crash leaves of the rest. */
+  async discard(height: number): Promise<void> {
     await rm(join(this.of(height), MANIFEST), { force: true })
-    await removeGently(this.of(height))
   }
 
-  /** Deletes what an earlier run left unfinished. */
-  async sweep(): Promise<void> {
+  /** If `signal` aborts, the remaining files are a leftover. */
+  async remove(height: number, signal?: AbortSignal): Promise<void> {
+    await this.discard(height)
+    await removeGently(this.of(height), signal)
+  }
+
+  /** The paths of everything here that is no finished snapshot. */
+  async leftovers(): Promise<string[]> {
     const finished = new Set((await this.heights()).map((height) => this.of(height)))
-    for (const name of await namesIn(this.path)) if (!finished.has(join(this.path, name))) await rm(join(this.path, name), { recursive: true, force: true })
+    return (await namesIn(this.path)).map((name) => join(this.path, name)).filter((path) => !finished.has(path))
   }
 
   async #file(height: number, name: string): Promise<Uint8Array> {
@@ -138,13 +119,7 @@ export class SnapshotFolder {
       return await readStored(join(this.of(height), name))
     } catch (error) {
       if (errorCode(error) !== 'ENOENT') throw error
-      throw new SteleError({ code: 'SNAPSHOT_NOT_FOUND', message: 'there is no such snapshot, or a file of it is gone', details: { height, file: name }, cause: error })
+      throw fileNotFound(height, name, error)
     }
   }
-}
-
-/** Throws `SNAPSHOT_CHUNK_CORRUPT` unless `bytes` are the part that the manifest names. */
-export function checkChunk(entry: ChunkEntry, bytes: Uint8Array, details: Readonly<Record<string, unknown>>): void {
-  if (bytes.length === entry.bytes && equalBytes(sha256(bytes), entry.hash)) return
-  throw new SteleError({ code: 'SNAPSHOT_CHUNK_CORRUPT', message: 'a part of a snapshot is not the one its manifest names', details: { ...details, bytes: bytes.length, expected: entry.bytes } })
 }

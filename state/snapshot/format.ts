@@ -4,7 +4,7 @@ import type { Infer } from '../../primitives/codec.ts'
 import { blockHashOf, decodeHeader } from '../../primitives/block.ts'
 import type { BlockHeader } from '../../primitives/block.ts'
 import { SteleError, errorCode } from '../../primitives/error.ts'
-import { hash } from '../../primitives/hash.ts'
+import { hash, sha256 } from '../../primitives/hash.ts'
 import { MerkleAccumulator } from '../../primitives/merkle.ts'
 import { SNAPSHOT_INDEXES, KEYSPACE } from '../db/keyspace.ts'
 
@@ -13,7 +13,13 @@ export const SNAPSHOT_LIMITS = {
   chunkBytes: 512 * 1024,
   /** Rows (64 KiB at most) and framing beyond `chunkBytes`, and the block with its receipts. */
   chunkBytesMax: 8 * 1024 * 1024,
+  /** Parts in a manifest of version 1, which lists them itself. */
   chunksMax: 1 << 19,
+  /** Entries in a page of version 2, and so parts in a folder. */
+  partsPerPage: 4096,
+  pageBytesMax: 1024 * 1024,
+  /** With full pages these are 2³⁰ parts, or at least 256 TiB. */
+  pagesMax: 1 << 18,
   manifestBytesMax: 32 * 1024 * 1024,
 } as const
 
@@ -31,16 +37,34 @@ export type ChunkEntry = Infer<typeof chunkEntry>
  * What a snapshot consists of. All honest members make the same bytes at the same height; what proves that the block is final stands beside it, because each member gathers signatures in its own order.
  * `index` and the entry before it are the block's place in the log, which no header tells. `peaks`: complete subtrees, largest first, of the history of the blocks before this one.
  */
-export const manifestSchema = struct({
+const headFields = {
   v: u32, chain: fixedBytes(32), height: u64, index: u64, header: bytes({ max: 2048 }),
   previous: struct({ term: u32, noop: boolean }),
   /** The block changes the voters, so its log entry is a reconfiguration. */
   change: boolean,
-  peaks: array(fixedBytes(32), { max: 64 }), chunks: array(chunkEntry, { max: SNAPSHOT_LIMITS.chunksMax }),
-})
-export type Manifest = Infer<typeof manifestSchema>
+  peaks: array(fixedBytes(32), { max: 64 }),
+}
+export const manifestSchema = struct({ ...headFields, chunks: array(chunkEntry, { max: SNAPSHOT_LIMITS.chunksMax }) })
+export type ManifestHead = Omit<Infer<typeof manifestSchema>, 'chunks'>
 
-/** A manifest that hangs together: its header belongs to the chain and height, its history is the header's, its state parts cover every key once. */
+export const PAGED_VERSION = 2
+/** Version 2 moves the entries into pages, and holds the SHA-256 of each page. `bytes` is the size of all parts. */
+const pagedManifestSchema = struct({ ...headFields, parts: u32, bytes: u64, partsPerPage: u32, pages: array(fixedBytes(32), { max: SNAPSHOT_LIMITS.pagesMax }) })
+export type PagedManifest = Infer<typeof pagedManifestSchema>
+export type Manifest = Infer<typeof manifestSchema> | PagedManifest
+
+const pageSchema = array(chunkEntry, { max: SNAPSHOT_LIMITS.partsPerPage })
+
+export const partCount = (manifest: Manifest): number => ('chunks' in manifest ? manifest.chunks.length : manifest.parts)
+export const partsPerPage = (manifest: Manifest): number => ('chunks' in manifest ? SNAPSHOT_LIMITS.partsPerPage : manifest.partsPerPage)
+export const pageCount = (manifest: Manifest): number => Math.ceil(partCount(manifest) / partsPerPage(manifest))
+
+/** The size of all parts. */
+export function totalBytes(manifest: Manifest): number {
+  return 'chunks' in manifest ? manifest.chunks.reduce((sum, chunk) => sum + chunk.bytes, 0) : Number(manifest.bytes)
+}
+
+/** A manifest that hangs together: its header belongs to the chain and height, its history is the header's, its state parts cover every key once. In version 2, `SnapshotParts.entries` checks the last of these. */
 export interface ReadManifest { readonly manifest: Manifest; readonly header: BlockHeader; readonly block: Uint8Array; readonly id: Uint8Array; readonly bytes: Uint8Array }
 
 export function snapshotId(chain: Uint8Array, manifest: Uint8Array): Uint8Array {
@@ -48,20 +72,46 @@ export function snapshotId(chain: Uint8Array, manifest: Uint8Array): Uint8Array 
 }
 
 export function encodeManifest(manifest: Manifest): Uint8Array {
-  return encode(manifestSchema, manifest)
+  return 'chunks' in manifest ? encode(manifestSchema, manifest) : encode(pagedManifestSchema, manifest)
+}
+
+export function encodePage(entries: ChunkEntry[]): Uint8Array {
+  return encode(pageSchema, entries)
+}
+
+/** Reads a page of a manifest. Throws `SNAPSHOT_CHUNK_CORRUPT` if the manifest names other bytes, and `SNAPSHOT_INVALID` if the page that it names breaks a rule. */
+export function readPage(manifest: PagedManifest, page: number, data: Uint8Array): readonly ChunkEntry[] {
+  const expected = manifest.pages[page]
+  if (expected === undefined || !equalBytes(sha256(data), expected)) {
+    throw new SteleError({ code: 'SNAPSHOT_CHUNK_CORRUPT', message: 'a page of a snapshot is not the one its manifest names', details: { height: Number(manifest.height), page, bytes: data.length } })
+  }
+  const entries = decoded(() => decode(pageSchema, data, { maxBytes: SNAPSHOT_LIMITS.pageBytesMax }), 'a page is canonical bytes')
+  if (entries.length !== Math.min(manifest.partsPerPage, manifest.parts - page * manifest.partsPerPage)) throw invalidSnapshot('a page lists as many parts as the manifest says', { page, parts: entries.length })
+  return entries
 }
 
 /** Reads and checks a manifest. Whether its block is final is for the caller. Throws `SNAPSHOT_VERSION_UNSUPPORTED`, `SNAPSHOT_WRONG_CHAIN` or `SNAPSHOT_INVALID` naming the rule. */
 export function readManifest(chain: Uint8Array, data: Uint8Array): ReadManifest {
-  const manifest = decoded(() => decode(manifestSchema, data, { maxBytes: SNAPSHOT_LIMITS.manifestBytesMax }), 'the manifest is canonical bytes')
-  if (manifest.v !== 1) throw new SteleError({ code: 'SNAPSHOT_VERSION_UNSUPPORTED', message: 'the snapshot has a format that this program does not know', details: { version: manifest.v } })
+  const manifest = decoded(() => decodeManifest(data), 'the manifest is canonical bytes')
+  if (manifest.v !== ('chunks' in manifest ? 1 : PAGED_VERSION)) throw new SteleError({ code: 'SNAPSHOT_VERSION_UNSUPPORTED', message: 'the snapshot has a format that this program does not know', details: { version: manifest.v } })
   if (!equalBytes(manifest.chain, chain)) throw new SteleError({ code: 'SNAPSHOT_WRONG_CHAIN', message: 'the snapshot belongs to another chain', details: { chain: toHex(manifest.chain) } })
   const header = decoded(() => decodeHeader(manifest.header), 'the header is canonical bytes')
   if (header.v !== 1 || !equalBytes(header.chain, chain) || header.height !== manifest.height || header.height === 0n) throw invalidSnapshot('the header is that of the snapshot\'s height')
   if (manifest.index < manifest.height || manifest.index > BigInt(Number.MAX_SAFE_INTEGER)) throw invalidSnapshot('a block\'s index is at least its height')
   checkHistory(manifest, header)
-  checkChunks(manifest.chunks)
+  if ('chunks' in manifest) checkChunks(manifest.chunks)
+  else checkPages(manifest)
   return { manifest, header, block: blockHashOf(chain, manifest.header), id: snapshotId(chain, data), bytes: data }
+}
+
+function decodeManifest(data: Uint8Array): Manifest {
+  const limits = { maxBytes: SNAPSHOT_LIMITS.manifestBytesMax }
+  try {
+    return decode(pagedManifestSchema, data, limits)
+  } catch (error) {
+    if (errorCode(error)?.startsWith('CODEC_') !== true) throw error
+    return decode(manifestSchema, data, limits)
+  }
 }
 
 function decoded<T>(read: () => T, rule: string): T {
@@ -80,26 +130,48 @@ function checkHistory({ height, peaks }: Manifest, header: BlockHeader): void {
   if (peaks.length !== count || !equalBytes(MerkleAccumulator.restore(size, peaks).root(), header.historyRoot)) throw invalidSnapshot('the history is the one the header commits to')
 }
 
-/** In order: the state from the lowest key hash to the highest without gap or overlap, then lists, window, block. */
+function checkPages(manifest: PagedManifest): void {
+  const { parts, pages } = manifest
+  if (manifest.partsPerPage < 1 || manifest.partsPerPage > SNAPSHOT_LIMITS.partsPerPage) throw invalidSnapshot('a page is not larger than a page may be', { partsPerPage: manifest.partsPerPage })
+  if (parts < 2) throw invalidSnapshot('a snapshot holds a state and its block', { parts })
+  if (pages.length !== pageCount(manifest)) throw invalidSnapshot('the pages list every part', { parts, pages: pages.length })
+  if (manifest.bytes > BigInt(parts) * BigInt(SNAPSHOT_LIMITS.chunkBytesMax)) throw invalidSnapshot('a part is not larger than a part may be', { parts })
+}
+
 function checkChunks(chunks: readonly ChunkEntry[]): void {
-  const order = ['state', 'index', 'window', 'block']
-  let next = new Uint8Array(32)
-  let covered = false
-  chunks.forEach(({ kind, bits, path, bytes: length }, i) => {
-    const before = chunks[i - 1]
-    if (before !== undefined && order.indexOf(kind) < order.indexOf(before.kind)) throw invalidSnapshot('parts stand in their order', { chunk: i })
-    if (length > SNAPSHOT_LIMITS.chunkBytesMax) throw invalidSnapshot('a part is not larger than a part may be', { chunk: i, bytes: length })
+  const order = new PartOrder()
+  for (const entry of chunks) order.add(entry)
+  order.end()
+}
+
+const KIND_ORDER: readonly ChunkEntry['kind'][] = ['state', 'index', 'window', 'block']
+
+/** Checks entries one by one. In order: the state from the lowest key hash to the highest without gap or overlap, then lists, window, block. Throws `SNAPSHOT_INVALID`. */
+export class PartOrder {
+  #count = 0
+  #kind: ChunkEntry['kind'] = 'state'
+  /** The key hash at which the next part of the state begins; undefined once every key is covered. */
+  #next: Uint8Array | undefined = new Uint8Array(32)
+
+  add({ kind, bits, path, bytes: length }: ChunkEntry): void {
+    const chunk = this.#count++
+    if (KIND_ORDER.indexOf(kind) < KIND_ORDER.indexOf(this.#kind)) throw invalidSnapshot('parts stand in their order', { chunk })
+    if (this.#kind === 'block') throw invalidSnapshot('a snapshot holds its block', { chunk })
+    this.#kind = kind
+    if (length > SNAPSHOT_LIMITS.chunkBytesMax) throw invalidSnapshot('a part is not larger than a part may be', { chunk, bytes: length })
     if (kind !== 'state') {
-      if (bits !== 0 || path.length > 0) throw invalidSnapshot('only parts of the state have a place in it', { chunk: i })
+      if (bits !== 0 || path.length > 0) throw invalidSnapshot('only parts of the state have a place in it', { chunk })
       return
     }
-    if (covered || bits > 256 || path.length !== Math.ceil(bits / 8) || !equalBytes(padded(path), next)) throw invalidSnapshot('the parts of the state cover every key once', { chunk: i })
-    const end = endOf(path, bits)
-    if (end === undefined) covered = true
-    else next = end
-  })
-  if (!covered) throw invalidSnapshot('the parts of the state cover every key once')
-  if (chunks.filter(({ kind }) => kind === 'block').length !== 1) throw invalidSnapshot('a snapshot holds its block')
+    if (this.#next === undefined || bits > 256 || path.length !== Math.ceil(bits / 8) || !equalBytes(padded(path), this.#next)) throw invalidSnapshot('the parts of the state cover every key once', { chunk })
+    this.#next = endOf(path, bits)
+  }
+
+  /** Call after the last entry. */
+  end(): void {
+    if (this.#next !== undefined) throw invalidSnapshot('the parts of the state cover every key once')
+    if (this.#kind !== 'block') throw invalidSnapshot('a snapshot holds its block')
+  }
 }
 
 function padded(path: Uint8Array): Uint8Array {

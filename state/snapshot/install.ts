@@ -1,21 +1,28 @@
 import { bytesToText, equalBytes, u32Bytes, utf8Bytes } from '../../primitives/bytes.ts'
 import { array, decode, encode, fixedBytes, oneOf, optional, struct, text, u32 } from '../../primitives/codec.ts'
 import { SteleError, errorCode } from '../../primitives/error.ts'
-import type { Database, WriteOperation } from '../db/database.ts'
+import type { Database, DatabaseView, RowReader, WriteOperation } from '../db/database.ts'
 import { textToBytes } from '../tree/digest.ts'
 import { nodeKey } from '../world/durable-base.ts'
 import { rowKey } from '../db/keyspace.ts'
-import { SNAPSHOT_LIMITS, invalidSnapshot, stateChunkSchema, unpackIndexRows, unpackRows } from './format.ts'
+import { SNAPSHOT_LIMITS, invalidSnapshot, partCount, stateChunkSchema, unpackIndexRows, unpackRows } from './format.ts'
 import type { ChunkEntry, ReadManifest } from './format.ts'
-import { buildChunk, joinTops, leavesAt, rootFrom } from './tree.ts'
+import { TopJoiner, buildChunk, leavesAt, rootFrom } from './tree.ts'
 import type { BuiltChunk, TopSlot } from './tree.ts'
 import { Leaf } from '../tree/subtree.ts'
 import type { TreeNode } from '../tree/node.ts'
 import { positionOperations } from '../world/world-state.ts'
 
 const ID_KEY = rowKey('meta', utf8Bytes('install'))
+/** How many pages, from the first on, are installed and stored with all their parts. */
+const PAGES_KEY = rowKey('meta', utf8Bytes('install.pages'))
+/** Notes of parts that `finish` reads or deletes at a time. */
+const NOTES_AT_ONCE = 4096
 const doneKey = (n: number): Uint8Array => rowKey('meta', utf8Bytes('install-'), u32Bytes(n))
 const doneSchema = struct({ tops: array(struct({ path: text({ max: 64, pattern: /^[0-9a-f]*$/ }), slot: u32, kind: oneOf('leaf', 'hash'), keyHash: optional(fixedBytes(32)), hash: fixedBytes(32) }), { max: 16 }) })
+
+/** The id of the snapshot whose installation into this database is unfinished, if there is one. */
+export const unfinishedInstall = (rows: RowReader): Uint8Array | undefined => rows.get(ID_KEY)
 
 /** Checks one part of the state against the certified root, with nothing but itself. Returns what it is built of. `SNAPSHOT_INVALID`. */
 export function checkStateChunk(entry: ChunkEntry, bytes: Uint8Array, stateRoot: Uint8Array): { readonly rows: ReturnType<typeof unpackRows>; readonly built: BuiltChunk } {
@@ -40,7 +47,6 @@ export function checkStateChunk(entry: ChunkEntry, bytes: Uint8Array, stateRoot:
 export class SnapshotInstall {
   readonly #database: Database
   readonly #read: ReadManifest
-  readonly #tops = new Map<number, readonly TopSlot[]>()
 
   private constructor(database: Database, read: ReadManifest) {
     this.#database = database
@@ -50,27 +56,27 @@ export class SnapshotInstall {
   /** `SNAPSHOT_OTHER_BEGUN` when the database holds parts of another snapshot: delete it first. */
   static async open(database: Database, read: ReadManifest): Promise<SnapshotInstall> {
     const install = new SnapshotInstall(database, read)
-    const view = database.view()
-    try {
-      const begun = view.get(ID_KEY)
-      if (begun === undefined) await database.write([{ key: ID_KEY, value: read.id }], { sync: true })
-      else if (!equalBytes(begun, read.id)) throw new SteleError({ code: 'SNAPSHOT_OTHER_BEGUN', message: 'parts of another snapshot were begun here' })
-      read.manifest.chunks.forEach((_, n) => {
-        const row = view.get(doneKey(n))
-        if (row !== undefined) install.#tops.set(n, decode(doneSchema, row).tops.map((top) => ({ path: top.path, slot: top.slot, subtree: top.kind === 'hash' ? bytesToText(top.hash) : new Leaf(bytesToText(top.keyHash ?? new Uint8Array(32)), bytesToText(top.hash)) })))
-      })
-    } finally {
-      await view.close()
-    }
+    const begun = await install.#reading(unfinishedInstall)
+    if (begun === undefined) await database.write([{ key: ID_KEY, value: read.id }], { sync: true })
+    else if (!equalBytes(begun, read.id)) throw new SteleError({ code: 'SNAPSHOT_OTHER_BEGUN', message: 'parts of another snapshot were begun here' })
     return install
   }
 
   /** True when part `n` is in the database. */
-  has(n: number): boolean { return this.#tops.has(n) }
+  has(n: number): Promise<boolean> { return this.#reading((view) => view.get(doneKey(n)) !== undefined) }
 
-  /** Takes part `n`, whose digest the caller has compared. `SNAPSHOT_INVALID` when it does not prove itself; then nothing was written. */
-  async take(n: number, bytes: Uint8Array): Promise<void> {
-    const entry = this.#read.manifest.chunks[n]!
+  /** What `notePagesDone` was told last; 0 at first. A download goes on from there, and does not read terabytes again. */
+  async pagesDone(): Promise<number> {
+    const row = await this.#reading((view) => view.get(PAGES_KEY))
+    return row === undefined ? 0 : decode(u32, row)
+  }
+
+  async notePagesDone(pages: number): Promise<void> {
+    await this.#database.write([{ key: PAGES_KEY, value: encode(u32, pages) }], { sync: true })
+  }
+
+  /** Takes part `n`, whose digest the caller has compared with `entry`. `SNAPSHOT_INVALID` when it does not prove itself; then nothing was written. */
+  async take(n: number, entry: ChunkEntry, bytes: Uint8Array): Promise<void> {
     const operations: WriteOperation[] = []
     let tops: readonly TopSlot[] = []
     if (entry.kind === 'state') {
@@ -85,21 +91,45 @@ export class SnapshotInstall {
     }
     operations.push({ key: doneKey(n), value: encode(doneSchema, { tops: tops.flatMap(storedTop) }) })
     await this.#database.write(operations, { sync: true })
-    this.#tops.set(n, tops)
   }
 
   /** Joins the parts, compares the whole root with the header's, and writes where the state stands. `SNAPSHOT_INVALID` when parts are missing or do not fit together. */
   async finish(): Promise<void> {
     const { manifest, header, block } = this.#read
-    if (this.#tops.size !== manifest.chunks.length) throw invalidSnapshot('every part is there', { parts: this.#tops.size, of: manifest.chunks.length })
-    const { root, nodes } = joinTops([...this.#tops.values()].flat())
+    const joiner = new TopJoiner()
+    for (const keys of this.#noteKeys()) {
+      const notes = await this.#reading((view) => view.getMany(keys))
+      if (notes.includes(undefined)) throw invalidSnapshot('every part is there', { of: partCount(manifest) })
+      await this.#database.write(notes.flatMap((note) => nodeOperations(joiner.add(topsIn(note!)))), { sync: true })
+    }
+    const { root, nodes } = joiner.finish()
     if (root !== bytesToText(header.stateRoot)) throw invalidSnapshot('the parts together give the state root', { height: Number(manifest.height) })
-    const done = manifest.chunks.map((_, n): WriteOperation => ({ key: doneKey(n), value: undefined }))
+    // After a crash here, the parts whose notes are gone are installed again from their files.
+    for (const keys of this.#noteKeys()) await this.#database.write([PAGES_KEY, ...keys].map((key) => ({ key, value: undefined })), { sync: true })
     await this.#database.write([
-      ...nodeOperations(nodes), ...done, { key: ID_KEY, value: undefined },
+      ...nodeOperations(nodes), { key: ID_KEY, value: undefined },
       ...positionOperations(manifest.chain, { height: Number(manifest.height), appliedIndex: Number(manifest.index), blockHash: block }, root),
     ], { sync: true })
   }
+
+  /** The keys of all parts' notes, in order and in batches. */
+  *#noteKeys(): Generator<Uint8Array[]> {
+    const parts = partCount(this.#read.manifest)
+    for (let first = 0; first < parts; first += NOTES_AT_ONCE) yield Array.from({ length: Math.min(NOTES_AT_ONCE, parts - first) }, (_, i) => doneKey(first + i))
+  }
+
+  async #reading<T>(read: (view: DatabaseView) => T | Promise<T>): Promise<T> {
+    const view = this.#database.view()
+    try {
+      return await read(view)
+    } finally {
+      await view.close()
+    }
+  }
+}
+
+function topsIn(note: Uint8Array): TopSlot[] {
+  return decode(doneSchema, note).tops.map(({ path, slot, kind, keyHash, hash }) => ({ path, slot, subtree: kind === 'hash' ? bytesToText(hash) : new Leaf(bytesToText(keyHash ?? new Uint8Array(32)), bytesToText(hash)) }))
 }
 
 function nodeOperations(nodes: ReadonlyMap<string, TreeNode>): WriteOperation[] {

@@ -81,10 +81,11 @@ export async function* renewedParts(folder: SnapshotFolder, { height, keys }: Re
     if (++count % 1000 === 0) await pace()
   }
   const joined = new JoinedParts(chunkBytes)
-  for (const [n, entry] of (await folder.manifest(height)).manifest.chunks.entries()) {
+  const earlier = folder.parts(await folder.manifest(height))
+  for await (const { n, entry } of earlier.entries()) {
     if (entry.kind !== 'state') break
     const place = { bits: entry.bits, path: entry.path }
-    const chunk = decode(stateChunkSchema, await folder.chunk(height, n, entry), { maxBytes: SNAPSHOT_LIMITS.chunkBytesMax, share: true })
+    const chunk = decode(stateChunkSchema, await earlier.chunk(n, entry), { maxBytes: SNAPSHOT_LIMITS.chunkBytesMax, share: true })
     const here = [...written.at(place)]
     const values = await view.getMany(here.map(({ key }) => rowKey('value', key)))
     for (const part of halve({ place, leaves: renewed(new PackedLeaves(chunk.leaves), here, values) }, chunkBytes)) yield* joined.add(part)

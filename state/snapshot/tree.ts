@@ -16,6 +16,8 @@ const HEX_DIGITS = '0123456789abcdef'
 /** A place in the state tree: the subtree of all keys whose hash begins with `bits` bits of `path`. */
 export type TreePlace = Pick<ChunkEntry, 'bits' | 'path'>
 
+export const WHOLE_TREE: TreePlace = { bits: 0, path: new Uint8Array(0) }
+
 /** What a part of the state gives to a node that it shares with other parts: one slot of it. */
 export interface TopSlot extends SlotChange { readonly path: string }
 
@@ -118,20 +120,43 @@ export function rootFrom({ bits, path }: TreePlace, digest: Digest, siblings: re
   return siblings.reduce((below, sibling, i) => (bitAt(path, bits - 1 - i) === 1 ? pairDigest(sibling, below) : pairDigest(below, sibling)), digest)
 }
 
-/** Puts together the nodes that parts share, lowest first; the root node is always among them. Returns them with the state root. */
-export function joinTops(tops: Iterable<TopSlot>): { readonly root: Digest; readonly nodes: ReadonlyMap<string, TreeNode> } {
-  const open = new Map([['', TreeNode.EMPTY]])
-  const hang = (top: TopSlot): void => { open.set(top.path, (open.get(top.path) ?? TreeNode.EMPTY).with([top])) }
-  for (const top of tops) hang(top)
-  const nodes = new Map<string, TreeNode>()
-  for (let depth = Math.max(...[...open.keys()].map(({ length }) => length)); depth > 0; depth--) {
-    for (const [path, node] of [...open].filter(([{ length }]) => length === depth)) {
-      const { whole } = node
-      if (typeof whole === 'string') nodes.set(path, node)
-      hang({ path: path.slice(0, -1), slot: HEX_DIGITS.indexOf(path.at(-1)!), subtree: whole })
+/** Puts together the nodes that parts share. It takes the parts in their order, and holds only the nodes above the latest one. */
+export class TopJoiner {
+  readonly #open = new Map([['', TreeNode.EMPTY]])
+  /** The lowest node that may still get a slot. */
+  #path = ''
+
+  /** Takes the slots of the next part. Returns the nodes that no later part can change, by path. */
+  add(tops: readonly TopSlot[]): Map<string, TreeNode> {
+    const nodes = new Map<string, TreeNode>()
+    for (const top of tops) {
+      while (!top.path.startsWith(this.#path)) this.#closeLowest(nodes)
+      this.#path = top.path
+      this.#hang(top)
     }
+    return nodes
   }
-  const root = open.get('')!
-  nodes.set('', root)
-  return { root: subtreeDigest(root.whole), nodes }
+
+  /** Returns the state root and the remaining nodes; the root node is always among them. */
+  finish(): { readonly root: Digest; readonly nodes: ReadonlyMap<string, TreeNode> } {
+    const nodes = new Map<string, TreeNode>()
+    while (this.#path !== '') this.#closeLowest(nodes)
+    const root = this.#open.get('')!
+    nodes.set('', root)
+    return { root: subtreeDigest(root.whole), nodes }
+  }
+
+  #hang(top: TopSlot): void {
+    this.#open.set(top.path, (this.#open.get(top.path) ?? TreeNode.EMPTY).with([top]))
+  }
+
+  #closeLowest(nodes: Map<string, TreeNode>): void {
+    const path = this.#path
+    const node = this.#open.get(path)!
+    this.#open.delete(path)
+    const { whole } = node
+    if (typeof whole === 'string') nodes.set(path, node)
+    this.#path = path.slice(0, -1)
+    this.#hang({ path: this.#path, slot: HEX_DIGITS.indexOf(path.at(-1)!), subtree: whole })
+  }
 }

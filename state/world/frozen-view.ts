@@ -1,171 +1,138 @@
-import { invariant } from '../../primitives/assert.ts'
 import { bytesToText, compareBytes, concatBytes } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
-import type { DatabaseView, RangeOptions, Row, RowReader, WriteOperation } from '../db/database.ts'
-import { digestOf, nibbleAt, textToBytes } from '../tree/digest.ts'
-import type { Digest } from '../tree/digest.ts'
-import { nodeKey } from './durable-base.ts'
+import type { Database, DatabaseView, RangeOptions, Row, RowReader, WriteOperation } from '../db/database.ts'
 import { KEYSPACE, SNAPSHOT_INDEXES } from '../db/keyspace.ts'
-import { leafChange, updateTree } from '../tree/state-tree.ts'
-import type { LeafChange } from '../tree/state-tree.ts'
-import { subtreeDigest } from '../tree/subtree.ts'
-import { TreeNode } from '../tree/node.ts'
 
 /** Rows read at a time; each time is one short view of the database. */
 const PAGE_ROWS = 4_000
-/**
- * Key lengths of the tree nodes that stay as they were: the four upper levels, 4,369 at most. Parts of a snapshot lie no deeper until a state has 64 GB, or somebody has chosen many keys whose hashes begin alike:
- * then the nodes below are worked out when asked for.
- */
-const NODE_KEY_BYTES_MAX = 4
-/** About 400 MB of memory. A view under which more rows change fails its reader, and not the node. */
-const KEPT_ROWS_MAX = 2_000_000
-const SPACES: ReadonlySet<number> = new Set([KEYSPACE.value, ...SNAPSHOT_INDEXES.map((space) => KEYSPACE[space])])
+const SPACES: ReadonlySet<number> = new Set([KEYSPACE.value, KEYSPACE.node, ...SNAPSHOT_INDEXES.map((space) => KEYSPACE[space])])
+/** A remembered row is `PRESENT` followed by its value, or `ABSENT` if there was no such row. */
+const PRESENT = Uint8Array.of(1)
+const ABSENT = Uint8Array.of(0)
+
+/** Opens an empty database for the rows that writes replace. It is called at the first write, if there is one. */
+export type OpenScratch = () => Promise<Database>
 
 /**
- * The rows that a snapshot is made of, as they stood at one moment, for as long as that takes: what later writes replace is remembered here. Rows of other kinds are written once and read as they are now.
+ * The rows that a snapshot is made of, as they stood at one moment, for as long as that takes: what later writes replace is remembered in a scratch database, so memory does not grow with time. Rows of other
+ * kinds are written once and read as they are now. If the scratch database fails, the view's reader gets `SNAPSHOT_ABANDONED`, and writes go on.
  *
  * LevelDB's own snapshots are only for moments. While one lives, compaction keeps two versions of a row and may put them into two files, and once the newer one moves down a level LevelDB 1.20, which the
  * binding has, answers everybody with the older one (google/leveldb#320, mended in 1.21): seen once in a million rows with snapshots of 20 s.
  */
 export class FrozenView implements RowReader {
   readonly #current: () => DatabaseView
-  /** By key as text; null: there was no such row. */
-  readonly #before = new Map<string, Uint8Array | null>()
-  /** Keys that were removed, be they there again or not; as text, ascending. */
-  readonly #removed: string[] = []
-  readonly #keptRowsMax: number
-  #isOvertaken = false
-  /** State rows among those of `#before`, as text, by the first two bytes of their key hash: the place of one lower node and all below it. */
-  readonly #replaced = new Map<string, string[]>()
-  /** Their leaves, of those that were needed. */
-  readonly #leaves = new Map<string, LeafChange>()
+  readonly #openScratch: OpenScratch
+  #scratch: Database | undefined
+  /** The scratch database after its last write. Read it after the current rows: a row is remembered before it is replaced. */
+  #before: DatabaseView | undefined
+  #keeping: Promise<void> = Promise.resolve()
+  #failure: SteleError | undefined
 
   /** `current`: the database as it stands before the write under way, if there is one. */
-  constructor(current: () => DatabaseView, keptRowsMax = KEPT_ROWS_MAX) {
-    this.#keptRowsMax = keptRowsMax
+  constructor(current: () => DatabaseView, openScratch: OpenScratch) {
     this.#current = current
+    this.#openScratch = openScratch
   }
 
   /** To be awaited before these operations are written. */
   async keep(operations: readonly WriteOperation[]): Promise<void> {
-    this.#isOvertaken ||= this.#before.size > this.#keptRowsMax
-    if (this.#isOvertaken) return
-    const found = new Map<string, Uint8Array>()
-    for (const { space, key: rest, value } of operations) {
-      if (!isKept(space ?? rest[0]!, rest.length + (space === undefined ? 0 : 1))) continue
-      const key = space === undefined ? rest : concatBytes(Uint8Array.of(space), rest)
-      const text = bytesToText(key)
-      if (!this.#before.has(text)) found.set(text, key)
-      if (value === undefined) this.#noteRemoved(text)
-    }
-    const values = await this.#current().getMany([...found.values()])
-    for (const [i, [text, key]] of [...found].entries()) {
-      this.#before.set(text, values[i] ?? null)
-      if (key[0] === KEYSPACE.value) this.#noteReplaced(text, key)
-    }
+    if (this.#failure !== undefined) return
+    this.#keeping = this.#remember(operations).catch((error: unknown) => { this.#abandon(error) })
+    await this.#keeping
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
-    return this.#asBefore(key, () => (isLowerNode(key) ? this.#lowerNode(key) : this.#current().get(key)))
+    this.#mustBeWhole()
+    let before
+    try {
+      before = this.#before?.get(key)
+    } catch (error) {
+      throw this.#abandon(error)
+    }
+    return before === undefined ? this.#current().get(key) : valueBefore(before)
   }
 
-  /** Not for tree nodes. */
   async getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
-    invariant(!keys.some(isLowerNode), 'lower tree nodes are read one by one')
     const values = await this.#current().getMany(keys)
-    return keys.map((key, i) => this.#asBefore(key, () => values[i]))
+    const before = await this.#readBefore((view) => view.getMany(keys))
+    return values.map((value, i) => (before[i] === undefined ? value : valueBefore(before[i])))
   }
 
   async *pages({ from, to, readAheadBytes }: Pick<RangeOptions, 'from' | 'to' | 'readAheadBytes'>): AsyncGenerator<readonly Row[]> {
-    for (let [at, more] = [from, true]; more;) {
-      const rows: Row[] = []
-      for await (const page of this.#current().pages({ from: at, to, limit: PAGE_ROWS, ...(readAheadBytes === undefined ? {} : { readAheadBytes }) })) rows.push(...page)
-      more = rows.length === PAGE_ROWS
-      const end = more ? concatBytes(rows.at(-1)!.key, Uint8Array.of(0)) : to
-      yield this.#rowsBefore(rows, at, end)
+    const options = { limit: PAGE_ROWS, ...(readAheadBytes === undefined ? {} : { readAheadBytes }) }
+    for (let at = from; compareBytes(at, to) < 0;) {
+      const now = await readRows(this.#current(), { ...options, from: at, to })
+      const nowEnd = endOfPage(now, to)
+      const before = await this.#readBefore((view) => readRows(view, { ...options, from: at, to: nowEnd }))
+      // Where many rows were removed, the remembered ones fill a page first.
+      const end = endOfPage(before, nowEnd)
+      yield before.length === 0 ? now : restoreRows(now.filter(({ key }) => compareBytes(key, end) < 0), before)
       at = end
     }
   }
 
-  #noteRemoved(text: string): void {
-    const at = firstFrom(this.#removed, text)
-    if (this.#removed[at] !== text) this.#removed.splice(at, 0, text)
+  /** Closes the scratch database. Its files are the caller's to delete. */
+  async close(): Promise<void> {
+    await this.#keeping
+    await this.#before?.close()
+    await this.#scratch?.close()
+  }
+
+  async #remember(operations: readonly WriteOperation[]): Promise<void> {
+    const written = operations.filter(({ space, key }) => SPACES.has(space ?? key[0]!)).map(({ space, key }) => (space === undefined ? key : concatBytes(Uint8Array.of(space), key)))
+    const known = await this.#readBefore((view) => view.getMany(written))
+    const keys = written.filter((_, i) => known[i] === undefined)
+    if (keys.length === 0) return
+    const values = await this.#current().getMany(keys)
+    this.#scratch ??= await this.#openScratch()
+    // A crash ends the snapshot too, so nothing here needs to survive one.
+    await this.#scratch.write(keys.map((key, i) => ({ key, value: values[i] === undefined ? ABSENT : concatBytes(PRESENT, values[i]) })), { sync: false })
+    const outdated = this.#before
+    this.#before = this.#scratch.view()
+    await outdated?.close()
+  }
+
+  async #readBefore<T>(read: (view: DatabaseView) => Promise<T[]>): Promise<T[]> {
+    this.#mustBeWhole()
+    if (this.#before === undefined) return []
+    try {
+      return await read(this.#before)
+    } catch (error) {
+      throw this.#abandon(error)
+    }
+  }
+
+  #abandon(cause: unknown): SteleError {
+    this.#failure ??= new SteleError({ code: 'SNAPSHOT_ABANDONED', message: 'the rows that changed while a snapshot was written could not be kept; look at the disk', cause })
+    return this.#failure
   }
 
   #mustBeWhole(): void {
-    if (this.#isOvertaken) throw new SteleError({ code: 'SNAPSHOT_ABANDONED', message: 'the state changed too much while a snapshot was written' })
-  }
-
-  #noteReplaced(text: string, key: Uint8Array): void {
-    const place = digestOf(key.subarray(1)).slice(0, 2)
-    const there = this.#replaced.get(place)
-    if (there === undefined) this.#replaced.set(place, [text])
-    else there.push(text)
-  }
-
-  /** The tree follows from the rows alone: with the replaced ones put back into the tree of now, the node is what it was. Remembered, so that each is worked out once. */
-  #lowerNode(key: Uint8Array): Uint8Array | undefined {
-    const view = this.#current()
-    const path = bytesToText(key.subarray(1))
-    const place = String.fromCharCode(parseInt(path.slice(0, 2), 16), parseInt(path.slice(2, 4), 16))
-    const changes = (this.#replaced.get(place) ?? []).map((text) => this.#leafBefore(text)).filter(({ keyHash }) => liesUnder(path, keyHash))
-    if (changes.length === 0) return view.get(key)
-    const nodeAt = (at: string): TreeNode | undefined => {
-      const row = view.get(nodeKey(at))
-      return row === undefined ? undefined : TreeNode.decode(row, at)
-    }
-    const node = updateTree({ nodeAt }, subtreeDigest(nodeAt('')?.whole ?? null), changes).nodes.get(path)?.encode()
-    this.#before.set(bytesToText(key), node ?? null)
-    return node
-  }
-
-  #leafBefore(text: string): LeafChange {
-    const known = this.#leaves.get(text)
-    if (known !== undefined) return known
-    const leaf = leafChange(textToBytes(text).subarray(1), this.#before.get(text) ?? undefined)
-    this.#leaves.set(text, leaf)
-    return leaf
-  }
-
-  #asBefore(key: Uint8Array, now: () => Uint8Array | undefined): Uint8Array | undefined {
-    this.#mustBeWhole()
-    const before = this.#before.get(bytesToText(key))
-    return before === undefined ? now() : before ?? undefined
-  }
-
-  /** `rows` are all that stand in [from, to) now. */
-  #rowsBefore(rows: readonly Row[], from: Uint8Array, to: Uint8Array): Row[] {
-    this.#mustBeWhole()
-    const removed = this.#removed.slice(firstFrom(this.#removed, bytesToText(from)), firstFrom(this.#removed, bytesToText(to))).map(textToBytes)
-    // One that was removed may stand there again.
-    const here = removed.length === 0 ? rows : [...new Map([...removed.map((key) => ({ key, value: undefined })), ...rows].map((row) => [bytesToText(row.key), row])).values()].sort((a, b) => compareBytes(a.key, b.key))
-    return here.flatMap(({ key, value: now }) => {
-      const value = this.#asBefore(key, () => now)
-      return value === undefined ? [] : [{ key, value }]
-    })
+    if (this.#failure !== undefined) throw this.#failure
   }
 }
 
-/** The position of the first text in `sorted` that is not below `text`. */
-function firstFrom(sorted: readonly string[], text: string): number {
-  let [low, high] = [0, sorted.length]
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if (sorted[middle]! < text) low = middle + 1
-    else high = middle
+const valueBefore = (remembered: Uint8Array): Uint8Array | undefined => (remembered[0] === PRESENT[0] ? remembered.subarray(1) : undefined)
+
+async function readRows(view: DatabaseView, range: RangeOptions): Promise<Row[]> {
+  const rows: Row[] = []
+  for await (const page of view.pages(range)) rows.push(...page)
+  return rows
+}
+
+/** The key below which `rows` are complete, if they were read up to `to`. */
+function endOfPage(rows: readonly Row[], to: Uint8Array): Uint8Array {
+  return rows.length === PAGE_ROWS ? concatBytes(rows.at(-1)!.key, Uint8Array.of(0)) : to
+}
+
+/** Puts the remembered rows back among the current ones, in the order of their keys. */
+function restoreRows(now: readonly Row[], before: readonly Row[]): Row[] {
+  const replaced = new Set(before.map(({ key }) => bytesToText(key)))
+  const rows = now.filter(({ key }) => !replaced.has(bytesToText(key)))
+  for (const { key, value: remembered } of before) {
+    const value = valueBefore(remembered)
+    if (value !== undefined) rows.push({ key, value })
   }
-  return low
-}
-
-const isLowerNode = (key: Uint8Array): boolean => key[0] === KEYSPACE.node && key.length > NODE_KEY_BYTES_MAX
-
-/** Whether a key has its leaf at or below the tree node at `path`. */
-function liesUnder(path: string, keyHash: Digest): boolean {
-  for (let depth = 0; depth < path.length; depth++) if (nibbleAt(keyHash, depth) !== parseInt(path[depth]!, 16)) return false
-  return true
-}
-
-function isKept(space: number, keyBytes: number): boolean {
-  return SPACES.has(space) || (space === KEYSPACE.node && keyBytes <= NODE_KEY_BYTES_MAX)
+  return rows.sort((a, b) => compareBytes(a.key, b.key))
 }

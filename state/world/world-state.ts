@@ -6,9 +6,10 @@ import type { StateProof } from '../../primitives/state-proof.ts'
 import type { Database, DatabaseView, RowReader, WriteOperation } from '../db/database.ts'
 import { type Digest, PLACEHOLDER, textToBytes } from '../tree/digest.ts'
 import { type CacheOptions, DurableBase, type Merged, nodeKey } from './durable-base.ts'
-import { FrozenView } from './frozen-view.ts'
+import { FrozenView, type OpenScratch } from './frozen-view.ts'
 import { indexOperation, type IndexWrite } from '../db/indexes.ts'
 import { KEYSPACE, rowKey } from '../db/keyspace.ts'
+import { memoryDatabase } from '../db/memory.ts'
 import { Layer, type StateView } from './overlay.ts'
 import { proveKey } from '../tree/state-tree.ts'
 import { subtreeDigest } from '../tree/subtree.ts'
@@ -215,12 +216,16 @@ export class WorldState {
     return { keys, bytes, next: concatBytes(keys.at(-1) ?? from, Uint8Array.of(0)) }
   }
 
-  /** What a snapshot of the durable version of now is made of, for as long as that takes, between two flushes; `release` it: it remembers what is replaced meanwhile. */
-  hold(): { readonly rows: RowReader; readonly position: AppliedPosition; readonly root: Uint8Array; release(): void } {
+  /** What a snapshot of the durable version of now is made of, for as long as that takes, between two flushes; `release` it: it remembers what is replaced meanwhile, in memory unless `openScratch` gives it a database. */
+  hold(openScratch: OpenScratch = async () => memoryDatabase()): { readonly rows: RowReader; readonly position: AppliedPosition; readonly root: Uint8Array; release(): Promise<void> } {
     invariant(!this.#closed && this.#flushing === undefined, 'a version is held between two flushes, while open')
-    const rows = new FrozenView(() => this.#base.view)
+    const rows = new FrozenView(() => this.#base.view, openScratch)
     this.#frozen.add(rows)
-    return { rows, position: this.#position, root: this.root, release: () => { this.#frozen.delete(rows) } }
+    const release = (): Promise<void> => {
+      this.#frozen.delete(rows)
+      return rows.close()
+    }
+    return { rows, position: this.#position, root: this.root, release }
   }
 
   /** Approximate bytes of the database on disk. */

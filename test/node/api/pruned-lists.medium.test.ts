@@ -51,7 +51,7 @@ t.test('lists reach below what was pruned, without what only the blocks told', a
   t.match([before.audit.firstHeight, before.records.firstHeight, before.history.items[0]?.receipts.length], [1, 1, 3])
 
   const ports = { folder: parts.snapshots, ledger: parts.ledger, world: parts.world, store: parts.store, rules: parts.rules, logger: silentLogger, signal: new AbortController().signal }
-  const part = join(parts.snapshots.of(8), '000000.part')
+  const part = join(parts.snapshots.of(8), '000000', '000000.part')
   const rotten = readFileSync(part)
   rotten[100]! ^= 1
   writeFileSync(part, rotten)

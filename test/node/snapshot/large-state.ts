@@ -10,7 +10,7 @@ import { silentLogger } from '../../../primitives/ports.ts'
 import { openDatabase } from '../../../state/db/database.ts'
 import { rowKey } from '../../../state/db/keyspace.ts'
 import { SnapshotFolder } from '../../../state/snapshot/folder.ts'
-import { buildChunk, joinTops } from '../../../state/snapshot/tree.ts'
+import { buildChunk, TopJoiner } from '../../../state/snapshot/tree.ts'
 import { digestOf } from '../../../state/tree/digest.ts'
 import { Leaf } from '../../../state/tree/subtree.ts'
 import { nodeKey } from '../../../state/world/durable-base.ts'
@@ -32,19 +32,37 @@ async function fill(database, rows) {
     batch.push({ key: rowKey('value', u32Bytes(n)), value: valueOf(n) })
     if (batch.length === 10_000 || n === rows - 1) await write(batch.splice(0))
   }
-  const tops = []
+  const joiner = new TopJoiner()
   for (const [byte, numbers] of byFirstByte.entries()) {
     const leaves = numbers
       .map((n) => new Leaf(digestOf(u32Bytes(n)), digestOf(valueOf(n))))
       .toSorted((a, b) => (a.keyHash < b.keyHash ? -1 : 1))
     const built = buildChunk({ bits: 8, path: Uint8Array.of(byte) }, leaves)
-    tops.push(...built.tops)
+    await writeNodes(joiner.add(built.tops))
     await writeNodes(built.nodes)
   }
-  const { root, nodes } = joinTops(tops)
+  const { root, nodes } = joiner.finish()
   await writeNodes(nodes)
   await write(positionOperations(CHAIN, { height: 0, appliedIndex: 0, blockHash: ZERO }, root))
 }
+
+export const headerOf = (height, historyRoot, stateRoot) => ({
+  v: 1,
+  chain: CHAIN,
+  epoch: 0,
+  height: BigInt(height),
+  term: 1,
+  parent: ZERO,
+  txRoot: ZERO,
+  eventRoot: ZERO,
+  historyRoot,
+  stateRoot,
+  memberSet: ZERO,
+  parameters: ZERO,
+  timeMs: 1n,
+  proposer: 1,
+  count: 1,
+})
 
 export async function largeState(directory, patients) {
   const database = await openDatabase(join(directory, 'state'))
@@ -91,23 +109,7 @@ export async function largeState(directory, patients) {
   /** Starts a snapshot of the newest block, and resolves with what the maker logs of it. */
   function snapshot() {
     const { height } = world
-    const header = {
-      v: 1,
-      chain: CHAIN,
-      epoch: 0,
-      height: BigInt(height),
-      term: 1,
-      parent: ZERO,
-      txRoot: ZERO,
-      eventRoot: ZERO,
-      historyRoot: history.root(),
-      stateRoot: world.root,
-      memberSet: ZERO,
-      parameters: ZERO,
-      timeMs: 1n,
-      proposer: 1,
-      count: 1,
-    }
+    const header = headerOf(height, history.root(), world.root)
     made = Promise.withResolvers()
     maker.reached({
       height,

@@ -69,7 +69,7 @@ t.test('a snapshot for which the disk has no room is left out, and told; what is
   let released = 0
   const leaveOut = async (writtenSince?: number): Promise<void> => {
     const pruned = Promise.withResolvers<void>()
-    const world = { hold: () => ({ release: () => { released++ } }), sizeBytes: () => Promise.resolve(7) }
+    const world = { hold: () => ({ rows: { get: () => undefined }, release: () => { released++ } }), sizeBytes: () => Promise.resolve(7) }
     const maker = new SnapshotMaker({
       folder, world, window: { content: () => ({ minutes: [], claims: [] }) }, ledger: { entry: () => ({}), term: () => 1, isNoop: () => false }, rules: {}, logger: { ...silentLogger, warn: (fields: unknown) => warnings.push(fields) },
       hasRoom: () => Promise.resolve(false), store: { floor: 200 }, prunes: true, prune: () => { pruned.resolve(); return pruned.promise }, onFailure: (error: unknown) => t.fail(String(error)),

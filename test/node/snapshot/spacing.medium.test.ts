@@ -1,16 +1,16 @@
-import { readdirSync } from 'node:fs'
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { SnapshotSchedule } from '../../../node/snapshot/schedule.ts'
-import { u32Bytes } from '../../../primitives/bytes.ts'
-import { rowKey } from '../../../state/db/keyspace.ts'
+import { openDatabase } from '../../../state/db/database.ts'
 import { checkStateChunk } from '../../../state/snapshot/install.ts'
-import { FrozenView } from '../../../state/world/frozen-view.ts'
 import { chooser } from '../../helpers/choose.ts'
 import { testDirectory } from '../../helpers/directory.ts'
 import { bySize } from '../../helpers/runner/size.ts'
 import { largeState, ROWS_PER_PATIENT } from './large-state.ts'
+import { writeHeld } from './transfer.ts'
 
 t.setTimeout(3_600_000)
 
@@ -78,28 +78,54 @@ t.test(
     )
     t.comment(`event loop delay: p99 ${delays.percentile(99) / 1e6} ms, max ${delays.max / 1e6} ms`)
     let rows = 0
-    for (const [n, entry] of (await state.folder.manifest(1)).manifest.chunks.entries())
+    const parts = state.folder.parts(await state.folder.manifest(1))
+    for await (const { n, entry } of parts.entries())
       if (entry.kind === 'state')
-        rows += checkStateChunk(entry, await state.folder.chunk(1, n, entry), root).rows.length
+        rows += checkStateChunk(entry, await parts.chunk(n, entry), root).rows.length
     t.equal(rows, patients * ROWS_PER_PATIENT)
     await state.close()
+    t.same(readdirSync(state.folder.path), ['0000000000000001'], 'the replaced rows are deleted')
   },
 )
 
-t.test('a snapshot under which too much changes is given up, and the next is made', async (t) => {
+t.test('blocks go on at every step of a snapshot, and change none of its bytes', async (t) => {
+  const directory = testDirectory(t)
+  const state = await largeState(directory, 25)
+  const options = { chunkBytes: 2_000, partsPerPage: 8, spillBytes: 20_000 }
+  const held = state.world.hold(() => openDatabase(join(directory, 'replaced')))
+  const quiet = await writeHeld(state.folder, held, options)
+  const busy = await writeHeld(state.folder, held, { ...options, pace: state.block })
+  t.same(busy, quiet)
+  t.ok(state.world.height >= (await state.folder.manifest(1)).manifest.parts)
+  await held.release()
+  await state.close()
+})
+
+t.test('a start deletes what an earlier run left unfinished', async (t) => {
+  const state = await largeState(testDirectory(t), 1)
+  for (const name of ['0000000000000001.new', '0000000000000001.replaced-1', '0000000000000007']) {
+    mkdirSync(join(state.folder.path, name, '000000'), { recursive: true })
+    writeFileSync(join(state.folder.path, name, '000000', '000000.part'), 'x')
+  }
+  await state.maker.start()
+  await state.block()
+  await state.snapshot()
+  t.same(readdirSync(state.folder.path), ['0000000000000001'])
+  await state.close()
+})
+
+t.test('if replaced rows cannot be kept, only that snapshot is given up', async (t) => {
   const state = await largeState(testDirectory(t), 10)
   await state.block()
-  const rows = new FrozenView(() => state.world.rows(), 1)
-  const change = (n) => rows.keep([{ key: rowKey('value', u32Bytes(n)) }])
-  await change(1)
-  await change(2)
-  state.world.hold = () => ({ rows, release: () => delete state.world.hold })
+  const held = state.world.hold(() => Promise.reject(new Error('no space left on device')))
+  state.world.hold = () => held
   const making = state.snapshot()
-  await change(3)
+  delete state.world.hold
+  await state.block()
   t.match(await making, { code: 'SNAPSHOT_ABANDONED' })
   t.same(readdirSync(state.folder.path), [])
   await state.block()
   await state.snapshot()
-  t.same(await state.folder.heights(), [2])
+  t.same(await state.folder.heights(), [3])
   await state.close()
 })

@@ -27,7 +27,7 @@ function server(stored: Finality | undefined, finalityOfChange?: (height: number
 async function maker(t: { error(error: unknown): unknown }): Promise<SnapshotMaker> {
   const set = { epoch: 0, voters: [{ node: 1, member: 1, attestationKey: bytes32, governanceKey: new Uint8Array(32).fill(1) }] }
   const proof = encodeProof({ finality: { certificate: certificateAt(20n), descendant: null }, links: [{ kind: 'change', value: { header: new Uint8Array(1), certificate: certificateAt(5n), set } }] })
-  const folder = { sweep: async () => {}, heights: async () => [20], proof: async () => proof, manifest: async () => ({ manifest: { chunks: [] } }) }
+  const folder = { leftovers: async () => [], heights: async () => [20], proof: async () => proof, manifest: async () => ({ manifest: { chunks: [] } }) }
   const made = new SnapshotMaker({ folder, ledger: { lastHeight: () => 20 }, store: { floor: 10 }, onFailure: (error: unknown) => { t.error(error) } } as unknown as ConstructorParameters<typeof SnapshotMaker>[0])
   await made.start()
   return made

@@ -55,7 +55,7 @@ async function fetchWith({ folder, read }: Awaited<ReturnType<typeof makeSnapsho
   const request = async (node: number, _method: string, body: Uint8Array): Promise<Uint8Array> => {
     const { chunk } = decode(chunkQuery, body)
     asked.push(`${node}/${chunk}`)
-    return answer(node, chunk, await folder.chunk(1, chunk, read.manifest.chunks[chunk]!))
+    return answer(node, chunk, await folder.parts(read).chunk(chunk, read.manifest.chunks[chunk]!))
   }
   const done = fetchParts(directory, read, install, { sync: { request }, nodes, logger: silentLogger, signal: new AbortController().signal, blame: (node, code) => blamed.push(`${node} ${code}`), onProgress: () => {} })
   await done.catch((error: unknown) => { throw Object.assign(error as object, { asked, blamed, database }) })

@@ -17,7 +17,9 @@ import { toHex } from '../../../primitives/bytes.ts'
 import { silentLogger } from '../../../primitives/ports.ts'
 import type { Transaction } from '../../../primitives/transaction.ts'
 import type { SteleNode } from '../../../node/runtime/stele-node.ts'
+import { openDatabase } from '../../../state/db/database.ts'
 import { memoryDatabase } from '../../../state/db/memory.ts'
+import { SnapshotInstall } from '../../../state/snapshot/install.ts'
 import { openWorldState } from '../../../state/world/world-state.ts'
 import { createCluster, lead, until } from '../../helpers/cluster.ts'
 import type { TestCluster } from '../../helpers/cluster.ts'
@@ -61,6 +63,7 @@ t.test('a late node takes a snapshot from two members, follows, and serves what 
   const [first, second] = cluster.nodes
   await until(() => first!.parts.maker.newestHeight === 24 && second!.parts.maker.newestHeight === 24)
   t.same((await first!.parts.snapshots.manifest(24)).id, (await second!.parts.snapshots.manifest(24)).id, 'both made the same snapshot')
+  t.equal((await first!.parts.snapshots.manifest(24)).manifest.v, 2, 'a new network writes pages')
   t.same(await first!.parts.snapshots.heights(), [16, 24], 'older ones are gone')
 
   await cluster.startNode(2, 'behind')
@@ -216,7 +219,20 @@ t.test('a folder that began with a snapshot verifies, and a damaged snapshot in 
   rmSync(join(dataDir, 'state'), { recursive: true })
   const { store } = (await cluster.startNode(2)).parts
   t.match([store.floor, store.height, store.block(17)?.height], [16, 26, 17], 'no block that the ledger holds is hidden')
+  const { snapshots } = again.parts
   await cluster.stopNode(2)
+  // A start goes on with a restore that was interrupted, unless that took another snapshot.
+  for (const [height, setAside] of [[16, false], [24, true]] as const) {
+    rmSync(join(dataDir, 'state'), { recursive: true })
+    const database = await openDatabase(join(dataDir, 'state'))
+    const parts = snapshots.parts(await snapshots.manifest(height))
+    const { entry } = (await parts.page(0))[0]!
+    await (await SnapshotInstall.open(database, parts.read)).take(0, entry, await parts.chunk(0, entry))
+    await database.close()
+    t.same((await cluster.startNode(2)).parts.world.root, cluster.nodes[0]!.parts.world.root)
+    t.equal(readdirSync(dataDir).some((name) => name.startsWith('state.damaged-')), setAside)
+    await cluster.stopNode(2)
+  }
   const aside = `${dataDir}.snapshots`
   renameSync(join(dataDir, 'snapshots'), aside)
   await t.rejects(cluster.startNode(2), { code: 'SNAPSHOT_NOT_FOUND' }, 'the ids still in force stand in the snapshot alone')
@@ -224,7 +240,7 @@ t.test('a folder that began with a snapshot verifies, and a damaged snapshot in 
   await t.rejects(cluster.startNode(2), { code: 'SNAPSHOT_NOT_FOUND' }, 'and so does the state')
   rmSync(join(dataDir, 'snapshots'), { recursive: true, force: true })
   renameSync(aside, join(dataDir, 'snapshots'))
-  const part = join(dataDir, 'snapshots', '0000000000000016', '000000.part')
+  const part = join(dataDir, 'snapshots', '0000000000000016', '000000', '000000.part')
   const bytes = readFileSync(part)
   bytes[100]! ^= 1
   writeFileSync(part, bytes)

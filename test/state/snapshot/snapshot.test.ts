@@ -9,9 +9,10 @@ import { leafHash, MerkleAccumulator } from '../../../primitives/merkle.ts'
 import { openDatabase } from '../../../state/db/database.ts'
 import { orderedWrite } from '../../../state/db/indexes.ts'
 import { memoryDatabase } from '../../../state/db/memory.ts'
-import { SnapshotFolder, checkChunk, chunkName } from '../../../state/snapshot/folder.ts'
+import { SnapshotFolder } from '../../../state/snapshot/folder.ts'
+import { checkChunk, chunkName } from '../../../state/snapshot/parts.ts'
 import { encodeManifest, readManifest, stateChunkSchema, packRows, unpackRows } from '../../../state/snapshot/format.ts'
-import type { Manifest, ReadManifest } from '../../../state/snapshot/format.ts'
+import type { ManifestHead, ReadManifest } from '../../../state/snapshot/format.ts'
 import { SnapshotInstall, checkStateChunk } from '../../../state/snapshot/install.ts'
 import { writeSnapshot } from '../../../state/snapshot/write.ts'
 import type { WriteOptions } from '../../../state/snapshot/write.ts'
@@ -38,7 +39,7 @@ async function createWorld(directory: string, count: number, seed: number) {
   })
   const lists = Array.from({ length: Math.ceil(count / 10) }, (_, i) => orderedWrite('auditBySubject', random(32), { height: 1, position: i, ordinal: 0 }, random(50)))
   await world.flush([layer], { height: HEIGHT, appliedIndex: 7, blockHash: leafHash(header) }, lists)
-  const head: Omit<Manifest, 'chunks'> = { v: 1, chain: CHAIN, height: BigInt(HEIGHT), index: 7n, header, previous: { term: 1, noop: false }, change: false, peaks: [...history.peaks] }
+  const head: ManifestHead = { v: 1, chain: CHAIN, height: BigInt(HEIGHT), index: 7n, header, previous: { term: 1, noop: false }, change: false, peaks: [...history.peaks] }
   return { world, head }
 }
 
@@ -65,8 +66,8 @@ t.test('every world comes back with its root, its values and its lists, in any o
     for (const [i, n] of order.entries()) {
       // Killed and begun again after each third part.
       const install = await SnapshotInstall.open(database, read)
-      if (install.has(n)) throw new Error('not yet')
-      await install.take(n, await folder.chunk(HEIGHT, n, chunks[n]!))
+      if (await install.has(n)) throw new Error('not yet')
+      await install.take(n, chunks[n]!, await folder.parts(read).chunk(n, chunks[n]!))
       if (i % 3 === 0 && i + 1 < order.length) await t.rejects((await SnapshotInstall.open(database, read)).finish(), { code: 'SNAPSHOT_INVALID' })
     }
     await (await SnapshotInstall.open(database, read)).finish()
@@ -101,7 +102,7 @@ t.test('a changed part, a forged part and a mended manifest are refused by name'
   const { folder, read } = await write(made, join(directory, 's'), { chunkBytes: 1500 })
   await made.world.close()
   const [entry] = read.manifest.chunks
-  const bytes = await folder.chunk(HEIGHT, 0, entry!)
+  const bytes = await folder.parts(read).chunk(0, entry!)
   const bad = bytes.slice()
   bad[bytes.length - 1]! ^= 1
   t.throws(() => checkChunk(entry!, bad, {}), { code: 'SNAPSHOT_CHUNK_CORRUPT' })
@@ -113,10 +114,10 @@ t.test('a changed part, a forged part and a mended manifest are refused by name'
     t.throws(() => checkStateChunk({ ...entry!, rows: forged.length }, chunk, read.header.stateRoot), { code: 'SNAPSHOT_INVALID' })
   }
   const install = await SnapshotInstall.open(memoryDatabase(), read)
-  await t.rejects(install.take(0, bad), { code: 'SNAPSHOT_INVALID' })
-  t.notOk(install.has(0))
+  await t.rejects(install.take(0, entry!, bad), { code: 'SNAPSHOT_INVALID' })
+  t.notOk(await install.has(0))
   writeFileSync(join(folder.of(HEIGHT), chunkName(0)), bad)
-  await t.rejects(folder.chunk(HEIGHT, 0, entry!), { code: 'SNAPSHOT_CHUNK_CORRUPT' })
+  await t.rejects(folder.parts(read).chunk(0, entry!), { code: 'SNAPSHOT_CHUNK_CORRUPT' })
   const manifest = readFileSync(join(folder.of(HEIGHT), 'manifest'))
   t.throws(() => readManifest(CHAIN, manifest.subarray(0, -1)), { code: 'SNAPSHOT_INVALID' })
   t.throws(() => readManifest(new Uint8Array(32), manifest), { code: 'SNAPSHOT_WRONG_CHAIN' })
@@ -139,7 +140,7 @@ t.test('a file that the disk does not give back is damage like any other', { ski
     // The kernel answers a read at its beginning with EIO.
     symlinkSync('/proc/self/mem', join(folder.of(HEIGHT), name))
   }
-  await t.rejects(folder.chunk(HEIGHT, 0, read.manifest.chunks[0]!), { code: 'SNAPSHOT_CHUNK_CORRUPT' })
+  await t.rejects(folder.parts(read).chunk(0, read.manifest.chunks[0]!), { code: 'SNAPSHOT_CHUNK_CORRUPT' })
   await t.rejects(folder.manifest(HEIGHT), { code: 'SNAPSHOT_INVALID' })
   t.equal(await folder.proof(HEIGHT), undefined, 'a proof can be made again')
 })

@@ -72,7 +72,19 @@ t.test('a held version stays as it was, by key, by many keys and by pages, while
   }
 })
 
-t.test('lower tree nodes, which nobody keeps, are what they were: a snapshot with parts as deep as somebody likes does not depend on what is written meanwhile', async (t) => {
+t.test('a held version stays whole when more than a page of neighbouring rows is removed', async (t) => {
+  const world = openWorldState(memoryDatabase(), { chain: CHAIN })
+  const numbers = Array.from({ length: 9000 }, (_, n) => n)
+  await write(world, new Map(numbers.map((n) => [n, Uint8Array.of(1)])))
+  const held = world.hold(() => openDatabase(t.testdir()))
+  await write(world, new Map(numbers.slice(10, 8500).map((n) => [n, undefined])))
+  const pages = await Array.fromAsync(held.rows.pages(VALUES))
+  t.equal(pages.flat().map(({ key }) => toHex(key)).join(), numbers.map((n) => toHex(rowKey('value', keyOf(n)))).join())
+  t.ok(pages.length > 2, 'and they come a page at a time')
+  await held.release()
+})
+
+t.test('lower tree nodes are what they were: a snapshot with parts as deep as somebody likes does not depend on what is written meanwhile', async (t) => {
   const choose = chooser(11)
   const world = openWorldState(memoryDatabase(), { chain: CHAIN })
   // Keys whose hashes share 20 bits with that of another, which leads to nodes on six levels.
@@ -135,7 +147,7 @@ async function readAfterCompaction(t: Test, hold: (database: Database) => { keep
 t.test('while a version is held, everybody else reads what was written last', async (t) => {
   t.equal(await readAfterCompaction(t, (database) => {
     const view = database.view()
-    const frozen = new FrozenView(() => view)
+    const frozen = new FrozenView(() => view, async () => memoryDatabase())
     return { keep: async (row) => { await frozen.keep([row]).then(() => view.close()) }, release: async () => {} }
   }), 2)
 })

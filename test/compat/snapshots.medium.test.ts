@@ -1,0 +1,52 @@
+// The snapshots that the releases stored still install. From the installed state, this version
+// writes the same bytes again, so its nodes agree with a release's until protocol 6.
+import { globSync, readFileSync } from 'node:fs'
+import { basename, dirname, join } from 'node:path'
+import t from 'tap'
+import { restoreState, snapshotBlock, snapshotWindow } from '../../node/snapshot/restore.ts'
+import { manifestVersion } from '../../node/snapshot/version.ts'
+import { packWindow } from '../../node/snapshot/window.ts'
+import { decode } from '../../primitives/codec.ts'
+import { memoryDatabase } from '../../state/db/memory.ts'
+import { SnapshotFolder } from '../../state/snapshot/folder.ts'
+import { manifestSchema } from '../../state/snapshot/format.ts'
+import { writeSnapshot } from '../../state/snapshot/write.ts'
+import { testDirectory } from '../helpers/directory.ts'
+import { unpackFolder } from './archive.ts'
+
+const archives = globSync('*/network.tar.gz', { cwd: import.meta.dirname })
+t.ok(archives.length >= 5, 'every release has a fixture')
+
+for (const archive of archives) {
+  t.test(`the snapshot of ${dirname(archive)}`, async (t) => {
+    const directory = testDirectory(t)
+    unpackFolder(join(import.meta.dirname, archive), directory)
+    const [path] = globSync(join(directory, '*/data/kept-snapshots/*/manifest'))
+    const released = readFileSync(path)
+    const { chunks: _chunks, ...head } = decode(manifestSchema, released)
+    const height = Number(basename(dirname(path)))
+    const folder = new SnapshotFolder(dirname(dirname(path)), head.chain)
+    const genesis = JSON.parse(readFileSync(join(directory, 'genesis.json'), 'utf8'))
+
+    const { lifetimeMsMax } = genesis.parameters
+    const world = await restoreState(memoryDatabase(), folder, height, lifetimeMsMax, undefined)
+    const read = await folder.manifest(height)
+    t.same(world.root, read.header.stateRoot)
+    await world.verifyAll()
+
+    const { rows } = world.hold()
+    const source = {
+      view: rows,
+      databaseBytes: 0,
+      stateRoot: world.root,
+      head: { ...head, v: manifestVersion(rows, height) },
+      window: packWindow(await snapshotWindow(folder, height)),
+      block: await snapshotBlock(folder.of(height), read),
+    }
+    const again = new SnapshotFolder(join(directory, 'again'), head.chain)
+    const written = await writeSnapshot(again, source, { pace: async () => {} })
+    t.ok(released.equals(written), 'the manifest, which has the hash of every part')
+    const filesOf = (each) => globSync('**/*.part', { cwd: each.of(height) }).toSorted()
+    t.same(filesOf(again), filesOf(folder), 'under the names that the release reads')
+  })
+}
