@@ -10,6 +10,7 @@ import { charts } from './charts/contract.ts'
 import { chartsV2 } from './charts/version-2.ts'
 import { chartsV3 } from './charts/version-3.ts'
 import { chartsV4 } from './charts/version-4.ts'
+import { chartsV5 } from './charts/version-5.ts'
 import { claims } from './claims/contract.ts'
 import { claimsV2 } from './claims/version-2.ts'
 import { claimsV3 } from './claims/version-3.ts'
@@ -110,6 +111,7 @@ const FIFTH: readonly Contract[] = [
 /** The versions that protocol 6 adds. */
 const SIXTH: readonly Contract[] = [
   accessV4,
+  chartsV5,
   claimsV3,
   consentV6,
   emergencyV4,

@@ -87,6 +87,9 @@ export const SYSTEM_LOOKUPS_PROTOCOL = 6
 /** The first protocol in which a snapshot's manifest lists its parts in pages. */
 export const PAGED_SNAPSHOTS_PROTOCOL = 6
 
+/** The first protocol in which replaced packs lose their dealings, and old notices are archived. */
+export const LEAN_STATE_PROTOCOL = 6
+
 /** From protocol 5, a proposal of a protocol with this height switches after its deciding vote. */
 export const AFTER_DECIDING_VOTE = 0n
 

@@ -47,3 +47,14 @@ export const compactionList = defineTable({
   key: [u32Part, u32Part] as const,
   value: id,
 })
+/**
+ * member that enrolled the subjects → how far the dealings of replaced packs are dropped: those of
+ * all compactions before `position` of its list, and of the first `packs` packs of that one.
+ */
+export const dropCursors = defineTable({
+  contract,
+  name: 'dropCursors',
+  number: 45,
+  key: [u32Part] as const,
+  value: struct({ position: u32, packs: u32 }),
+})

@@ -25,7 +25,7 @@ export const lossLists = table('lossLists', 58, [idPart, u32Part], fixedBytes(32
 
 export function areKeysLost(reader: Reader, pack: Uint8Array): boolean {
   const row = reader.get(losses, pack)
-  return row !== undefined && row.dealing === reader.get(dealings, pack)!.current.number
+  return row !== undefined && row.dealing === reader.get(dealings, pack)?.current.number
 }
 
 /** Returns a test of whether the loss of the entry in a slot of this pack was accepted. */

@@ -67,7 +67,7 @@ export const heads = table('heads', 1, [idPart], chartHead)
 export const rows = table('rows', 2, [idPart, u32Part], chartRow)
 /** pack → where it is in the log, and its blobs. */
 export const packs = table('packs', 3, [idPart], packRow)
-/** pack → who holds shares of its keys. */
+/** pack → who holds shares of its keys. From protocol 6, a replaced pack loses this row. */
 export const dealings = table('dealings', 4, [idPart], dealingRow)
 /** format 1 record → what has happened to it since the upgrade. */
 export const marks = table('marks', 5, [idPart], markRow)

@@ -86,6 +86,7 @@ export const PERMISSIONS = {
     'charts.closingRows': 'write', 'charts.undoHeights': 'write', 'charts.olderClosings': 'write', 'charts.volumes': 'write', 'charts.volumeNumbers': 'write',
     'charts.alarmCounts': 'write', 'charts.subjectAlarmCounts': 'write', 'charts.redealCounts': 'write', 'charts.redeals': 'write',
     'charts.citations': 'write', 'charts.olderCitations': 'write', 'charts.versionLimits': 'write',
+    'charts.dropCursors': 'write',
     'charts.losses': 'write', 'charts.lossCounts': 'write', 'charts.lossLists': 'write',
     ...CONSENT_READS, 'membership.nodes': 'read', 'membership.roster': 'read', 'records.records': 'read',
     // Only to add the account of a round's newcomer.

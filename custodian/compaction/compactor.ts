@@ -21,6 +21,7 @@ import { rethrowUnlessBeforeUpgrade } from '../../institution/core/before-upgrad
 import type { RepairParts } from '../repair/pack-repair.ts'
 import { compact, compactionMac } from './compact.ts'
 import type { CompactParts } from './compact.ts'
+import { dropSomeDealings } from './drop-dealings.ts'
 import {
   openCompactions,
   readCompactionQueues,
@@ -94,8 +95,8 @@ export class Compactor {
   }
 
   /**
-   * Undoes foreign compactions, completes its own that are due, and sets the time of the next
-   * review.
+   * Undoes foreign compactions, completes its own that are due, drops some dealings of replaced
+   * packs, and sets the time of the next review.
    */
   async #review(): Promise<void> {
     const { client, member, signal } = this.#services
@@ -109,6 +110,7 @@ export class Compactor {
       await this.#detectForeign({ ...queue, first })
       counts.set(queue.enroller, queue.count)
       nextMs = Math.min(nextMs, await this.#completeDue(queue))
+      if (await dropSomeDealings(client, queue, { signal })) nextMs = nowMs
     }
     this.#reviewAtMs = nextMs
   }

@@ -92,11 +92,12 @@ export class BoxKeeper {
   /** By the committed state. A dealing that it does not have yet may still come. */
   #stateOf({ set: { pack, number }, roots }: HeldSet, box: ShareBox): 'early' | 'due' | 'void' {
     const reader = readerOf(this.#parts.world.view())
+    if (isRetired(reader, pack)) return 'void'
     if ((reader.get(dealings, pack)?.current.number ?? 0) < number) return 'early'
     const dealing = dealingByNumber(reader, pack, number)
     const root = rootIn(dealing, this.#parts.config.node)
     const isNamed = root && equalBytes(root, roots.root) && rootIn(dealing, box.node)
-    return isNamed && !isRetired(reader, pack) && this.#isForVoter(box) ? 'due' : 'void'
+    return isNamed && this.#isForVoter(box) ? 'due' : 'void'
   }
 
   /** The node that a planned change brings in counts as a voter. */

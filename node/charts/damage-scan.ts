@@ -8,6 +8,7 @@
 import { compactions } from '../../contracts/charts/compaction-tables.ts'
 import { KeptSlots } from '../../contracts/charts/kept-packs.ts'
 import { losses } from '../../contracts/charts/losses.ts'
+import { isRetired } from '../../contracts/charts/placement.ts'
 import { custodianMember } from '../../contracts/charts/read.ts'
 import { dealings, packs } from '../../contracts/charts/tables.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
@@ -89,7 +90,10 @@ export class DamageScan {
       next = id
       break
     }
-    const asked = own.map((id) => ({ pack: id, dealing: reader.get(dealings, id)!.current.number }))
+    // The map may still list a pack that a compaction has just replaced.
+    const asked = own
+      .filter((id) => !isRetired(reader, id))
+      .map((id) => ({ pack: id, dealing: reader.get(dealings, id)!.current.number }))
     const { voters } = this.#parts.rules.members
     const answers = await Promise.all(voters.map(({ node }) => this.#ask(node, asked)))
     const items = asked.flatMap((each, at) => {
@@ -113,6 +117,7 @@ export class DamageScan {
     awaited: readonly number[],
   ): DamagedPacks['items'][number] | undefined {
     const { reader } = this.#vault.inventory
+    if (isRetired(reader, pack)) return undefined
     const { subject, files } = reader.get(packs, pack)!
     const { number, threshold, holders } = reader.get(dealings, pack)!.current
     const shares = held.filter(({ hasShares }) => hasShares).length
@@ -175,9 +180,10 @@ export class DamageScan {
     }
     for (const { pack, dealing } of asked) {
       const current = inventory.reader.get(dealings, pack)?.current
-      if (current === undefined || current.number < dealing) break
+      const isBehind = current === undefined || current.number < dealing
+      if (isBehind && !isRetired(inventory.reader, pack)) break
       found.push(
-        look(pack, current.holders.find(({ node }) => node === this.#parts.config.node)?.root),
+        look(pack, current?.holders.find(({ node }) => node === this.#parts.config.node)?.root),
       )
     }
     return Promise.all(found)

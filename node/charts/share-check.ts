@@ -157,7 +157,10 @@ export class ShareCheck {
 
   async #lostDealing(pack: Uint8Array): Promise<number | undefined> {
     const { inventory, node, store, logger } = this.#parts
-    const { number, holders } = inventory.reader.get(dealings, pack)!.current
+    const dealing = inventory.reader.get(dealings, pack)?.current
+    // A compaction has replaced the pack, and the map has yet to learn of that.
+    if (dealing === undefined) return undefined
+    const { number, holders } = dealing
     const root = holders.find((holder) => holder.node === node)?.root
     try {
       return root === undefined || (await store.find(pack, root)) ? undefined : number

@@ -164,7 +164,10 @@ export class PackChanges {
   }
 
   #place(pack: Uint8Array, reader: Reader = this.#state()): void {
-    const { current, timeMs } = reader.get(dealings, pack)!
+    const row = reader.get(dealings, pack)
+    // The state may be ahead of the block that is followed, and a later one has replaced the pack.
+    if (row === undefined) return this.#forget(pack)
+    const { current, timeMs } = row
     const { number, threshold, holders } = current
     const rekeyMs = reader.get(lastRekey)
     const nodes = holders.map(({ node }) => node)

@@ -80,6 +80,7 @@ export const contracts: Rows = {
   'charts.acceptLoss': ['institution'],
   'charts.undoCompaction': ['institution'],
   'charts.completeCompaction': ['institution', '(after the delay)'],
+  'charts.dropDealings': ['institution'],
   'charts.erase': ['patient', 'institution', "(the institution's erasure waits)"],
   'charts.eraseLinked': ['institution', '(what goes with erased records)'],
   'charts.limitVersions': ['institution'],

@@ -91,6 +91,8 @@ export const SUMMARIES: Readonly<Record<string, string>> = {
     'Switches readers to a planned pack. The contract only stores `mac`, by which the custodian recognises its own work.',
   'charts.undoCompaction': 'Gives up a planned or active compaction. Readers get the old packs.',
   'charts.completeCompaction': 'Gives up the old packs of an active compaction.',
+  'charts.dropDealings':
+    'Removes some dealings of the packs that final compactions have replaced, in the charts of the patients whom the member `enroller` enrolled.',
   'charts.acceptLoss':
     'Records that a pack has lost the keys of the `dealing` with this number, or the ciphertext of these `slots`.',
   'charts.erase':

@@ -54,7 +54,7 @@ export const EXCUSED = {
     charts.advanceIndex, charts.limitVersions, charts.deal, charts.planCompaction,
     charts.activateCompaction, charts.undoCompaction, charts.completeCompaction, charts.acceptLoss,
     charts.confirmErasure, charts.startRecovery, charts.endRecovery, charts.endRecoveryDelay,
-    charts.nameSuccessionKey, charts.endSuccession,
+    charts.dropDealings, charts.nameSuccessionKey, charts.endSuccession,
     charts.voteSuccessor, search.deal, search.publish, search.stage, search.assemble, search.amend,
     search.dealWithNames, search.requestByName,
     search.report, chart_access, chart_gaps, chart_records, chart_holders, chart_deal, chart_stage,

@@ -7,7 +7,7 @@ import { Finding } from './finding.ts'
 import { appointing } from './moves/appointments.ts'
 import { newEntries, packOf } from './moves/charts.ts'
 import { lead } from './moves/choices.ts'
-import { compacting } from './moves/compaction.ts'
+import { compacting, droppingDealings } from './moves/compaction.ts'
 import { carrying, stopping } from './moves/consent.ts'
 import { drugs } from './moves/drugs.ts'
 import { paying, researching } from './moves/fairness.ts'
@@ -102,6 +102,7 @@ export function planOf(seed) {
   // These take no draw, so that the seeds in fixes.ts keep their plans.
   if (seed % 4 < 2 && themes.includes(drugs)) themes.push(disputes)
   if (seed % 5 === 1) themes.push(compacting)
+  if (seed % 35 === 16) themes.push(droppingDealings)
   if (seed % 8 === 5) themes.push(merging)
   if (seed % 19 === 17) themes.push(paying, researching)
   if (seed % 23 === 1) themes.push(restoring)

@@ -1,10 +1,11 @@
 // Which key shares the ledger tells nodes to keep: none of an erased version, and one of every other.
 import { keptPages } from '../../contracts/charts/kept-packs.ts'
+import { dealings } from '../../contracts/charts/tables.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { demand } from './finding.ts'
 
 /** Only these calls change what is kept of the packs that exist. */
-export const changesShares = (call) => /^charts\..*(?:[eE]ras|Compaction)/.test(call)
+export const changesShares = (call) => /^charts\..*(?:[eE]ras|Compaction|dropDealings)/.test(call)
 
 export function checkShares(facts, reader) {
   for (const [subject, chart] of facts.charts) {
@@ -14,6 +15,12 @@ export function checkShares(facts, reader) {
       for (const { pack: id, slots } of page) {
         const pack = toHex(id)
         const compaction = chart.compactions.get(pack)
+        const needsDealing = slots.length > 0 && compaction?.state !== 'planned'
+        demand(
+          !needsDealing || reader.get(dealings, id) !== undefined,
+          'shares',
+          () => 'a pack that is in use has lost its dealing',
+        )
         for (const slot of slots) {
           const version =
             compaction?.versions[compaction.slots.indexOf(slot)] ?? chart.slots.get(pack + slot)

@@ -179,6 +179,7 @@ export const chartsCalls = {
   }),
   undoCompaction: struct({ pack: packId }),
   completeCompaction: struct({ pack: packId }),
+  dropDealings: struct({ enroller: u32 }),
   /** `signature`: by the member's governance key, over `keyRecoveryBytes`. */
   startRecovery: struct({ number: u32, key: sealKey, signature: signature64 }),
   endRecovery: struct({ number: u32 }),

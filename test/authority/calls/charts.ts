@@ -90,6 +90,7 @@ export function* charts(world) {
   yield ['charts.planCompaction', plan]
   yield ['charts.activateCompaction', world.activationArgs(plan.pack)]
   yield ['charts.undoCompaction', { pack: plan.pack }]
+  yield ['charts.dropDealings', { enroller: 1 }]
   const erasure = yield ['charts.erase', { subject, records: [world.recordId('old')] }]
   const records = [world.recordId('note')]
   const undo = {

@@ -2,6 +2,7 @@
 import { compactions } from '../../../contracts/charts/compaction-tables.ts'
 import { isMovable } from '../../../contracts/charts/placement.ts'
 import { readRows } from '../../../contracts/charts/read.ts'
+import { accounts } from '../../../contracts/identity/accounts.ts'
 import { storageReceiptBytes } from '../../../primitives/calls/index.ts'
 import { idInChart } from '../../../primitives/calls/charts/pack-labels.ts'
 import { NOTHING } from '../draw.ts'
@@ -49,4 +50,12 @@ export const compacting = {
   }),
   'charts.undoCompaction': often(0.3, settling('planned', 'active')),
   'charts.completeCompaction': often(0.5, settling('active')),
+}
+
+export const droppingDealings = {
+  'charts.dropDealings': often(0.2, (s, d) => {
+    const { subject } = inState(s, d, 'final', 'undone')
+    const enroller = s.reader.get(accounts, subject.id).member
+    return { by: s.custodian(subject), args: { enroller } }
+  }),
 }

@@ -2,7 +2,7 @@
 // other move sends its own transactions.
 import { appointing } from './appointments.ts'
 import { custody, erasing, storing } from './charts.ts'
-import { compacting } from './compaction.ts'
+import { compacting, droppingDealings } from './compaction.ts'
 import { carrying, consenting, stopping } from './consent.ts'
 import { drugs } from './drugs.ts'
 import { paying, researching } from './fairness.ts'
@@ -59,6 +59,7 @@ export const MOVES = Object.assign(
   compacting,
   correcting,
   disputes,
+  droppingDealings,
   inheriting,
   inviting,
   merging,
