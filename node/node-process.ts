@@ -25,6 +25,7 @@ import { alertMetricsTask } from './alerts/alert-service.ts'
 import type { NodeCluster } from './api/health/cluster.ts'
 import { createRpcPorts } from './api/index.ts'
 import { watchBackupsTask, type BackupWatch } from './backup/metrics.ts'
+import { LookupRows } from './chain/lookup-rows.ts'
 import { carryOverTask } from './charts/carry-over.ts'
 import { ChartService } from './charts/chart-service.ts'
 import { outageMetricsTask } from './charts/outage/mode-metrics.ts'
@@ -198,6 +199,7 @@ export class NodeProcess {
     monitor.listen()
     const alerts = new AlertLog(parts.world, this.#vault.trail.rows, signal)
     const accounts = new AccountMonitor(this.#node, { logger, metrics: this.#register, signal })
+    const lookups = new LookupRows({ prunes: parts.config.prune.keepBlocks > 0 }, { world: parts.world, store: parts.store, archives: parts.archives, chain: parts.rules.chain, logger, signal })
     tasks.repeat(
       indexCleanupTask({ world: parts.world, ledger: ledgerStateOf(parts), inventory: this.#vault.inventory, blobs: this.#vault.copies, keys: searchKeys.store, clock: parts.clock, signal }),
       carryOverTask({ earlier, stores: [charts.store.files, searchKeys.store.files], erasures: charts.erasures, ownKeys: parts.ownKeys, ledger: ledgerStateOf(parts), logger, signal }),
@@ -205,6 +207,7 @@ export class NodeProcess {
       outageMetricsTask(charts.outages, this.#register),
       ...monitor.background,
       ...accounts.background,
+      ...lookups.background,
     )
     const { ports, cluster } = createRpcPorts(this.#node, this.#vault, release, charts, directories, monitor, alerts, accounts, searchKeys, searches, () => this.#backups?.status() ?? null, this.#logger)
     cluster.start()

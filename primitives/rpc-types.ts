@@ -1690,6 +1690,8 @@ export interface RpcTxStatus {
   readonly code: string | null
   /** a quorum of members has certified the block; also applies to failed transactions */
   readonly final: boolean
+  /** only with `unknown`, from a node that has pruned or joined from a snapshot: a block below this height may hold the transaction */
+  readonly firstHeight?: number
   /** only from `tx_send`: the first wrong argument of a call, which fails with `ARGS_INVALID` */
   readonly argsFault?: {
     /** such as `args.grantee.kind` or `args.purposes[0]` */

@@ -14,7 +14,8 @@ import { outageReads, reportId } from '../../contracts/access/version-4.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import type { Task } from '../../host/tasks.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
-import { errorCode } from '../../primitives/error.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import type { Journal, JournalEntry, Journalled } from './journal.ts'
 
@@ -61,6 +62,12 @@ export function reportTask({ client, journal, logger, signal }: ReporterParts): 
   async function findReceipt(judged: JournalEntry['judged']): Promise<ConfirmedReceipt> {
     const state = remoteState(client, 'linearizable', { signal })
     const transaction = await state.read((reader) => reader.get(outageReads, reportId(judged)))
+    // The state proves that it is committed, so waiting does not help if the node has pruned it.
+    const { firstHeight } = await client.call('tx_status', { id: toHex(transaction!) }, { signal })
+    if (firstHeight !== undefined) {
+      const message = 'the node has pruned the block of this report'
+      throw new SteleError({ code: 'BLOCK_PRUNED', message, details: { firstHeight } })
+    }
     return waitForReceipt(client, transaction!, { signal, waitMs: CALL_MS })
   }
 

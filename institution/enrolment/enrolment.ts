@@ -36,8 +36,8 @@ export const cardId = (card: Card | UnclaimedCard): Uint8Array => 'id' in card ?
 /** An enrolment that was built before a slow search is used only with this much of its lifetime left. */
 const VALID_MS_MIN = 20_000
 
-/** Refusals after which the account of an earlier try cannot come to be any more. */
-const OVER: ReadonlySet<string | undefined> = new Set(['TX_EXPIRED', 'TX_CANCELLED', 'CLIENT_TX_EXPIRED', 'CLIENT_TX_FAILED'])
+/** Refusals after which the account of an earlier try cannot come to be any more. The state has shown that no pruned block made it. */
+const OVER: ReadonlySet<string | undefined> = new Set(['TX_EXPIRED', 'BLOCK_PRUNED', 'TX_CANCELLED', 'CLIENT_TX_EXPIRED', 'CLIENT_TX_FAILED'])
 
 /**
  * Enrols the account of a card once. An account's id is that of the transaction that makes it, so the custodian keeps transaction and tag key before anything stands on the ledger: whatever ends this half-way, the

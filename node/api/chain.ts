@@ -25,6 +25,7 @@ import type { BundleQuery } from './proof-bundle.ts'
 import { provableState } from './provable-state.ts'
 import { isOpenToAll, isSectionKey, mayProveAll } from './proof-rights.ts'
 import type { NodeView } from './node-view.ts'
+import { lookupFailed } from './pruned-lookups.ts'
 
 type ChainNode = NodeView<'applier' | 'book' | 'clock' | 'genesis' | 'maker' | 'outage' | 'registry' | 'rules' | 'store' | 'undo' | 'verifier' | 'world'>
 
@@ -61,6 +62,7 @@ export class NodeChain implements ChainReader {
   async block(selector: BlockSelector, bodies: boolean): Promise<Block> {
     const { store } = this.#node.parts
     const height = this.#heightOf(selector)
+    if (height === -1) throw lookupFailed(store, 'there is no committed block like that')
     const stored = store.block(height)
     if (stored === undefined) throw new SteleError({ code: 'RPC_NOT_FOUND', message: 'there is no committed block like that' })
     const finality = store.finality(height)

@@ -11,6 +11,7 @@ import type { ChainStore, StoredBlock } from '../chain/chain-store.ts'
 import { mayProveAll } from './proof-rights.ts'
 import type { NodeParts } from '../runtime/node-parts.ts'
 import type { NodeView } from './node-view.ts'
+import { lookupFailed } from './pruned-lookups.ts'
 
 type ProofBundleNode = NodeView<'outage' | 'applier' | 'book' | 'clock' | 'maker' | 'rules' | 'store' | 'world'>
 
@@ -64,7 +65,9 @@ function notFound(what: string): never {
 async function locate({ parts: { store, book, applier } }: ProofBundleNode, id: string): Promise<Location> {
   const seen = book.get(id)
   if (seen !== undefined && 'height' in seen && seen.status !== 'included') await applier.reached(seen.height)
-  return store.locate(fromHex(id)) ?? notFound('no committed block holds this transaction')
+  const location = store.locate(fromHex(id))
+  if (location === undefined) throw lookupFailed(store, 'no committed block holds this transaction')
+  return location
 }
 
 function stateAt({ parts: { world, store } }: ProofBundleNode, hex: string): { readonly height: number; readonly key: Uint8Array; readonly value: Uint8Array | null; readonly proof: NonNullable<ProofBundle['state']>['proof'] } {
@@ -78,5 +81,6 @@ function stateAt({ parts: { world, store } }: ProofBundleNode, hex: string): { r
 function blockWithHash({ parts: { world, store } }: ProofBundleNode, hash: string): StoredBlock {
   const height = findHeight(world.rows(), fromHex(hash))
   const block = height === undefined ? undefined : store.block(height)
-  return block !== undefined && toHex(block.hash) === hash ? block : notFound('there is no committed block with the hash of the checkpoint')
+  if (block === undefined || toHex(block.hash) !== hash) throw lookupFailed(store, 'there is no committed block with the hash of the checkpoint')
+  return block
 }

@@ -8,9 +8,10 @@ import { committedReceipt } from '../chain/chain-store.ts'
 import { findArgsFault } from './args-fault.ts'
 import type { Head } from './head.ts'
 import type { NodeView } from './node-view.ts'
+import { lookupFailed, lookupLimit, refuseIfMaybePruned } from './pruned-lookups.ts'
 import { refuseReadInOutage } from './reads-in-outage.ts'
 
-type TransactionsNode = NodeView<'admission' | 'applier' | 'book' | 'driver' | 'finality' | 'mempool' | 'outage' | 'relay' | 'store' | 'throttle'>
+type TransactionsNode = NodeView<'admission' | 'applier' | 'book' | 'clock' | 'driver' | 'executor' | 'finality' | 'mempool' | 'outage' | 'relay' | 'rules' | 'store' | 'throttle'>
 
 /** Takes transactions at the door and tells what became of them. */
 export class NodeTransactions implements TransactionGate {
@@ -24,7 +25,10 @@ export class NodeTransactions implements TransactionGate {
 
   async send(bytes: Uint8Array): Promise<TxStatus> {
     const { admission, relay, driver, mempool, outage } = this.#node.parts
-    const { transaction, known } = await admission.admit(bytes, (each) => refuseReadInOutage(each, outage.current)).catch(namePlace)
+    const { transaction, known } = await admission.admit(bytes, (each) => {
+      refuseIfMaybePruned(this.#node.parts, each)
+      refuseReadInOutage(each, outage.current)
+    }).catch(namePlace)
     if (!known) {
       relay.relay(transaction, mempool.isUrgent(transaction.key))
       driver.kick()
@@ -38,7 +42,7 @@ export class NodeTransactions implements TransactionGate {
     return this.#status(id)
   }
 
-  /** Rejects as `status` does, for a transaction of a pruned block with `BLOCK_PRUNED`, and with the refusal of one that was accepted and then dropped. */
+  /** Rejects as `status` does, for a transaction of a pruned block whose row is left with `BLOCK_PRUNED`, and with the refusal of one that was accepted and then dropped. */
   async wait(id: string, until: 'committed' | 'final', timeoutMs: number, signal: AbortSignal): Promise<TxStatus> {
     const status = await this.#wait(id, until, timeoutMs, signal)
     const refusal = status.status === 'unknown' ? this.#node.parts.throttle.refusalOf(id) : undefined
@@ -73,7 +77,7 @@ export class NodeTransactions implements TransactionGate {
     // Under load there is always a later flush: only the one that holds this block is waited for.
     if (height !== null && (status === 'committed' || status === 'final' || status === 'failed')) await applier.reached(height)
     const found = committedReceipt(store, fromHex(id))
-    if (found === undefined) throw new SteleError({ code: 'RPC_NOT_FOUND', message: 'no committed block holds this transaction' })
+    if (found === undefined) throw lookupFailed(store, 'no committed block holds this transaction')
     const { location, receipt } = found
     const bundle = await store.receiptBundle(location)
     const ok = receipt.code === 'OK'
@@ -95,12 +99,12 @@ export class NodeTransactions implements TransactionGate {
   }
 
   #status(id: string): TxStatus {
-    const { book, finality, mempool, throttle } = this.#node.parts
+    const { book, finality, mempool, store, throttle } = this.#node.parts
     const seen = book.get(id)
     const nothing = { id, height: null, position: null, code: null, final: false, asOf: this.#head.asOf }
     // Asked first: whoever has just sent a transaction asks for what no index holds yet, and a lookup in vain costs as much as decoding it.
     if (seen === undefined && mempool.has(id)) return { ...nothing, status: 'pending' }
-    if (seen === undefined) return this.#indexed(id) ?? { ...nothing, status: 'unknown', code: throttle.refusalOf(id)?.code ?? null }
+    if (seen === undefined) return this.#indexed(id) ?? { ...nothing, status: 'unknown', code: throttle.refusalOf(id)?.code ?? null, ...lookupLimit(store) }
     if (seen.status === 'expired') return { ...nothing, status: seen.status }
     const { height, position, code } = seen
     const final = seen.status !== 'included' && height <= finality.finalHeight

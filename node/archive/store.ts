@@ -91,6 +91,11 @@ export class ArchiveShelf {
     return undefined
   }
 
+  /** The first and the last height of each archive. */
+  ranges(): { readonly from: number; readonly to: number }[] {
+    return this.#archives.map(({ from, to }) => ({ from, to }))
+  }
+
   close(): void {
     for (const archive of this.#archives) {
       if (archive.fd !== undefined) closeSync(archive.fd)

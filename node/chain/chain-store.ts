@@ -24,7 +24,7 @@ import type { WorldState } from '../../state/world/world-state.ts'
 export interface StoredBlock { readonly height: number; readonly hash: Uint8Array; readonly header: BlockHeader; readonly envelope: BlockEnvelope }
 
 /** A source of blocks that the ledger has pruned. */
-interface BlockArchive {
+export interface BlockArchive {
   block(height: number): { readonly data: Uint8Array; readonly receipts: Uint8Array[] } | undefined
 }
 

@@ -31,7 +31,7 @@ export interface PruneOptions {
 
 /**
  * Deletes blocks and receipts that nobody was promised, and gives their room back: below the newest snapshot that leaves `keepBlocks` above it, whose files were read back and proved, and which a certificate covers.
- * State, lists and decisions stay whole. Resolves with the new floor, or undefined when nothing was to be done.
+ * State, lists and decisions stay whole; `LookupRows` deletes the rows that lead to these blocks. Resolves with the new floor, or undefined when nothing was to be done.
  */
 export async function pruneBlocks({ keepBlocks, lifetimeMsMax }: PruneOptions, { folder, ledger, world, store, rules, logger, signal }: PrunerPorts): Promise<number | undefined> {
   if (keepBlocks === 0) return undefined

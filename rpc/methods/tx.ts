@@ -66,7 +66,7 @@ const txSend = defineMethod({
   description: 'Only the transaction\'s own signature authorizes it. Sending the same bytes again is harmless and returns the current status. With `wait` set to `none` or `accepted`, the call returns once the node has the transaction. With `committed` or `final`, it returns when the transaction reaches that status or `timeoutMs` passes. A timeout is not a failure: the result is then `pending` and includes the id. If the arguments do not fit the call, `argsFault` names the first wrong one.',
   params: { transaction: hexUpTo(TRANSACTION_BYTES_MAX, 'canonical bytes of the transaction with its signatures'), wait: Type.Optional(oneOf(['none', 'accepted', 'committed', 'final'], 'default: `accepted`')), timeoutMs },
   result: txStatus,
-  errors: ['CODEC_NOT_CANONICAL', 'TX_WRONG_CHAIN', 'TX_SIGNATURES_MISMATCH', 'TX_SIGNATURE_INVALID', 'TX_PROOF_INVALID', 'TX_EXPIRED', 'TX_VALID_TOO_FAR', 'TX_CANCELLED', 'ACCOUNT_UNKNOWN', 'ACCOUNT_SUSPENDED', 'ACCOUNT_LIMITED', 'SIGNER_NOT_ACTIVE', 'TX_COST_TOO_HIGH', 'TX_ABORTED', 'ACCOUNT_THROTTLED', 'CONSENSUS_BUSY', 'NO_LEADER', 'NO_QUORUM'],
+  errors: ['CODEC_NOT_CANONICAL', 'TX_WRONG_CHAIN', 'TX_SIGNATURES_MISMATCH', 'TX_SIGNATURE_INVALID', 'TX_PROOF_INVALID', 'TX_EXPIRED', 'BLOCK_PRUNED', 'TX_VALID_TOO_FAR', 'TX_CANCELLED', 'ACCOUNT_UNKNOWN', 'ACCOUNT_SUSPENDED', 'ACCOUNT_LIMITED', 'SIGNER_NOT_ACTIVE', 'TX_COST_TOO_HIGH', 'TX_ABORTED', 'ACCOUNT_THROTTLED', 'CONSENSUS_BUSY', 'NO_LEADER', 'NO_QUORUM'],
   examples: [{ name: 'submit', params: { transaction: SAMPLE.bytes }, result: pending }, { name: 'submit and wait', params: { transaction: SAMPLE.bytes, wait: 'committed', timeoutMs: 5000 }, result: committed }],
   access: 'public',
   rateClass: 'write',
@@ -77,7 +77,7 @@ const txSend = defineMethod({
 const txStatusMethod = defineMethod({
   name: 'tx_status',
   summary: 'Returns the status of a transaction.',
-  description: '`unknown` means that this node has not seen the transaction. It does not mean that the transaction failed.',
+  description: '`unknown` means that this node has not seen the transaction, or has pruned its block. It does not mean that the transaction failed.',
   params: { id: transactionId },
   result: txStatus,
   errors: [],

@@ -15,6 +15,7 @@ export const txStatus = record({
   position: nullable(Type.Integer({ minimum: 0, maximum: 0xffff_ffff, description: 'place in the block, from 0' })),
   code: described(nullable(slug), 'result code once the transaction is in a block: `OK`, or why it had no effect; with `unknown`, why this node dropped it'),
   final: Type.Boolean({ description: 'a quorum of members has certified the block; also applies to failed transactions' }),
+  firstHeight: Type.Optional(described(height, 'only with `unknown`, from a node that has pruned or joined from a snapshot: a block below this height may hold the transaction')),
   argsFault: Type.Optional(record({
     path: Type.String({ description: 'such as `args.grantee.kind` or `args.purposes[0]`' }),
     rule: Type.String({ description: 'what that argument must be; it never quotes a value' }),

@@ -118,6 +118,7 @@ function show(answer: RpcTxStatus, json: boolean): void {
   const result = code === null ? '' : ` · ${code === 'OK' ? good('OK') : `${bad(code)} (no effect)`}`
   print(`${id}\n${state}${where}${result}${final && state !== 'final' ? ' · final' : ''}`)
   if (state === 'unknown') print('this node does not know the transaction, which does not mean that it failed: send the same bytes again, or ask another node')
+  if (answer.firstHeight !== undefined) print(`it lacks the blocks below ${answer.firstHeight}, and one of those may hold the transaction`)
 }
 
 const OUTCOMES: Readonly<Record<RpcTxCancellation['outcome'], string>> = {

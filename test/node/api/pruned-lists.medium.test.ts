@@ -10,6 +10,7 @@ import { NodeAudit } from '../../../node/api/audit.ts'
 import { Head } from '../../../node/api/head.ts'
 import { NodeReaders } from '../../../node/api/readers.ts'
 import { NodeTransactions } from '../../../node/api/transactions.ts'
+import { LookupRows } from '../../../node/chain/lookup-rows.ts'
 import { savedProofKey } from '../../../node/chain/saved-proofs.ts'
 import { pruneBlocks } from '../../../node/snapshot/pruner.ts'
 import type { VaultService } from '../../../node/records/vault-service.ts'
@@ -86,5 +87,13 @@ t.test('lists reach below what was pruned, without what only the blocks told', a
   call.abort()
   await new Promise((resolve) => setImmediate(resolve))
   t.equal(parts.store.floor, 16, 'the process goes on')
+
+  const gate = new NodeTransactions(node, head)
+  await new LookupRows({ prunes: true }, { ...ports, archives: parts.archives, chain: parts.rules.chain }).run()
+  t.has(await gate.status(early.key), { status: 'unknown', firstHeight: 16 }, 'without its row, the node says what it lacks')
+  await t.rejects(gate.receipt(early.key), { code: 'RPC_NOT_FOUND', details: { firstHeight: 16 } })
+  t.equal((await gate.receipt(late.key)).status, 'final')
+  t.same((await list()).audit.items[1], before.audit.items[1])
+  t.equal((await parts.admission.admit(early.bytes)).known, true, 'the replay window still holds it')
   await t.test('half a year later, the trail is archived', { timeout: 200_000 }, (t) => archiveOnNodes(t, clinic, caller, [early, late]))
 })

@@ -5,11 +5,14 @@ import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import t from 'tap'
 import { attesterOf, SampleChain } from '../../../docs/reference/spec/sample-chain.ts'
+import { Head } from '../../../node/api/head.ts'
+import { NodeTransactions } from '../../../node/api/transactions.ts'
 import { archiveBlock, archiveEnd, archiveStart, encodeRecord } from '../../../node/archive/format.ts'
 import { exportOffline } from '../../../node/archive/offline.ts'
 import { archiveFolder, ArchiveShelf, importArchive } from '../../../node/archive/store.ts'
 import { verifyArchive } from '../../../node/archive/verify.ts'
 import { headerRules } from '../../../node/chain/chain-rules.ts'
+import { LookupRows } from '../../../node/chain/lookup-rows.ts'
 import { nextStep } from '../../../cli/support/next-step.ts'
 import { openOffline } from '../../../node/chain/offline-stores.ts'
 import { createOffline } from '../../../node/snapshot/offline.ts'
@@ -20,15 +23,17 @@ import { verifySnapshot } from '../../../node/snapshot/verify.ts'
 import { keptFolder, snapshotsFolder } from '../../../node/snapshot/install.ts'
 import { blockHashOf, decodeBlock, decodeHeader, encodeBlock, encodeHeader, headerSigningBytes } from '../../../primitives/block.ts'
 import { attestationBytes } from '../../../primitives/certificate.ts'
-import { encode } from '../../../primitives/codec.ts'
+import { decode, encode } from '../../../primitives/codec.ts'
 import { sha256 } from '../../../primitives/hash.ts'
 import { activationRoot } from '../../../primitives/member-history.ts'
 import { memberSetHash } from '../../../primitives/member-set.ts'
 import { merkleRoot } from '../../../primitives/merkle.ts'
 import { silentLogger } from '../../../primitives/ports.ts'
+import { receiptSchema } from '../../../primitives/receipt.ts'
 import { signedRecovery } from '../../../primitives/recovery.ts'
 import { SnapshotFolder } from '../../../state/snapshot/folder.ts'
 import { chunkName } from '../../../state/snapshot/parts.ts'
+import { findHeight } from '../../../state/db/indexes.ts'
 import { blockChunkSchema } from '../../../state/snapshot/format.ts'
 import type { ReadManifest } from '../../../state/snapshot/format.ts'
 import { ChangingChain, setOf } from '../../helpers/changing-chain.ts'
@@ -139,6 +144,17 @@ t.test('blocks are exported, verified with no node, and served again after they 
   t.same(await store.receipts(3), receipts, 'and so are its receipts')
   t.ok(store.finality(3), 'which are proved by a later certificate')
   t.throws(() => store.block(12), { code: 'BLOCK_PRUNED' }, 'what is neither kept nor archived is not there')
+  const { world, archives } = cluster.nodes[0]!.parts
+  const ports = { world, store, chain: rules.chain, logger: silentLogger, signal: new AbortController().signal }
+  const { tx } = decode(receiptSchema, receipts[0]!)
+  await new LookupRows({ prunes: true }, { ...ports, archives: { ranges: () => [] } }).run()
+  t.same([store.locate(tx), findHeight(world.rows(), block.hash)], [undefined, undefined], 'without the archive, its rows would have gone')
+  await new LookupRows({ prunes: true }, { ...ports, archives }).run()
+  t.same([store.locate(tx), findHeight(world.rows(), block.hash)], [{ height: 3, position: 0 }, 3], 'and the archive brings them back')
+  const gate = new NodeTransactions(cluster.nodes[0]!, new Head(cluster.nodes[0]!))
+  await t.rejects(gate.send(cluster.enrolment(0, -20 * LIFETIME_MS).bytes), { code: 'BLOCK_PRUNED' }, 'a transaction that a pruned block may hold is not called expired')
+  await until(() => Date.now() > Number(store.block(16)!.header.timeMs) + LIFETIME_MS + 20)
+  await t.rejects(gate.send(cluster.enrolment(0, -10).bytes), { code: 'TX_EXPIRED' }, 'one that only a kept block could hold is')
   await cluster.stopNode(0) // Pruning may be under way, and the folder goes with the test.
 })
 
