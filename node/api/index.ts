@@ -54,11 +54,11 @@ export function createRpcPorts(node: SteleNode, vault: VaultService, release: Re
   const ports: RpcPorts = {
     requests, reads: new NodeReads(node), transactions, cancellations: cancel, chain, identity: readers, records: readers, audit, cluster,
     consents: { list: (patient, page, caller) => readers.consents(patient, page, caller), directives: (patient, page, caller) => readers.directives(patient, page, caller) },
-    family: new NodeFamily(node, charts.tagKeys, head),
+    family: new NodeFamily(node, charts.tagKeys, vault.trail.rows, head),
     note: new NodeNotes(node, charts.notes),
     vault: new NodeVault(node, vault, head), mailbox: new NodeMailbox(node, vault, release),
     queue: nodeQueue(charts.queues),
-    notice: new NodeNotices(node, head),
+    notice: new NodeNotices(node, vault.trail.rows, head),
     alert: new NodeAlerts(node, alerts, head),
     search: new NodeSearch(node, searches, head, vault.trail.rows),
     chart: new NodeChart(node, charts, head, transactions),

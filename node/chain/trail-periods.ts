@@ -2,6 +2,7 @@
 import { settingsOf } from '../../contracts/features/tables.ts'
 import { protocolAt } from '../../contracts/membership/protocol.ts'
 import type { Reader } from '../../contracts/runtime/table.ts'
+import { LEAN_STATE_PROTOCOL } from '../../primitives/protocol.ts'
 import { BLOCK_DAY_MS } from '../../primitives/time.ts'
 import type { IndexWrite } from '../../state/db/indexes.ts'
 import { PERIOD_MS, periodEnd } from '../../state/db/trail-catalog.ts'
@@ -24,5 +25,6 @@ export function periodRows(
   if (timeMs < endMs || height === 1n || !archivesAt(reader, height)) return []
   const deletion = settingsOf(reader, 'trailDeletion')
   const upToMs = deletion === undefined ? 0n : timeMs - BigInt(deletion.years) * YEAR_MS
-  return [periodEnd(Number(height), { endMs, deleteUpToMs: upToMs > 0n ? upToMs : 0n })]
+  const row = { endMs, deleteUpToMs: upToMs > 0n ? upToMs : 0n }
+  return [periodEnd(Number(height), row, protocolAt(reader, height) >= LEAN_STATE_PROTOCOL)]
 }

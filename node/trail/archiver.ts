@@ -12,8 +12,10 @@ import {
   catalogRows,
   digestOfRows,
   heightOf,
+  isDeletedPart,
   keyAfter,
   partKey,
+  spanOf,
 } from '../../state/db/trail-catalog.ts'
 import type { Catalog, Part, Period } from '../../state/db/trail-catalog.ts'
 import { rowBytes } from '../../state/snapshot/format.ts'
@@ -96,10 +98,12 @@ export class Archiver {
     const stored = { from: partKey(end), to: partKey(end + 1), reverse: true }
     const done = (await this.#ports.rows.partIn(stored))?.last ?? new Uint8Array(0)
     for (const space of ARCHIVED_INDEXES) {
+      const span = spanOf(period, rowKey(space))
+      if (span === undefined) continue
       const from = compareBytes(done, rowKey(space)) < 0 ? rowKey(space) : keyAfter(done)
       const rows: Row[] = []
       let size = 0
-      for await (const row of this.#live(period, from, spaceEnd(space))) {
+      for await (const row of this.#live(span, from, spaceEnd(space))) {
         rows.push(row)
         size += rowBytes(row)
         if (size < this.#partBytes) continue
@@ -121,7 +125,8 @@ export class Archiver {
   }
 
   /** The same round clears the database, fills a new node's vault, and replaces what was lost. */
-  async #round({ periods, horizon, deleted }: Catalog, isForced: boolean): Promise<void> {
+  async #round(catalog: Catalog, isForced: boolean): Promise<void> {
+    const { periods, horizon, deleted } = catalog
     const { world, rules, rows, annexes, clock, pace, logger } = this.#ports
     const fresh = {
       horizon: BigInt(horizon),
@@ -148,9 +153,9 @@ export class Archiver {
       // A part's rows leave the database in one batch, so its first row speaks for all.
       const live =
         world.rows().get(part.first) &&
-        (await allOf(this.#live(period, part.first, keyAfter(part.last))))
+        (await allOf(this.#live(spanOf(period, part.first)!, part.first, keyAfter(part.last))))
       try {
-        if (part.end <= (deleted?.end ?? 0)) await this.#delete(part, live)
+        if (isDeletedPart(catalog, part)) await this.#delete(part, live)
         else if (!(await this.#settle(part, live))) round.isComplete = false
       } catch (error) {
         if (!isLost(error)) throw error

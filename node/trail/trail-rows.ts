@@ -3,7 +3,14 @@ import { compareBytes, concatBytes, u64Bytes } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { DatabaseView, RangeOptions, Row } from '../../state/db/database.ts'
 import { KEYSPACE } from '../../state/db/keyspace.ts'
-import { heightOf, keyAfter, partFrom, partKey, readCatalog } from '../../state/db/trail-catalog.ts'
+import {
+  coverageOf,
+  heightOf,
+  keyAfter,
+  partFrom,
+  partKey,
+  readCatalog,
+} from '../../state/db/trail-catalog.ts'
 import type { Catalog, Part, Period } from '../../state/db/trail-catalog.ts'
 import type { WorldState } from '../../state/world/world-state.ts'
 import type { SealedRows } from './sealed-rows.ts'
@@ -49,7 +56,7 @@ export class TrailRows {
     const at = (height: number): Uint8Array => concatBytes(owner, u64Bytes(height))
     // One version gives both, so that no row can move from one side to the other unseen.
     const { archived, live } = await this.#world.read(async (view) => {
-      const { archived, horizon } = await this.#catalogOf(view)
+      const { archived, horizon } = coverageOf(await this.#catalogOf(view), from)
       const above = { ...range, from: isBelow(from, at(horizon)) ? at(horizon) : from }
       const rows = isBelow(above.from, to) ? await allOf(view.range(above)) : []
       return { archived, live: rows }

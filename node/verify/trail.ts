@@ -3,9 +3,11 @@ import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { DatabaseView, Row } from '../../state/db/database.ts'
 import {
+  coverageOf,
   digestOfRows,
   heightOf,
-  isArchivable,
+  isBelowHorizon,
+  isDeletedPart,
   partFrom,
   partKey,
   readCatalog,
@@ -14,10 +16,12 @@ import {
 import type { Catalog } from '../../state/db/trail-catalog.ts'
 import type { VerifyJournal } from './report.ts'
 
+const NO_ARCHIVES = { archived: [], horizon: 0 }
+
 export class ArchiveComparison {
   readonly #view: DatabaseView
   readonly #journal: VerifyJournal
-  #catalog: Pick<Catalog, 'archived' | 'horizon'> = { archived: [], horizon: 0 }
+  #catalog: Catalog = { ...NO_ARCHIVES, periods: [], deleted: undefined, notices: NO_ARCHIVES }
   /** By the end of the period. */
   readonly #replayed = new Map<number, Uint8Array>()
 
@@ -32,13 +36,12 @@ export class ArchiveComparison {
 
   /** Whether the row is archived or deleted, so that the database may or may not still hold it. */
   covers(key: Uint8Array): boolean {
-    const { horizon } = this.#catalog
-    return horizon > 0 && isArchivable(key) && heightOf(key) < horizon
+    return isBelowHorizon(this.#catalog, key)
   }
 
   add(row: Row): void {
     const height = heightOf(row.key)
-    const end = this.#catalog.archived.find(
+    const end = coverageOf(this.#catalog, row.key).archived.find(
       (each) => each.start <= height && height < each.end,
     )?.end
     if (end !== undefined) this.#replayed.set(end, xor(this.#digestOf(end), digestOfRows([row])))
@@ -47,10 +50,13 @@ export class ArchiveComparison {
   /** `isWhole`: every block was replayed. `has` asks the vault, if that is verified too. */
   finish(isWhole: boolean, has?: (blob: Uint8Array) => boolean): Promise<void> {
     return this.#reading(async () => {
-      for (const { end } of this.#catalog.archived) {
+      const { periods, horizon } = this.#catalog
+      for (const { end } of periods.filter((period) => period.end <= horizon)) {
         let stored = digestOfRows([])
         for await (const row of this.#view.range({ from: partKey(end), to: partKey(end + 1) })) {
-          const { digest, ref } = partFrom(row)
+          const part = partFrom(row)
+          if (isDeletedPart(this.#catalog, part)) continue
+          const { digest, ref } = part
           stored = xor(stored, digest)
           if (has?.(ref.blob) !== false) continue
           const rule = 'the vault holds the audit archive'

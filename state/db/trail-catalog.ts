@@ -11,13 +11,14 @@ import { KEYSPACE, rowKey, spaceEnd } from './keyspace.ts'
 
 export const PERIOD_MS = 90n * BLOCK_DAY_MS
 
-/** The indexes that grow with every read or search, in key order. */
+/** The indexes that grow with every read, search or notice, in key order. */
 export const ARCHIVED_INDEXES = [
   'auditBySubject',
   'auditByRequester',
   'permitByCustodian',
   'openedByRequest',
   'explanationByRequest',
+  'noticeByAccount',
   'activityByCustodian',
   'searchByMember',
   'outageByRequest',
@@ -27,16 +28,27 @@ const PLACE_BYTES = 14
 
 const numberAt = (data: Uint8Array, at: number): number =>
   Number(new DataView(data.buffer, data.byteOffset).getBigUint64(at))
-export const isArchivable = (key: Uint8Array): boolean => ARCHIVED.has(key[0]!)
+const isNotice = (key: Uint8Array): boolean => key[0] === KEYSPACE.noticeByAccount
 /** Of a row of an event index. */
 export const heightOf = (key: Uint8Array): number => numberAt(key, key.length - PLACE_BYTES)
 export const keyAfter = (key: Uint8Array): Uint8Array => concatBytes(key, Uint8Array.of(0))
 
 const periodRow = struct({ endMs: u64, deleteUpToMs: u64 })
+/**
+ * Begins the row of a period whose archive holds notices, and ends the row of a blob with notices.
+ * No encoded `periodRow` begins with this byte.
+ */
+const NOTICES_MARK = Uint8Array.of(KEYSPACE.noticeByAccount)
 
 /** The row of the first block after a period. Periods that end by `deleteUpToMs` are deleted. */
-export function periodEnd(height: number, row: Infer<typeof periodRow>): IndexWrite {
-  return { space: 'trailPeriod', key: u64Bytes(height), value: encode(periodRow, row) }
+export function periodEnd(
+  height: number,
+  row: Infer<typeof periodRow>,
+  hasNotices = false,
+): IndexWrite {
+  const times = encode(periodRow, row)
+  const value = hasNotices ? concatBytes(NOTICES_MARK, times) : times
+  return { space: 'trailPeriod', key: u64Bytes(height), value }
 }
 
 /** Present once all parts of the period are stored. */
@@ -48,18 +60,49 @@ export interface Period {
   readonly end: number
   readonly endMs: number
   readonly isBuilt: boolean
+  /** Its archive holds the notices from this height on. Undefined if it ended before protocol 6. */
+  readonly noticesStart: number | undefined
 }
 
-export interface Catalog {
-  /** All that have ended, oldest first. */
-  readonly periods: readonly Period[]
-  /** Those that are read from their archives. */
+/** Which rows of an index are read from archives. */
+export interface Coverage {
+  /** The periods that are read from their archives. */
   readonly archived: readonly Period[]
   /** Rows below this height do not count, even while the database still holds them. */
   readonly horizon: number
+}
+
+/** Its own coverage is that of every archived index but the notices. */
+export interface Catalog extends Coverage {
+  /** All that have ended, oldest first. */
+  readonly periods: readonly Period[]
   /** The newest deleted period. */
   readonly deleted: Period | undefined
+  /** Notices are never deleted, and the first archive that has any has all earlier ones too. */
+  readonly notices: Coverage
 }
+
+/** The coverage of the archived index that a key belongs to. */
+export const coverageOf = (catalog: Catalog, key: Uint8Array): Coverage =>
+  isNotice(key) ? catalog.notices : catalog
+
+/** The heights whose rows of a key's index go into a period's archive. Undefined if none do. */
+export function spanOf(period: Period, key: Uint8Array): Period | undefined {
+  if (!isNotice(key)) return period
+  return period.noticesStart === undefined ? undefined : { ...period, start: period.noticesStart }
+}
+
+/** Whether a row is archived or deleted, so that the database may or may not still hold it. */
+export function isBelowHorizon(catalog: Catalog, key: Uint8Array): boolean {
+  const { horizon } = coverageOf(catalog, key)
+  return horizon > 0 && ARCHIVED.has(key[0]!) && heightOf(key) < horizon
+}
+
+/** Whether the members' vote deletes a part. `last` is the key of its last row. */
+export const isDeletedPart = (
+  { deleted }: Catalog,
+  { end, last }: Pick<Part, 'end' | 'last'>,
+): boolean => end <= (deleted?.end ?? 0) && !isNotice(last)
 
 /**
  * An archive counts only once the next period has ended too. So every node has a whole period in
@@ -68,30 +111,41 @@ export interface Catalog {
 export async function readCatalog(view: RowReader): Promise<Catalog> {
   const periods: Period[] = []
   let deleteUpToMs = 0
+  let noticesEnd = 0
   const range = { from: rowKey('trailPeriod'), to: spaceEnd('trailPeriod') }
   for await (const { key, value } of rowsOf(view.pages(range))) {
     const end = numberAt(key, 1)
-    const row = decode(periodRow, value)
+    const hasNotices = value[0] === NOTICES_MARK[0]
+    const row = decode(periodRow, hasNotices ? value.subarray(1) : value)
     const isBuilt = view.get(builtKey(end)) !== undefined && periods.at(-1)?.isBuilt !== false
-    periods.push({ start: periods.at(-1)?.end ?? 0, end, endMs: Number(row.endMs), isBuilt })
+    const start = periods.at(-1)?.end ?? 0
+    const noticesStart = hasNotices ? noticesEnd : undefined
+    periods.push({ start, end, endMs: Number(row.endMs), isBuilt, noticesStart })
+    if (hasNotices) noticesEnd = end
     deleteUpToMs = Math.max(deleteUpToMs, Number(row.deleteUpToMs))
   }
   const due = periods.slice(0, -1).filter(({ isBuilt }) => isBuilt)
+  const withNotices = due.flatMap((period) => spanOf(period, rowKey('noticeByAccount')) ?? [])
   return {
     periods,
     archived: due.filter(({ endMs }) => endMs > deleteUpToMs),
     horizon: due.at(-1)?.end ?? 0,
     deleted: due.findLast(({ endMs }) => endMs <= deleteUpToMs),
+    notices: { archived: withNotices, horizon: withNotices.at(-1)?.end ?? 0 },
   }
 }
 
 /** Leaves out whatever depends on how far this node's background work has come. */
-export function isInSnapshot({ horizon, deleted }: Catalog, { key, value }: Row): boolean {
-  const isArchived = (end: number): boolean => end <= horizon && end > (deleted?.end ?? 0)
-  if (key[0] === KEYSPACE.trailBuilt) return numberAt(key, 1) <= horizon
-  if (key[0] === KEYSPACE.trailPart) return isArchived(numberAt(key, 1))
-  if (key[0] === KEYSPACE.trailBlob) return isArchived(numberAt(value, 0))
-  return horizon === 0 || !isArchivable(key) || heightOf(key) >= horizon
+export function isInSnapshot(catalog: Catalog, { key, value }: Row): boolean {
+  // A part's key, and a blob's value, are the period's end and then what tells the index.
+  const isArchived = (named: Uint8Array): boolean => {
+    const part = { end: numberAt(named, 0), last: named.subarray(8) }
+    return part.end <= catalog.horizon && !isDeletedPart(catalog, part)
+  }
+  if (key[0] === KEYSPACE.trailBuilt) return numberAt(key, 1) <= catalog.horizon
+  if (key[0] === KEYSPACE.trailPart) return isArchived(key.subarray(1))
+  if (key[0] === KEYSPACE.trailBlob) return isArchived(value)
+  return !isBelowHorizon(catalog, key)
 }
 
 /** An encrypted blob of rows, with the key that opens it. */
@@ -114,7 +168,10 @@ export const partFrom = ({ key, value }: Row): Part => ({
 
 export const catalogRows = ({ end, last, ...row }: Part): Row[] => [
   { key: partKey(end, last), value: encode(partRow, row) },
-  { key: rowKey('trailBlob', row.ref.blob), value: u64Bytes(end) },
+  {
+    key: rowKey('trailBlob', row.ref.blob),
+    value: isNotice(last) ? concatBytes(u64Bytes(end), NOTICES_MARK) : u64Bytes(end),
+  },
 ]
 
 export const xor = (a: Uint8Array, b: Uint8Array): Uint8Array => a.map((byte, i) => byte ^ b[i]!)

@@ -33,6 +33,7 @@ import type {
 } from '../../../rpc/shapes/family.ts'
 import { PAGE_LIMITS, readPage } from '../../../state/db/indexes.ts'
 import type { TagKeyRelay } from '../../charts/tag-key-relay.ts'
+import type { TrailRows } from '../../trail/trail-rows.ts'
 import { requireCharts } from '../charts/chart.ts'
 import { presentSources } from '../charts/chart-reader.ts'
 import type { Head } from '../head.ts'
@@ -56,9 +57,11 @@ const notFound = (): SteleError =>
 export class NodeFamily implements FamilyPort {
   readonly #node: FamilyNode
   readonly #relay: TagKeyRelay
+  readonly #trail: TrailRows
   readonly #head: Head
 
-  constructor(node: FamilyNode, relay: TagKeyRelay, head: Head) {
+  constructor(node: FamilyNode, relay: TagKeyRelay, trail: TrailRows, head: Head) {
+    this.#trail = trail
     this.#relay = relay
     this.#node = node
     this.#head = head
@@ -142,7 +145,7 @@ export class NodeFamily implements FamilyPort {
   }
 
   inherited(query: InheritedQuery, caller: Caller): Promise<InheritedAppointments> {
-    return listInherited(this.#node, query, caller)
+    return listInherited(this.#node, this.#trail, query, caller)
   }
 
   async tagKey(subject: string, sealKey: string, caller: Caller): Promise<TagKeyAnswer> {
@@ -183,7 +186,7 @@ export class NodeFamily implements FamilyPort {
     const bounds = { atHeight: world.height, limit: PAGE_LIMITS.rowsMax }
     let after: string | undefined
     do {
-      const page = await readPage(world.rows(), { ...query, ...bounds, after })
+      const page = await readPage(this.#trail, { ...query, ...bounds, after })
       for (const { value } of page.rows) {
         const { contract, name, data } = decode(notice, value)
         // `identity` emits the notice of a lock, which concerns no petition and no ward.

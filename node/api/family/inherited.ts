@@ -12,12 +12,13 @@ import { SteleError } from '../../../primitives/error.ts'
 import type { InheritedQuery } from '../../../rpc/methods/family.ts'
 import type { Caller } from '../../../rpc/ports.ts'
 import type { InheritedAppointments } from '../../../rpc/shapes/family.ts'
-import { PAGE_LIMITS, readPage } from '../../../state/db/indexes.ts'
+import { PAGE_LIMITS, readPage, type IndexReader } from '../../../state/db/indexes.ts'
 import type { NodeView } from '../node-view.ts'
 
 /** Reads one page of the departed member's notices, and returns the appointments that they tell of. */
 export async function listInherited(
   { parts: { world, clock } }: NodeView<'clock' | 'world'>,
+  notices: IndexReader,
   { departed, withEnded, after }: InheritedQuery,
   caller: Caller,
 ): Promise<InheritedAppointments> {
@@ -28,7 +29,7 @@ export async function listInherited(
     const message = "only the institution that keeps that member's charts may list its appointments"
     throw new SteleError({ code: 'RPC_FORBIDDEN', message })
   }
-  const { rows, next } = await readPage(world.rows(), {
+  const { rows, next } = await readPage(notices, {
     space: 'noticeByAccount',
     order: 'oldest',
     owner: reader.get(members, departed)!.account,

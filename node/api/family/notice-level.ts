@@ -13,9 +13,9 @@ import { guardiansEvents } from '../../../primitives/calls/guardians.ts'
 import { notice } from '../../../primitives/calls/notices.ts'
 import { decode } from '../../../primitives/codec.ts'
 import { PAGE_LIMITS, readPage, type PageRow } from '../../../state/db/indexes.ts'
-import type { WorldState } from '../../../state/world/world-state.ts'
+import type { NoticeSource } from './notice-source.ts'
 
-type World = Pick<WorldState, 'rows' | 'view'>
+type World = Pick<NoticeSource, 'rows' | 'view'>
 
 /**
  * Whether an account may see one of its own notices. If a representative were told of an erasure and

@@ -11,10 +11,13 @@ import type { Caller } from '../../../rpc/ports.ts'
 import type { Notices } from '../../../rpc/shapes/notice.ts'
 import { PAGE_LIMITS, readPage } from '../../../state/db/indexes.ts'
 import type { Place } from '../../../state/db/indexes.ts'
-import type { WorldState } from '../../../state/world/world-state.ts'
 import { isNoticeShown } from './notice-level.ts'
+import type { NoticeSource } from './notice-source.ts'
 
-type World = Pick<WorldState, 'height' | 'rows' | 'view'>
+interface NoticeStart extends Pick<NoticeQuery, 'sinceMs' | 'after'> {
+  /** All notices up to this height are known to be older than `sinceMs`. Default: 0. */
+  readonly skipHeight?: number
+}
 
 /** Cursors have one length, so they compare as text. */
 const cursorOf = ({ height, position, ordinal }: Place): string =>
@@ -34,16 +37,16 @@ function officesOf(reader: Reader, { account, member }: Caller, nowMs: number): 
 
 /** The cursor before the owner's first notice at or after `sinceMs`. Block time never goes back. */
 async function startOf(
-  world: World,
+  world: NoticeSource,
   owner: Uint8Array,
-  sinceMs: number,
+  { sinceMs, skipHeight = 0 }: NoticeStart,
   top: number,
 ): Promise<string> {
   const query = { space: 'noticeByAccount', owner, order: 'oldest', atHeight: top } as const
-  let low = 0
+  let low = skipHeight
   let high = top
-  while (low < high) {
-    const middle = Math.floor((low + high) / 2)
+  // The first look is at the start, which ends the search if the caller wants all that there is.
+  for (let middle = low; low < high; middle = Math.floor((low + high) / 2)) {
     const { rows } = await readPage(world.rows(), { ...query, after: endOf(middle), limit: 1 })
     const [first] = rows
     if (first === undefined || decode(notice, first.value).timeMs >= sinceMs) high = middle
@@ -53,19 +56,20 @@ async function startOf(
 }
 
 export async function noticePage(
-  world: World,
-  { sinceMs, after }: Pick<NoticeQuery, 'sinceMs' | 'after'>,
+  world: NoticeSource,
+  query: NoticeStart,
   caller: Caller,
   nowMs: number,
   limit: number = PAGE_LIMITS.rowsMax,
 ): Promise<Omit<Notices, 'asOf'>> {
+  const { sinceMs, after } = query
   const top = world.height
   const own = [fromHex(caller.account)]
   if (caller.kind === 'patient') own.push(patientsOfMember(caller.member))
   const owners = [...own, ...officesOf(readerOf(world.view()), caller, nowMs)]
   const pages = await Promise.all(
     owners.map(async (owner) => {
-      const start = after ?? (await startOf(world, owner, sinceMs, top))
+      const start = after ?? (await startOf(world, owner, query, top))
       // The view is taken after that wait, because any flush during it closes the one before.
       return readPage(world.rows(), {
         space: 'noticeByAccount',

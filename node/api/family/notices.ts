@@ -6,11 +6,13 @@ import { SteleError } from '../../../primitives/error.ts'
 import type { NoticePort, NoticeQuery } from '../../../rpc/methods/notice.ts'
 import type { Caller } from '../../../rpc/ports.ts'
 import type { Notices } from '../../../rpc/shapes/notice.ts'
+import type { TrailRows } from '../../trail/trail-rows.ts'
 import { requireKey } from '../caller-key.ts'
 import { requireCharts } from '../charts/chart.ts'
 import type { Head } from '../head.ts'
 import type { NodeView } from '../node-view.ts'
 import { noticePage } from './notice-page.ts'
+import { lastHeightBefore, withArchivedNotices } from './notice-source.ts'
 
 type NoticesNode = NodeView<'clock' | 'executor' | 'world'>
 
@@ -19,9 +21,11 @@ const POLL_MS = 250
 
 export class NodeNotices implements NoticePort {
   readonly #node: NoticesNode
+  readonly #trail: TrailRows
   readonly #head: Head
 
-  constructor(node: NoticesNode, head: Head) {
+  constructor(node: NoticesNode, trail: TrailRows, head: Head) {
+    this.#trail = trail
     this.#node = node
     this.#head = head
   }
@@ -31,9 +35,11 @@ export class NodeNotices implements NoticePort {
     requireCharts(this.#node.parts)
     const deadline = performance.now() + query.waitMs
     const isOver = (): boolean => performance.now() >= deadline || signal.aborted
+    const source = withArchivedNotices(world, this.#trail)
+    const skipHeight = await lastHeightBefore(this.#trail, query.sinceMs)
     for (let { after } = query; ;) {
       const { height } = world
-      const page = await noticePage(world, { ...query, after }, caller, clock.nowMs())
+      const page = await noticePage(source, { ...query, after, skipHeight }, caller, clock.nowMs())
       this.#requireStanding(caller)
       requireKey(this.#node.parts, caller)
       if (page.items.length > 0 || isOver()) return { ...page, asOf: this.#head.asOf }

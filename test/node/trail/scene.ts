@@ -131,11 +131,23 @@ export async function openScene(
     return made
   }
 
+  /** One block with a notice for each of these owners. */
+  async function notify(owners, at = nodes) {
+    const rows = owners.map((owner, position) => ({
+      owner,
+      key: placedKey('noticeByAccount', subjectOf(owner), { height, position, ordinal: 0 }),
+      value: bytes32(`notice ${height} ${position}`),
+    }))
+    height++
+    for (const { world } of at) await world.amend(rows)
+    return rows
+  }
+
   /** Period n ends at time n. */
-  async function endPeriod(deleteUpToMs = 0n, at = nodes) {
-    const row = indexOperation(periodEnd(height, { endMs: ++periods, deleteUpToMs }))
+  async function endPeriod(deleteUpToMs = 0n, at = nodes, hasNotices = false) {
+    const row = indexOperation(periodEnd(height, { endMs: ++periods, deleteUpToMs }, hasNotices))
     for (const { world } of at) await world.amend([row])
     return block([0], at)
   }
-  return { nodes, cluster, clock, block, endPeriod }
+  return { nodes, cluster, clock, block, notify, endPeriod }
 }
