@@ -22,6 +22,7 @@ import {
 import type { Expected } from './fixture.ts'
 import { CUSTODIAN_CONFIG, MEMBERS, shortenVotes, waitUntil } from './network.ts'
 import { unpackFolder } from './archive.ts'
+import { checkLeanState } from './lean-state.ts'
 import { RELEASE, RELEASE_FOLDER } from './release.ts'
 import { SteleInSharedProcesses } from './shared-processes.ts'
 import { NEWEST_PROTOCOL } from '../../primitives/protocol.ts'
@@ -269,6 +270,14 @@ t.test(`today's code reads a network of ${RELEASE}`, TIMEOUT, async (t) => {
     t.strictSame(
       expected.metrics.filter((name) => !served.includes(name)),
       [],
+    )
+  })
+
+  await t.test('receipts and trails outlast their rows', TIMEOUT, async (t) => {
+    await stele.stop()
+    await checkLeanState(
+      t,
+      MEMBERS.map((member) => join(folder, member)),
     )
   })
 })

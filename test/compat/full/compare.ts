@@ -1,7 +1,9 @@
 /** Repeats a fixture's readings with today's code, and compares them with those of the release. */
 import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { checkLeanState } from '../lean-state.ts'
 import { THIS_CHECKOUT, type Release } from '../release.ts'
-import { expectedOf, openFixture, type Fixture } from './open.ts'
+import { expectedOf, MEMBERS, openFixture, type Fixture } from './open.ts'
 import { take, type Readings } from './reading.ts'
 
 export const TIMEOUT = { timeout: 600_000 }
@@ -39,4 +41,13 @@ export async function compareReadings(
   await fixture.resume(() => beforeUp(fixture))
   await compare(ONLINE)
   return fixture
+}
+
+/** The last step of a fixture's test, after its vote. It stops the services, and moves the clock. */
+export function compareHalfYearLater(t, fixture: Fixture, least): Promise<void> {
+  return t.test('receipts, trails and notices outlast their rows', TIMEOUT, async (t) => {
+    await fixture.stop()
+    const homes = MEMBERS.map((member) => join(fixture.folder, member))
+    await checkLeanState(t, homes, least)
+  })
 }

@@ -1,7 +1,7 @@
 /** Opens the network that release 0.2.0 wrote, and reads all of it with today's code. */
 import t from 'tap'
 import { shortenVotes } from '../network.ts'
-import { compareReadings, TIMEOUT } from './compare.ts'
+import { compareHalfYearLater, compareReadings, TIMEOUT } from './compare.ts'
 import { MEMBERS } from './open.ts'
 import * as readings from './readings.ts'
 import { switchProtocol } from './switch-protocol.ts'
@@ -19,4 +19,5 @@ t.test("today's code reads a network of 4deff9f4", TIMEOUT, async (t) => {
   await t.test('it switches to the newest protocol, and its systems keep working', TIMEOUT, (t) =>
     switchProtocol(t, fixture),
   )
+  await compareHalfYearLater(t, fixture, { notices: 1, replaced: 0 })
 })

@@ -1,6 +1,10 @@
 /** Opens the network that release 0.3.0 wrote, and uses all of it with today's code. */
+import { join } from 'node:path'
 import t from 'tap'
-import { compareReadings, TIMEOUT } from '../full/compare.ts'
+import { dropCursors } from '../../../contracts/charts/compaction-tables.ts'
+import { remoteState } from '../../../datasets/remote-state.ts'
+import { readKeys } from '../../../keystore/keys.ts'
+import { compareHalfYearLater, compareReadings, TIMEOUT } from '../full/compare.ts'
 import { MEMBERS } from '../full/open.ts'
 import { resourcesOf } from '../full/reading.ts'
 import { shortenVotes, waitUntil } from '../network.ts'
@@ -96,4 +100,20 @@ t.test("today's code reads a network of 0b3c5777", TIMEOUT, async (t) => {
       [],
     )
   })
+
+  await t.test(
+    'the custodian has the dealings of the replaced packs dropped',
+    TIMEOUT,
+    async (t) => {
+      const home = join(f.folder, MEMBERS[0])
+      const passphrase = f.read(`${MEMBERS[0]}/passphrase`).trim()
+      const { sign } = await readKeys(join(home, 'operator.json'), 'operator', passphrase)
+      const hospital = f.clientOf(f.sdk.institutionAccount(rao.client.chain.id, 1, sign))
+      const position = () =>
+        remoteState(hospital, 'linearizable').read((reader) => reader.get(dropCursors, 1)?.position)
+      await t.resolves(waitUntil('the cursor', async () => (await position()) > 0))
+    },
+  )
+
+  await compareHalfYearLater(t, f, { notices: 1, replaced: 35 })
 })

@@ -5,7 +5,7 @@ import { hasMarks } from '../../../custodian/links/mark-current.ts'
 import { NEWEST_PROTOCOL } from '../../../primitives/protocol.ts'
 import { eventually } from '../../helpers/dev.ts'
 import released from '../bb52f782/expected.json' with { type: 'json' }
-import { compareReadings, TIMEOUT } from '../full/compare.ts'
+import { compareHalfYearLater, compareReadings, TIMEOUT } from '../full/compare.ts'
 import { MEMBERS, type Fixture } from '../full/open.ts'
 import { waitUntil } from '../network.ts'
 import { readChart, valuesIn } from '../protocol-3/requests.ts'
@@ -99,4 +99,5 @@ t.test("today's code reads a network of bb52f782", TIMEOUT, async (t) => {
   await t.test('an earlier patient reveals no more until she answers', TIMEOUT, (t) =>
     openCurrentItems(t, fixture),
   )
+  await compareHalfYearLater(t, fixture, { notices: 1, replaced: 0 })
 })
