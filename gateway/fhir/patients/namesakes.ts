@@ -15,7 +15,7 @@ import { badRequest } from '../../core/refusal.ts'
 import { CHARTS_AT_ONCE, type RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { readableCharts } from '../readable.ts'
-import { COST_MS, SearchAllowance } from './allowance.ts'
+import { COST_MS, SearchAllowance } from '../../core/search-allowance.ts'
 
 /** How many Patients one request opens. Each gets an entry in her audit trail. */
 export const PATIENTS_OPENED = { usual: 20, max: 100 } as const

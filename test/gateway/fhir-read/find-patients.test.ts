@@ -6,7 +6,7 @@ import { fitsQuery, searchable } from '../../../custodian-api/messages/name-quer
 import { choicesFor, nameTerms } from '../../../custodian/patients/name-terms.ts'
 import { toIdentity } from '../../../custodian-api/patients/patient-identity.ts'
 import { PatientStore } from '../../../custodian/patients/patient-store.ts'
-import { SearchAllowance } from '../../../gateway/fhir/patients/allowance.ts'
+import { SearchAllowance } from '../../../gateway/core/search-allowance.ts'
 import { gradeOf, scoreMatch } from '../../../gateway/fhir/patients/grade.ts'
 import { findPatients, toDaySpan, toNameTerm } from '../../../gateway/fhir/patients/search.ts'
 import { dateTest } from '../../../gateway/fhir/search/matching.ts'

@@ -6,7 +6,7 @@ import {
   listAudit,
   revokeConsent,
 } from '../../../client/actions/all.ts'
-import { COST_MS, SearchAllowance } from '../../../gateway/fhir/patients/allowance.ts'
+import { COST_MS, SearchAllowance } from '../../../gateway/core/search-allowance.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
 
 export const nextOf = ({ link }) =>

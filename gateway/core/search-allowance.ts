@@ -1,7 +1,7 @@
 /** Limits each caller's lists of patients and searches by name, so that nobody pages through the register unnoticed. */
 import { LRUCache } from 'lru-cache'
-import { entriesUpTo } from '../../../primitives/collections/cache-limit.ts'
-import { Refusal } from '../../core/refusal.ts'
+import { entriesUpTo } from '../../primitives/collections/cache-limit.ts'
+import { Refusal } from './refusal.ts'
 
 /**
  * The limit is a leaky bucket that is measured in time. Each search and each patient found adds its
