@@ -51,6 +51,7 @@ import type { Contract, ProofRight } from './runtime/contract.ts'
 import { search } from './search/contract.ts'
 import { searchV2 } from './search/version-2.ts'
 import { searchV3 } from './search/version-3.ts'
+import { searchV4 } from './search/version-4.ts'
 import { trials } from './trials/contract.ts'
 import { trialsV2 } from './trials/version-2.ts'
 
@@ -117,6 +118,7 @@ const SIXTH: readonly Contract[] = [
   emergencyV4,
   guardiansV4,
   identityV6,
+  searchV4,
 ]
 
 /** A network may skip a protocol, so each brings the newest version of every changed contract. */

@@ -26,6 +26,7 @@ import { serveMerges } from './portal/staff/merges.ts'
 import { servePaperChoices } from './portal/paper/routes.ts'
 import { serveStaffActs } from './portal/staff-acts/routes.ts'
 import { serveOutageLookup } from './portal/outage/lookup.ts'
+import { serveFinding } from './portal/finding/routes.ts'
 import { serveGuides } from './portal/guides.ts'
 import { serveOpenings } from './portal/openings/routes.ts'
 import { servePages } from './portal/pages.ts'
@@ -79,6 +80,7 @@ export const PARTS: readonly PortalPart[] = [
   serveMerges,
   servePatientDetails,
   serveOutageLookup,
+  serveFinding,
   serveCredentials,
   serveStaff,
   serveStaffPeople,

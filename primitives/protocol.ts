@@ -90,6 +90,9 @@ export const PAGED_SNAPSHOTS_PROTOCOL = 6
 /** The first protocol in which replaced packs lose their dealings, and old notices are archived. */
 export const LEAN_STATE_PROTOCOL = 6
 
+/** The first protocol in which a clinician finds by name a patient who shares with her. */
+export const NAME_LOOKUPS_PROTOCOL = 6
+
 /** From protocol 5, a proposal of a protocol with this height switches after its deciding vote. */
 export const AFTER_DECIDING_VOTE = 0n
 

@@ -21,7 +21,7 @@ import type { ConfirmedReceipt } from './wait-for-receipt.ts'
 export interface FindPatientInput extends DisclosureInput {
   /** `system|value`. With one hospital in `hospitals`, its own number needs no system. */
   readonly identifier?: string | undefined
-  /** In place of an identifier, in an emergency. The accounts may be those of namesakes. */
+  /** In place of an identifier, for a clinician. The accounts may be those of namesakes. */
   readonly person?: NamedPerson | undefined
   /** Finds the patient without a consent, for a clinician who could break the glass. */
   readonly emergency?: boolean | undefined
@@ -57,8 +57,8 @@ export async function findPatient(
   const { identifier, person, emergency = false, hospitals } = input
   const purpose = input.purpose ?? (emergency ? 'BTG' : 'TREAT')
   // Bad input must not cost budget.
-  if (person && (!emergency || identifier !== undefined))
-    throw invalidCall('person', 'needs an emergency, and no identifier')
+  if (person && identifier !== undefined)
+    throw invalidCall('person', 'must not come with an identifier')
   if (!person && typeof identifier !== 'string')
     throw invalidCall('identifier', 'must be one system|value')
   if (emergency ? purpose !== 'BTG' : !purposeCovers('TREAT', purpose))

@@ -20,6 +20,7 @@ import { sendTransaction } from '../actions/send-transaction.ts'
 import { waitForReceipt } from '../actions/wait-for-receipt.ts'
 import { signedOf } from '../charts/sources.ts'
 import type { Client } from '../create-client.ts'
+import { explainMissingVote } from '../failed-call.ts'
 import { Answers } from './answers.ts'
 import { searchClientError } from './errors.ts'
 import { planTerms } from './query.ts'
@@ -84,8 +85,9 @@ export async function requestPermit(
     dated: query.cover !== undefined,
     blinded: permitHash(signer.publicKey, elements),
   }
-  const isByName = terms[0]!.field === 'name'
-  const call = { contract: 'search', call: isByName ? 'requestByName' : 'request', args } as const
+  const byName = kind === 'patient' ? 'requestPatientByName' : 'requestByName'
+  const name = terms[0]!.field === 'name' ? byName : 'request'
+  const call = { contract: 'search', call: name, args } as const
   const { transaction } = await sendTransaction(client, call, options)
   const question = {
     search: transaction.id,
@@ -102,7 +104,7 @@ export async function requestPermit(
     ...options,
     until: 'final',
     resend: transaction,
-  })
+  }).catch(explainMissingVote)
   const event = events.find(({ name }) => name === 'searched')!.data as SearchedEvent
   const details = { search: toHex(event.search), purpose }
   if (event.outcome === 'forbidden') throw searchClientError('CLIENT_SEARCH_FORBIDDEN', details)

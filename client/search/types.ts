@@ -28,7 +28,7 @@ export interface NamedPerson {
 }
 
 export interface OpenSearchInput extends SearchCriteria {
-  /** In place of the criteria, for the kind `emergency` alone. */
+  /** In place of the criteria, for the kinds `emergency` and `patient`. */
   readonly person?: NamedPerson | undefined
   /** Default: `records`. The other kinds take only identifiers. */
   readonly kind?: SearchKind

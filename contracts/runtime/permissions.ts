@@ -122,6 +122,7 @@ export const PERMISSIONS = {
     'search.indexes': 'write', 'search.segments': 'write', 'search.handleKeys': 'write', 'search.open': 'write',
     'search.accountSpending': 'write', 'search.memberSpending': 'write', 'search.claims': 'write', 'search.newestClaims': 'write',
     'search.partOwners': 'write', 'search.drafts': 'write', 'search.gaps': 'write', 'search.nameKeys': 'write',
+    'search.nameSpending': 'write',
   },
   trials: {
     'membership.members': 'read', 'trials.trials': 'write', 'trials.versions': 'write', 'trials.participants': 'write', 'trials.entries': 'write',

@@ -17,7 +17,7 @@ import { requests } from '../credentials/tables.ts'
 import { breakGlassFault } from '../emergency/eligibility.ts'
 import { policyJudge } from '../policy/judge.ts'
 import { call, pass, sourcesOf } from '../runtime/contract.ts'
-import type { CheckContext } from '../runtime/contract.ts'
+import type { CheckContext, Checked } from '../runtime/contract.ts'
 import type { Reader } from '../runtime/table.ts'
 import { refuse } from './codes.ts'
 import { accountSpending, indexes, memberSpending, openSearches, segments } from './tables.ts'
@@ -90,37 +90,50 @@ function spenderOf(context: CheckContext, { kind, purpose }: SearchRequest) {
   return { id: pseudonymId(context.get(requests, account)!), budget: ANONYMOUS_TERMS }
 }
 
+/** The terms that a row of spending counts for the day that starts at `dayMs`. */
+export const spentOn = (dayMs: bigint, row?: { dayMs: bigint; terms: number }): number =>
+  row?.dayMs === dayMs ? row.terms : 0
+
+/** What a request has been granted or denied, and the counts that it goes on from. */
+interface Decided {
+  readonly outcome: SearchedEvent['outcome']
+  readonly dayMs: bigint
+  readonly used: Readonly<Record<'account' | 'member', number>>
+  readonly left: number
+  readonly spender: Uint8Array
+}
+
+export function checkRequest(context: CheckContext, args: SearchRequest): Checked<Decided> {
+  if (!isWellFormed(args)) return refuse('SEARCH_INVALID')
+  const spender = spenderOf(context, args)
+  if (spender === undefined) return refuse('NOT_PRESENTED')
+  const { timeMs } = context.block
+  const isCurrent = args.targets.every(
+    ({ member, dealing, segments: ids }) =>
+      context.get(indexes, member)?.dealing.number === dealing &&
+      ids.every((id) => isSearchable(context, member, id, timeMs)),
+  )
+  if (!isCurrent) return refuse('INDEX_CHANGED')
+  const dayMs = timeMs - (timeMs % BLOCK_DAY_MS)
+  const spent = context.get(accountSpending, spender.id, args.kind)
+  const used = {
+    // A pseudonym stands for one day, also where its last request comes after midnight.
+    account: context.caller.kind === 'anonymous' ? (spent?.terms ?? 0) : spentOn(dayMs, spent),
+    member: spentOn(dayMs, context.get(memberSpending, context.caller.member, args.kind)),
+  }
+  // People can take the institution's count beyond the limit of its systems.
+  const leftToMember = Math.max(0, budgetFor(context, args.kind).member - used.member)
+  const left = Math.min(spender.budget - used.account, leftToMember)
+  let outcome: SearchedEvent['outcome'] = args.fields.length > left ? 'budget-spent' : 'permit'
+  if (!isAllowed(context, args)) outcome = 'forbidden'
+  return pass({ outcome, dayMs, used, left, spender: spender.id })
+}
+
 /** A refusal is `OK` too, because it is an audit entry. It uses no budget. */
 export const request = call({
   args: searchCalls.request,
   openTo: 'anonymous',
-  check(context, args) {
-    if (!isWellFormed(args)) return refuse('SEARCH_INVALID')
-    const spender = spenderOf(context, args)
-    if (spender === undefined) return refuse('NOT_PRESENTED')
-    const { timeMs } = context.block
-    const isCurrent = args.targets.every(
-      ({ member, dealing, segments: ids }) =>
-        context.get(indexes, member)?.dealing.number === dealing &&
-        ids.every((id) => isSearchable(context, member, id, timeMs)),
-    )
-    if (!isCurrent) return refuse('INDEX_CHANGED')
-    const dayMs = timeMs - (timeMs % BLOCK_DAY_MS)
-    const today = (row?: { dayMs: bigint; terms: number }): number =>
-      row?.dayMs === dayMs ? row.terms : 0
-    const spent = context.get(accountSpending, spender.id, args.kind)
-    const used = {
-      // A pseudonym stands for one day, also where its last request comes after midnight.
-      account: context.caller.kind === 'anonymous' ? (spent?.terms ?? 0) : today(spent),
-      member: today(context.get(memberSpending, context.caller.member, args.kind)),
-    }
-    // People can take the institution's count beyond the limit of its systems.
-    const leftToMember = Math.max(0, budgetFor(context, args.kind).member - used.member)
-    const left = Math.min(spender.budget - used.account, leftToMember)
-    let outcome: SearchedEvent['outcome'] = args.fields.length > left ? 'budget-spent' : 'permit'
-    if (!isAllowed(context, args)) outcome = 'forbidden'
-    return pass({ outcome, dayMs, used, left, spender: spender.id })
-  },
+  check: checkRequest,
   apply(context, args, { outcome, dayMs, used, left, spender }) {
     const { account: requester, member } = context.caller
     const { timeMs, parameters } = context.block

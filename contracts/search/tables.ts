@@ -146,3 +146,12 @@ export const nameKeys = defineTable({
   key: [u32Part],
   value: nameKeyRow,
 })
+
+/** member → the names that its clinicians have looked up outside emergencies. */
+export const nameSpending = defineTable({
+  contract,
+  name: 'nameSpending',
+  number: 13,
+  key: [u32Part],
+  value: spending,
+})

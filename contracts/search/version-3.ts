@@ -4,7 +4,7 @@
  */
 import { SEARCH_FIELDS } from '../../primitives/calls/policy.ts'
 import { searchCalls, searchEvents } from '../../primitives/calls/search.ts'
-import type { KeyDealing } from '../../primitives/calls/search.ts'
+import type { KeyDealing, SearchRequest } from '../../primitives/calls/search.ts'
 import { INDEX_FIELDS, withNameKey } from '../../primitives/calls/search.ts'
 import { call, defineContract } from '../runtime/contract.ts'
 import type { Reader } from '../runtime/table.ts'
@@ -22,6 +22,10 @@ export function dealingOf(reader: Reader, member: number): KeyDealing | undefine
 
 const hasNameKey = (dealing: KeyDealing | undefined): boolean =>
   dealing?.commitments.length === INDEX_FIELDS.length
+
+/** Whether every institution that the search names has dealt its key of names. */
+export const haveNameKeys = (reader: Reader, { targets }: SearchRequest): boolean =>
+  targets.every(({ member }) => hasNameKey(dealingOf(reader, member)))
 
 const dealWithNames = call({
   args: searchCalls.dealWithNames,
@@ -41,8 +45,7 @@ const requestByName = call({
   args: searchCalls.requestByName,
   check(context, args) {
     if (args.kind !== 'emergency') return refuse('SEARCH_INVALID')
-    const areDealt = args.targets.every(({ member }) => hasNameKey(dealingOf(context, member)))
-    return areDealt ? request.check(context, args) : refuse('INDEX_CHANGED')
+    return haveNameKeys(context, args) ? request.check(context, args) : refuse('INDEX_CHANGED')
   },
   apply(context, args, prepared) {
     request.apply(context, args, prepared)

@@ -119,7 +119,7 @@ export const TASKS: readonly Task[] = [
   },
   {
     title: 'Find, merge and erase patients',
-    files: /eras|merge|withdrawals|reopen|client\/links\/|find-patient|patient-lookup/,
+    files: /eras|merge|withdrawals|reopen|client\/links\/|find-patient|patient-lookup|finding\//,
   },
   {
     title: 'Manage staff and systems',

@@ -17,6 +17,7 @@ const READS: ReadonlySet<string> = new Set([
   'emergency.extend',
   'search.request',
   'search.requestByName',
+  'search.requestPatientByName',
 ])
 
 /** Throws `NO_QUORUM` (retryable) for a step of a read whose permit could not become final. */

@@ -1,6 +1,8 @@
 /** Looks up the patient whom a link from the hospital's own system names, and opens the chart. */
 import type { JSX } from 'preact'
 import { useLayoutEffect, useState } from 'preact/hooks'
+import { findPatient, type FoundPatient } from 'stele'
+import type { ReadablePatients } from 'stele/portal'
 import { href, navigate } from '../app/router.ts'
 import { useNetwork, useSession } from '../app/session.ts'
 import { withPlaceNames } from '../chart/sources.ts'
@@ -9,9 +11,10 @@ import { Button } from '../ui/button.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Note, Page } from '../ui/page.tsx'
 import { LINK_PATH, takeChartLink, type ArrivedLink } from './arrived-link.ts'
-import { Found, lookUpNumber } from './find.tsx'
+import { Found } from './found.tsx'
 import { resetChart } from './open-chart.ts'
 import { parseChartLink, type LinkedNumber } from './parse-link.ts'
+import { explain } from './problems.ts'
 
 /** After this, whoever unlocks the page may not be the one who opened the link. */
 const LINK_WAITS_MS = 10 * 60_000
@@ -55,13 +58,34 @@ export default function ChartLink(): JSX.Element {
   )
 }
 
+/** Lists each account by its hospital alone, for the clinician to choose from. */
+function unnamedHits({ accounts, failed, unindexed }: FoundPatient): ReadablePatients {
+  const hits = accounts.map((account) => ({
+    name: '',
+    birthDate: '',
+    accounts: [{ ...account, number: '' }],
+    hasNamesake: false,
+  }))
+  return {
+    hits,
+    failed,
+    unindexed,
+    hasMore: false,
+    nameOnlyHere: undefined,
+    lookupError: undefined,
+  }
+}
+
 function Lookup({ linked }: { readonly linked: LinkedNumber }): JSX.Element {
   const network = useNetwork()
   const session = useSession()
   const { number, system } = linked
+  const identifier = `${system}|${number}`
+  const query = { number: identifier, birthDates: [], isWholeName: false }
   const lookup = useLoad(
     async (signal) => {
-      const found = await lookUpNumber(session, { identifier: `${system}|${number}` }, '')
+      const input = { identifier, details: { ...session.details, reason: '' }, survivors: true }
+      const found = await findPatient(session.staff!.client, input).catch(explain)
       // A hospital that did not answer may have the patient who is meant, so she chooses.
       if (found.accounts.length === 0 || !found.complete) return found
       // Meanwhile she may have left, or another link may have come.
@@ -76,7 +100,7 @@ function Lookup({ linked }: { readonly linked: LinkedNumber }): JSX.Element {
   )
   return (
     <Loaded load={lookup} label={text.lookingFor(number)}>
-      {(found) => found && <Found {...found} />}
+      {(found) => found && <Found query={query} result={unnamedHits(found)} />}
     </Loaded>
   )
 }

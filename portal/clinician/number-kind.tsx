@@ -9,14 +9,18 @@ const OTHER = ''
 
 /**
  * Offers `local` first, and then the national numbers. `kind` is the chosen option's value, or the
- * identifier system that was typed. A national number is never the default.
+ * identifier system that was typed. A national number is never the default. With `known`, that
+ * system is filled in.
  */
-export function useNumberKind(local: readonly Option<string>[]): {
+export function useNumberKind(
+  local: readonly Option<string>[],
+  known?: string,
+): {
   readonly fields: JSX.Element
   readonly kind: string
 } {
-  const [chosen = local[0]?.value ?? OTHER, choose] = useState<string>()
-  const [typed, setTyped] = useState('')
+  const [chosen = local[0]?.value ?? OTHER, choose] = useState<string | undefined>(known && OTHER)
+  const [typed, setTyped] = useState(known ?? '')
   const options = [
     ...local,
     ...Object.entries(text.systems).map(([value, label]) => ({ value, label })),

@@ -18,7 +18,7 @@ export const routes: readonly Route[] = [
     path: '/find',
     isFor: isClinician,
     menu: { label: text.find, icon: 'person', order: 110 },
-    guide: 'docs/clinicians/portal.md',
+    guide: 'docs/clinicians/portal.md#find-a-patient',
     load: () => import('./find.tsx'),
   },
   {

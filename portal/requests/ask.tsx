@@ -8,6 +8,7 @@ import { NotAllowed } from '../clinician/fields.tsx'
 import { useNumberKind } from '../clinician/number-kind.tsx'
 import { PurposeField } from '../clinician/purpose-field.tsx'
 import { useAllowed } from '../clinician/purposes.ts'
+import { takeSoughtNumber } from '../clinician/sought-number.ts'
 import { DEFAULT_DAYS, PERIOD_DAYS } from '../sharing/periods.ts'
 import { usePlaces } from '../sharing/sharer.ts'
 import { text as clinicianText } from '../text/staff/clinician.ts'
@@ -44,8 +45,9 @@ function AskForm({ purposes }: { readonly purposes: readonly SharingPurpose[] })
   const places = usePlaces()
   const sending = useChange()
   const [member, setMember] = useState(settings.member)
-  const [value, setValue] = useState('')
-  const { fields: kindFields, kind } = useNumberKind([OWN_NUMBER])
+  const [sought] = useState(takeSoughtNumber)
+  const [value, setValue] = useState(sought.value)
+  const { fields: kindFields, kind } = useNumberKind([OWN_NUMBER], sought.system)
   const system = kind === OWN_NUMBER.value ? '' : kind
   const [purpose, setPurpose] = useState(purposes[0]!)
   const [days, setDays] = useState(DEFAULT_DAYS)

@@ -155,6 +155,7 @@ export const contracts: Rows = {
     '(the policy decides by purpose, also for anonymous accounts)',
   ],
   'search.requestByName': ['anyClinician', '(who could declare an emergency)'],
+  'search.requestPatientByName': ['anyClinician', '(whom the policy lets treat)'],
   'search.claim': ['institution', '(the one that searched)'],
   'search.answer': ['patient', 'anyRepresentative'],
 

@@ -110,6 +110,11 @@ export const portal: Rows = {
   paper_introduce: OFFICERS,
   lookUpPatients: [...STEWARDS, 'clerk'],
   findPatientInOutage: ['physician', '(or another clinician here who could break the glass)'],
+  patientCard_search: [
+    ...CLINICIANS,
+    '(or another clinician here, for the charts that she may read)',
+  ],
+  patientCard_ofHits: ['anyClinician', '(for the hits of her own lookups)'],
   document_patients: [...OFFICE, ...CLINICIANS, '(a clinician needs an active licence)'],
   document_add: [
     ...OFFICE,

@@ -57,6 +57,9 @@ export const LOOKUP_BUDGETS: Readonly<Record<'system' | 'person', SearchBudget>>
   person: { account: 100, member: 25_000 },
 }
 
+/** How many of an institution's lookups in a day may be by name, outside emergencies (ADR 0222). */
+export const NAME_LOOKUPS_PER_MEMBER = 5_000
+
 /** Storage receipts of a segment name it as this version of the record `segmentRecord`. */
 export const SEGMENT_RECEIPT_VERSION = 1
 
@@ -204,6 +207,8 @@ export const searchCalls = {
   request: searchRequest,
   /** As a `request` of kind `emergency`, whose terms are names with birth dates. */
   requestByName: searchRequest,
+  /** The same for the kind `patient`. */
+  requestPatientByName: searchRequest,
   /** By the institution that made the search of kind `enrolment`. */
   claim: struct(hit),
   /** By the patient or a representative. A later answer replaces an earlier one. */

@@ -185,6 +185,8 @@ export const SUMMARIES: Readonly<Record<string, string>> = {
     'Asks for a search of this `kind`. Its id is the id of this transaction. A denial is `OK` too, so read the event `searched`.',
   'search.requestByName':
     'Asks for a search by name and birth date. The `kind` must be `emergency`.',
+  'search.requestPatientByName':
+    'Asks for a search by name and birth date among the patients who share with the sender, who must be a clinician. The `kind` must be `patient`.',
   'search.claim':
     'Tells a patient that the sender has enrolled somebody under her identifier. She is behind the `handle` that a `search` found in the index of a `member`.',
   'search.answer':

@@ -39,6 +39,7 @@ import {
 import { press, unlockWithPasskey } from '../helpers/clients/portal-join.ts'
 import { startSampleNetwork } from '../helpers/networks/sample-network.ts'
 import { shutOutSteps } from './chart/shut-out-steps.ts'
+import { findSteps } from './find-steps.ts'
 import { resumeSteps } from './resume-steps.ts'
 
 t.setTimeout(0)
@@ -380,6 +381,8 @@ t.test('staff join, and are locked out when idle', LONG, async (t) => {
   t.equal(await page.getByText('Dr Ode').count(), 0)
   await page.context().close()
 })
+
+t.test('a doctor finds her patients through one box', LONG, (t) => findSteps(t, net, openDevice))
 
 t.test('a doctor follows links, and goes on after a lock', LONG, (t) =>
   resumeSteps(t, net, openDevice),

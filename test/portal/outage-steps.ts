@@ -12,6 +12,7 @@ import {
 } from '../helpers/clients/portal-join.ts'
 import { printedPages } from './chart/printed-pages.ts'
 import { openWithCode } from './life/recovery-steps.ts'
+import { submitSearch } from './find-steps.ts'
 
 const LONG = { timeout: 600_000 }
 const ST_BRIGID = 3
@@ -164,9 +165,7 @@ export async function outageSteps(t, { net, openDevice, frozen }) {
     await see(doctor, 'Staff: sign in to see what you can still do.')
     await unlockWithPasskey(doctor)
     await doctor.getByRole('link', { name: 'Use emergency access' }).waitFor()
-    await goTo(doctor, '/find')
-    await doctor.getByLabel('Patient’s number').fill('MRN-1002')
-    await press(doctor, 'Look up')
+    await submitSearch(doctor, 'MRN-1002')
     await doctor.getByRole('alert').getByText('this cannot be done right now').waitFor()
 
     await seekByCard(doctor, [ana.id, anaHere.account.id])

@@ -21,6 +21,7 @@ import {
 } from '../helpers/clients/browser.ts'
 import { startSampleNetwork } from '../helpers/networks/sample-network.ts'
 import { erasureSteps } from './erasure-steps.ts'
+import { search } from './find-steps.ts'
 import { longChartSteps } from './long-chart-steps.ts'
 import { button, card, checkHostile, heading, HOSTILE, shown, tab } from './records-page.ts'
 
@@ -138,10 +139,7 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
       }
       await grantConsentEverywhere(ana.client, ana.wallet, documents)
 
-      await goTo(doctor, '/find')
-      await doctor.getByLabel('Patient’s number').fill('mrn 1001')
-      await button(doctor, 'Look up').click()
-      await button(doctor, 'Records at City Hospital').waitFor()
+      t.match(await search(doctor, 'mrn 1001'), /Ana Silva\nBorn .*City Hospital.*St Brigid/)
       await checkScreen(t, doctor, 'find')
 
       await goTo(doctor, '/search')

@@ -7,6 +7,7 @@ import type {
 import { toIdentity } from '../../../custodian-api/patients/patient-identity.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
+import { OWN_NUMBER_SYSTEM } from '../../../privacy/search/terms.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { unlessEmpty } from '../../core/lifetime.ts'
 import { Refusal } from '../../core/refusal.ts'
@@ -113,7 +114,7 @@ export class AccessRequestStore {
     return accounts.length === 1 ? toHex(accounts[0]!) : undefined
   }
 
-  /** Finds the accounts that have an identifier with this value, in whatever case. */
+  /** Finds the accounts that have an identifier with this value, in whatever case or spacing. */
   async #findInAnySystem(value: string): Promise<Uint8Array[]> {
     const { custodian } = this.#context.institution
     const text = value.toLowerCase()
@@ -124,7 +125,9 @@ export class AccessRequestStore {
       const { identifiers } = await custodian.identity(account)
       if (identifiers.some((each) => each.value.toLowerCase() === text)) accounts.push(account)
     }
-    return accounts
+    if (accounts.length > 0) return accounts
+    // Find a patient ignores spaces and hyphens, and hands its number on as it was typed.
+    return custodian.findByNumber({ system: OWN_NUMBER_SYSTEM, value })
   }
 
   #nowMs(): number {

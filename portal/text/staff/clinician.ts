@@ -13,14 +13,48 @@ export const text = {
   unverified: 'These names do not come from the records. Check the name at the top of the chart.',
   unreadable: (n: number): string => `We could not open the name on ${count(n, 'consent')}.`,
   noPatients: 'Nobody shares records with you yet',
-  notListed: 'A patient who shares with your whole institution is not listed here.',
+  notListed:
+    'A patient who shares with your whole institution is not listed here, but you can find them by name.',
   earlierAccount:
     'Patients who shared with your earlier account are not listed here. Once your administrator has passed on their consents, use Find a patient.',
   noMatch: 'No patient matches',
   showMore: 'Show more',
 
   find: 'Find a patient',
-  findLead: 'Look up a patient who shares records with you. The patient sees that you did.',
+  findLead: 'Find a patient who shares records with you, your role or your hospital.',
+  findBox: 'Name and date of birth, or any number',
+  findHint:
+    'Such as Jo Smith 21 May 1970, or MRN-1001. A number, or a whole name with its date, is sought at every hospital, and the patient sees that.',
+  findButton: 'Find',
+  queryFaults: {
+    'too-short': 'Enter a name or a number.',
+    'too-long': 'This is too long. Enter only a name and a date of birth, or one number.',
+    'bad-date':
+      'We cannot read this. Enter a name with a date of birth such as 21 May 1970, or one number alone.',
+    'date-alone': 'Add the patient’s name. If this is a number, leave out its punctuation.',
+  },
+  nameBorn: (name: string, dates: readonly string[]): string =>
+    `${name}, born ${dates.join(' or ')}`,
+  severalDates: 'The date can be read in more than one way. Check the date of birth below.',
+  alike:
+    'Some of these charts have the same name and date of birth. They may be one patient’s, or belong to different people. Check the hospital and the number.',
+  placeWithNumber: (place: string, number: string): string =>
+    number ? `${place} (${number})` : place,
+  nameNotShown: 'We cannot show the name here. Check it in the chart.',
+  tooManyHits: 'More patients match. Add the date of birth, or more of the name.',
+  nameOnlyHere: {
+    partial: (here: string): string =>
+      `We searched only ${here} for this name. To search other hospitals, enter the first name, the family name and the date of birth.`,
+    'vote-missing': (here: string): string =>
+      `We searched only ${here} for this name. Until the network’s members vote for its upgrade, other hospitals can be searched only by number.`,
+  },
+  othersNotSearched: (here: string): string => `We could finish the search only at ${here}.`,
+  lookupProblems: {
+    CLIENT_SEARCH_BUDGET_SPENT:
+      'You or your institution have used today’s searches of other hospitals. They renew at midnight UTC. Emergency searches are counted separately.',
+    CLIENT_SEARCH_FORBIDDEN: 'The network’s rules do not let you search other hospitals.',
+  },
+  recent: 'Recent charts',
   numberKind: 'Kind of number',
   systems: {
     'https://fhir.nhs.uk/Id/nhs-number': 'NHS number',
@@ -36,14 +70,16 @@ export const text = {
   systemHint: 'The issuer’s address or code, exactly as in your files. Your IT team knows it.',
   number: 'Patient’s number',
   numberNeeded: 'Enter the number, and who issues it.',
-  lookUp: 'Look up',
-  lookingUp: 'Looking at every hospital…',
+  lookingUp: 'Searching…',
   resultFor: (number: string): string => `Result for ${number}`,
   recordsAt: (place: string): string => `Records at ${place}`,
   several: 'One number can belong to different people. Check the name and date of birth.',
-  openTogether: 'Open them together',
   notFound: 'No patient found',
-  notFoundWhy: 'Either nobody has this number, or the patient does not share with you.',
+  notFoundAt: (here: string): string => `No patient found at ${here}`,
+  notFinished: 'The search is incomplete',
+  notFinishedWhy: 'The patient may still have records that you can read. Try again later.',
+  consentNeeded: (here: string): string =>
+    `You find only patients who have given their consent. You need it also for the records of ${here}, your own hospital. You can ask for it with the patient’s number.`,
   notSearched: (places: string): string =>
     `These results are incomplete. We could not search everything at ${places}.`,
   unindexed: (places: string): string => `Nothing can be searched at ${places}.`,

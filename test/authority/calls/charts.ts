@@ -44,6 +44,8 @@ export function* reading(world) {
   yield ['access.requestHit', hit, DECISION]
   const byName = argsOf(world, () => world.searchByName())
   yield ['search.requestByName', byName, permitIn(searchedEvent, 'outcome')]
+  const patientByName = argsOf(world, () => world.searchPatientByName())
+  yield ['search.requestPatientByName', patientByName, permitIn(searchedEvent, 'outcome')]
   const found = world.search(world.institution(3), { kind: 'enrolment', fields: ['identifier'] })
   const claim = yield ['search.claim', world.handle(found, []), { at: [3] }]
   yield ['search.answer', { claim, answer: 'confirmed' }]

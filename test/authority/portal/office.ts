@@ -110,6 +110,8 @@ export async function* office(scene) {
   yield call('findOwnPatients', { text: MRN })
   yield call('lookUpPatients', { text: MRN })
   yield call('findPatientInOutage', { identifier: MRN }, { stopsAt: 'OUTAGE_READ_REFUSED' })
+  yield call('patientCard_search', { number: MRN, birthDates: [] })
+  yield call('patientCard_ofHits', { requests: [] })
   const duplicate = async () =>
     (
       await scene.net.fhir(1, 'POST', 'Patient', {

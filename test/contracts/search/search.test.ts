@@ -1,7 +1,7 @@
 // The search contract and the disclosure of hits, on a chain in memory.
 import assert from 'node:assert/strict'
 import t from 'tap'
-import { memberSpending } from '../../../contracts/search/tables.ts'
+import { memberSpending, nameSpending } from '../../../contracts/search/tables.ts'
 import { writerOf } from '../../../contracts/runtime/table.ts'
 import { ROLES } from '../../../primitives/calls/attributes.ts'
 import { foundEvent, SEARCH_BUDGETS, SEARCH_LIMITS } from '../../../primitives/calls/search.ts'
@@ -139,6 +139,56 @@ t.test('a patient is found under a consent, or in an emergency unless opted out'
   t.same([find(LOOKUP), find(EMERGENCY)], [[], 'HIT_CLOSED'])
   world.call(world.hospital, 'charts', 'eraseAll', { subject: world.patient.account })
   t.equal(find(LOOKUP), 'HIT_CLOSED')
+})
+
+t.test('a clinician finds by name only a patient who shares with her', async (t) => {
+  const { world, disclose } = scene()
+  t.equal(world.searchPatientByName(), 'INDEX_CHANGED', 'the key of names must be dealt')
+  world.deal({ withNames: true })
+  const find = () => disclose(world.handle(world.searchPatientByName(), []))
+  t.equal(find(), 'HIT_CLOSED')
+  world.grant()
+  t.same(find(), [], 'the hit opens no record')
+  const others = [EMERGENCY, { kind: 'enrolment' }, { kind: 'records', fields: ['code'] }]
+  for (const changes of [...others, { purpose: 'HRESCH' }])
+    t.equal(world.searchPatientByName(world.doctor, changes), 'SEARCH_INVALID')
+  t.equal(world.searchByName(world.doctor, LOOKUP), 'SEARCH_INVALID', 'the older call is unchanged')
+
+  const system = enrolSystem(world, 'a')
+  t.equal(world.search(system, LOOKUP).outcome, 'permit')
+  for (const caller of [system, world.institution(2), world.patient]) {
+    const denied = world.searchPatientByName(caller)
+    t.equal(denied.outcome, 'forbidden')
+    t.equal(disclose(world.handle(denied, []), caller), 'HIT_INVALID')
+  }
+  t.equal(world.reader.get(nameSpending, 2).terms, 2, 'a denial spends nothing')
+})
+
+t.test("names spend a clinician's lookups, and an institution has 5,000 of them", async (t) => {
+  const world = new SearchWorld()
+  world.deal({ withNames: true })
+  t.has(world.searchPatientByName(), { outcome: 'permit', remaining: 99 })
+  t.equal(spendAll(world, world.doctor), 99)
+  t.has(world.searchPatientByName(), { outcome: 'budget-spent', remaining: 0 })
+
+  const colleague = world.staff('colleague')
+  const spent = world.reader.get(nameSpending, 2)
+  writerOf(world.state).put(nameSpending, [2], { ...spent, terms: 4_999 })
+  const two = { fields: ['identifier', 'identifier'] }
+  t.has(world.searchPatientByName(colleague, two), { outcome: 'budget-spent', remaining: 1 })
+  t.has(world.searchPatientByName(colleague), { outcome: 'permit', remaining: 0 })
+  t.has(world.searchPatientByName(colleague), { outcome: 'budget-spent' })
+  t.has(world.search(colleague, LOOKUP), { outcome: 'permit', remaining: 98 }, 'numbers go on')
+  t.has(world.searchByName(colleague), { outcome: 'permit', remaining: 19 }, 'so do emergencies')
+  world.wait(DAY_MS)
+  t.has(world.searchPatientByName(colleague), { outcome: 'permit', remaining: 99 })
+})
+
+t.test('before protocol 6, only an emergency finds a patient by name', async (t) => {
+  const world = new SearchWorld({ v: 5 })
+  world.deal({ withNames: true })
+  t.equal(world.searchPatientByName(), 'CALL_UNKNOWN')
+  t.equal(world.searchByName().outcome, 'permit')
 })
 
 t.test('keys need a quorum of holders, and new keys start an empty index', async (t) => {

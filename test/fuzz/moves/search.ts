@@ -56,8 +56,8 @@ function dealingOf(s, d, fields) {
   return { by, args: { dealing, receipts, handleKey: d.bytes() } }
 }
 
-function requestOf(s, d, { subject, purpose, ...asker }) {
-  const usual = purpose === 'BTG' ? 'emergency' : d.of('records', 'records', 'patient')
+function requestOf(s, d, { subject, purpose, ...asker }, wanted) {
+  const usual = wanted ?? (purpose === 'BTG' ? 'emergency' : d.of('records', 'records', 'patient'))
   const kind = d.chance(0.2) ? 'enrolment' : usual
   const by = kind === 'enrolment' ? institution(s, d) : asker.by
   const { member } = s.custodian(subject)
@@ -112,6 +112,10 @@ export const search = {
   }),
   'search.request': often(4, (s, d) => requestOf(s, d, askerOf(s, d))),
   'search.requestByName': (s, d) => requestOf(s, d, { ...askerOf(s, d), purpose: 'BTG' }),
+  'search.requestPatientByName'(s, d) {
+    const usual = d.chance(0.9) ? 'patient' : undefined
+    return requestOf(s, d, { ...askerOf(s, d), purpose: 'TREAT' }, usual)
+  },
   'access.requestHit': often(4, (s, d) => {
     const { by, args } = hitOf(s, d, ({ kind }) => kind !== 'enrolment')
     return { by, args: { ...args, readerKey: d.bytes(), detailsHash: d.bytes() } }
@@ -137,6 +141,13 @@ search['an index is searched by name'] = inTurn(search, [
   'search.dealWithNames',
   'search.publish',
   'search.requestByName',
+])
+
+search['a patient who shares is found by name'] = inTurn(search, [
+  'search.dealWithNames',
+  'search.publish',
+  'search.requestPatientByName',
+  'access.requestHit',
 ])
 
 search['a segment is built in parts'] = inTurn(search, [

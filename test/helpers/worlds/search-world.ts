@@ -76,6 +76,11 @@ export class SearchWorld extends ConsentWorld {
     return this.search(actor, { ...lookup, ...changes }, 'requestByName')
   }
 
+  searchPatientByName(actor = this.doctor, changes = {}) {
+    const lookup = { kind: 'patient', fields: ['identifier'] }
+    return this.search(actor, { ...lookup, ...changes }, 'requestPatientByName')
+  }
+
   /** What a node would return for these records, had it skipped the consent check. */
   handle({ search }, names, subject = this.patient.account) {
     const keys = names.map((name) => this.recordId(name, subject).subarray(0, 16))

@@ -27,6 +27,7 @@ import {
   press,
   unlockWithPasskey,
 } from '../../helpers/clients/portal-join.ts'
+import { findAndOpen, submitSearch } from '../find-steps.ts'
 import { giveAddress } from './mail-messages.ts'
 
 const PASSPHRASE = 'año tras año, otra frase'
@@ -188,9 +189,7 @@ export async function lostStaffDevice(t, { net, openDevice }) {
   await addPasskeyDevice(fresh)
   await joinWithPasskey(fresh, link)
   await see(fresh, 'shared with your earlier account')
-  await goTo(fresh, '/find')
-  await fresh.getByLabel('Patient’s number').fill('MRN-7301')
-  await press(fresh, 'Look up')
+  await submitSearch(fresh, 'MRN-7301')
   await see(fresh, 'No patient found')
 
   await press(office, 'Done')
@@ -206,13 +205,7 @@ export async function lostStaffDevice(t, { net, openDevice }) {
     .fill(readFileSync(keyFile('passphrase'), 'utf8').trim())
   await press(office, 'Save')
   await see(office, 'Saved.')
-  await press(fresh, 'Look up')
-  await fresh.getByRole('button', { name: 'Records at City Hospital' }).click()
-  await fresh
-    .getByRole('button', { name: 'Open', exact: true })
-    .or(fresh.getByText('Tennis elbow'))
-    .first()
-    .click()
+  await findAndOpen(fresh, 'MRN-7301', 'City Hospital')
   await see(fresh, 'Tennis elbow')
   await handOn(old, office, fresh)
 }

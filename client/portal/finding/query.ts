@@ -1,0 +1,78 @@
+/** Reads what a clinician types to find a patient: a name, with or without a birth date, or a number. */
+import { DAY_MS } from '../../../primitives/time.ts'
+import { findBirthDate } from './birth-dates.ts'
+import { FINDING_LIMITS, type SoughtTerms } from './terms.ts'
+
+/** Text that can be read in several ways keeps all of them, and none is preferred. */
+export interface PatientQuery extends SoughtTerms {
+  /** A given name, a family name and a whole birth date, which other hospitals need. */
+  readonly isWholeName: boolean
+}
+
+export type PatientQueryFault = 'too-short' | 'too-long' | 'bad-date' | 'date-alone'
+
+/** Words that only announce the date. */
+const BORN = /(?<=^|[ ,;(])(?:born(?: on)?|d\.?o\.?b\.?|nacid[oa](?: el)?):? ?$/i
+/** Synthetic names, such as Abdul218, end in digits. */
+const NAME_WORD = /^['’ʼ]?\p{L}[\p{L}\p{M}'’ʼ.·‐–-]*(?:(?<=[\p{Ll}\p{M}])\d+)?$/u
+/** These scripts put no space between the family name and the given name. */
+const UNSPACED = /[\p{sc=Han}\p{sc=Hangul}\p{sc=Hiragana}\p{sc=Katakana}]{2}/u
+/** Dates that are written so can also be the end of a number, as in MRN 19840602. */
+const LIKE_NUMBER = /^[\d -]+$/
+
+const tokensOf = (text: string): string[] =>
+  text.split(/[ ,;:()*^"]+/).filter((token) => /[\p{L}\p{N}]/u.test(token))
+
+const isName = (tokens: readonly string[]): boolean =>
+  tokens.length > 0 && tokens.every((token) => NAME_WORD.test(token))
+
+const byNumber = (number: string): PatientQuery => ({ number, birthDates: [], isWholeName: false })
+
+/** A name with a date in no known form must not pass for a number that nobody has. */
+function numberOrFault(text: string): PatientQuery | PatientQueryFault {
+  const words = tokensOf(text).filter((token) => /^\p{L}{3,}$/u.test(token)).length
+  const hasDayAndMonth = /(?:^| )\d{1,2}\/\d{1,2}\b/.test(text)
+  return words > 1 || (words === 1 && hasDayAndMonth) ? 'bad-date' : byNumber(text)
+}
+
+/** One word may also be a number, such as mrn1001. */
+function withoutDate(text: string): PatientQuery | PatientQueryFault {
+  const tokens = tokensOf(text)
+  if (!isName(tokens)) return numberOrFault(text)
+  const name = tokens.join(' ')
+  return { ...(tokens.length === 1 && { number: name }), name, birthDates: [], isWholeName: false }
+}
+
+/** Drops a word that announces the date, unless it may be a name, as in Max Born. */
+function nameAround(before: string, after: string): string[] {
+  const all = tokensOf(`${before} ${after}`)
+  const kept = tokensOf(`${before.replace(BORN, '')} ${after}`)
+  const mayBeName = kept.length < 2 && /Born ?$/.test(before)
+  return mayBeName ? all : kept
+}
+
+export function parsePatientQuery(typed: string, nowMs: number): PatientQuery | PatientQueryFault {
+  const plain = typed
+    .toWellFormed()
+    .normalize('NFKC')
+    .replaceAll(/\p{Cf}/gu, '')
+  const text = plain.replaceAll(/[\s\p{Cc}]+/gu, ' ').trim()
+  if (text.length > FINDING_LIMITS.charactersMax) return 'too-long'
+  const value = text.slice(text.indexOf('|') + 1)
+  if (!/\p{N}|\p{L}.*\p{L}/u.test(value)) return 'too-short'
+  if (text.includes('|')) return byNumber(text.replace(/^\|/, ''))
+
+  // In some time zones it is tomorrow already.
+  const date = findBirthDate(text, new Date(nowMs + DAY_MS).toISOString().slice(0, 10))
+  if (date === undefined) return withoutDate(text)
+  const { written, before, after, readings } = date
+  const tokens = nameAround(before, after)
+  if (tokens.length === 0)
+    return readings.length === 0 || /^[\d ]+$/.test(written) ? byNumber(text) : 'date-alone'
+  if (!isName(tokens)) return numberOrFault(text)
+  const mayBeNumber = tokens.length === 1 && LIKE_NUMBER.test(written)
+  if (readings.length === 0) return mayBeNumber ? byNumber(text) : 'bad-date'
+  const name = tokens.join(' ')
+  const isWholeName = (tokens.length > 1 || UNSPACED.test(name)) && readings[0]!.includes('-')
+  return { ...(mayBeNumber && { number: text }), name, birthDates: readings, isWholeName }
+}
