@@ -14,6 +14,7 @@ import { steps } from './instrument.ts'
 import { opened, owed } from './model/requests.ts'
 import { plain } from './model/facts.ts'
 import { Fairness } from './model/fairness.ts'
+import { NameLookups } from './model/name-lookups.ts'
 import { guarded, thrown } from './replicas.ts'
 import { changesShares, checkShares } from './share-checks.ts'
 
@@ -31,6 +32,7 @@ const EXPECTED = ['OK', 'CALL_UNKNOWN', 'CONTRACT_UNKNOWN']
 
 export class Checks {
   fairness = new Fairness()
+  #nameLookups = new NameLookups()
   #scene
   #tally
   #permits = []
@@ -59,6 +61,8 @@ export class Checks {
       this.fairness.follow(facts, sent, code)
       if (call.startsWith('access.request'))
         this.#request(result, sent, results.length === 1 && proposal.cost)
+      const wrong = code === 'OK' && this.#nameLookups.follow(facts, sent)
+      demand(!wrong, 'permit', () => `${result.by.name} was permitted ${wrong}`)
       if (code === 'OK') facts.apply(sent)
       for (const item of events.round ? registeredBy(result) : []) {
         const { subject } = plain(item)

@@ -22,7 +22,7 @@ import { overruling } from './moves/overrules.ts'
 import { opening } from './moves/payments.ts'
 import { reading } from './moves/reading.ts'
 import { rounds } from './moves/rounds.ts'
-import { ISSUER, ISSUER_KEYS } from './moves/search.ts'
+import { findingByName, ISSUER, ISSUER_KEYS } from './moves/search.ts'
 import { disputes } from './moves/supply.ts'
 import { volumes } from './moves/volumes.ts'
 import { DAY, HOUR, MINUTE, Scene } from './scene.ts'
@@ -117,6 +117,7 @@ export function planOf(seed) {
   if (seed % 37 === 20) themes.push(inviting, onPaper, appointing)
   if (seed % 16 === 15) themes.push(inheriting)
   if (seed % 20 === 12) themes.push(correcting)
+  if (seed % 12 === 7) themes.push(findingByName)
   const isDivided = seed % 3 === 0
   if (isDivided) themes.push(volumes)
   const choices = (moves) =>

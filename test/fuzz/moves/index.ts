@@ -17,7 +17,7 @@ import { claims, coin, correcting } from './payments.ts'
 import { reading } from './reading.ts'
 import { datasets, trials } from './research.ts'
 import { rounds } from './rounds.ts'
-import { credentials, search } from './search.ts'
+import { credentials, findingByName, search } from './search.ts'
 import { disputes } from './supply.ts'
 import { volumes } from './volumes.ts'
 import { planning } from './plans.ts'
@@ -60,6 +60,7 @@ export const MOVES = Object.assign(
   correcting,
   disputes,
   droppingDealings,
+  findingByName,
   inheriting,
   inviting,
   merging,

@@ -112,10 +112,6 @@ export const search = {
   }),
   'search.request': often(4, (s, d) => requestOf(s, d, askerOf(s, d))),
   'search.requestByName': (s, d) => requestOf(s, d, { ...askerOf(s, d), purpose: 'BTG' }),
-  'search.requestPatientByName'(s, d) {
-    const usual = d.chance(0.9) ? 'patient' : undefined
-    return requestOf(s, d, { ...askerOf(s, d), purpose: 'TREAT' }, usual)
-  },
   'access.requestHit': often(4, (s, d) => {
     const { by, args } = hitOf(s, d, ({ kind }) => kind !== 'enrolment')
     return { by, args: { ...args, readerKey: d.bytes(), detailsHash: d.bytes() } }
@@ -143,18 +139,25 @@ search['an index is searched by name'] = inTurn(search, [
   'search.requestByName',
 ])
 
-search['a patient who shares is found by name'] = inTurn(search, [
-  'search.dealWithNames',
-  'search.publish',
-  'search.requestPatientByName',
-  'access.requestHit',
-])
-
 search['a segment is built in parts'] = inTurn(search, [
   'search.deal',
   'search.stage',
   'search.assemble',
   'search.amend',
+])
+
+export const findingByName = {
+  'search.requestPatientByName'(s, d) {
+    const usual = d.chance(0.9) ? 'patient' : undefined
+    return requestOf(s, d, { ...askerOf(s, d), purpose: 'TREAT' }, usual)
+  },
+}
+
+findingByName['a patient who shares is found by name'] = inTurn({ ...search, ...findingByName }, [
+  'search.dealWithNames',
+  'search.publish',
+  'search.requestPatientByName',
+  'access.requestHit',
 ])
 
 export const ISSUER = 2
