@@ -15,7 +15,7 @@ import { isSettled } from './placement.ts'
 import { custodianMember } from './read.ts'
 import { dealings } from './tables.ts'
 
-/** A call stops dropping once it has cost a block's limit divided by this. */
+/** A step ends once this many such steps would fill a block. */
 const STEPS_PER_BLOCK = 8
 
 const START = { position: 0, packs: 0 }
@@ -28,12 +28,13 @@ function settledCompactionAt(reader: Reader, enroller: number, position: number)
   return isSettled(row) ? { ...row, pack } : undefined
 }
 
-/** Moves a member's cursor on, until it meets an open compaction or the call has cost enough. */
+/** Moves a member's cursor on, until it meets an open compaction or has cost enough. */
 export function dropReplacedDealings(context: ApplyContext, enroller: number): void {
-  const costMax =
-    context.spent() + Math.floor(context.block.parameters.blockCostMax / STEPS_PER_BLOCK)
+  const spentBefore = context.spent()
+  const hasCostEnough = (): boolean =>
+    STEPS_PER_BLOCK * (context.spent() - spentBefore) >= context.block.parameters.blockCostMax
   let { position, packs } = context.get(dropCursors, enroller) ?? START
-  while (context.spent() < costMax) {
+  while (!hasCostEnough()) {
     const compaction = settledCompactionAt(context, enroller, position)
     if (compaction === undefined) break
     const { pack, subject, state } = compaction
@@ -42,7 +43,7 @@ export function dropReplacedDealings(context: ApplyContext, enroller: number): v
     for (const logPosition of replaced.slice(packs)) {
       context.delete(dealings, packAt(context, subject, logPosition)!.pack)
       packs++
-      if (context.spent() >= costMax) break
+      if (hasCostEnough()) break
     }
     if (packs < replaced.length) break
     position++

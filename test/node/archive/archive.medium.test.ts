@@ -154,7 +154,7 @@ t.test('blocks are exported, verified with no node, and served again after they 
   const gate = new NodeTransactions(cluster.nodes[0]!, new Head(cluster.nodes[0]!))
   await t.rejects(gate.send(cluster.enrolment(0, -20 * LIFETIME_MS).bytes), { code: 'BLOCK_PRUNED' }, 'a transaction that a pruned block may hold is not called expired')
   await until(() => Date.now() > Number(store.block(16)!.header.timeMs) + LIFETIME_MS + 20)
-  await t.rejects(gate.send(cluster.enrolment(0, -10).bytes), { code: 'TX_EXPIRED' }, 'one that only a kept block could hold is')
+  await t.rejects(gate.send(cluster.enrolment(0, -10).bytes), { code: /^TX_EXPIRED$/ }, 'one that only a kept block could hold is')
   await cluster.stopNode(0) // Pruning may be under way, and the folder goes with the test.
 })
 
