@@ -93,7 +93,10 @@ export class NewsReading {
       unopened: found.reduce((sum, { unopened }) => sum + unopened, 0),
       isCountCut: found.some(({ isCountCut }) => isCountCut),
       since: earlier.length > 0 ? earlier : complete,
-      seen: [...complete, ...earlier.filter(({ subject }) => !isChecked(subject))],
+      seen: [
+        ...complete,
+        ...earlier.filter(({ subject }) => !isChecked(subject) && !isDenied(subject)),
+      ],
       // Nobody can tell whose the unapplied messages are.
       unchecked: subjects.filter((id) => !isDenied(id) && (unapplied || !isChecked(id))),
     }

@@ -11,7 +11,7 @@ import { Card } from '../ui/page.tsx'
 import { Flags } from './flags.tsx'
 import { usePrinting } from './printing.ts'
 
-const ICONS: Readonly<Record<Kind, IconName>> = {
+export const ICONS: Readonly<Record<Kind, IconName>> = {
   allergies: 'alert',
   conditions: 'heart',
   medicines: 'pill',

@@ -18,7 +18,7 @@ import { PatientHeading } from './patient-heading.tsx'
 import { usePlace, type PlaceKeeper } from './place.ts'
 import { momentWords, printPage, zoneWords } from './printing.ts'
 import { Progress } from './progress.tsx'
-import { useReading } from './reading.ts'
+import { useReading, type ScreenReading } from './reading.ts'
 import { RecordView } from './record.tsx'
 import { WholeStatus } from './rest.tsx'
 import { Tabs } from './tabs.tsx'
@@ -37,6 +37,8 @@ interface Props {
   readonly notices?: ComponentChildren
   /** Shown above the tabs only. */
   readonly children?: ComponentChildren
+  /** Shown above the tabs only, after `children`. It may list records that open like the tabs' own. */
+  readonly above?: (reading: ScreenReading, onOpen: (item: Item) => void) => ComponentChildren
   /** Whose chart it is, if its records do not say. */
   readonly owner?: string
   readonly recordActions?: (item: Item) => ComponentChildren
@@ -44,7 +46,7 @@ interface Props {
 }
 
 const buttons = (): HTMLElement[] => [
-  ...document.querySelectorAll<HTMLElement>('.chart-tab button'),
+  ...document.querySelectorAll<HTMLElement>(':is(.chart-news, .chart-tab) button'),
 ]
 
 export function ChartViewer(props: Props): JSX.Element {
@@ -165,6 +167,7 @@ function Screen(props: Props): JSX.Element {
         {cautions}
         {children}
         <Gaps chart={chart} />
+        {props.above?.(reading, (next) => open([next]))}
         <Tabs
           {...{ chart, reading, view, everyday }}
           onView={setView}

@@ -4,11 +4,12 @@ import { useEffect, useState } from 'preact/hooks'
 import { toHex } from 'stele'
 import { PURPOSE_WORDS } from 'stele/portal'
 import { navigate, usePath } from '../app/router.ts'
-import { useSession } from '../app/session.ts'
+import { useNetwork, useSession } from '../app/session.ts'
 import { useShown } from '../chart/held-chart.ts'
 import { work } from '../resume/work.ts'
 import { text as chartText } from '../text/chart/chart.ts'
 import { text } from '../text/staff/clinician.ts'
+import { text as newsText } from '../text/staff/news.ts'
 import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { Form } from '../ui/form.tsx'
@@ -25,6 +26,12 @@ import { personWords, placesOf, type RequestedPatient, type Use } from './target
 import { useChartPurposes } from './purposes.ts'
 
 type Props = OpenChart & { readonly back: string }
+
+/** Returns the function that reads the chosen chart. */
+function useReadChosen(): (use: Use) => Promise<void> {
+  const reader = { network: useNetwork(), session: useSession() }
+  return (use) => readChosen(reader, use)
+}
 
 export default function Chart(): JSX.Element | null {
   // This runs once, before the first drawing, which would otherwise leave the screen.
@@ -72,11 +79,11 @@ function Purpose(props: Props): JSX.Element {
 
 function OpenForm(props: Props & { readonly purposes: readonly Use['purpose'][] }): JSX.Element {
   const { purposes, error } = props
-  const session = useSession()
+  const read = useReadChosen()
   const [use, setUse] = useState(firstUse(purposes, props.use))
   const opening = useChange('read')
   return (
-    <Form onSubmit={() => opening.run(() => readChosen(session, use))}>
+    <Form onSubmit={() => opening.run(() => read(use))}>
       <UseFields use={use} purposes={purposes} onChange={setUse} />
       {error !== undefined && !opening.isPending && <Problem error={error} />}
       <ChangeStatus change={opening} pending={text.opening} />
@@ -89,8 +96,8 @@ function OpenForm(props: Props & { readonly purposes: readonly Use['purpose'][] 
 
 /** Reads a chart whose purpose is known. It names nobody before the ledger has decided. */
 function Opening({ target, use, back }: Props): JSX.Element {
-  const session = useSession()
-  const reading = useLoad(() => readChosen(session, use!), [target])
+  const read = useReadChosen()
+  const reading = useLoad(() => read(use!), [target])
   return (
     <Page title={text.chart} back={back}>
       <Loaded load={reading} label={text.opening}>
@@ -124,15 +131,15 @@ function Candidates({ target, use, candidates, back }: Props): JSX.Element {
 }
 
 function Opened(props: Props): JSX.Element {
-  const { target, use, ended = [], isChanged, isUnfollowed, back } = props
+  const { target, use, ended = [], isChanged, isUnfollowed, news, back } = props
   const chart = useShown(props.chart!)
-  const session = useSession()
+  const read = useReadChosen()
   const refreshing = useChange('read')
   const actions = (
     <>
       <Button
         busy={refreshing.isPending || chart.isLoading === true}
-        onClick={() => refreshing.run(() => readChosen(session, use!))}
+        onClick={() => refreshing.run(() => read(use!))}
       >
         {chartText.refresh}
       </Button>
@@ -145,11 +152,16 @@ function Opened(props: Props): JSX.Element {
     <div role="status" class="status stack">
       {ended.length > 0 && <Note tone="warning">{text.endedAt(placesOf(ended))}</Note>}
       {isChanged && <Note>{text.changed}</Note>}
+      {news === 'unknown' && <Note tone="warning">{newsText.unknown}</Note>}
       {isUnfollowed && <Note tone="warning">{text.notFollowing}</Note>}
     </div>
   )
   return (
-    <PatientChart hasApps {...{ target, chart, back, actions, notices }}>
+    <PatientChart
+      hasApps
+      {...{ target, chart, back, actions, notices }}
+      news={typeof news === 'object' ? { found: news, purpose: use!.purpose } : undefined}
+    >
       <ChangeStatus change={refreshing} pending={chartText.refreshing} />
       {target.link && work.get().drafts.length > 0 && <Note>{text.draftWaits}</Note>}
       <p class="muted">

@@ -6,6 +6,7 @@ import { fetchHits, watchChart } from 'stele'
 import type { MergedChart } from 'stele'
 import { errorCode } from 'stele/portal'
 import { openChart as openMergedChart } from 'stele/summary'
+import type { Network } from '../app/network.ts'
 import { navigate } from '../app/router.ts'
 import type { Session } from '../app/session.ts'
 import { withAdded } from '../chart/accounts.ts'
@@ -15,6 +16,7 @@ import { HeldChart } from '../chart/held-chart.ts'
 import { memory } from '../chart/memory.ts'
 import { keep, work } from '../resume/work.ts'
 import { candidatesIn, type Candidate } from './candidates.ts'
+import { ownOpenings, readNews, type Baseline, type FoundNews } from './chart-news.ts'
 import { forgetHits } from './hits.ts'
 import { explain } from './problems.ts'
 import { idsOf, isOf, shownOf, storable } from './target.ts'
@@ -28,12 +30,20 @@ export interface OpenChart {
   readonly candidates?: readonly Candidate[]
   readonly use?: Use | undefined
   readonly chart?: HeldChart
+  readonly baseline?: Baseline | undefined
+  /** Absent while the chart loads, and for the hits of a search. */
+  readonly news?: FoundNews | 'unknown' | undefined
   /** The accounts whose consent ended while the chart was open. */
   readonly ended?: readonly PatientAccount[]
   /** Why a reading broke off after its first part was shown. */
   readonly error?: unknown
   readonly isChanged?: boolean
   readonly isUnfollowed?: boolean
+}
+
+export interface Reader {
+  readonly network: Network
+  readonly session: Session
 }
 
 export const openChart = memory<OpenChart | undefined>(undefined)
@@ -49,9 +59,9 @@ export function resetChart(next?: OpenChart): void {
 const KEPT_STATES: readonly OpenChart['state'][] = ['linked', 'restored', 'ambiguous', 'open']
 
 openChart.subscribe(() => {
-  const { state, target, use } = openChart.get() ?? {}
+  const { state, target, use, baseline } = openChart.get() ?? {}
   const isKept = state !== undefined && KEPT_STATES.includes(state)
-  keep({ chart: isKept ? { target: storable(target!), use: use! } : undefined })
+  keep({ chart: isKept ? { target: storable(target!), use: use!, baseline } : undefined })
 })
 
 /** Chooses the chart that was open before a lock or a reload, unless she has chosen another since. */
@@ -60,20 +70,26 @@ export function restoreChart(): void {
   if (chart && !openChart.get()) resetChart({ ...chart, state: 'restored' })
 }
 
-/** Goes to the chart, below the path `from`. One that is open already is not read again. */
+/** Goes to the chart, below the path `from`. One that is open is read again only if it has changed. */
 export function choosePatient(from: string, target: RequestedPatient, use?: Use): void {
-  const { state, target: before } = openChart.get() ?? {}
+  const { state, target: before, use: earlierUse, isChanged } = openChart.get() ?? {}
   const isSame = before && idsOf(before) === idsOf(target) && !before.hits && !target.hits
   if (state !== 'open' || !isSame) resetChart({ target, use, state: 'chosen' })
+  else if (isChanged) resetChart({ target, use: earlierUse, state: 'linked' })
   navigate(`${from}/chart`)
 }
 
+interface Reading {
+  readonly found: MergedChart
+  readonly chart: HeldChart
+  readonly news?: OpenChart['news']
+}
+
 async function read(
-  session: Session,
-  target: RequestedPatient,
-  use: Use,
+  { network, session }: Reader,
+  { target, use, baseline }: Pick<OpenChart, 'target' | 'baseline'> & { readonly use: Use },
   { signal, onPart }: { signal: AbortSignal; onPart: (chart: ShownChart) => void },
-): Promise<{ found: MergedChart; chart: HeldChart }> {
+): Promise<Reading> {
   const { client } = session.staff!
   const { accounts, hits } = target
   const asked = { purpose: use.purpose, details: { ...session.details, reason: use.reason } }
@@ -82,25 +98,31 @@ async function read(
     return { found, chart: new HeldChart(shownOf(target, found)) }
   }
   const input = { ...asked, accounts: accounts.map(({ subject }) => ({ subject })) }
+  // If the gateway fails, the chart still opens, and says that its news is unknown.
+  const known = baseline ?? ownOpenings(network, session.staff!, signal).catch(() => undefined)
   const opened = await withFirstPart(
     (options) => openMergedChart(client, input, { ...options, signal }),
     onPart,
   )
-  return { found: opened.chart, chart: HeldChart.of(opened, (found) => shownOf(target, found)) }
+  const news = (await readNews(opened, accounts, await known, signal)) ?? 'unknown'
+  const chart = HeldChart.of(opened, (found) => shownOf(target, found))
+  return { found: opened.chart, chart, news }
 }
 
 /** Reads the chosen chart, or reads it again. */
-export async function readChosen(session: Session, use: Use): Promise<void> {
-  const { target, state } = openChart.get()!
+export async function readChosen(reader: Reader, use: Use): Promise<void> {
+  const { target, state, baseline } = openChart.get()!
   const { signal } = following
   const mayBeSeveral = target.link?.isChecked === false && target.accounts.length > 1
   const onPart = (part: ShownChart): void => {
     if (signal.aborted || state === 'open' || mayBeSeveral) return
-    openChart.set({ target, use, state: 'open', chart: new HeldChart(part) })
+    openChart.set({ target, use, baseline, state: 'open', chart: new HeldChart(part) })
   }
-  const result = await read(session, target, use, { signal, onPart }).catch((error: unknown) => {
+  const reading = read(reader, { target, use, baseline }, { signal, onPart })
+  const result = await reading.catch((error: unknown) => {
     if (signal.aborted || errorCode(error) === 'CLIENT_ACCESS_DENIED') return undefined
-    if (openChart.get()!.chart?.shown.isLoading) resetChart({ target, use, state: 'chosen', error })
+    if (openChart.get()!.chart?.shown.isLoading)
+      resetChart({ target, use, baseline, state: 'chosen', error })
     return explain(error)
   })
   // Meanwhile the clinician chose another patient, or a consent ended.
@@ -117,11 +139,19 @@ export async function readChosen(session: Session, use: Use): Promise<void> {
   const link = target.link && { ...target.link, isChecked: true }
   // A chart that was erased during the lock may open empty.
   const note = state === 'restored' && found.resources.length === 0 ? undefined : target.note
-  resetChart({ target: { ...target, link, note }, use, state: 'open', chart: result.chart })
+  const { chart, news } = result
+  resetChart({
+    target: { ...target, link, note },
+    use,
+    state: 'open',
+    chart,
+    news,
+    baseline: typeof news === 'object' ? news.baseline : baseline,
+  })
   const isRead = ({ subject }: PatientAccount): boolean =>
     target.hits ? found.resources.some(isOf(subject)) : !found.failed.some(isOf(subject))
   const accounts = withAdded(target.accounts, found.added).filter(isRead)
-  for (const account of accounts) follow(session, account, accounts.length, use)
+  for (const account of accounts) follow(reader.session, account, accounts.length, use)
 }
 
 /** Hits name diagnoses, so they go with the access. */

@@ -1,7 +1,7 @@
 /** A chart under the name that it gives itself. Accounts that disagree on that are shown apart. */
 import type { ComponentChildren, JSX } from 'preact'
 import { useLayoutEffect, useMemo, useState } from 'preact/hooks'
-import { identityConflictOf } from 'stele/portal'
+import { identityConflictOf, type Purpose } from 'stele/portal'
 import { keyOf, patientKey, peopleIn, type Person } from 'stele/summary'
 import { LaunchApp } from '../apps/launch.tsx'
 import type { ShownChart } from '../chart/gaps.tsx'
@@ -12,8 +12,10 @@ import { text } from '../text/staff/clinician.ts'
 import { Choice } from '../ui/form.tsx'
 import { Note } from '../ui/page.tsx'
 import { AddNote, WithdrawOwn } from '../writing/chart-actions.tsx'
+import type { FoundNews } from './chart-news.ts'
+import { NewsCard } from './news-card.tsx'
 import { contradictsNote } from './note-check.ts'
-import { idsOf, personWords, placesOf, type RequestedPatient } from './target.ts'
+import { idsOf, isOf, personWords, placesOf, type RequestedPatient } from './target.ts'
 
 /** Keeps the reader's place over a lock. A place in another chart is never used. */
 function placeKeeperOf(accounts: string): PlaceKeeper {
@@ -31,9 +33,10 @@ export function PatientChart(props: {
   readonly actions: ComponentChildren
   readonly notices: ComponentChildren
   readonly hasApps?: boolean
+  readonly news?: { readonly found: FoundNews; readonly purpose: Purpose } | undefined
   readonly children?: ComponentChildren
 }): JSX.Element {
-  const { target, chart, back, actions, notices, children } = props
+  const { target, chart, back, actions, notices, news, children } = props
   const { resources } = chart
   const { people, isApart, accounts } = useMemo(() => {
     const bySubject = new Map(resources.map((each) => [each.subject, each]))
@@ -89,6 +92,13 @@ export function PatientChart(props: {
       {notices}
     </>
   )
+  // Only the news of the person on the screen counts as seen.
+  const shownAccounts = useMemo(() => {
+    const present = Map.groupBy(shown.resources, ({ subject }) => subject)
+    const withRecords = [...present.values()].map(([first]) => first!)
+    const all = [...(isApart || isChosenGone ? [] : target.accounts), ...withRecords]
+    return all.filter(({ subject }, at) => all.findIndex(isOf(subject)) === at)
+  }, [shown.resources, target])
   const mayWrite = chart.outageSinceMs === undefined
   const places = placesOf(only ? [only] : accounts)
   const given = !person && note?.name ? text.givenName(note.name) : ''
@@ -108,6 +118,15 @@ export function PatientChart(props: {
           {props.hasApps && !chart.isLoading && <LaunchApp resources={shown.resources} />}
           {actions}
         </>
+      }
+      above={(reading, onOpen) =>
+        news && (
+          <NewsCard
+            {...{ ...news, reading, onOpen }}
+            accounts={shownAccounts}
+            person={person?.name ? person : note}
+          />
+        )
       }
       recordActions={(item) => mayWrite && <WithdrawOwn key={item.key} item={item} />}
     >

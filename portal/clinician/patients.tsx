@@ -3,19 +3,23 @@ import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { listPatients, toHex } from 'stele'
 import type { ListedPatient } from 'stele'
+import { markPatients, type NewsStatus } from 'stele/portal'
 import { dayWords, foldedWords, joined } from 'stele/summary'
 import { useNetwork, useSession } from '../app/session.ts'
 import { withPlaceNames } from '../chart/sources.ts'
 import { text } from '../text/staff/clinician.ts'
+import { text as newsText } from '../text/staff/news.ts'
 import { Button } from '../ui/button.tsx'
 import { Field } from '../ui/form.tsx'
 import { List, Row } from '../ui/list.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Card, Note, Page } from '../ui/page.tsx'
 import { Empty } from '../ui/states.tsx'
+import { ownOpenings } from './chart-news.ts'
 import { EarlierAccount } from './earlier-account.tsx'
+import { hasMark, NewsMark } from './news-mark.tsx'
 import { choosePatient } from './open-chart.ts'
-import { bornWords, placesOf } from './target.ts'
+import { bornWords, idsOf, placesOf } from './target.ts'
 import { isClinician } from './roles.ts'
 
 const PAGE = 50
@@ -40,7 +44,7 @@ export default function Patients(): JSX.Element {
             {unreadable > 0 && <Note tone="warning">{text.unreadable(unreadable)}</Note>}
             <Card>
               {patients.length > 0 ? (
-                <PatientList patients={patients} />
+                <MarkedList patients={patients} />
               ) : (
                 <Empty icon="people" title={text.noPatients}>
                   {isClinician(session) && <Button to="/ask">{text.ask}</Button>}
@@ -60,13 +64,52 @@ export default function Patients(): JSX.Element {
   )
 }
 
+/** Marks the patients who have news, and checks again a while after each answer. */
+function MarkedList({ patients }: { readonly patients: readonly ListedPatient[] }): JSX.Element {
+  const network = useNetwork()
+  const staff = useSession().staff!
+  const check = useLoad(
+    async (signal): Promise<Marks> => {
+      const openings = await ownOpenings(network, staff, signal)
+      const statuses = await markPatients(staff.client, openings, patients, { signal })
+      return new Map(patients.map((patient, at) => [idsOf(patient), statuses[at]!]))
+    },
+    [staff, patients.map(idsOf).join(' ')],
+  )
+  const hasFailed = check.error !== undefined
+  const [isUnsure, setUnsure] = useState(false)
+  useEffect(() => {
+    if (!hasFailed && check.value === undefined) return undefined
+    const timer = setTimeout(check.reload, RELOAD_MS)
+    return () => clearTimeout(timer)
+  }, [check.value, hasFailed])
+  // A retry clears the error at once, and the warning must stay until it has succeeded.
+  useEffect(() => setUnsure(false), [check.value])
+  useEffect(() => setUnsure((before) => before || hasFailed), [hasFailed])
+  return (
+    <>
+      <div role="status" class="status">
+        {isUnsure && <Note tone="warning">{newsText.marksFailed}</Note>}
+      </div>
+      <PatientList patients={patients} marks={check.value} />
+      {!isUnsure && check.value === undefined && <p class="muted">{newsText.marksPending}</p>}
+    </>
+  )
+}
+
+/** By `idsOf`. */
+type Marks = ReadonlyMap<string, NewsStatus>
+
 /** Without it, choosing a patient opens the chart. */
 type Choosing = { readonly onChoose?: ((patient: ListedPatient) => void) | undefined }
 
 export function PatientList(
-  props: Choosing & { readonly patients: readonly ListedPatient[] },
+  props: Choosing & {
+    readonly patients: readonly ListedPatient[]
+    readonly marks?: Marks | undefined
+  },
 ): JSX.Element {
-  const { patients, onChoose } = props
+  const { patients, marks, onChoose } = props
   const [query, setQuery] = useState('')
   const [shown, setShown] = useState(PAGE)
   const words = foldedWords(query)
@@ -74,13 +117,21 @@ export function PatientList(
     const own = foldedWords(`${name} ${birthDate} ${bornWords(birthDate)}`)
     return words.every((word) => own.some((each) => each.startsWith(word)))
   })
+  // A mark on a later page would go unseen, so a long list has the patients with news first.
+  const hasNews = (patient: ListedPatient): number => Number(marks?.get(idsOf(patient)) === 'news')
+  if (patients.length > PAGE) matching.sort((a, b) => hasNews(b) - hasNews(a))
   return (
     <>
       <Field type="search" label={text.filter} value={query} onInput={setQuery} />
       {matching.length === 0 && <Empty icon="search" title={text.noMatch} />}
       <List>
         {matching.slice(0, shown).map((patient) => (
-          <PatientRow key={toHex(patient.accounts[0]!.subject)} {...patient} onChoose={onChoose} />
+          <PatientRow
+            key={toHex(patient.accounts[0]!.subject)}
+            {...patient}
+            status={marks?.get(idsOf(patient))}
+            onChoose={onChoose}
+          />
         ))}
       </List>
       {matching.length > shown && (
@@ -91,7 +142,10 @@ export function PatientList(
   )
 }
 
-function PatientRow({ onChoose, ...patient }: ListedPatient & Choosing): JSX.Element {
+function PatientRow(
+  props: ListedPatient & Choosing & { readonly status: NewsStatus | undefined },
+): JSX.Element {
+  const { onChoose, status, ...patient } = props
   const { name, birthDate, unconfirmed } = patient
   const accounts = withPlaceNames(useNetwork(), patient.accounts)
   // A consent ends at the first instant after its last day.
@@ -107,6 +161,7 @@ function PatientRow({ onChoose, ...patient }: ListedPatient & Choosing): JSX.Ele
       avatar={name}
       title={<bdi>{name || text.noName}</bdi>}
       detail={joined(detail, ' · ')}
+      aside={hasMark(status) && <NewsMark status={status} />}
       onClick={() =>
         onChoose
           ? onChoose(patient)

@@ -1,15 +1,22 @@
 /** What a member of staff is working on in this tab. It outlives a lock or a reload, and has no record. */
 import { memory, type Memory } from '../chart/memory.ts'
 import type { Place } from '../chart/place.ts'
+import type { Baseline } from '../clinician/chart-news.ts'
 import type { EmergencyToReopen, Matches, OwnDeclaration } from '../clinician/kept-emergency.ts'
 import type { RequestedPatient, Use } from '../clinician/target.ts'
 import type { Writing } from '../writing/chart-actions.tsx'
 import type { StaffDraft } from '../writing/drafts.ts'
 
+interface KeptChart {
+  readonly target: RequestedPatient
+  readonly use: Use
+  readonly baseline?: Baseline | undefined
+}
+
 export interface Work {
   readonly path: string
   /** The chart that is open under a consent. */
-  readonly chart?: { readonly target: RequestedPatient; readonly use: Use } | undefined
+  readonly chart?: KeptChart | undefined
   readonly emergency?: EmergencyToReopen | undefined
   /** Where she is in the chart on the screen. `accounts` says which chart that is. */
   readonly place?: (Place & { readonly accounts: string }) | undefined

@@ -5,6 +5,7 @@ import { emergencyCardText } from '../../client/emergency/index.ts'
 import { grantConsentEverywhere, listAudit, sendAndWait } from '../../client/index.ts'
 import { revokeConsentEverywhere } from '../../client/index.ts'
 import { checkScreen, DESKTOP, goTo, PHONE, see, signInAs } from '../helpers/clients/browser.ts'
+import { labResult, newsCard, newsRows, whenSeen } from './news-steps.ts'
 import { button, card, heading, shown, tab } from './records-page.ts'
 
 const LONG = { timeout: 600_000 }
@@ -161,8 +162,9 @@ export async function longChartSteps(t, scene) {
     await goTo(doctor, '/patients')
     await button(doctor, 'Ben Okafor').click()
     return measure(traffic, async () => {
-      await doctor.getByRole('button', { name: 'Open', exact: true }).click()
-      await button(doctor, /^Sodium/).waitFor()
+      const open = doctor.getByRole('button', { name: 'Open', exact: true })
+      await whenSeen(doctor, () => open.click())
+      await button(doctor.locator('.summary'), /^Sodium/).waitFor()
     })
   }
   /** A keeper that has not read the chart yet may answer too late, and the chart then comes whole. */
@@ -190,6 +192,22 @@ export async function longChartSteps(t, scene) {
     const small = await openShort()
     await setVolumeBytes(256 * 1024)
     await store(ben.id, ...sequence(DAYS.small, DAYS.large).flatMap(recordsOfDay))
+    await openChart()
+    t.match(await newsCard(doctor).innerText(), /1,000 records since[^]*2,150 more arrived before/)
+    await checkScreen(t, doctor, 'long-news')
+
+    // The summary has no need of an old result, so only its arrival brings it to the screen.
+    const { effectiveDateTime: _, ...late } = labResult({ name: 'Anion gap', value: 1, flag: 'LL' })
+    const [{ code }] = recordsOfDay(0).slice(6)
+    await openShort()
+    await store(ben.id, { ...late, id: 'late-result', code, effectiveDateTime: timeOf(300, 3) })
+    await openChart()
+    t.ok(await isShort(), 'news needs no whole chart')
+    t.match(await newsRows(doctor), [/^Anion gap 1 mmol\/L.*Critical/])
+    await tab(doctor, 'Documents')
+    await button(doctor, LETTER).waitFor()
+    t.match(await newsRows(doctor), [/^Anion gap 1/], 'and stays when more is loaded')
+
     const large = await openShort()
     t.comment(JSON.stringify({ small, large }))
     t.ok(large.bytes <= 2 * small.bytes, `${large.bytes} bytes against ${small.bytes}`)

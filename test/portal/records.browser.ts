@@ -23,6 +23,7 @@ import { startSampleNetwork } from '../helpers/networks/sample-network.ts'
 import { erasureSteps } from './erasure-steps.ts'
 import { search } from './find-steps.ts'
 import { longChartSteps } from './long-chart-steps.ts'
+import { newsSteps } from './news-steps.ts'
 import { button, card, checkHostile, heading, HOSTILE, shown, tab } from './records-page.ts'
 
 t.setTimeout(0)
@@ -196,7 +197,8 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
       })
       await see(doctor, 'This chart has changed')
       await button(doctor, 'Refresh').click()
-      t.match(await button(doctor, name).innerText(), 'Ruled out')
+      for (const place of ['.chart-news', '.chart-tab'])
+        t.match(await button(doctor.locator(place), name).innerText(), 'Ruled out')
 
       await revokeConsentEverywhere(ana.client, ana.wallet, { grantee: { account: rao.id } })
       await heading(doctor, 'Your access has ended').waitFor()
@@ -329,6 +331,7 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
     await handOn(page)
   })
 
+  await newsSteps(t, net, openDevice)
   await longChartSteps(t, { net, ben, rao, store, openDevice })
   await erasureSteps(t, { fhir, folderOf, network, ana, folder, store, open, patient })
 })

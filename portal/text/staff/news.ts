@@ -11,11 +11,10 @@ export const text = {
   title: 'New since you last opened this chart',
   titleFirst: 'New since you opened this chart',
   lead: (n: number, since: string): string =>
-    `${number(n)} ${n === 1 ? 'record' : 'records'} since ${since}.`,
+    `${number(n)} record${n === 1 ? '' : 's'} since ${since}.`,
   flaggedFirst: 'Flagged results come first.',
   nothing: (since: string): string => `Nothing is new since you last opened this chart, ${since}.`,
   critical: 'Critical',
-  changed: 'New version',
   showMore: (next: number, left: number): string =>
     next === left ? `Show ${next} more` : `Show ${next} more of ${number(left)}`,
   unopened: (n: number, isCut: boolean): string =>

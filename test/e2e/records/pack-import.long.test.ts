@@ -21,6 +21,7 @@ import { importResources, storeRecord } from '../../../institution/writes/record
 import { IMPORTER } from '../../../institution/charts/record-lookup.ts'
 import { readBundle } from '../../../interop/fhir/bundle.ts'
 import { fromHex, toHex, utf8Bytes } from '../../../primitives/bytes.ts'
+import { newsSinceNow } from '../../helpers/clients/news.ts'
 import { CORPUS_ABSENT, corpusPath } from '../../helpers/corpus.ts'
 import { SCRIPT_FLAGS } from '../../helpers/home.ts'
 import { startImportScene } from '../../helpers/scenes/import-scene.ts'
@@ -363,6 +364,7 @@ t.test('repack moves format 1 records into packs under their ids', async (t) => 
   await store(diagnosis)
   const double = toHex((await store(utf8Bytes('one'), utf8Bytes('two'))).record)
   const before = await scene.records(ana)
+  const news = await newsSinceNow(hospital.client, fromHex(ana.id))
 
   const { keystore } = loadCustodianConfig(scene.config)
   renameSync(keystore, `${keystore}.away`)
@@ -393,6 +395,7 @@ t.test('repack moves format 1 records into packs under their ids', async (t) => 
     value: 'Observation/a',
   })
   t.ok(after.some(({ sections }) => sections[1].tags.includes(toHex(instance))))
+  t.equal(await news(), 'none', 'a repack is no news')
   t.same(await contentsOf(ana), [...digestsOf(resources), ...digests([scan, diagnosis])].sort())
   t.match((await put(ana, file)).stdout, /^0 records stored; 2 already stored/)
 

@@ -29,6 +29,7 @@ import { isInternal } from '../../../primitives/calls/charts/pack-labels.ts'
 import { CommandLine } from '../../helpers/command-lines.ts'
 import { CROSSING_CASES, isMet } from '../../helpers/inputs/crossing-cases.ts'
 import { newNumber, pid, resultOf } from '../../helpers/clients/feed.ts'
+import { newsSinceNow } from '../../helpers/clients/news.ts'
 import { enrolPatient } from '../../helpers/scenes/gateway-patient.ts'
 import { msh, segment } from '../../helpers/inputs/hl7v2.ts'
 import { releasedFeed } from '../../helpers/worlds/reread.ts'
@@ -117,9 +118,11 @@ t.test('the command lists the changes, stores them, and then finds none', long()
     })
     const before = await chartOf(subject)
     t.notOk(isRight(names[at], before))
+    const news = await newsSinceNow(hospital.client, subject)
     t.match(await command('--subject', toHex(subject), '--yes'), { code: 0, stderr: /Stored/ })
     const after = await chartOf(subject)
     t.ok(isRight(names[at], after), names[at])
+    t.equal(await news(), 'none', 'a rereading is no news')
     t.ok(before.every(({ id }) => after.some((each) => each.id === id)))
     const { stderr } = await command('--subject', toHex(subject), '--yes', '--json')
     t.has(JSON.parse(stderr), { patients: 1, changes: 0, left: 0 })
@@ -131,7 +134,9 @@ t.test('a stored A45 moves its visit, once', long(), async (t) => {
   const subject = await storeReleased('visit-moved')
   const moves = async (...flags) =>
     JSON.parse((await command('--subject', toHex(subject), '--json', ...flags)).stderr).moves
+  const news = await newsSinceNow(hospital.client, subject)
   t.same([await moves(), await moves('--yes'), await moves('--yes')], [1, 1, 0])
+  t.equal(await news(), 'none', 'a move is no news')
   t.equal((await resultWith(subject, 6.8)).valueQuantity.code, 'mmol/L')
 })
 
