@@ -37,6 +37,7 @@ const UNCLEAR_FORMS = [
 ]
 const LAYOUTS = [
   (given, family, date) => `${given} ${family} ${date}`,
+  (given, family, date) => `Mrs. ${given} ${family} ${date}`,
   (given, family, date) => `${date} ${given} ${family}`,
   (given, family, date) => `${family}, ${given}, ${date}`,
   (given, family, date) => `  ${family},${given}\t(DOB: ${date}) `,

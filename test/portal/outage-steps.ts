@@ -166,7 +166,8 @@ export async function outageSteps(t, { net, openDevice, frozen }) {
     await unlockWithPasskey(doctor)
     await doctor.getByRole('link', { name: 'Use emergency access' }).waitFor()
     await submitSearch(doctor, 'MRN-1002')
-    await doctor.getByRole('alert').getByText('this cannot be done right now').waitFor()
+    const problem = doctor.locator('form').getByRole('alert')
+    await problem.getByText('this cannot be done right now').waitFor()
 
     await seekByCard(doctor, [ana.id, anaHere.account.id])
     await see(doctor, 'This opens the patient’s summary at St Brigid Hospital.')

@@ -13,6 +13,8 @@ export type PatientQueryFault = 'too-short' | 'too-long' | 'bad-date' | 'date-al
 
 /** Words that only announce the date. */
 const BORN = /(?<=^|[ ,;(])(?:born(?: on)?|d\.?o\.?b\.?|nacid[oa](?: el)?):? ?$/i
+/** Hospitals index a name also without its title, and many store none. */
+const TITLE = /^(?:mrs?|ms|miss|dra?|sra?|srta)\.?$/i
 /** Synthetic names, such as Abdul218, end in digits. */
 const NAME_WORD = /^['’ʼ]?\p{L}[\p{L}\p{M}'’ʼ.·‐–-]*(?:(?<=[\p{Ll}\p{M}])\d+)?$/u
 /** These scripts put no space between the family name and the given name. */
@@ -25,6 +27,9 @@ const tokensOf = (text: string): string[] =>
 
 const isName = (tokens: readonly string[]): boolean =>
   tokens.length > 0 && tokens.every((token) => NAME_WORD.test(token))
+
+const withoutTitle = (tokens: string[]): string[] =>
+  tokens.length > 1 && TITLE.test(tokens[0]!) ? tokens.slice(1) : tokens
 
 const byNumber = (number: string): PatientQuery => ({ number, birthDates: [], isWholeName: false })
 
@@ -39,7 +44,7 @@ function numberOrFault(text: string): PatientQuery | PatientQueryFault {
 function withoutDate(text: string): PatientQuery | PatientQueryFault {
   const tokens = tokensOf(text)
   if (!isName(tokens)) return numberOrFault(text)
-  const name = tokens.join(' ')
+  const name = withoutTitle(tokens).join(' ')
   return { ...(tokens.length === 1 && { number: name }), name, birthDates: [], isWholeName: false }
 }
 
@@ -72,7 +77,7 @@ export function parsePatientQuery(typed: string, nowMs: number): PatientQuery | 
   if (!isName(tokens)) return numberOrFault(text)
   const mayBeNumber = tokens.length === 1 && LIKE_NUMBER.test(written)
   if (readings.length === 0) return mayBeNumber ? byNumber(text) : 'bad-date'
-  const name = tokens.join(' ')
-  const isWholeName = (tokens.length > 1 || UNSPACED.test(name)) && readings[0]!.includes('-')
+  const name = withoutTitle(tokens).join(' ')
+  const isWholeName = (name.includes(' ') || UNSPACED.test(name)) && readings[0]!.includes('-')
   return { ...(mayBeNumber && { number: text }), name, birthDates: readings, isWholeName }
 }
