@@ -112,9 +112,9 @@ export const portal: Rows = {
   findPatientInOutage: ['physician', '(or another clinician here who could break the glass)'],
   patientCard_search: [
     ...CLINICIANS,
-    '(or another clinician here, for the charts that she may read)',
+    '(if the policy allows them treatment, for the charts that they may read)',
   ],
-  patientCard_ofHits: ['anyClinician', '(for the hits of her own lookups)'],
+  patientCard_ofHits: ['anyClinician', '(for the hits of their own lookups)'],
   document_patients: [...OFFICE, ...CLINICIANS, '(a clinician needs an active licence)'],
   document_add: [
     ...OFFICE,

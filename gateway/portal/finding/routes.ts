@@ -7,6 +7,8 @@ import type { GatewayContext } from '../../core/context.ts'
 import { forbidden } from '../../core/refusal.ts'
 import { CLOSED, hex32 } from '../../core/schemas.ts'
 import { COST_MS, SearchAllowance } from '../../core/search-allowance.ts'
+import type { Signer } from '../../core/signatures.ts'
+import { purposesToAskFor } from '../staff/access-requests.ts'
 
 const typed = Type.Optional(Type.String({ minLength: 1, maxLength: LIMITS.charactersMax }))
 const birthDate = Type.String({ pattern: String.raw`^\d{4}(-\d\d-\d\d)?$` })
@@ -27,20 +29,25 @@ const hitsParams = Type.Object(
 export function serveFinding(api: PortalApi, context: GatewayContext): void {
   const allowance = context.service(SearchAllowance)
 
-  api.signed('patientCard_search', searchParams, async (terms, { isOwn, kind, account }) => {
-    if (!isOwn || kind !== 'clinician')
-      throw forbidden("only this institution's clinicians may do that")
-    allowance.admit(toHex(account))
+  /** Clerks have accounts of the same kind as doctors, so the policy decides. */
+  async function admit(signer: Signer): Promise<void> {
+    if (!(await purposesToAskFor(context, signer)).includes('TREAT'))
+      throw forbidden("only staff whom the network's policy lets treat may find a patient")
+    allowance.admit(toHex(signer.account))
+  }
+
+  api.signed('patientCard_search', searchParams, async (terms, signer) => {
+    if (!signer.isOwn) throw forbidden("only this institution's staff may search its register")
+    await admit(signer)
     const { searchRegister } = await import('./register.ts')
-    const found = await searchRegister(context, account, terms)
-    allowance.charge(toHex(account), found.cards.length * COST_MS.patient)
+    const found = await searchRegister(context, signer.account, terms)
+    allowance.charge(toHex(signer.account), found.cards.length * COST_MS.patient)
     return found
   })
 
-  api.signed('patientCard_ofHits', hitsParams, async ({ requests }, { kind, account }) => {
-    if (kind !== 'clinician') throw forbidden('only a clinician may do that')
-    allowance.admit(toHex(account))
+  api.signed('patientCard_ofHits', hitsParams, async ({ requests }, signer) => {
+    await admit(signer)
     const { cardsOfHits } = await import('./cards.ts')
-    return cardsOfHits(context, account, requests)
+    return cardsOfHits(context, signer.account, requests)
   })
 }

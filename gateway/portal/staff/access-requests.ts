@@ -72,7 +72,8 @@ export function serveAccessRequests(api: PortalApi, context: GatewayContext): vo
   })
 }
 
-async function purposesToAskFor(
+/** The purposes of a sharing that the policy allows the signer. Empty unless she is a clinician. */
+export async function purposesToAskFor(
   { institution }: GatewayContext,
   signer: Signer,
 ): Promise<readonly SharingPurpose[]> {
