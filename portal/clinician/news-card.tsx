@@ -12,7 +12,7 @@ import { text } from '../text/staff/news.ts'
 import { Button } from '../ui/button.tsx'
 import { List, Row } from '../ui/list.tsx'
 import { useLoad } from '../ui/load.tsx'
-import { Badge, Card, Note } from '../ui/page.tsx'
+import { Card, Note } from '../ui/page.tsx'
 import type { FoundNews } from './chart-news.ts'
 import { isOf, placesOf, type PatientAccount } from './target.ts'
 import './news-card.css'
@@ -88,8 +88,10 @@ function NewsRow({ item, onOpen }: { readonly item: Item } & Pick<Props, 'onOpen
   const urgency = urgencyOf(item)
   const withTime = kind === 'results' || kind === 'vitals' || kind === 'visits'
   const origin = [type === title ? '' : type, dateWords(date, { withTime }), resource.source.name]
-  // The laboratory's own flag may say so already.
-  const saysCritical = item.flags.some(({ words }) => /critical/i.test(words))
+  const critical = { code: 'critical', words: text.critical, tone: 'danger' } as const
+  // The laboratory's own flag may be that very word.
+  const others = item.flags.filter(({ words }) => words !== text.critical)
+  const flags = urgency === 'critical' ? [critical, ...others] : item.flags
   return (
     <Row
       icon={urgency === 'critical' ? 'alert' : ICONS[kind]}
@@ -98,12 +100,9 @@ function NewsRow({ item, onOpen }: { readonly item: Item } & Pick<Props, 'onOpen
       detail={
         <>
           {value && <bdi class="record-value">{value}</bdi>}
-          <Flags item={item} />
+          <Flags item={{ flags }} />
           {joined(origin, ' · ')}
         </>
-      }
-      aside={
-        urgency === 'critical' && !saysCritical && <Badge tone="danger">{text.critical}</Badge>
       }
       onClick={() => onOpen(item)}
     />

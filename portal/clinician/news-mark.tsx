@@ -4,9 +4,6 @@ import type { NewsStatus } from 'stele/portal'
 import { text } from '../text/staff/news.ts'
 import { Badge } from '../ui/page.tsx'
 
-export const hasMark = (status: NewsStatus | undefined): boolean =>
-  status === 'news' || status === 'delayed'
-
 export function NewsMark(props: { readonly status: NewsStatus | undefined }): JSX.Element | null {
   if (props.status === 'news') return <Badge tone="info">{text.mark}</Badge>
   return props.status === 'delayed' ? <Badge tone="warning">{text.markDelayed}</Badge> : null

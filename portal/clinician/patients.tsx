@@ -17,7 +17,7 @@ import { Card, Note, Page } from '../ui/page.tsx'
 import { Empty } from '../ui/states.tsx'
 import { ownOpenings } from './chart-news.ts'
 import { EarlierAccount } from './earlier-account.tsx'
-import { hasMark, NewsMark } from './news-mark.tsx'
+import { NewsMark } from './news-mark.tsx'
 import { choosePatient } from './open-chart.ts'
 import { bornWords, idsOf, placesOf } from './target.ts'
 import { isClinician } from './roles.ts'
@@ -159,9 +159,12 @@ function PatientRow(
   return (
     <Row
       avatar={name}
-      title={<bdi>{name || text.noName}</bdi>}
+      title={
+        <>
+          <bdi>{name || text.noName}</bdi> <NewsMark status={status} />
+        </>
+      }
       detail={joined(detail, ' · ')}
-      aside={hasMark(status) && <NewsMark status={status} />}
       onClick={() =>
         onChoose
           ? onChoose(patient)

@@ -55,9 +55,12 @@ function RecentRow({ name, birthDate, purpose, status, ...chart }: RecentChart):
   return (
     <Row
       avatar={name}
-      title={<bdi>{name || text.noName}</bdi>}
+      title={
+        <>
+          <bdi>{name || text.noName}</bdi> <NewsMark status={status} />
+        </>
+      }
       detail={joined([bornWords(birthDate), placesOf(accounts), unusual], ' · ')}
-      aside={<NewsMark status={status} />}
       onClick={() => openFound(accounts, purpose)}
     />
   )

@@ -10,6 +10,7 @@ import { button, heading, shown } from './records-page.ts'
 
 const LONG = { timeout: 600_000 }
 const HOUR_MS = 3_600_000
+const DRAWN_MS = Date.now() - 24 * HOUR_MS
 const INTERPRETATION = 'http://terminology.hl7.org/CodeSystem/v3-ObservationInterpretation'
 const CONFIDENTIALITY = 'http://terminology.hl7.org/CodeSystem/v3-Confidentiality'
 const NUMBER_OID = '2.999.41'
@@ -85,7 +86,7 @@ export const closeChart = (page) => button(page, 'Close the chart').click()
 /** One potassium of Nora's at City Hospital, as a laboratory sends it. */
 function potassiumMessage(id, value, flag, status) {
   const stamp = (ms) => `${new Date(ms).toISOString().replaceAll(/\D/g, '').slice(0, 14)}+0000`
-  const drawn = stamp(Math.floor(Date.now() / (24 * HOUR_MS) - 1) * 24 * HOUR_MS)
+  const drawn = stamp(DRAWN_MS)
   return [
     `MSH|^~\\&|NEWSLAB|CITY|STELE|CITY|${stamp(Date.now())}||ORU^R01|${id}|P|2.5.1`,
     `PID|1||${NORA.number}^^^&${NUMBER_OID}&ISO^MR||Quist^Nora||19610203`,
