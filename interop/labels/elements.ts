@@ -93,9 +93,20 @@ const CLINICAL_REFERENCE =
 const VISIT_TYPES = new Set(['Encounter', 'EpisodeOfCare', 'Appointment'])
 const PLACE_KEYS = new Set(['serviceProvider', 'location', 'managingOrganization'])
 
+const PERSON = /(?:^|\/)(?:Patient|Practitioner|RelatedPerson|Person)(?:[/?]|$)/
+const PLACE = /(?:^|\/)(?:Location|HealthcareService)(?:[/?]|$)/
+
+/** Whether a party may be the clinic of an appointment or of a message, whose name tells its topic. */
+function mayBeClinic(resourceType: string, key: string, element: JsonObject): boolean {
+  const isA = (kind: RegExp): boolean =>
+    kind.test(asText(element['reference']) ?? '') || kind.test(asText(element['type']) ?? '')
+  if (resourceType === 'Appointment') return key === 'actor' && isA(PLACE)
+  return resourceType === 'Communication' && key === 'sender' && !isA(PERSON)
+}
+
 /**
  * Whether the `display` of this element is the name of a person or an organization. The place of a
- * visit is not: it tells what the visit was for.
+ * visit is not: it tells what the visit was for. Nor is the clinic that sends a message.
  */
 export function displaysName(resourceType: string, key: string, element: JsonObject): boolean {
   const system = asText(element['system']) ?? ''
@@ -104,7 +115,7 @@ export function displaysName(resourceType: string, key: string, element: JsonObj
   if (isTagOfPerson) return true
   const isCoding = element['code'] !== undefined
   const isPlaceOfVisit = VISIT_TYPES.has(resourceType) && PLACE_KEYS.has(key)
-  if (isCoding || isPlaceOfVisit) return false
+  if (isCoding || isPlaceOfVisit || mayBeClinic(resourceType, key, element)) return false
   if (key === 'valueReference' && element['type'] === 'Practitioner') return true
   const reference = asText(element['reference']) ?? ''
   if (PARTY_REFERENCE.test(reference)) return true

@@ -91,6 +91,12 @@ t.test('words count wherever a resource has prose', async (t) => {
     summary('Encounter', { serviceProvider: { display: 'Methadone clinic' } }),
     'V substance-use',
   )
+  const clinic = { type: 'Location', display: 'Methadone clinic' }
+  const doctor = { reference: 'Practitioner/1', display: 'Dr Aids' }
+  t.equal(summary('Appointment', { participant: [{ actor: clinic }] }), 'V substance-use')
+  t.equal(summary('Appointment', { participant: [{ actor: doctor }] }), 'N')
+  t.equal(summary('Communication', { sender: { display: clinic.display } }), 'V substance-use')
+  t.equal(summary('Communication', { sender: doctor }), 'N')
   t.equal(
     summary('DocumentReference', {
       category: [{ coding: [{ system: 'https://h.example/c', code: 'behavioral-health' }] }],
