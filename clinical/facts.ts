@@ -1,4 +1,5 @@
 /** Reads what one record says: its kind, name, value, date and flags. */
+import { appointmentNotes, appointmentTitle, isAppointment } from './appointments.ts'
 import { codeName } from './code-names.ts'
 import { dosageWords } from './dosage.ts'
 import { collectFlags, type Flag, type ReadOptions } from './flags.ts'
@@ -7,6 +8,7 @@ import { textOf, textsAt, valuesAt, type Json } from './json.ts'
 import { containedIn, Links, type Entry } from './links.ts'
 import { citedDrug, ingredientWords } from './medication.ts'
 import { inferEnding } from './medicine-end.ts'
+import { isMessage, messageDate, messageText, messageTitle } from './messages.ts'
 import { observationWords } from './observation.ts'
 import { codeWords, conceptOrCode, conceptWords, humanize } from './values.ts'
 import { folded, instantOf, personName } from './values.ts'
@@ -49,6 +51,7 @@ const KINDS = [
   [/^(?:Encounter|Appointment)$/, 'visits'],
   [/^Procedure$/, 'procedures'],
   [/^(?:DocumentReference|Composition|Binary|Media)$/, 'documents'],
+  [/^Communication$/, 'messages'],
 ] as const
 const SNOMED = 'http://snomed.info/sct'
 const PEOPLE = /^(?:Patient|Practitioner|RelatedPerson|Person)$/
@@ -64,6 +67,15 @@ const DATES = `effectiveDateTime effectivePeriod.start effectiveInstant onsetDat
 
 /** A resource's date as it is written, or ''. */
 export const writtenDate = (json: unknown): string => textAt(json, ...DATES)
+
+/**
+ * When an appointment begins or a message was sent, and '' for other records. A descriptor has at
+ * most the day on which the appointment was made.
+ */
+export function eventDate(json: Json | undefined): string {
+  if (isAppointment(json)) return textAt(json, 'start')
+  return isMessage(json) ? messageDate(json!) : ''
+}
 
 export const typeWords = (type: string): string => lookUp(text.types, type) ?? humanize(type)
 
@@ -83,6 +95,7 @@ export function ownTitle(json: Json): string {
   if (PEOPLE.test(type)) return personName(json)
   if (NAMED_BY_TYPE.test(type)) return typeWords(type)
   if (type === 'FamilyMemberHistory') return text.relative(conceptOrCode(json['relationship']))
+  if (isAppointment(json)) return appointmentTitle(json)
   const key = TITLES.find((each) => each in json && conceptWords(json[each]))
   // The `type` of an allergy is only "allergy" or "intolerance".
   const isAllergyType = key === 'type' && type === 'AllergyIntolerance'
@@ -119,6 +132,8 @@ export const describeReactions = (json: unknown): string[] =>
 /** Puts a resource's result, dosage, conclusion or reactions into words. */
 export function describeValue(json: Json): string {
   if (json['resourceType'] === 'Observation') return observationWords(json)
+  if (isAppointment(json)) return appointmentNotes(json)
+  if (isMessage(json)) return messageText(json)
   const lines = [
     dosageWords(json),
     // The components of an infusion, as the feed stores them.
@@ -172,9 +187,10 @@ export function read(entry: Entry, links: Links<Entry>, options: ReadOptions): R
   const { drug, strength } = cited
   const concept = cited.concept ?? CONCEPTS.flatMap((path) => valuesAt(resource, path))[0]
   // The title is the first that there is: an unnamed visit's kind, its own name, its drug's, its code, or its type.
-  const title =
-    nameOfUnnamedVisit(resource) || ownTitle(resource) || cited.name || codeWords(concept) || type
-  const date = writtenDate(resource)
+  const title = isMessage(resource)
+    ? messageTitle(resource, (reference) => links.target(entry, reference))
+    : nameOfUnnamedVisit(resource) || ownTitle(resource) || cited.name || codeWords(concept) || type
+  const date = eventDate(resource) || writtenDate(resource)
   if (isResult) flags.push(...focusFlags(entry, links))
   const kind = kindOf(resourceType, json)
   const value = describeValue(resource)

@@ -30,7 +30,8 @@ const STATUSES = ['verificationStatus', 'status', 'clinicalStatus', 'lifecycleSt
 const USUAL = /^(?:final|finished|current|confirmed|available)$/
 const NEGATING = /^(?:entered-in-error|refuted|not-done|not-taken|cancelled|revoked|declined)$/
 /** The statuses, and below them the interpretations, that are shown without a warning. */
-const CALM = /^(?:active|completed|in-progress|resolved|inactive|amended|corrected)$/
+const CALM =
+  /^(?:active|completed|in-progress|resolved|inactive|amended|corrected|booked|fulfilled)$/
 const CALM_RESULT = /^(?:N|NEG|ND|NR|S|normal|negative|susceptible|sensitive)$/i
 
 export const statusWords = (code: string): string => lookUp(text.statuses, code) ?? humanize(code)

@@ -72,11 +72,13 @@ export async function configureGateways(
     const [portal, fhir, custodian, admin] = ports.slice(OFFSETS.length * i)
     await setYamlValue(custodianIn(folder), ['admin'], { port: custodian })
     const client = { id: 'development', name: 'Development system', scopes: 'system/*.cruds' }
+    // The numbers from 555-0100 to 555-0199 are reserved for fiction.
+    const contact = { phone: `+1 202 555 ${String(101 + i).padStart(4, '0')}` }
     await setYamlValue(pathIn(folder), [], {
       version: 1,
       custodian: 'custodian.yaml',
       institutions,
-      portal: { port: portal, url: origins[i], samples: '../people' },
+      portal: { port: portal, url: origins[i], contact, samples: '../people' },
       fhir: { port: fhir, url: `http://127.0.0.1:${fhir}` },
       admin: { port: admin },
       studyRewardMax: 10_000,

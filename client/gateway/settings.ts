@@ -24,6 +24,12 @@ export interface OwnDepartureNotice {
   readonly hasPassedCodes: boolean
 }
 
+/** How patients reach a hospital. */
+export interface HospitalContact {
+  readonly phone?: string
+  readonly url?: string
+}
+
 /** The content of `settings.json`. */
 export interface PortalSettings {
   /** The chain id, in hex. */
@@ -34,6 +40,8 @@ export interface PortalSettings {
   readonly departed?: readonly DepartedInstitution[]
   /** Set once the institution that serves the page has left the network. */
   readonly left?: OwnDepartureNotice
+  /** That of the institution that serves the page. */
+  readonly contact?: HospitalContact
   readonly hasSamples?: boolean
   /** Before this birthday, an appointment for a child falls to level N. */
   readonly childPrivacyAge?: number

@@ -7,7 +7,7 @@ import { decodeFlags } from '../../primitives/calls/charts/pack-labels.ts'
 import type { MergedCharts } from '../../primitives/calls/charts/record-links.ts'
 import type { ChartResource } from '../charts/types.ts'
 import type { Client } from '../create-client.ts'
-import { recordLabels } from '../directives/record-labels.ts'
+import { recordLabels, type RecordLabels } from '../directives/record-labels.ts'
 
 const isOrdinary = ({ labels, at }: Labelled): boolean =>
   isWithinConfidentiality(decodeFlags(labels.flags[at]!).confidentiality, 'N')
@@ -28,8 +28,14 @@ async function labelReader(
       return [...(await recordLabels(client, at))]
     }),
   )
-  const byRecord = new Map(lists.flat())
-  const charts = new Set(lists.flat().flatMap(([, { linked }]) => linked?.chart ?? []))
+  return testOfLabels(lists.flat())
+}
+
+function testOfLabels(
+  labels: readonly (readonly [string, RecordLabels])[],
+): (resource: ChartResource) => boolean | undefined {
+  const byRecord = new Map(labels)
+  const charts = new Set(labels.flatMap(([, { linked }]) => linked?.chart ?? []))
   const others: MergedCharts = (own) => [...charts].filter((each) => each !== own)
   return ({ record, version }) => {
     const found = byRecord.get(toHex(record))
@@ -58,4 +64,33 @@ export async function sensitiveResources(
 ): Promise<ChartResource[]> {
   const isKnownOrdinary = await labelReader(clients, resources, patients)
   return resources.filter((each) => isKnownOrdinary(each) === false)
+}
+
+export interface Sensitivity {
+  /** Whether the ledger's label, or else the record's own descriptor, is above ordinary. */
+  isSensitive(resource: ChartResource): boolean
+  /** The accounts whose labels could not be read. Only descriptors tell of their records. */
+  readonly unread: readonly Uint8Array[]
+}
+
+/** Reads the labels of a patient's accounts once, for a chart that loads in parts. It opens no record. */
+export async function readSensitivity(
+  accounts: readonly { client: Client; subject: Uint8Array; member: number }[],
+): Promise<Sensitivity> {
+  const answers = await Promise.allSettled(
+    accounts.map(({ client, subject: patient, member }) =>
+      recordLabels(client, { patient, account: client.signer(), member, tags: undefined }),
+    ),
+  )
+  const isKnownOrdinary = testOfLabels(
+    answers.flatMap((each) => (each.status === 'fulfilled' ? [...each.value] : [])),
+  )
+  return {
+    isSensitive: (resource) =>
+      !isWithinConfidentiality(resource.descriptor.confidentiality ?? 'N', 'N') ||
+      isKnownOrdinary(resource) === false,
+    unread: accounts
+      .filter((_, at) => answers[at]!.status === 'rejected')
+      .map(({ subject }) => subject),
+  }
 }

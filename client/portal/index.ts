@@ -2,6 +2,7 @@
 export { callPortal, callPortalSigned, type PortalAddress } from '../gateway/call.ts'
 export type {
   OwnDepartureNotice,
+  HospitalContact,
   PortalInstitution,
   PortalSettings,
   SampleNode,

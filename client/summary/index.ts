@@ -34,6 +34,8 @@ export {
 } from '../../clinical/flags.ts'
 export { isDeviceData, typeWords, type Kind } from '../../clinical/facts.ts'
 export { authorsOf, inGroupOrder, itemsOf, keyOf, referenceWords, type Item } from './items.ts'
+export { isSentToPatient } from './items.ts'
+export { appointmentParties, isAppointment, nextAppointments } from '../../clinical/appointments.ts'
 export {
   isObject,
   joined,

@@ -1,8 +1,9 @@
 /** Turns the records of a chart into the lines of a list, and resolves references among them. */
-import { ownTitle, read, typeWords, type RecordFacts } from '../../clinical/facts.ts'
+import { eventDate, ownTitle, read, typeWords, type RecordFacts } from '../../clinical/facts.ts'
 import type { Flag, ReadOptions } from '../../clinical/flags.ts'
 import { distinct, objectOf, resourceOf, textAt, textOf, valuesAt } from '../../clinical/json.ts'
 import { containedIn, Links, type Entry } from '../../clinical/links.ts'
+import { isMessageToPatient } from '../../clinical/messages.ts'
 import {
   findGroupPlaces,
   withGroupsTogether,
@@ -50,6 +51,10 @@ export function authorsOf(item: Pick<Item, 'json' | 'resolve'>): string[] {
   })
   return distinct(names)
 }
+
+/** Whether a record is a message that somebody else has sent to the patient. */
+export const isSentToPatient = ({ json, resolve }: Pick<Item, 'json' | 'resolve'>): boolean =>
+  isMessageToPatient(json, (reference) => containedIn(json, reference) ?? resolve(reference)?.json)
 
 /** All records of an account share one array, and spelling it out for each takes long. */
 const accountKeys = new WeakMap<Uint8Array, string>()
@@ -99,7 +104,7 @@ export function itemsOf(
     const groupPlace = places.get(entries[at]!)
     const flags = groupPlace ? [groupFlag(groupPlace), ...reading.flags] : reading.flags
     const isClosed = descriptor.confidentiality === 'R' || descriptor.confidentiality === 'V'
-    const date = descriptor.date ?? reading.date
+    const date = eventDate(json) || (descriptor.date ?? reading.date)
     return {
       ...reading,
       key: `${keyOf(record)} ${section}`,

@@ -37,6 +37,25 @@ const listener = (what: string) => ({
   trustedProxies: Type.Optional(trustedProxiesSchema),
 })
 
+const contactSchema = Type.Object(
+  {
+    phone: Type.Optional(
+      Type.String({
+        pattern: '^\\+?[0-9(][0-9 ().-]{2,30}$',
+        description: "The number that patients call, in quotes. Each patient's Home shows it.",
+      }),
+    ),
+    url: Type.Optional(
+      Type.String({
+        pattern: '^https://[^\\s]+$',
+        maxLength: 500,
+        description: 'The `https` page where patients write to the hospital or book a visit.',
+      }),
+    ),
+  },
+  CLOSED,
+)
+
 export const gatewayConfigSchema = Type.Object(
   {
     version: Type.Literal(1, { description: 'Format version of this file.' }),
@@ -68,6 +87,7 @@ export const gatewayConfigSchema = Type.Object(
       Type.Object(
         {
           ...listener('the portal'),
+          contact: Type.Optional(contactSchema),
           samples: Type.Optional(
             path('Folder of the sample people of `stele up`. A production network refuses it.'),
           ),

@@ -29,7 +29,12 @@ export async function serveSettings(app: FastifyInstance, context: GatewayContex
   const names = context.service(InstitutionNames)
   await names.start()
   const successors = context.service(Successors)
-  app.get('/settings.json', async (): Promise<PortalSettings> => {
+  app.get('/settings.json', async ({ headers: { origin } }, reply): Promise<PortalSettings> => {
+    // A patient's Home also shows the contacts of her other hospitals.
+    const isPortal = institutionsOf(context).some(({ portal }) => portal === origin)
+    reply.header('vary', 'origin')
+    if (origin !== undefined && isPortal) reply.header('access-control-allow-origin', origin)
+    const contact = config.portal?.contact
     const left = departureOf(context)
     const departed = successors.departed.map((each) => ({
       ...each,
@@ -50,6 +55,7 @@ export async function serveSettings(app: FastifyInstance, context: GatewayContex
       })),
       ...(departed.length > 0 && { departed }),
       ...(left && { left }),
+      ...(contact && { contact }),
       childPrivacyAge: config.childPrivacyAge,
       hasSamples: config.portal?.samples !== undefined,
     }

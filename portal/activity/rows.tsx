@@ -44,6 +44,8 @@ export function Badges({ entry }: { readonly entry: Entry }): JSX.Element {
 export function EntryRows(props: {
   readonly entries: readonly Entry[]
   readonly format: (ms: number) => string
+  /** For Home. The reason for an emergency has no label, and may name a sensitive illness. */
+  readonly hidesReasons?: boolean
   /** Default: the patient's own screen about the entry. */
   readonly onOpen?: (entry: Entry) => void
 }): JSX.Element {
@@ -61,7 +63,7 @@ export function EntryRows(props: {
     const noReason = entry.detailsState === 'not-for-us' ? text.sealedReason : text.noReason
     const detail = (
       <>
-        {isUrgent && (
+        {isUrgent && !props.hidesReasons && (
           <span class="entry-reason">
             <bdi>{details?.reason ? text.reasonGiven(details.reason) : noReason}</bdi>
           </span>

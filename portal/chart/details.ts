@@ -125,7 +125,10 @@ class Reader {
     const type = textOf(value['resourceType'])
     const [only] = parts
     // "Who took part: Person: Dr Rao" says no more than "Who took part: Dr Rao".
-    if (parts.length === 1 && /^(?:individual|actor|text)$/.test(Object.keys(value).join()))
+    if (
+      parts.length === 1 &&
+      /^(?:individual|actor|text|contentString)$/.test(Object.keys(value).join())
+    )
       return [{ ...only!, label }]
     return line(type && typeWords(type), parts)
   }
@@ -176,7 +179,18 @@ function resultsByGroup({ json, resolve }: Item): Json {
   return results.length > 0 ? { result: results } : {}
 }
 
-export function detailsOf(item: Item, { isWhole = false } = {}): Details {
+/** A message's payload without its written parts. */
+const unwrittenPayload = ({ json, kind }: Item): Json =>
+  kind === 'messages'
+    ? {
+        payload: listOf(json?.['payload']).filter(
+          (each) => !textOf(objectOf(each)['contentString']),
+        ),
+      }
+    : {}
+
+/** `withoutMessage` leaves out the text of a message, for a screen that shows it first. */
+export function detailsOf(item: Item, { isWhole = false, withoutMessage = false } = {}): Details {
   const limits = isWhole ? IN_COPY : ON_SCREEN
   const { json, title } = item
   const files = filesOf(item)
@@ -185,7 +199,7 @@ export function detailsOf(item: Item, { isWhole = false } = {}): Details {
   const { text: written, ...rest } = json
   const reader = new Reader(item, limits)
   const facts = reader
-    .fields({ ...rest, ...resultsByGroup(item) }, 0)
+    .fields({ ...rest, ...resultsByGroup(item), ...(withoutMessage && unwrittenPayload(item)) }, 0)
     .filter(({ label, words }) => label !== text.fields.code || words !== title)
   const narrative = narrativeOf(textOf(objectOf(written)['div']) || textOf(written), limits.words)
   const { codes, isCut, citesUnloaded } = reader

@@ -1,5 +1,6 @@
 /** Narrows the records that are loaded. Nothing here asks the network. */
 import {
+  appointmentParties,
   drugNamed,
   drugNames,
   foldedWords,
@@ -50,6 +51,7 @@ function searchableText(item: Item): string {
       resource.descriptor.codes.map(({ code, display = '' }) => `${code} ${display}`),
       otherNames(item),
       textsAt(json, 'note.text'),
+      appointmentParties(json),
     ]
     searchable.set(item, foldedWords(parts.flat().join(' ')).join(' '))
   }

@@ -1,13 +1,14 @@
 /** The records of one kind, a page at a time. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { dateWords, joined, type Item, type Kind } from 'stele/summary'
+import { dateWords, isAppointment, joined, type Item, type Kind } from 'stele/summary'
 import { text } from '../text/chart/chart.ts'
 import { text as summaryText } from '../text/chart/summary.ts'
 import { Button } from '../ui/button.tsx'
 import type { IconName } from '../ui/icon.tsx'
 import { List, Row } from '../ui/list.tsx'
 import { Card } from '../ui/page.tsx'
+import { appointmentTime } from './appointment-time.ts'
 import { Flags } from './flags.tsx'
 import { usePrinting } from './printing.ts'
 
@@ -21,10 +22,17 @@ export const ICONS: Readonly<Record<Kind, IconName>> = {
   visits: 'calendar',
   procedures: 'hospital',
   documents: 'record',
+  messages: 'inbox',
   other: 'info',
 }
 
 export const PAGE_ROWS = 25
+
+/** A record's date, with the time of day for the kinds where that matters. */
+export function recordTime({ kind, date, json }: Item): string {
+  const withTime = kind === 'results' || kind === 'vitals' || kind === 'messages'
+  return (isAppointment(json) && appointmentTime(json)) || dateWords(date, { withTime })
+}
 
 export interface Paging {
   readonly shown: number
@@ -60,15 +68,14 @@ export function KindCard(
 ): JSX.Element {
   const { kind, items, isPartial, onMore, onOpen } = props
   const shown = usePrinting() ? Infinity : props.shown
-  const withTime = kind === 'results' || kind === 'vitals'
   const hasMore = items.length > shown
   const lead = hasMore ? text.shown(shown, items.length) : text.records(items.length)
-  const placeOf = ({ type, title, date, resource }: Item): string =>
+  const placeOf = (item: Item): string =>
     joined(
       [
-        kind === 'other' && type !== title ? type : '',
-        dateWords(date, { withTime }),
-        resource.source.name,
+        kind === 'other' && item.type !== item.title ? item.type : '',
+        recordTime(item),
+        item.resource.source.name,
       ],
       ' · ',
     )

@@ -30,7 +30,7 @@ export class HeldChart<T extends ShownChart = ShownChart> {
     describe: (chart: Chart) => T,
   ): HeldChart<T> {
     const held = new HeldChart(describe(opened.chart))
-    held.#take(opened, describe)
+    held.take(opened, describe)
     return held
   }
 
@@ -53,7 +53,7 @@ export class HeldChart<T extends ShownChart = ShownChart> {
       }
       withFirstPart((options) => open({ ...options, signal }), onPart)
         .then((opened) => {
-          if (!signal.aborted) held.#take(opened, describe)
+          if (!signal.aborted) held.take(opened, describe)
           resolve(held)
         })
         .catch((error: unknown) => {
@@ -98,10 +98,8 @@ export class HeldChart<T extends ShownChart = ShownChart> {
     return () => this.#listeners.delete(listener)
   }
 
-  #take<Chart extends MergedChart>(
-    opened: OpenedChart<Chart>,
-    describe: (chart: Chart) => T,
-  ): void {
+  /** Shows what `opened` has now. Call it after a load that did not go through this chart. */
+  take<Chart extends MergedChart>(opened: OpenedChart<Chart>, describe: (chart: Chart) => T): void {
     this.#source = { opened, describe: () => describe(opened.chart) }
     this.#update()
   }

@@ -1,12 +1,13 @@
 /** Everything that one record says. */
 import type { JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
-import { authorsOf, dateWords, type Item } from 'stele/summary'
+import { authorsOf, dateWords, isAppointment, type Item } from 'stele/summary'
 import { FileCard } from '../documents/file-card.tsx'
 import { NoteView } from '../documents/note-view.tsx'
 import { text } from '../text/chart/chart.ts'
 import { text as summaryText } from '../text/chart/summary.ts'
 import { Card, Note } from '../ui/page.tsx'
+import { appointmentTime } from './appointment-time.ts'
 import { detailsOf, type Detail } from './details.ts'
 import { Flags } from './flags.tsx'
 import type { ShownChart } from './gaps.tsx'
@@ -29,7 +30,7 @@ export function RecordView(
   },
 ): JSX.Element {
   const { item, chart, reading, onOpen } = props
-  const details = useMemo(() => detailsOf(item), [item])
+  const details = useMemo(() => detailsOf(item, { withoutMessage: true }), [item])
   const { facts, narrative, files, codes, isCut, citesUnloaded } = details
   const trends = reading.trends().filter(({ items }) => items.includes(item))
   const negation = item.flags.find(({ negates }) => negates)
@@ -38,11 +39,12 @@ export function RecordView(
   const owners = reading
     .items()
     .flatMap(({ json }) => (json?.['resourceType'] === 'Patient' ? [json] : []))
+  const date = (isAppointment(item.json) && appointmentTime(item.json)) || dateWords(item.date)
   const origin = [
     { label: text.source, words: item.resource.source.name },
     { label: text.author, words: authors },
     { label: text.writer, words: writer },
-    { label: text.date, words: dateWords(item.date) || text.noDate },
+    { label: text.date, words: date || text.noDate },
   ].filter(({ words }) => words)
   // A letter matters more than the fields that describe it.
   const isLetter = item.kind === 'documents' && files.length > 0 && facts.length > 0
@@ -80,6 +82,7 @@ export function RecordView(
         {item.value && item.json?.['resourceType'] === 'Observation' && (
           <p class="record-result written">{item.value}</p>
         )}
+        {item.kind === 'messages' && item.value && <LongText words={item.value} />}
         {!isLetter && <Flags item={item} />}
         <DetailList details={isLetter ? facts : [...origin, ...facts]} onOpen={onOpen} />
         {isCut && <Note tone="warning">{text.cutShort}</Note>}

@@ -43,6 +43,8 @@ interface Props {
   readonly owner?: string
   readonly recordActions?: (item: Item) => ComponentChildren
   readonly placeKeeper?: PlaceKeeper
+  /** The key of a record to show in place of the tabs. Back then leaves the chart. */
+  readonly firstRecord?: string | undefined
 }
 
 const buttons = (): HTMLElement[] => [
@@ -61,7 +63,13 @@ function Screen(props: Props): JSX.Element {
   const { title, tabTitle, lead, back, chart, notices, children, everyday } = props
   const reading = useReading(useNetwork(), chart)
   const position = usePlace(reading, props.placeKeeper)
-  const { view, setView, choice } = position
+  const { view, setView } = position
+  const { firstRecord } = props
+  const first = useMemo<Choice | undefined>(
+    () => (firstRecord === undefined ? undefined : { keys: new Set([firstRecord]) }),
+    [firstRecord],
+  )
+  const choice = position.choice ?? first
   const whole = useContext(WholeContext)!
   const printWhole = useWhenWhole(chart, whole, printPage)
   const chosen = useMemo(() => (choice ? chosenItems(reading, choice) : []), [reading, choice])

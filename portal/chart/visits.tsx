@@ -2,10 +2,11 @@
 import type { JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
 import { dateWords, joined, listOf, objectOf, visitWordsOf } from 'stele/summary'
-import { chartWords, textsAt, type Item } from 'stele/summary'
+import { chartWords, isAppointment, textsAt, type Item } from 'stele/summary'
 import { text as chartText } from '../text/chart/chart.ts'
 import { text } from '../text/chart/summary.ts'
 import { Button } from '../ui/button.tsx'
+import { appointmentTime } from './appointment-time.ts'
 import { Flags } from './flags.tsx'
 import type { Paging } from './groups.tsx'
 import { usePrinting } from './printing.ts'
@@ -16,7 +17,7 @@ export function visitOf(item: Item): Item | undefined {
 }
 
 function daysOf({ date, json }: Item): string {
-  const first = dateWords(date)
+  const first = (isAppointment(json) && appointmentTime(json)) || dateWords(date)
   const last = dateWords(textsAt(json, 'period.end')[0] ?? '')
   if (first === '') return chartText.noDate
   return last && last !== first ? chartWords.between(first, last) : first
@@ -49,6 +50,7 @@ export function Visits(
                 <span>
                   <bdi class="line-name">{visit.title}</bdi> <Flags item={visit} />{' '}
                   {diagnosis && <bdi class="line-detail">{diagnosis}</bdi>}{' '}
+                  {isAppointment(visit.json) && <bdi class="line-detail">{visit.value}</bdi>}{' '}
                   <small>{joined([setting, reason, visit.source, count], ' · ')}</small>
                 </span>
               </button>

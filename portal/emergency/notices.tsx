@@ -129,12 +129,14 @@ export function namedSentence(notice: Worded, network: Network, findName: NameFi
 export function NoticeList(props: {
   readonly notices: readonly OwnNotice[]
   readonly isComplete: boolean
+  /** On the page of an emergency, which shows every step and the reads. */
+  readonly isEvent?: boolean
 }): JSX.Element {
-  const { notices, isComplete } = props
+  const { notices, isComplete, isEvent = false } = props
   const network = useNetwork()
   const { patientAccounts } = useSession()
   const findName = useHelperNames(notices.length)
-  const [hasAll, setAll] = useState(false)
+  const [hasAll, setAll] = useState(isEvent)
   const detailOf = (notice: OwnNotice): string => {
     const { timeMs, outageAtMs, account, disputed, clinician, staff } = notice
     const place = patientAccounts.filter((each) => toHex(each.account.id) === toHex(account))
@@ -177,7 +179,7 @@ export function NoticeList(props: {
               }
               detail={detailOf(notice)}
             >
-              {notice.kind === 'emergency.declared' && (
+              {notice.kind === 'emergency.declared' && !isEvent && (
                 <Button kind="quiet" to="/activity">
                   {text.seeActivity}
                 </Button>

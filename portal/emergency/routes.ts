@@ -12,6 +12,13 @@ export const routes: readonly Route[] = [
     load: () => import('./emergency.tsx'),
   },
   {
+    path: '/emergency/event',
+    forWard: true,
+    isFor: isPatient,
+    guide: 'docs/patients/emergency-and-family.md',
+    load: () => import('./event.tsx'),
+  },
+  {
     path: '/emergency/card',
     forWard: true,
     isFor: isPatient,

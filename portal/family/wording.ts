@@ -4,6 +4,7 @@ import { text as activity } from '../text/activity.ts'
 import { text as entry } from '../text/activity-entry.ts'
 import { text as emergency } from '../text/emergency.ts'
 import { text as home } from '../text/home.ts'
+import { text as homeCards } from '../text/home-cards.ts'
 import { text as leftOut } from '../text/chart/left-out.ts'
 import { text as summary } from '../text/chart/summary.ts'
 import { text as records } from '../text/records.ts'
@@ -17,6 +18,7 @@ const CATALOGUES = {
   entry,
   emergency,
   home,
+  homeCards,
   leftOut,
   records,
   requests,

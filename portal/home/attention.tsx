@@ -8,6 +8,7 @@ import { ContactRequests } from '../recovery/contact-requests.tsx'
 import { AfterRecovery, ReplacedKeys } from '../recovery/home-card.tsx'
 import { OwnAppointments } from '../representatives/own-appointments.tsx'
 import { ContactVetoes } from '../representatives/contact-vetoes.tsx'
+import { ContactCard } from './contacts.tsx'
 
 /** These need an answer, and stand above the summary. The most urgent comes first. */
 const ATTENTION: readonly FunctionComponent[] = [
@@ -21,7 +22,7 @@ const ATTENTION: readonly FunctionComponent[] = [
 ]
 
 /** These can wait, and stand at the foot of the page. */
-const SUGGESTIONS: readonly FunctionComponent[] = [OutageCard, MailPrompt]
+const SUGGESTIONS: readonly FunctionComponent[] = [ContactCard, OutageCard, MailPrompt]
 
 const renderCards = (cards: readonly FunctionComponent[]): JSX.Element => (
   <>

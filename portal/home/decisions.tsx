@@ -19,12 +19,15 @@ import { Card, Note } from '../ui/page.tsx'
 type Topic = keyof typeof text.notices
 
 const PAGES: Partial<Record<Topic, string>> = {
+  emergency: '/emergency/event',
   changed: '/sharing',
   merged: '/sharing',
   family: '/emergency/helping',
   erasure: '/erase',
   followUp: '/erase',
 }
+
+const loadSeen = (): Promise<typeof import('./seen-notices.ts')> => import('./seen-notices.ts')
 
 const isUrgent = (topic: Topic): boolean =>
   ['emergency', 'veto', 'move', 'overrule', 'read'].includes(topic)
@@ -54,8 +57,17 @@ function topicOf(
 const topicForWard = ({ kind, timeMs }: DescribedNotice, nowMs: number): Topic | undefined =>
   kind === 'emergency.declared' && nowMs - timeMs < CHANGE_SHOWN_MS ? 'emergency' : undefined
 
-/** The time of the newest notice of each topic. */
-function useNotices(): Load<{ newest: Map<Topic, number>; isPartial: boolean }> {
+/** The second step of an emergency opens more, so it brings back a notice that she has seen. */
+function declarationOf(notice: DescribedNotice, all: readonly DescribedNotice[]): DescribedNotice {
+  if (notice.kind !== 'emergency.extended') return notice
+  const id = toHex(notice.event.emergency)
+  const isDeclaration = ({ kind, event }: DescribedNotice): boolean =>
+    kind === 'emergency.declared' && toHex(event.emergency) === id
+  return all.find(isDeclaration) ?? notice
+}
+
+/** The notices of each topic that she has not seen, oldest first. */
+function useNotices(): Load<{ topics: Map<Topic, DescribedNotice[]>; isPartial: boolean }> {
   const { patientAccounts, suspendedRelations, wallet, ward } = useSession()
   const { transport, chain } = useNetwork().client
   // The session leaves out a locked account, but she must hear of a request to move it.
@@ -79,12 +91,15 @@ function useNotices(): Load<{ newest: Map<Topic, number>; isPartial: boolean }> 
       // One hospital's failure must not hide an emergency at another.
       const answers = await Promise.allSettled(lists)
       const notices = answers.flatMap((each) => (each.status === 'fulfilled' ? each.value : []))
-      const newest = new Map<Topic, number>()
-      for (const notice of notices.sort((a, b) => a.timeMs - b.timeMs)) {
-        const topic = (ward ? topicForWard : topicOf)(notice, Date.now())
-        if (topic !== undefined) newest.set(topic, notice.outageAtMs ?? notice.timeMs)
+      const topics = new Map<Topic, DescribedNotice[]>()
+      // If that script does not load, every notice shows.
+      const seen = notices.length > 0 ? await loadSeen().catch(() => undefined) : undefined
+      const unseen = (await seen?.unseenNotices(wallet, notices)) ?? notices
+      for (const notice of unseen.sort((a, b) => a.timeMs - b.timeMs)) {
+        const topic = (ward ? topicForWard : topicOf)(declarationOf(notice, notices), Date.now())
+        if (topic !== undefined) topics.set(topic, [...(topics.get(topic) ?? []), notice])
       }
-      return { newest, isPartial: answers.some(({ status }) => status === 'rejected') }
+      return { topics, isPartial: answers.some(({ status }) => status === 'rejected') }
     },
     [accounts],
   )
@@ -123,9 +138,9 @@ export function Decisions(): JSX.Element {
   const notices = useNotices()
   const warnings = useAddOnWarnings()
   const places = usePlaces()
-  const { patientAccounts, ward } = useSession()
+  const { patientAccounts, wallet } = useSession()
   const requests = inbox.value?.requests ?? []
-  const topics = [...(notices.value?.newest ?? [])].sort(
+  const topics = [...(notices.value?.topics ?? [])].sort(
     ([a], [b]) => Number(isUrgent(b)) - Number(isUrgent(a)),
   )
   const warningRows = warnings.value?.rows ?? []
@@ -149,14 +164,19 @@ export function Decisions(): JSX.Element {
             {warningRows.map((row) => (
               <Row key={row.to} tone="danger" {...row} />
             ))}
-            {topics.map(([topic, timeMs]) => (
+            {topics.map(([topic, all]) => (
               <Row
                 key={topic}
                 icon={topic === 'emergency' ? 'emergency' : 'alert'}
                 tone={isUrgent(topic) ? 'danger' : 'warning'}
                 title={text.notices[topic]}
-                detail={formatMoment(timeMs)}
-                to={ward ? '/activity' : (PAGES[topic] ?? '/emergency')}
+                detail={formatMoment(all.at(-1)!.outageAtMs ?? all.at(-1)!.timeMs)}
+                to={PAGES[topic] ?? '/emergency'}
+                // The page of an emergency marks it, once it has shown it.
+                onClick={() => {
+                  if (PAGES[topic] === '/sharing')
+                    void loadSeen().then((seen) => seen.markSeen(wallet, all))
+                }}
               />
             ))}
             {requests.map(({ id, asker }) => (

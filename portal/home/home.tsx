@@ -1,5 +1,5 @@
-/** The patient's first screen: what needs attention, her health, who read, and who has access. */
-import type { JSX } from 'preact'
+/** The patient's first screen: what needs attention, what is new, her health, who read, and who has access. */
+import type { ComponentChildren, JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { opensNothing, type Sharing, type SharingGroup } from 'stele/portal'
 import { useNetwork } from '../app/session.ts'
@@ -34,7 +34,7 @@ export default function Home(): JSX.Element {
       <Decisions />
       {later ? <later.Overview sharing={sharing} /> : error === undefined && <Loading />}
       {error !== undefined && <Note tone="warning">{text.restUnread}</Note>}
-      <Access load={sharing} />
+      <Access load={sharing}>{later && <later.ConsentRule />}</Access>
       {later && <later.Suggestions />}
     </Page>
   )
@@ -50,7 +50,11 @@ function endOf(group: SharingGroup): string {
   return endMs === Infinity ? text.noEnd : text.until(consentDay(endMs - 1))
 }
 
-function Access({ load }: { readonly load: Load<Sharing> }): JSX.Element {
+function Access(props: {
+  readonly load: Load<Sharing>
+  readonly children: ComponentChildren
+}): JSX.Element {
+  const { load, children } = props
   const network = useNetwork()
   const [stopping, setStopping] = useState<Stopping>()
   const permitsOf = ({ groups }: Sharing): SharingGroup[] =>
@@ -98,6 +102,7 @@ function Access({ load }: { readonly load: Load<Sharing> }): JSX.Element {
           </>
         )}
       </Loaded>
+      {children}
       {stopping && (
         <StopDialog {...stopping} onChange={load.reload} onClose={() => setStopping(undefined)} />
       )}

@@ -1,10 +1,10 @@
 /** The parts of the patient's first screen that load after the others. */
-import type { JSX } from 'preact'
+import type { ComponentChildren, JSX } from 'preact'
 import type { Sharing } from 'stele/portal'
 import { useFeed } from '../activity/feed.ts'
 import { EntryRows, FeedState } from '../activity/rows.tsx'
 import { NewDocumentsCard } from '../sharing/new-documents.tsx'
-import { text } from '../text/home.ts'
+import { text } from '../text/home-cards.ts'
 import { Button } from '../ui/button.tsx'
 import { formatMoment } from '../ui/format.ts'
 import { useLoad, type Load } from '../ui/load.tsx'
@@ -12,6 +12,7 @@ import { Card, Note } from '../ui/page.tsx'
 import { Loading } from '../ui/states.tsx'
 import { Attention } from './attention.tsx'
 
+export { ConsentRule } from '../sharing/consent-rule.tsx'
 export { Suggestions } from './attention.tsx'
 
 const RECENT = 3
@@ -20,23 +21,24 @@ export function Overview({ sharing }: { readonly sharing: Load<Sharing> }): JSX.
   return (
     <>
       <Attention />
-      <NewDocumentsCard load={sharing} />
-      <Health />
+      <ChartCards>
+        <NewDocumentsCard load={sharing} />
+      </ChartCards>
       <Recent />
     </>
   )
 }
 
-function Health(): JSX.Element {
-  const { value, error } = useLoad(() => import('./own-summary.tsx'), [])
+/** The cards that read her chart need the summary's code, which is large. */
+function ChartCards({ children }: { readonly children: ComponentChildren }): JSX.Element {
+  const { value, error } = useLoad(() => import('./chart-cards.tsx'), [])
+  if (value) return <value.ChartCards>{children}</value.ChartCards>
+  if (error === undefined) return <Loading />
   return (
-    <Card title={text.health}>
-      {value ? <value.OwnSummary /> : error === undefined && <Loading />}
-      {error !== undefined && <Note tone="warning">{text.healthUnread}</Note>}
-      <Button kind="quiet" to="/records">
-        {text.seeRecords}
-      </Button>
-    </Card>
+    <>
+      <Note tone="warning">{text.healthUnread}</Note>
+      {children}
+    </>
   )
 }
 
@@ -45,7 +47,7 @@ function Recent(): JSX.Element {
   return (
     <Card title={text.recent}>
       <FeedState feed={feed}>
-        <EntryRows entries={feed.entries.slice(0, RECENT)} format={formatMoment} />
+        <EntryRows hidesReasons entries={feed.entries.slice(0, RECENT)} format={formatMoment} />
         <Button kind="quiet" to="/activity">
           {text.seeActivity}
         </Button>

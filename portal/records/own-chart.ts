@@ -1,7 +1,7 @@
 /** Keeps the patient's chart for a session, because each reading is in the audit trail. */
 import { listErasures, readMergedChart, toHex } from 'stele'
 import type { ChartInput, ChartResource, MergedChart, MergedChartInput } from 'stele'
-import { openChart } from 'stele/summary'
+import { openChart, type ChartNews } from 'stele/summary'
 import type { Network } from '../app/network.ts'
 import type { OwnAccount, Session } from '../app/session.ts'
 import { withAdded } from '../chart/accounts.ts'
@@ -17,9 +17,15 @@ export interface OwnChart extends ShownChart {
   readonly erased: readonly number[]
 }
 
+type NewsLoader = (since: ChartNews['since'], signal: AbortSignal) => Promise<ChartNews>
+
 const PURPOSE = 'PATRQT'
 const charts = new WeakMap<Session, Promise<HeldChart<OwnChart>>>()
 const homeCharts = new WeakMap<Session, Promise<HeldChart<OwnChart>>>()
+/** Adds the news to a held chart. It has the chart's records, so it goes when one of them is erased. */
+const newsLoaders = new WeakMap<HeldChart<OwnChart>, NewsLoader>()
+/** The sessions whose chart has lost its loader that way. Home reads such a chart again. */
+const afterErasure = new WeakSet<Session>()
 const parts = new WeakMap<Session, Memory<OwnChart | undefined>>()
 
 function partOf(session: Session): Memory<OwnChart | undefined> {
@@ -92,7 +98,13 @@ function start(network: Network, session: Session): Promise<HeldChart<OwnChart>>
     }
     const { client, input } = asked
     const opened = await withFirstPart((options) => openChart(client, input, options), onPart)
-    return HeldChart.of(opened, describe)
+    const held = HeldChart.of(opened, describe)
+    newsLoaders.set(held, (since, signal) =>
+      opened.loadNews(since, { partial: true, signal }).finally(() => {
+        if (newsLoaders.has(held)) held.take(opened, describe)
+      }),
+    )
+    return held
   }
   const reading = open()
   // The caller gets the error. The next call tries again.
@@ -123,10 +135,28 @@ export async function wholeOwnChart(
 }
 
 export function homeChart(network: Network, session: Session): Promise<HeldChart<OwnChart>> {
+  if (afterErasure.delete(session)) forgetChart(session)
   const reading = charts.get(session) ?? homeCharts.get(session) ?? start(network, session)
   if (!charts.has(session)) homeCharts.set(session, reading)
   return reading
 }
+
+/** Adds what has arrived after `since` to a chart of `homeChart`. Undefined if everything is erased. */
+export const loadChartNews = async (
+  held: HeldChart<OwnChart>,
+  ...asked: Parameters<NewsLoader>
+): Promise<ChartNews | undefined> => newsLoaders.get(held)?.(...asked)
+
+const chosen = new WeakMap<Session, string>()
+
+/** Names the record that `/records/one` shows. The chart that Home has read is kept, since it has the record. */
+export function chooseRecord(session: Session, key: string): void {
+  const reading = homeCharts.get(session)
+  if (reading && !charts.has(session)) charts.set(session, reading)
+  chosen.set(session, key)
+}
+
+export const chosenRecord = (session: Session): string | undefined => chosen.get(session)
 
 /** What can be shown of a large chart until it is whole. */
 export const useFirstPart = (session: Session): OwnChart | undefined => partOf(session).use()
@@ -143,6 +173,7 @@ export async function forgetRecords(
 ): Promise<void> {
   partOf(session).set(undefined)
   const held = await charts.get(session)
+  if (held && newsLoaders.delete(held)) afterErasure.add(session)
   // The next load of a chart that is not whole would show them again.
   if (held?.shown.rest) forgetChart(session)
   else held?.forgetRecords(gone)

@@ -2,6 +2,7 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import type { Item } from 'stele/summary'
+import { currentPath } from '../app/router.ts'
 import { useNetwork, useSession } from '../app/session.ts'
 import { useShown } from '../chart/held-chart.ts'
 import { ChartViewer } from '../chart/viewer.tsx'
@@ -16,7 +17,7 @@ import { Note, Page } from '../ui/page.tsx'
 import { ReportMistake } from '../writing/report.tsx'
 import { useClosed } from './closed.ts'
 import { EraseRecord } from './erase-record.tsx'
-import { forgetChart, ownChart, useFirstPart } from './own-chart.ts'
+import { chosenRecord, forgetChart, ownChart, useFirstPart } from './own-chart.ts'
 
 export default function Records(): JSX.Element {
   const network = useNetwork()
@@ -25,6 +26,9 @@ export default function Records(): JSX.Element {
   const refreshing = useChange('read')
   const [doomed, setDoomed] = useState<Item>()
   const [erasedText, setErasedText] = useState<string>()
+  const [firstRecord] = useState(
+    currentPath() === '/records/one' ? chosenRecord(session) : undefined,
+  )
   const part = useFirstPart(session)
   const chart = useShown(load.value) ?? (load.error === undefined ? part : undefined)
   const closed = useClosed(chart)
@@ -59,6 +63,7 @@ export default function Records(): JSX.Element {
         lead={text.lead(placesOf(session.patientAccounts.map(({ member }) => member)))}
         chart={{ ...chart, closed }}
         everyday
+        firstRecord={firstRecord}
         actions={
           <>
             <Button to="/records/copy">{text.copy}</Button>

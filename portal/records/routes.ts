@@ -12,6 +12,13 @@ export const routes: readonly Route[] = [
     load: () => import('./records.tsx'),
   },
   {
+    path: '/records/one',
+    forWard: true,
+    isFor: isPatient,
+    guide: 'docs/patients/README.md#home-and-records',
+    load: () => import('./records.tsx'),
+  },
+  {
     path: '/erase',
     isFor: isPatient,
     menu: { label: text.erase, icon: 'trash', order: 70 },

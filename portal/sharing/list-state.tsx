@@ -36,9 +36,5 @@ function UnreadOrEmpty(props: Props): JSX.Element {
     )
   }
   if (groups.some(({ effect }) => effect === 'permit')) return <></>
-  return (
-    <Empty icon="shield" title={text.nobody}>
-      <p class="muted">{text.nobodyHint}</p>
-    </Empty>
-  )
+  return <Empty icon="shield" title={text.nobody} />
 }

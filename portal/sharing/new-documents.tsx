@@ -60,11 +60,12 @@ export function Unchecked({ found }: Pick<Props, 'found'>): JSX.Element | null {
   )
 }
 
-/** The card on Home, for all sharings. */
+/** The card on Home, for all sharings. The documents are sensitive, so their names need a tap. */
 export function NewDocumentsCard({ load }: { readonly load: Load<Sharing> }): JSX.Element {
   const found = useNewDocuments(load.value, ON_HOME_MS)
   const including = useIncluding(load.reload)
   const network = useNetwork()
+  const [isOpen, setOpen] = useState(false)
   const { documents = [], sharing } = found.value ?? {}
   const groups = [...new Set(documents.map(({ group }) => group))]
   return (
@@ -78,9 +79,13 @@ export function NewDocumentsCard({ load }: { readonly load: Load<Sharing> }): JS
                 named={namedGroup(group, sharing!, network)}
                 documents={documents.filter((each) => each.group === group)}
                 including={including}
+                hidesNames={!isOpen}
               />
             </div>
           ))}
+          <Button icon={isOpen ? 'lock' : 'eye'} onClick={() => setOpen(!isOpen)}>
+            {isOpen ? text.arrived.hide : text.arrived.show}
+          </Button>
         </Card>
       )}
       <Unchecked found={found} />
@@ -141,13 +146,16 @@ function Documents(props: {
   readonly named: Named
   readonly documents: readonly Titled[]
   readonly including: Including
+  readonly hidesNames?: boolean
 }): JSX.Element {
   const { named, documents, including } = props
   const [showsAll, setShowsAll] = useState(false)
   const shown = showsAll ? documents : documents.slice(0, DOCUMENTS_SHOWN)
+  const heading = <p class="row-title">{text.arrived.cannotSee(named.name, documents.length)}</p>
+  if (props.hidesNames) return heading
   return (
     <>
-      <p class="row-title">{text.arrived.cannotSee(named.name, documents.length)}</p>
+      {heading}
       <p>{text.arrived.why}</p>
       {shown.map((document) => (
         <div key={document.records[0]} class="stack tight">

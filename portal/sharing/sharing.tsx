@@ -16,6 +16,7 @@ import { Loaded, useLoad, type Load } from '../ui/load.tsx'
 import { Card, Note, Page } from '../ui/page.tsx'
 import { Problem, UserError } from '../ui/states.tsx'
 import { Carried } from './carried.tsx'
+import { ConsentRule } from './consent-rule.tsx'
 import { savingOf, startWith } from './draft.ts'
 import { EndedSharings } from './ended.tsx'
 import { EverywhereStatus, useEverywhere } from './everywhere.tsx'
@@ -63,6 +64,7 @@ export default function SharingScreen(): JSX.Element {
         {(sharing) => (
           <>
             <ListState sharing={sharing} onRetry={load.reload} />
+            <ConsentRule />
             <Unchecked found={found} />
             <EndedSharings sharing={sharing} onChange={load.reload} />
             {cardsOf(sharing, 'permit')}

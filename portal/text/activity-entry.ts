@@ -56,7 +56,7 @@ export const text = {
     'break-glass': 'they said it was an emergency',
     guardian: 'your emergency contacts asked, and you did not say no',
     representative: 'they have the right to act for you',
-    'read-back': 'the hospital that keeps your records may use them',
+    'read-back': 'the systems of the hospital that keeps your records may use them',
     refusal: 'you chose to keep this closed',
     policy: 'the hospitals’ rules do not allow it',
     'no-consent': 'you had not shared this with them',

@@ -31,14 +31,5 @@ export const text = {
   blocked: 'but the network’s rules do not let them read',
   noEnd: 'no end date',
   seeSharing: 'See details',
-  health: 'Your health',
-  healthUnread: 'Your summary is not available just now.',
-  seeRecords: 'See the full summary',
   restUnread: 'Part of this page did not load. Load it again, in case something needs your answer.',
-  outage: 'If the network is down',
-  outageReads: (places: string, count: number): string =>
-    `${places} can still read the ${count === 1 ? 'chart that it keeps' : 'charts that they keep'} for you, to go on with your care. You will see each such read in your activity once the network is back.`,
-  outageUnread: 'We could not check who can read your chart if the network is down.',
-  recent: 'Recent activity',
-  seeActivity: 'See all activity',
 }

@@ -8,7 +8,6 @@ export const text = {
   lead: 'You choose who can read your records. You can stop at any time.',
   share: 'Share my records',
   nobody: 'You are not sharing with anyone',
-  nobodyHint: 'The hospital that keeps your records can use them. So can a doctor in an emergency.',
   limited: {
     list: 'This list shows only what your level of access allows. Everyone with your level sees this note.',
     stop: 'This stops only what you can see. If there is a sharing above your level, it goes on.',

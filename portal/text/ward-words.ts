@@ -35,6 +35,21 @@ export const wardWords = ({ name, level, isRestricted }: Ward) => ({
       emergency: `${name}’s records were opened in an emergency`,
     },
     access: `Who can see ${name}’s records`,
+  },
+  homeCards: {
+    appointment: `${name}’s next appointment`,
+    appointments: `${name}’s next appointments`,
+    messages: `Messages to ${name}`,
+    contact: { title: `Contact ${name}’s hospital` },
+    rule: {
+      consent: `A doctor needs consent to read these records in Stele, also at ${name}’s own hospital, except in an emergency.`,
+      forCare: `In this network, doctors and nurses can read ${name}’s ordinary records to give care, unless that is refused. Sensitive records need consent, except as allowed for an emergency.`,
+      forAll: `In this network, staff can read ${name}’s ordinary records for any reason that its rules allow, unless that is refused. Sensitive records need consent, except as allowed for an emergency.`,
+    },
+    nothingNew:
+      level === 'V' && !isRestricted
+        ? undefined
+        : 'Nothing that you may see is new since your last visit.',
     health: `${name}’s health`,
     outageReads: (places: string): string =>
       `${places} can still read what is kept there about ${name}, to go on with the care. Each such read shows in the activity once the network is back.`,
@@ -65,8 +80,6 @@ export const wardWords = ({ name, level, isRestricted }: Ward) => ({
       : level === 'V'
         ? `${name}’s records are not shared with anyone`
         : 'There is no sharing that you may see',
-    nobodyHint:
-      'The hospital that keeps the records can use them. So can a doctor in an emergency.',
     covers: (places: string): string => `This covers ${name}’s records at ${places}.`,
     missing: (places: string): string => `This does not cover ${name}’s records at ${places}.`,
     extend: 'Use it there too',
@@ -159,7 +172,7 @@ export const wardWords = ({ name, level, isRestricted }: Ward) => ({
       consent: 'this was shared with them',
       guardian: `${name}’s contacts asked, and nobody said no`,
       representative: `they have the right to act for ${name}`,
-      'read-back': 'the hospital that keeps the records may use them',
+      'read-back': 'the systems of the hospital that keeps the records may use them',
       refusal: 'a refusal keeps this closed',
       'no-capacity': `there was no emergency, and they had no right to act for ${name}`,
       'subject-suspended': `${name}’s account was blocked`,

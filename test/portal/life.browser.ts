@@ -34,6 +34,7 @@ import { hideAboveLevel } from './life/limited-representative.ts'
 import { inviteAgain } from './life/switch-inviting-again.ts'
 import { confirmColleagues } from './life/new-colleagues.ts'
 import { takeOverAsContact } from './life/appoint-contact.ts'
+import { seeWhatIsNew } from './home-news-steps.ts'
 
 /** Each case takes `(t, scene)`, and makes the patients that it changes. */
 const CASES = {
@@ -54,6 +55,7 @@ const CASES = {
   'closed by default: a patient includes a new document': includeNewDocument,
   'closed by default: including a document opens nothing else': includeNothingElse,
   'closed by default: a limited representative notices no inclusion': includeUnseen,
+  'Home leads with what is new': seeWhatIsNew,
   'officers record choices on paper': chooseOnPaper,
   'a patient appoints her son, and names a neighbour': actForAnother,
   'a limited representative sees nothing above his level': hideAboveLevel,

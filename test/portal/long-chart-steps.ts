@@ -273,7 +273,7 @@ export async function longChartSteps(t, scene) {
   await t.test('the patient reads it in the same way, on a phone', LONG, async (t) => {
     const page = await openDevice(net.gateway(1).portal, PHONE)
     await signInAs(page, 'Ben Okafor')
-    await see(page, 'Those you share with may not see all of this.')
+    await see(page, 'Latex')
     t.match(await shown(page), /Allergies: [^\n]*Latex[^]*Furosemide/)
     await checkScreen(t, page, 'long-home')
 

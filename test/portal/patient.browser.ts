@@ -104,7 +104,7 @@ t.test('a patient', { timeout: 1_800_000 }, async (t) => {
     await see('You are not sharing with anyone')
     await see('Nobody else has asked for your records')
     await see('Health problems')
-    t.equal(await page.locator('main h2').first().innerText(), 'Your health')
+    await see('A doctor needs your consent to read your records in Stele')
     await checkScreen(t, page, 'home-empty')
     t.same(await optionalMenuItems(page), [], 'the menu hides the features that are off')
     for (const [path, heading, words] of [
@@ -311,10 +311,14 @@ t.test('a patient', { timeout: 1_800_000 }, async (t) => {
     await button('Stop sharing with Dr Rao').waitFor()
     const stated = { who: 'Dr C', device: '', reason: 'unconscious on arrival' }
     await breakGlass(castellano.client, { subjects: [ana.id], details: stated })
-    await see('Their reason: “unconscious on arrival”')
+    await page.locator('.entries .badge.danger').first().waitFor()
     const notice = link('Your records were opened in an emergency')
-    t.equal(await notice.getAttribute('href'), '#/emergency')
+    t.equal(await notice.getAttribute('href'), '#/emergency/event')
+    // The second number comes from the other hospital's portal.
+    for (const name of ['0101: City Hospital', '0103: St Brigid']) await link(name).waitFor()
     await checkScreen(t, page, 'home')
+    await notice.click()
+    await see('Their reason: “unconscious on arrival”')
     await goTo(page, '/activity')
     await arrive('Activity')
     await checkScreen(t, page, 'activity')

@@ -36,6 +36,8 @@ export const text = {
     why:
       'A document stays closed if it may mention a sensitive topic. Those you share with are not told that it is missing. ' +
       'If you include it, they can read all of it, with later corrections.',
+    show: 'Show the documents',
+    hide: 'Hide the documents',
     include: 'Include this document',
     done: (name: string, title: string): string => `Done. ${name} can now read ${title}.`,
     onlyWith: (names: string): string => `It can only be opened together with: ${names}.`,

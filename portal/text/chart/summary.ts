@@ -50,9 +50,8 @@ export const text = {
   closed: 'Closed unless you share it',
   partlyClosed: 'Sensitive, but others may see it',
   closedLater: 'Load the whole chart to see which lines are closed to others.',
-  maybeClosed: 'Those you share with may not see all of this.',
   closedMeans:
-    '“Closed” means that the people you share with see it only if you include it or its topic. “Others may see it” means that an ordinary record mentions it too. Your hospital can still use both. A letter, or your choices for an emergency, may also show them.',
+    '“Closed” means that the people you share with see it only if you include it or its topic. “Others may see it” means that an ordinary record mentions it too. Your hospital’s own systems can still use both. A letter, or your choices for an emergency, may also show them.',
   someClosed: 'Those you share with may not see the sensitive items.',
   inFullSummary: 'Also in the full summary',
   withUnusual: (all: number, unusual: number): string =>

@@ -56,7 +56,7 @@ export const text: typeof en.text = {
     'break-glass': 'la persona dijo que era una emergencia',
     guardian: 'sus contactos de emergencia lo pidieron y usted no se opuso',
     representative: 'la persona tiene derecho a actuar en nombre de usted',
-    'read-back': 'el hospital que guarda sus registros puede usarlos',
+    'read-back': 'los sistemas del hospital que guarda sus registros pueden usarlos',
     refusal: 'usted decidió mantener esto cerrado',
     policy: 'las reglas de los hospitales no lo permiten',
     'no-consent': 'usted no había compartido esto con esa persona',

@@ -32,15 +32,6 @@ export const text: typeof en.text = {
   blocked: 'pero las normas de la red no le permiten leer',
   noEnd: 'sin fecha de fin',
   seeSharing: 'Ver detalles',
-  health: 'Su salud',
-  healthUnread: 'Su resumen no está disponible ahora.',
-  seeRecords: 'Ver el resumen completo',
   restUnread:
     'Parte de esta página no se cargó. Cárguela de nuevo, por si algo necesita su respuesta.',
-  outage: 'Si la red no funciona',
-  outageReads: (places, count) =>
-    `${places} aún ${count === 1 ? 'puede leer el expediente que guarda' : 'pueden leer los expedientes que guardan'} de usted, para seguir con su atención. Verá cada una de esas lecturas en su actividad cuando vuelva la red.`,
-  outageUnread: 'No pudimos consultar quién puede leer su expediente si la red no funciona.',
-  recent: 'Actividad reciente',
-  seeActivity: 'Ver toda la actividad',
 }

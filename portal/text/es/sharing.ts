@@ -8,8 +8,6 @@ export const text: typeof en.text = {
   lead: 'Usted elige quién puede leer sus registros. Puede dejar de compartir cuando quiera.',
   share: 'Compartir mis registros',
   nobody: 'No comparte con nadie',
-  nobodyHint:
-    'El hospital que guarda sus registros puede usarlos. También un médico en una emergencia.',
   limited: {
     list: 'Esta lista muestra solo lo que permite su nivel de acceso. Todas las personas con su nivel ven esta nota.',
     stop: 'Esto detiene solo lo que usted puede ver. Si se comparte algo por encima de su nivel, eso continúa.',

@@ -27,6 +27,21 @@ export const wardWords: typeof en.wardWords = ({ name, level, isRestricted }) =>
       emergency: `Se abrieron los registros de ${name} en una emergencia`,
     },
     access: `Quién puede ver los registros de ${name}`,
+  },
+  homeCards: {
+    appointment: `Próxima cita de ${name}`,
+    appointments: `Próximas citas de ${name}`,
+    messages: `Mensajes para ${name}`,
+    contact: { title: `Contacte con el hospital de ${name}` },
+    rule: {
+      consent: `Un médico necesita permiso para leer estos registros en Stele, también en el hospital de ${name}, salvo en una emergencia.`,
+      forCare: `En esta red, el personal médico y de enfermería puede leer los registros comunes de ${name} para su atención, salvo que haya una negativa. Los registros delicados necesitan permiso, salvo lo permitido para una emergencia.`,
+      forAll: `En esta red, el personal puede leer los registros comunes de ${name} por cualquier motivo que sus normas permitan, salvo que haya una negativa. Los registros delicados necesitan permiso, salvo lo permitido para una emergencia.`,
+    },
+    nothingNew:
+      level === 'V' && !isRestricted
+        ? undefined
+        : 'No hay nada nuevo que usted pueda ver desde su última visita.',
     health: `La salud de ${name}`,
     outageReads: (places) =>
       `En ${places} aún se puede leer lo que se guarda allí de ${name}, para seguir con su atención. Cada una de esas lecturas aparece en la actividad cuando vuelve la red.`,
@@ -57,8 +72,6 @@ export const wardWords: typeof en.wardWords = ({ name, level, isRestricted }) =>
       : level === 'V'
         ? `Los registros de ${name} no se comparten con nadie`
         : 'No hay nada compartido que usted pueda ver',
-    nobodyHint:
-      'El hospital que guarda los registros puede usarlos. También un médico en una emergencia.',
     covers: (places) => `Esto abarca los registros de ${name} en ${places}.`,
     missing: (places) => `Esto no abarca los registros de ${name} en ${places}.`,
     extend: 'Usarlo también allí',
@@ -147,7 +160,7 @@ export const wardWords: typeof en.wardWords = ({ name, level, isRestricted }) =>
       consent: 'esto se compartió con esa persona',
       guardian: `los contactos de ${name} lo pidieron y nadie se opuso`,
       representative: `tiene derecho a actuar por ${name}`,
-      'read-back': 'el hospital que guarda los registros puede usarlos',
+      'read-back': 'los sistemas del hospital que guarda los registros pueden usarlos',
       refusal: 'una negativa lo mantiene cerrado',
       'no-capacity': `no había emergencia ni tenía derecho a actuar por ${name}`,
       'subject-suspended': `la cuenta de ${name} estaba bloqueada`,

@@ -85,6 +85,7 @@ export async function seeChildsMedicines(t, { net, openDevice }): Promise<void> 
     t.notMatch(await office.locator('main').innerText(), /soon falls/)
     await checkScreen(t, office, 'child-level-preselected')
   })
+  await press(mother, 'Show sensitive items')
   await see(mother, 'Diazepam rectal gel')
   await appoint(uncle, UNCLE, async () => {
     await office.getByLabel('Ordinary records only').check()
@@ -114,6 +115,7 @@ export async function seeChildsMedicines(t, { net, openDevice }): Promise<void> 
   await see(uncle, 'Your access may hide medicines')
   await checkScreen(t, uncle, 'limited-home')
   t.notMatch(await uncle.locator('body').innerText(), /no current|Diazepam|new document|Neurology/)
+  await press(mother, 'Show the documents')
   await press(mother, /^Include this document/)
   await see(mother, 'Dr Rao can now read Neurology letter')
   await setLanguage(uncle, 'es', '/home')
@@ -165,6 +167,9 @@ export async function includeNewDocument(t, { net, openDevice }): Promise<void> 
 
   await goTo(phone, '/home')
   await see(phone, 'Sharing with Dr Rao leaves out 3 new documents')
+  await checkScreen(t, phone, 'new-documents-unnamed')
+  t.notMatch(await phone.locator('main').innerHTML(), /Surgical consult|Depression/)
+  await press(phone, 'Show the documents')
   await see(phone, 'It can only be opened together with: Depression')
   await checkScreen(t, phone, 'new-documents-home')
   t.notMatch(String(await phone.locator('.card.warning').allInnerTexts()), /Old letter|Knee/)

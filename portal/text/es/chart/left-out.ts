@@ -40,6 +40,8 @@ export const text: typeof en.text = {
       'Un documento queda cerrado si puede mencionar un tema sensible. ' +
       'A las personas con quienes comparte no se les avisa de que falta. ' +
       'Si lo incluye, podrán leerlo completo, con las correcciones futuras.',
+    show: 'Mostrar los documentos',
+    hide: 'Ocultar los documentos',
     include: 'Incluir este documento',
     done: (name, title) => `Listo. ${name} ya puede leer ${title}.`,
     onlyWith: (names) => `Solo se puede abrir junto con: ${names}.`,

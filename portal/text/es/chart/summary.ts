@@ -51,10 +51,9 @@ export const text: typeof en.text = {
   closed: 'Cerrado salvo que lo comparta',
   partlyClosed: 'Sensible, pero otros pueden verlo',
   closedLater: 'Cargue todo el expediente para ver qué datos están cerrados a otras personas.',
-  maybeClosed: 'Puede que las personas con quienes comparte no vean todo esto.',
   closedMeans:
-    '«Cerrado» significa que las personas con quienes comparte solo lo ven si usted incluye ese dato o su tema. «Otros pueden verlo» significa que un registro común también lo menciona. Su hospital puede usar ambos. Una carta, o sus opciones de emergencia, también pueden mostrarlos.',
-  someClosed: 'Puede que las personas con quienes comparte no vean los datos sensibles.',
+    '«Cerrado» significa que las personas con quienes comparte solo lo ven si usted incluye ese dato o su tema. «Otros pueden verlo» significa que un registro común también lo menciona. Los sistemas de su hospital pueden usar ambos. Una carta, o sus opciones de emergencia, también pueden mostrarlos.',
+  someClosed: 'Puede que las personas con quienes comparte no vean los datos delicados.',
   inFullSummary: 'También en el resumen completo',
   withUnusual: (all, unusual) => `${all}, con ${unusual} fuera de lo habitual`,
   hasConflicts: 'Algunos de sus registros no coinciden. El resumen completo muestra cuáles.',

@@ -1,0 +1,64 @@
+/** Reads Appointments, and chooses the ones that a patient must think of next. */
+import { distinct, textAt, textOf, valuesAt, type Json } from './json.ts'
+import { conceptWords, hasPassed, instantOf } from './values.ts'
+
+const DAY_MS = 86_400_000
+/** A proposal and a place on a waiting list are no appointments yet. */
+const EXPECTED = /^(?:booked|pending|arrived|checked-in)$/
+
+export const isAppointment = (json: Json | undefined): boolean =>
+  json?.['resourceType'] === 'Appointment'
+
+/** What an appointment is for, or ''. */
+export const appointmentTitle = (json: Json): string =>
+  textOf(json['description']) ||
+  distinct(valuesAt(json, 'serviceType').map(conceptWords)).join(', ') ||
+  conceptWords(json['specialty']) ||
+  conceptWords(json['appointmentType'])
+
+/** The instructions for the patient, and the comment, where the notes of an SIU message are stored. */
+export const appointmentNotes = (json: Json): string =>
+  distinct([textOf(json['patientInstruction']), textOf(json['comment'])]).join('\n')
+
+/** The type of resource that a participant's actor is, or '' if it does not say. */
+function actorType(actor: unknown): string {
+  const named = /(?:^|\/)([A-Z][A-Za-z]+)[/?]/.exec(textAt(actor, 'reference'))?.[1]
+  return named ?? textAt(actor, 'type')
+}
+
+/** With whom and where it takes place, as the appointment itself names them. */
+export const appointmentParties = (json: Json | undefined): string[] =>
+  distinct(
+    valuesAt(json, 'participant.actor')
+      .filter((actor) => /^(?:Practitioner|Location|HealthcareService)$/.test(actorType(actor)))
+      .map((actor) => textAt(actor, 'display')),
+  )
+
+const startMsOf = (json: Json | undefined): number => instantOf(textAt(json, 'start'))
+
+/** Whether the patient is still expected. An appointment that has begun counts until its end. */
+function isUpcoming(json: Json | undefined, nowMs: number): boolean {
+  if (!isAppointment(json) || !EXPECTED.test(textAt(json, 'status'))) return false
+  const hasDeclined = valuesAt(json, 'participant').some(
+    (each) =>
+      textAt(each, 'status') === 'declined' && actorType(valuesAt(each, 'actor')[0]) === 'Patient',
+  )
+  if (hasDeclined || startMsOf(json) === -Infinity) return false
+  const dates = [textAt(json, 'start'), textAt(json, 'end')]
+  return dates.some((date) => instantOf(date) > -Infinity && !hasPassed(date, nowMs))
+}
+
+/**
+ * Chooses the next appointment, and those that begin less than a day after it, in order. Otherwise
+ * this afternoon's visit would hide the instruction to fast for tomorrow morning's.
+ */
+export function nextAppointments<T extends { readonly json?: Json | undefined }>(
+  records: readonly T[],
+  nowMs: number,
+): T[] {
+  const upcoming = records
+    .filter(({ json }) => isUpcoming(json, nowMs))
+    .sort((a, b) => startMsOf(a.json) - startMsOf(b.json))
+  const untilMs = Math.max(startMsOf(upcoming[0]?.json), nowMs) + DAY_MS
+  return upcoming.filter(({ json }) => startMsOf(json) < untilMs)
+}

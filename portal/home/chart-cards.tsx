@@ -1,0 +1,98 @@
+/** The cards of Home that read her chart: what is new, her appointments and messages, and her summary. */
+import type { ComponentChildren, JSX } from 'preact'
+import { useOwnPageHeader } from '../activity/own-header.ts'
+import { useNetwork, useSession } from '../app/session.ts'
+import { Gaps, type ShownChart } from '../chart/gaps.tsx'
+import { useShown } from '../chart/held-chart.ts'
+import '../chart/language.ts'
+import { useReading, type ScreenReading } from '../chart/reading.ts'
+import { homeChart, useFirstPart } from '../records/own-chart.ts'
+import { text as common } from '../text/common.ts'
+import { text } from '../text/home-cards.ts'
+import { Button } from '../ui/button.tsx'
+import { useLoad, type Load } from '../ui/load.tsx'
+import { Card, Note } from '../ui/page.tsx'
+import { Loading } from '../ui/states.tsx'
+import { readHiding, type Hiding } from './hidden.ts'
+import { NewsCard } from './news-card.tsx'
+import { loadOwnNews, type OwnNews } from './own-news.ts'
+import { OwnSummary } from './own-summary.tsx'
+import { choosePlans, loadPlans, PlanCards } from './plans.tsx'
+
+const NO_CHART: ShownChart = { resources: [], missing: [], failed: [], loadedMs: 0 }
+const NO_NEWS: ReadonlySet<string> = new Set()
+
+/** `children` stand above the summary, and do not wait for the chart. */
+export function ChartCards({ children }: { readonly children: ComponentChildren }): JSX.Element {
+  const network = useNetwork()
+  const session = useSession()
+  useOwnPageHeader()
+  const { value: held, error } = useLoad(() => homeChart(network, session), [session])
+  const { value: hiding } = useLoad(() => readHiding(session), [session])
+  const news = useLoad(
+    async (signal) => held && loadOwnNews(network, session, held, signal),
+    [held],
+  )
+  const plans = useLoad(async (signal) => held && loadPlans(held, signal).then(() => true), [held])
+  const part = useFirstPart(session)
+  const shown = useShown(held) ?? part
+  const isReady = shown !== undefined && hiding !== undefined && error === undefined
+  const chart = isReady ? shown : NO_CHART
+  const reading = useReading(network, chart)
+  return (
+    <>
+      {isReady && <Gaps chart={chart} />}
+      {isReady && hiding.hasFailed && <Note>{text.labelsUnread}</Note>}
+      {isReady && !chart.isLoading && <Arrivals {...{ reading, hiding, news, plans }} />}
+      {children}
+      <Card title={text.health}>
+        {error !== undefined && <Note tone="warning">{text.healthUnread}</Note>}
+        {isReady ? (
+          <OwnSummary {...{ chart, reading, hiding }} />
+        ) : (
+          error === undefined && <Loading />
+        )}
+        <Button kind="quiet" to="/records">
+          {text.seeRecords}
+        </Button>
+      </Card>
+    </>
+  )
+}
+
+function Arrivals(props: {
+  readonly reading: ScreenReading
+  readonly hiding: Hiding
+  readonly news: Load<OwnNews | null | undefined>
+  readonly plans: Load<boolean | undefined>
+}): JSX.Element {
+  const { reading, hiding, news, plans } = props
+  const records = news.value?.records ?? NO_NEWS
+  const chosen = choosePlans(reading.items(), records, Date.now())
+  // Until all have loaded, a later appointment could pass for the next.
+  const hasPlans = (plans.value ?? plans.error) !== undefined
+  const hasNews = news.value !== undefined || news.error !== undefined
+  const shownBelow = [...chosen.appointments, ...chosen.messages]
+  return (
+    <>
+      {news.value && <NewsCard news={news.value} {...{ reading, hiding, shownBelow }} />}
+      <Failure load={news} words={text.newsUnchecked} />
+      {(!hasPlans || !hasNews) && <Loading label={text.checkingNews} />}
+      <Failure load={plans} words={text.plansUnread} />
+      {hasPlans && <PlanCards plans={chosen} news={records} hiding={hiding} />}
+    </>
+  )
+}
+
+function Failure(props: {
+  readonly load: Load<unknown>
+  readonly words: string
+}): JSX.Element | null {
+  if (props.load.error === undefined) return null
+  return (
+    <Note tone="warning">
+      <p>{props.words}</p>
+      <Button onClick={props.load.reload}>{common.retry}</Button>
+    </Note>
+  )
+}
