@@ -23,6 +23,7 @@ import { ed25519KeyId } from '../../../primitives/signature.ts'
 import { eventually } from '../../helpers/dev.ts'
 import { testDirectory } from '../../helpers/directory.ts'
 import { startSampleNetwork } from '../../helpers/networks/sample-network.ts'
+import { lookupHttpSteps } from './lookup-http-steps.ts'
 import { lookupSteps } from './lookup-steps.ts'
 
 t.setTimeout(0)
@@ -357,3 +358,5 @@ await t.test("an imported attachment leads to its own hospital's Binary", LONG, 
 })
 
 await t.test("the day's lookups", LONG, (t) => lookupSteps(t, { net, context, system, newChart }))
+
+await t.test('spent lookups over HTTP', LONG, (t) => lookupHttpSteps(t, { net, system }))

@@ -9,7 +9,7 @@ import { SEARCH_LIMITS } from '../../../primitives/calls/search.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 import { eventually } from '../../helpers/dev.ts'
 
-const SPENT = /lookups at other hospitals are spent until midnight UTC/
+export const SPENT = /lookups at other hospitals are spent until midnight UTC/
 
 export async function lookupSteps(t, { net, context, system, newChart }) {
   // A person's budget is spent in seven transactions, and a system's would take hundreds.
