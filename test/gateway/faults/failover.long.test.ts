@@ -27,6 +27,7 @@ import { startProduction } from '../../helpers/networks/production.ts'
 import { startReceiver } from '../../helpers/clients/receiver.ts'
 import { bySize } from '../../helpers/runner/size.ts'
 import { spawnStele } from '../../helpers/stele.ts'
+import { addNoteAt } from './database-notes-steps.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }
@@ -362,9 +363,11 @@ t.test('both refuse writes while the database lacks its synchronous standby', LO
 
 t.test('a gateway that is stopped hands over', LONG, async (t) => {
   const [active, standby] = await roles()
+  const checkNoteAt = await addNoteAt(t, { net, postgres, subject: account }, portalOf(active))
   await stop(active, 'SIGTERM')
   t.equal(active.child.process.exitCode, 0)
   t.equal((await write(standby)).status, 201)
+  await checkNoteAt(portalOf(standby))
 })
 
 t.test('a mistake in its configuration stops a standby at its start', LONG, async (t) => {
