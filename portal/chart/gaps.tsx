@@ -57,7 +57,10 @@ export function Gaps({ chart }: { readonly chart: ShownChart }): JSX.Element | n
     code,
   }))
   const refused = [...chart.failed, ...records].filter(isRefused)
-  const failed = chart.failed.filter((each) => !isRefused(each))
+  const lacksEmergency = ({ code }: { readonly code: string }): boolean =>
+    code === 'CLIENT_NO_EMERGENCY'
+  const undeclared = chart.failed.filter(lacksEmergency)
+  const failed = chart.failed.filter((each) => !isRefused(each) && !lacksEmergency(each))
   const isLost = ({ code }: { readonly code: string }): boolean => code === 'CLIENT_RECORD_LOST'
   const lost = records.filter(isLost)
   const missing = records.filter((each) => !isRefused(each) && !isLost(each))
@@ -65,6 +68,7 @@ export function Gaps({ chart }: { readonly chart: ShownChart }): JSX.Element | n
     <Note tone="warning">
       <strong>{hasGaps ? text.incomplete : text.mayBeIncomplete}</strong>
       {refused.length > 0 && <p>{text.refusedAt(placesOf(refused))}</p>}
+      {undeclared.length > 0 && <p>{text.noEmergencyAt(placesOf(undeclared))}</p>}
       {failed.length > 0 && <p>{text.failedAt(placesOf(failed))}</p>}
       {missing.length > 0 && <p>{text.missingAt(missing.length, placesOf(missing))}</p>}
       {lost.length > 0 && <p>{text.lostAt(lost.length, placesOf(lost))}</p>}

@@ -50,6 +50,8 @@ export const text = {
   unappliedAt: (place: string, date: string, time: string): string =>
     `${place} has had updates waiting since ${date}, ${time}. Newer results and corrections may be missing.`,
   failedAt: (places: string): string => `We could not open the records at ${places}.`,
+  noEmergencyAt: (places: string): string =>
+    `You have no open emergency for the records at ${places}. To read them, declare the emergency again.`,
   refusedAt: (places: string): string => `You may not read some records at ${places}.`,
   missingAt: (n: number, places: string): string =>
     `We could not open ${count(n, 'record')} from ${places}. Try again later.`,

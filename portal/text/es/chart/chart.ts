@@ -51,6 +51,8 @@ export const text: typeof en.text = {
   unappliedAt: (place, date, time) =>
     `${place} tiene datos pendientes desde el ${date}, ${time}. Pueden faltar resultados y correcciones más recientes.`,
   failedAt: (places) => `No pudimos abrir los registros de ${places}.`,
+  noEmergencyAt: (places) =>
+    `No tiene una emergencia abierta para los registros de ${places}. Para leerlos, declare la emergencia de nuevo.`,
   refusedAt: (places) => `No tiene permiso para leer algunos registros de ${places}.`,
   missingAt: (n, places) =>
     `No pudimos abrir ${records(n)} de ${places}. Intente de nuevo más tarde.`,
