@@ -36,7 +36,8 @@ export const routes: readonly Route[] = [
     path: '/account',
     isFor: isAnyone,
     menu: { label: text.account, icon: 'person', order: 900 },
-    guide: 'docs/patients/join.md',
+    guide: (session) =>
+      session?.staff ? 'docs/staff/portal.md#your-account' : 'docs/patients/join.md',
     load: () => import('./account.tsx'),
   },
   {
