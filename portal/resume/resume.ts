@@ -23,8 +23,7 @@ export async function resumeWork({ account }: OwnAccount): Promise<void> {
   const secret = account.sealKeys!.secretKey
   const name = await entryName(secret)
   if (name === entry?.name) return
-  // A browser without storage must not stop a sign-in. The form for a draft then warns.
-  const salt = await saltOf(name).catch(() => undefined)
+  const salt = await saltOf(name).catch(unlessStorageRefused)
   const key = salt && (await entryKey(secret, salt))
   if (entry === undefined) {
     const stored = key && (await openWork(key, sessionStorage.getItem(name) ?? '', Date.now()))
@@ -37,6 +36,11 @@ export async function resumeWork({ account }: OwnAccount): Promise<void> {
   } else sessionStorage.removeItem(entry.name)
   entry = { name, key }
   keepPath()
+}
+
+/** A browser that refuses storage must not stop a sign-in. The form for a draft then warns. */
+function unlessStorageRefused(error: unknown): undefined {
+  if (!(error instanceof DOMException)) throw error
 }
 
 /** An address that leads elsewhere, such as a link to a chart, takes precedence over her last screen. */

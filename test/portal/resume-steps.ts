@@ -1,17 +1,20 @@
 // A doctor opens charts by her hospital's links, and goes on after a lock or a reload.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { startCustodian } from '../../cli/demo/start-custodian.ts'
 import { labellerOf } from '../../cli/support/options/import-options.ts'
 import { listEmergencies, listEmergencyReviews } from '../../client/emergency/index.ts'
-import { reviewEmergency } from '../../client/emergency/index.ts'
+import { emergencyCardText, reviewEmergency } from '../../client/emergency/index.ts'
 import { createClient, createWallet, erasePatient, fromHex, listAudit } from '../../client/index.ts'
-import { grantConsentEverywhere, revokeConsentEverywhere } from '../../client/index.ts'
+import { grantConsentEverywhere, revokeConsentEverywhere, sendAndWait } from '../../client/index.ts'
+import { awaitIndex } from '../../institution/ingest/flush-index.ts'
 import { withImportPlan } from '../../institution/ingest/fhir-import-plan.ts'
 import { importFhir } from '../../institution/ingest/fhir-import.ts'
 import { createInvitation, listInvitations } from '../../main/sdk/portal.ts'
 import { checkScreen, DESKTOP, goTo, see, signInAs } from '../helpers/clients/browser.ts'
 import { addPasskeyDevice, joinWithPasskey } from '../helpers/clients/portal-join.ts'
 import { press, unlockWithPasskey } from '../helpers/clients/portal-join.ts'
+import { eventually } from '../helpers/dev.ts'
 import { enrol } from '../../institution/enrolment/enrolment.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
 
@@ -26,6 +29,20 @@ const shown = (page) => page.locator('main').innerText()
 const linkTo = (number) => `/chart?${new URLSearchParams({ system: SYSTEM, number })}`
 const entriesOf = (page) =>
   page.evaluate(() => Object.entries(sessionStorage).filter(([name]) => name.startsWith('work ')))
+
+/** Each runs in the page, and makes one kind of storage refuse writes as a full disk does. */
+const REFUSALS = {
+  IndexedDB: () => {
+    IDBObjectStore.prototype.put = () => {
+      throw new DOMException('full', 'QuotaExceededError')
+    }
+  },
+  sessionStorage: () => {
+    Storage.prototype.setItem = () => {
+      throw new DOMException('full', 'QuotaExceededError')
+    }
+  },
+}
 
 async function lock(page) {
   await press(page, 'Lock')
@@ -189,6 +206,34 @@ export async function resumeSteps(t, net, openDevice) {
     t.notMatch(await shown(page), /Voss|Flat feet/)
   })
 
+  await t.test('a link never says that a silent hospital lacks the patient', LONG, async (t) => {
+    await newPatient(2, 'Eli Moor', 'Stiff neck', 'R-7005')
+    const lakeside = net.institution(2)
+    await eventually(() => awaitIndex(lakeside.door), Boolean)
+    const reportGap = (gap) =>
+      sendAndWait(
+        lakeside.client,
+        { contract: 'search', call: 'report', args: { gap } },
+        { until: 'final' },
+      )
+    const { custodians } = net.network
+    await custodians[1].stop()
+    try {
+      // The nodes answer for it from its index.
+      await goTo(page, linkTo('R-7005'))
+      await heading(page, 'Eli Moor')
+      // This stands for a hospital that fell silent before its index had all its patients.
+      await reportGap('backlog')
+      await goTo(page, linkTo('R-7099'))
+      await see(page, /could not search.* Lakeside Clinic/)
+      t.notMatch(await shown(page), /No patient|nobody has/i)
+      await checkScreen(t, page, 'link-silent')
+    } finally {
+      await reportGap(null)
+      custodians[1] = await startCustodian(net.folderOf(2), undefined, net.launch)
+    }
+  })
+
   await t.test('a consent that ends during a lock leaves nothing to see', LONG, async (t) => {
     await goTo(page, linkTo(otto.number))
     await heading(page, 'Otto Falk')
@@ -220,6 +265,22 @@ export async function resumeSteps(t, net, openDevice) {
     t.equal((await listEmergencies(otto.client)).emergencies.length, 1, 'no unlock declared one')
   })
 
+  await t.test('an unlock names the account that has no open emergency', LONG, async (t) => {
+    // The officer's finding bars the doctor from Otto's first account, but not from this one.
+    const second = await newPatient(2, 'Otto Falk', 'Sore knee', otto.number)
+    const accounts = [otto, second].map(({ client }) => client.signer().id)
+    await goTo(page, '/break-glass')
+    await field(page, 'Text of the card').fill(emergencyCardText({ chain: net.chain.id, accounts }))
+    await field(page, 'Why is this an emergency?').fill('collapsed again')
+    await press(page, 'Continue')
+    await press(page, 'Open the summary')
+    await heading(page, 'Otto Falk')
+    await lockAndUnlock(page)
+    await see(page, 'You have no open emergency for the records at City Hospital.')
+    t.notMatch(await shown(page), /We could not open|shoulder/)
+    await checkScreen(t, page, 'resumed-emergency-in-part')
+  })
+
   await t.test('an erasure during a lock leaves nothing to see', LONG, async (t) => {
     const una = await newPatient(1, 'Una Holm', 'Ingrown nail', 'R-7004')
     await goTo(page, linkTo(una.number))
@@ -230,6 +291,9 @@ export async function resumeSteps(t, net, openDevice) {
   })
 
   await t.test('signing out destroys the work, also a copy of it', LONG, async (t) => {
+    await goTo(page, '/account')
+    const guide = await page.locator('footer.guide a').getAttribute('href')
+    t.match(guide, /staff\/portal\.html#your-account$/, 'staff have their own guide')
     await goTo(page, linkTo(ida.number))
     await page.getByRole('link', { name: 'Add a note' }).click()
     await field(page, 'Title').fill('Second thoughts')
@@ -250,6 +314,27 @@ export async function resumeSteps(t, net, openDevice) {
     t.strictSame(page.faults, [])
     await page.context().close()
   })
+
+  // Dr Rao writes only into charts of his own hospital.
+  const noa = await newPatient(2, 'Noa Lind', 'Dry eyes', 'R-7006')
+  await noa.share({ account: rao.id })
+  for (const [storage, refuse] of Object.entries(REFUSALS))
+    await t.test(`a draft's form warns if ${storage} is refused`, LONG, async (t) => {
+      const tab = await openDevice('about:blank', DESKTOP, {})
+      await tab.addInitScript(refuse)
+      await tab.goto(portal)
+      await signInAs(tab, 'Dr Rao', linkTo(noa.number))
+      await tab.getByRole('link', { name: 'Add a note' }).click()
+      await field(tab, 'Title').fill('Not kept')
+      await see(tab, 'This browser cannot keep the draft.')
+      await checkScreen(t, tab, 'draft-not-kept')
+      t.strictSame(await entriesOf(tab), [])
+      await press(tab, 'Sign out')
+      await press(tab, 'Yes, sign out')
+      await see(tab, 'Try it as a sample person')
+      t.strictSame(tab.faults, [])
+      await tab.context().close()
+    })
 
   await t.test('sample people share a device, and see nothing of each other', LONG, async (t) => {
     await ida.share({ account: rao.id })
