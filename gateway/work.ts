@@ -23,6 +23,7 @@ import { gatewayHealth } from './health.ts'
 import { startMail } from './mail/work.ts'
 import { servePortal } from './portal-routes.ts'
 import { Leaving } from './portal/handover/leaving.ts'
+import { lastOpenedHeight } from './portal/openings/store.ts'
 import { isAnnouncedRecovery } from './portal/recovery/announced.ts'
 import { LockLog } from './portal/recovery/lock-log.ts'
 import { StaffRenewals } from './portal/staff/staff-renewals.ts'
@@ -102,6 +103,7 @@ export async function startWork(
   startMail(context, metrics, {
     isAnnounced: (notice) => isAnnouncedRecovery(context, notice),
     announceLock: (notice) => context.service(LockLog).announce(notice),
+    findSeenHeight: (account, subject) => lastOpenedHeight(context, account, subject),
   })
   undo.defer(await watchFeed(context, metrics))
   context.service(FeedQueue).start(metrics)

@@ -31,10 +31,18 @@ export interface MailChoice {
   readonly chosenMs: number
 }
 
+/** Whether a person wants an e-mail when something is new. Of two choices, the later one counts. */
+export interface MailNewsChoice {
+  readonly isOn: boolean
+  readonly chosenMs: number
+}
+
 export interface MailStatus {
   /** `outbox`: a development gateway shows the messages instead of sending them. */
   readonly delivery: 'smtp' | 'outbox' | 'none'
   readonly choice?: MailChoice
+  /** Absent until she has chosen, which means off. */
+  readonly news?: MailNewsChoice
   /** Another key made the choice, so it may be a thief's. */
   readonly needsReview?: boolean
   /** The mail server refuses messages for this account's address. */

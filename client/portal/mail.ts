@@ -3,6 +3,7 @@ import { errorCode } from '../../primitives/error.ts'
 import type { Client } from '../create-client.ts'
 import { callPortal, callPortalSigned, type PortalAddress } from '../gateway/call.ts'
 import type {
+  MailNewsChoice,
   MailPreferences,
   MailStatus,
   MailVoucher,
@@ -26,6 +27,8 @@ export interface MailOverview {
   readonly places: readonly MailPlace[]
   /** The status that has the last choice. */
   readonly latest: MailStatus | undefined
+  /** Her last choice about news, at any of the places. */
+  readonly news?: MailNewsChoice | undefined
 }
 
 const TIMEOUT_MS = 20_000
@@ -52,9 +55,33 @@ const withOutcome = (place: MailPlace, asking: Promise<MailStatus>): Promise<Mai
 
 /**
  * Reads each account's choice, and copies the last one to the accounts that lack it. A choice that
- * needs a review is not copied. A hospital that fails stops no other.
+ * needs a review is not copied. Her choice about news is copied likewise. A hospital that fails
+ * stops no other.
  */
 export async function syncMailAddress(
+  accounts: readonly MailAccount[],
+  preferences: MailPreferences,
+): Promise<MailOverview> {
+  const { places, latest } = await syncAddress(accounts, preferences)
+  const [news] = places
+    .flatMap(({ status }) => status?.news ?? [])
+    .sort((a, b) => b.chosenMs - a.chosenMs)
+  if (news === undefined) return { places, latest }
+  const synced = await Promise.all(places.map((place) => copyNewsChoice(news, place)))
+  const holder = places.findIndex(({ status }) => status === latest)
+  return { places: synced, latest: synced[holder]?.status, news }
+}
+
+async function copyNewsChoice(news: MailNewsChoice, place: MailPlace): Promise<MailPlace> {
+  const { choice, news: own } = place.status ?? {}
+  const isBehind = own === undefined ? news.isOn : own.chosenMs < news.chosenMs
+  if (!choice?.address || !isBehind) return place
+  const copied = await withOutcome(place, call(place, 'mail_setNews', news))
+  // A gateway of an earlier release sends no news, and nothing is wrong with its address.
+  return errorCode(copied.error) === 'GATEWAY_NOT_FOUND' ? place : copied
+}
+
+async function syncAddress(
   accounts: readonly MailAccount[],
   preferences: MailPreferences,
 ): Promise<MailOverview> {
@@ -98,6 +125,10 @@ export const confirmMailCode = (account: MailAccount, code: string): Promise<Mai
 /** Says that an address which needs a review is still the person's own. */
 export const keepMailAddress = (account: MailAccount, address: string): Promise<MailStatus> =>
   call(account, 'mail_keep', { address })
+
+/** Turns the e-mail about new records on or off. Follow it with `syncMailAddress`. */
+export const setMailNews = (account: MailAccount, isOn: boolean): Promise<MailStatus> =>
+  call(account, 'mail_setNews', { isOn })
 
 /** Follow it with `syncMailAddress`. */
 export const removeMailAddress = (account: MailAccount): Promise<MailStatus> =>

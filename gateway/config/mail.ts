@@ -36,6 +36,13 @@ export const mailSchema = Type.Object(
     ),
     from: text("The sender's address, such as portal@hospital.example."),
     fromName: Type.Optional(text("The sender's name, such as the hospital's.")),
+    newsPerDay: Type.Optional(
+      Type.Integer({
+        minimum: 1,
+        description:
+          "The most e-mails about new records in a day. Keep it well below the server's limit, so that warnings still go out. Default: 1,500 with `user`, and else 50,000.",
+      }),
+    ),
   },
   CLOSED,
 )

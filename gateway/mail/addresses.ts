@@ -4,7 +4,8 @@
  * It then moves to `FormerAddresses`.
  */
 import { randomUUID } from 'node:crypto'
-import type { MailPreferences } from '../../client/portal/mail-terms.ts'
+import type { MailNewsChoice, MailPreferences } from '../../client/portal/mail-terms.ts'
+import { errorCode } from '../../primitives/error.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { BY_ACCOUNT } from '../core/lifetime.ts'
 import type { Store } from '../core/store.ts'
@@ -22,6 +23,7 @@ export interface StoredChoice {
   readonly chosenMs: number
   /** The account's key that made or reviewed the choice, in hex. */
   readonly key: string
+  readonly news?: MailNewsChoice
 }
 
 /** A stored choice. Its `id` changes only with the address, and names the mark that ends it. */
@@ -42,6 +44,19 @@ export class MailAddresses {
     if (row === undefined) return undefined
     const hasEnded = await this.#context.service(NetworkMarks).has(endMark(row))
     return hasEnded ? undefined : row
+  }
+
+  /** Returns the account's address if its holder has asked for the e-mail about news. */
+  async findForNews(account: string): Promise<Mailbox | undefined> {
+    try {
+      const row = await this.get(account)
+      return row?.news?.isOn && row.mailbox ? row.mailbox : undefined
+    } catch (error) {
+      // One damaged file must not stop the news of everybody else.
+      if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
+      this.#context.logger.error({}, 'a stored e-mail address is damaged')
+      return undefined
+    }
   }
 
   /** Lists each address that the account's present holder has had, the present one last. */

@@ -1,6 +1,6 @@
 /**
  * What a person can do with her address: confirm it, carry it to another account, keep it, remove
- * it.
+ * it, and ask for news at it.
  *
  * A choice is an account's address, or its removal, with the key that made it and the time. Between
  * hospitals, the later choice prevails.
@@ -12,6 +12,7 @@ import { badRequest, forbidden, notFound } from '../core/refusal.ts'
 import { Signatures } from '../core/signatures.ts'
 import { MailAddresses, type StoredChoice } from './addresses.ts'
 import { MailCodes, type Owner } from './codes.ts'
+import { NewsFollower } from './news-follower.ts'
 import { deliveryMode } from './outbox.ts'
 import { MailQueue } from './queue.ts'
 
@@ -19,8 +20,22 @@ import { MailQueue } from './queue.ts'
 const VOUCHER_METHOD = 'confirmed mail address'
 
 /** The time for a new choice, which is always later than that of the one before. */
-const nextChoiceMs = (before: StoredChoice | undefined): number =>
+const nextChoiceMs = (before: { readonly chosenMs: number } | undefined): number =>
   Math.max(Date.now(), (before?.chosenMs ?? 0) + 1)
+
+/** A choice in the future would prevail over all that the person makes until then. */
+function refuseFuture(chosenMs: number): void {
+  if (chosenMs > Date.now() + REQUEST_TOLERANCE_MS)
+    throw badRequest('chosenMs must not be in the future')
+}
+
+/** Carries the choice about news over to a new address. A removal turns the news off. */
+function withNewsChoice(before: StoredChoice | undefined, after: StoredChoice): StoredChoice {
+  const news = before?.news
+  if (news === undefined) return after
+  if (after.mailbox !== null) return { ...after, news }
+  return { ...after, news: { isOn: false, chosenMs: Math.max(after.chosenMs, news.chosenMs) } }
+}
 
 export class MailChoices {
   readonly #context: GatewayContext
@@ -41,6 +56,7 @@ export class MailChoices {
     return {
       delivery: deliveryMode(this.#context),
       ...(stored && { choice: { address, chosenMs: stored.chosenMs } }),
+      ...(stored?.news && { news: stored.news }),
       needsReview: stored !== undefined && stored.key !== owner.key,
       isRefused: address !== null && this.#context.service(MailQueue).isRefused(address),
       ...(pending && { pending: pending.mailbox.address }),
@@ -61,13 +77,13 @@ export class MailChoices {
   /** Stores the address to which this code was sent. */
   confirm(owner: Owner, code: string): Promise<void> {
     const { account, key } = owner
-    return this.#context.service(MailCodes).redeem(owner, code, (mailbox) =>
-      this.#addresses.change(account, (before) => ({
-        mailbox,
-        key,
-        chosenMs: nextChoiceMs(before),
-      })),
-    )
+    return this.#context
+      .service(MailCodes)
+      .redeem(owner, code, (mailbox) =>
+        this.#addresses.change(account, (before) =>
+          withNewsChoice(before, { mailbox, key, chosenMs: nextChoiceMs(before) }),
+        ),
+      )
   }
 
   /** Confirms under the account's present key an address that an earlier key gave. */
@@ -85,11 +101,23 @@ export class MailChoices {
   remove({ account, key }: Owner, chosenMs: number | undefined): Promise<void> {
     if (chosenMs !== undefined)
       return this.#storeIfLatest(account, { mailbox: null, key, chosenMs })
-    return this.#addresses.change(account, (before) => ({
-      mailbox: null,
-      key,
-      chosenMs: nextChoiceMs(before),
-    }))
+    return this.#addresses.change(account, (before) =>
+      withNewsChoice(before, { mailbox: null, key, chosenMs: nextChoiceMs(before) }),
+    )
+  }
+
+  /**
+   * Turns the e-mail about news on or off. With `chosenMs`, it repeats a choice that was made at
+   * another hospital, unless this account has a later one.
+   */
+  async setNews({ account }: Owner, isOn: boolean, chosenMs?: number): Promise<void> {
+    if (chosenMs !== undefined) refuseFuture(chosenMs)
+    if (isOn) await this.#context.service(NewsFollower).begin()
+    await this.#addresses.change(account, (before) => {
+      if (!before?.mailbox) throw notFound('the account has no confirmed address')
+      const news = { isOn, chosenMs: chosenMs ?? nextChoiceMs(before.news) }
+      return news.chosenMs > (before.news?.chosenMs ?? 0) ? { ...before, news } : before
+    })
   }
 
   /**
@@ -119,16 +147,14 @@ export class MailChoices {
 
   /** Stores a choice from another account, unless this account has a later one. */
   async #storeIfLatest(account: string, choice: StoredChoice): Promise<void> {
-    // A choice in the future would prevail over all that the person makes until then, so we refuse
-    // it.
-    if (choice.chosenMs > Date.now() + REQUEST_TOLERANCE_MS)
-      throw badRequest('chosenMs must not be in the future')
+    refuseFuture(choice.chosenMs)
     await this.#addresses.change(account, (before) => {
-      if (before === undefined || before.chosenMs < choice.chosenMs) return choice
+      if (before === undefined || before.chosenMs < choice.chosenMs)
+        return withNewsChoice(before, choice)
       // The same choice is stored again, so that it is under the present key.
       const isSame =
         before.chosenMs === choice.chosenMs && before.mailbox?.address === choice.mailbox?.address
-      return isSame ? choice : before
+      return isSame ? withNewsChoice(before, choice) : before
     })
   }
 }

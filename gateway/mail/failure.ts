@@ -11,6 +11,8 @@ export interface Failure {
   readonly reason: string
   /** The server answered with a 5xx reply, so an early retry would get the same answer. */
   readonly isPermanent?: boolean
+  /** The session broke off without a reply to the message, so the server may have accepted it. */
+  readonly mayBeSent?: boolean
 }
 
 export interface SmtpFailure extends Failure {

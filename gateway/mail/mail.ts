@@ -119,7 +119,7 @@ export class Mail {
   async perform(item: Item, key: string): Promise<Failure | undefined> {
     const { work } = item
     this.#context.term?.require()
-    if (work.to === 'server') return this.#send(work.letter, item, key)
+    if (work.to === 'server') return this.send(work.letter, item, key)
     if (work.to === 'member') await this.#forwardToMember(work.event, work.member)
     else await this.distribute(work.event, this.#context.institution.member)
     return undefined
@@ -135,9 +135,9 @@ export class Mail {
   }
 
   /** Sends a letter by SMTP, or puts it into the outbox if no server is configured. */
-  async #send(
+  async send(
     letter: Letter,
-    { accounts, fromMs }: Item,
+    { accounts, fromMs }: Pick<Item, 'accounts' | 'fromMs'>,
     id: string,
   ): Promise<Failure | undefined> {
     const context = this.#context
@@ -152,7 +152,7 @@ export class Mail {
       const parts = { tokens: this.#tokens, signal: context.signal }
       const settings = { ...mail, file, portalUrl: portal.url }
       const send = () => sendBySmtp(settings, { ...message, id }, parts)
-      return context.service(ServerPause).track(send)
+      return context.service(ServerPause).track(send, { isNews: letter.kind === 'news' })
     }
     const store = await outboxStore(context)
     await store.put(id, { message, accounts })

@@ -17,6 +17,10 @@ export function createMailMetrics(register: MetricsRegister) {
       'stele_gateway_mail_pause_seconds',
       'Time for which the gateway still leaves the SMTP server alone after a failure',
     ),
+    newsDelay: register.gauge(
+      'stele_gateway_mail_news_delay_seconds',
+      'Time by which the most overdue e-mail about new records is late',
+    ),
     delay: register.gauge(
       'stele_gateway_mail_delay_seconds',
       'Age of the oldest waiting e-mail, or the time for which notices could not be read',

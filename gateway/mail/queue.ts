@@ -114,6 +114,11 @@ export class MailQueue {
       if (dueMs <= Date.now()) this.#startDraining(destination)
   }
 
+  /** Whether an e-mail is being sent, or is due. */
+  hasDueLetter(): boolean {
+    return this.#draining.has('server') || this.#nextDue('server') !== undefined
+  }
+
   /** Whether a queued e-mail waits because the server has no mailbox for this address. */
   isRefused(address: string): boolean {
     const hash = this.#keyedHash(address)

@@ -22,6 +22,8 @@ import { MailCodes, type Owner } from './codes.ts'
 import { EVENT_KINDS } from './events.ts'
 import { FormerAddresses } from './former-addresses.ts'
 import { Mail } from './mail.ts'
+import { NewsBacklog } from './news-backlog.ts'
+import { QuietDays } from './quiet-days.ts'
 import { deliveryMode, hasOutbox, outboxStore, readOutbox } from './outbox.ts'
 import { MailQueue } from './queue.ts'
 
@@ -42,6 +44,7 @@ const PARAMS = {
   adopt: Type.Object({ voucher: voucherSchema, ...preferenceFields }, CLOSED),
   keep: Type.Object({ address: addressText }, CLOSED),
   remove: Type.Object({ chosenMs: Type.Optional(time) }, CLOSED),
+  setNews: Type.Object({ isOn: Type.Boolean(), chosenMs: Type.Optional(time) }, CLOSED),
   tell: Type.Object(
     {
       subject: hex32,
@@ -73,6 +76,8 @@ export function serveMail(api: PortalApi, context: GatewayContext): void {
     context.service(MailAddresses).store(),
     context.service(FormerAddresses).store(),
     context.service(MailQueue).store(),
+    context.service(NewsBacklog).store(),
+    context.service(QuietDays).store(),
     codes.store(),
     codes.counts(),
     outboxStore(context),
@@ -120,6 +125,9 @@ export function serveMail(api: PortalApi, context: GatewayContext): void {
     await choices.remove(owner, chosenMs)
     await context.service(NetworkMarks).confirm()
   })
+  serveChange('mail_setNews', PARAMS.setNews, (owner, { isOn, chosenMs }) =>
+    choices.setNews(owner, isOn, chosenMs),
+  )
   api.signed('mail_vouch', nothing, (_, signer) => choices.vouch(requireOwner(signer)))
   api.signed('mail_newDevice', nothing, async (_, signer) => {
     await mail.queueEvent({

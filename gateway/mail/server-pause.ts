@@ -85,8 +85,14 @@ export class ServerPause {
     return this.#lastFailure
   }
 
-  /** Runs one SMTP session, and starts, lengthens or ends the pause by its outcome. */
-  async track(session: () => Promise<SmtpFailure | undefined>): Promise<SmtpFailure | undefined> {
+  /**
+   * Runs one SMTP session, and starts, lengthens or ends the pause by its outcome. A session for
+   * news must not hold back a warning, so it causes a pause only by a refused sign-in.
+   */
+  async track(
+    session: () => Promise<SmtpFailure | undefined>,
+    { isNews = false } = {},
+  ): Promise<SmtpFailure | undefined> {
     await this.#load()
     // They are read first, so that a secret which is corrected during the session ends the pause.
     const credentials = this.#readCredentials()
@@ -96,7 +102,8 @@ export class ServerPause {
     if (failure?.of !== 'destination') await this.#end()
     else if (failure.cause === 'signIn' || failure.cause === 'tokenRefused')
       await this.#countRefusedSignIn(failure, credentials)
-    else this.#other = lengthen(this.#other, failure.isPermanent ? 'refusal' : 'outage')
+    else if (!isNews)
+      this.#other = lengthen(this.#other, failure.isPermanent ? 'refusal' : 'outage')
     return failure
   }
 

@@ -85,16 +85,26 @@ async function withSmtpSession(
   }
   const timer = setTimeout(abortSession, stopping.aborted ? 0 : SESSION_MS_MAX)
   stopping.addEventListener('abort', abortSession)
+  let hasBegunMessage = false
   try {
     await Promise.race([once(connection, 'connect'), socketFailure])
     const name = greetingName(settings.portalUrl)
     const transport = createTransport({ host, port, connection, name, ...options })
+    // Nodemailer reads the message only after the greeting, TLS and the sign-in.
+    transport.use('stream', ({ message }, done) => {
+      message.processFunc((stream) => {
+        hasBegunMessage = true
+        return stream
+      })
+      done()
+    })
     await Promise.race([work(transport), socketFailure])
     return undefined
   } catch (error) {
     const failure = classifyError(error as NodemailerError)
     if (failure.cause === 'signIn') tokens.forget()
-    return failure
+    const hasReply = (error as NodemailerError).responseCode !== undefined
+    return hasBegunMessage && !hasReply ? { ...failure, mayBeSent: true } : failure
   } finally {
     clearTimeout(timer)
     stopping.removeEventListener('abort', abortSession)

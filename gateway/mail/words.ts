@@ -100,6 +100,10 @@ const EN_OWN = {
     subject: 'Devices were shut out of your account',
     body: 'If this was not you, call your hospital now.',
   },
+  news: {
+    subject: 'There is something new in the portal',
+    body: 'It is for you, or for someone you act for. Sign in to see it. You can turn these messages off under Account.',
+  },
   newKeeper: {
     subject: 'Another hospital now keeps your account',
     body:
@@ -186,6 +190,10 @@ export type WardMessageKind = keyof typeof EN_WARD
 export type MessageKind = keyof typeof EN_OWN | WardMessageKind
 
 const ES: Record<MessageKind, Wording> = {
+  news: {
+    subject: 'Hay algo nuevo en el portal',
+    body: 'Es para usted o para alguien a quien representa. Entre para verlo. Puede desactivar estos avisos en Cuenta.',
+  },
   emergency: {
     subject: 'Sus registros se abrieron en una emergencia',
     body: 'El portal muestra quién los abrió.',

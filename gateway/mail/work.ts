@@ -3,7 +3,11 @@ import type { MetricsRegister } from '../../primitives/ports.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { Mail } from './mail.ts'
 import { createMailMetrics } from './metrics.ts'
+import { NewsBacklog } from './news-backlog.ts'
+import { NewsFollower } from './news-follower.ts'
+import { NewsSender, type NewsHooks } from './news-sender.ts'
 import { NoticeFollower, type RecoveryHooks } from './notice-follower.ts'
+import { deliveryMode } from './outbox.ts'
 import { MailQueue, type Perform } from './queue.ts'
 import { ServerPause } from './server-pause.ts'
 
@@ -12,7 +16,7 @@ const PAUSE_MS = 2_000
 export function startMail(
   context: GatewayContext,
   register: MetricsRegister,
-  recoveries: RecoveryHooks,
+  { findSeenHeight, ...recoveries }: RecoveryHooks & Pick<NewsHooks, 'findSeenHeight'>,
 ): void {
   const metrics = createMailMetrics(register)
   const queue = context.service(MailQueue)
@@ -31,5 +35,15 @@ export function startMail(
     metrics.refused.set(refused)
     metrics.delay.set(Math.max(oldestMs, Date.now() - follower.caughtUpMs) / 1000)
     metrics.pause.set((await context.service(ServerPause).remainingMs()) / 1000)
+    metrics.newsDelay.set(context.service(NewsBacklog).delayMs() / 1000)
   })
+  if (deliveryMode(context) === 'none') return
+  const sender = new NewsSender(context, {
+    findSeenHeight,
+    onAttempt: (outcome) => metrics.attempts.inc({ outcome }),
+  })
+  context.every('following charts for e-mail', PAUSE_MS, () =>
+    context.service(NewsFollower).catchUp(),
+  )
+  context.every('sending e-mail about news', PAUSE_MS, () => sender.sendDue())
 }

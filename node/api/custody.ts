@@ -222,9 +222,10 @@ export class NodeCustody implements CustodyPort {
     return { ...found, asOf, list: { timeMs, grantors } }
   }
 
-  async changed(after: number, caller: Caller): Promise<ChangedCharts> {
+  async changed(after: number, caller: Caller, until = Infinity): Promise<ChangedCharts> {
     this.#requireInstitution(caller)
-    return changedCharts(this.#node.parts.store, after)
+    const { store } = this.#node.parts
+    return changedCharts(store, after, Math.min(until, store.height))
   }
 
   async closings(query: ClosingsQuery, caller: Caller): Promise<ChartClosings> {

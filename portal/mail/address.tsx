@@ -14,6 +14,7 @@ import { Loaded } from '../ui/load.tsx'
 import { Card, Note, Page } from '../ui/page.tsx'
 import { UserError } from '../ui/states.tsx'
 import { Gaps, type OverviewProps } from './cards.tsx'
+import { NewsSetting } from './news-setting.tsx'
 import { mailPreferences, useMailOverview } from './overview.ts'
 
 interface StepProps {
@@ -73,6 +74,7 @@ function Steps({ overview, reload }: OverviewProps): JSX.Element | null {
         </Note>
       )}
       <p>{text.lead}</p>
+      {address && <NewsSetting overview={overview} reload={reload} />}
     </>
   )
 }

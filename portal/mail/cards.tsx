@@ -64,6 +64,7 @@ function Summary({ overview, reload }: OverviewProps): JSX.Element {
           </Button>
         )}
         <Button to="/account/mail">{text.manage}</Button>
+        {!latest.needsReview && <Button to="/account/mail">{text.newsOffer}</Button>}
       </div>
       <ChangeStatus change={keeping} />
     </Card>

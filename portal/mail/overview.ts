@@ -31,13 +31,13 @@ export function useMailOverview(): Load<MailOverview> {
   const { wallet, staff } = useSession()
   return useLoad(async () => {
     const accounts = mailAccounts(network, wallet, staff && [staff.relation])
-    const { places, latest } = await syncMailAddress(accounts, mailPreferences(network))
+    const { places, ...choices } = await syncMailAddress(accounts, mailPreferences(network))
     // A gateway of an earlier release has no such method, and sends no e-mail.
     const known = places.map((place) =>
       place.status === undefined && errorCode(place.error) === 'GATEWAY_NOT_FOUND'
         ? { ...place, error: undefined, status: { delivery: 'none' } as const }
         : place,
     )
-    return { places: known, latest }
+    return { places: known, ...choices }
   }, [network, wallet])
 }

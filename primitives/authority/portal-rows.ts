@@ -182,6 +182,7 @@ export const portal: Rows = {
   mail_sendCode: ['localPatient'],
   mail_confirm: ['localPatient', '(with the code)'],
   mail_keep: ['localPatient'],
+  mail_setNews: ['localPatient'],
   mail_vouch: ['localPatient', '(for their own confirmed address)'],
   mail_adopt: ['localPatient', "(with a member's voucher)"],
   mail_remove: ['localPatient'],

@@ -47,7 +47,7 @@ export interface ReadableQuery {
 
 export interface CustodyPort extends ClosingsPort, CompactionPort, CustodyWaitPort, DamagePort {
   readable(query: ReadableQuery, caller: Caller): Promise<ReadableCharts>
-  changed(after: number, caller: Caller): Promise<ChangedCharts>
+  changed(after: number, caller: Caller, until?: number): Promise<ChangedCharts>
   status(caller: Caller): Promise<CustodyStatus>
   repairs(skip: number, unless: string | undefined, caller: Caller): Promise<PackRepairs>
   subjects(from: SubjectPlace | undefined, caller: Caller): Promise<CustodySubjects>
@@ -232,7 +232,12 @@ const changed = defineMethod({
   summary: 'Lists the accounts whose charts changed in the blocks above a height.',
   description:
     'For institutions. `subjects` is null if these blocks are more than 256, or are pruned: any chart may have changed.',
-  params: { after: height('block height'), auth, consistency },
+  params: {
+    after: height('block height'),
+    until: Type.Optional(height('the last block to look at; default: the newest')),
+    auth,
+    consistency,
+  },
   result: changedCharts,
   errors,
   examples: [
@@ -246,7 +251,7 @@ const changed = defineMethod({
   rateClass: 'read',
   handle: async (ports, params, context) => {
     await fresh(ports, params.consistency, context)
-    return ports.custody.changed(params.after, callerOf(context))
+    return ports.custody.changed(params.after, callerOf(context), params.until)
   },
 })
 

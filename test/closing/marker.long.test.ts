@@ -11,6 +11,7 @@ import { startScene } from './scene.ts'
 import { openStores, searchSettled } from './stores.ts'
 import { playLevelCases } from './levels.ts'
 import { testClosedLinks } from './links.ts'
+import { testClosedMail } from './mail.ts'
 
 const USUAL_CASES = 30
 const CASES_PER_ROUND = 100
@@ -65,6 +66,7 @@ await t.test(`${plans.length} cases of seed ${seed}`, LONG, async (t) => {
 })
 
 await testClosedLinks(t, started)
+await testClosedMail(t, started)
 
 await t.test(`${histories.length} histories of seed ${seed}`, LONG, async (t) => {
   let closedMore = 0

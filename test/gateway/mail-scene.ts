@@ -10,7 +10,7 @@ import { silentLogger } from '../../primitives/ports.ts'
 export const mailboxAt = (address) => ({ address, language: 'en', portal: 1 })
 
 /** Without `mail`, it has an outbox, as under `stele up`. */
-export function mailGateway(t, dataDir, { mail, kind = 'development' } = {}) {
+export function mailGateway(t, dataDir, { mail, kind = 'development', parts } = {}) {
   const log = []
   const write = (...line) => log.push(JSON.stringify(line))
   const portal = { url: 'https://portal.hospital.example', samples: 'people' }
@@ -20,6 +20,7 @@ export function mailGateway(t, dataDir, { mail, kind = 'development' } = {}) {
     institution: { member: 1, client },
     masterKey: new Uint8Array(32).fill(1),
     logger: { ...silentLogger, warn: write, error: write },
+    ...parts,
   })
   t.teardown(() => context.stop())
   const queue = context.service(MailQueue)

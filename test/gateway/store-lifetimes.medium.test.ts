@@ -83,6 +83,8 @@ const valuesOf = (patient, word) => ({
   'mail-code-counts': { [word]: [{ account: patient, untilMs: LATER }] },
   'mail-codes': { [patient]: { mailbox: { address: word }, untilMs: LATER } },
   'mail-former-addresses': { [patient]: [{ mailbox: { address: word } }] },
+  'mail-news': { [`${word} ${patient}`]: { account: 'helper', subject: patient, untilMs: LATER } },
+  'mail-news-days': { [word]: { account: patient, sentMs: LATER } },
   'mail-outbox': { [word]: { accounts: ['contact', patient], message: { timeMs: LATER } } },
   'mail-queue': { [word]: { accounts: ['contact', patient], untilMs: LATER } },
   mismatches: { [`caller ${patient}`]: { [word]: LATER } },

@@ -14,6 +14,7 @@ import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { Successors } from '../../core/successors.ts'
 import { MailAddresses } from '../../mail/addresses.ts'
+import { NewsFollower } from '../../mail/news-follower.ts'
 import { deliveryMode } from '../../mail/outbox.ts'
 import { MailQueue } from '../../mail/queue.ts'
 import { HelperInvitations } from '../family/invitations.ts'
@@ -123,6 +124,7 @@ export class Adoption {
     const isHolders = ({ key }: { readonly key: string }): boolean =>
       holderKeys?.includes(key) ?? true
     const choice = mail && isHolders(mail) ? mail : undefined
+    if (choice?.news?.isOn) await context.service(NewsFollower).begin()
     await context.service(MailAddresses).adopt(account, choice, formerAddresses.filter(isHolders))
     await context.service(HelperNames).adopt(account, names)
     const letterUntilMs = choice?.mailbox ? Date.now() + LETTER_KEPT_MS : undefined

@@ -81,6 +81,7 @@ export const PARTS = {
     mailbox: Type.Union([mailbox, Type.Null()]),
     chosenMs: whole,
     key: publicKey,
+    news: Type.Optional(Type.Object({ isOn: Type.Boolean(), chosenMs: whole })),
   }),
   formerAddress: Type.Object({ mailbox, key: publicKey }),
   name: Type.Object({ helper: hex32, name: line }),

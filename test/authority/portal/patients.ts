@@ -215,6 +215,7 @@ async function* mail(scene) {
   yield call('mail_confirm', { code: /\d{8}/.exec(text)[0] }, own)
   yield call('mail_status', preferences, { secret: [address, 'patient'] })
   yield call('mail_keep', { address }, own)
+  yield call('mail_setNews', { isOn: true }, own)
   const voucher = yield call('mail_vouch', {}, own)
   yield call('mail_adopt', { voucher, ...preferences }, own)
   yield call('mail_remove', {}, own)

@@ -25,6 +25,8 @@ import { createAuthority } from '../../helpers/networks/certificates.ts'
 import { freePorts } from '../../../cli/devnet/free-ports.ts'
 import { poll } from '../../../primitives/async/retry.ts'
 import { startPostgres } from '../../helpers/networks/postgres.ts'
+import { DAY_MS } from '../../../primitives/time.ts'
+import { newsScene } from '../mail-news-scene.ts'
 
 t.setTimeout(300_000)
 const postgres = await startPostgres(t)
@@ -83,6 +85,20 @@ t.test("the next gateway erases the last one's values, beside damaged rows", asy
   await sweep.scan(() => damaged++)
   await sweep.erase({ charts: ['ana'], hasPatient: (each) => each === 'ana', erasedAtMs: () => 1 })
   t.strictSame([damaged, await store.get('ana'), await store.get('bo')], [1, undefined, 'bo'])
+})
+
+t.test("the next gateway keeps the last one's quiet day, and sends its news", async (t) => {
+  const { contextOf, sql } = await newSite(t)
+  const { storage } = contextOf()
+  const { subscribe, arrive, after, restart } = await newsScene(t, {}, { storage })
+  await subscribe('ana')
+  await arrive('ana')
+  t.equal(await after(0), 1)
+  await arrive('ana')
+  t.equal((await sql("SELECT FROM stele_rows WHERE path ~ '^mail-news(-days)?/files/'")).length, 2)
+  restart()
+  t.equal(await after(DAY_MS - 1), 1)
+  t.equal(await after(1), 2)
 })
 
 t.test('a wrong setting is named, and only an absent server is waited for', async (t) => {

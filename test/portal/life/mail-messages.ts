@@ -30,6 +30,35 @@ export async function giveAddress(page, smtp, address) {
   await see(page, /Messages go to|Los avisos van a/)
 }
 
+/** Turns the e-mail about news on and off in English, and then on in Spanish. */
+async function chooseNews(t, page) {
+  await goTo(page, '/account')
+  await page.getByRole('link', { name: 'Avisos de registros nuevos' }).waitFor()
+  await checkScreen(t, page, 'mail-card')
+  await switchLanguage(page, 'English')
+  await page.getByRole('link', { name: 'E-mail about new records' }).click()
+  await see(page, 'These messages are off.')
+  await press(page, 'Tell me when something is new')
+  await see(page, 'These messages are on.')
+  await checkScreen(t, page, 'mail-news-en')
+  await press(page, 'Stop telling me what is new')
+  await see(page, 'These messages are off.')
+  await switchLanguage(page, 'Español')
+  await page.getByRole('link', { name: 'Avisos de registros nuevos' }).click()
+  await see(page, 'Estos avisos están desactivados.')
+  await press(page, 'Avisarme cuando haya algo nuevo')
+  await see(page, 'Estos avisos están activados.')
+  await checkScreen(t, page, 'mail-news-es')
+}
+
+async function switchLanguage(page, language) {
+  await goTo(page, '/account')
+  await press(page, language)
+  await press(page, /^(?:Desbloquear con|Unlock with)/)
+  await page.getByRole('navigation').waitFor()
+  await goTo(page, '/account')
+}
+
 export async function playMessages(t, { net, smtp, openDevice }) {
   const at = (member) => ({ member, portal: net.gateway(member).portal })
   const identifier = { system: 'urn:example:mrn', value: randomUUID() }
@@ -40,10 +69,7 @@ export async function playMessages(t, { net, smtp, openDevice }) {
   await addPasskeyDevice(page)
   const { account, link } = await invite(1)
   const recoveryCode = await joinWithPasskey(page, link, BORN)
-  await goTo(page, '/account')
-  await press(page, 'Español')
-  await press(page, /^Desbloquear con/)
-  await page.getByRole('navigation').waitFor()
+  await switchLanguage(page, 'Español')
   await goTo(page, '/')
   await page.getByRole('link', { name: 'Dar una dirección de correo' }).click()
   await askForCode(page, `${ADDRESS}, other@mail.example`)
@@ -57,8 +83,10 @@ export async function playMessages(t, { net, smtp, openDevice }) {
   await enterCode(page, ` ${code} `)
   await see(page, `Los avisos van a ${ADDRESS}`)
   await checkScreen(t, page, 'mail-confirmed')
+  await chooseNews(t, page)
 
-  await page.goto(`${at(1).portal}/${new URL((await invite(2)).link).hash}`)
+  const later = await invite(2)
+  await page.goto(`${at(1).portal}/${new URL(later.link).hash}`)
   await page.getByLabel('fecha de nacimiento').fill(BORN)
   await press(page, 'Continuar')
   await press(page, /^Sí/)
@@ -70,6 +98,16 @@ export async function playMessages(t, { net, smtp, openDevice }) {
     (await smtp.next(ADDRESS, /pide acceso/)).text,
     `Alguien pide acceso a sus registros.\n\nPedirlo no le da acceso. Puede responder en el portal.\n\n${at(1).portal}\n`,
     'the later hospital names nobody, and leads to the portal that has her wallet',
+  )
+  await goTo(page, '/account/mail')
+  await see(page, 'Estos avisos están activados.')
+  const subject = { reference: `Patient/${later.account}` }
+  const result = { resourceType: 'Observation', status: 'final', code: { text: 'Zinc' }, subject }
+  t.equal((await net.fhir(2, 'POST', 'Observation', result)).status, 201)
+  t.equal(
+    (await smtp.next(ADDRESS, /algo nuevo/)).text,
+    `Hay algo nuevo en el portal.\n\nEs para usted o para alguien a quien representa. Entre para verlo. Puede desactivar estos avisos en Cuenta.\n\n${at(1).portal}\n`,
+    'the later hospital has her choice too, and names no fact',
   )
   await sdk.recoverWallet(client, at(2), sdk.parseRecoveryCode(recoveryCode))
   await smtp.next(ADDRESS, /se abrió en un dispositivo nuevo/)
@@ -88,7 +126,7 @@ export async function playMessages(t, { net, smtp, openDevice }) {
 
   await goTo(page, '/account')
   await page.getByRole('link', { name: 'Cambiarla o quitarla' }).click()
-  await press(page, 'Dejar de recibir avisos')
+  await press(page, 'Dejar de recibir avisos y alertas')
   await see(page, 'Se quitó su dirección')
   for (const which of ['one', 'the other'])
     t.ok(await smtp.next(ADDRESS, /^Se quitó su dirección/), `${which} hospital says so`)
