@@ -27,6 +27,8 @@ import { dispatcher } from './server/dispatch.ts'
 import { HANDLERS } from './server/handlers.ts'
 import { CustodianDoor } from './server/socket-server.ts'
 import { CustodianFollower } from './release/permit-follower.ts'
+import { sizeLogCache } from '../client/charts/log-cache.ts'
+import { logCacheBytes } from '../institution/charts/log-cache-size.ts'
 import { shareRows } from '../institution/charts/row-rounds.ts'
 import { nodeTransports } from '../institution/core/node-transports.ts'
 import { requireNoOther } from './server/standby.ts'
@@ -70,6 +72,7 @@ export class Custodian {
     const account = institutionAccount(chain.id, config.member, operator.sign, operator.seal)
     const client = createClient({ transport, chain, account, random: systemRandom })
     shareRows(client)
+    sizeLogCache(client, logCacheBytes('custodian'))
     const { signal } = this.#tasks = new Tasks(logger)
     this.#settings = settings
     this.#logger = logger

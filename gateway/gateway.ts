@@ -4,6 +4,8 @@ import { loadCustodianConfig } from '../custodian-api/config/config.ts'
 import type { HealthCheck } from '../institution/core/health-checks.ts'
 import { operatorKeyTask } from '../institution/core/operator-rotation.ts'
 import { takeLock } from '../host/lock.ts'
+import { sizeLogCache } from '../client/charts/log-cache.ts'
+import { logCacheBytes } from '../institution/charts/log-cache-size.ts'
 import { openInstitution } from '../institution/core/institution.ts'
 import { SteleError } from '../primitives/error.ts'
 import { noMetrics, type Logger, type MetricsRegister } from '../primitives/ports.ts'
@@ -61,6 +63,7 @@ export async function startGateway(
     const otherMembers = config.institutions.filter(({ member }) => member !== custodian.member)
     const nodes = otherMembers.map(({ node }) => node)
     const institution = await openInstitution(custodian, passphrase, nodes, { silenceMs: 6_000 })
+    sizeLogCache(institution.client, logCacheBytes('gateway'))
     undo.defer(() => institution.close())
     const masterKey = await awaitKey(config, passphrase, logger)
     if (!config.database) undo.defer(await takeLock(join(config.file(config.dataDir), 'lock')))

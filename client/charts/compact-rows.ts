@@ -14,7 +14,7 @@ import { SizedCache } from './sized-cache.ts'
 /** The packs that were decoded last, up to 1 MB of their encodings. */
 const decoded = new SizedCache<Uint8Array, PackChange>(1_000_000)
 
-function decodePack(encoded: Uint8Array): PackChange {
+export function decodePack(encoded: Uint8Array): PackChange {
   const cached = decoded.get(encoded)
   if (cached !== undefined) return cached
   const { change } = decode(chartRow, encoded)
@@ -22,7 +22,7 @@ function decodePack(encoded: Uint8Array): PackChange {
   return decoded.set(encoded, change.value, encoded.length)
 }
 
-function textToBytes(text: string): Uint8Array {
+export function textToBytes(text: string): Uint8Array {
   const bytes = new Uint8Array(text.length)
   for (let i = 0; i < text.length; i++) bytes[i] = text.charCodeAt(i)
   return bytes

@@ -5,6 +5,7 @@
  * counts the rows that are in force. Any rows after those belong to an import that is still
  * pending.
  */
+import { compactEntry, compactRow } from '#compact-rows'
 import { bytesToText } from '../../primitives/bytes.ts'
 import { startFold } from '../../primitives/calls/charts/chart-log.ts'
 import type { ChartFold } from '../../primitives/calls/charts/chart-log.ts'
@@ -12,17 +13,19 @@ import type { ChartRow } from '../../primitives/calls/charts/chart-row.ts'
 import type { ChartLog } from '../actions/get-chart-log.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { bytesOf } from '../hex.ts'
-import { compactEntry, compactRow } from './compact-rows.ts'
 import { fetchRows } from './log-pages.ts'
 import type { FetchedRows } from './log-pages.ts'
 import { SizedCache } from './sized-cache.ts'
 
-/** Bytes of memory, as estimated from the sizes below. */
+/** Bytes of memory, as `estimateBytes` counts them. A service sets its own with `sizeLogCache`. */
 const CACHE_BYTES = 256 * 1024 * 1024
-/** A larger log counts as this much, so that it stays in the cache and leaves room for others. */
-const COUNTED_BYTES_MAX = CACHE_BYTES / 4
-/** An encoded row is mostly tags. A writer's index of them lives as long as the log, and is larger. */
-const BYTES_PER = { log: 4096, row: 1000, entry: 500, encodedByte: 4 } as const
+/** A larger log counts as this share of the cache, so that it stays and leaves room for others. */
+const COUNTED_SHARE_MAX = 0.25
+/** These include a writer's index of the tags, which are most of an encoded row. */
+const BYTES_PER_LOG = 4096
+const BYTES_PER_ROW = 900
+const BYTES_PER_ENTRY = 400
+const BYTES_PER_ENCODED_BYTE = 2.5
 /** The encoded rows that are decoded and folded without a pause. */
 const SLICE_BYTES = 256 * 1024
 /** Callers that fetch one chart's new rows at the same time. Each gets all of those rows. */
@@ -144,11 +147,17 @@ class FollowedLog {
 
 const caches = new WeakMap<Client, SizedCache<string, FollowedLog>>()
 
-const estimateBytes = ({ head, rows, chart }: ChartLog): number =>
-  BYTES_PER.log +
-  head.bytes * BYTES_PER.encodedByte +
-  rows.length * BYTES_PER.row +
-  chart.entries.length * BYTES_PER.entry
+/** Gives a client an empty cache of this many bytes. */
+export function sizeLogCache(client: Client, bytes: number): void {
+  caches.set(client, new SizedCache(bytes))
+}
+
+/** The memory that a cached log takes, on the heap and in buffers. */
+export const estimateBytes = ({ head, rows, chart }: ChartLog): number =>
+  BYTES_PER_LOG +
+  head.bytes * BYTES_PER_ENCODED_BYTE +
+  rows.length * BYTES_PER_ROW +
+  chart.entries.length * BYTES_PER_ENTRY
 
 /**
  * Returns a chart's log like `getChartLog`, but fetches only the rows that are not cached.
@@ -174,8 +183,8 @@ export async function followWith(
   const cache = caches.get(client) ?? new SizedCache<string, FollowedLog>(CACHE_BYTES)
   caches.set(client, cache)
   const name = bytesToText(subject)
-  const followed = cache.get(name) ?? cache.set(name, new FollowedLog(subject), BYTES_PER.log)
+  const followed = cache.get(name) ?? cache.set(name, new FollowedLog(subject), BYTES_PER_LOG)
   const log = await followed.update(fetch)
-  cache.set(name, followed, Math.min(estimateBytes(log), COUNTED_BYTES_MAX))
+  cache.set(name, followed, Math.min(estimateBytes(log), cache.sizeMax * COUNTED_SHARE_MAX))
   return log
 }

@@ -1,10 +1,11 @@
 /** Keeps the values that were set last, up to a total size. `lru-cache` would add 18 kB to a page. */
 export class SizedCache<K, V> {
   readonly #items = new Map<K, { readonly value: V; readonly size: number }>()
-  #freeSize: number
+  readonly sizeMax: number
+  #size = 0
 
   constructor(sizeMax: number) {
-    this.#freeSize = sizeMax
+    this.sizeMax = sizeMax
   }
 
   get(key: K): V | undefined {
@@ -14,13 +15,13 @@ export class SizedCache<K, V> {
   set(key: K, value: V, size: number): V {
     this.#delete(key)
     this.#items.set(key, { value, size })
-    this.#freeSize -= size
-    while (this.#freeSize < 0) this.#delete(this.#items.keys().next().value!)
+    this.#size += size
+    while (this.#size > this.sizeMax) this.#delete(this.#items.keys().next().value!)
     return value
   }
 
   #delete(key: K): void {
-    this.#freeSize += this.#items.get(key)?.size ?? 0
+    this.#size -= this.#items.get(key)?.size ?? 0
     this.#items.delete(key)
   }
 }

@@ -69,6 +69,8 @@ export function defineTable<K extends readonly unknown[], V>(spec: {
 /** Typed reads. Contracts get one with permissions and metering; RPC and key release use `readerOf` over any view. */
 export interface Reader {
   get<K extends readonly unknown[], V>(table: Table<K, V>, ...key: K): V | undefined
+  /** The stored bytes of a value, for passing it on undecoded. Contracts do not get this. */
+  getEncoded?<K extends readonly unknown[], V>(table: Table<K, V>, ...key: K): Uint8Array | undefined
 }
 
 export interface Writer extends Reader {
@@ -109,6 +111,7 @@ export function readerOf(view: StateView): Reader {
       const bytes = view.get(table.keyOf(...key))
       return bytes === undefined ? undefined : decodeValue(table, bytes)
     },
+    getEncoded: (table, ...key) => view.get(table.keyOf(...key)),
   }
 }
 

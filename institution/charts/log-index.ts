@@ -3,25 +3,28 @@
  * Each index is built on first use, and then reads only the log's new rows.
  */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
-import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
+import { hasTagAt, visitTags } from '../../client/charts/outlined-rows.ts'
+import { bytesToText } from '../../primitives/bytes.ts'
 import { tagsOf, type Chart, type ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
 import type { PackLabels } from '../../primitives/calls/charts/pack-labels.ts'
+import { TagTable } from './tag-table.ts'
 
-const includes = (tags: readonly Uint8Array[], tag: Uint8Array): boolean =>
-  tags.some((each) => equalBytes(each, tag))
+/** A list with this many entries is kept, and later only gets the new ones. */
+const KEPT_LIST_MIN = 8
 
 const isRelabelled = ({ labels, pack }: ChartEntry): boolean => labels !== pack.labels
 
-/** The tags with which the entry was stored. */
-function firstTagsOf(entry: ChartEntry): Uint8Array[] {
-  const { tags, indexes } = entry.pack.labels
-  const at = isRelabelled(entry) ? entry.pack.slots.indexOf(entry.slot) : entry.at
-  return indexes[at]!.map((index) => tags[index]!)
-}
+/** Which item of its pack's labels the entry was stored with. */
+const storedAt = (entry: ChartEntry): number =>
+  isRelabelled(entry) ? entry.pack.slots.indexOf(entry.slot) : entry.at
 
 class LogIndex {
-  /** The entries that have or had a tag. Most tags have only one. */
-  readonly #byTag = new Map<string, ChartEntry | ChartEntry[]>()
+  /** For each tag, the places in `#entries` of those that have or had it. */
+  readonly #table = new TagTable()
+  /** An entry is listed again for each relabelling. */
+  readonly #entries: ChartEntry[] = []
+  /** The long lists that were asked for, each with the table's size at that time. */
+  readonly #keptLists = new Map<string, { readonly entries: ChartEntry[]; tableSize: number }>()
   readonly #removalTimesMs = new Map<string, number>()
   /** How many entries, or rows, each index has read. */
   readonly #readCounts = { entries: 0, relabellings: 0, closings: 0 }
@@ -31,14 +34,16 @@ class LogIndex {
     const readCounts = this.#readCounts
     for (; readCounts.entries < chart.entries.length; readCounts.entries++) {
       const entry = chart.entries[readCounts.entries]!
-      for (const each of firstTagsOf(entry)) this.#add(each, entry)
+      const place = this.#entries.push(entry) - 1
+      visitTags(entry.pack.labels, storedAt(entry), (bytes, offset) =>
+        this.#table.add(bytes, offset, place),
+      )
     }
     for (; readCounts.relabellings < head.revision; readCounts.relabellings++) {
       const { change } = rows[readCounts.relabellings]!
       if (change.kind === 'relabel') this.#addRelabelled(chart, change.value)
     }
-    const found = this.#byTag.get(bytesToText(tag)) ?? []
-    return Array.isArray(found) ? found : [found]
+    return this.#listOf(tag)
   }
 
   /** Reads the new rows, and maps each record to the time of its last withdrawal or erasure. */
@@ -56,16 +61,20 @@ class LogIndex {
     for (const key of labels.keys) {
       const entry = histories.get(bytesToText(key))?.findLast((each) => each.labels === labels)
       if (entry === undefined) continue
-      const firstTags = firstTagsOf(entry)
-      for (const tag of tagsOf(entry)) if (!includes(firstTags, tag)) this.#add(tag, entry)
+      const place = this.#entries.push(entry) - 1
+      for (const tag of tagsOf(entry))
+        if (!hasTagAt(entry.pack.labels, storedAt(entry), tag)) this.#table.add(tag, 0, place)
     }
   }
 
-  #add(tag: Uint8Array, entry: ChartEntry): void {
+  #listOf(tag: Uint8Array): readonly ChartEntry[] {
     const name = bytesToText(tag)
-    const earlierEntries = this.#byTag.get(name)
-    if (Array.isArray(earlierEntries)) earlierEntries.push(entry)
-    else this.#byTag.set(name, earlierEntries === undefined ? entry : [earlierEntries, entry])
+    const list = this.#keptLists.get(name) ?? { entries: [], tableSize: 0 }
+    for (const place of this.#table.valuesOf(tag, list.tableSize))
+      list.entries.push(this.#entries[place]!)
+    list.tableSize = this.#table.size
+    if (list.entries.length >= KEPT_LIST_MIN) this.#keptLists.set(name, list)
+    return list.entries
   }
 }
 
@@ -83,7 +92,8 @@ export const everTagged = (log: ChartLog, tag: Uint8Array): readonly ChartEntry[
 /** Of the live entries with a tag, the one that got it last. */
 export const newestTagged = (log: ChartLog, tag: Uint8Array): ChartEntry | undefined =>
   everTagged(log, tag).findLast(
-    (entry) => entry.state === 'live' && (!isRelabelled(entry) || includes(tagsOf(entry), tag)),
+    (entry) =>
+      entry.state === 'live' && (!isRelabelled(entry) || hasTagAt(entry.labels, entry.at, tag)),
   )
 
 /** The time of a record's last withdrawal or erasure. Undefined if it has had neither. */

@@ -5,6 +5,7 @@
  * value, such as an order number, by which the update rules recognize a record. A packed level is a
  * confidentiality and its topics as a set of bits, so `|` joins two, and 0 adds nothing.
  */
+import { hasTagAt } from '../../client/charts/outlined-rows.ts'
 import { topicFacets } from '../../interop/fhir/facets.ts'
 import { parseWithDecimals } from '../../interop/fhir/decimals.ts'
 import type { PlannedResource } from '../../interop/fhir/import/plan.ts'
@@ -20,8 +21,8 @@ import { topicsOf } from '../../interop/labels/verdict.ts'
 import { isDocumentOnly } from '../../interop/fhir/originals.ts'
 import { codingOfKey, keysOf } from '../../interop/updates/keys.ts'
 import type { Resource } from '../../interop/updates/view.ts'
-import { equalBytes, fromHex } from '../../primitives/bytes.ts'
-import { newestOf, tagsOf } from '../../primitives/calls/charts/chart-log.ts'
+import { fromHex } from '../../primitives/bytes.ts'
+import { newestOf } from '../../primitives/calls/charts/chart-log.ts'
 import type { ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
 import type { TagMeaning } from '../../privacy/tags.ts'
 import { everTagged } from './log-index.ts'
@@ -163,8 +164,7 @@ export class TaggedChart {
   }
 
   protected has(entry: ChartEntry, meaning: TagMeaning): boolean {
-    const tag = this.tagOf(meaning)
-    return tagsOf(entry).some((each) => equalBytes(each, tag))
+    return hasTagAt(entry.labels, entry.at, this.tagOf(meaning))
   }
 
   protected tagged(meaning: TagMeaning): readonly ChartEntry[] {

@@ -1,6 +1,5 @@
 /** What `chart_changes` and `visit_rows` tell of a chart. */
-import { readRows } from '../../../contracts/charts/read.ts'
-import { heads } from '../../../contracts/charts/tables.ts'
+import { heads, rows } from '../../../contracts/charts/tables.ts'
 import { recordCount, type Reader } from '../../../contracts/index.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { chartHead } from '../../../primitives/calls/charts/chart-log.ts'
@@ -28,6 +27,11 @@ export function chartState(reader: Reader, id: Uint8Array): Omit<ChartChanges, '
   }
 }
 
+/** Takes the stored bytes if the reader has them. Decoding a long log would take most of the time. */
+const encodedRow = (reader: Reader, subject: Uint8Array, position: number): Uint8Array =>
+  reader.getEncoded?.(rows, subject, position) ??
+  encode(chartRow, reader.get(rows, subject, position)!)
+
 /** Only a caller that asks for pages gets a part. Throws `RPC_RESPONSE_TOO_LARGE`. */
 export function listRows(
   reader: Reader,
@@ -38,12 +42,12 @@ export function listRows(
 ): string[] {
   const { revision = 0, pending } = reader.get(heads, subject) ?? {}
   const end = revision + (pending?.packs.length ?? 0)
-  const listed: string[] = []
+  const listed: Uint8Array[] = []
   let bytes = 0
   for (let position = from; position < end; position++) {
     // Pending rows can be replaced between two calls, so no page ends among them.
     if (isPaged && bytes >= limits.page && position < revision) break
-    const row = encode(chartRow, readRows(reader, subject, position, position + 1)[0]!)
+    const row = encodedRow(reader, subject, position)
     bytes += row.length
     if (!isPaged && bytes > limits.whole) {
       throw new SteleError({
@@ -52,7 +56,7 @@ export function listRows(
           'the log of this chart is too long for one answer; upgrade the client, or ask with `paged`',
       })
     }
-    listed.push(toHex(row))
+    listed.push(row)
   }
-  return listed
+  return listed.map(toHex)
 }
