@@ -45,6 +45,8 @@ import { SearchKeyHolder } from './search/key-holder.ts'
 import { SteleNode } from './runtime/stele-node.ts'
 import { systemClock } from '../host/system.ts'
 import type { JoinReason, NodeSettings } from './runtime/node-parts.ts'
+import { nodeStores } from './config/stores.ts'
+import { GrowthWatch } from '../storage/growth/watch.ts'
 import { prepareVault } from './config/vault-place.ts'
 import { VaultService } from './records/vault-service.ts'
 import { Tasks } from '../host/tasks.ts'
@@ -200,7 +202,10 @@ export class NodeProcess {
     const alerts = new AlertLog(parts.world, this.#vault.trail.rows, signal)
     const accounts = new AccountMonitor(this.#node, { logger, metrics: this.#register, signal })
     const lookups = new LookupRows({ prunes: parts.config.prune.keepBlocks > 0 }, { world: parts.world, store: parts.store, archives: parts.archives, chain: parts.rules.chain, logger, signal })
+    const { store: vault } = this.#vault
+    const growth = new GrowthWatch(nodeStores(config), { logger, metrics: this.#register, signal, countedBytes: () => (vault.isCounted ? Number(vault.usedBytes) : undefined) })
     tasks.repeat(
+      ...growth.background,
       indexCleanupTask({ world: parts.world, ledger: ledgerStateOf(parts), inventory: this.#vault.inventory, blobs: this.#vault.copies, keys: searchKeys.store, clock: parts.clock, signal }),
       carryOverTask({ earlier, stores: [charts.store.files, searchKeys.store.files], erasures: charts.erasures, ownKeys: parts.ownKeys, ledger: ledgerStateOf(parts), logger, signal }),
       alertMetricsTask(parts, alerts, this.#register),

@@ -3,7 +3,7 @@
 #
 # The name of each scrape job must begin with "stele"; see prometheus/prometheus.yaml.
 # SteleMempoolFilling assumes the default of mempool.transactionsMax; if you change it, change the
-# rule too. SteleVaultFilling assumes the default quota for nodes up to 0.2.0, which report none.
+# rule too. SteleVaultFilling assumes 100 GiB for nodes up to 0.2.0, which report no quota.
 groups:
   - name: stele
     rules:
@@ -53,6 +53,9 @@ groups:
       - { alert: SteleDiskHangs, expr: 'stele_ledger_sync_pending_seconds > 10 or stele_storage_ok == 0', for: 30s, labels: { severity: page }, annotations: { summary: "a write to the disk of {{ $labels.instance }} hangs; the node stores nothing", runbook_url: "docs/operators/runbooks.md#stelediskhangs" } }
       - { alert: SteleDiskSlow, expr: 'histogram_quantile(0.99, rate(stele_ledger_sync_duration_seconds_bucket[5m])) > 0.5', for: 10m, labels: { severity: warn }, annotations: { summary: "the ledger of {{ $labels.instance }} syncs slowly; check its disk", runbook_url: "docs/operators/runbooks.md#stelediskslow" } }
       - { alert: SteleDiskFilling, expr: 'stele_storage_free_bytes < 10737418240', for: 10m, labels: { severity: warn }, annotations: { summary: "less than 10 GiB free; the node exits when the disk is full", runbook_url: "docs/operators/runbooks.md#stelediskfilling" } }
+      # NaN, for a growth that is not known yet, is below no number.
+      - { alert: SteleStoreFillsSoon, expr: 'floor(stele_store_days_left) < 30', for: 1h, labels: { severity: warn }, annotations: { summary: "the {{ $labels.store }} store at {{ $labels.instance }} has {{ $value }} days left; run stele doctor", runbook_url: "docs/operators/runbooks.md#stelestorefillssoon" } }
+      - { alert: SteleStoreFillsThisWeek, expr: 'floor(stele_store_days_left) < 7', for: 1h, labels: { severity: page }, annotations: { summary: "the {{ $labels.store }} store at {{ $labels.instance }} has {{ $value }} days left; run stele doctor", runbook_url: "docs/operators/runbooks.md#stelestorefillsthisweek" } }
       - { alert: SteleBackupOld, expr: 'time() - stele_backup_last_timestamp_seconds > stele_backup_age_limit_seconds', for: 1h, labels: { severity: warn }, annotations: { summary: "{{ $labels.instance }} has no recent backup", runbook_url: "docs/operators/runbooks.md#stelebackupold" } }
       - { alert: SteleBackupFailed, expr: 'stele_backup_failed == 1', for: 15m, labels: { severity: warn }, annotations: { summary: "the last backup of {{ $labels.instance }} failed or is gone; run stele doctor", runbook_url: "docs/operators/runbooks.md#stelebackupfailed" } }
       - { alert: SteleBackupOnOwnDisk, expr: 'stele_backup_on_own_disk == 1', for: 1h, labels: { severity: warn }, annotations: { summary: "the backups of {{ $labels.instance }} are on its own disk", runbook_url: "docs/operators/runbooks.md#stelebackuponowndisk" } }

@@ -40,7 +40,7 @@ optionally passphraseFile. In production, give the master key its own passphrase
       process.on('uncaughtException', fatal)
       const { startMonitored } = await import('../support/admin-listener.ts')
       const { member, rpc, socket, admin, statusTokenFile } = config
-      const running = await startMonitored({ name: 'custodian', admin, path, statusTokenFile, logger, standby }, async (metrics) => {
+      const running = await startMonitored({ name: 'custodian', admin, path, statusTokenFile, dataDir: config.dataDir, logger, standby }, async (metrics) => {
         let custodian: InstanceType<typeof Custodian> | undefined
         const start = async (): Promise<InstanceType<typeof Custodian>> => {
           custodian ??= new Custodian({ config: { ...config, ...(listen && { listen }) }, genesis, operator, masterKey: await masterKeyOf(config, passphrase) }, { logger, metrics, addOns: await loadCustodianAddOns(addOns) })

@@ -82,8 +82,9 @@ async function run(
   const { startMonitored } = await import('../support/admin-listener.ts')
   const { statusTokenFile } = custodian
   const parts = { passphrase, logger, addOns: await loadGatewayAddOns(addOns) }
+  const dataDir = config.database ? undefined : config.file(config.dataDir)
   const running = await startMonitored(
-    { name: 'gateway', admin: config.admin, path, statusTokenFile, logger },
+    { name: 'gateway', admin: config.admin, path, statusTokenFile, dataDir, logger },
     (metrics) => startGateway(config, { ...parts, metrics }),
   )
   life.stopOnSignal(running, logger)

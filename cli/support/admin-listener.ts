@@ -3,12 +3,15 @@ import { resolve } from 'node:path'
 import { resolveFiles } from '../../host/tls-config.ts'
 import type { AdminConfig } from '../../host/admin-config.ts'
 import { watchCertificates } from '../../host/certificate-expiry.ts'
+import { Tasks } from '../../host/tasks.ts'
 import { certificateChecks, ServerTls } from '../../host/tls.ts'
 import { tokenCheck } from '../../host/token.ts'
 import { STELE_VERSION } from '../../host/version.ts'
 import { noMetrics, type Logger, type MetricsRegister } from '../../primitives/ports.ts'
 import type { Check } from '../../rpc/readiness.ts'
 import { createServiceMetrics } from '../../rpc/service-metrics.ts'
+import { singleStore } from '../../storage/growth/forecast.ts'
+import { GrowthWatch } from '../../storage/growth/watch.ts'
 import type { Running } from './lifecycle.ts'
 
 export interface Service extends Running {
@@ -22,9 +25,20 @@ export interface AdminSettings {
   /** The configuration file, to which the paths in `admin` are relative. */
   readonly path: string
   readonly statusTokenFile: string | undefined
+  /** The folder whose growth is watched. A gateway with a database has none. */
+  readonly dataDir?: string | undefined
   readonly logger: Logger
   /** It may wait for ever before it starts, which must raise no alert. */
   readonly standby?: boolean | undefined
+}
+
+/** Call it once the service holds the lock of its folder. */
+function watchGrowth({ name, dataDir, logger }: AdminSettings, metrics: MetricsRegister): Tasks {
+  const tasks = new Tasks(logger)
+  if (dataDir === undefined) return tasks
+  const parts = { logger, metrics, signal: tasks.signal }
+  tasks.repeat(...new GrowthWatch(singleStore(name, dataDir), parts).background)
+  return tasks
 }
 
 /**
@@ -32,13 +46,15 @@ export interface AdminSettings {
  * run only when a probe asks, and probes that overlap share one run.
  */
 export async function startMonitored<S extends Service>(
-  { name, admin, path, statusTokenFile, logger, standby }: AdminSettings,
+  settings: AdminSettings,
   start: (metrics: MetricsRegister) => Promise<S>,
 ): Promise<{ readonly service: S; readonly metrics?: string } & Running> {
+  const { name, admin, path, statusTokenFile, logger, standby } = settings
   if (admin === undefined) {
     watchCertificates(logger, noMetrics)
     const alone = await start(noMetrics)
-    return { service: alone, stop: () => alone.stop() }
+    const growth = watchGrowth(settings, noMetrics)
+    return { service: alone, stop: () => growth.stop().then(() => alone.stop()) }
   }
   const [{ HealthServer }, { PrometheusRegister }] = await Promise.all([
     import('../../rpc/health.ts'),
@@ -79,8 +95,10 @@ export async function startMonitored<S extends Service>(
     throw error
   })
   ;[service, phase] = [started, undefined]
+  const growth = watchGrowth(settings, register)
   const stop = async (): Promise<void> => {
     phase = 'shutting down'
+    await growth.stop()
     await started.stop()
     await server.stop()
   }

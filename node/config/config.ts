@@ -71,7 +71,7 @@ export const configSchema = Type.Object({
     keepBlocks: Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER, default: 0, description: 'Number of recent blocks to keep with their receipts. Older ones are deleted once a verified snapshot covers them. 0 keeps all, which at least one member should do.' }),
   }, { ...closed, default: {} }),
   vault: Type.Object({
-    bytesMax: Type.Integer({ minimum: 1_048_576, maximum: Number.MAX_SAFE_INTEGER, default: 107_374_182_400, description: 'Maximum ciphertext stored, in bytes. A full vault refuses uploads and never evicts.' }),
+    bytesMax: Type.Integer({ minimum: 1_048_576, maximum: Number.MAX_SAFE_INTEGER, default: 17_592_186_044_416, description: 'Maximum ciphertext stored, in bytes. The default is 16 TiB. A full vault refuses uploads and never evicts. On a disk, it also stops at 512 MiB free.' }),
     driver: Type.Optional(Type.Enum(['disk', 's3'], { description: 'Where ciphertext is stored; without it, on the disk. Change it only after `stele vault move`. See [S3 storage](../operators/storage.md).' })),
     s3: Type.Optional(s3Schema),
   }, { ...closed, default: {} }),

@@ -240,6 +240,33 @@ tests:
               summary: less than 10 GiB free; the node exits when the disk is full
               runbook_url: docs/operators/runbooks.md#stelediskfilling
 
+  - name: a store has few days left, and the others' are many or not known
+    interval: 1m
+    input_series:
+      - {
+          series: 'stele_store_days_left{instance="a",store="vault"}',
+          values: '31x59 29.5x179 6.5x130',
+        }
+      - { series: 'stele_store_days_left{instance="a",store="ledger"}', values: 'NaN+0x370' }
+      - { series: 'stele_store_days_left{instance="a",store="state"}', values: '+Inf+0x370' }
+    alert_rule_test:
+      - { eval_time: 1h, alertname: SteleStoreFillsSoon, exp_alerts: [] }
+      - { eval_time: 3h, alertname: SteleStoreFillsThisWeek, exp_alerts: [] }
+      - eval_time: 3h
+        alertname: SteleStoreFillsSoon
+        exp_alerts:
+          - exp_labels: { severity: warn, instance: a, store: vault }
+            exp_annotations:
+              summary: the vault store at a has 29 days left; run stele doctor
+              runbook_url: docs/operators/runbooks.md#stelestorefillssoon
+      - eval_time: 6h
+        alertname: SteleStoreFillsThisWeek
+        exp_alerts:
+          - exp_labels: { severity: page, instance: a, store: vault }
+            exp_annotations:
+              summary: the vault store at a has 6 days left; run stele doctor
+              runbook_url: docs/operators/runbooks.md#stelestorefillsthisweek
+
   - name: the feed's alerts hold while the gateway restarts
     interval: 1m
     input_series:

@@ -57,7 +57,7 @@ t.test('it needs no passphrase and no process, leaves no file, and gives next st
   t.same(readdirSync(folder), before)
   t.same(
     [...new Set(findings.map(({ check }) => check))].join(' '),
-    'config node custodian clock disk permissions certificates peers shares versions',
+    'config node custodian clock disk growth permissions certificates peers shares versions',
   )
   for (const { check, status, next } of findings) t.equal(next === null, status === 'ok', check)
   t.match(formatFindings(findings), /^fail +node +is not running .*\n +→ .*stele start --config /m)

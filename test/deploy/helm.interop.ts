@@ -40,6 +40,15 @@ t.test('the chart passes lint, and names a missing value', async (t) => {
     t.throws(() => render('none', `${key}=`), new RegExp(`${key} is required`))
 })
 
+t.test("the volumes hold a large hospital's first year, unless a value sets them", async (t) => {
+  const { of } = render('sizes', 'custodian.storage=20Gi')
+  const claims = of('StatefulSet')[0].spec.volumeClaimTemplates
+  t.strictSame(
+    claims.map(({ spec }) => spec.resources.requests.storage),
+    ['2Ti', '20Gi', '20Gi'],
+  )
+})
+
 t.test('the configuration loads, and agrees with the pod and the services', async (t) => {
   const { data, pod, services, path } = render(
     'full',

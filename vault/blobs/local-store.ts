@@ -83,6 +83,8 @@ export class LocalBlobStore implements BlobStore {
 
   /** Bytes of all files, uploads at their full size; after a start less, until `counted`. */
   get usedBytes(): bigint { return this.#space.usedBytes }
+  /** False while `usedBytes` still lacks blobs that were there at the start. */
+  get isCounted(): boolean { return this.#usage.isWhole }
 
   /** Resolves when all blobs that were there at the start are counted, or the store has stopped. */
   get counted(): Promise<void> { return this.#counted }

@@ -33,6 +33,8 @@ Examples:
   stele doctor --dir /srv/stele
   stele doctor --config node.yaml --rpc https://stele.lake-clinic.example:8545 --json
 
+The check \`growth\` says how many days each store has left at its present growth.
+
 It also reads config.yaml, custodian.yaml and gateway.yaml beside the given files. Run it as the
 services' user. It needs no passphrase, changes nothing, and works while the node is down.
 

@@ -7,6 +7,7 @@ import { checkDurability } from './durability.ts'
 import { checkFeed } from './feed.ts'
 import { checkCertificates, checkDisks, checkPermissions } from './files.ts'
 import type { Finding } from './finding.ts'
+import { checkGrowth } from './growth.ts'
 import { checkMail } from './mail.ts'
 import { checkMllp } from './mllp.ts'
 import { checkKeyStore, checkPeers, checkShares, checkVersions } from './network.ts'
@@ -37,6 +38,7 @@ export async function examine(
     ...checkKeyStore(site, metrics.value?.get('packs')),
     clock,
     ...checkDisks(site),
+    ...(await checkGrowth(site)),
     ...checkPermissions(site),
     ...checkCertificates(site),
     ...checkMllp(site),

@@ -11,6 +11,21 @@ export interface Finding {
   readonly text: string
   /** What to do; null only with `ok`. */
   readonly next: string | null
+  /** The figures of the check `growth`. */
+  readonly growth?: GrowthFigures
+}
+
+/** A figure is null while it is not known. `daysLeft` is also null if `boundBytesPerDay` is 0. */
+export interface GrowthFigures {
+  readonly service: string
+  readonly store: string
+  readonly bytes: number | null
+  readonly bytesPerDay: number | null
+  /** What the store reaches first: `disk`, or the name of a setting. */
+  readonly bound: string
+  readonly roomBytes: number
+  readonly boundBytesPerDay: number | null
+  readonly daysLeft: number | null
 }
 
 /** Makes the findings of one check. */

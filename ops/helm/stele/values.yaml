@@ -39,13 +39,16 @@ node:
   hostname: ''
   # Default: the member number.
   id: null
-  storage: 200Gi
+  # Default: 2Ti, for a year of 30,000 messages a day at each of ten members. Kubernetes refuses
+  # another size in an upgrade, so without a value an installed release keeps its own.
+  storage: null
   resources: { requests: { cpu: 1, memory: 1Gi } }
   env: []
   config: {}
 
 custodian:
-  storage: 20Gi
+  # Default: 250Gi, for the same year.
+  storage: null
   resources: { requests: { cpu: 250m, memory: 768Mi } }
   env: []
   config: {}
@@ -62,7 +65,8 @@ gateway:
   nodeUrl: ''
   # Moves the single gateway's folder into config.database before it starts.
   move: false
-  storage: 20Gi
+  # Default: 20Gi.
+  storage: null
   resources: { requests: { cpu: 500m, memory: 1Gi } }
   env: []
   config: {}

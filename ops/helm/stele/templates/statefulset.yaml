@@ -69,6 +69,12 @@ spec:
         {{- range $name, $process := $processes }}
         {{- include "stele.volumes" (list $ $name) | nindent 8 }}
         {{- end }}
+  {{- $sizes := dict "node" "2Ti" "custodian" "250Gi" "gateway" "20Gi" }}
+  {{- /* Kubernetes refuses a change to the claims, so the installed sizes replace the defaults. */}}
+  {{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+  {{- range dig "spec" "volumeClaimTemplates" list $installed }}
+  {{- $_ := set $sizes .metadata.name .spec.resources.requests.storage }}
+  {{- end }}
   # Claims cannot be added later, so the gateway has one even while it is disabled.
   volumeClaimTemplates:
     {{- range $name := list "node" "custodian" "gateway" }}
@@ -78,5 +84,5 @@ spec:
         {{- with $.Values.storageClass }}
         storageClassName: {{ quote . }}
         {{- end }}
-        resources: { requests: { storage: {{ (get $.Values $name).storage }} } }
+        resources: { requests: { storage: {{ (get $.Values $name).storage | default (get $sizes $name) }} } }
     {{- end }}
