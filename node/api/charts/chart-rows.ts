@@ -1,6 +1,7 @@
 /** What `chart_changes` and `visit_rows` tell of a chart. */
 import { heads, rows } from '../../../contracts/charts/tables.ts'
 import { recordCount, type Reader } from '../../../contracts/index.ts'
+import { COST } from '../../../contracts/runtime/cost.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { chartHead } from '../../../primitives/calls/charts/chart-log.ts'
 import { chartRow } from '../../../primitives/calls/charts/chart-row.ts'
@@ -27,6 +28,13 @@ export function chartState(reader: Reader, id: Uint8Array): Omit<ChartChanges, '
   }
 }
 
+const tooLong = (): SteleError =>
+  new SteleError({
+    code: 'RPC_RESPONSE_TOO_LARGE',
+    message:
+      'the log of this chart is too long for one answer; upgrade the client, or ask with `paged`',
+  })
+
 /** Takes the stored bytes if the reader has them. Decoding a long log would take most of the time. */
 const encodedRow = (reader: Reader, subject: Uint8Array, position: number): Uint8Array =>
   reader.getEncoded?.(rows, subject, position) ??
@@ -40,7 +48,9 @@ export function listRows(
   isPaged: boolean,
   limits = ROW_BYTES,
 ): string[] {
-  const { revision = 0, pending } = reader.get(heads, subject) ?? {}
+  const { revision = 0, bytes: cost = 0, pending } = reader.get(heads, subject) ?? {}
+  // The head tells the size of the whole log, so a long one is refused before any row is read.
+  if (!isPaged && from === 0 && cost - revision * COST.read > limits.whole) throw tooLong()
   const end = revision + (pending?.packs.length ?? 0)
   const listed: Uint8Array[] = []
   let bytes = 0
@@ -49,13 +59,7 @@ export function listRows(
     if (isPaged && bytes >= limits.page && position < revision) break
     const row = encodedRow(reader, subject, position)
     bytes += row.length
-    if (!isPaged && bytes > limits.whole) {
-      throw new SteleError({
-        code: 'RPC_RESPONSE_TOO_LARGE',
-        message:
-          'the log of this chart is too long for one answer; upgrade the client, or ask with `paged`',
-      })
-    }
+    if (!isPaged && bytes > limits.whole) throw tooLong()
     listed.push(row)
   }
   return listed.map(toHex)
