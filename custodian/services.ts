@@ -231,7 +231,7 @@ export function createServices(
     if (equalBytes(subject, client.signer().id)) return undefined
     // Only a large chart gets an index of candidates.
     if (head.bytes <= VOLUME_LIMITS.undividedBytes) return timeline.learner()
-    candidates.changed(subject)
+    candidates.written(subject)
     const learners = [timeline.learner(), candidates.learner(subject)]
     return (read) => learners.forEach((learn) => learn(read))
   }

@@ -22,7 +22,7 @@ import { recordIdOf } from '../../primitives/calls/charts/chart-log.ts'
 import type { Chart, ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import type { ReadEntry } from '../../institution/charts/read-entries.ts'
-import { buildCheckpoint, proposeFromDisk, type CheckpointParts } from './checkpoint.ts'
+import { buildCheckpoint, countSaved, proposeFromDisk, type CheckpointParts } from './checkpoint.ts'
 import { BLOCK_ENTRIES, type Block } from './fact-store.ts'
 import { extractFacts, isCandidate, mayBeServed, outlinerFor, type Facts } from './facts.ts'
 import type { FactQuestion } from './facts.ts'
@@ -112,6 +112,8 @@ export class CandidateIndex {
       Math.min(1 + chartIndex.chart.entries.length, CACHED_ENTRIES_MAX / 2),
   })
   readonly #changedCharts = new Set<string>()
+  /** Charts that were only written to. Nobody waits for their facts in memory. */
+  readonly #writtenCharts = new Set<string>()
   readonly #changes = new Changes()
   /** Facts that wait for their place in a chart's index. */
   #learnedFacts = new WeakMap<ChartEntry, Facts>()
@@ -127,6 +129,12 @@ export class CandidateIndex {
   /** Has the chart indexed in the background, so that no question waits for that. */
   changed(subject: Uint8Array): void {
     this.#changedCharts.add(toHex(subject))
+    this.#changes.notify()
+  }
+
+  /** Has a chart's new entries indexed in the background, without loading its earlier ones. */
+  written(subject: Uint8Array): void {
+    this.#writtenCharts.add(toHex(subject))
     this.#changes.notify()
   }
 
@@ -246,17 +254,49 @@ export class CandidateIndex {
   /** Indexes and saves the charts that have changed. One that fails waits for its next use. */
   async catchUp(): Promise<void> {
     for (const name of Array.from(this.#changedCharts)) await this.update(fromHex(name))
+    for (const name of Array.from(this.#writtenCharts)) await this.#append(fromHex(name))
   }
 
-  /** Indexes and saves one chart, at the pace of background work. */
-  async update(subject: Uint8Array): Promise<void> {
+  /** Adds a chart's new entries to its saved blocks, or else does all of `update`. */
+  async #append(subject: Uint8Array): Promise<void> {
     const { store, logOf, erasuresApplied, signal } = this.#services
     const name = toHex(subject)
     const pause = gently(signal)
     await erasuresApplied()
-    this.#changedCharts.delete(name)
+    this.#writtenCharts.delete(name)
+    // Any erasure replaces this map. What was read before it must not be saved.
+    const learnedFacts = this.#learnedFacts
     const log = await logOf(subject)
+    const { chart } = log
+    const isLoaded = this.#cachedIndexes.peek(name)?.chartIndex.chart === chart
+    const savedCount = isLoaded ? 0 : countSaved(log, store.checkpoint(subject))
+    if (savedCount === 0 || log.head.erased) return this.#updateFrom(log)
+
+    const end = chart.entries.length
+    const facts = Array<Facts | null>(savedCount).fill(null)
+    const tail: ChartIndex = { chart, facts, unsaved: new Set(), retryAtMs: 0 }
+    while (facts.length < end && learnedFacts === this.#learnedFacts)
+      await this.#extend(tail).then(pause)
+    if (learnedFacts !== this.#learnedFacts) return this.written(subject)
+    this.#save(tail)
+    const checkpoint = buildCheckpoint(log, facts, savedCount)
+    if (checkpoint) store.putCheckpoint(subject, checkpoint)
+  }
+
+  /** Indexes and saves one chart, at the pace of background work. */
+  async update(subject: Uint8Array): Promise<void> {
+    const { logOf, erasuresApplied } = this.#services
+    await erasuresApplied()
+    this.#changedCharts.delete(toHex(subject))
+    await this.#updateFrom(await logOf(subject))
+  }
+
+  async #updateFrom(log: ChartLog): Promise<void> {
+    const { store, signal } = this.#services
     const { chart, head } = log
+    const { subject } = chart
+    const name = toHex(subject)
+    const pause = gently(signal)
     if (head.erased) return
     const chartIndex = this.#getOrCreateIndex(chart)
     const end = chart.entries.length

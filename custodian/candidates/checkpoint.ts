@@ -28,17 +28,18 @@ const rowIdentity = ({ transaction, timeMs }: ChartRow): string => `${toHex(tran
 
 /**
  * Describes the state of the log that a complete index covers. Undefined if the log has gone beyond
- * its head, or if a candidate has no facts.
+ * its head, or if a candidate has no facts. The first `savedCount` entries have theirs on disk.
  */
 export function buildCheckpoint(
   { head: { revision }, rows, chart: { entries } }: ChartLog,
   facts: readonly (Facts | null)[],
+  savedCount = 0,
 ): Checkpoint | undefined {
   if (revision === 0 || rows.length !== revision) return undefined
   const nonCandidates: number[] = []
   for (const [at, entry] of entries.entries()) {
     if (!isCandidate(entry)) nonCandidates.push(at)
-    else if (!facts[at]) return undefined
+    else if (at >= savedCount && !facts[at]) return undefined
   }
   return {
     revision,
@@ -46,6 +47,18 @@ export function buildCheckpoint(
     entries: entries.length,
     closed: nonCandidates,
   }
+}
+
+/**
+ * Counts the entries in the whole blocks that a checkpoint vouches for, in a log that may have
+ * grown since. It is 0 if the log has another history, or if a record was opened again.
+ */
+export function countSaved({ rows, chart: { entries } }: ChartLog, saved?: Checkpoint): number {
+  if (saved === undefined || saved.entries > entries.length) return 0
+  const lastRow = rows[saved.revision - 1]
+  if (lastRow === undefined || rowIdentity(lastRow) !== saved.lastRow) return 0
+  if (saved.closed.some((at) => isCandidate(entries[at]!))) return 0
+  return saved.entries - (saved.entries % BLOCK_ENTRIES)
 }
 
 /**

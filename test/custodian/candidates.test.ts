@@ -20,12 +20,22 @@ import { testDirectory } from '../helpers/directory.ts'
 const subject = new Uint8Array(32)
 let serial = 0
 
-/** One row for each entry. The last tells one history from another. */
+/** One row for each entry. Each tells the history up to it from any other. */
 function logOf(chart) {
-  const history = chart.entries.map(({ original, state }) => toHex(original) + state).join()
   const change = { kind: 'withdrawal', value: { records: [subject], reason: 'deleted-at-source' } }
-  const row = { transaction: sha256(utf8Bytes(history)), height: 1n, timeMs: 1n, change }
-  return { chart, head: { revision: chart.entries.length }, rows: chart.entries.map(() => row) }
+  let history = ''
+  const rows = chart.entries.map(({ original, state }) => {
+    const before = (history += toHex(original) + state)
+    return {
+      get transaction() {
+        return sha256(utf8Bytes(before))
+      },
+      height: 1n,
+      timeMs: 1n,
+      change,
+    }
+  })
+  return { chart, head: { revision: rows.length }, rows }
 }
 
 function opened(entry) {
@@ -59,7 +69,10 @@ function createScene(directory) {
         },
         async rowsFrom(_, position) {
           const { head, rows } = logOf(scene.chart)
-          return { head, rows: rows.slice(position).map((row) => toHex(encode(chartRow, row))) }
+          return {
+            head,
+            rows: rows.slice(position).map((row) => toHex(encode(chartRow, { ...row }))),
+          }
         },
         async *read(entries) {
           for (const entry of entries.filter(({ isUnreadable }) => !isUnreadable)) {
@@ -73,6 +86,12 @@ function createScene(directory) {
     },
     save() {
       scene.index.changed(subject)
+      return scene.index.catchUp()
+    },
+    /** What the custodian does after a write. */
+    write(count) {
+      scene.add(count)
+      scene.index.written(subject)
       return scene.index.catchUp()
     },
     /** The ledger has lost its last entries, and gets others. */
@@ -118,7 +137,7 @@ async function savedScene(t) {
 
 t.test('an index that is behind, damaged or of another history misses nothing', async (t) => {
   const [scene] = await savedScene(t)
-  const names = ['add', 'addUnreadable', 'restart', 'save', 'recover', 'damage', 'check']
+  const names = ['add', 'addUnreadable', 'restart', 'save', 'write', 'recover', 'damage', 'check']
   const steps = fc.array(
     fc.tuple(fc.constantFrom(...names, 'toggle'), fc.integer({ min: 1, max: 270 })),
   )
@@ -152,6 +171,23 @@ t.test('after a restart, only the entries since the last save are opened', async
   scene.restart()
   await scene.check()
   t.equal(scene.opened, 302)
+  scene.index.close()
+})
+
+t.test('a write to a chart that is not in memory reads only its last block', async (t) => {
+  const [scene] = await savedScene(t)
+  await scene.write(700)
+  scene.restart()
+  const blocksRead = t.capture(scene.store, 'get', scene.store.get)
+  await scene.write(30)
+  t.same([blocksRead().map(({ args }) => args[0].start), scene.opened], [[768, 1024], 1030])
+  scene.logsRead = 0
+  await scene.check()
+  t.equal(scene.logsRead, 0, 'the new checkpoint holds')
+
+  scene.afterRead = () => scene.index.erase([subject])
+  await scene.write(1)
+  t.same(scene.sql('SELECT start FROM blocks'), [], 'an erasure meanwhile leaves nothing')
   scene.index.close()
 })
 
