@@ -7,6 +7,7 @@ import { followChartLog, followWith } from '../../../client/charts/log-cache.ts'
 import { fetchRows } from '../../../client/charts/log-pages.ts'
 import { SizedCache } from '../../../client/charts/sized-cache.ts'
 import { heads } from '../../../contracts/charts/tables.ts'
+import { bytesOf as costOfRow } from '../../../contracts/charts/volumes/advance.ts'
 import { newestTagged } from '../../../institution/charts/log-index.ts'
 import { listRows } from '../../../node/api/charts/chart-rows.ts'
 import { toHex } from '../../../primitives/bytes.ts'
@@ -223,6 +224,20 @@ t.test('a long log is fetched once, and never in part', async (t) => {
     [50, 51],
     'an earlier plan keeps its revision',
   )
+})
+
+t.test('the node lists rows undecoded, and reads none of a log that is too long', async (t) => {
+  const row = rowOf(packOf([1], 1), 1)
+  const encoded = encode(chartRow, row)
+  let reads = 0
+  const reader = {
+    get: (table) => (table === heads ? { revision: 2, bytes: 2 * costOfRow(row) } : assert.fail()),
+    getEncoded: () => ++reads && encoded,
+  }
+  const listWithin = (whole) => listRows(reader, subject, 0, false, { page: 1, whole })
+  t.throws(() => listWithin(2 * encoded.length - 1), { code: 'RPC_RESPONSE_TOO_LARGE' })
+  t.equal(reads, 0)
+  t.strictSame(listWithin(2 * encoded.length), [toHex(encoded), toHex(encoded)])
 })
 
 t.test('the cache keeps what was set last, within its size', async (t) => {
