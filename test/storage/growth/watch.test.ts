@@ -3,12 +3,14 @@ import { linkSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { checkGrowth } from '../../../cli/commands/doctor/growth.ts'
+import { startMonitored } from '../../../cli/support/admin-listener.ts'
 import { nodeStores } from '../../../node/config/stores.ts'
 import { silentLogger } from '../../../primitives/ports.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 import { PrometheusRegister } from '../../../rpc/metrics-register.ts'
 import { walkFolder } from '../../../storage/growth/walk.ts'
 import { GrowthWatch } from '../../../storage/growth/watch.ts'
+import { eventually } from '../../helpers/dev.ts'
 
 const GIB = 2 ** 30
 const { signal } = new AbortController()
@@ -110,6 +112,20 @@ t.test('a start writes nothing, and repeats no walk that is not due', async (t) 
   writeFileSync(join(site.config.dataDir, 'ledger', 'more'), Buffer.alloc(65_536, 1))
   await site.runUntil(0)
   t.equal(await site.metric('size_bytes', 'ledger'), '65536')
+})
+
+t.test("a custodian's metrics have its folder from the start", async (t) => {
+  const dataDir = t.testdir()
+  const admin = { host: '127.0.0.1', port: 0 }
+  const settings = { name: 'custodian', admin, path: dataDir, dataDir, logger: silentLogger }
+  const running = await startMonitored(settings, async () => ({
+    health: async () => [],
+    stop: async () => {},
+  }))
+  t.teardown(running.stop)
+  const scrape = async () => (await fetch(`${running.metrics}/metrics`)).text()
+  const text = await eventually(scrape, (each) => each.includes('stele_store_days_left{'))
+  t.match(text, /^stele_store_days_left\{service="custodian",store="custodian"\} nan$/im)
 })
 
 t.test('a walk counts a linked file once, and ends when its service stops', async (t) => {
