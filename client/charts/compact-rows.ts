@@ -1,6 +1,6 @@
 /**
- * Rows and entries in a form that takes little memory. A `Uint8Array` costs about 200 bytes however
- * short it is, and a pack has one for each tag and key. So a pack stays encoded until it is read.
+ * Rows in a form that takes little memory. A `Uint8Array` costs about 200 bytes however short it
+ * is, and a pack has one for each tag and key. So a pack stays encoded until it is read.
  */
 import { invariant } from '../../primitives/assert.ts'
 import { bytesToText } from '../../primitives/bytes.ts'
@@ -86,18 +86,5 @@ export function compactRow(encoded: Uint8Array): ChartRow {
   return { ...row, change: { kind: 'pack', value: new CompactPack(encoded, row.change.value) } }
 }
 
-class CompactEntry {
-  readonly #name: string
-
-  constructor(name: string) {
-    this.#name = name
-  }
-
-  get key() {
-    return textToBytes(this.#name)
-  }
-}
-
-/** Copies an entry without its key's bytes. `name` is the key as text, which the chart holds anyway. */
-export const compactEntry = ({ key: _, ...rest }: ChartEntry, name: string): ChartEntry =>
-  Object.assign(new CompactEntry(name), rest)
+/** A page follows few charts, so its entries stay as they are. */
+export const compactEntry = (entry: ChartEntry): ChartEntry => entry
