@@ -2988,10 +2988,10 @@ export interface SignedMethods {
     readonly params: {
       /** block height */
       readonly after: number
-      /** the last block to look at; default: the newest */
-      readonly until?: number
       /** `local` (default): this node's current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum */
       readonly consistency?: 'local' | 'linearizable'
+      /** the last block to look at; default: the newest */
+      readonly until?: number
     }
     readonly result: RpcChangedCharts
   }

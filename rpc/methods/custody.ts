@@ -234,9 +234,9 @@ const changed = defineMethod({
     'For institutions. `subjects` is null if these blocks are more than 256, or are pruned: any chart may have changed.',
   params: {
     after: height('block height'),
-    until: Type.Optional(height('the last block to look at; default: the newest')),
     auth,
     consistency,
+    until: Type.Optional(height('the last block to look at; default: the newest')),
   },
   result: changedCharts,
   errors,
