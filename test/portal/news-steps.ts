@@ -183,14 +183,12 @@ export async function newsSteps(t, net, openDevice) {
     t.equal(rows.length, 5)
     t.match(await newsCard(page).innerText(), '8 records since', 'with the report, but no message')
     await checkScreen(t, page, 'news-chart')
+    // A sample person stays signed in over a reload.
+    await whenSeen(page, () => page.reload())
+    t.strictSame(await newsRows(page), rows, 'a reload keeps the news')
     await button(newsCard(page), 'Show 3 more').click()
     await button(newsCard(page), 'Discharge letter').click()
     await see(page, 'Home today, and well.')
-    await page.goBack()
-
-    await page.reload()
-    await whenSeen(page, () => signInAs(page, 'Dr Rao'))
-    t.strictSame(await newsRows(page), rows, 'a reload keeps the news')
     t.notOk(await isMarked(page, name), 'and the mark is gone')
     t.match(await listRecentCharts(reader.client, at), [
       { name, status: 'none', accounts: [{ source: { member: 1 } }, { source: { member: 2 } }] },
