@@ -98,14 +98,16 @@ function NoHit({ query, result }: Props): JSX.Element {
     <Empty icon="person" title={isFinished ? title : text.notFinished}>
       {!isFinished && <p>{text.notFinishedWhy}</p>}
       <p class="muted">{text.consentNeeded(here)}</p>
-      <Button to="/ask" onClick={() => soughtNumber.set(isNumber ? query.number : undefined)}>
-        {text.ask}
-      </Button>
-      {mayBreakGlass(session) && (
-        <Button icon="emergency" to="/break-glass">
-          {text.emergencyAccess}
+      <div class="actions">
+        <Button to="/ask" onClick={() => soughtNumber.set(isNumber ? query.number : undefined)}>
+          {text.ask}
         </Button>
-      )}
+        {mayBreakGlass(session) && (
+          <Button icon="emergency" to="/break-glass">
+            {text.emergencyAccess}
+          </Button>
+        )}
+      </div>
     </Empty>
   )
 }
