@@ -308,9 +308,9 @@ export async function findSteps(t, net, openDevice) {
       const recent = recentChartsOf(page)
       await recent.filter({ hasText: /José.*New/ }).waitFor()
       t.match(await recent.allInnerTexts(), [
-        /Una Holm\nBorn 4 Mar 1970 · City Hospital\s*$/,
-        /Una Holm\nBorn 4 Mar 1970 · Lakeside Clinic\s*$/,
-        /Núñez\nBorn 23 Nov 1961 · City Hospital and Lakeside Clinic\s*New/,
+        /Una Holm\s+Born 4 Mar 1970 · City Hospital\s*$/,
+        /Una Holm\s+Born 4 Mar 1970 · Lakeside Clinic\s*$/,
+        /Núñez\s+New records\s+Born 23 Nov 1961 · City Hospital and Lakeside Clinic/,
       ])
       await checkScreen(t, page, 'find-recent')
       await openRecent(page, 'Núñez')
