@@ -108,7 +108,6 @@ export async function draftCopies(
       moreTags: keyTagsOf(resource),
       isCurrent: true,
       isMoved: true,
-      isRestated: true,
       isChange: counterpart !== undefined,
     }
     const madeInto = copies

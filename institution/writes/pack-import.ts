@@ -94,7 +94,7 @@ export interface WrittenResource extends FhirResource, Moved, Pick<Linkable, 'ma
   readonly onlyAfter?: number
   /** The update rules have compared it with the current version, and it replaces that. */
   readonly isChange?: boolean
-  /** It tells readers nothing that the hospital had not stored, as after a rereading or a move. */
+  /** It tells readers nothing that the hospital had not stored, as after a rereading. */
   readonly isRestated?: boolean
   /** It is a Patient, which the custodian merges into the stored one. */
   readonly joins?: 'create' | 'update'

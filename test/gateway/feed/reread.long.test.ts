@@ -136,7 +136,7 @@ t.test('a stored A45 moves its visit, once', long(), async (t) => {
     JSON.parse((await command('--subject', toHex(subject), '--json', ...flags)).stderr).moves
   const news = await newsSinceNow(hospital.client, subject)
   t.same([await moves(), await moves('--yes'), await moves('--yes')], [1, 1, 0])
-  t.equal(await news(), 'none', 'a move is no news')
+  t.equal(await news(), 'news', 'the readers of the right chart have never seen that result')
   t.equal((await resultWith(subject, 6.8)).valueQuantity.code, 'mmol/L')
 })
 
