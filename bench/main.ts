@@ -25,6 +25,8 @@ import { readOptions, USAGE } from './options.ts'
 import type { Options } from './options.ts'
 import { writePage } from './page.ts'
 import { measurePresentations } from './presentations.ts'
+import { measureEndurance } from './real-feed/endurance.ts'
+import { measurePace } from './real-feed/pace.ts'
 import { measureRecall } from './recall.ts'
 import { measureRecoding } from './recoding/recoding.ts'
 import { formatMarkdown, formatTable, isMet, ratioOf } from './report.ts'
@@ -39,7 +41,7 @@ const WITH_ETCD = ['latency', 'throughput']
 /** Progress goes to standard error, so that standard output holds the result alone. */
 const say = (text: string): void => { process.stderr.write(`${text}\n`) }
 
-async function run({ figures, quick, sizes, fhir, opening, etcd: wanted }: Options, cleanup: Cleanup): Promise<Report> {
+async function run({ figures, quick, sizes, fhir, opening, pace, endurance, etcd: wanted }: Options, cleanup: Cleanup): Promise<Report> {
   const machine = describeMachine(probeSync())
   const rows: Row[] = []
   const notes: string[] = []
@@ -70,6 +72,8 @@ async function run({ figures, quick, sizes, fhir, opening, etcd: wanted }: Optio
     rows.push(...await measureFeed(sizes, cleanup, say))
     await cleanup.run()
   }
+  if (figures.includes('pace')) rows.push(...await measurePace(pace, opening.checkout, cleanup, say))
+  if (figures.includes('endurance')) rows.push(...await measureEndurance(endurance, opening.checkout, cleanup, say))
   if (figures.includes('opening')) {
     rows.push(...await measureOpening(opening, fhir.peer, { cleanup, say, note: (text) => { notes.push(text) } }))
     await cleanup.run()
@@ -98,7 +102,7 @@ async function run({ figures, quick, sizes, fhir, opening, etcd: wanted }: Optio
     say('recall')
     rows.push(...measureRecall(sizes))
   }
-  const onNodes = figures.filter((name) => name !== 'ceiling' && name !== 'anonymization' && name !== 'chart' && name !== 'search' && name !== 'gateway' && name !== 'feed' && name !== 'opening' && name !== 'wide-area' && name !== 'fhir' && name !== 'capacity' && name !== 'recall' && name !== 'presentation' && name !== 'study')
+  const onNodes = figures.filter((name) => name !== 'ceiling' && name !== 'anonymization' && name !== 'chart' && name !== 'search' && name !== 'gateway' && name !== 'feed' && name !== 'pace' && name !== 'endurance' && name !== 'opening' && name !== 'wide-area' && name !== 'fhir' && name !== 'capacity' && name !== 'recall' && name !== 'presentation' && name !== 'study')
   if (onNodes.length === 0) return { machine, quick, rows, notes }
   const version = wanted ? etcdVersion() : undefined
   let etcd: EtcdFigures | undefined

@@ -1,13 +1,14 @@
 import { parseArgs } from 'node:util'
 import type { Endpoint } from './hospital/fhir-server.ts'
 import { OPENING_FLAGS, OPENING_USAGE, readOpeningOptions, type OpeningOptions } from './opening/options.ts'
+import { readRealFeedOptions, REAL_FEED_FLAGS, REAL_FEED_USAGE, type RealFeedOptions } from './real-feed/options.ts'
 
 /** Names that `--only` takes, in the order in which they run. `chart` and the others in `ONLY_WHEN_NAMED` are not in the default run. */
-export const FIGURES = ['ceiling', 'idle', 'latency', 'throughput', 'decisions', 'coin', 'policy', 'reads', 'catch-up', 'failover', 'anonymization', 'growth', 'join', 'chart', 'search', 'gateway', 'feed', 'opening', 'wide-area', 'fhir', 'capacity', 'recall', 'presentation', 'study'] as const
-const ONLY_WHEN_NAMED: readonly string[] = ['coin', 'growth', 'join', 'chart', 'search', 'gateway', 'feed', 'opening', 'wide-area', 'fhir', 'capacity', 'recall', 'presentation', 'study']
+export const FIGURES = ['ceiling', 'idle', 'latency', 'throughput', 'decisions', 'coin', 'policy', 'reads', 'catch-up', 'failover', 'anonymization', 'growth', 'join', 'chart', 'search', 'gateway', 'feed', 'pace', 'endurance', 'opening', 'wide-area', 'fhir', 'capacity', 'recall', 'presentation', 'study'] as const
+const ONLY_WHEN_NAMED: readonly string[] = ['coin', 'growth', 'join', 'chart', 'search', 'gateway', 'feed', 'pace', 'endurance', 'opening', 'wide-area', 'fhir', 'capacity', 'recall', 'presentation', 'study']
 export type FigureName = typeof FIGURES[number]
 /** The figures that share three nodes. The ceiling, anonymization, the chart, the search, the gateway and capacity are taken while nothing else runs. */
-export type NodeFigureName = Exclude<FigureName, 'ceiling' | 'anonymization' | 'chart' | 'search' | 'gateway' | 'feed' | 'opening' | 'wide-area' | 'fhir' | 'capacity' | 'recall' | 'presentation' | 'study'>
+export type NodeFigureName = Exclude<FigureName, 'ceiling' | 'anonymization' | 'chart' | 'search' | 'gateway' | 'feed' | 'pace' | 'endurance' | 'opening' | 'wide-area' | 'fhir' | 'capacity' | 'recall' | 'presentation' | 'study'>
 
 /** The jobs of `fhir` that `--jobs` takes. The import always runs first. */
 const FHIR_GROUPS = ['read', 'across', 'write', 'long', 'large'] as const
@@ -45,7 +46,7 @@ export interface Sizes {
 const FULL: Sizes = { runs: 5, transactions: 20_000, decisions: 10_000, writes: 500, etcdSeconds: 5, readSeconds: 5, ceilingSeconds: 3, idleSeconds: 30, failoverRounds: 7, growth: 1_000_000, capacity: { patients: 100_000, minutes: 60, resources: 3, samples: 40, quietMs: 5000 }, studyPatients: 10_000, chartPatients: 20, searchPatients: 20, fhir: { patients: 19, requests: 50, longChart: 1400, largeChart: 20_000 } }
 const QUICK: Sizes = { runs: 1, transactions: 2000, decisions: 1000, writes: 100, etcdSeconds: 1, readSeconds: 1, ceilingSeconds: 0.1, idleSeconds: 3, failoverRounds: 2, growth: 10_000, capacity: { patients: 30, minutes: 60, resources: 3, samples: 2, quietMs: 250 }, studyPatients: 270, chartPatients: 1, chartVisits: 1, searchPatients: 2, fhir: { patients: 2, requests: 4, longChart: 12, largeChart: 300 } }
 
-export interface Options { readonly figures: readonly FigureName[]; readonly only: readonly string[] | undefined; readonly quick: boolean; readonly format: 'table' | 'json' | 'markdown'; readonly write: boolean; readonly etcd: boolean; readonly sizes: Sizes; readonly opening: OpeningOptions; readonly fhir: { readonly groups: readonly FhirGroup[]; readonly peer: Endpoint | undefined } }
+export interface Options { readonly figures: readonly FigureName[]; readonly only: readonly string[] | undefined; readonly quick: boolean; readonly format: 'table' | 'json' | 'markdown'; readonly write: boolean; readonly etcd: boolean; readonly sizes: Sizes; readonly opening: OpeningOptions; readonly pace: RealFeedOptions; readonly endurance: RealFeedOptions; readonly fhir: { readonly groups: readonly FhirGroup[]; readonly peer: Endpoint | undefined } }
 
 export const USAGE = `npm run bench -- [--quick] [--only NAME]… [--json | --markdown] [--write] [--no-etcd]
                  [--transactions N] [--runs N] [--growth N]
@@ -71,7 +72,9 @@ With --only fhir, which reads Synthea's bundles from $STELE_CORPUS/fhir/synthea:
   --jobs A,B       after the import, only these of ${FHIR_GROUPS.join(', ')}
   --long N, --large N   the size of the chart of single writes, and of the chart of bundles
 
-${OPENING_USAGE}`
+${OPENING_USAGE}
+
+${REAL_FEED_USAGE}`
 
 /** Reads the command line. Throws `TypeError` or `RangeError` naming the flag. */
 export function readOptions(args: readonly string[]): Options {
@@ -80,7 +83,7 @@ export function readOptions(args: readonly string[]): Options {
     options: {
       quick: { type: 'boolean', default: false }, json: { type: 'boolean', default: false }, markdown: { type: 'boolean', default: false }, write: { type: 'boolean', default: false }, 'no-etcd': { type: 'boolean', default: false },
       only: { type: 'string', multiple: true }, transactions: { type: 'string' }, runs: { type: 'string' }, growth: { type: 'string' }, patients: { type: 'string' }, minutes: { type: 'string' }, resources: { type: 'string' },
-      peer: { type: 'string' }, 'peer-token': { type: 'string' }, jobs: { type: 'string' }, long: { type: 'string' }, large: { type: 'string' }, ...OPENING_FLAGS,
+      peer: { type: 'string' }, 'peer-token': { type: 'string' }, jobs: { type: 'string' }, long: { type: 'string' }, large: { type: 'string' }, ...OPENING_FLAGS, ...REAL_FEED_FLAGS,
     },
   })
   const figures = (values.only ?? FIGURES.filter((name) => !ONLY_WHEN_NAMED.includes(name))).map((name) => {
@@ -101,6 +104,7 @@ export function readOptions(args: readonly string[]): Options {
   const capacity = { ...sizes.capacity, patients: ofCapacity('patients', 30), minutes: ofCapacity('minutes', 1), resources: ofCapacity('resources', 3) }
   return {
     opening: readOpeningOptions(isOpening ? values : { ...values, jobs: undefined }, values.quick, positive('runs', values.runs, 1)),
+    pace: readRealFeedOptions('pace', values, values.quick), endurance: readRealFeedOptions('endurance', values, values.quick),
     fhir: { groups: FHIR_GROUPS.filter((group) => jobs.includes(group)), peer: peer === undefined ? undefined : { base: peer, token } },
     figures: FIGURES.filter((name) => figures.includes(name)), only: values.only, quick: values.quick, write: values.write, etcd: !values['no-etcd'], format: values.json ? 'json' : values.markdown ? 'markdown' : 'table',
     sizes: { ...sizes, transactions: count('transactions'), runs: count('runs'), growth: count('growth'), studyPatients: positive('patients', values.patients, sizes.studyPatients), fhir, capacity },

@@ -76,13 +76,18 @@ async function compactedBytes(state: string, copy: string): Promise<number> {
   const marker = readdirSync(copy, { recursive: true, withFileTypes: true }).find(
     ({ name }) => name === 'CURRENT',
   )
-  const database = new ClassicLevel<Buffer>(marker!.parentPath, { keyEncoding: 'buffer' })
+  const bytes = await compactedSize(marker!.parentPath)
+  rmSync(copy, { recursive: true })
+  return bytes
+}
+
+/** Compacts the closed LevelDB in this folder, and returns the size of its files. */
+export async function compactedSize(folder: string): Promise<number> {
+  const database = new ClassicLevel<Buffer>(folder, { keyEncoding: 'buffer' })
   await database.open()
   await database.compactRange(Buffer.of(0), Buffer.alloc(64, 0xff))
   await database.close()
-  const bytes = filesIn(copy).reduce((sum, { size }) => sum + size, 0)
-  rmSync(copy, { recursive: true })
-  return bytes
+  return filesIn(folder).reduce((sum, { size }) => sum + size, 0)
 }
 
 const filesIn = (folder: string) =>

@@ -3,8 +3,10 @@ import { randomUUID } from 'node:crypto'
 import { on } from 'node:events'
 import { connect } from 'node:net'
 import { frameOf, FrameReader } from '../../gateway/mllp/frames.ts'
+import { sleep } from '../measure.ts'
 
 export const STAY_MESSAGES = 20
+const RESEND = { afterMs: 1_000, timesMax: 120 }
 const PANEL = ['2951-2^Sodium', '2823-3^Potassium', '2075-0^Chloride', '1963-8^Bicarbonate']
 
 /** When the gateway acknowledges. Each way has a sending facility, so one network serves both. */
@@ -13,20 +15,40 @@ export type Answer = keyof typeof FACILITIES
 
 export const newNumber = (): string => randomUUID().slice(0, 13)
 
+export interface SendOptions {
+  /** Resolves when the message at this position is due. */
+  readonly beforeEach?: (position: number) => Promise<void>
+  /** Whether a message that is rejected for now (`AR`) is sent again, as an interface engine does. */
+  readonly resends?: boolean
+}
+
 /** Waits for each acknowledgement, and throws unless it accepts the message without a warning. */
-export async function send(port: number, messages: readonly string[]): Promise<void> {
+export async function send(
+  port: number,
+  messages: readonly string[],
+  { beforeEach, resends = false }: SendOptions = {},
+): Promise<void> {
   const socket = connect({ port, host: '127.0.0.1', noDelay: true })
   const reader = new FrameReader(2 ** 20)
   let answered = 0
-  const sendNext = (): boolean => socket.write(frameOf(Buffer.from(messages[answered]!)))
-  sendNext()
+  let resendsLeft = resends ? RESEND.timesMax : 0
+  async function sendNext(): Promise<void> {
+    await beforeEach?.(answered)
+    socket.write(frameOf(Buffer.from(messages[answered]!)))
+  }
+  const chunks = on(socket, 'data', { close: ['close'] })
   try {
-    for await (const [chunk] of on(socket, 'data', { close: ['close'] })) {
+    await sendNext()
+    for await (const [chunk] of chunks) {
       for (const { bytes } of reader.read(chunk as Buffer)) {
         const ack = Buffer.from(bytes).toString().replaceAll('\r', '\n')
-        if (!ack.includes('\nMSA|AA|') || ack.includes('\nERR|')) throw new Error(ack)
-        if (++answered === messages.length) return
-        sendNext()
+        if (ack.includes('\nMSA|AR|') && resendsLeft > 0) {
+          resendsLeft--
+          await sleep(RESEND.afterMs)
+        } else if (!ack.includes('\nMSA|AA|') || ack.includes('\nERR|')) throw new Error(ack)
+        else answered++
+        if (answered === messages.length) return
+        await sendNext()
       }
     }
     throw new Error('the gateway closed the connection')

@@ -1,4 +1,5 @@
 /** Messages a second over MLLP. Each sender waits for an acknowledgement before it sends again. */
+import type { DevGateway } from '../../cli/demo/sample-gateways.ts'
 import type { SampleNetwork } from '../../cli/demo/sample-network.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
 import type { Cleanup } from '../cleanup.ts'
@@ -73,7 +74,11 @@ export async function messagesPerSecond(
 }
 
 /** Waits until member 1's queue is empty. Throws if a queued message was not charted in full. */
-export async function untilApplied({ gateways }: SampleNetwork): Promise<void> {
+export async function untilApplied({
+  gateways,
+}: {
+  readonly gateways: readonly DevGateway[]
+}): Promise<void> {
   const { admin } = loadGatewayConfig(gateways[0]!.config)
   for (;;) {
     const metrics = await (await fetch(`http://127.0.0.1:${admin!.port}/metrics`)).text()

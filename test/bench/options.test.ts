@@ -10,7 +10,7 @@ t.test('a flag that means nothing is refused by name', (t) => {
 })
 
 t.test('figures run in their own order, and the slow or optional ones only when named', (t) => {
-  t.same(readOptions([]).figures, FIGURES.filter((name) => !['coin', 'growth', 'join', 'chart', 'search', 'gateway', 'feed', 'opening', 'wide-area', 'fhir', 'capacity', 'recall', 'presentation', 'study'].includes(name)))
+  t.same(readOptions([]).figures, FIGURES.filter((name) => !['coin', 'growth', 'join', 'chart', 'search', 'gateway', 'feed', 'pace', 'endurance', 'opening', 'wide-area', 'fhir', 'capacity', 'recall', 'presentation', 'study'].includes(name)))
   t.same(readOptions(['--only', 'reads', '--only', 'ceiling', '--only', 'growth']).figures, ['ceiling', 'reads', 'growth'])
   t.end()
 })
