@@ -285,7 +285,7 @@ export class IndexWriter {
       const { added, unfinished, finished } = await this.#fillSegment(names, states, logOf)
       if (added.length > 0) {
         if (this.row === undefined) await this.#deal()
-        await this.#segmentWriter.replace([], added)
+        await this.#segmentWriter.add(added)
         this.progress.note('revision', this.row!.revision)
       }
       for (const [name, { revision, examined }] of finished) {

@@ -6,6 +6,9 @@
  * wait. The background task works off the other, and merges segments. `IndexWriter` does each step.
  * A chart's turn is its number in the order of queueing.
  *
+ * A flush costs a transaction, so the writes of a steady feed wait for a batch. A search of the own
+ * institution flushes sooner, and so does a patient's new name or identifier (ADR 0226).
+ *
  * To deal the keys is to split them into shares for the nodes, and a survey asks the nodes whether
  * they still have theirs. A scan compares every chart with the index, and a sweep is a slow,
  * routine one. A gap is what the index lacks: a `backlog` of changes, or `records` that it cannot
@@ -29,6 +32,7 @@ import { QUEUE, type IndexProgress } from './index-progress.ts'
 import { IndexWriter } from './index-writer.ts'
 import type { WriterOptions, WriterParts } from './index-writer.ts'
 import type { KeySurvey } from './key-survey.ts'
+import { PromptFlushes } from './prompt-flushes.ts'
 import type { IndexCommand, IndexStatus } from '../../custodian-api/messages/index-status.ts'
 import type { OpenPack } from '../../custodian-api/messages/pack-keys.ts'
 import type { TokensRequest } from '../../custodian-api/messages/search-tokens.ts'
@@ -38,9 +42,9 @@ const TIMES = {
   pollMs: 500,
   retryMs: 5_000,
   surveyMs: 10_000,
-  /** An importer flushes at its end. The background task steps in after this long. */
-  quietMs: 20_000,
-  /** A gateway's writes gather this long for one segment. */
+  /** A change waits at most this long for a flush. The ledger is also looked at this often. */
+  batchMs: 20_000,
+  /** Changes that do not wait for the batch still gather this long for one segment. */
   gatherMs: 500,
   gatherMaxMs: 10_000,
   /** How long a search waits for the writes before it. */
@@ -56,7 +60,7 @@ const TIMES = {
 } as const
 /** A long import is indexed as it goes, after this many records, so that its flush is short. */
 const BULK_RECORDS = 4_000
-/** Under load, writes gather this many times as long as the last round took. */
+/** Under load, flushes ahead of the batch pause this many times as long as the last one took. */
 const GATHER_FACTOR = 10
 const PENDING = 'CUSTODIAN_INDEX_PENDING'
 /** A holder that always claims to have lost its shares must not fill the ledger with dealings. */
@@ -85,10 +89,16 @@ export class Indexer {
   readonly #lock = new KeyedLock()
   readonly #finder: ChangeFinder
   readonly #progress: IndexProgress
+  readonly #promptFlushes = new PromptFlushes()
+  /** The queued accounts whose identity may differ from the one in the index. */
+  readonly #identitiesToCompare = new Set<string>()
   /** When keys last came from an importer, and for how many records since the last flush. */
   #recentImports = { atMs: -Infinity, records: 0 }
   /** The times of the dealings that count towards `DEALINGS_PER_HOUR_MAX`. */
   #dealingTimesMs: number[] = []
+  /** When the oldest change that waits for the batch has waited long enough. */
+  #batchAtMs = Infinity
+  /** When a flush ahead of the batch is wanted. It also waits for `#gatherUntilMs`. */
   #flushAtMs = Infinity
   #gatherUntilMs = 0
   #sweepAtMs = 0
@@ -138,6 +148,9 @@ export class Indexer {
     return [
       task(pollMs, 'the search index could not be updated', () => this.#pass()),
       task(pollMs, 'new records could not be indexed', () => this.#flushIfDue()),
+      task(pollMs, 'identities could not be compared with the search index', () =>
+        this.#compareIdentities(),
+      ),
       task(pollMs, 'a gap in the search index could not be reported', () =>
         this.#reportIfChanged(),
       ),
@@ -167,7 +180,7 @@ export class Indexer {
       records: this.#recentImports.records + records,
     }
     // The flush comes before searchers would be warned of a backlog.
-    this.#flushWithin(TIMES.quietMs)
+    this.#batchAtMs = Math.min(this.#batchAtMs, performance.now() + TIMES.batchMs)
   }
 
   /** Holds the entries that came with a pack's keys. They are indexed once the ledger lists them. */
@@ -186,11 +199,15 @@ export class Indexer {
 
   /**
    * Queues a chart after a committed write. With `isSoon`, the writer will not flush, so the
-   * indexer does.
+   * indexer does: at once if the patient is new to the index or such writes are rare, and otherwise
+   * with the batch.
    */
   written(subject: Uint8Array, isSoon: boolean): void {
     this.packKept(subject, 0)
-    if (isSoon) this.#flushWithin(TIMES.gatherMs)
+    if (!isSoon) return
+    const name = toHex(subject)
+    if (this.#promptFlushes.admit(performance.now())) this.#flushWithin(TIMES.gatherMs)
+    else if (!this.#progress.revisionOf(name)) this.#identitiesToCompare.add(name)
   }
 
   #flushWithin(ms: number): void {
@@ -203,8 +220,25 @@ export class Indexer {
     this.#flushWithin(TIMES.gatherMs)
   }
 
-  identityChanged(subject: Uint8Array): void {
+  /**
+   * Queues an account after a claim of its identity. Nearly every message makes such a claim, so
+   * only one that changes the indexed terms is flushed at once. A new patient waits for her first
+   * write, because her importer may be loading thousands.
+   */
+  identityClaimed(subject: Uint8Array): void {
     this.packKept(subject, 0)
+    const name = toHex(subject)
+    if (this.#progress.revisionOf(name) !== undefined) this.#identitiesToCompare.add(name)
+  }
+
+  /** Brings the next flush forward if a patient has a name or an identifier that the index lacks. */
+  async #compareIdentities(): Promise<void> {
+    if (this.#identitiesToCompare.size > 0) await this.#services.erasuresApplied()
+    // A set's iterator also yields what is added meanwhile, and a feed would never let it end.
+    for (const name of Array.from(this.#identitiesToCompare)) {
+      const isStillQueued = this.#identitiesToCompare.delete(name)
+      if (isStillQueued && (await this.#writer.changedIdentity(name))) return this.#flushWithin(0)
+    }
   }
 
   /** Destroys the terms of erased records. Their segments are rewritten in the background. */
@@ -272,9 +306,8 @@ export class Indexer {
     const indexBehindError = (): Error =>
       new SteleError({ code: PENDING, message: 'the index is behind' })
     if (this.#isFarBehind) throw indexBehindError()
-    await this.#queueChanges()
     // With nothing new, a search does not wait for a merge.
-    await this.#indexUrgent()
+    await this.#indexChanges()
     while (!this.#isSynced || this.#progress.noted('scan')!.kind === 'needed') {
       if (performance.now() >= deadline) throw indexBehindError()
       await sleep(TIMES.pollMs / 10, undefined, { signal: this.#services.signal })
@@ -284,16 +317,26 @@ export class Indexer {
   /** Indexes every change that came before this call, and updates the reported gap. */
   async #flush(): Promise<void> {
     const startMs = Date.now()
-    await this.#queueChanges()
-    await this.#indexUrgent()
+    await this.#indexChanges()
     this.#flushedAsOfMs = startMs
     await this.#reportIfChanged()
   }
 
-  #queueChanges(): Promise<void> {
+  /** Indexes the batch, and whatever else has changed on the ledger. */
+  async #indexChanges(): Promise<void> {
     this.#recentImports.records = 0
+    this.#batchAtMs = Infinity
     this.#flushAtMs = Infinity
-    return this.#finder.follow()
+    this.#identitiesToCompare.clear()
+    this.#promptFlushes.flushing(performance.now())
+    try {
+      await this.#finder.follow()
+      await this.#indexUrgent()
+    } catch (error) {
+      // These changes may have waited for a whole batch already, so they wait for no other.
+      this.#flushWithin(0)
+      throw error
+    }
   }
 
   /**
@@ -310,16 +353,19 @@ export class Indexer {
     while (hasMore) hasMore = await this.#runStep(indexBatch)
   }
 
-  /** Flushes once writes have gathered long enough, importers are quiet, or many records wait. */
+  /** Flushes once the batch is due or large, urgent changes have gathered, or writers are quiet. */
   async #flushIfDue(): Promise<void> {
     const now = performance.now()
-    const isQuiet = now - this.#recentImports.atMs >= TIMES.quietMs
+    const isQuiet = now - this.#recentImports.atMs >= TIMES.batchMs
     const hasGathered = now >= Math.max(this.#flushAtMs, this.#gatherUntilMs)
-    const isDue = hasGathered || isQuiet || this.#recentImports.records >= BULK_RECORDS
+    const isBatchDue = now >= this.#batchAtMs || this.#recentImports.records >= BULK_RECORDS
+    const isDue = isBatchDue || hasGathered || isQuiet
     if (!isDue || now < this.#restUntilMs) return
     await this.#recordOutcome(() => this.#flush())
     const end = performance.now()
-    this.#gatherUntilMs = end + Math.min(GATHER_FACTOR * (end - now), TIMES.gatherMaxMs)
+    // A long batch must not hold up the next new patient.
+    if (hasGathered)
+      this.#gatherUntilMs = end + Math.min(GATHER_FACTOR * (end - now), TIMES.gatherMaxMs)
     // Without new keys, the next look at the ledger can wait.
     if (isQuiet) this.#recentImports.atMs = end
   }

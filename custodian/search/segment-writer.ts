@@ -13,10 +13,11 @@
  */
 import { LRUCache } from 'lru-cache'
 import { entriesUpTo } from '../../primitives/collections/cache-limit.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import { bytesToText, compareBytes, equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { SEARCH_LIMITS } from '../../primitives/calls/search.ts'
 import type { StoredSegment } from '../../primitives/calls/search.ts'
-import { SteleError } from '../../primitives/error.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
 import { byAccount } from '../../privacy/search/by-account.ts'
 import { buildHead, buildPart } from '../../privacy/search/parts.ts'
 import type { Part } from '../../privacy/search/parts.ts'
@@ -40,6 +41,8 @@ import type { KeptSegment, SegmentSet } from './segment-set.ts'
 /** Each patient has terms of their own, which take long to evaluate. */
 const PATIENTS_PER_PART = 4_000
 const OUTPUTS_REMEMBERED = 100_000
+/** A search may wait for new items, so only a merge up to this weight goes along with them. */
+const MERGED_WITH_NEW_WEIGHT_MAX = 10_000
 
 /** Items of one patient, current at a revision of the chart. */
 export interface PatientItems {
@@ -121,6 +124,36 @@ export class SegmentWriter {
     const versionsByFile = await set.terms.held(subject, 'versions')
     const countedVersions = versionsByFile.filter(({ file }) => isFileCounted(file))
     return new Set(countedVersions.flatMap(({ value }) => versionNames({ versions: value })))
+  }
+
+  /**
+   * Publishes new items. If their segment would be merged at once with a few small ones, it makes
+   * that merge in the same transaction. Call it within `terms.reading`.
+   */
+  async add(patients: PatientItems[]): Promise<void> {
+    const inputs = this.#smallSegmentsToMergeWith(patients)
+    let blocks: FiledBlock[][]
+    try {
+      blocks = await this.#readBlocks(inputs)
+    } catch (error) {
+      if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
+      // The segment now counts as lost, and the next step indexes its records again.
+      return void (await this.replace([], patients))
+    }
+    const earlier = blocks.length === 0 ? [] : await this.#selectCurrentItems(blocks)
+    const retires = inputs.map(({ id }) => id)
+    await this.replace(retires, joinByPatient([...earlier, ...patients]))
+  }
+
+  #smallSegmentsToMergeWith(patients: readonly PatientItems[]): KeptSegment[] {
+    const draft = this.#intactDraft()
+    const published = this.#services.set.kept.filter(({ id }) => !draft?.inputs.has(toHex(id)))
+    const weight = patients.flatMap(({ items }) => items).reduce((n, item) => n + weightOf(item), 0)
+    const added = { weight, stale: false }
+    const plan = planMerge([...published, added], this.blobWeight)
+    const planWeight = plan.reduce((sum, each) => sum + each.weight, 0)
+    if (!plan.includes(added) || planWeight > MERGED_WITH_NEW_WEIGHT_MAX) return []
+    return published.filter((each) => plan.includes(each))
   }
 
   /** Retires segments and adds one with these items, in one transaction. Returns its id, if any. */
@@ -409,6 +442,19 @@ export class SegmentWriter {
     await this.#services.set.heads.add(toHex(stored.blob), bytes)
     return stored
   }
+}
+
+/** Joins each patient's items. Of two with the same version, such as her identity, the later stays. */
+function joinByPatient(all: readonly PatientItems[]): PatientItems[] {
+  return [...groupBy(all, ({ subject }) => toHex(subject)).values()].map((own) => {
+    const items = own.flatMap((each) => each.items)
+    return {
+      subject: own[0]!.subject,
+      // With the older revision, the next merge compares the items with the chart again.
+      revision: Math.min(...own.map(({ revision }) => revision)),
+      items: [...new Map(items.map((item) => [versionName(item), item])).values()],
+    }
+  })
 }
 
 /**

@@ -272,9 +272,9 @@ async function reindexIdentity(
   const accountsSharingNumber = hasNotes ? await keys.patients.spreadShared(subject) : []
   for (const other of accountsSharingNumber) {
     backups.changed(other)
-    indexer.identityChanged(other)
+    indexer.identityClaimed(other)
   }
-  indexer.identityChanged(subject)
+  indexer.identityClaimed(subject)
 }
 
 /**

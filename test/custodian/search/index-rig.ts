@@ -107,7 +107,7 @@ export class IndexRig {
   }
 
   /** Publishes further records of these patients, and gives each a new identifier. */
-  async add(patients, count) {
+  async add(patients, count, { mayMerge = false } = {}) {
     const added = patients.map((p) => {
       const chart = (this.charts[p] ??= { revision: 0, records: 0, identity: 0, gone: [] })
       const subject = subjectOf(p)
@@ -126,7 +126,8 @@ export class IndexRig {
       items.push({ subject, key: PATIENT_KEY, version: 0, terms })
       return { subject, revision: ++chart.revision, items }
     })
-    await this.writer.replace([], added)
+    if (mayMerge) await this.set.terms.reading(() => this.writer.add(added))
+    else await this.writer.replace([], added)
   }
 
   withdraw(p, r) {

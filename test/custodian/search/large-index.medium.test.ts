@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import t from 'tap'
 import { PART_SIZES } from '../../../custodian/search/merge-plan.ts'
 import { compareBytes, toHex } from '../../../primitives/bytes.ts'
+import { SeededRandom } from '../../helpers/raft-random.ts'
 import { bySize } from '../../helpers/runner/size.ts'
 import { IndexRig, subjectOf, yearOf } from './index-rig.ts'
 
@@ -202,4 +203,27 @@ t.test('a merge respects what changes after it has passed a patient', async (t) 
   await checkAll(rig)
   const ids = [rig.set.kept[0].files[0].id]
   await t.rejects(rig.find(RARE, { ids }), { code: 'SEARCH_SEGMENT_DAMAGED' }, 'a part alone')
+})
+
+t.test('new items take a small merge along, so that a batch is one transaction', async (t) => {
+  const random = new SeededRandom(226)
+  const rig = new IndexRig(t, { sizes: PART_SIZES, codes: 10 })
+  await rig.restart()
+  const patients = range(0, 6)
+  await rig.add(patients, 2)
+  const BATCHES = 40
+  for (let batch = 0; batch < BATCHES; batch++) {
+    const p = random.pick(patients)
+    await rig.add([...new Set([p, random.pick(patients)])], 1, { mayMerge: true })
+    await rig.settle()
+    await check(rig, patients)
+  }
+  t.equal(rig.calls.publish, 1 + BATCHES)
+  await checkAll(rig)
+
+  // A file that the merge needs does not open.
+  const blocks = t.capture(rig.set.terms, 'blocks', async () => undefined)
+  while (blocks().length === 0) await rig.add([1], 1, { mayMerge: true })
+  blocks.restore()
+  await t.resolves(checkAll(rig), 'the new items are published alone')
 })

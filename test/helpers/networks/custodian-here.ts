@@ -4,12 +4,22 @@ import { join } from 'node:path'
 import { startMonitored } from '../../../cli/support/admin-listener.ts'
 import { loadCustodianConfig } from '../../../custodian-api/config/config.ts'
 import { Custodian } from '../../../custodian/custodian.ts'
+import { PROMPT_FLUSHES } from '../../../custodian/search/prompt-flushes.ts'
 import { masterKeyOf } from '../../../custodian/stores/master-key.ts'
 import { readGenesis } from '../../../host/genesis-file.ts'
 import { readKeys } from '../../../keystore/keys.ts'
 import { KEYSTORE_TEST_COST } from '../../../keystore/keystore.ts'
 import { warningLogger } from './warning-logger.ts'
 import { custodianAddOns } from './add-ons.ts'
+
+const { tokensMax } = PROMPT_FLUSHES
+let runningCount = 0
+
+/** While a custodian runs here, no write waits for the index's batch, as in preloads/short-life.js. */
+function countRunning(change) {
+  runningCount += change
+  Object.assign(PROMPT_FLUSHES, { tokensMax: runningCount > 0 ? Infinity : tokensMax })
+}
 
 /** `folder` is the member's. The result's `stop` is safe to call twice. */
 export async function startCustodianHere(folder) {
@@ -38,6 +48,8 @@ export async function startCustodianHere(folder) {
   )
   // As in the command, this starts the comparison of the keys with the ledger.
   await running.service.health()
+  countRunning(1)
   let stopping
-  return { health: () => running.service.health(), stop: () => (stopping ??= running.stop()) }
+  const stop = () => (stopping ??= running.stop().finally(() => countRunning(-1)))
+  return { health: () => running.service.health(), stop }
 }

@@ -28,7 +28,7 @@ const IDLE_PARTS = {
   indexer: {
     carryOut: () => NO_INDEX,
     expect() {},
-    identityChanged() {},
+    identityClaimed() {},
     packKept() {},
     written() {},
   },
