@@ -37,6 +37,7 @@ import { serveSettings } from './portal/settings.ts'
 import { serveStaff } from './portal/staff/staff.ts'
 import { serveStaffPeople } from './portal/staff/staff-people.ts'
 import { serveBlockOutline } from './portal/staff/block-outline.ts'
+import { serveOwnIndex } from './portal/staff/own-index.ts'
 import { serveUpkeep } from './portal/staff/upkeep.ts'
 import { serveVotes } from './portal/staff/votes.ts'
 import { serveWalletCopies } from './portal/invitations/wallet-copies.ts'
@@ -89,6 +90,7 @@ export const PARTS: readonly PortalPart[] = [
   serveClusterStatus,
   serveUpkeep,
   serveBlockOutline,
+  serveOwnIndex,
 ]
 
 /** The rate limit for one IP address, which a whole hospital may share. */

@@ -3,7 +3,9 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { listPatients, search } from 'stele'
 import type { SearchInput } from 'stele'
-import { useSession, type Session } from '../app/session.ts'
+import { catchUpOwnIndex } from 'stele/portal'
+import type { PortalInstitution } from 'stele/portal'
+import { useNetwork, useSession, type Session } from '../app/session.ts'
 import { TestPicker } from '../chart/test-picker.tsx'
 import { text } from '../text/staff/clinician.ts'
 import { Button } from '../ui/button.tsx'
@@ -28,7 +30,12 @@ const listed = (written: string): string[] =>
     .map((each) => each.trim())
     .filter(Boolean)
 
-async function run(session: Session, terms: Terms, use: Use): Promise<void> {
+async function run(
+  session: Session,
+  own: PortalInstitution,
+  terms: Terms,
+  use: Use,
+): Promise<void> {
   lastSearch.set(undefined)
   const { since, until } = terms
   const code = listed(terms.code)
@@ -46,11 +53,14 @@ async function run(session: Session, terms: Terms, use: Use): Promise<void> {
   const { client } = session.staff!
   // Research needs no names.
   const isNamed = isClinician(session) && use.purpose !== 'HRESCH'
+  const isCurrent = await catchUpOwnIndex(client, own)
   const [found, named] = await Promise.all([
     search(client, input).catch(explain),
     isNamed ? listPatients(client) : undefined,
   ])
-  lastSearch.set({ ...found, terms, use, input, patients: named?.patients ?? [] })
+  const behind = { member: own.member, name: own.name, code: 'SEARCH_INDEX_INCOMPLETE' }
+  const failed = isCurrent ? found.failed : [...found.failed, behind]
+  lastSearch.set({ ...found, failed, terms, use, input, patients: named?.patients ?? [] })
 }
 
 export default function Search(): JSX.Element {
@@ -69,6 +79,7 @@ export default function Search(): JSX.Element {
 
 function SearchForm({ purposes }: { readonly purposes: readonly Use['purpose'][] }): JSX.Element {
   const session = useSession()
+  const own = useNetwork().institution(session.staff!.member)
   const last = lastSearch.use()
   const [terms, setTerms] = useState(last?.terms ?? NO_TERMS)
   const [use, setUse] = useState(firstUse(purposes, last?.use))
@@ -77,7 +88,7 @@ function SearchForm({ purposes }: { readonly purposes: readonly Use['purpose'][]
   return (
     <>
       <Card>
-        <Form onSubmit={() => searching.run(() => run(session, terms, use))}>
+        <Form onSubmit={() => searching.run(() => run(session, own, terms, use))}>
           <Select<string>
             label={text.common}
             options={[{ value: '', label: text.choose }, ...optionsOf(text.codes)]}

@@ -83,6 +83,7 @@ export const portal: Rows = {
   clusterStatus: ADMINISTRATORS,
   upkeepStatus: ADMINISTRATORS,
   blockOutline: ADMINISTRATORS,
+  search_catchUp: ['localStaff'],
   castBallot: [...ADMINISTRATORS, '(with a signature of the governance key)'],
   reviewProposal: ADMINISTRATORS,
   reviewPolicyUpgrade: ADMINISTRATORS,

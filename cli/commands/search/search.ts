@@ -22,6 +22,7 @@ import { personOptions } from '../../support/options/network-options.ts'
 import { EXIT, print, printJson, say } from '../../support/output.ts'
 import { memberNumber } from '../../support/names/references.ts'
 import { usage } from '../../support/usage.ts'
+import { catchUpAtOwnPortal, OWN_INDEX_WARNING } from './own-index.ts'
 import {
   alternatives,
   hitTable,
@@ -128,6 +129,8 @@ async function run(options: SearchCommandOptions): Promise<void> {
     const client = isAnonymous
       ? await goAnonymous(person, { kind: 'search', purpose }, options)
       : person.client
+    // A signed request just before an anonymous search would tell the hospital who searches.
+    const isCurrent = isAnonymous || (await catchUpAtOwnPortal(person, options))
     const result = await search(client, {
       where,
       since,
@@ -138,6 +141,7 @@ async function run(options: SearchCommandOptions): Promise<void> {
       after,
       details,
     })
+    if (!isCurrent) say(OWN_INDEX_WARNING)
     const { hits } = result
     const read =
       options.fetch === true ? await fetchHits(client, { hits, purpose, details }) : undefined

@@ -93,6 +93,7 @@ export async function* office(scene) {
   yield call('clusterStatus')
   yield call('upkeepStatus')
   yield call('blockOutline', { height: 1 })
+  yield call('search_catchUp', {}, { by: 'administrator' })
   yield call('reviewPolicyUpgrade')
   yield call('proposePolicyUpgrade')
   const source = example('policy/psychiatry.cedar').toString()
