@@ -17,7 +17,8 @@ import { readHiding, type Hiding } from './hidden.ts'
 import { NewsCard } from './news-card.tsx'
 import { loadOwnNews, type OwnNews } from './own-news.ts'
 import { OwnSummary } from './own-summary.tsx'
-import { choosePlans, loadPlans, PlanCards } from './plans.tsx'
+import { loadPlans, PlanCards } from './plans.tsx'
+import { choosePlans } from './choose-plans.ts'
 
 const NO_CHART: ShownChart = { resources: [], missing: [], failed: [], loadedMs: 0 }
 const NO_NEWS: ReadonlySet<string> = new Set()
@@ -68,9 +69,8 @@ function Arrivals(props: {
 }): JSX.Element {
   const { reading, hiding, news, plans } = props
   const records = news.value?.records ?? NO_NEWS
-  const chosen = choosePlans(reading.items(), records, Date.now())
-  // Until all have loaded, a later appointment could pass for the next.
   const hasPlans = (plans.value ?? plans.error) !== undefined
+  const chosen = choosePlans(reading.items(), records, { nowMs: Date.now(), isLoading: !hasPlans })
   const hasNews = news.value !== undefined || news.error !== undefined
   const shownBelow = [...chosen.appointments, ...chosen.messages]
   return (
@@ -79,7 +79,7 @@ function Arrivals(props: {
       <Failure load={news} words={text.newsUnchecked} />
       {(!hasPlans || !hasNews) && <Loading label={text.checkingNews} />}
       <Failure load={plans} words={text.plansUnread} />
-      {hasPlans && <PlanCards plans={chosen} news={records} hiding={hiding} />}
+      <PlanCards plans={chosen} news={records} hiding={hiding} />
     </>
   )
 }

@@ -1,18 +1,17 @@
 /** Home's cards of the next appointments and of the hospital's messages. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { isSentToPatient, nextAppointments, type Item } from 'stele/summary'
+import type { Item } from 'stele/summary'
 import type { HeldChart } from '../chart/held-chart.ts'
 import { text } from '../text/home-cards.ts'
 import { Button } from '../ui/button.tsx'
 import { List } from '../ui/list.tsx'
 import { Card } from '../ui/page.tsx'
+import type { Plans } from './choose-plans.ts'
 import type { Hiding } from './hidden.ts'
 import { RecordRow } from './record-row.tsx'
 
 const PART = { types: ['Appointment', 'Communication'] }
-/** A message stays on Home for this long, and then is only under Records. */
-const MESSAGE_SHOWN_MS = 30 * 86_400_000
 const MESSAGES_FIRST = 2
 
 /**
@@ -22,25 +21,6 @@ const MESSAGES_FIRST = 2
 export async function loadPlans(held: HeldChart, signal: AbortSignal): Promise<void> {
   while (held.shown.rest && held.shown.rest.sinceMs(PART) > -Infinity)
     await held.shown.rest.loadMore(PART, { signal })
-}
-
-export interface Plans {
-  readonly appointments: readonly Item[]
-  /** Newest first. */
-  readonly messages: readonly Item[]
-}
-
-export function choosePlans(
-  items: readonly Item[],
-  news: ReadonlySet<string>,
-  nowMs: number,
-): Plans {
-  const isRecent = ({ record, ms }: Item): boolean =>
-    news.has(record) || nowMs - ms < MESSAGE_SHOWN_MS
-  return {
-    appointments: nextAppointments(items, nowMs),
-    messages: items.filter((each) => isSentToPatient(each) && isRecent(each)),
-  }
 }
 
 export function PlanCards(props: {

@@ -21,6 +21,7 @@ const hooks = registerHooks({
   resolve: (name, context, next) => next(name === 'stele/summary' ? SUMMARY : name, context),
 })
 const { appointmentTime } = await import('../../portal/chart/appointment-time.ts')
+const { choosePlans } = await import('../../portal/home/choose-plans.ts')
 hooks.deregister()
 
 const RUNS = { seed: Number(process.env['STELE_TEST_SEED'] ?? 1), numRuns: 200 }
@@ -174,6 +175,20 @@ t.test('a message is hers only if somebody else has sent it to her', async (t) =
   ]
   for (const [expected, change] of cases)
     t.equal(isSentToPatient(read({ ...message, ...change })[0]), expected, JSON.stringify(change))
+})
+
+t.test('while plans load, a new message shows, and a new appointment stays news', async (t) => {
+  const items = read(
+    { resourceType: 'Appointment', status: 'booked', start: written(NOW_MS + HOUR_MS, 0) },
+    { resourceType: 'Communication', status: 'completed', subject: HER, recipient: [HER] },
+  )
+  const news = new Set(items.map(({ record }) => record))
+  const counts = (isLoading) => {
+    const { appointments, messages } = choosePlans(items, news, { nowMs: NOW_MS, isLoading })
+    return [appointments.length, messages.length]
+  }
+  t.same(counts(true), [0, 1])
+  t.same(counts(false), [1, 1])
 })
 
 const active = { coding: [{ code: 'active' }] }
