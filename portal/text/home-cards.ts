@@ -20,6 +20,7 @@ export const text = {
     message: 'Sensitive message',
   },
   tapToOpen: 'Tap to open it.',
+  openSoon: 'Please open this soon.',
   hiddenCount: (n: number): string => (n === 1 ? '1 sensitive item' : `${n} sensitive items`),
   showHidden: 'Show sensitive items',
   hideAgain: 'Hide sensitive items',

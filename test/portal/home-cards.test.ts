@@ -11,7 +11,6 @@ import {
   summarizeChart,
 } from '../../client/summary/index.ts'
 import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
-import { glanceAt } from '../../portal/home/glance.ts'
 import { hasHiddenLines, shortenSummary } from '../../portal/home/short-summary.ts'
 import { MemoryChart } from '../helpers/worlds/memory-chart.ts'
 
@@ -22,6 +21,7 @@ const hooks = registerHooks({
 })
 const { appointmentTime } = await import('../../portal/chart/appointment-time.ts')
 const { choosePlans } = await import('../../portal/home/choose-plans.ts')
+const { glanceAt } = await import('../../portal/home/glance.ts')
 hooks.deregister()
 
 const RUNS = { seed: Number(process.env['STELE_TEST_SEED'] ?? 1), numRuns: 200 }
@@ -247,6 +247,14 @@ t.test('no word of a sensitive record is on Home, and no other record is hidden'
     assert.equal(hasHiddenLines(summary, hidden), isChanged)
   })
   t.doesNotThrow(() => fc.assert(property, RUNS))
+})
+
+t.test('a hidden result that is critical asks to be opened soon, and names nothing', async (t) => {
+  const rowOf = (code) =>
+    glanceAt(read({ ...MAKERS[3]('Lithium'), interpretation: [{ coding: [{ code }] }] })[0], true)
+  const row = { title: 'Sensitive record', flags: [], parties: [] }
+  t.same(rowOf('HH'), { ...row, value: 'Please open this soon.' })
+  t.same(rowOf('H'), { ...row, value: 'Tap to open it.' })
 })
 
 t.test('a hidden entry is counted, and its list is neither named nor called empty', async (t) => {

@@ -22,6 +22,7 @@ export const text: typeof en.text = {
     message: 'Mensaje delicado',
   },
   tapToOpen: 'Toque para abrir.',
+  openSoon: 'Por favor, ábralo pronto.',
   hiddenCount: (n) => counted(n, 'dato delicado', 'datos delicados'),
   showHidden: 'Mostrar los datos delicados',
   hideAgain: 'Ocultar los datos delicados',
