@@ -51,11 +51,19 @@ function isThePatient(reference: unknown, json: Json, findTarget: FindTarget): b
     textAt(reference, path) !== '' && textAt(reference, path) === textAt(subject, path)
   if (isSame('reference')) return true
   const type = textOf(objectOf(reference)['type'])
-  if (isSame('identifier.value')) return type === '' || type === 'Patient'
+  const hasSameSystem =
+    textAt(reference, 'identifier.system') === textAt(subject, 'identifier.system')
+  if (isSame('identifier.value') && hasSameSystem) return type === '' || type === 'Patient'
   const url = textAt(reference, 'reference')
+  const isPatient = url === '' ? type === 'Patient' : /(?:^|\/)Patient\//.test(url)
+  if (!isPatient || subject === undefined) return isPatient
   // Beside a subject, another Patient may be somebody else, such as a newborn's mother.
-  if (url !== '') return subject === undefined && /(?:^|\/)Patient\//.test(url)
-  return type === 'Patient'
+  const number = objectOf(reference)['identifier']
+  if (url === '' && number === undefined)
+    return textAt(reference, 'display') === '' || isSame('display')
+  const isSameNumber = (each: unknown): boolean =>
+    ['system', 'value'].every((part) => textAt(each, part) === textAt(number, part))
+  return url === '' && listOf(findTarget(subject)?.['identifier']).some(isSameNumber)
 }
 
 /**

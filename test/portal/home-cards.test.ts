@@ -158,10 +158,22 @@ t.test('a message is hers only if somebody else has sent it to her', async (t) =
     date: message.sent,
   })
   const byNumber = { identifier: { system: 'urn:mrn', value: '7' } }
+  const elsewhere = { identifier: { system: 'urn:other', value: '7' } }
+  const withHerNumber = {
+    contained: [{ resourceType: 'Patient', id: 'her', identifier: [byNumber.identifier] }],
+    subject: { reference: '#her' },
+  }
   const cases = [
     [true, {}],
     [true, { recipient: [doctor, HER] }],
     [true, { subject: byNumber, recipient: [byNumber] }],
+    [true, { recipient: [{ type: 'Patient' }] }],
+    [true, { subject: undefined, recipient: [{ type: 'Patient', ...byNumber }] }],
+    [true, { ...withHerNumber, recipient: [{ type: 'Patient', ...byNumber }] }],
+    [false, { ...withHerNumber, recipient: [{ type: 'Patient', ...elsewhere }] }],
+    [false, { subject: byNumber, recipient: [elsewhere] }],
+    [false, { recipient: [{ type: 'Patient', identifier: { value: 'other' } }] }],
+    [false, { recipient: [{ type: 'Patient', display: 'Her mother' }] }],
     [true, { status: 'in-progress' }],
     [false, { status: 'in-progress', sent: undefined }],
     [false, { recipient: [{ reference: 'Practitioner/2' }] }],
