@@ -2,7 +2,10 @@
 import { distinct, textAt, textOf, valuesAt, type Json } from './json.ts'
 import { conceptWords, hasPassed, instantOf } from './values.ts'
 
-const DAY_MS = 86_400_000
+const HOUR_MS = 3_600_000
+const DAY_MS = 24 * HOUR_MS
+/** An appointment without a length counts for this long, since she may be late or still waiting. */
+const ASSUMED_LENGTH_MS = 2 * HOUR_MS
 /** A proposal and a place on a waiting list are no appointments yet. */
 const EXPECTED = /^(?:booked|pending|arrived|checked-in)$/
 
@@ -44,13 +47,16 @@ function isUpcoming(json: Json | undefined, nowMs: number): boolean {
       textAt(each, 'status') === 'declined' && actorType(valuesAt(each, 'actor')[0]) === 'Patient',
   )
   if (hasDeclined || startMsOf(json) === -Infinity) return false
-  const dates = [textAt(json, 'start'), textAt(json, 'end')]
-  return dates.some((date) => instantOf(date) > -Infinity && !hasPassed(date, nowMs))
+  const start = textAt(json, 'start')
+  const end = textAt(json, 'end')
+  const hasLength = instantOf(end) > instantOf(start)
+  return hasLength ? !hasPassed(end, nowMs) : !hasPassed(start, nowMs - ASSUMED_LENGTH_MS)
 }
 
 /**
- * Chooses the next appointment, and those that begin less than a day after it, in order. Otherwise
- * this afternoon's visit would hide the instruction to fast for tomorrow morning's.
+ * Chooses the appointments that are under way, the next one, and those that begin less than a day
+ * after it, in order. Otherwise this afternoon's visit would hide the instruction to fast for
+ * tomorrow morning's.
  */
 export function nextAppointments<T extends { readonly json?: Json | undefined }>(
   records: readonly T[],
@@ -59,6 +65,7 @@ export function nextAppointments<T extends { readonly json?: Json | undefined }>
   const upcoming = records
     .filter(({ json }) => isUpcoming(json, nowMs))
     .sort((a, b) => startMsOf(a.json) - startMsOf(b.json))
-  const untilMs = Math.max(startMsOf(upcoming[0]?.json), nowMs) + DAY_MS
+  const next = upcoming.find(({ json }) => startMsOf(json) > nowMs)
+  const untilMs = Math.max(startMsOf(next?.json), nowMs) + DAY_MS
   return upcoming.filter(({ json }) => startMsOf(json) < untilMs)
 }

@@ -70,11 +70,14 @@ t.test('the next appointment is the first that is still expected, in any time zo
     const records = bookings.map((each) => ({ booking: each, json: appointmentOf(each) }))
     const open = bookings
       .filter(({ status, answer }) => EXPECTED.includes(status) && answer !== 'declined')
-      .filter(({ startHours, lengthHours }) => startHours + (lengthHours ?? 0) >= 0)
+      .filter(({ startHours, lengthHours }) => startHours + (lengthHours || 2) >= 0)
       .sort((a, b) => a.startHours - b.startHours)
-    const expected = open.filter(
-      ({ startHours }) => startHours < Math.max(0, open[0].startHours) + 24,
-    )
+    const running = open.filter(({ startHours }) => startHours <= 0)
+    const later = open.filter(({ startHours }) => startHours > 0)
+    const expected = [
+      ...running,
+      ...later.filter(({ startHours }) => startHours < later[0].startHours + 24),
+    ]
     const chosen = nextAppointments(records, NOW_MS).map((each) => each.booking)
     assert.deepEqual(chosen, expected)
   })
@@ -85,6 +88,22 @@ t.test('the next appointment is the first that is still expected, in any time zo
     start,
   }))
   t.same(nextAppointments(read(...odd), NOW_MS), [], 'one without a readable start is never next')
+})
+
+t.test('a course hides no appointment, and one without a length outlasts its start', async (t) => {
+  const booked = (description, ...hours) => {
+    const [start, end] = hours.map((each) => written(NOW_MS + each * HOUR_MS, 0))
+    return { resourceType: 'Appointment', status: 'booked', description, start, end }
+  }
+  const items = read(
+    booked('Course', -200, 1200),
+    booked('Missed', -3, -3),
+    booked('Waiting', -1, -1),
+    booked('Tomorrow', 26, 27),
+    booked('Later', 60, 61),
+  )
+  const titles = nextAppointments(items, NOW_MS).map(({ title }) => title)
+  t.same(titles, ['Course', 'Waiting', 'Tomorrow'])
 })
 
 t.test('an appointment is dated by its start, and not by the day of its booking', async (t) => {
