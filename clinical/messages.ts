@@ -1,5 +1,6 @@
 /** Reads a Communication: who sent it, what it says, and whether it is a message to the patient. */
 import { listOf, objectOf, textAt, textOf, textsAt, type Json } from './json.ts'
+import { namesService } from './person-display.ts'
 import { conceptWords, personName } from './values.ts'
 import { text } from './words/words.ts'
 
@@ -18,13 +19,14 @@ export const messageText = (json: Json): string =>
   textsAt(json, 'payload.contentString').join('\n\n')
 
 /**
- * Names the sender. The name in an organization's own record is not used, because it may tell of a
+ * Names the sender. A clinic's name in the sender's own record is not used, because it may tell of a
  * sensitive topic, and the message's label does not cover it.
  */
 function senderName(json: Json, findTarget: FindTarget): string {
   const target = findTarget(json['sender']) ?? {}
   const isPerson = PEOPLE.test(textOf(target['resourceType']))
-  return textAt(json, 'sender.display') || (isPerson ? personName(target) : '')
+  const name = isPerson ? personName(target) : ''
+  return textAt(json, 'sender.display') || (namesService(name) ? '' : name)
 }
 
 /** Names a message by its sender and its topic. */

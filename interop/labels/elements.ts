@@ -95,13 +95,24 @@ const PLACE_KEYS = new Set(['serviceProvider', 'location', 'managingOrganization
 
 const PERSON = /(?:^|\/)(?:Patient|Practitioner|RelatedPerson|Person)(?:[/?]|$)/
 const PLACE = /(?:^|\/)(?:Location|HealthcareService)(?:[/?]|$)/
+const CLINICIAN = /(?:^|\/)Practitioner(?:[/?]|$)/
+
+const refersTo = (element: JsonObject, kind: RegExp): boolean =>
+  kind.test(asText(element['reference']) ?? '') || kind.test(asText(element['type']) ?? '')
 
 /** Whether a party may be the clinic of an appointment or of a message, whose name tells its topic. */
 function mayBeClinic(resourceType: string, key: string, element: JsonObject): boolean {
-  const isA = (kind: RegExp): boolean =>
-    kind.test(asText(element['reference']) ?? '') || kind.test(asText(element['type']) ?? '')
-  if (resourceType === 'Appointment') return key === 'actor' && isA(PLACE)
-  return resourceType === 'Communication' && key === 'sender' && !isA(PERSON)
+  if (resourceType === 'Appointment') return key === 'actor' && refersTo(element, PLACE)
+  return resourceType === 'Communication' && key === 'sender' && !refersTo(element, PERSON)
+}
+
+/**
+ * Whether a party is the clinician of an appointment or has sent a message. Home shows its
+ * `display`, where senders also write a clinic.
+ */
+export function mayAddClinic(resourceType: string, key: string, element: JsonObject): boolean {
+  if (resourceType === 'Appointment') return key === 'actor' && refersTo(element, CLINICIAN)
+  return resourceType === 'Communication' && key === 'sender'
 }
 
 /**

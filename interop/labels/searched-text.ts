@@ -2,9 +2,10 @@
  * Decides which part of a string element is searched for words. A record's page shows nearly every
  * element, so codes, numbers and URLs are searched too (docs/reference/records/labelling.md).
  */
+import { wordsBesideName } from '../../clinical/person-display.ts'
 import { asText, type JsonObject } from '../fhir/json.ts'
 import { normaliseSystem } from './code-systems.ts'
-import { displaysName, IDENTIFIER_KEY } from './elements.ts'
+import { displaysName, IDENTIFIER_KEY, mayAddClinic } from './elements.ts'
 import { builtInTerms, withoutHexIds } from './words.ts'
 
 /** The object that has a string as its member. */
@@ -81,7 +82,7 @@ export function searchedText(name: string, text: string, holder: Holder): string
   if (UNSHOWN_KEYS.has(name)) return ''
   // An attachment's data is decoded instead. SampledData, which has an `origin`, has only numbers.
   if (name === 'data') return isAttachment || 'origin' in object ? '' : text
-  if (name === 'display') return displaysName(holder.resourceType, key, object) ? '' : text
+  if (name === 'display') return wordsInDisplay(text, holder)
   if (name === 'code' && hasStandardSystem(object) && !hasSystemOfNames(object))
     return IN_META.test(path) ? '' : wordsInCode(text)
   if (name === 'value' && IDENTIFIER_KEY.test(key))
@@ -93,6 +94,12 @@ export function searchedText(name: string, text: string, holder: Holder): string
   // An identifier's system is the address of the organization that issued it.
   if (isAttachment || IDENTIFIER_KEY.test(key) || IN_META.test(path)) return ''
   return name === 'url' && isExtension ? wordsInExtensionName(text) : wordsInUrl(text)
+}
+
+/** Drops the name of a person or an organization from a `display`. */
+function wordsInDisplay(text: string, { resourceType, key, object }: Holder): string {
+  if (!displaysName(resourceType, key, object)) return text
+  return mayAddClinic(resourceType, key, object) ? wordsBesideName(text) : ''
 }
 
 /** Whether a coding's system is no local one, whose codes are often words: `hiv-viral-load`. */

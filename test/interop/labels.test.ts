@@ -97,6 +97,16 @@ t.test('words count wherever a resource has prose', async (t) => {
   t.equal(summary('Appointment', { participant: [{ actor: doctor }] }), 'N')
   t.equal(summary('Communication', { sender: { display: clinic.display } }), 'V substance-use')
   t.equal(summary('Communication', { sender: doctor }), 'N')
+  for (const [isSensitive, ...displays] of [
+    [true, 'Methadone clinic', 'Dr Lee, HIV clinic', 'Dr Lee HIV clinic', 'Ida Lee (methadone)'],
+    [true, 'HIV nurse', 'Lee, Ida - HIV', 'Clínica de VIH', 'Psychiatry, Dr Lee'],
+    [false, 'Ida Aids', 'Aids, Ida', 'Lee, Sida', 'Dr Aids, Heart clinic', 'Heart clinic, Dr Aids'],
+  ])
+    for (const display of displays) {
+      const actor = { type: 'Practitioner', display }
+      t.equal(summary('Appointment', { participant: [{ actor }] }) !== 'N', isSensitive, display)
+      t.equal(summary('Communication', { sender: actor }) !== 'N', isSensitive, display)
+    }
   t.equal(
     summary('DocumentReference', {
       category: [{ coding: [{ system: 'https://h.example/c', code: 'behavioral-health' }] }],

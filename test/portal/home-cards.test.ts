@@ -176,6 +176,12 @@ t.test('a message is hers only if somebody else has sent it to her', async (t) =
     value: 'Please <b>call</b> us.\n\nThank you.',
     date: message.sent,
   })
+  const titleFrom = (text) => {
+    const contained = [{ resourceType: 'Practitioner', id: 'p', name: [{ text }] }]
+    return read({ ...message, contained, sender: { reference: '#p' } })[0].title
+  }
+  t.match(titleFrom('Ida Lee'), 'Ida Lee')
+  t.notMatch(titleFrom('HIV clinic'), 'HIV', 'no label covers the sender’s own record')
   const byNumber = { identifier: { system: 'urn:mrn', value: '7' } }
   const elsewhere = { identifier: { system: 'urn:other', value: '7' } }
   const withHerNumber = {
