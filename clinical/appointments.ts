@@ -1,4 +1,5 @@
 /** Reads Appointments, and chooses the ones that a patient must think of next. */
+import { hasAssumedZone } from './assumed-zone.ts'
 import { distinct, textAt, textOf, valuesAt, type Json } from './json.ts'
 import { conceptWords, hasPassed, instantOf } from './values.ts'
 
@@ -39,6 +40,15 @@ export const appointmentParties = (json: Json | undefined): string[] =>
 
 const startMsOf = (json: Json | undefined): number => instantOf(textAt(json, 'start'))
 
+/**
+ * How much later than its stored times an appointment may be. An assumed UTC may stand for any zone,
+ * and an offset that was taken from the message may miss a change of the clocks.
+ */
+function doubtMsOf(json: Json | undefined): number {
+  if (!hasAssumedZone(json)) return 0
+  return textAt(json, 'start').endsWith('Z') ? DAY_MS / 2 : HOUR_MS
+}
+
 /** Whether the patient is still expected. An appointment that has begun counts until its end. */
 function isUpcoming(json: Json | undefined, nowMs: number): boolean {
   if (!isAppointment(json) || !EXPECTED.test(textAt(json, 'status'))) return false
@@ -50,7 +60,8 @@ function isUpcoming(json: Json | undefined, nowMs: number): boolean {
   const start = textAt(json, 'start')
   const end = textAt(json, 'end')
   const hasLength = instantOf(end) > instantOf(start)
-  return hasLength ? !hasPassed(end, nowMs) : !hasPassed(start, nowMs - ASSUMED_LENGTH_MS)
+  const sureMs = nowMs - doubtMsOf(json)
+  return hasLength ? !hasPassed(end, sureMs) : !hasPassed(start, sureMs - ASSUMED_LENGTH_MS)
 }
 
 /**

@@ -35,6 +35,7 @@ export {
 export { isDeviceData, typeWords, type Kind } from '../../clinical/facts.ts'
 export { authorsOf, inGroupOrder, itemsOf, keyOf, referenceWords, type Item } from './items.ts'
 export { isSentToPatient } from './items.ts'
+export { hasAssumedZone } from '../../clinical/assumed-zone.ts'
 export { appointmentParties, isAppointment, nextAppointments } from '../../clinical/appointments.ts'
 export {
   isObject,

@@ -2,6 +2,7 @@
  * Maps an SIU message to an Appointment. Its parts are the segments for its services (AIS), devices
  * (AIG), rooms (AIL) and people (AIP).
  */
+import { zoneMark } from '../../clinical/assumed-zone.ts'
 import type { Chart } from './chart.ts'
 import { concept, describedConcept, standardConcept, readWords } from './codes.ts'
 import { RESTRICTED } from './confidentiality.ts'
@@ -147,34 +148,41 @@ function readTimes(chart: Chart, sch: Segment, parts: readonly Segment[]): Eleme
   const part = parts.find((each) => each.get(START_FIELDS[each.name]!))
   const sentStart = readStart(chart, sch, tq1, part)
   const sentEnd = tq1?.get(7) ? times.dateTime(tq1, 8) : times.dateTime(sch, 11, 5)
-  const { start, end } = times.period(sentStart, sentEnd, 'SCH-11') as {
+  const { start, end } = times.period(sentStart?.value, sentEnd, 'SCH-11') as {
     start?: string
     end?: string
   }
-  if (start === undefined) return {}
+  if (sentStart === undefined || start === undefined) return {}
   // An Appointment needs times of day, so one that has only a day lasts all of it.
   if (!start.includes('T')) {
+    const midnight = times.convert(`${start}T00:00`, 'SCH-11')
     return {
-      start: times.convert(`${start}T00:00`, 'SCH-11'),
+      start: midnight,
+      _start: midnight && zoneMark(midnight, times.assumesZone(start)),
       end: times.convert(`${start}T23:59`, 'SCH-11'),
     }
   }
   const seconds = readDuration(sch, tq1, part)
-  // FHIR allows no start without an end, so a missing end is computed from the duration.
-  return { start, end: end?.includes('T') ? end : addSeconds(start, seconds) }
+  return {
+    start,
+    _start: zoneMark(start, times.assumesZone(sentStart.text)),
+    // FHIR allows no start without an end, so a missing end is computed from the duration.
+    end: end?.includes('T') ? end : addSeconds(start, seconds),
+  }
 }
 
-/** Reads the start from TQ1-7, or else SCH-11.4, or else the part. */
+/** Reads the start from TQ1-7, or else SCH-11.4, or else the part. `text` is what was sent. */
 function readStart(
   { times }: Chart,
   sch: Segment,
   tq1: Segment | undefined,
   part: Segment | undefined,
-): string | undefined {
-  const inTq1 = tq1 ? times.dateTime(tq1, 7) : undefined
-  const start = inTq1 ?? times.dateTime(sch, 11, 4)
-  if (start !== undefined || part === undefined) return start
-  return times.dateTime(part, START_FIELDS[part.name]!)
+): { value: string; text: string } | undefined {
+  const read = (segment: Segment, field: number, component = 1): ReturnType<typeof readStart> => {
+    const value = times.dateTime(segment, field, component)
+    return value === undefined ? undefined : { value, text: segment.get(field, component) }
+  }
+  return (tq1 && read(tq1, 7)) ?? read(sch, 11, 4) ?? (part && read(part, START_FIELDS[part.name]!))
 }
 
 /** Reads the length in seconds from TQ1-6, SCH-9, the part or SCH-11. It is 0 if none gives one. */

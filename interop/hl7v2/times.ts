@@ -55,6 +55,11 @@ export class Times {
     return local + (zone ?? 'Z')
   }
 
+  /** Whether `convert` must guess the offset of a time. That of MSH-7 may be of another season. */
+  assumesZone(text: string): boolean {
+    return parse(text)?.zone === undefined && !this.#timeZone
+  }
+
   /** Makes a Period. An end before the start is left out, with a warning about `position`. */
   period(start: string | undefined, end: string | undefined, position: string): Element {
     if (start === undefined || end === undefined) return { start, end }

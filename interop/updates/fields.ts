@@ -31,7 +31,7 @@ const COMPOSITE = /^(?:period|hospitalization|facts|reaction|dispenseRequest)$/
 /** Names the field that an element belongs to. Elements that change together share a field. */
 export function fieldOf(name: string): string {
   if (isValue(name) || name === 'dataAbsentReason') return 'value'
-  if (name === '_issued') return 'issued'
+  if (name === '_issued' || name === '_start') return name.slice(1)
   // These two hold the ingredients of a mixture.
   if (name === 'contained' || name === 'supportingInformation') return 'medication'
   return STATUS.test(name) ? 'status' : (CHOICE.exec(name)?.[1] ?? name)

@@ -158,6 +158,35 @@ t.test('a time is that of the device, with the hospital’s if it differs', asyn
   t.equal(appointmentTime(wholeDay), '9 Jan 2027')
 })
 
+const bookingAt = (start, sent = '202701080100', event = 'S12') =>
+  [
+    `MSH|^~\\&|SCHED|NORTH|||${sent}||SIU^${event}|M${sent}|P|2.5.1`,
+    `SCH|A1|A1|||||||||^^30^${start}`,
+    'PID|1||7^^^NORTH^MR||Silva^Ana||19840602|F',
+  ].join('\r')
+
+t.test('a time whose zone was assumed is shown as the hospital wrote it', async (t) => {
+  const stored = async (...messages) => {
+    const chart = new MemoryChart()
+    await chart.send(...messages)
+    t.same((await chart.send(messages.at(-1))).resources, [], 'a resend changes nothing')
+    return chart.list('Appointment')[0]
+  }
+  const AS_WRITTEN = /^Friday,? 9 Apr 2027\D+0?9:00 \(hospital’s time\)$/
+  const inUtc = await stored(bookingAt('202704090900'))
+  t.match(appointmentTime(inUtc), AS_WRITTEN)
+  t.match(appointmentTime({ ...inUtc, _start: undefined }), AS_WRITTEN, 'of an earlier release')
+  const inWinter = bookingAt('202704090900', '202701080100-0600')
+  t.match(appointmentTime(await stored(inWinter)), AS_WRITTEN)
+  for (const start of ['202704090900-0500', '202704090900Z']) {
+    const moved = await stored(inWinter, bookingAt(start, '202701080200-0600', 'S13'))
+    t.notMatch(appointmentTime(moved), 'hospital’s time', start)
+  }
+  const countAt = (time) => nextAppointments([{ json: inUtc }], Date.parse(time)).length
+  t.equal(countAt('2027-04-09T08:45:00-05:00'), 1, 'it stays until it has passed in Chicago')
+  t.equal(countAt('2027-04-10T00:00:00Z'), 0)
+})
+
 t.test('a message is hers only if somebody else has sent it to her', async (t) => {
   const doctor = { reference: 'Practitioner/1', display: 'Dr Adler' }
   const message = {

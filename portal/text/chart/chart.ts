@@ -64,6 +64,7 @@ export const text = {
   writer: 'Added by',
   date: 'Date',
   noDate: 'No date',
+  hospitalTime: (moment: string): string => `${moment} (hospital’s time)`,
   atHospital: (here: string, there: string): string => `${here} (at the hospital: ${there})`,
   summary: 'Written summary',
   codes: 'Codes and numbers',

@@ -64,6 +64,7 @@ export const text: typeof en.text = {
   author: 'Escrito por',
   writer: 'Añadido por',
   date: 'Fecha',
+  hospitalTime: (moment) => `${moment} (hora del hospital)`,
   atHospital: (here, there) => `${here} (en el hospital: ${there})`,
   noDate: 'Sin fecha',
   summary: 'Resumen escrito',
