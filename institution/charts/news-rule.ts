@@ -9,8 +9,9 @@ import type { Resource } from '../../interop/updates/view.ts'
 export const isBookkeeping = ({ resourceType, codes }: FhirResource): boolean =>
   !isClinicalType(resourceType) || codes.some(({ system }) => system === MESSAGE_TYPE_SYSTEM)
 
+/** The mark of an assumed time zone is left out, since a resend adds it to an older appointment. */
 const shownContent = (resource: Resource): string =>
-  canonical({ ...resource, meta: valuesAt(resource, 'meta.tag') })
+  canonical({ ...resource, _start: undefined, meta: valuesAt(resource, 'meta.tag') })
 
 /** Whether two versions differ only in what the update rules remember of their messages. */
 export const saysTheSame = (a: Resource, b: Resource): boolean =>

@@ -10,6 +10,7 @@ import {
   nextAppointments,
   summarizeChart,
 } from '../../client/summary/index.ts'
+import { saysTheSame } from '../../institution/charts/news-rule.ts'
 import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { hasHiddenLines, shortenSummary } from '../../portal/home/short-summary.ts'
 import { MemoryChart } from '../helpers/worlds/memory-chart.ts'
@@ -175,7 +176,9 @@ t.test('a time whose zone was assumed is shown as the hospital wrote it', async 
   const AS_WRITTEN = /^Friday,? 9 Apr 2027\D+0?9:00 \(hospital’s time\)$/
   const inUtc = await stored(bookingAt('202704090900'))
   t.match(appointmentTime(inUtc), AS_WRITTEN)
-  t.match(appointmentTime({ ...inUtc, _start: undefined }), AS_WRITTEN, 'of an earlier release')
+  const { _start, ...unmarked } = inUtc
+  t.match(appointmentTime(unmarked), AS_WRITTEN, 'an earlier release left no mark')
+  t.ok(saysTheSame(unmarked, inUtc), 'the mark alone is no news')
   const inWinter = bookingAt('202704090900', '202701080100-0600')
   t.match(appointmentTime(await stored(inWinter)), AS_WRITTEN)
   for (const start of ['202704090900-0500', '202704090900Z']) {
