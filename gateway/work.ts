@@ -103,7 +103,8 @@ export async function startWork(
   startMail(context, metrics, {
     isAnnounced: (notice) => isAnnouncedRecovery(context, notice),
     announceLock: (notice) => context.service(LockLog).announce(notice),
-    findSeenHeight: (account, subject) => lastOpenedHeight(context, account, subject),
+    findSeenHeight: (account, subject, purpose) =>
+      lastOpenedHeight(context, account, subject, purpose),
   })
   undo.defer(await watchFeed(context, metrics))
   context.service(FeedQueue).start(metrics)

@@ -258,6 +258,7 @@ export class AccountLoads {
           cited: new Map([...load.cited].filter(isKept)),
           choice,
           permits,
+          height: Math.min(height, this.#standing!.receipt.height),
           news,
         }
       }

@@ -17,7 +17,7 @@ export interface Held extends ChartContents {
   readonly choice?: Choice
   /** The requests that opened the records. Each holds until one of its records is closed. */
   readonly permits: readonly Uint8Array[]
-  /** For an account that was read whole: the block of its last decision. */
+  /** The block of a decision for this reading. Unlike `choice.height`, it is not the keeper's word. */
   readonly height?: number | undefined
   /** The ids in hex of the new records, which stay whatever a keeper names. */
   readonly news?: readonly string[]

@@ -61,9 +61,8 @@ export class NewsReading {
     if (outageOf(client)) return held
     const [since] = withInherited(this.#since, [subject])
     if (since === undefined) {
-      const height = held.choice?.height ?? held.height!
       const nothing = { records: [], unopened: 0, isCountCut: false, isComplete: true }
-      this.#found.push({ subject, height, ...nothing })
+      this.#found.push({ subject, height: held.height!, ...nothing })
       return held
     }
     try {

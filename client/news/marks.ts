@@ -1,10 +1,10 @@
 /** Finds out which of a reader's patients have news. It opens nothing, and no trail gets an entry. */
 import { toHex } from '../../primitives/bytes.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
+import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { invalidResponse } from '../invalid.ts'
-import type { Opening } from './openings.ts'
-import { withInherited } from './seen.ts'
+import { sinceOf, type Opening } from './openings.ts'
 
 const CHARTS_PER_CALL = 128
 
@@ -31,8 +31,9 @@ export const joinedStatus = (statuses: readonly NewsStatus[]): NewsStatus =>
   STATUSES.find((status) => statuses.includes(status)) ?? 'unopened'
 
 /**
- * Gives each patient's status, judged for the purpose of the reader's last opening. It throws unless
- * a node that is up to date answers, so a failure never passes for a lack of news.
+ * Gives each patient's status, judged for the purpose of the reader's last opening, and for treatment
+ * if she has ever opened the chart for that. It throws unless a node that is up to date answers, so a
+ * failure never passes for a lack of news.
  */
 export async function markPatients(
   client: Client,
@@ -40,28 +41,36 @@ export async function markPatients(
   patients: readonly WithAccounts[],
   options: SignedOptions = {},
 ): Promise<NewsStatus[]> {
-  return (await markAccounts(client, openings, patients, options)).map(joinedStatus)
+  const bySubject = groupBy(openings, ({ subject }) => toHex(subject))
+  const askedByPatient = patients.map(({ accounts }) => {
+    const own = accounts
+      .flatMap(({ subject }) => bySubject.get(toHex(subject)) ?? [])
+      .sort((a, b) => b.openedMs - a.openedMs)
+    const purposes = new Set<Purpose>([own[0]?.purpose ?? 'TREAT', 'TREAT'])
+    return [...purposes].flatMap((purpose) => askedFor(own, accounts, purpose))
+  })
+  return (await markAccounts(client, askedByPatient, options)).map(joinedStatus)
 }
 
-/** Gives the status of each account of each patient. A patient who was never opened has none. */
+/** The question about each of one person's accounts. Empty if she was never opened for the purpose. */
+export function askedFor(
+  openings: readonly Opening[],
+  accounts: WithAccounts['accounts'],
+  purpose: Purpose,
+): Asked[] {
+  return sinceOf(openings, accounts, purpose).map(({ subject, height }) => ({
+    subject: toHex(subject),
+    after: height,
+    purpose,
+  }))
+}
+
+/** Answers each question about each patient. */
 export async function markAccounts(
   client: Client,
-  openings: readonly Opening[],
-  patients: readonly WithAccounts[],
+  askedByPatient: readonly (readonly Asked[])[],
   options: SignedOptions,
 ): Promise<NewsStatus[][]> {
-  const bySubject = new Map(openings.map((each) => [toHex(each.subject), each]))
-  const askedByPatient = patients.map(({ accounts }): Asked[] => {
-    const subjects = accounts.map(({ subject }) => subject)
-    const own = subjects
-      .flatMap((subject) => bySubject.get(toHex(subject)) ?? [])
-      .sort((a, b) => b.openedMs - a.openedMs)
-    return withInherited(own, subjects).map(({ subject, height }) => ({
-      subject: toHex(subject),
-      after: height,
-      purpose: own[0]!.purpose,
-    }))
-  })
   const all = askedByPatient.flat()
   const statuses: NewsStatus[] = []
   for (let at = 0; at < all.length; at += CHARTS_PER_CALL) {

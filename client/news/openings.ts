@@ -21,7 +21,7 @@ export const parseOpening = (listed: ListedOpening): Opening => ({
   subject: bytesOf('subject', listed.subject, 32),
 })
 
-/** Lists the signer's last opening of each account, newest first. `at` is her own hospital's gateway. */
+/** Lists the signer's last opening of each account for each purpose, newest first. `at` is her own hospital's gateway. */
 export async function listOpenings(
   client: Client,
   at: PortalAddress,
@@ -56,14 +56,15 @@ export async function saveOpening(
 
 /**
  * Gives the heights after which the records of one person's accounts are news. It is empty if the
- * reader has opened none of them.
+ * reader has opened none of them for this purpose, since another may have hidden some records.
  */
 export function sinceOf(
-  openings: readonly SeenAccount[],
+  openings: readonly Opening[],
   accounts: readonly { readonly subject: Uint8Array }[],
+  purpose: Purpose,
 ): SeenAccount[] {
   const subjects = accounts.map(({ subject }) => subject)
   const ids = new Set(subjects.map((subject) => toHex(subject)))
-  const own = openings.filter(({ subject }) => ids.has(toHex(subject)))
+  const own = openings.filter((each) => each.purpose === purpose && ids.has(toHex(each.subject)))
   return withInherited(own, subjects)
 }

@@ -2,7 +2,7 @@
 import { toHex } from '../../primitives/bytes.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { callPortalSigned, type PortalAddress } from '../gateway/call.ts'
-import { joinedStatus, markAccounts, type NewsStatus } from './marks.ts'
+import { askedFor, joinedStatus, markAccounts, type NewsStatus } from './marks.ts'
 import { parseOpening, RECENT_CHARTS_MAX, type ListedOpening, type Opening } from './openings.ts'
 import { openName, type NamedAccounts } from './sealed-name.ts'
 
@@ -16,8 +16,8 @@ interface Answer {
 }
 
 /**
- * Lists up to twelve charts, newest first, with the accounts that the signer may open now. The name
- * of a patient who is erased or closed to her is left out, and deleted at the gateway.
+ * Lists up to twelve charts, newest first, each judged for the purpose of its last opening. A name may
+ * have come from any of its accounts, so it is left out, and deleted at the gateway, once one has closed.
  */
 export async function listRecentCharts(
   client: Client,
@@ -32,20 +32,24 @@ export async function listRecentCharts(
     if (patient === undefined || opening === undefined) continue
     named.push({ ...patient, opening })
   }
-  const statuses = await markAccounts(client, items.map(parseOpening), named, options)
+  const openings = items.map(parseOpening)
+  const asked = named.map(({ accounts, opening }) => askedFor(openings, accounts, opening.purpose))
+  const statuses = await markAccounts(client, asked, options)
 
   const recent: RecentChart[] = []
   const listed = new Set<string>()
   const closed: string[] = []
   for (const [index, { name, birthDate, accounts, opening }] of named.entries()) {
     const own = statuses[index]!
-    const open = accounts.filter((_, position) => (own[position] ?? 'closed') !== 'closed')
-    if (open.length === 0) closed.push(opening.subject)
+    if (own.length === 0 || own.includes('closed')) {
+      closed.push(opening.subject)
+      continue
+    }
     // An earlier opening of the same person may have had other accounts.
-    if (open.every(({ subject }) => listed.has(toHex(subject)))) continue
-    for (const { subject } of open) listed.add(toHex(subject))
+    if (accounts.every(({ subject }) => listed.has(toHex(subject)))) continue
+    for (const { subject } of accounts) listed.add(toHex(subject))
     const { purpose, openedMs } = opening
-    recent.push({ accounts: open, name, birthDate, purpose, openedMs, status: joinedStatus(own) })
+    recent.push({ accounts, name, birthDate, purpose, openedMs, status: joinedStatus(own) })
   }
   if (closed.length > 0)
     await callPortalSigned(client, at, 'opening_forgetNames', { subjects: closed }, options)

@@ -46,11 +46,11 @@ export class MailAddresses {
     return hasEnded ? undefined : row
   }
 
-  /** Returns the account's address if its holder has asked for the e-mail about news. */
-  async findForNews(account: string): Promise<Mailbox | undefined> {
+  /** Returns the account's address, and the key that chose it, if the e-mail about news is on. */
+  async findForNews(account: string): Promise<{ mailbox: Mailbox; key: string } | undefined> {
     try {
       const row = await this.get(account)
-      return row?.news?.isOn && row.mailbox ? row.mailbox : undefined
+      return row?.news?.isOn && row.mailbox ? { mailbox: row.mailbox, key: row.key } : undefined
     } catch (error) {
       // One damaged file must not stop the news of everybody else.
       if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error

@@ -14,6 +14,7 @@ import { fromHex, toHex } from '../../primitives/bytes.ts'
 import type { RpcCustodySubjects } from '../../primitives/rpc-types.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { NO_PATIENTS } from '../core/lifetime.ts'
+import { readPresentHeight } from '../core/present-height.ts'
 import type { Store } from '../core/store.ts'
 import { once } from '../rollback/once.ts'
 import { MailAddresses } from './addresses.ts'
@@ -55,7 +56,7 @@ export class NewsFollower {
   readonly begin: () => Promise<void> = once(async () => {
     await this.#load()
     if (this.#height !== undefined) return
-    const height = await this.#readPresentHeight()
+    const height = await readPresentHeight(this.#context)
     await this.#save(height)
     this.#height = height
   })
@@ -86,7 +87,7 @@ export class NewsFollower {
   /** The node no longer has the blocks, so every chart that this hospital keeps counts as changed. */
   async #skipPrunedBlocks(after: number): Promise<void> {
     const { institution, signal } = this.#context
-    const height = await this.#readPresentHeight()
+    const height = await readPresentHeight(this.#context)
     let from: RpcCustodySubjects['next'] = null
     do {
       const page: RpcCustodySubjects = await institution.client.callSigned(
@@ -110,15 +111,9 @@ export class NewsFollower {
       listChartReaders(reader, fromHex(subject), { member, nowMs: state.notBefore(Date.now()) }),
     )
     for (const each of readers.flat()) {
-      const mailbox = await context.service(MailAddresses).findForNews(each.account)
-      if (mailbox !== undefined) await context.service(NewsBacklog).add(each, after)
+      const choice = await context.service(MailAddresses).findForNews(each.account)
+      if (choice !== undefined) await context.service(NewsBacklog).add(each, after)
     }
-  }
-
-  async #readPresentHeight(): Promise<number> {
-    const { institution, signal } = this.#context
-    const params = { after: Number.MAX_SAFE_INTEGER, consistency: 'linearizable' } as const
-    return (await institution.client.callSigned('custody_changed', params, { signal })).height
   }
 
   async #save(height: number): Promise<void> {

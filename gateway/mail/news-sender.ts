@@ -9,6 +9,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import { toHex } from '../../primitives/bytes.ts'
+import type { Purpose } from '../../primitives/calls/purposes.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import type { MailConfig } from '../config/mail.ts'
 import type { GatewayContext } from '../core/context.ts'
@@ -39,7 +40,13 @@ function spacingMs(mail: MailConfig | undefined): number {
 
 export interface NewsHooks {
   /** Returns the height up to which an account has seen a chart in the portal. */
-  readonly findSeenHeight: (account: string, subject: string) => Promise<number | undefined>
+  readonly findSeenHeight: (
+    account: string,
+    subject: string,
+    purpose: Purpose,
+  ) => Promise<number | undefined>
+  /** Whether a key is one of the account's present ones on the ledger. Both are in hex. */
+  readonly hasKey: (account: string, key: string) => Promise<boolean>
   readonly onAttempt: (outcome: 'sent' | 'failed') => void
 }
 
@@ -81,13 +88,16 @@ export class NewsSender {
   async #tell(waiting: WaitingChart): Promise<WaitingChart | undefined> {
     const { account, after } = waiting
     const days = this.#context.service(QuietDays)
-    const mailbox = await this.#context.service(MailAddresses).findForNews(account)
-    if (mailbox === undefined) return undefined
+    const choice = await this.#context.service(MailAddresses).findForNews(account)
+    if (choice === undefined) return undefined
+    const { mailbox, key } = choice
     const quiet = await days.find(mailbox.address)
     if (quiet !== undefined)
       return { ...waiting, after: Math.max(after, quiet.height ?? 0), dueMs: quietUntilMs(quiet) }
     const height = await this.#findNewsHeight(waiting)
     if (height === undefined) return undefined
+    // An address that a replaced key has set may be a thief's, until she has reviewed it.
+    if (!(await this.#hooks.hasKey(account, key))) return undefined
 
     const day = { account, sentMs: Date.now() }
     await days.set(mailbox.address, day)
@@ -109,8 +119,8 @@ export class NewsSender {
    */
   async #findNewsHeight({ account, subject, after }: WaitingChart): Promise<number | undefined> {
     const { institution, signal } = this.#context
-    const seen = (await this.#hooks.findSeenHeight(account, subject)) ?? 0
     const purpose = account === subject ? 'PATRQT' : 'PWATRNY'
+    const seen = (await this.#hooks.findSeenHeight(account, subject, purpose)) ?? 0
     const chart = { subject, after: Math.max(after, seen), purpose } as const
     const { height, items } = await institution.client.callSigned(
       'chart_news',

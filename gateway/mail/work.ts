@@ -1,5 +1,7 @@
 /** The background work of e-mail. It also runs without a server, for relatives at other hospitals. */
 import type { MetricsRegister } from '../../primitives/ports.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { currentStanding } from '../core/confirmed-rows.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { Mail } from './mail.ts'
 import { createMailMetrics } from './metrics.ts'
@@ -40,6 +42,10 @@ export function startMail(
   if (deliveryMode(context) === 'none') return
   const sender = new NewsSender(context, {
     findSeenHeight,
+    hasKey: async (account, key) => {
+      const standing = await currentStanding(context, fromHex(account))
+      return standing?.signKeys.some((each) => toHex(each.key) === key) === true
+    },
     onAttempt: (outcome) => metrics.attempts.inc({ outcome }),
   })
   context.every('following charts for e-mail', PAUSE_MS, () =>

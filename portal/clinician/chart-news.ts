@@ -1,8 +1,8 @@
 /** Finds what is new to a clinician in the chart that she opens (ADR 0223). */
 import { SteleError } from 'stele'
 import { listOpenings, sinceOf } from 'stele/portal'
-import type { Opening, SeenAccount } from 'stele/portal'
-import type { ChartNews, OpenedChartWithNews } from 'stele/summary'
+import type { Opening, Purpose, SeenAccount } from 'stele/portal'
+import type { ChartNews, OpenChartInput, OpenedChartWithNews } from 'stele/summary'
 import type { Network } from '../app/network.ts'
 import type { OwnAccount } from '../app/session.ts'
 import { isOf } from './target.ts'
@@ -36,13 +36,15 @@ export function ownOpenings(
 /** Adds the news to an opened chart. Undefined means that it could not be checked. */
 export async function readNews(
   opened: OpenedChartWithNews,
-  asked: readonly { readonly subject: Uint8Array }[],
+  { accounts, purpose }: Pick<OpenChartInput, 'accounts' | 'purpose'>,
   known: Baseline | readonly Opening[] | undefined,
   signal: AbortSignal,
 ): Promise<FoundNews | undefined> {
   if (known === undefined) return undefined
   const baseline =
-    'heights' in known ? known : baselineOf(known, [...asked, ...(opened.chart.added ?? [])])
+    'heights' in known
+      ? known
+      : baselineOf(known, [...accounts, ...(opened.chart.added ?? [])], purpose)
   try {
     const news = await opened.loadNews(baseline.heights, { partial: true, signal })
     if (news.since.length === 0) return undefined
@@ -57,8 +59,11 @@ export async function readNews(
 function baselineOf(
   openings: readonly Opening[],
   accounts: readonly { readonly subject: Uint8Array }[],
+  purpose: Purpose,
 ): Baseline {
-  const last = openings.find(({ subject }) => accounts.some(isOf(subject)))
-  const heights = sinceOf(openings, accounts)
+  const last = openings.find(
+    (each) => each.purpose === purpose && accounts.some(isOf(each.subject)),
+  )
+  const heights = sinceOf(openings, accounts, purpose)
   return { heights, sinceMs: last?.openedMs ?? Date.now(), isFirst: last === undefined }
 }

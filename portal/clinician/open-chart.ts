@@ -104,14 +104,15 @@ async function read(
     (options) => openMergedChart(client, input, { ...options, signal }),
     onPart,
   )
-  const news = (await readNews(opened, accounts, await known, signal)) ?? 'unknown'
+  const news = (await readNews(opened, input, await known, signal)) ?? 'unknown'
   const chart = HeldChart.of(opened, (found) => shownOf(target, found))
   return { found: opened.chart, chart, news }
 }
 
 /** Reads the chosen chart, or reads it again. */
 export async function readChosen(reader: Reader, use: Use): Promise<void> {
-  const { target, state, baseline } = openChart.get()!
+  const { target, state, ...before } = openChart.get()!
+  const baseline = before.use?.purpose === use.purpose ? before.baseline : undefined
   const { signal } = following
   const mayBeSeveral = target.link?.isChecked === false && target.accounts.length > 1
   const onPart = (part: ShownChart): void => {

@@ -34,7 +34,7 @@ async function readLastVisit(
   signal.throwIfAborted()
   const openings = answers.flatMap((each) => (each.status === 'fulfilled' ? each.value : []))
   const failed = accounts.filter((_, at) => answers[at]!.status === 'rejected')
-  const since = sinceOf(openings, accounts)
+  const since = sinceOf(openings, accounts, readingAs(session).purpose)
   const unread = new Set(failed.map(({ subject }) => toHex(subject)))
   return { since, isFirst: since.length === 0, unread }
 }

@@ -52,8 +52,12 @@ export async function newsScene(t, settings = {}, parts = {}) {
     const isNews = records.slice(after).some((each) => each.subject === subject && !each.isClosed)
     return { height: records.length, items: [{ status: isNews ? 'news' : 'none' }] }
   }
-  const world = { server, clock, records, seenHeight: undefined }
-  const hooks = { findSeenHeight: async () => world.seenHeight, onAttempt() {} }
+  const world = { server, clock, records, seenHeight: undefined, presentKey: 'key' }
+  const hooks = {
+    findSeenHeight: async () => world.seenHeight,
+    hasKey: async (_, key) => key === world.presentKey,
+    onAttempt() {},
+  }
   function restart() {
     world.gateway = mailGateway(t, folder, { mail, parts })
     world.gateway.context.institution.client.callSigned = callSigned

@@ -28,7 +28,7 @@ t.test('it is off until she asks, follows her address, and ends with it', SLOW, 
   await choices.setNews(ana, false, 5)
   await t.rejects(choices.setNews(ana, false, Date.now() + DAY_MS), { code: 'GATEWAY_BAD_REQUEST' })
   await confirm('new@mail.example')
-  t.has(await addresses.findForNews('ana'), { address: 'new@mail.example' })
+  t.has(await addresses.findForNews('ana'), { mailbox: { address: 'new@mail.example' } })
   await choices.remove(ana)
   await confirm('third@mail.example')
   t.equal(await addresses.findForNews('ana'), undefined, 'a removal has turned it off')
@@ -57,6 +57,20 @@ t.test('news of the quiet day is told later, unless it has been closed', SLOW, a
   await arrive('ana')
   await world.gateway.choices.setNews(owner('ana'), false)
   t.equal(await after(DAY_MS), 2, 'she has turned it off meanwhile')
+})
+
+t.test('after a recovery, an address gets no news until she has reviewed it', SLOW, async (t) => {
+  const world = await newsScene(t)
+  await world.subscribe('ana')
+  await world.arrive('ana')
+  world.presentKey = 'recovered'
+  t.equal(await world.after(0), 0)
+  await world.gateway.choices.reconfirmAddress(
+    { account: 'ana', key: 'recovered' },
+    'ana@mail.example',
+  )
+  await world.arrive('ana')
+  t.equal(await world.after(0), 1)
 })
 
 t.test('two accounts with one address share one message', SLOW, async (t) => {

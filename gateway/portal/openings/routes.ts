@@ -5,6 +5,7 @@ import { toHex } from '../../../primitives/bytes.ts'
 import { PURPOSES } from '../../../primitives/calls/purposes.ts'
 import type { PortalApi } from '../../core/api.ts'
 import type { GatewayContext } from '../../core/context.ts'
+import { readPresentHeight } from '../../core/present-height.ts'
 import { forbidden } from '../../core/refusal.ts'
 import { CLOSED, hex32, nothing } from '../../core/schemas.ts'
 import type { Signer } from '../../core/signatures.ts'
@@ -34,8 +35,11 @@ function requireOwn({ account, isOwn }: Signer): string {
   return toHex(account)
 }
 
+const latestAccounts = (openings: readonly StoredOpening[], count: number): string[] =>
+  [...new Set(openings.map(({ subject }) => subject))].slice(0, count)
+
 const namedIn = (openings: readonly StoredOpening[]): string[] =>
-  openings.slice(0, NAMED_ACCOUNTS).map(({ subject }) => subject)
+  latestAccounts(openings, NAMED_ACCOUNTS)
 
 export function serveOpenings(api: PortalApi, context: GatewayContext): void {
   context.keepSwept(openingStore(context), nameStore(context))
@@ -54,13 +58,20 @@ export function serveOpenings(api: PortalApi, context: GatewayContext): void {
 
   api.signed('opening_save', toSave, async ({ accounts, purpose, box }, signer) => {
     const reader = requireOwn(signer)
+    // No height ever falls, so one from the future would hide all news for good.
+    const presentHeight = await readPresentHeight(context)
     const store = await openingStore(context)
     await store.exclusive(reader, async () => {
       const before = await openingsOf(reader)
-      const heights = new Map(accounts.map(({ subject, height }) => [subject, height]))
+      const heights = new Map(
+        accounts.map(({ subject, height }) => [subject, Math.min(height, presentHeight)]),
+      )
+      // Another purpose may open other records, so each keeps its own height.
+      const isReplaced = (each: StoredOpening): boolean =>
+        each.purpose === purpose && heights.has(each.subject)
       // Another tab or device may have seen more meanwhile.
-      for (const { subject, height } of before)
-        if (height > (heights.get(subject) ?? Infinity)) heights.set(subject, height)
+      for (const { subject, height } of before.filter(isReplaced))
+        heights.set(subject, Math.max(height, heights.get(subject)!))
       const openedMs = Date.now()
       const opened = [...heights].map(([subject, height]) => ({
         subject,
@@ -68,7 +79,7 @@ export function serveOpenings(api: PortalApi, context: GatewayContext): void {
         purpose,
         openedMs,
       }))
-      const others = before.filter(({ subject }) => !heights.has(subject))
+      const others = before.filter((each) => !isReplaced(each))
       const after = [...opened, ...others].slice(0, OPENINGS_MAX)
       await store.put(reader, after)
 
@@ -93,7 +104,8 @@ export function serveOpenings(api: PortalApi, context: GatewayContext): void {
       const name = await names.get(nameKey(reader, subject))
       if (name !== undefined && Date.now() < name.untilMs) boxes.push({ subject, box: name.box })
     }
-    return { items: openings.slice(0, NAMED_ACCOUNTS + ACCOUNTS_MAX), boxes }
+    const latest = new Set(latestAccounts(openings, NAMED_ACCOUNTS + ACCOUNTS_MAX))
+    return { items: openings.filter(({ subject }) => latest.has(subject)), boxes }
   })
 
   api.signed('opening_forgetNames', toForget, async ({ subjects }, signer) => {
