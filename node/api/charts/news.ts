@@ -4,11 +4,14 @@ import { capacityOf } from '../../../contracts/access/capacities.ts'
 import { custodianMember } from '../../../contracts/charts/read.ts'
 import { readAccount, takesPart } from '../../../contracts/index.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import { CallerSlots } from '../../../primitives/caller-slots.ts'
 import type { Purpose } from '../../../primitives/calls/purposes.ts'
+import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import type { AskedChart, ChartNewsQuery } from '../../../rpc/methods/chart-news.ts'
 import type { ChartsWithNews, NewRecords } from '../../../rpc/methods/chart-news.ts'
 import type { Caller } from '../../../rpc/ports.ts'
+import { rpcError } from '../../../rpc/refuse.ts'
 import { mergedForReader } from '../../charts/merged-accounts.ts'
 import { mayName } from '../../charts/name-records.ts'
 import { findNews, type NewRecord } from '../../charts/news.ts'
@@ -22,13 +25,23 @@ import { unappliedField, type Backlogs } from './unapplied.ts'
 const NAMED_MAX = 1_000
 const COUNTED_MAX = 10_000
 
+/** A reader asks for the news of all of a patient's accounts at once. */
+const CALLS_OF_ONE_ACCOUNT = { slots: 2, queueMax: 64 }
+
+const tooManyAtOnce = (): SteleError =>
+  rpcError('RPC_RATE_LIMITED', 'too many calls for news at once', {
+    details: { retryAfterMs: 1_000 },
+  })
+
+const keyOf = ({ subject, purpose }: Omit<AskedChart, 'after'>): string => `${subject} ${purpose}`
+
 type Status = ChartsWithNews['items'][number]['status']
 
 /** What the charts of one call share. */
 interface Call {
   readonly requester: Uint8Array
   readonly height: number
-  /** The subjects in hex. */
+  /** The `keyOf` each chart. */
   readonly asked: ReadonlySet<string>
   readonly signal: AbortSignal
 }
@@ -37,6 +50,7 @@ export class ChartNews {
   readonly #parts: PermitParts
   readonly #backlogs: Backlogs
   readonly #turns = new Turns(2)
+  readonly #calls = new CallerSlots(CALLS_OF_ONE_ACCOUNT, tooManyAtOnce)
 
   constructor(parts: PermitParts, backlogs: Backlogs) {
     this.#parts = parts
@@ -47,12 +61,28 @@ export class ChartNews {
   async mark(query: ChartNewsQuery, caller: Caller, signal: AbortSignal): Promise<ChartsWithNews> {
     const { charts, reader = caller.account } = query
     if (reader !== caller.account) this.#requireMayAskFor(fromHex(reader), charts, caller)
+    return this.#calls.run(caller.account, signal, () =>
+      this.#mark(charts, fromHex(reader), signal),
+    )
+  }
+
+  /** A chart that is named several times for one purpose is walked once, from the lowest height. */
+  async #mark(
+    charts: readonly AskedChart[],
+    requester: Uint8Array,
+    signal: AbortSignal,
+  ): Promise<ChartsWithNews> {
     const { height } = this.#parts.world
-    const asked = new Set(charts.map(({ subject }) => subject))
-    const call = { requester: fromHex(reader), height, asked, signal }
-    const items = await this.#turns.each(charts, async (chart) => ({
-      subject: chart.subject,
-      status: await this.#statusOf(chart, call),
+    const byKey = groupBy(charts, keyOf)
+    const call = { requester, height, asked: new Set(byKey.keys()), signal }
+    const statuses = new Map<string, Status>()
+    await this.#turns.each([...byKey], async ([key, repeats]) => {
+      const after = Math.min(...repeats.map((each) => each.after))
+      statuses.set(key, await this.#statusOf({ ...repeats[0]!, after }, call))
+    })
+    const items = charts.map((each) => ({
+      subject: each.subject,
+      status: statuses.get(keyOf(each))!,
     }))
     return { height, items }
   }
@@ -60,6 +90,11 @@ export class ChartNews {
   /** Names the new records for the holder of a permit to read bodies. */
   async name(permit: EntryPermit, after: number, signal: AbortSignal): Promise<NewRecords> {
     if (!mayName(permit)) throw releaseRefused(permit.decision.request, 'RELEASE_NO_PERMIT')
+    const requester = toHex(permit.decision.requester)
+    return this.#calls.run(requester, signal, () => this.#name(permit, after, signal))
+  }
+
+  async #name(permit: EntryPermit, after: number, signal: AbortSignal): Promise<NewRecords> {
     await requireInForce(this.#parts, permit)
     const { capacity, localPurpose } = permit.opened
     const use = { ...permit.decision, part: 'body', capacity, localPurpose } as const
@@ -99,7 +134,7 @@ export class ChartNews {
     if (own === undefined) return 'closed'
     // A merged account that the call names is judged from its own height.
     const merged = mergedForReader(presentSources(this.#parts), own)
-      .filter((id) => !call.asked.has(toHex(id)))
+      .filter((id) => !call.asked.has(keyOf({ subject: toHex(id), purpose })))
       .flatMap((id) => this.#permittedUse(id, purpose, call) ?? [])
     for (const use of [own, ...merged]) {
       const first = await this.#find(use, after, call).next()

@@ -50,6 +50,7 @@ function scene({ isDivided = false } = {}) {
     readers,
     spent,
     backlog,
+    node,
     async named({ actor, purpose, capacity }, after) {
       const reading = { part: 'body', action: 'read', readerKey: new Uint8Array(32) }
       const use = { subject, requester: actor.account, purpose, capacity, ...reading }
@@ -179,6 +180,28 @@ t.test('a mark says when the chart is closed, or may be incomplete', async (t) =
   t.equal(await mark({ ...doctor, purpose: 'BTG' }, 0n), 'closed', 'an emergency gives no mark')
   world.send(world.patient, 'charts', 'eraseAll', { subject })
   t.equal(await mark(doctor, 0n), 'closed')
+})
+
+t.test('a repeated chart is walked once, and an account has few calls at once', async (t) => {
+  const { world, subject, node } = scene()
+  world.grant()
+  world.store([{ name: 'closed', confidentiality: 'V' }])
+  const { state } = world
+  const get = t.capture(state, 'get', state.get)
+  const chart = { subject: toHex(subject), after: 0, purpose: 'TREAT' }
+  const ask = (count, { account } = world.doctor) =>
+    node.mark({ charts: times(count, () => chart) }, { account: toHex(account) }, signal)
+  await ask(1)
+  const readsOfOne = get().length
+  t.ok(readsOfOne > 0)
+  t.equal((await ask(128)).items.length, 128)
+  t.ok(get().length <= readsOfOne)
+
+  const calls = Promise.allSettled(times(67, () => ask(1)))
+  await t.resolves(ask(1, world.patient), 'another account has slots of its own')
+  const refused = (await calls).flatMap(({ reason }) => reason?.code ?? [])
+  t.same(refused, ['RPC_RATE_LIMITED'])
+  await t.resolves(ask(1))
 })
 
 t.test('finding news costs no more in a long chart', async (t) => {
