@@ -1,5 +1,5 @@
 /** The institution's API for the portal: `POST /api/METHOD` with JSON, open or signed. */
-import type { FastifyInstance, FastifyRequest } from 'fastify'
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { Static, TSchema } from 'typebox'
 import { Value } from 'typebox/value'
 import { signedMethod } from '../../client/gateway/call.ts'
@@ -46,7 +46,7 @@ export class PortalApi {
   open<S extends TSchema>(
     method: string,
     schema: S,
-    answer: (params: Static<S>, request: FastifyRequest) => Promise<object>,
+    answer: (params: Static<S>, request: FastifyRequest, reply: FastifyReply) => Promise<object>,
     { bodyBytesMax, perMinute }: MethodOptions = {},
   ): void {
     const options = {
@@ -55,8 +55,8 @@ export class PortalApi {
         config: { rateLimit: { max: perMinute, timeWindow: 60_000 } },
       }),
     }
-    this.app.post(`/api/${method}`, options, (request) =>
-      answer(checked(schema, request.body), request),
+    this.app.post(`/api/${method}`, options, (request, reply) =>
+      answer(checked(schema, request.body), request, reply),
     )
   }
 
@@ -67,11 +67,15 @@ export class PortalApi {
   signed<S extends TSchema>(
     method: string,
     schema: S,
-    answer: (params: Static<S>, signer: Signer) => Promise<object>,
+    answer: (params: Static<S>, signer: Signer, reply: FastifyReply) => Promise<object>,
     options?: MethodOptions,
   ): void {
-    const withSigner = async (params: Static<S>, request: FastifyRequest): Promise<object> =>
-      answer(params, await this.signerOf(request, method, params, options))
+    const withSigner = async (
+      params: Static<S>,
+      request: FastifyRequest,
+      reply: FastifyReply,
+    ): Promise<object> =>
+      answer(params, await this.signerOf(request, method, params, options), reply)
     this.open(method, schema, withSigner, options)
   }
 
@@ -88,6 +92,15 @@ export class PortalApi {
     this.#log.signed(request, signer)
     return signer
   }
+}
+
+/** Returns a signal that aborts if the caller hangs up before she has the answer. */
+export function untilHangUp({ raw }: FastifyReply): AbortSignal {
+  const controller = new AbortController()
+  const abort = (): void => controller.abort(badRequest('the caller has hung up'))
+  if (raw.destroyed) abort()
+  else raw.once('close', abort)
+  return controller.signal
 }
 
 export function checked<S extends TSchema>(schema: S, value: unknown): Static<S> {

@@ -1,7 +1,12 @@
 /** Shows the patients whom a search has found, and what it could not search. */
 import type { JSX } from 'preact'
 import { toHex } from 'stele'
-import type { PatientHit, PatientQuery, ReadablePatients } from 'stele/portal'
+import {
+  isLikelyNumber,
+  type PatientHit,
+  type PatientQuery,
+  type ReadablePatients,
+} from 'stele/portal'
 import { dateWords, joined, lookUp } from 'stele/summary'
 import { useNetwork, useSession } from '../app/session.ts'
 import { withPlaceNames } from '../chart/sources.ts'
@@ -32,15 +37,17 @@ function soughtWords({ number, name, birthDates }: PatientQuery): string {
 
 export function Found({ query, result }: Props): JSX.Element {
   const { hits, hasMore, failed, unindexed } = result
+  const isByNumber =
+    result.isFoundByNumber || (query.birthDates.length === 0 && isLikelyNumber(query))
   return (
     <Card title={text.resultFor(soughtWords(query))}>
-      <Limits query={query} result={result} />
+      <Limits {...result} />
       <SearchGaps failed={failed} unindexed={unindexed} />
       {hits.length > 0 && query.birthDates.length > 1 && (
         <Note tone="warning">{text.severalDates}</Note>
       )}
       {hits.some(({ hasNamesake }) => hasNamesake) && <Note tone="warning">{text.alike}</Note>}
-      {hits.length > 1 && query.name === undefined && <Note tone="warning">{text.several}</Note>}
+      {hits.length > 1 && isByNumber && <Note tone="warning">{text.several}</Note>}
       {hits.length === 0 ? (
         <NoHit query={query} result={result} />
       ) : (
@@ -56,14 +63,11 @@ export function Found({ query, result }: Props): JSX.Element {
 }
 
 /** Says why only the clinician's own hospital was searched. */
-function Limits({ query, result }: Props): JSX.Element {
-  const { nameOnlyHere, lookupError, hits } = result
+function Limits({ nameOnlyHere, lookupError, isFoundByNumber }: ReadablePatients): JSX.Element {
   const here = useNetwork().institution(useSession().staff!.member).name
-  // Text with a digit that has found somebody was most likely meant as a number.
-  const wasNumber = hits.length > 0 && /\d/.test(query.number ?? '')
   return (
     <>
-      {nameOnlyHere && !wasNumber && <Note>{text.nameOnlyHere[nameOnlyHere](here)}</Note>}
+      {nameOnlyHere && !isFoundByNumber && <Note>{text.nameOnlyHere[nameOnlyHere](here)}</Note>}
       {lookupError && (
         <Note tone="warning">
           {text.othersNotSearched(here)}{' '}
@@ -93,7 +97,7 @@ function NoHit({ query, result }: Props): JSX.Element {
   const here = useNetwork().institution(session.staff!.member).name
   const isFinished = result.lookupError === undefined && result.failed.length === 0
   const title = result.nameOnlyHere ? text.notFoundAt(here) : text.notFound
-  const isNumber = query.name === undefined || /\d/.test(query.number ?? '')
+  const isNumber = query.name === undefined || isLikelyNumber(query)
   return (
     <Empty icon="person" title={isFinished ? title : text.notFinished}>
       {!isFinished && <p>{text.notFinishedWhy}</p>}

@@ -71,6 +71,7 @@ function unnamedHits({ accounts, failed, unindexed }: FoundPatient): ReadablePat
     failed,
     unindexed,
     hasMore: false,
+    isFoundByNumber: true,
     nameOnlyHere: undefined,
     lookupError: undefined,
   }

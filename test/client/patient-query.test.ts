@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import t from 'tap'
 import { hitsOf } from '../../client/portal/finding/hits.ts'
-import { parsePatientQuery } from '../../client/portal/finding/query.ts'
+import { isLikelyNumber, parsePatientQuery } from '../../client/portal/finding/query.ts'
 import { FINDING_LIMITS } from '../../client/portal/finding/terms.ts'
 import { parseNameTerm } from '../../client/search/name-term.ts'
 
@@ -127,6 +127,13 @@ t.test('numbers stay numbers, and a mistake is named', async (t) => {
     'Ana Silva 2090-01-01': 'bad-date',
   }
   for (const [text, fault] of Object.entries(faults)) t.equal(parse(text), fault, text)
+})
+
+t.test('a word with a year or a date spends no lookup as a number', async (t) => {
+  for (const text of ['Smith', 'Smith 1970', 'Smith 1970-05-21', 'Smith 21-05-1970'])
+    t.notOk(isLikelyNumber(parse(text)), text)
+  for (const text of ['mrn1001', 'Ab123456', 'mrn 1001', 'MRN 19840602', 'MRN-1984', 'urn:x|ab'])
+    t.ok(isLikelyNumber(parse(text)), text)
 })
 
 t.test('accounts are joined by evidence, and never by a name and birth date', async (t) => {

@@ -82,13 +82,14 @@ export async function newDoctor(net, member, name) {
 
 /** Enrols a patient with one condition. She has given no consent until `share` is called. */
 export async function newPatient(net, folder, member, details) {
-  const { name, birthDate, number, national, condition = 'Hay fever' } = details
+  const { name, birthDate, number, national, ssn, condition = 'Hay fever' } = details
   const patient = await enrolPerson(net, member, 'patient')
   const { id: subject, client, wallet } = patient
   const given = name.split(' ')
   const family = given.pop()
   const identifier = [{ system: `urn:example:hospital-${member}`, value: number }]
   if (national) identifier.push({ system: NATIONAL, value: national })
+  if (ssn) identifier.push({ system: 'http://hl7.org/fhir/sid/us-ssn', value: ssn })
   const entry = [
     { resourceType: 'Patient', id: 'p', name: [{ given, family }], birthDate, identifier },
     { resourceType: 'Condition', id: 'c', code: { text: condition } },
@@ -159,9 +160,9 @@ export async function findSteps(t, net, openDevice) {
   const patients = await Promise.all([
     add(1, 'José Núñez', '1961-11-23', 'F-100', { national: 'N-1', condition: 'Gout' }),
     add(2, 'José Luis Núñez', '1961-11-23', 'B-900', { national: 'N-1', condition: 'Bunion' }),
-    add(1, 'Una Holm', '1970-03-04', 'F-101', { condition: 'Flat feet' }),
+    add(1, 'Una Holm', '1970-03-04', 'F-101', { national: 'AB1234', condition: 'Flat feet' }),
     add(2, 'Una Holm', '1970-03-04', 'B-901', { condition: 'Tinnitus' }),
-    add(2, 'Una Holm', '1970-04-03', 'B-902'),
+    add(2, 'Una Holm', '1970-04-03', 'B-902', { national: 'AB1234', ssn: '219-44-7301' }),
     add(1, 'Wim Holm', '1955-05-25', 'F-102'),
     add(2, 'Wim Holm', '1955-05-25', 'B-903'),
     add(1, 'Yara Holm', '1980-01-30', 'F-103'),
@@ -216,6 +217,7 @@ export async function findSteps(t, net, openDevice) {
     t.same(await rows(), ['Una Holm: Born 4 Mar 1970 · Lakeside Clinic (B-901)'])
     await search(page, 'n-1')
     t.match(await rows(), [/City Hospital \(F-100\) · Lakeside Clinic \(B-900\)$/])
+    t.match(await search(page, 'ab1234'), 'One number can belong to different people')
   })
 
   await t.test('namesakes and both readings of a date stay apart', LONG, async (t) => {
@@ -239,6 +241,7 @@ export async function findSteps(t, net, openDevice) {
       t.match(await search(page, 'hol'), 'We searched only City Hospital')
       t.same(await rows(), ['Una Holm: Born 4 Mar 1970 · City Hospital (F-101)'])
       await checkScreen(t, page, 'find-partial')
+      t.match(await search(page, 'Holm 1970'), /We searched only City Hospital[^]*F-101/)
       t.notMatch(await search(page, 'F-103'), /Yara|1980/, 'her consent leaves out her Patient')
       t.match(await rows(), [/^Records at City Hospital/])
     },
@@ -273,6 +276,10 @@ export async function findSteps(t, net, openDevice) {
     const cardOf = async ({ client }, member) =>
       (await callPortalSigned(client, at(member), 'patientCard_ofHits', { requests })).cards[0]
     t.has(await cardOf(doctor, 2), { name: 'Una Holm', number: 'B-902' })
+    t.equal((await cardOf(doctor, 2)).identifierHashes.length, 2, 'the SSN has no hash')
+    const terms = { name: 'Nunez', birthDates: [] }
+    const { cards } = await callPortalSigned(doctor.client, at(1), 'patientCard_search', terms)
+    t.same(cards[0].identifierHashes, [], 'a search that leaves no entry gets no hashes')
     t.equal(await cardOf(await newDoctor(net, 1, 'Dr Roos'), 2), null, 'not to a colleague')
     t.equal(await cardOf(doctor, 1), null, 'not at another hospital')
     await unaOfApril.stop(hospital)

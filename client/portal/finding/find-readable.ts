@@ -17,7 +17,7 @@ import { bytesOf } from '../../hex.ts'
 import type { FailedHospital } from '../../search/types.ts'
 import { listChartPurposes } from '../purposes.ts'
 import { hitsOf, type DescribedAccount, type PatientHit } from './hits.ts'
-import type { PatientQuery } from './query.ts'
+import { isLikelyNumber, type PatientQuery } from './query.ts'
 import { FINDING_LIMITS, type CardList, type FoundCards } from './terms.ts'
 
 /** A hit whose hospital takes longer is listed without its name. */
@@ -37,6 +37,8 @@ export interface ReadablePatients {
   readonly hits: readonly PatientHit[]
   /** More of her own hospital's patients fit than are listed. */
   readonly hasMore: boolean
+  /** The ledger's lookup has found somebody by the text as a number. */
+  readonly isFoundByNumber: boolean
   /** Why the name was sought only at her own hospital: it is not whole, or the vote is missing. */
   readonly nameOnlyHere: 'partial' | 'vote-missing' | undefined
   /** Why the ledger's lookup failed, such as `CLIENT_SEARCH_BUDGET_SPENT`. Hits may be missing. */
@@ -66,11 +68,12 @@ async function nameOnlyHereOf(
   return isWholeName ? undefined : 'partial'
 }
 
-/** Each of these spends one lookup, so a word without a digit is not tried as a number. */
-function lookupsOf({ number = '', name, birthDates }: PatientQuery, byName: boolean): Sought[] {
+/** Each of these spends one lookup, so only a likely number is tried as one. It comes first. */
+function lookupsOf(query: PatientQuery, byName: boolean): Sought[] {
+  const { number = '', name, birthDates } = query
   const identifier = number.includes('|') ? number : `${OWN_NUMBER_SYSTEM}|${number}`
   return [
-    ...(/[\p{N}|]/u.test(number) ? [{ identifier }] : []),
+    ...(isLikelyNumber(query) ? [{ identifier }] : []),
     ...(byName && name ? birthDates.map((birthDate) => ({ person: { name, birthDate } })) : []),
   ]
 }
@@ -116,6 +119,30 @@ async function searchRegister(
   return { accounts, hasMore: found.hasMore }
 }
 
+/** Adds the ledger's hits to those of the own register, each account once. */
+async function withFound(
+  client: Client,
+  { member, institution }: FindingInput,
+  own: readonly DescribedAccount[],
+  found: readonly FoundAccount[],
+): Promise<DescribedAccount[]> {
+  const byAccount = new Map(own.map((each) => [toHex(each.subject), each]))
+  // The register's cards lack the hashes that join an account with one at another hospital.
+  const needsHashes = found.some(({ source }) => source.member !== member)
+  const distinct = new Map(found.map((each) => [toHex(each.subject), each]))
+  const asked = [...distinct.values()].filter(
+    ({ subject }) => needsHashes || !byAccount.has(toHex(subject)),
+  )
+  const described = await Promise.all(
+    [...groupBy(asked, ({ source }) => source.member)].map(([keeper, accounts]) =>
+      describe(client, institution(keeper), accounts),
+    ),
+  )
+  for (const each of described.flat())
+    if (each.card || !byAccount.has(toHex(each.subject))) byAccount.set(toHex(each.subject), each)
+  return [...byAccount.values()]
+}
+
 /**
  * An empty result proves nothing unless `nameOnlyHere`, `lookupError` and `failed` are empty too.
  * A patient without a consent looks the same as one who does not exist. Throws if nothing could
@@ -139,22 +166,18 @@ export async function findReadablePatients(
   if (isError(register) && lookups.length === 0) throw lookupError ?? register
 
   const own = isError(register) ? [] : register.accounts
-  const seen = new Set(own.map(({ subject }) => toHex(subject)))
-  const further = lookups
-    .flatMap(({ accounts }) => accounts)
-    .filter(({ subject }) => !seen.has(toHex(subject)) && seen.add(toHex(subject)))
-  const described = await Promise.all(
-    [...groupBy(further, ({ source }) => source.member)].map(([keeper, accounts]) =>
-      describe(client, institution(keeper), accounts),
-    ),
-  )
+  const found = lookups.flatMap(({ accounts }) => accounts)
+  const described = await withFound(client, input, own, found)
+  const [first] = outcomes
+  const isFoundByNumber = isLikelyNumber(query) && !isError(first) && first!.accounts.length > 0
   const failed = lookups.flatMap((each) => each.failed)
   if (isError(register))
     failed.push({ member, name: institution(member).name, code: register.code })
   return {
     // Without her list, a patient's accounts may stand in several hits, but none is wrong.
-    hits: hitsOf([...own, ...described.flat()], isError(list) ? [] : list.patients),
+    hits: hitsOf(described, isError(list) ? [] : list.patients),
     hasMore: !isError(register) && register.hasMore,
+    isFoundByNumber,
     nameOnlyHere,
     lookupError,
     failed,

@@ -81,3 +81,10 @@ export function parsePatientQuery(typed: string, nowMs: number): PatientQuery | 
   const isWholeName = (name.includes(' ') || UNSPACED.test(name)) && readings[0]!.includes('-')
   return { ...(mayBeNumber && { number: text }), name, birthDates: readings, isWholeName }
 }
+
+/**
+ * Whether the text is worth a lookup as a number. A word without a digit is not, and nor is one with
+ * a year or a date, unless that is one run of digits, as in MRN 19840602.
+ */
+export const isLikelyNumber = ({ number = '', birthDates }: PatientQuery): boolean =>
+  (birthDates.length === 0 ? /[\p{N}|]/u : /\d{6}/).test(number)

@@ -25,7 +25,10 @@ export interface PatientCard {
   readonly birthDate: string
   /** The hospital's record number, or empty. */
   readonly number: string
-  /** A hash of each identifier with its system, which shows that two hospitals have the same one. */
+  /**
+   * A hash of each identifier but the SSN, which shows that two hospitals have the same one. It is
+   * empty in a search of the register, which leaves no entry in the trail.
+   */
   readonly identifierHashes: readonly string[]
 }
 

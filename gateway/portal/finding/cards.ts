@@ -8,7 +8,10 @@ import type { FoundCards, PatientCard } from '../../../client/portal/finding/ter
 import { authorityFor } from '../../../contracts/access/authority.ts'
 import { sourcesAt } from '../../../contracts/access/sources.ts'
 import { indexedPatient } from '../../../contracts/search/hits.ts'
-import { identityTerms } from '../../../custodian-api/patients/patient-identity.ts'
+import {
+  identityTerms,
+  type PatientIdentity,
+} from '../../../custodian-api/patients/patient-identity.ts'
 import { recordNumbers } from '../../../custodian-api/patients/patient-matching.ts'
 import { remoteState, type RemoteState } from '../../../datasets/remote-state.ts'
 import { newestTagged } from '../../../institution/charts/log-index.ts'
@@ -16,6 +19,7 @@ import { canPack } from '../../../institution/charts/stored-chart.ts'
 import { typed } from '../../../institution/charts/tagged-chart.ts'
 import type { Institution } from '../../../institution/core/institution.ts'
 import { readShownIdentity } from '../../../institution/identity/name-in-use.ts'
+import { isSsn } from '../../../interop/fhir/patient-numbers.ts'
 import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import { createTagDictionary } from '../../../privacy/tags.ts'
@@ -32,6 +36,12 @@ const READING = {
 } as const
 
 const hashOf = (term: string): string => createHash('sha256').update(term).digest('hex')
+
+/** Hashes the identifiers but the SSN, because trying all values finds a short one from its hash. */
+function hashIdentifiers(identity: Pick<PatientIdentity, 'identifiers' | 'notes'>): string[] {
+  const identifiers = identity.identifiers.filter((each) => !isSsn(each))
+  return identityTerms({ ...identity, identifiers }).map(hashOf)
+}
 
 /** The cards for one request of one reader. */
 export class PatientCards {
@@ -62,8 +72,14 @@ export class PatientCards {
     })
   }
 
-  /** The card of the first of her merged accounts whose Patient is open, the survivor leading. */
-  async of(account: Uint8Array): Promise<PatientCard | undefined> {
+  /**
+   * The card of the first of her merged accounts whose Patient is open, the survivor leading. Only a
+   * hit that is in her trail gets the hashes of her identifiers.
+   */
+  async of(
+    account: Uint8Array,
+    { isInTrail }: { readonly isInTrail: boolean },
+  ): Promise<PatientCard | undefined> {
     const { client, custodian } = this.#institution
     for (const subject of (await mergedAccounts(client, account)).accounts) {
       if (!(await this.isPatientOpen(subject))) continue
@@ -73,7 +89,7 @@ export class PatientCards {
         name: identity.names[0] ?? '',
         birthDate: identity.birthDates[0] ?? '',
         number: recordNumbers(identity)[0]?.value ?? '',
-        identifierHashes: identityTerms(identity).map(hashOf),
+        identifierHashes: isInTrail ? hashIdentifiers(identity) : [],
       }
     }
     return undefined
@@ -110,7 +126,7 @@ export async function cardsOfHits(
   const cards = new PatientCards(context, reader)
   const cardOf = async (request: string): Promise<PatientCard | null> => {
     const subject = await disclosedPatient(context, reader, request)
-    return (subject && (await cards.of(subject))) ?? null
+    return (subject && (await cards.of(subject, { isInTrail: true }))) ?? null
   }
   return { cards: await Promise.all(requests.map(cardOf)) }
 }

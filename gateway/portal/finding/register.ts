@@ -58,18 +58,23 @@ async function fitsPatient(
   return fits(inUse) || fits([...inUse, ...((await custodian.unusedNames(account)) ?? [])])
 }
 
-/** Yields the accounts whose charts the reader may read, a few at a time. */
+/** Yields the accounts whose charts the reader may read, a few at a time, until she hangs up. */
 async function* readableAmong(
   { institution, signal }: GatewayContext,
   reader: Uint8Array,
   accounts: readonly string[],
+  hangUp: AbortSignal,
 ): AsyncGenerator<string[]> {
   const asked = { reader: toHex(reader), purpose: 'TREAT', consistency: 'linearizable' } as const
   for (let at = 0; at < accounts.length; at += CHECKED_AT_ONCE) {
+    hangUp.throwIfAborted()
     const params = { ...asked, subjects: accounts.slice(at, at + CHECKED_AT_ONCE) }
     const { items } = await institution.client.callSigned('custody_readable', params, { signal })
     const readable = items.map(({ subject }) => subject)
-    while (readable.length > 0) yield readable.splice(0, DESCRIBED_AT_ONCE)
+    while (readable.length > 0) {
+      hangUp.throwIfAborted()
+      yield readable.splice(0, DESCRIBED_AT_ONCE)
+    }
   }
 }
 
@@ -77,6 +82,7 @@ export async function searchRegister(
   context: GatewayContext,
   reader: Uint8Array,
   terms: SoughtTerms,
+  hangUp: AbortSignal,
 ): Promise<CardList> {
   const { institution } = context
   const query = nameQueryOf(terms)
@@ -92,11 +98,11 @@ export async function searchRegister(
     const account = fromHex(hex)
     if (!(await cards.isPatientOpen(account))) return undefined
     const fits = exact.has(hex) || (await fitsPatient(institution, account, query!))
-    return fits ? cards.of(account) : undefined
+    return fits ? cards.of(account, { isInTrail: false }) : undefined
   }
 
   const found = new Map<string, PatientCard>()
-  for await (const accounts of readableAmong(context, reader, candidates)) {
+  for await (const accounts of readableAmong(context, reader, candidates, hangUp)) {
     for (const card of await Promise.all(accounts.map(cardOf)))
       if (card !== undefined) found.set(card.account, card)
     if (found.size > FINDING_LIMITS.hitsMax) break
