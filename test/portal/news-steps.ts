@@ -1,10 +1,12 @@
 // A doctor opens a chart, records arrive, and her list and the chart then say what is new.
 import { grantConsentEverywhere, listAudit, toHex } from '../../client/index.ts'
 import { createClient, createWallet, revokeConsentEverywhere } from '../../client/index.ts'
+import { fromHex, listConsents, revokeConsent } from '../../client/index.ts'
 import { enrol } from '../../institution/enrolment/enrolment.ts'
 import { listOpenings, listRecentCharts } from '../../main/sdk/portal.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
 import { checkScreen, DESKTOP, goTo, see, signInAs } from '../helpers/clients/browser.ts'
+import { newsSinceNow } from '../helpers/clients/news.ts'
 import { eventually } from '../helpers/dev.ts'
 import { button, heading, shown } from './records-page.ts'
 
@@ -211,6 +213,36 @@ export async function newsSteps(t, net, openDevice) {
     await closeChart(page)
   })
 
+  await t.test(
+    'a patch of labels is no news, and a message without records is',
+    LONG,
+    async (t) => {
+      const subject = { reference: `Patient/${toHex(own)}` }
+      const result = { ...labResult({ name: 'Chloride', value: 100 }), subject }
+      const { json } = await net.fhir(1, 'POST', 'Observation', result)
+      const statusAfter = async (change) => {
+        const status = await newsSinceNow(net.institution(1).client, own)
+        await change()
+        return status()
+      }
+      const patch = (path, value) => async () => {
+        const headers = { 'content-type': 'application/json-patch+json' }
+        const operations = [{ op: 'add', path, value }]
+        requireStored(await net.fhir(1, 'PATCH', `Observation/${json.id}`, operations, headers))
+      }
+      const restricted = [{ system: CONFIDENTIALITY, code: 'R' }]
+      t.equal(await statusAfter(patch('/meta/security', restricted)), 'none')
+      t.equal(await statusAfter(patch('/valueQuantity/value', 101)), 'news')
+
+      const [header, pid] = potassiumMessage('NEWS-D').split('\r')
+      const referral = [header.replace('ORU^R01', 'ZZZ^Z01'), pid, 'NTE|1||Please call us.']
+      t.equal(await statusAfter(() => send(referral.join('\r'))), 'news')
+      await open()
+      t.match(await newsRows(page), [/HL7 v2 message/])
+      await closeChart(page)
+    },
+  )
+
   await t.test('a silent gateway is not taken for a lack of news', LONG, async (t) => {
     await storeFor(net, 1, own, labResult({ name: 'Lactate', value: 7, flag: 'HH' }))
     const before = await listOpenings(reader.client, at)
@@ -228,6 +260,10 @@ export async function newsSteps(t, net, openDevice) {
   })
 
   await t.test('a chart that closes is no longer among the recent ones', LONG, async (t) => {
+    t.match(await listRecentCharts(reader.client, at), [{ name }])
+    const [atCity] = await listConsents(nora.client)
+    await revokeConsent(nora.client, fromHex(atCity.id))
+    t.strictSame(await listRecentCharts(reader.client, at), [], 'the name may be that of City')
     await revokeConsentEverywhere(nora.client, nora.wallet, { grantee: { account: reader.id } })
     await eventually(async () => (await newsCard(page).count()) === 0, Boolean)
     t.strictSame(await listRecentCharts(reader.client, at), [])

@@ -45,6 +45,7 @@ export function labelWrites(
       ...raiseConfidentiality(request.caller, planned[at]!, target),
       ...(updatesPatient && { joins }),
       ...(isComposition && { madeInto: listShownEntries(drafted, target) }),
+      ...(write.patches?.isRestated && { isRestated: true }),
       by,
       sentUpdated: textAt(write.resource, 'meta.lastUpdated'),
       moreTags: [...writerTags(request.caller, write), ...orderTagsOf(resourceToStore(target))],

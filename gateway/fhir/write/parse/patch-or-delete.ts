@@ -3,6 +3,7 @@
  * except that an application can withdraw any record of its own.
  */
 import { randomUUID } from 'node:crypto'
+import { saysTheSame } from '../../../../institution/charts/news-rule.ts'
 import { linksOf } from '../../../../interop/fhir/links.ts'
 import { loadValidator } from '../../../../interop/validation/validate.ts'
 import { fromHex, toHex } from '../../../../primitives/bytes.ts'
@@ -135,6 +136,7 @@ async function patchToUpdate(
   if (json['id'] !== shown['id']) throw badRequest('a patch cannot change the id')
   const issues = (await loadValidator()).validate(plain, { takesLongIds: true })
   const updateRequest = { method: 'PUT', url: `${type}/${id}`, ifMatch: `${version}`, fullUrl }
+  const isRestated = saysTheSame(json, shown)
   const { write, refusal } = parseWrite(caller, updateRequest, { ...json, id }, issues)
   if (served.size === undefined) return { write, refusal }
 
@@ -152,6 +154,6 @@ async function patchToUpdate(
     each.reference = storedForms.get(each.reference) ?? each.reference
   const urls = linksOf(shown).flatMap((link) => (link.isUrl ? link.target['reference'] : []))
   const keptReferences = new Set([...storedForms.values(), ...urls])
-  const patches = { kept: keptReferences, source: isImported ? target : undefined }
+  const patches = { kept: keptReferences, source: isImported ? target : undefined, isRestated }
   return { write: { ...write, patches }, refusal }
 }

@@ -55,6 +55,8 @@ export interface Write {
   readonly patches?: {
     readonly kept: ReadonlySet<unknown>
     readonly source: Served['target'] | undefined
+    /** The patch changes only labels, so its version is no news. */
+    readonly isRestated: boolean
   }
   /** For a DELETE, whose `resource` is empty. Without `served`, nothing is left to delete. */
   readonly deletes?: { readonly served: Deleted | undefined }
