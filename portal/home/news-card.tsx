@@ -20,16 +20,21 @@ const MORE_ROWS = 25
 const RECENT_MS = 14 * 86_400_000
 const TONES = { critical: 'danger', abnormal: 'warning' } as const
 
-/** The new records, flagged results first. A draft, or a note between staff, is only under Records. */
+/** A draft, or a note between staff, is only under Records. */
+const isListed = (item: Item): boolean => item.kind !== 'messages' || isSentToPatient(item)
+
+/** The new records, flagged results first. */
 function listNews(reading: ScreenReading, { records, isFirst }: OwnNews): Item[] {
-  const items = withoutCitedFiles(reading.items()).filter(
-    (each) => each.kind !== 'messages' || isSentToPatient(each),
-  )
+  const items = withoutCitedFiles(reading.items()).filter(isListed)
   const isRecent = ({ kind, ms }: Item): boolean =>
     (kind === 'results' || kind === 'documents') && Math.abs(Date.now() - ms) < RECENT_MS
   const recent = isFirst ? items.filter(isRecent).map(({ record }) => record) : []
   return newsItems(items, new Set([...records, ...recent]))
 }
+
+/** Counts the new drafts and notes between staff. They cause an e-mail too, so Home must mention them. */
+const countUnlisted = (reading: ScreenReading, { records }: OwnNews): number =>
+  newsItems(reading.items(), records).filter((each) => !isListed(each)).length
 
 /** The names of tests in the patient's language, by record. */
 function plainNames({ summary }: ScreenReading): Map<string, string | undefined> {
@@ -60,7 +65,9 @@ export function NewsCard(props: {
   const leftCount = items.length - shown.length
   const names = plainNames(reading)
   const isUnchecked = news.unchecked.length > 0 || news.unread.size > 0
-  const isQuiet = all.length === 0 && news.unopened === 0 && !isUnchecked && !news.isFirst
+  const unlistedCount = countUnlisted(reading, news)
+  const isQuiet =
+    all.length + unlistedCount === 0 && news.unopened === 0 && !isUnchecked && !news.isFirst
   const rowOf = (item: Item): JSX.Element => {
     const urgency = urgencyOf(item)
     return (
@@ -86,6 +93,11 @@ export function NewsCard(props: {
             </Button>
           )}
         </Card>
+      )}
+      {unlistedCount > 0 && (
+        <Button kind="quiet" to="/records">
+          {text.unlistedNews(unlistedCount)}
+        </Button>
       )}
       {news.unopened > 0 && <Note>{text.moreNews}</Note>}
       {isQuiet && <p class="muted">{text.nothingNew}</p>}

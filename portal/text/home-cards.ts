@@ -6,6 +6,10 @@ export const text = {
   checkingNews: 'Looking for what is new…',
   newsUnchecked: 'We could not check everything for news. Look under Records too.',
   newsUnsaved: 'We could not note this visit, so these may show as new again.',
+  unlistedNews: (n: number): string =>
+    n === 1
+      ? '1 new staff note or draft is under Records'
+      : `${n} new staff notes or drafts are under Records`,
   moreNews: 'More has arrived. You can find it under Records.',
   showMore: (n: number): string => `Show ${n} more`,
   showMoreOf: (n: number, left: number): string => `Show ${n} more of ${left}`,

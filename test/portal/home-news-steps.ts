@@ -160,6 +160,7 @@ async function readHome(t, page, language) {
   const everything = await page.locator('main').innerHTML()
   t.notMatch(everything, SENSITIVE, 'nothing sensitive is in the page, shown or not')
   t.notMatch(everything, /Between colleagues|Only a draft|Called off|Last week|Next month/)
+  await page.getByRole('link', { name: /^2 new staff notes|^Hay 2 notas del personal/ }).waitFor()
   await checkScreen(t, page, `home-news-${language}`)
 
   await press(page, words.show)

@@ -8,6 +8,10 @@ export const text: typeof en.text = {
   checkingNews: 'Buscando novedades…',
   newsUnchecked: 'No pudimos consultar todas las novedades. Mire también en Registros.',
   newsUnsaved: 'No pudimos anotar esta visita, así que esto puede volver a aparecer como nuevo.',
+  unlistedNews: (n) =>
+    n === 1
+      ? 'Hay 1 nota del personal o borrador nuevo en Registros'
+      : `Hay ${n} notas del personal o borradores nuevos en Registros`,
   moreNews: 'Llegó más. Lo encontrará en Registros.',
   showMore: (n) => `Ver ${n} más`,
   showMoreOf: (n, left) => `Ver ${n} más de ${left}`,
