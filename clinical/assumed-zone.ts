@@ -1,5 +1,5 @@
 /** The mark of an appointment whose sender gave a clock time, and no time zone. */
-import { textAt, textsAt, valuesAt, type Json } from './json.ts'
+import { textAt, valuesAt, type Json } from './json.ts'
 
 const ASSUMED_ZONE_URI = 'urn:stele:assumed-time-zone'
 const UPDATE_STATE = 'urn:stele:update'
@@ -13,13 +13,15 @@ export function zoneMark(start: string, isAssumed: boolean): Json | undefined {
   return { extension: [{ url: ASSUMED_ZONE_URI, valueBoolean: isAssumed }] }
 }
 
+const extensionAt = (json: Json | undefined, path: string, url: string): unknown =>
+  valuesAt(json, `${path}.extension`).find((each) => textAt(each, 'url') === url)
+
 /** Whether only the clock time of an appointment's start is sure, and its offset is a guess. */
 export function hasAssumedZone(json: Json | undefined): boolean {
-  const mark = valuesAt(json, '_start.extension').find(
-    (each) => textAt(each, 'url') === ASSUMED_ZONE_URI,
-  )
+  const mark = extensionAt(json, '_start', ASSUMED_ZONE_URI)
   if (mark !== undefined) return valuesAt(mark, 'valueBoolean')[0] === true
   // Earlier releases left no mark. HL7 v2 writes UTC as +0000, so their `Z` was assumed.
-  const isConverted = textsAt(json, 'meta.extension.url').includes(UPDATE_STATE)
-  return isConverted && textAt(json, 'start').endsWith('Z')
+  // An entry of a FHIR document has a state too, but only that of a message names a sender.
+  const state = textAt(extensionAt(json, 'meta', UPDATE_STATE), 'valueString')
+  return state.includes('"sender":') && textAt(json, 'start').endsWith('Z')
 }

@@ -11,6 +11,7 @@ import {
   summarizeChart,
 } from '../../client/summary/index.ts'
 import { saysTheSame } from '../../institution/charts/news-rule.ts'
+import { withState } from '../../interop/updates/state.ts'
 import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { hasHiddenLines, shortenSummary } from '../../portal/home/short-summary.ts'
 import { MemoryChart } from '../helpers/worlds/memory-chart.ts'
@@ -179,6 +180,8 @@ t.test('a time whose zone was assumed is shown as the hospital wrote it', async 
   const { _start, ...unmarked } = inUtc
   t.match(appointmentTime(unmarked), AS_WRITTEN, 'an earlier release left no mark')
   t.ok(saysTheSame(unmarked, inUtc), 'the mark alone is no news')
+  const ofDocument = withState(unmarked, { documentMs: NOW_MS })
+  t.notMatch(appointmentTime(ofDocument), 'hospital’s time', 'UTC in a FHIR document is meant')
   const inWinter = bookingAt('202704090900', '202701080100-0600')
   t.match(appointmentTime(await stored(inWinter)), AS_WRITTEN)
   for (const start of ['202704090900-0500', '202704090900Z']) {
