@@ -4,12 +4,17 @@ import assert from 'node:assert/strict'
 import t from 'tap'
 import { IndexWriter } from '../../../custodian/search/index-writer.ts'
 import { Indexer } from '../../../custodian/search/indexer.ts'
+import { PROMPT_FLUSHES } from '../../../custodian/search/prompt-flushes.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { silentLogger } from '../../../primitives/ports.ts'
 import { testDirectory } from '../../helpers/directory.ts'
 import { SeededRandom } from '../../helpers/raft-random.ts'
 import { bySize } from '../../helpers/runner/size.ts'
 import { override } from '../../helpers/time/short-waits.ts'
+
+// The runner turns batching off as it loads that module. Under another URL, it loads as shipped.
+const shipped = await import('../../../custodian/search/prompt-flushes.ts?shipped')
+override(t, PROMPT_FLUSHES, shipped.PROMPT_FLUSHES)
 
 const TICK_MS = 500
 const LAG_MS_MAX = 30_000
