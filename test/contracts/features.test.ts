@@ -86,7 +86,7 @@ t.test(
     const timeMs = 300n * PERIOD_MS
     const rowsAfter = (parentTimeMs) =>
       periodRows({ header: { height: 99n, timeMs }, parentTimeMs }, world.reader)
-    const ending = (deleteUpToMs) => [periodEnd(99, { endMs: timeMs, deleteUpToMs })]
+    const ending = (deleteUpToMs) => [periodEnd(99, { endMs: timeMs, deleteUpToMs }, true)]
     t.same(rowsAfter(timeMs), [])
     for (const member of [1, 2, 3]) {
       t.same(rowsAfter(timeMs - 1n), ending(0n))

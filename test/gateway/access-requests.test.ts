@@ -2,6 +2,7 @@
 import t from 'tap'
 import { toIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import { PatientStore } from '../../custodian/patients/patient-store.ts'
+import { findByNumber } from '../../custodian/search/exact-lookup.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
 import { AccessRequestStore } from '../../gateway/portal/staff/access-requests-store.ts'
 import { toHex } from '../../primitives/bytes.ts'
@@ -30,6 +31,7 @@ async function setUp(t) {
   }
   const custodian = {
     findAccounts: (identity) => patients.find(identity),
+    findByNumber: (number) => findByNumber(patients, number),
     searchPatients: (text) => patients.search(text),
     identity: async (account) => (await patients.read(account)).identity,
   }
