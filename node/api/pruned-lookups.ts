@@ -1,4 +1,5 @@
 /** What a node answers when it finds no transaction or block, but lacks the start of the chain. */
+import { readAccount, readerOf } from '../../contracts/index.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { Transaction } from '../../primitives/transaction.ts'
 import type { ChainStore } from '../chain/chain-store.ts'
@@ -27,11 +28,21 @@ export function lookupFailed(store: Store, message: string): SteleError {
  * it. On `TX_EXPIRED`, its sender would sign the call again, which would then take effect twice.
  */
 export function refuseIfMaybePruned(
-  { clock, executor, rules, store }: NodeView<'clock' | 'executor' | 'rules' | 'store'>['parts'],
-  { body: { validUntil } }: Transaction,
+  {
+    clock,
+    executor,
+    rules,
+    store,
+    world,
+  }: NodeView<'clock' | 'executor' | 'rules' | 'store' | 'world'>['parts'],
+  { id, body: { contract, call, validUntil } }: Transaction,
 ): void {
   const isOver = validUntil <= BigInt(clock.nowMs()) || validUntil <= executor.tip.timeMs
   if (!isOver || store.floor <= 1) return
+  // An account has the id of its enrolment, so the state shows that no pruned block made it.
+  // Release 0.5.0 enrols a card afresh only after `TX_EXPIRED`.
+  const isEnrolment = contract === 'identity' && (call === 'enroll' || call === 'enrollUnclaimed')
+  if (isEnrolment && readAccount(readerOf(world.view()), id) === undefined) return
   const earliestMs = validUntil - BigInt(rules.limits.lifetimeMsMax)
   const firstKept = store.block(store.floor)
   if (firstKept !== undefined && earliestMs > firstKept.header.timeMs) return

@@ -11,7 +11,7 @@ import type { NodeView } from './node-view.ts'
 import { lookupFailed, lookupLimit, refuseIfMaybePruned } from './pruned-lookups.ts'
 import { refuseReadInOutage } from './reads-in-outage.ts'
 
-type TransactionsNode = NodeView<'admission' | 'applier' | 'book' | 'clock' | 'driver' | 'executor' | 'finality' | 'mempool' | 'outage' | 'relay' | 'rules' | 'store' | 'throttle'>
+type TransactionsNode = NodeView<'admission' | 'applier' | 'book' | 'clock' | 'driver' | 'executor' | 'finality' | 'mempool' | 'outage' | 'relay' | 'rules' | 'store' | 'throttle' | 'world'>
 
 /** Takes transactions at the door and tells what became of them. */
 export class NodeTransactions implements TransactionGate {

@@ -10,6 +10,7 @@ import { NodeAudit } from '../../../node/api/audit.ts'
 import { Head } from '../../../node/api/head.ts'
 import { NodeReaders } from '../../../node/api/readers.ts'
 import { NodeTransactions } from '../../../node/api/transactions.ts'
+import { refuseIfMaybePruned } from '../../../node/api/pruned-lookups.ts'
 import { LookupRows } from '../../../node/chain/lookup-rows.ts'
 import { savedProofKey } from '../../../node/chain/saved-proofs.ts'
 import { pruneBlocks } from '../../../node/snapshot/pruner.ts'
@@ -95,5 +96,11 @@ t.test('lists reach below what was pruned, without what only the blocks told', a
   t.equal((await gate.receipt(late.key)).status, 'final')
   t.same((await list()).audit.items[1], before.audit.items[1])
   t.equal((await parts.admission.admit(early.bytes)).known, true, 'the replay window still holds it')
+  const resend = (id, call) => () => refuseIfMaybePruned(parts, { id, body: { contract: 'identity', call, validUntil: 1n } })
+  for (const call of ['enroll', 'enrollUnclaimed']) {
+    t.doesNotThrow(resend(early.id, call), 'an enrolment that made no account has simply expired')
+    t.throws(resend(patient!.account, call), { code: 'BLOCK_PRUNED' })
+  }
+  t.throws(resend(early.id, 'suspend'), { code: 'BLOCK_PRUNED' })
   await t.test('half a year later, the trail is archived', { timeout: 200_000 }, (t) => archiveOnNodes(t, clinic, caller, [early, late]))
 })
