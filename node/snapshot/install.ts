@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { mkdir, readFile, rename } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -29,10 +30,24 @@ export async function hasRoomToJoin(dataDir: string, bytes: number): Promise<boo
   return hasRoom(dataDir, Math.max(0, TIMES_BYTES * bytes - await folderBytes(joinFolder(dataDir))))
 }
 
+/**
+ * Deletes an unfinished join. Its manifest goes first, in one step: a start that found the manifest
+ * would go on with the join, and would count the pages that are already deleted as done.
+ */
+export async function discardJoin(dataDir: string): Promise<void> {
+  const folder = joinFolder(dataDir)
+  const staged = join(folder, STAGED.snapshots)
+  if (existsSync(staged)) {
+    await rename(staged, join(folder, `discarded-${randomUUID()}`))
+    await syncDirectory(folder)
+  }
+  await removeGently(folder)
+}
+
 /** Deletes what was begun of snapshots that this node has come past by itself: nobody goes on with them, and each takes several times its bytes. */
 export async function dropPassedJoin(dataDir: string, chain: Uint8Array, height: number): Promise<void> {
   const begun = await new SnapshotFolder(join(joinFolder(dataDir), STAGED.snapshots), chain).heights()
-  if (begun.every((each) => each <= height)) await removeGently(joinFolder(dataDir))
+  if (begun.every((each) => each <= height)) await discardJoin(dataDir)
 }
 
 /** From here on the installation counts: everything staged is durable and checked, and `completeJoin` goes on after any crash. `keeps`: what is replaced stays, for the operator. */

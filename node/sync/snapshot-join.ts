@@ -15,12 +15,12 @@ import type { LedgerOrigin } from '../../state/ledger/create.ts'
 import type { Entry, HardState, StoredAttestation, StoredCertificate } from '../../state/ledger/record.ts'
 import { NO_HASH } from '../../state/ledger/record.ts'
 import { syncDirectory, writeWhole } from '../../host/durable-file.ts'
-import { readStored, removeGently } from '../../state/snapshot/files.ts'
+import { readStored } from '../../state/snapshot/files.ts'
 import { SnapshotFolder } from '../../state/snapshot/folder.ts'
 import { readManifest } from '../../state/snapshot/format.ts'
 import type { ReadManifest } from '../../state/snapshot/format.ts'
 import { SnapshotInstall } from '../../state/snapshot/install.ts'
-import { STAGED, commitJoin, completeJoin, joinFolder } from '../snapshot/install.ts'
+import { STAGED, commitJoin, completeJoin, discardJoin, joinFolder } from '../snapshot/install.ts'
 import { isDamage } from '../../state/db/errors.ts'
 import { fetchParts } from './snapshot-fetch.ts'
 import type { FetchPorts } from './snapshot-fetch.ts'
@@ -65,7 +65,7 @@ export async function joinBySnapshot(ports: JoinPorts): Promise<number | undefin
   } catch (error) {
     // Nothing is kept of a manifest that enough members vouch for and that does not hold together, of a state that an earlier try left damaged, and of what does not fit on the disk.
     const isFull = !(await ports.hasRoom(0))
-    if (isFull || errorCode(error) === 'SNAPSHOT_INVALID' || isDamage(error)) await removeGently(joinFolder(dataDir))
+    if (isFull || errorCode(error) === 'SNAPSHOT_INVALID' || isDamage(error)) await discardJoin(dataDir)
     if (!isFull) throw error
     ports.logger.warn({ code: errorCode(error) }, 'the disk became full while a snapshot was taken; what was there of it is deleted')
     return undefined
@@ -117,7 +117,7 @@ export function originAfter({ entry, previous, certificate }: SnapshotEnd, { har
 /** What was begun for this very snapshot is gone on with; anything else is deleted. */
 async function prepareFolder(chosen: ChosenSnapshot, ports: JoinPorts): Promise<void> {
   const parts = partsFolder(chosen, ports)
-  if (!(await isSame(join(parts, 'manifest'), chosen.read, ports.chain))) await removeGently(joinFolder(ports.dataDir))
+  if (!(await isSame(join(parts, 'manifest'), chosen.read, ports.chain))) await discardJoin(ports.dataDir)
   await mkdir(parts, { recursive: true, mode: 0o700 })
   await writeWhole(join(parts, 'proof'), chosen.proofBytes)
   await writeWhole(join(parts, 'manifest'), chosen.read.bytes)
