@@ -10,6 +10,7 @@ import { toHex } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { findOutageStart } from '../../primitives/rows/outage-marks.ts'
 import type { RpcNotices } from '../../primitives/rpc-types.ts'
+import { HOUR_MS } from '../../primitives/time.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { NO_PATIENTS } from '../core/lifetime.ts'
 import { MailAddresses } from './addresses.ts'
@@ -33,6 +34,7 @@ export class NoticeFollower {
   readonly #context: GatewayContext
   readonly #recoveries: RecoveryHooks
   #cursor: Cursor | undefined
+  #savedMs = 0
 
   constructor(context: GatewayContext, recoveries: RecoveryHooks) {
     this.#context = context
@@ -44,6 +46,7 @@ export class NoticeFollower {
     const store = await this.#context.store<Cursor>('mail-place', NO_PATIENTS)
     const saveCursor = async (cursor: Cursor): Promise<Cursor> => {
       await store.put('place', cursor)
+      this.#savedMs = Date.now()
       return cursor
     }
     this.#cursor ??= await store.get('place')
@@ -51,7 +54,13 @@ export class NoticeFollower {
     this.#cursor ??= await saveCursor({ sinceMs: this.caughtUpMs })
     for (;;) {
       const page = await this.#readPage(this.#cursor)
-      if (page === undefined || page.items.length === 0) break
+      if (page === undefined) break
+      if (page.items.length === 0) {
+        // A cursor that stood still would come to point into the audit archive.
+        if (Date.now() - this.#savedMs >= HOUR_MS)
+          this.#cursor = await saveCursor({ after: page.next })
+        break
+      }
       const institutionAccount = this.#context.institution.client.signer().id
       for (const notice of page.items.flatMap((item) => noticeOf(item, institutionAccount) ?? []))
         await this.#handle(notice)
