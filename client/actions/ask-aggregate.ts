@@ -2,8 +2,9 @@ import { fromHex, equalBytes, toHex } from '../../primitives/bytes.ts'
 import { aggregateAnswer, aggregateQuery, queryFault, queryHash, type AggregateAnswer, type AggregateQuery } from '../../primitives/calls/aggregate-query.ts'
 import { answerKey, type anonymizationEvents, type CallArgs } from '../../primitives/calls/index.ts'
 import { decode, encode, type Infer } from '../../primitives/codec.ts'
-import { errorCode } from '../../primitives/error.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
 import { open } from '../../privacy/seal.ts'
+import { signedOf } from '../charts/sources.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
 import { bytesOf } from '../hex.ts'
@@ -24,15 +25,17 @@ function spentOf({ id, events }: ConfirmedReceipt): SpentEvent {
   return event.data as SpentEvent
 }
 
-/** What was paid for a question, by its final receipt. Throws `CLIENT_QUESTION_UNKNOWN` when `waitMs` pass and the node knows no transaction of this id; and as `waitForReceipt`. */
+/** What was paid for a question, by its final receipt. Throws `CLIENT_QUESTION_UNKNOWN` when `waitMs` pass and the node knows no transaction of this id, or `BLOCK_PRUNED` if it lacks blocks that may hold one; and as `waitForReceipt`. */
 export async function readSpent(client: Client, question: Uint8Array, { waitMs = 5_000, ...options }: WaitOptions = {}): Promise<SpentEvent> {
+  const id = toHex(question)
   try {
     return spentOf(await waitForReceipt(client, question, { waitMs, ...options }))
   } catch (error) {
     if (errorCode(error) !== 'CLIENT_TIMED_OUT') throw error
-    const { status } = await client.call('tx_status', { id: toHex(question) }, options)
+    const { status, firstHeight } = await client.call('tx_status', { id }, options)
     if (status !== 'unknown') throw error
-    throw clientError('CLIENT_QUESTION_UNKNOWN', { retryable: true, details: { question: toHex(question), found: 'no transaction' }, cause: error })
+    if (firstHeight) throw new SteleError({ code: 'BLOCK_PRUNED', message: 'a pruned block may hold the question', details: { firstHeight } })
+    throw clientError('CLIENT_QUESTION_UNKNOWN', { retryable: true, details: { question: id, found: 'no transaction' }, cause: error })
   }
 }
 
@@ -47,13 +50,12 @@ export async function askAggregate(client: Client, { query, ...terms }: Aggregat
   const args = { ...terms, mechanism: query.linkedBy === null ? terms.mechanism : 'linked', query: queryHash(query) } as const
   const receipt = await sendAndWait(client, { contract: 'anonymization', call: 'spend', args }, options)
   const spent = spentOf(receipt)
-  if (!equalBytes(spent.answer, answerKey(args))) throw clientError('CLIENT_PROOF_MISMATCH', { details: { asked: toHex(receipt.id) } })
-  const { account, signal } = options
-  const signed = { ...(account && { account }), ...(signal && { signal }) }
+  const question = toHex(receipt.id)
+  if (!equalBytes(spent.answer, answerKey(args))) throw clientError('CLIENT_PROOF_MISMATCH', { details: { asked: question } })
   // Another node than the one that proved the payment may answer now, and be a block behind.
-  await retried(() => client.callSigned('vault_mailbox_put', { request: toHex(receipt.id), section: 0, kind: 'question', sealed: toHex(encode(aggregateQuery, query)) }, signed), RETRIES, signal).catch((error: unknown) => {
+  await retried(() => client.callSigned('vault_mailbox_put', { request: question, section: 0, kind: 'question', sealed: toHex(encode(aggregateQuery, query)) }, signedOf(options)), RETRIES, options.signal).catch((error: unknown) => {
     const reason = errorCode(error)
-    throw reason === undefined ? error : clientError('CLIENT_QUESTION_NOT_LEFT', { details: { question: toHex(receipt.id), reason }, retryable: true, cause: error })
+    throw reason === undefined ? error : clientError('CLIENT_QUESTION_NOT_LEFT', { details: { question, reason }, retryable: true, cause: error })
   })
   return { request: receipt.id, spent }
 }

@@ -18,9 +18,9 @@ import { sendEverywhere, sendTransaction, type SendOptions } from './send-transa
 
 export interface WaitOptions extends RequestOptions {
   /** `committed`: a majority holds it, no failure of nodes undoes it. `final`: a quorum attested it, so no liar among them does either. */
-  readonly until?: 'committed' | 'final'
+  readonly until?: 'committed' | 'final' | undefined
   /** Longest wait in all, ms. Then `CLIENT_TIMED_OUT`: the outcome is unknown. */
-  readonly waitMs?: number
+  readonly waitMs?: number | undefined
   /** The signed bytes: sent again, to every node, when one says it does not know them. Its first holder may have died before it told anybody. */
   readonly resend?: Pick<Transaction, 'bytes'>
 }
@@ -44,12 +44,12 @@ export interface ConfirmedReceipt {
  * refuses, or gives no proof that holds.
  * Throws `CLIENT_TX_FAILED` (details.result), `CLIENT_TX_EXPIRED`, `CLIENT_TIMED_OUT`, `CLIENT_UNREACHABLE`, `CLIENT_NETWORK_DOWN` (these three with details.id: the outcome is unknown), PROOF_* or CERTIFICATE_*.
  */
-export function waitForReceipt(client: Client, id: Uint8Array, options?: WaitOptions): Promise<ConfirmedReceipt> {
-  const needed = options?.until === 'committed' ? 'commits' : 'finality'
-  return namingTransaction(toHex(id), () => unlessDown(client.transport, needed, options ?? {}, (watched) => awaitReceipt(client, id, watched)))
+export function waitForReceipt(client: Client, id: Uint8Array, options: WaitOptions = {}): Promise<ConfirmedReceipt> {
+  const needed = options.until === 'committed' ? 'commits' : 'finality'
+  return namingTransaction(toHex(id), () => unlessDown(client.transport, needed, options, (watched) => awaitReceipt(client, id, watched)))
 }
 
-async function awaitReceipt(client: Client, id: Uint8Array, { until = 'final', waitMs = WAIT_DEFAULTS.waitMs, resend, ...options }: WaitOptions = {}): Promise<ConfirmedReceipt> {
+async function awaitReceipt(client: Client, id: Uint8Array, { until = 'final', waitMs = WAIT_DEFAULTS.waitMs, resend, ...options }: WaitOptions): Promise<ConfirmedReceipt> {
   const hex = toHex(id)
   const deadline = client.nowMs() + waitMs
   const nodes = client.transport.nodes()
@@ -86,8 +86,9 @@ async function askOutcome(teller: Client, id: Uint8Array, until: 'committed' | '
 async function prove(client: Client, id: Uint8Array, hex: string, options: RequestOptions): Promise<ConfirmedReceipt> {
   const bundle = decode(receiptBundle, bytesOf('bundle', hex))
   const { receipt, header } = await provenReceipt(client, bundle, id, options)
-  if (receipt.code !== 'OK') throw clientError('CLIENT_TX_FAILED', { details: { id: toHex(id), result: receipt.code, height: Number(header.height) } })
-  return { id, height: Number(header.height), events: decodeEvents(receipt), bundle, timeMs: Number(header.timeMs) }
+  const height = Number(header.height)
+  if (receipt.code !== 'OK') throw clientError('CLIENT_TX_FAILED', { details: { id: toHex(id), result: receipt.code, height } })
+  return { id, height, events: decodeEvents(receipt), bundle, timeMs: Number(header.timeMs) }
 }
 
 /** `sendTransaction` and `waitForReceipt` in one. */
@@ -96,7 +97,7 @@ export async function sendAndWait<C extends ContractName, N extends CallName<C>>
 ): Promise<ConfirmedReceipt> {
   const { transaction } = await sendTransaction(client, call, options)
   const { signal, timeoutMs } = options
-  return waitForReceipt(client, transaction.id, { resend: transaction, ...(until && { until }), ...(waitMs !== undefined && { waitMs }), ...(signal && { signal }), ...(timeoutMs !== undefined && { timeoutMs }) })
+  return waitForReceipt(client, transaction.id, { resend: transaction, until, waitMs, ...(signal && { signal }), ...(timeoutMs !== undefined && { timeoutMs }) })
 }
 
 function unproven(id: Uint8Array, receipt: RpcTxReceipt): ConfirmedReceipt {

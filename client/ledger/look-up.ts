@@ -1,7 +1,7 @@
 /** Finds a block by its height or by one of its transactions. It never asks for a block's body. */
 import { toHex } from '../../primitives/bytes.ts'
 import { decode } from '../../primitives/codec.ts'
-import { errorCode } from '../../primitives/error.ts'
+import { errorCode, type SteleError } from '../../primitives/error.ts'
 import { finalitySchema, receiptBundle } from '../../primitives/receipt.ts'
 import { withTransport, type Client } from '../create-client.ts'
 import { bytesOf } from '../hex.ts'
@@ -14,6 +14,9 @@ import type { VerifiedBlock, VerifiedTransaction } from './verified-block.ts'
 /** Why there is no block to show. If the nodes differ, the earliest in this list is reported. */
 const REASONS = ['superseded', 'invalid', 'notFinal', 'pruned', 'notFound'] as const
 type Reason = (typeof REASONS)[number]
+
+/** A node that lacks the start of the chain cannot tell whether a transaction is in there. */
+const MAYBE_PRUNED = 'maybePruned'
 
 /** A verified block, or the reason why there is none. Height 0 is the genesis, which has no block. */
 export type BlockLookup =
@@ -35,7 +38,7 @@ export async function lookUpBlock(
   if ('height' in query && query.height === 0) return { kind: 'genesis' }
   const request = { ...ONE_TRY, ...options }
   await updateMembers(client, request)
-  const reasons = new Set<BlockLookup['kind']>()
+  const reasons = new Set<BlockLookup['kind'] | typeof MAYBE_PRUNED>()
   let failure: unknown
   for (const transport of client.transport.nodes()) {
     const node = withTransport(client, transport)
@@ -54,8 +57,9 @@ export async function lookUpBlock(
     }
   }
   const kind = REASONS.find((reason) => reasons.has(reason))
-  if (kind === undefined) throw failure
-  return { kind }
+  if (kind !== undefined) return { kind }
+  if (reasons.has(MAYBE_PRUNED)) return { kind: 'pruned' }
+  throw failure
 }
 
 async function fetchByHeight(
@@ -75,8 +79,9 @@ async function fetchByTransaction(
   node: Client,
   id: string,
   options: RequestOptions,
-): Promise<BlockLookup> {
-  const { status, final } = await node.call('tx_status', { id }, options)
+): Promise<BlockLookup | { readonly kind: typeof MAYBE_PRUNED }> {
+  const { status, final, firstHeight } = await node.call('tx_status', { id }, options)
+  if (status === 'unknown' && firstHeight !== undefined) return { kind: MAYBE_PRUNED }
   if (status === 'unknown' || status === 'expired') return { kind: 'notFound' }
   if (!final) return { kind: 'notFinal' }
   const { bundle, height } = await node.call('tx_receipt', { id }, options)
@@ -94,9 +99,10 @@ async function fetchByTransaction(
 }
 
 /** Returns undefined for an error that says nothing about the block, such as a lost connection. */
-function classifyError(error: unknown): Reason | undefined {
+function classifyError(error: unknown): Reason | typeof MAYBE_PRUNED | undefined {
   const code = errorCode(error) ?? ''
-  if (code === 'RPC_NOT_FOUND') return 'notFound'
+  if (code === 'RPC_NOT_FOUND')
+    return (error as SteleError).details?.firstHeight === undefined ? 'notFound' : MAYBE_PRUNED
   if (code === 'BLOCK_PRUNED') return 'pruned'
   if (code === 'CLIENT_BLOCK_SUPERSEDED') return 'superseded'
   const isInvalid = /^(?:PROOF_|CERTIFICATE_|CODEC_|HISTORY_|CLIENT_RESPONSE_INVALID)/.test(code)

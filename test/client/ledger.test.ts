@@ -2,6 +2,7 @@
 // voters change at block 3. Its nodes are scripted, so that they can lie, lag and prune.
 import fc from 'fast-check'
 import t from 'tap'
+import { readSpent } from '../../client/actions/ask-aggregate.ts'
 import { chainFromGenesis } from '../../client/chain.ts'
 import { createClient } from '../../client/create-client.ts'
 import {
@@ -23,6 +24,7 @@ const SEEDED = { seed: 175, numRuns: 100 }
 const ledger = new ChangingChain(6, [[3, setOf(2, 3, 5, 6)]])
 const history = (...links) => ({ links: links.map((link) => toHex(encode(memberSetLink, link))) })
 const refusal = (code) => new SteleError({ code, message: code })
+const PRUNED = { tx_status: { status: 'unknown', final: false, firstHeight: 6 } }
 const RECOVERED = { chain_members: history(ledger.link(3), ledger.recovery(4, 3)) }
 
 /** The answers of a node that proves one block by the certificate of the next. */
@@ -96,6 +98,7 @@ t.test('a lookup says why it has no block, unless another node proves one', asyn
     ['notFinal', transaction, { tx_status: { status: 'pending', final: false } }],
     ['pruned', height, { chain_block: { finality: null, summary: { final: true } } }],
     ['pruned', transaction, { tx_status: refusal('BLOCK_PRUNED') }],
+    ['pruned', transaction, PRUNED],
     ['notFinal', transaction, { ...proving(5), tx_receipt: { bundle: null, height: 5 } }],
     ['notFound', height, { chain_block: refusal('RPC_NOT_FOUND') }],
   ]) {
@@ -105,6 +108,8 @@ t.test('a lookup says why it has no block, unless another node proves one', asyn
       hadInvalidAnswer: kind === 'invalid',
     })
   }
+  const whole = { tx_status: { status: 'unknown', final: false } }
+  t.same(await lookUpBlock(connect(PRUNED, whole), transaction), { kind: 'notFound' })
   const recovered = { ...RECOVERED, chain_block: refusal('RPC_NOT_FOUND') }
   t.same(await lookUpBlock(connect(proving(5), recovered), height), { kind: 'superseded' })
   const code = 'CLIENT_TIMED_OUT'
@@ -175,4 +180,14 @@ t.test('a height or an id is read as people copy it', async (t) => {
     t.equal(toHex(parseBlockQuery(`"0x${id.toUpperCase()}"\n`).transaction), id)
   for (const typed of ['', '-1', '1.5', '1e3', '4 2', '1'.repeat(63)])
     t.equal(parseBlockQuery(typed), undefined, typed)
+})
+
+t.test('a question that a pruned block may hold is not said to be unpaid', async (t) => {
+  const request = async () => PRUNED.tx_status
+  const transport = { request, nodes: () => [transport] }
+  const client = createClient({ transport, chain: chainFromGenesis(ledger.genesis) })
+  await t.rejects(readSpent(client, bytes32('tx 5'), { waitMs: 1 }), {
+    code: 'BLOCK_PRUNED',
+    retryable: false,
+  })
 })
