@@ -69,6 +69,8 @@ export class SnapshotMaker {
   #retry: NodeJS.Timeout | undefined
   #newest = 0
   #lastBytes = 0
+  /** The size that the last snapshot's scratch database reached. */
+  #scratchBytes = 0
   /** Heights that are finished and wait for their certificate, ascending. */
   #waiting: number[] = []
   /** The steps between member sets that others proved, until a snapshot here proves them. */
@@ -139,6 +141,7 @@ export class SnapshotMaker {
     })
     const release = async (): Promise<void> => {
       await held.release()
+      this.#scratchBytes = await folderBytes(scratch)
       await removeGently(scratch)
     }
     const content = window.content(block.header.timeMs)
@@ -160,7 +163,7 @@ export class SnapshotMaker {
       const renews = renewal !== undefined && heights.includes(renewal.height) ? renewal : undefined
       // Read anew, the state lies there twice while it is sorted. Without a snapshot to go by: the database, which holds more.
       const bytes = heights.length === 0 ? source.databaseBytes : (renews === undefined ? 2 : 1) * (this.#lastBytes || await folderBytes(folder.of(heights.at(-1)!)))
-      if (!(await hasRoom(bytes))) {
+      if (!(await hasRoom(bytes + this.#scratchBytes))) {
         logger.warn({ height, bytes }, 'a snapshot is left out: the disk has no room for it')
         // Those that are here have aged: blocks may go upon one that was too young, or there would never be room again.
         return this.#alone(() => this.#clear())

@@ -115,3 +115,21 @@ t.test('a node that lost the snapshots which prove the members of the past goes 
   t.same(await folder.heights(), [200])
   t.equal(maker.newestHeight, 0)
 })
+
+t.test('the room for a snapshot includes the scratch database that the last one needed', async (t) => {
+  const asked: number[] = []
+  const hold = (openScratch) => ({ rows: { get: () => undefined }, release: async () => (await openScratch()).close() })
+  const maker = new SnapshotMaker({
+    folder: new SnapshotFolder(t.testdir({}), new Uint8Array(32)), world: { hold, sizeBytes: () => Promise.resolve(7) },
+    window: { content: () => ({ minutes: [], claims: [] }) }, ledger: { entry: () => ({}), term: () => 1, isNoop: () => false }, rules: {}, logger: silentLogger,
+    hasRoom: (bytes: number) => { asked.push(bytes); return Promise.resolve(false) }, store: { floor: 1 }, prune: () => Promise.resolve(), onFailure: (error: unknown) => t.fail(String(error)),
+  } as unknown as SnapshotMakerPorts)
+  await until(() => {
+    if (asked.length >= 2) return true
+    maker.reached({ height: 0, index: 2, header: { timeMs: 1n } } as unknown as Parameters<typeof maker.reached>[0])
+    return false
+  })
+  await maker.stop()
+  t.equal(asked[0], 7)
+  t.ok(asked[1]! > 7)
+})
