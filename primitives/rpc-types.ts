@@ -1088,6 +1088,8 @@ export interface RpcPetitionList {
   }>
   /** the state of the answer for emergencies that holds in place of a recovered representative's yes */
   readonly standingAnswer?: string
+  /** a part of the audit archive cannot be read, so items older than 90 days may be missing */
+  readonly incomplete?: RpcIncomplete
   /** the committed block whose state the response shows */
   readonly asOf: AsOf
 }
@@ -1109,6 +1111,8 @@ export interface RpcTagKeyTaken {
 export interface RpcWardList {
   /** patient accounts, newest first */
   readonly items: readonly string[]
+  /** a part of the audit archive cannot be read, so items older than 90 days may be missing */
+  readonly incomplete?: RpcIncomplete
   /** the committed block whose state the response shows */
   readonly asOf: AsOf
 }
@@ -1277,6 +1281,9 @@ export interface RpcNoteStored {
   readonly sequence: number
 }
 
+/** a part of the audit archive cannot be read, so items older than 90 days may be missing */
+export type RpcIncomplete = boolean
+
 export interface RpcNotice {
   /** transaction id */
   readonly transaction: string
@@ -1299,6 +1306,8 @@ export interface RpcNotices {
   readonly next: string
   /** the node has later notices */
   readonly more: boolean
+  /** a part of the audit archive cannot be read, so items older than 90 days may be missing */
+  readonly incomplete?: RpcIncomplete
   /** the committed block whose state the response shows */
   readonly asOf: AsOf
 }
@@ -2320,6 +2329,8 @@ export interface SignedMethods {
       readonly waitMs?: number
       /** `local` (default): this node's current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum */
       readonly consistency?: 'local' | 'linearizable'
+      /** leave out archived notices that cannot be read, and do not fail */
+      readonly skipUnreadable?: boolean
     }
     readonly result: RpcNotices
   }

@@ -22,12 +22,6 @@ const rowKey = (id: Uint8Array): Uint8Array => concatBytes(Uint8Array.of(9, 1), 
 const newestKey = (clinician: Uint8Array, subject: Uint8Array): Uint8Array =>
   concatBytes(Uint8Array.of(9, 2), clinician, subject)
 
-/** Brings the node up to date for the proofs that follow. Throws `UPGRADE_VOTE_MISSING`. */
-export async function catchUp(client: Client, options: ChartOptions): Promise<void> {
-  const params = { sinceMs: Number.MAX_SAFE_INTEGER, consistency: 'linearizable' } as const
-  await client.callSigned('notice_list', params, signedOf(options))
-}
-
 /** One that is about to end counts as ended, because clocks differ and reading takes time. */
 async function findOpen(
   client: Client,

@@ -9,7 +9,8 @@ import { checkFilter } from '../charts/filter.ts'
 import type { Client } from '../create-client.ts'
 import { invalidCall } from '../invalid.ts'
 import { CARD_ACCOUNTS_MAX } from './card.ts'
-import { catchUp, firstStep, secondStep, type Declaration } from './declaration.ts'
+import { catchUp } from '../notices/catch-up.ts'
+import { firstStep, secondStep, type Declaration } from './declaration.ts'
 import type { BreakGlassInput, BreakGlassOptions } from './types.ts'
 
 export interface Declared extends Required<Pick<MergedChart, 'failed' | 'added'>> {

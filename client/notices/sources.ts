@@ -56,17 +56,35 @@ export function silenceOf({ account, client }: Source, error: unknown): SilentNo
   return { account: account.id, node: client.transport.name, error }
 }
 
+/** What one node lists for one account. */
+export interface Listing {
+  readonly notices: Notice[]
+  readonly stale: boolean
+  /** The node left out archived notices that it cannot read. */
+  readonly incomplete: boolean
+}
+
+/** Asks again without the unreadable parts if the archive fails, so that it hides no recent notice. */
 export async function pageOf(
   { account, client }: Source,
   params: RpcParams<'notice_list'>,
   signal: AbortSignal | undefined,
-): Promise<{ notices: Notice[]; next: string; more: boolean; stale: boolean }> {
+): Promise<Listing & { next: string; more: boolean }> {
   const options = { account, retries: 1, ...(signal && { signal }) }
-  const { items, next, more, asOf } = await client.callSigned('notice_list', params, options)
+  const {
+    items,
+    next,
+    more,
+    asOf,
+    incomplete = false,
+  } = await client.callSigned('notice_list', params, options).catch((error: unknown) => {
+    if (!/^(TRAIL|VAULT)_/.test(errorCode(error) ?? '')) throw error
+    return client.callSigned('notice_list', { ...params, skipUnreadable: true }, options)
+  })
   if (!Array.isArray(items) || (more && items.length === 0))
     throw clientError('CLIENT_RESPONSE_INVALID', { details: { rule: 'a list must end' } })
   const notices = items.flatMap((item) => noticeOf(item, account.id) ?? [])
-  return { notices, next, more, stale: asOf?.stale === true }
+  return { notices, next, more, incomplete, stale: asOf?.stale === true }
 }
 
 /** A node without a leader gives what it has. */
@@ -74,7 +92,7 @@ export async function allOf(
   source: Source,
   sinceMs: number,
   signal: AbortSignal | undefined,
-): Promise<{ readonly notices: Notice[]; readonly stale: boolean }> {
+): Promise<Listing> {
   let page = await pageOf(source, { sinceMs, consistency: 'linearizable' }, signal).catch(
     (error: unknown) => {
       if (errorCode(error) !== 'NO_LEADER' && !isOutage(error)) throw error
@@ -82,6 +100,7 @@ export async function allOf(
     },
   )
   const { notices } = page
+  let { incomplete } = page
   for (let pages = 1; page.more; pages++) {
     if (pages * PAGE_NOTICES >= LIST_ITEMS_MAX) {
       const rule = `covers more than ${LIST_ITEMS_MAX} notices; choose a later start`
@@ -89,6 +108,7 @@ export async function allOf(
     }
     page = await pageOf(source, { after: page.next }, signal)
     notices.push(...page.notices)
+    incomplete ||= page.incomplete
   }
-  return { notices, stale: page.stale }
+  return { notices, incomplete, stale: page.stale }
 }

@@ -1,6 +1,6 @@
 /** The claims, recoveries, vetoes, appointments, hand-overs and paper drafts of one patient, with who acted. */
 import { fromHex, toHex } from '../../primitives/bytes.ts'
-import { listNotices } from '../actions/family/notices.ts'
+import { listAllNotices } from '../actions/family/notices.ts'
 import { attemptInto, type AuditGap } from '../audit/attempt.ts'
 import { loadRequesters } from '../audit/requesters.ts'
 import type { Client } from '../create-client.ts'
@@ -52,7 +52,7 @@ export async function readAccountHistory(
 ): Promise<AccountHistory> {
   const gaps: AuditGap[] = []
   const attempt = attemptInto(gaps, signal)
-  const listed = await attempt('records', () => listNotices(client, { sinceMs: 0, signal }))
+  const listed = await attempt('records', () => listAllNotices(client, signal))
   const wanted = new Set(subjects.map(toHex))
   const hers = listed?.notices.filter(({ subject }) => wanted.has(toHex(subject))) ?? []
   const shown = hers.filter(({ kind }) => KINDS.has(kind))

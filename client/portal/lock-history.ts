@@ -4,7 +4,7 @@
  */
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
-import { listNotices } from '../actions/family/notices.ts'
+import { listAllNotices } from '../actions/family/notices.ts'
 import { attemptInto, type AuditGap } from '../audit/attempt.ts'
 import { loadRequesters } from '../audit/requesters.ts'
 import { noteTrailOpening } from '../audit/trail-opening.ts'
@@ -88,7 +88,7 @@ export async function readLockHistory(
   const answers = await Promise.all(
     subjects.map((subject) => attempt('records', () => askGateway(client, at, subject, signal))),
   )
-  const listed = await attempt('records', () => listNotices(client, { sinceMs: 0, signal }))
+  const listed = await attempt('records', () => listAllNotices(client, signal))
   const items = subjects
     .flatMap((subject, i) => withNotices(answers[i]?.items ?? [], subject, listed?.notices ?? []))
     .sort((a, b) => (a.timeMs ?? 0) - (b.timeMs ?? 0))

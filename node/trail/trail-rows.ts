@@ -1,7 +1,8 @@
 /** Reads the audit indexes as if none of their rows had moved to archives. */
 import { compareBytes, concatBytes, u64Bytes } from '../../primitives/bytes.ts'
-import { SteleError } from '../../primitives/error.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { DatabaseView, RangeOptions, Row } from '../../state/db/database.ts'
+import type { IndexReader } from '../../state/db/indexes.ts'
 import { KEYSPACE } from '../../state/db/keyspace.ts'
 import {
   coverageOf,
@@ -35,6 +36,11 @@ export async function allOf<T>(items: AsyncIterable<T>): Promise<T[]> {
   return all
 }
 
+/** Reads the rows that can be had, and notes whether it left any out. */
+export interface PartialRows extends IndexReader {
+  isIncomplete: boolean
+}
+
 export class TrailRows {
   readonly #world: Pick<WorldState, 'read' | 'rows'>
   readonly #sealed: Pick<SealedRows, 'get'>
@@ -47,6 +53,19 @@ export class TrailRows {
 
   catalog(): Promise<Catalog> {
     return this.#world.read((view) => this.#catalogOf(view))
+  }
+
+  /** A reader for one request that skips the parts which the vault does not give. */
+  skippingUnreadable(): PartialRows {
+    const get: SealedRows['get'] = (ref) =>
+      this.#sealed.get(ref).catch((error: unknown) => {
+        if (!/^(TRAIL_ARCHIVE_UNREADABLE$|VAULT_)/.test(errorCode(error) ?? '')) throw error
+        partial.isIncomplete = true
+        return []
+      })
+    const rows = new TrailRows(this.#world, { get })
+    const partial: PartialRows = { isIncomplete: false, range: (range) => rows.range(range) }
+    return partial
   }
 
   /** Rows of one owner. It opens only the parts that can hold them, and only until `limit`. */

@@ -14,11 +14,12 @@ import { useLoad } from '../ui/load.tsx'
 import { Card } from '../ui/page.tsx'
 import { Problem } from '../ui/states.tsx'
 import { LeftSharing } from '../representatives/left-sharing.tsx'
+import { text as recovery } from '../text/recovery.ts'
 import { text as acting } from '../text/representatives.ts'
 import { useHelperNames, type NameFinder } from '../family/use-names.ts'
 
 function findings(
-  { change, guardians, representatives, answers }: OpenKeyReview,
+  { change, guardians, representatives, answers, incomplete }: OpenKeyReview,
   findName: NameFinder,
 ): string[] {
   const lead = change.cause === 'handover' ? acting.nowYours : text.kept
@@ -31,6 +32,7 @@ function findings(
     change.representatives.length > 0 && text.representativesEnded(names(change.representatives)),
     representatives.length > 0 && text.representativesKept(names(representatives)),
     answers.length > 0 && text.answers,
+    incomplete === true && recovery.incomplete,
   ].filter((each) => each !== false)
 }
 

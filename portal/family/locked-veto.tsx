@@ -19,17 +19,26 @@ const POLL_MS = 5_000
 
 type Request = OfficersRequest & { readonly client: Client }
 
+interface Listing {
+  readonly requests: Request[]
+  readonly isIncomplete: boolean
+}
+
 /** One list for each locked account. */
-async function loadRequests(network: Network, own: Session): Promise<Request[][]> {
+async function loadRequests(network: Network, own: Session): Promise<Listing[]> {
   const { transport, chain } = network.client
   const working = helperAccounts(own).map(({ relation }) => relation)
   const lists = own.wallet.relations
     .filter(({ account, index }) => account !== undefined && !working.includes(index))
-    .map(async ({ index }): Promise<Request[][]> => {
+    .map(async ({ index }): Promise<Listing[]> => {
       const client = createClient({ transport, chain, account: own.wallet.account(index) })
       try {
-        const { notices } = await listNotices(client)
-        return [findOfficersRequests(notices, client.nowMs()).map((each) => ({ ...each, client }))]
+        const { notices, unread } = await listNotices(client)
+        const requests = findOfficersRequests(notices, client.nowMs()).map((each) => ({
+          ...each,
+          client,
+        }))
+        return [{ requests, isIncomplete: unread.length > 0 }]
       } catch (error) {
         // The account has other keys now, or is a suspended one of staff.
         if (errorCode(error) !== 'RPC_UNAUTHENTICATED') throw error
@@ -63,14 +72,19 @@ export function LockedVeto({ own }: { readonly own: Session }): JSX.Element {
       {stopping.state !== 'idle' && (
         <ChangeStatus change={stopping}>{text.hasStopped}</ChangeStatus>
       )}
-      {requests.value?.flat().map((request) => (
-        <Note key={toHex(request.petition)} tone="warning">
-          <p>{text.whileLocked(nameOf(request))}</p>
-          <Button kind="danger" busy={stopping.isPending} onClick={() => stop(request)}>
-            {text.stop}
-          </Button>
-        </Note>
-      ))}
+      {requests.value?.some((each) => each.isIncomplete) && (
+        <Note tone="warning">{text.incomplete}</Note>
+      )}
+      {requests.value
+        ?.flatMap((each) => each.requests)
+        .map((request) => (
+          <Note key={toHex(request.petition)} tone="warning">
+            <p>{text.whileLocked(nameOf(request))}</p>
+            <Button kind="danger" busy={stopping.isPending} onClick={() => stop(request)}>
+              {text.stop}
+            </Button>
+          </Note>
+        ))}
     </>
   )
 }

@@ -81,8 +81,10 @@ function useNotices(): Load<{ topics: Map<Topic, DescribedNotice[]>; isPartial: 
   const [round, setRound] = useState(0)
   const load = useLoad(
     async (signal) => {
+      let hasGap = false
       const lists = accounts.map(async ({ client, subject }) => {
-        const listed = (await listNotices(client, { signal })).notices
+        const { notices: listed, unread } = await listNotices(client, { signal })
+        hasGap ||= unread.length > 0
         const notices = listed.filter((each) => !ward || toHex(each.subject) === toHex(subject))
         return notices.length === 0
           ? []
@@ -99,7 +101,7 @@ function useNotices(): Load<{ topics: Map<Topic, DescribedNotice[]>; isPartial: 
         const topic = (ward ? topicForWard : topicOf)(declarationOf(notice, notices), Date.now())
         if (topic !== undefined) topics.set(topic, [...(topics.get(topic) ?? []), notice])
       }
-      return { topics, isPartial: answers.some(({ status }) => status === 'rejected') }
+      return { topics, isPartial: hasGap || answers.some(({ status }) => status === 'rejected') }
     },
     [accounts],
   )

@@ -70,11 +70,13 @@ export default function Reviews(): JSX.Element {
           )}
         </div>
         <Loaded load={queue}>
-          {({ emergencies, gaps, stale }) => {
+          {({ emergencies, gaps, stale, unread }) => {
             const waiting = emergencies.filter(({ id }) => !done.includes(toHex(id)))
             return (
               <>
-                {(stale || gaps.length > 0) && <Note tone="warning">{text.incomplete}</Note>}
+                {(stale || unread.length > 0 || gaps.length > 0) && (
+                  <Note tone="warning">{text.incomplete}</Note>
+                )}
                 {waiting.length === 0 && <Empty icon="check" title={text.empty} />}
                 <List>
                   {waiting.map((review) => (

@@ -64,33 +64,42 @@ async function loadWard(
   return { requests, error: listed.status === 'rejected' ? listed.reason : undefined }
 }
 
-async function loadWards(network: Network, session: Session): Promise<WardRequests[]> {
+async function loadWards(
+  network: Network,
+  session: Session,
+): Promise<{ wards: WardRequests[]; isIncomplete: boolean }> {
+  let isIncomplete = false
+  const onIncomplete = (): void => {
+    isIncomplete = true
+  }
   const own = session.ward ? [] : helperAccounts(session)
   const lists = own.map(async ({ client }) => {
-    const wards = (await listWards(client)).filter(({ isGuardian }) => isGuardian)
+    const wards = (await listWards(client, { onIncomplete })).filter(({ isGuardian }) => isGuardian)
     return Promise.all(wards.map((ward) => loadWard(network, session, client, ward)))
   })
-  return (await Promise.all(lists)).flat()
+  const wards = (await Promise.all(lists)).flat()
+  return { wards, isIncomplete }
 }
 
 export function ContactRequests(): JSX.Element {
   const network = useNetwork()
   const session = useSession()
   const wards = useLoad(() => loadWards(network, session), [session])
-  usePolling(wards, POLL_MS, Boolean(wards.value?.length))
+  usePolling(wards, POLL_MS, Boolean(wards.value?.wards.length))
   // The card goes with the request, and the outcome of a veto must stay.
   const stopping = useChange()
   // Most patients are nobody's contact, and Home reports an outage to them already.
   const helpsSomebody = session.wallet.wards.list().length > 0
-  const error = wards.error ?? wards.value?.find((each) => each.error !== undefined)?.error
+  const error = wards.error ?? wards.value?.wards.find((each) => each.error !== undefined)?.error
   return (
     <>
       {helpsSomebody && error !== undefined && <Problem error={error} onRetry={wards.reload} />}
       {stopping.state !== 'idle' && (
         <ChangeStatus change={stopping}>{text.hasStopped}</ChangeStatus>
       )}
-      {wards.value
-        ?.flatMap(({ requests }) => requests)
+      {helpsSomebody && wards.value?.isIncomplete && <Note tone="warning">{text.incomplete}</Note>}
+      {wards.value?.wards
+        .flatMap(({ requests }) => requests)
         .map((request) => (
           <RequestCard
             key={toHex(request.ward.subject) + fingerprintOf(request.keys)}

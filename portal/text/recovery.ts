@@ -96,6 +96,7 @@ export const text = {
   notThem: 'If the person did not ask for this, do not approve, and tell the hospital.',
   stop: 'Stop this request',
   hasStopped: 'You have stopped the request. Tell the hospital why.',
+  incomplete: 'We could not load older entries. A person or a request may be missing here.',
   whileLocked: (name: string): string =>
     `${name}: the hospital’s officers have been asked to open this person’s account to a new phone or a representative. Your own account is locked, but you can still stop this if the person did not ask for it.`,
   mayNot: 'You cannot decide on this request.',

@@ -103,7 +103,13 @@ const inherited = defineMethod({
     consistency,
   },
   result: inheritedAppointments,
-  errors: ['RPC_UNAUTHENTICATED', 'RPC_FORBIDDEN', ...FRESHNESS_ERRORS],
+  errors: [
+    'RPC_UNAUTHENTICATED',
+    'RPC_FORBIDDEN',
+    'TRAIL_ARCHIVE_UNREADABLE',
+    'VAULT_UNAVAILABLE',
+    ...FRESHNESS_ERRORS,
+  ],
   examples: [
     { name: 'none', params: { departed: 3, auth: SAMPLE.auth }, result: { items: [], next: null } },
   ],

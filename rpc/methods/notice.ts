@@ -13,6 +13,7 @@ export interface NoticeQuery {
   readonly sinceMs: number
   readonly after: string | undefined
   readonly waitMs: number
+  readonly skipUnreadable?: boolean | undefined
 }
 
 export interface NoticePort {
@@ -39,12 +40,19 @@ const list = defineMethod({
     after: Type.Optional(hexBytes(14, '`next` of the previous response')),
     waitMs: Type.Optional(Type.Integer({ minimum: 0, maximum: WAIT_MS_MAX })),
     consistency,
+    skipUnreadable: Type.Optional(
+      Type.Boolean({
+        description: 'leave out archived notices that cannot be read, and do not fail',
+      }),
+    ),
   },
   result: notices,
   errors: [
     'RPC_UNAUTHENTICATED',
     'RPC_CURSOR_INVALID',
     'UPGRADE_VOTE_MISSING',
+    'TRAIL_ARCHIVE_UNREADABLE',
+    'VAULT_UNAVAILABLE',
     ...FRESHNESS_ERRORS,
   ],
   examples: [
@@ -73,9 +81,13 @@ const list = defineMethod({
   access: 'signed',
   rateClass: 'read',
   timeoutMs: WAIT_MS_MAX + 5_000,
-  handle: async (ports, { sinceMs = 0, after, waitMs = 0, ...params }, context) => {
+  handle: async (ports, { sinceMs = 0, after, waitMs = 0, skipUnreadable, ...params }, context) => {
     await fresh(ports, params.consistency, context)
-    return ports.notice.list({ sinceMs, after, waitMs }, callerOf(context), context.signal)
+    return ports.notice.list(
+      { sinceMs, after, waitMs, skipUnreadable },
+      callerOf(context),
+      context.signal,
+    )
   },
 })
 

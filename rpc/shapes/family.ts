@@ -12,6 +12,7 @@ import {
   timeMs,
   transactionId,
 } from '../schema.ts'
+import { incomplete } from './notice.ts'
 
 export const petitionList = record({
   items: Type.Array(transactionId, { description: 'petitions, newest first' }),
@@ -29,12 +30,14 @@ export const petitionList = record({
         "the state of the answer for emergencies that holds in place of a recovered representative's yes",
     }),
   ),
+  incomplete,
   asOf,
 })
 export type PetitionList = Static<typeof petitionList>
 
 export const wardList = record({
   items: Type.Array(accountId, { description: 'patient accounts, newest first' }),
+  incomplete,
   asOf,
 })
 export type WardList = Static<typeof wardList>

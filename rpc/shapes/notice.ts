@@ -5,6 +5,13 @@ import { NOTICE_CONTRACTS } from '../../primitives/calls/notices.ts'
 import { asOf, height, hexBytes, hexUpTo, oneOf, record } from '../schema.ts'
 import { slug, timeMs, transactionId } from '../schema.ts'
 
+export const incomplete = Type.Optional(
+  Type.Boolean({
+    description:
+      'a part of the audit archive cannot be read, so items older than 90 days may be missing',
+  }),
+)
+
 export const notice = record({
   transaction: transactionId,
   height,
@@ -21,6 +28,7 @@ export const notices = record({
   items: Type.Array(notice),
   next: hexBytes(14, 'the list is complete up to here; pass it as `after`'),
   more: Type.Boolean({ description: 'the node has later notices' }),
+  incomplete,
   asOf,
 })
 export type Notices = Static<typeof notices>

@@ -1,5 +1,5 @@
 /** Prints the parts of a trail that are notices: locks, overruled vetoes and exports of all trails. */
-import { describeNotices, listNotices } from '../../../client/actions/family/notices.ts'
+import { describeNotices, listAllNotices } from '../../../client/actions/family/notices.ts'
 import { attemptInto, type AuditGap } from '../../../client/audit/attempt.ts'
 import { oneLine } from '../../../client/audit/export-facts.ts'
 import type { Client } from '../../../client/create-client.ts'
@@ -22,9 +22,7 @@ export async function printAccountEvents(
   subject: Uint8Array = client.signer().id,
 ): Promise<void> {
   const gaps: AuditGap[] = []
-  const listed = await attemptInto(gaps, undefined)('records', () =>
-    listNotices(client, { sinceMs: 0 }),
-  )
+  const listed = await attemptInto(gaps, undefined)('records', () => listAllNotices(client))
   if (listed === undefined) {
     const { code } = gaps[0]!.error
     // Protocol 1 has no notices.

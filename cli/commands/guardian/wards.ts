@@ -76,7 +76,10 @@ async function wardsTable({ client }: Person, wards: readonly WalletWard[]): Pro
 
 function list({ json }: PersonOptions, command: Command): Promise<void> {
   return withWallet(command, async (person) => {
-    const wards = await listWalletWards(person.client, person.wallet)
+    const wards = await listWalletWards(person.client, person.wallet, {
+      onIncomplete: () =>
+        say('incomplete: the node cannot read its audit archive, so people may be missing'),
+    })
     if (json === true) printJson(wards)
     else print(wards.length === 0 ? 'nobody has named you' : await wardsTable(person, wards))
   })

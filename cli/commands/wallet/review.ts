@@ -226,6 +226,7 @@ function reviewText(found: Described): string {
   const indented = (lines: readonly string[]): string[] => lines.map((line) => `  ${line}`)
   return [
     headline(found),
+    ...(found.incomplete ? ['incomplete: old answers to identity claims could not be read'] : []),
     ...people('ended guardians', change?.guardians, 'name yours again: stele guardian name'),
     ...people(
       'ended representatives',

@@ -58,6 +58,6 @@ export function noticeWarnings({
   return [
     ...new Set(silent.map(silenceText)),
     ...(stale ? ['warning: the nodes have no leader, so the newest notices may be missing'] : []),
-    ...unread.map((id) => `incomplete: no node gave the notices of account ${short(id)}`),
+    ...unread.map((id) => `incomplete: no node gave all notices of account ${short(id)}`),
   ]
 }

@@ -41,6 +41,7 @@ import type { RpcPetitionList } from '../../../primitives/rpc-types.ts'
 import { provenAccount, signedOf } from '../../charts/sources.ts'
 import { withTransport } from '../../create-client.ts'
 import type { Client, SignedOptions } from '../../create-client.ts'
+import { catchUp } from '../../notices/catch-up.ts'
 import { clientError } from '../../errors.ts'
 import { fingerprintOf, type PublicKeys } from '../../family/fingerprint.ts'
 import { bytesOf } from '../../hex.ts'
@@ -94,9 +95,11 @@ export interface FamilyView {
   readonly lapsed?: RpcPetitionList['lapsed']
   /** Newest first: the open ones and a few closed ones. */
   readonly petitions: readonly PetitionView[]
+  /** No node could read all of the audit archive, so petitions older than 90 days may be missing. */
+  readonly incomplete?: true
 }
 
-export interface WardView extends Omit<FamilyView, 'petitions'> {
+export interface WardView extends Omit<FamilyView, 'petitions' | 'incomplete'> {
   /** The institution that enrolled the patient. */
   readonly member: number
   readonly isGuardian: boolean
@@ -116,6 +119,7 @@ export async function getFamily(
   const subject = options.subject ?? client.signer(options.account).id
   const params = { subject: toHex(subject), consistency: 'linearizable' } as const
   let lapsed: FamilyView['lapsed']
+  let isComplete = false
   const ask = async (asked: Client, limits = {}): Promise<[string, Client][]> => {
     const answer = await asked.callSigned('family_petitions', params, {
       ...signed,
@@ -123,6 +127,7 @@ export async function getFamily(
     })
     const { items, nominations = [] } = answer
     if (asked === client) lapsed = answer.lapsed
+    isComplete ||= !answer.incomplete
     const { openMax, closedMax } = FAMILY_LIST_LIMITS
     return [...items, ...nominations].slice(0, openMax + closedMax).map((id) => [id, asked])
   }
@@ -162,6 +167,7 @@ export async function getFamily(
     ...(await familyView(client, subject, { family, nowMs }, signed)),
     petitions,
     ...(lapsed && { lapsed }),
+    ...(!isComplete && { incomplete: true }),
   }
 }
 
@@ -172,22 +178,27 @@ export async function getPetition(
   options: SignedOptions = {},
 ): Promise<PetitionView> {
   const signed = signedOf(options)
-  // This read waits until the node has everything that is committed.
-  await client.callSigned(
-    'family_petitions',
-    { subject: toHex(client.signer(options.account).id), consistency: 'linearizable' },
-    signed,
-  )
+  await catchUp(client, signed)
   const row = await provenPetition(client, id, signed)
   const { family, nowMs } = await provenFamily(client, row.subject, signed)
   return markOverruling(client, petitionView(id, row, notBefore(family, row), nowMs), signed)
 }
 
+export interface WardOptions extends SignedOptions {
+  /** Called if the node cannot read all of its archive. Wards of over 90 days may then be missing. */
+  readonly onIncomplete?: () => void
+}
+
 /** The patients of whom the signing account is a guardian or representative. */
-export async function listWards(client: Client, options: SignedOptions = {}): Promise<WardView[]> {
+export async function listWards(client: Client, options: WardOptions = {}): Promise<WardView[]> {
   const signed = signedOf(options)
   const own = client.signer(options.account).id
-  const { items } = await client.callSigned('family_wards', { consistency: 'linearizable' }, signed)
+  const { items, incomplete } = await client.callSigned(
+    'family_wards',
+    { consistency: 'linearizable' },
+    signed,
+  )
+  if (incomplete) options.onIncomplete?.()
   const wards: WardView[] = []
   for (const hex of items.slice(0, FAMILY_LIST_LIMITS.wardsMax)) {
     const subject = bytesOf('items', hex, 32)

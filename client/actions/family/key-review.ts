@@ -59,6 +59,8 @@ export interface KeyReview {
   readonly otherKeys: readonly AccountKey[]
   /** The newest answer to each identity claim. `answerClaim` changes it. */
   readonly answers: readonly { claim: Uint8Array; claimant: number; answer: string }[]
+  /** Set if old `answers` may be missing, because no node can read all archived notices. */
+  readonly incomplete?: true
 }
 
 /** The signing account's last loss of a key, with a state proof. It works while suspended. */
@@ -89,7 +91,7 @@ export async function reviewKeyChange(
   const stored = await storedConsents(client, at, options)
   const change = await getKeyChange(client, signed)
   const { sinceMs = Number(change?.timeMs ?? client.nowMs()) - DEFAULT_SPAN_MS } = options
-  const [family, row, { notices }] = await Promise.all([
+  const [family, row, { notices, unread }] = await Promise.all([
     getFamily(client, signed),
     provenAccount(client, at.patient, signed),
     listNotices(client, { ...signed, sinceMs }),
@@ -122,6 +124,7 @@ export async function reviewKeyChange(
     answers: answers
       .filter((each) => each === answers.findLast(({ claim }) => equalBytes(claim, each.claim)))
       .map(({ claim, claimant, answer }) => ({ claim, claimant, answer })),
+    ...(unread.length > 0 && { incomplete: true }),
   }
 }
 

@@ -1,7 +1,7 @@
 /** Finds the people whom any account of a wallet guards or represents. */
 import { equalBytes } from '../../../primitives/bytes.ts'
 import { listWards } from './get-family.ts'
-import type { WardView } from './get-family.ts'
+import type { WardOptions, WardView } from './get-family.ts'
 import type { Client } from '../../create-client.ts'
 import type { Wallet } from '../../wallet.ts'
 
@@ -15,7 +15,7 @@ export interface WalletWard extends WardView {
 export async function listWalletWards(
   client: Client,
   wallet: Wallet,
-  options: { readonly signal?: AbortSignal } = {},
+  options: Omit<WardOptions, 'account'> = {},
 ): Promise<WalletWard[]> {
   const saved = wallet.wards.list()
   const enrolled = wallet.relations.filter(({ account }) => account !== undefined)

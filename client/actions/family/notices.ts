@@ -1,5 +1,6 @@
 /** Lists, follows and words the notices about emergencies and family (docs/staff/emergency.md). */
 import { groupBy } from '../../../primitives/collections/group-by.ts'
+import { SteleError } from '../../../primitives/error.ts'
 import { REQUEST_TOLERANCE_MS } from '../../../primitives/request.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 import { attemptInto } from '../../audit/attempt.ts'
@@ -30,7 +31,10 @@ export interface NoticeList {
   /** The start that was used. */
   readonly sinceMs: number
   readonly silent: SilentNode[]
-  /** The accounts for which no node answered. If this is not empty, the list is incomplete. */
+  /**
+   * The accounts for which no node answered, or none could read all archived notices. If this is
+   * not empty, the list is incomplete.
+   */
   readonly unread: Uint8Array[]
   /** No node that answered had a leader, so the newest notices may be missing. */
   readonly stale: boolean
@@ -72,7 +76,7 @@ export async function listNotices(
   const sinceMs = Math.max(0, options.sinceMs ?? client.nowMs() - DEFAULT_SPAN_MS)
   const silent: SilentNode[] = []
   const unread: Uint8Array[] = []
-  const read = async (sources: readonly Source[]): ReturnType<typeof allOf> => {
+  const read = async (sources: readonly Source[]) => {
     const answers = await Promise.all(
       sources.map((source) =>
         unlessSilent(
@@ -86,22 +90,33 @@ export async function listNotices(
       ),
     )
     const lists = answers.filter((each) => each !== undefined)
-    if (lists.length === 0) unread.push(sources[0]!.account.id)
+    const complete = lists.filter(({ incomplete }) => !incomplete)
+    if (complete.length === 0) unread.push(sources[0]!.account.id)
     // A node that repeats a notice still counts once.
-    const copies = lists.flatMap(({ notices }) => [
-      ...new Map(notices.map((each) => [each.id, each])).values(),
+    const copies = lists.flatMap(({ notices, incomplete }) => [
+      ...new Map(notices.map((notice) => [notice.id, { notice, incomplete }])).values(),
     ])
-    const notices = [...groupBy(copies, ({ id }) => id).values()].map((same) => ({
-      ...same[0]!,
-      disputed: 2 * same.length <= lists.length,
+    const notices = [...groupBy(copies, ({ notice }) => notice.id).values()].map((same) => ({
+      ...same[0]!.notice,
+      // An incomplete list does not speak against a notice that it lacks.
+      disputed: 2 * same.length <= complete.length + same.filter((each) => each.incomplete).length,
     }))
-    return { notices, stale: lists.length > 0 && lists.every(({ stale }) => stale) }
+    const isAnswered = lists.length > 0
+    return { notices, isAnswered, stale: isAnswered && lists.every(({ stale }) => stale) }
   }
   const lists = await Promise.all(sourcesOf(client, options).map(read))
-  if (unread.length === lists.length)
+  if (!lists.some(({ isAnswered }) => isAnswered))
     throw (silent.find(({ error }) => !error.retryable) ?? silent[0]!).error
   const notices = dateSecondSteps(lists.flatMap((list) => list.notices).sort(oldestFirst))
   return { notices, sinceMs, silent, unread, stale: lists.some(({ stale }) => stale) }
+}
+
+/** Lists every notice of the signing account, for a history that must have no silent gap. */
+export async function listAllNotices(client: Client, signal?: AbortSignal): Promise<NoticeList> {
+  const list = await listNotices(client, { sinceMs: 0, ...(signal && { signal }) })
+  if (list.unread.length === 0) return list
+  const message = 'no node can read all archived notices'
+  throw new SteleError({ code: 'TRAIL_ARCHIVE_UNREADABLE', message, retryable: true })
 }
 
 /**

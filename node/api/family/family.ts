@@ -31,7 +31,7 @@ import type {
   TagKeyTaken,
   WardList,
 } from '../../../rpc/shapes/family.ts'
-import { PAGE_LIMITS, readPage } from '../../../state/db/indexes.ts'
+import { PAGE_LIMITS, readPage, type IndexReader } from '../../../state/db/indexes.ts'
 import type { TagKeyRelay } from '../../charts/tag-key-relay.ts'
 import type { TrailRows } from '../../trail/trail-rows.ts'
 import { requireCharts } from '../charts/chart.ts'
@@ -82,7 +82,8 @@ export class NodeFamily implements FamilyPort {
     const { asOf } = this.#head
     const items = new Set<string>()
     const room = { open: FAMILY_LIST_LIMITS.openMax, closed: FAMILY_LIST_LIMITS.closedMax }
-    for await (const { petition: id, subject: of } of this.#events(subject)) {
+    const notices = this.#trail.skippingUnreadable()
+    for await (const { petition: id, subject: of } of this.#events(notices, subject)) {
       if (id === undefined || !equalBytes(of, subject) || items.has(toHex(id))) continue
       const found = this.#reader.get(petitions, id) ?? this.#reader.get(nominations, id)!
       const family = familyOf(this.#reader, subject)
@@ -100,6 +101,7 @@ export class NodeFamily implements FamilyPort {
       ...(nominated.length > 0 && { nominations: nominated }),
       ...(lapsed.length > 0 && { lapsed }),
       ...(answer && { standingAnswer: answer }),
+      ...(notices.isIncomplete && { incomplete: true }),
       asOf,
     }
   }
@@ -132,7 +134,8 @@ export class NodeFamily implements FamilyPort {
     const own = fromHex(caller.account)
     const seen = new Set<string>()
     const items: string[] = []
-    for await (const { subject } of this.#events(own)) {
+    const notices = this.#trail.skippingUnreadable()
+    for await (const { subject } of this.#events(notices, own)) {
       if (seen.has(toHex(subject))) continue
       seen.add(toHex(subject))
       const sources = presentSources(this.#node.parts)
@@ -141,7 +144,7 @@ export class NodeFamily implements FamilyPort {
         standingRepresentation(sources, subject, own) !== undefined
       if (acts && items.push(toHex(subject)) === FAMILY_LIST_LIMITS.wardsMax) break
     }
-    return { items, asOf }
+    return { items, ...(notices.isIncomplete && { incomplete: true }), asOf }
   }
 
   inherited(query: InheritedQuery, caller: Caller): Promise<InheritedAppointments> {
@@ -180,13 +183,13 @@ export class NodeFamily implements FamilyPort {
   }
 
   /** The events of the `guardians` contract that an account was told of, newest first. */
-  async *#events(owner: Uint8Array): AsyncGenerator<About> {
+  async *#events(notices: IndexReader, owner: Uint8Array): AsyncGenerator<About> {
     const { world } = this.#node.parts
     const query = { space: 'noticeByAccount', order: 'newest', owner } as const
     const bounds = { atHeight: world.height, limit: PAGE_LIMITS.rowsMax }
     let after: string | undefined
     do {
-      const page = await readPage(this.#trail, { ...query, ...bounds, after })
+      const page = await readPage(notices, { ...query, ...bounds, after })
       for (const { value } of page.rows) {
         const { contract, name, data } = decode(notice, value)
         // `identity` emits the notice of a lock, which concerns no petition and no ward.

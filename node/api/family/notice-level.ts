@@ -7,12 +7,13 @@ import { repeatedExports } from '../../../contracts/guardians/trail-exports.ts'
 import { accounts } from '../../../contracts/identity/accounts.ts'
 import { mergeRowOf } from '../../../contracts/identity/merges/tables.ts'
 import { readerOf } from '../../../contracts/index.ts'
-import { equalBytes } from '../../../primitives/bytes.ts'
+import { equalBytes, u64Bytes } from '../../../primitives/bytes.ts'
 import { chartsEvents } from '../../../primitives/calls/charts/charts.ts'
 import { guardiansEvents } from '../../../primitives/calls/guardians.ts'
 import { notice } from '../../../primitives/calls/notices.ts'
 import { decode } from '../../../primitives/codec.ts'
-import { PAGE_LIMITS, readPage, type PageRow } from '../../../state/db/indexes.ts'
+import type { PageRow } from '../../../state/db/indexes.ts'
+import { rowKey } from '../../../state/db/keyspace.ts'
 import type { NoticeSource } from './notice-source.ts'
 
 type World = Pick<NoticeSource, 'rows' | 'view'>
@@ -55,16 +56,13 @@ async function wasAnnouncedForWholeChart(
   erasure: Uint8Array,
   atHeight: number,
 ): Promise<boolean> {
-  const query = { space: 'noticeByAccount', owner, order: 'newest', atHeight } as const
-  let after: string | undefined
-  do {
-    const page = await readPage(world.rows(), { ...query, after, limit: PAGE_LIMITS.rowsMax })
-    for (const { value } of page.rows) {
-      const { transaction, contract, name, data } = decode(notice, value)
-      if (contract === 'charts' && name === 'erasureAnnounced' && equalBytes(transaction, erasure))
-        return decode(chartsEvents.erasureAnnounced, data).all
-    }
-    after = page.next ?? undefined
-  } while (after !== undefined)
+  const from = rowKey('noticeByAccount', owner, u64Bytes(0))
+  const to = rowKey('noticeByAccount', owner, u64Bytes(atHeight + 1))
+  // Whole pages would open archives that are older than the announcement.
+  for await (const { value } of world.rows().range({ from, to, reverse: true })) {
+    const { transaction, contract, name, data } = decode(notice, value)
+    if (contract === 'charts' && name === 'erasureAnnounced' && equalBytes(transaction, erasure))
+      return decode(chartsEvents.erasureAnnounced, data).all
+  }
   return false
 }

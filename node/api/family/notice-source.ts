@@ -10,7 +10,7 @@ export interface NoticeSource extends Pick<WorldState, 'height' | 'view'> {
 
 export function withArchivedNotices(
   world: Pick<WorldState, 'height' | 'view'>,
-  trail: TrailRows,
+  trail: IndexReader,
 ): NoticeSource {
   return {
     get height() {

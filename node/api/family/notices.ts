@@ -35,14 +35,20 @@ export class NodeNotices implements NoticePort {
     requireCharts(this.#node.parts)
     const deadline = performance.now() + query.waitMs
     const isOver = (): boolean => performance.now() >= deadline || signal.aborted
-    const source = withArchivedNotices(world, this.#trail)
+    const partial = query.skipUnreadable ? this.#trail.skippingUnreadable() : undefined
+    const source = withArchivedNotices(world, partial ?? this.#trail)
     const skipHeight = await lastHeightBefore(this.#trail, query.sinceMs)
     for (let { after } = query; ;) {
       const { height } = world
       const page = await noticePage(source, { ...query, after, skipHeight }, caller, clock.nowMs())
       this.#requireStanding(caller)
       requireKey(this.#node.parts, caller)
-      if (page.items.length > 0 || isOver()) return { ...page, asOf: this.#head.asOf }
+      if (page.items.length > 0 || isOver())
+        return {
+          ...page,
+          ...(partial?.isIncomplete && { incomplete: true }),
+          asOf: this.#head.asOf,
+        }
       after = page.next
       do await sleep(POLL_MS)
       while (world.height === height && !isOver())

@@ -94,6 +94,8 @@ export const text: typeof en.text = {
   notThem: 'Si la persona no lo pidió, no lo apruebe y avise al hospital.',
   stop: 'Detener esta solicitud',
   hasStopped: 'Detuvo la solicitud. Explique el motivo al hospital.',
+  incomplete:
+    'No pudimos cargar las entradas antiguas. Aquí puede faltar una persona o una solicitud.',
   whileLocked: (name) =>
     `${name}: se pidió a los responsables del hospital abrir la cuenta de esta persona a un teléfono nuevo o a un representante. La cuenta de usted está bloqueada, pero aún puede detenerlo si la persona no lo pidió.`,
   mayNot: 'Usted no puede decidir sobre esta solicitud.',

@@ -136,3 +136,21 @@ t.test('an archive that cannot be read fails a list of old notices, and no other
   )
   t.equal(await lastHeightBefore(node.trail.rows, 0), 0)
 })
+
+t.test('a reader that skips unreadable parts gives the other rows, and says so', async (t) => {
+  const { nodes, notify, endPeriod } = await openScene(t, 1)
+  const [node] = nodes
+  const [old] = await notify([1])
+  for (let i = 0; i < 2; i++) await endPeriod(0n, nodes, true)
+  const [recent] = await notify([1])
+  await node.trail.archiver.run()
+  for (const fault of ['VAULT_UNAVAILABLE', 'VAULT_NOT_FOUND', undefined]) {
+    node.fault = fault
+    const rows = node.trail.rows.skippingUnreadable()
+    t.same(
+      await listed({ trail: { rows } }, 1, 'newest'),
+      (fault ? [recent] : [recent, old]).map(({ value }) => toHex(value)),
+    )
+    t.equal(rows.isIncomplete, fault !== undefined)
+  }
+})
