@@ -134,8 +134,11 @@ export class Archiver {
       isComplete: true,
       atMs: 0n,
     }
-    const save = (row: typeof fresh) =>
-      this.#write([{ key: ROUND_KEY, value: encode(roundRow, row) }])
+    // No snapshot holds this row, so it need not wait for one that is under way.
+    const save = async (row: typeof fresh): Promise<void> => {
+      await world.amend([{ key: ROUND_KEY, value: encode(roundRow, row) }])
+      await pace()
+    }
     const stored = world.rows().get(ROUND_KEY)
     const last = stored && decode(roundRow, stored)
     const round = { ...(!isForced && last?.horizon === fresh.horizon ? last : fresh) }

@@ -154,3 +154,14 @@ t.test('a reader that skips unreadable parts gives the other rows, and says so',
     t.equal(rows.isIncomplete, fault !== undefined)
   }
 })
+
+t.test('a snapshot under way does not hold up a round that removes nothing', async (t) => {
+  const { nodes, notify, endPeriod } = await openScene(t, 1)
+  const [{ trail, world }] = nodes
+  await notify([1])
+  for (let i = 0; i < 2; i++) await endPeriod(0n, nodes, true)
+  await trail.archiver.run()
+  const held = world.hold()
+  t.equal(await trail.archiver.renew(), true)
+  await held.release()
+})
