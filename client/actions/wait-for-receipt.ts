@@ -18,9 +18,9 @@ import { sendEverywhere, sendTransaction, type SendOptions } from './send-transa
 
 export interface WaitOptions extends RequestOptions {
   /** `committed`: a majority holds it, no failure of nodes undoes it. `final`: a quorum attested it, so no liar among them does either. */
-  readonly until?: 'committed' | 'final' | undefined
+  readonly until?: 'committed' | 'final'
   /** Longest wait in all, ms. Then `CLIENT_TIMED_OUT`: the outcome is unknown. */
-  readonly waitMs?: number | undefined
+  readonly waitMs?: number
   /** The signed bytes: sent again, to every node, when one says it does not know them. Its first holder may have died before it told anybody. */
   readonly resend?: Pick<Transaction, 'bytes'>
 }
@@ -50,14 +50,13 @@ export function waitForReceipt(client: Client, id: Uint8Array, options: WaitOpti
 }
 
 async function awaitReceipt(client: Client, id: Uint8Array, { until = 'final', waitMs = WAIT_DEFAULTS.waitMs, resend, ...options }: WaitOptions): Promise<ConfirmedReceipt> {
-  const hex = toHex(id)
   const deadline = client.nowMs() + waitMs
   const nodes = client.transport.nodes()
   const pollMsMax = resend === undefined && nodes.length === 1 ? WAIT_DEFAULTS.pollMsMax : WAIT_DEFAULTS.turnMs
   const failed = new Set<number>()
   for (let [turn, teller] = [0, client]; ; teller = beginningWith(client, nodes, ++turn)) {
     const left = deadline - client.nowMs()
-    if (left <= 0) throw clientError('CLIENT_TIMED_OUT', { retryable: true, details: { id: hex, waitMs } })
+    if (left <= 0) throw clientError('CLIENT_TIMED_OUT', { retryable: true, details: { id: toHex(id), waitMs } })
     const told = await askOutcome(teller, id, until, Math.max(1, Math.min(left, pollMsMax)), options).catch((error: unknown) => {
       // Anybody can refuse, or say expired or final; only a proof that holds shows an outcome, and a sound node has it in a moment.
       if (SETTLED.has(errorCode(error)) || isRetryable(error) || failed.add(turn % nodes.length).size === nodes.length) throw error
@@ -93,7 +92,7 @@ async function prove(client: Client, id: Uint8Array, hex: string, options: Reque
 
 /** `sendTransaction` and `waitForReceipt` in one. */
 export async function sendAndWait<C extends ContractName, N extends CallName<C>>(
-  client: Client, call: { readonly contract: C; readonly call: N; readonly args: CallArgs<C, N> }, { until, waitMs, ...options }: SendOptions & WaitOptions = {},
+  client: Client, call: { readonly contract: C; readonly call: N; readonly args: CallArgs<C, N> }, { until = 'final', waitMs = WAIT_DEFAULTS.waitMs, ...options }: SendOptions & WaitOptions = {},
 ): Promise<ConfirmedReceipt> {
   const { transaction } = await sendTransaction(client, call, options)
   const { signal, timeoutMs } = options
@@ -101,6 +100,6 @@ export async function sendAndWait<C extends ContractName, N extends CallName<C>>
 }
 
 function unproven(id: Uint8Array, receipt: RpcTxReceipt): ConfirmedReceipt {
-  const events: Receipt['events'] = receipt.events.map(({ contract, name, data }) => ({ contract, name, data: bytesOf('events.data', data) }))
+  const events: Receipt['events'] = receipt.events.map((event) => ({ ...event, data: bytesOf('events.data', event.data) }))
   return { id, height: receipt.height, events: decodeEvents({ tx: id, position: receipt.position, code: receipt.code, cost: receipt.cost, events }) }
 }
