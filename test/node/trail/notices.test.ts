@@ -2,11 +2,15 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import t from 'tap'
+import { NodeFamily } from '../../../node/api/family/family.ts'
+import { NodeNotices } from '../../../node/api/family/notices.ts'
 import { lastHeightBefore } from '../../../node/api/family/notice-source.ts'
 import { ArchiveComparison } from '../../../node/verify/trail.ts'
 import { toHex } from '../../../primitives/bytes.ts'
+import { noticeMethods } from '../../../rpc/methods/notice.ts'
 import { readPage } from '../../../state/db/indexes.ts'
 import { heightOf } from '../../../state/db/trail-catalog.ts'
+import { ConsentWorld } from '../../helpers/worlds/consent-world.ts'
 import { openScene, rowsIn, snapshotRows, subjectOf } from './scene.ts'
 
 const OWNERS = [1, 2, 3]
@@ -164,4 +168,26 @@ t.test('a snapshot under way does not hold up a round that removes nothing', asy
   const held = world.hold()
   t.equal(await trail.archiver.renew(), true)
   await held.release()
+})
+
+t.test('the methods that read notices go on without an unreadable part', async (t) => {
+  const { nodes, notify, endPeriod, clock } = await openScene(t, 1)
+  const [node] = nodes
+  await notify([1])
+  for (let i = 0; i < 2; i++) await endPeriod(0n, nodes, true)
+  await node.trail.archiver.run()
+  node.fault = 'VAULT_UNAVAILABLE'
+  const chain = new ConsentWorld()
+  const world = { height: 100, view: () => chain.state }
+  const served = {
+    parts: { world, clock, executor: { tip: { height: 100, timeMs: chain.timeMs } } },
+  }
+  const caller = { account: toHex(subjectOf(1)), kind: 'patient', member: 1 }
+  const ports = { notice: new NodeNotices(served, node.trail.rows, {}) }
+  const list = (params) =>
+    noticeMethods[0].handle(ports, params, { caller, signal: new AbortController().signal })
+  await t.rejects(list({}), { code: node.fault })
+  t.has(await list({ skipUnreadable: true }), { incomplete: true })
+  const family = new NodeFamily(served, undefined, node.trail.rows, {})
+  t.has(await family.wards(caller), { incomplete: true })
 })
