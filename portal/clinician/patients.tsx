@@ -1,4 +1,4 @@
-/** The people who share their records with this clinician. */
+/** A clinician's first screen: the box, her recent charts, and the people who share with her by name. */
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { listPatients, toHex } from 'stele'
@@ -17,12 +17,16 @@ import { Card, Note, Page } from '../ui/page.tsx'
 import { Empty } from '../ui/states.tsx'
 import { ownOpenings } from './chart-news.ts'
 import { EarlierAccount } from './earlier-account.tsx'
+import { FindBox } from './find-box.tsx'
 import { NewsMark } from './news-mark.tsx'
 import { choosePatient } from './open-chart.ts'
+import { RecentCharts } from './recent-charts.tsx'
 import { bornWords, idsOf, placesOf } from './target.ts'
 import { isClinician } from './roles.ts'
 
 const PAGE = 50
+/** A list up to this length is read at a glance, and needs no filter. */
+const SHORT_LIST = 10
 const RELOAD_MS = 10_000
 
 export default function Patients(): JSX.Element {
@@ -34,15 +38,18 @@ export default function Patients(): JSX.Element {
     const timer = list.value && setTimeout(list.reload, RELOAD_MS)
     return () => clearTimeout(timer)
   }, [list.value])
+  const hasAnswer = list.value !== undefined || list.error !== undefined
   return (
     <Page title={text.patients} lead={text.patientsLead}>
       <EarlierAccount />
       {session.purposes?.length === 0 && <Note tone="warning">{text.notAllowed}</Note>}
+      {isClinician(session) && <FindBox />}
+      {isClinician(session) && hasAnswer && <RecentCharts except={list.value?.patients ?? []} />}
       <Loaded load={list}>
         {({ patients, unreadable }) => (
           <>
             {unreadable > 0 && <Note tone="warning">{text.unreadable(unreadable)}</Note>}
-            <Card>
+            <Card title={text.ownList}>
               {patients.length > 0 ? (
                 <MarkedList patients={patients} />
               ) : (
@@ -54,12 +61,7 @@ export default function Patients(): JSX.Element {
           </>
         )}
       </Loaded>
-      {isClinician(session) && (
-        <div class="actions">
-          <p class="muted">{text.notListed}</p>
-          <Button to="/find">{text.find}</Button>
-        </div>
-      )}
+      {isClinician(session) && <p class="muted">{text.notListed}</p>}
     </Page>
   )
 }
@@ -122,7 +124,9 @@ export function PatientList(
   if (patients.length > PAGE) matching.sort((a, b) => hasNews(b) - hasNews(a))
   return (
     <>
-      <Field type="search" label={text.filter} value={query} onInput={setQuery} />
+      {(patients.length > SHORT_LIST || query !== '') && (
+        <Field type="search" label={text.filter} value={query} onInput={setQuery} />
+      )}
       {matching.length === 0 && <Empty icon="search" title={text.noMatch} />}
       <List>
         {matching.slice(0, shown).map((patient) => (

@@ -13,16 +13,21 @@ import { Card } from '../ui/page.tsx'
 import { Problem } from '../ui/states.tsx'
 import { NewsMark } from './news-mark.tsx'
 import { openFound } from './open-found.ts'
-import { bornWords, placesOf } from './target.ts'
+import { bornWords, idsOf, isOf, placesOf, type RequestedPatient } from './target.ts'
 
 const RELOAD_MS = 10_000
 
-export function RecentCharts(): JSX.Element | null {
+/** `except` are the patients whom the screen lists already. */
+export function RecentCharts(props: {
+  readonly except?: readonly RequestedPatient[]
+}): JSX.Element | null {
+  const { except = [] } = props
   const { institution } = useNetwork()
   const { client, member } = useSession().staff!
   const { value, error, reload } = useLoad(
     (signal) => listRecentCharts(client, institution(member), { signal }),
-    [client],
+    // A patient who has left the other list may have ended her consent, so all are checked again.
+    [client, except.map(idsOf).join(' ')],
   )
   useEffect(() => {
     // Listing makes no audit entry. The timer starts once the last list has come.
@@ -36,11 +41,15 @@ export function RecentCharts(): JSX.Element | null {
         <Problem error={error} onRetry={reload} />
       </Card>
     )
-  if (value === undefined || value.length === 0) return null
+  // A chart with a further account stays, because the other list would miss that account's news.
+  const isListed = ({ accounts }: RecentChart): boolean =>
+    accounts.every(({ subject }) => except.some((each) => each.accounts.some(isOf(subject))))
+  const charts = value?.filter((chart) => !isListed(chart)) ?? []
+  if (charts.length === 0) return null
   return (
     <Card title={text.recent}>
       <List>
-        {value.map((chart) => (
+        {charts.map((chart) => (
           <RecentRow key={toHex(chart.accounts[0]!.subject)} {...chart} />
         ))}
       </List>

@@ -320,6 +320,12 @@ export async function findSteps(t, net, openDevice) {
         /Núñez\s+New records\s+Born 23 Nov 1961 · City Hospital and Lakeside Clinic/,
       ])
       await checkScreen(t, page, 'find-recent')
+      await goTo(page, '/patients')
+      await see(page, 'Nobody is on this list yet')
+      await recent.filter({ hasText: /José.*New/ }).waitFor()
+      t.equal(await recent.count(), 3, 'her first screen has them too')
+      t.equal(await page.getByRole('searchbox').count(), 1, 'and the one box')
+      await checkScreen(t, page, 'patients-recent')
       await openRecent(page, 'Núñez')
       await see(page, 'Shingles')
 

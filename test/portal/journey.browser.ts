@@ -94,7 +94,7 @@ t.test(
     await see(phone, 'Tennis elbow')
 
     await signInAs(ward, 'Dr Rao')
-    await see(ward, 'Nobody shares records with you yet')
+    await see(ward, 'Nobody is on this list yet')
     await follow(phone, 'Home')
     await follow(phone, 'Share my records')
     await phone.getByRole('searchbox').fill('adler')

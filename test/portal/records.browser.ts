@@ -125,7 +125,7 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
     'a clinician reads under a consent, and loses the chart with it',
     LONG,
     async (t) => {
-      await see(doctor, 'Nobody shares records with you yet')
+      await see(doctor, 'Nobody is on this list yet')
       const choices = { grantee: { account: rao.id }, purposes: ['TREAT'], days: 30 }
       await grantConsentEverywhere(ana.client, ana.wallet, choices, {
         holder: { name: 'Eva Silva', birthDate: '1984-06-02' },

@@ -12,9 +12,10 @@ export const text = {
   unconfirmed: (n: number): string => `${count(n, 'other hospital')} named, but not shared`,
   unverified: 'These names do not come from the records. Check the name at the top of the chart.',
   unreadable: (n: number): string => `We could not open the name on ${count(n, 'consent')}.`,
-  noPatients: 'Nobody shares records with you yet',
+  ownList: 'Shared with you by name',
+  noPatients: 'Nobody is on this list yet',
   notListed:
-    'A patient who shares with your whole institution is not listed here, but you can find them by name.',
+    'A patient who shares with your role or your whole institution is not on this list. Find them with the box above.',
   earlierAccount:
     'Patients who shared with your earlier account are not listed here. Once your administrator has passed on their consents, use Find a patient.',
   noMatch: 'No patient matches',
