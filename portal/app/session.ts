@@ -69,7 +69,7 @@ export interface Portal {
   lock(): void
   /** Locks, and deletes that work. */
   signOut(): void
-  /** The button for `signOut`. Only staff have it, because nothing is kept of a patient's session. */
+  /** The button for `signOut`. Only staff have it, because a patient has no work to keep. */
   readonly SignOut?: ComponentType<{ readonly look?: string }> | undefined
 }
 

@@ -6,11 +6,9 @@ import type { Network } from '../app/network.ts'
 import type { Session } from '../app/session.ts'
 import type { HeldChart } from '../chart/held-chart.ts'
 import { loadChartNews, readingAs, type OwnChart } from '../records/own-chart.ts'
+import { continueVisit, keepVisit, keptVisit, type KeptVisit, type Visitor } from './kept-visit.ts'
 
-interface LastVisit {
-  readonly since: ChartNews['since']
-  /** No hospital that answered knows of an earlier visit. */
-  readonly isFirst: boolean
+interface LastVisit extends KeptVisit {
   /** The accounts, in hex, whose hospitals did not answer. */
   readonly unread: ReadonlySet<string>
 }
@@ -19,6 +17,11 @@ export interface OwnNews extends ChartNews, Omit<LastVisit, 'since'> {}
 
 /** A visit lasts for the session, so that opening one new record does not take the others off Home. */
 const lastVisits = new WeakMap<Session, LastVisit>()
+
+const visitorOf = ({ wallet, ward }: Session): Visitor => ({
+  secret: wallet.relations[0]!.seed,
+  ward: ward?.key ?? '',
+})
 
 async function readLastVisit(
   network: Network,
@@ -36,7 +39,8 @@ async function readLastVisit(
   const failed = accounts.filter((_, at) => answers[at]!.status === 'rejected')
   const since = sinceOf(openings, accounts, readingAs(session).purpose)
   const unread = new Set(failed.map(({ subject }) => toHex(subject)))
-  return { since, isFirst: since.length === 0, unread }
+  const kept = await keptVisit(sessionStorage, visitorOf(session), Date.now())
+  return { ...continueVisit({ since, isFirst: since.length === 0 }, kept), unread }
 }
 
 /** Null if all her records are erased. */
@@ -50,6 +54,10 @@ export async function loadOwnNews(
   const news = await loadChartNews(held, visit.since, signal)
   if (news === undefined) return null
   lastVisits.set(session, { ...visit, since: news.since })
+  // The height of an account whose hospital did not answer is a guess, so the next session asks again.
+  const since = news.since.filter(({ subject }) => !visit.unread.has(toHex(subject)))
+  if (since.length > 0)
+    await keepVisit(sessionStorage, visitorOf(session), { ...visit, since }, Date.now())
   return { ...visit, ...news }
 }
 

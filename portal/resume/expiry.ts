@@ -1,12 +1,17 @@
-/** Deletes stored work whose time is over. This needs no key, so it also runs while the page is locked. */
+/** Deletes stored work and visits whose time is over. It needs no key, so it runs on a locked page too. */
 
 export const ENTRY_PREFIX = 'work '
+export const VISIT_PREFIX = 'visit '
 const CHECK_MS = 60_000
 
 /** An entry starts with the time at which it ends. */
 export function dropExpired(storage: Storage, nowMs: number): void {
   for (const [name, entry] of Object.entries<string>(storage))
-    if (name.startsWith(ENTRY_PREFIX) && Number.parseInt(entry) <= nowMs) storage.removeItem(name)
+    if (
+      (name.startsWith(ENTRY_PREFIX) || name.startsWith(VISIT_PREFIX)) &&
+      Number.parseInt(entry) <= nowMs
+    )
+      storage.removeItem(name)
 }
 
 export function watchExpiry(): void {

@@ -49,8 +49,14 @@ const settle = (page) =>
     () => document.querySelector('a[href^="tel:"]') && !document.querySelector('.loading'),
   )
 
-/** Locks the portal, and begins a new visit. */
+/** Locks the portal, and begins a new visit, as a new tab does. */
 async function visit(page, language) {
+  await page.evaluate(() => sessionStorage.clear())
+  await reopen(page, language)
+}
+
+/** Locks the portal, and unlocks it in the same tab. */
+async function reopen(page, language) {
   await page.evaluate((tag) => void (document.cookie = `stele-language=${tag}`), language)
   await goTo(page, '/home')
   await page.reload()
@@ -260,6 +266,13 @@ export async function seeWhatIsNew(t, { net, openDevice }) {
     await readHome(t, phone, language)
     await openNotice(t, phone, language, () => step(rao.client, emergency))
   }
+
+  await reopen(phone, 'es')
+  t.match(
+    await card(phone, WORDS.es.news).getByRole('link').first().innerText(),
+    WORDS.es.potassium,
+    'the news outlasts a lock and a change of language',
+  )
 
   await visit(phone, 'en')
   await see(phone, 'Nothing is new since your last visit.')
