@@ -1,8 +1,8 @@
 /** Looks up the patient whom a link from the hospital's own system names, and opens the chart. */
 import type { JSX } from 'preact'
 import { useLayoutEffect, useState } from 'preact/hooks'
-import { findPatient, type FoundPatient } from 'stele'
-import type { ReadablePatients } from 'stele/portal'
+import { findPatient, SteleError, type FoundPatient } from 'stele'
+import { findReadablePatients, type ReadablePatients } from 'stele/portal'
 import { href, navigate } from '../app/router.ts'
 import { useNetwork, useSession } from '../app/session.ts'
 import { withPlaceNames } from '../chart/sources.ts'
@@ -77,6 +77,10 @@ function unnamedHits({ accounts, failed, unindexed }: FoundPatient): ReadablePat
   }
 }
 
+/** The ledger has refused the lookup, which her own hospital's register does not need. */
+const isLookupRefused = (error: unknown): boolean =>
+  error instanceof SteleError && Object.hasOwn(text.lookupProblems, error.code)
+
 function Lookup({ linked }: { readonly linked: LinkedNumber }): JSX.Element {
   const network = useNetwork()
   const session = useSession()
@@ -84,11 +88,18 @@ function Lookup({ linked }: { readonly linked: LinkedNumber }): JSX.Element {
   const identifier = `${system}|${number}`
   const query = { number: identifier, birthDates: [], isWholeName: false }
   const lookup = useLoad(
-    async (signal) => {
-      const input = { identifier, details: { ...session.details, reason: '' }, survivors: true }
-      const found = await findPatient(session.staff!.client, input).catch(explain)
+    async (signal): Promise<ReadablePatients | undefined> => {
+      const { client, member } = session.staff!
+      const details = { ...session.details, reason: '' }
+      const found = await findPatient(client, { identifier, details, survivors: true }).catch(
+        (error: unknown) => (isLookupRefused(error) ? undefined : explain(error)),
+      )
+      if (found === undefined) {
+        const input = { query, member, institution: network.institution, details }
+        return findReadablePatients(client, input).catch(explain)
+      }
       // A hospital that did not answer may have the patient who is meant, so she chooses.
-      if (found.accounts.length === 0 || !found.complete) return found
+      if (found.accounts.length === 0 || !found.complete) return unnamedHits(found)
       // Meanwhile she may have left, or another link may have come.
       if (signal.aborted || location.hash !== href(LINK_PATH)) return undefined
       const accounts = withPlaceNames(network, found.accounts)
@@ -101,7 +112,7 @@ function Lookup({ linked }: { readonly linked: LinkedNumber }): JSX.Element {
   )
   return (
     <Loaded load={lookup} label={text.lookingFor(number)}>
-      {(found) => found && <Found query={query} result={unnamedHits(found)} />}
+      {(result) => result && <Found query={query} result={result} />}
     </Loaded>
   )
 }

@@ -359,6 +359,13 @@ export async function findSteps(t, net, openDevice) {
     t.notMatch(await shown(), 'No patient found')
     await checkScreen(t, page, 'find-budget-spent')
     t.match(await search(page, whole), /only at City Hospital[^]*F-100/, 'her own hospital goes on')
+
+    await goTo(page, '/chart?system=urn:example:hospital-2&number=F-100')
+    await see(page, 'The search is incomplete')
+    await goTo(page, '/find')
+    await goTo(page, '/chart?system=urn:example:hospital-1&number=F-100')
+    await page.locator('button.row', { hasText: 'José Núñez' }).waitFor()
+    t.match(await shown(), /only at City Hospital[^]*F-100/, 'also for a link, in its system alone')
   })
   await page.context().close()
 }
