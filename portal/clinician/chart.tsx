@@ -160,7 +160,11 @@ function Opened(props: Props): JSX.Element {
     <PatientChart
       hasApps
       {...{ target, chart, back, actions, notices }}
-      news={typeof news === 'object' ? { found: news, purpose: use!.purpose } : undefined}
+      news={
+        typeof news === 'object'
+          ? { found: news, purpose: use!.purpose, isStale: isChanged === true }
+          : undefined
+      }
     >
       <ChangeStatus change={refreshing} pending={chartText.refreshing} />
       {target.link && work.get().drafts.length > 0 && <Note>{text.draftWaits}</Note>}

@@ -24,6 +24,8 @@ const TONES = { critical: 'danger', abnormal: 'warning' } as const
 interface Props {
   readonly found: FoundNews
   readonly purpose: Purpose
+  /** The chart has changed since it was read, so the news may lack something. */
+  readonly isStale: boolean
   readonly reading: ScreenReading
   /** The accounts of the person on the screen, and what their records call her. */
   readonly accounts: readonly PatientAccount[]
@@ -32,7 +34,7 @@ interface Props {
 }
 
 export function NewsCard(props: Props): JSX.Element {
-  const { found, reading, accounts, onOpen } = props
+  const { found, isStale, reading, accounts, onOpen } = props
   const { news, baseline } = found
   const isSaveFailed = useSavedOpening(props)
   const [asked, setAsked] = useState(FIRST_ROWS)
@@ -58,7 +60,7 @@ export function NewsCard(props: Props): JSX.Element {
     const isNothingNew = !baseline.isFirst && news.unchecked.length === 0 && news.unopened === 0
     return (
       <>
-        {isNothingNew && <p class="muted no-print">{text.nothing(since)}</p>}
+        {isNothingNew && !isStale && <p class="muted no-print">{text.nothing(since)}</p>}
         {warnings}
       </>
     )

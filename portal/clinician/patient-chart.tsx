@@ -33,7 +33,9 @@ export function PatientChart(props: {
   readonly actions: ComponentChildren
   readonly notices: ComponentChildren
   readonly hasApps?: boolean
-  readonly news?: { readonly found: FoundNews; readonly purpose: Purpose } | undefined
+  readonly news?:
+    | { readonly found: FoundNews; readonly purpose: Purpose; readonly isStale: boolean }
+    | undefined
   readonly children?: ComponentChildren
 }): JSX.Element {
   const { target, chart, back, actions, notices, news, children } = props

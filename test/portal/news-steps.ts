@@ -205,6 +205,7 @@ export async function newsSteps(t, net, openDevice) {
     // The chart is still open, and has learnt of the change.
     await goTo(page, '/patients/chart')
     await see(page, 'This chart has changed')
+    t.equal(await page.getByText('Nothing is new').count(), 0)
     await goTo(page, '/patients')
     await whenSeen(page, () => button(page, name).click())
     const rows = await newsRows(page)
