@@ -83,7 +83,8 @@ export const text = {
     `You find only patients who have given their consent. You need it also for the records of ${here}, your own hospital. You can ask for it with the patient’s number.`,
   notSearched: (places: string): string =>
     `These results are incomplete. We could not search everything at ${places}.`,
-  unindexed: (places: string): string => `Nothing can be searched at ${places}.`,
+  unindexed: (places: string): string =>
+    `Searches leave out hospitals that publish no search index: ${places}.`,
 
   link: 'Link to a chart',
   lookingFor: (number: string): string => `Looking up ${number}…`,
