@@ -101,6 +101,7 @@ function NoHit({ query, result }: Props): JSX.Element {
   return (
     <Empty icon="person" title={isFinished ? title : text.notFinished}>
       {!isFinished && <p>{text.notFinishedWhy}</p>}
+      <p>{text.checkTyped}</p>
       <p class="muted">{text.consentNeeded(here)}</p>
       <div class="actions">
         <Button to="/ask" onClick={() => soughtNumber.set(isNumber ? query.number : undefined)}>

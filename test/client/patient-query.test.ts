@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import t from 'tap'
 import { hitsOf } from '../../client/portal/finding/hits.ts'
-import { isLikelyNumber, parsePatientQuery } from '../../client/portal/finding/query.ts'
+import { isLikelyNumber, numbersOf, parsePatientQuery } from '../../client/portal/finding/query.ts'
 import { FINDING_LIMITS } from '../../client/portal/finding/terms.ts'
 import { parseNameTerm } from '../../client/search/name-term.ts'
 
@@ -110,7 +110,7 @@ t.test('numbers stay numbers, and a mistake is named', async (t) => {
   numbers.push('A/1234/70', '030470-1234', 'MRN 12.345', '12-34-56')
   for (const number of numbers)
     t.same(parse(number), { number, birthDates: [], isWholeName: false })
-  t.has(parse('MRN 19840602'), { number: 'MRN 19840602', name: 'MRN', isWholeName: false })
+  t.has(parse('AB 19840602'), { number: 'AB 19840602', name: 'AB', isWholeName: false })
   t.has(parse('silva'), { name: 'silva', isWholeName: false })
   t.has(parse('Ana Silva 1984'), { name: 'Ana Silva', birthDates: ['1984'], isWholeName: false })
   t.has(parse('Max Born 1982-12-11'), { name: 'Max Born', isWholeName: true })
@@ -127,6 +127,26 @@ t.test('numbers stay numbers, and a mistake is named', async (t) => {
     'Ana Silva 2090-01-01': 'bad-date',
   }
   for (const [text, fault] of Object.entries(faults)) t.equal(parse(text), fault, text)
+})
+
+t.test('a number is sought with and without its label', async (t) => {
+  const labels = ['MRN ', 'mrn: ', '#', '# ', 'MRN #', 'NHS number ', 'Patient ID: ', 'record no. ']
+  for (const label of labels)
+    for (const number of ['106', '10010867', '19840602', '1984', 'F-100', '943 476 5919']) {
+      const query = parse(label + number)
+      t.same(numbersOf(query), [label + number, number])
+      t.ok(isLikelyNumber(query))
+    }
+  for (const text of ['MRN-1001', 'QQ 12 34 56 C', 'urn:x|#106'])
+    t.same(numbersOf(parse(text)), [text])
+  t.has(parse('Id Berg 21 May 1970'), { name: 'Id Berg', isWholeName: true })
+})
+
+t.test('an initial is a part of a name', async (t) => {
+  const isWhole = (name) => parse(`${name} 4/7/1947`).isWholeName
+  for (const name of ['S Williamson', 'Williamson, A.', 'Mr S.J. Williamson'])
+    t.equal(isWhole(name), false, name)
+  for (const name of ['Steve J Williamson', 'Sandra O']) t.equal(isWhole(name), true, name)
 })
 
 t.test('a word with a year or a date spends no lookup as a number', async (t) => {

@@ -215,6 +215,8 @@ export async function findSteps(t, net, openDevice) {
   await t.test('any number finds a patient, without its kind', LONG, async (t) => {
     await search(page, 'b 901')
     t.same(await rows(), ['Una Holm: Born 4 Mar 1970 · Lakeside Clinic (B-901)'])
+    for (const typed of ['MRN B-901', '#B-901'])
+      t.match(await search(page, typed), 'Una Holm', typed)
     await search(page, 'n-1')
     t.match(await rows(), [/City Hospital \(F-100\) · Lakeside Clinic \(B-900\)$/])
     t.match(await search(page, 'ab1234'), 'One number can belong to different people')
@@ -242,6 +244,7 @@ export async function findSteps(t, net, openDevice) {
       t.same(await rows(), ['Una Holm: Born 4 Mar 1970 · City Hospital (F-101)'])
       await checkScreen(t, page, 'find-partial')
       t.match(await search(page, 'Holm 1970'), /We searched only City Hospital[^]*F-101/)
+      t.match(await search(page, 'U Holm 4/3/1970'), /We searched only City Hospital[^]*F-101/)
       t.notMatch(await search(page, 'F-103'), /Yara|1980/, 'her consent leaves out her Patient')
       t.match(await rows(), [/^Records at City Hospital/])
     },
@@ -258,7 +261,10 @@ export async function findSteps(t, net, openDevice) {
     t.strictSame(await look('Wim Holm 25 May 1955', 'Wim'), await look('Bo Holm 25 May 1955', 'Bo'))
     t.strictSame(await look('F-999', 'F-999'), await look('f 102', 'f 102'))
     page.off('response', keep)
-    t.match(await shown(), /No patient found[^]*consent[^]*City Hospital, your own hospital/)
+    t.match(
+      await shown(),
+      /No patient found[^]*Check the number[^]*consent[^]*City Hospital, your own hospital/,
+    )
     t.same([await trailOf(wim), await trailOf(wimThere)], [[], []])
     await checkScreen(t, page, 'find-nobody')
 

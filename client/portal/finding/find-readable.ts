@@ -17,7 +17,7 @@ import { bytesOf } from '../../hex.ts'
 import type { FailedHospital } from '../../search/types.ts'
 import { listChartPurposes } from '../purposes.ts'
 import { hitsOf, type DescribedAccount, type PatientHit } from './hits.ts'
-import { isLikelyNumber, type PatientQuery } from './query.ts'
+import { isLikelyNumber, numbersOf, type PatientQuery } from './query.ts'
 import { FINDING_LIMITS, type CardList, type FoundCards } from './terms.ts'
 
 /** A hit whose hospital takes longer is listed without its name. */
@@ -68,12 +68,19 @@ async function nameOnlyHereOf(
   return isWholeName ? undefined : 'partial'
 }
 
-/** Each of these spends one lookup, so only a likely number is tried as one. It comes first. */
+/** Only a likely number is worth a lookup. A # is hardly ever a part of one. */
+function identifiersOf(query: PatientQuery): string[] {
+  const numbers = isLikelyNumber(query) ? numbersOf(query) : []
+  return numbers
+    .filter((number, at) => at === numbers.length - 1 || !number.includes('#'))
+    .map((number) => (number.includes('|') ? number : `${OWN_NUMBER_SYSTEM}|${number}`))
+}
+
+/** Each of these spends one lookup. Numbers come first. */
 function lookupsOf(query: PatientQuery, byName: boolean): Sought[] {
-  const { number = '', name, birthDates } = query
-  const identifier = number.includes('|') ? number : `${OWN_NUMBER_SYSTEM}|${number}`
+  const { name, birthDates } = query
   return [
-    ...(isLikelyNumber(query) ? [{ identifier }] : []),
+    ...identifiersOf(query).map((identifier) => ({ identifier })),
     ...(byName && name ? birthDates.map((birthDate) => ({ person: { name, birthDate } })) : []),
   ]
 }
@@ -109,14 +116,22 @@ async function searchRegister(
   const { isWholeName: _isWholeName, ...terms } = query
   const at = institution(member)
   const options = { signal: AbortSignal.timeout(REGISTER_WAIT_MS) }
-  const found = await callPortalSigned<CardList>(client, at, 'patientCard_search', terms, options)
+  const [, bare] = numbersOf(query)
+  const sought = bare === undefined ? [terms] : [terms, { ...terms, number: bare }]
+  const lists = await Promise.all(
+    sought.map((each) =>
+      callPortalSigned<CardList>(client, at, 'patientCard_search', each, options),
+    ),
+  )
   const source = { member, name: at.name }
-  const accounts = found.cards.map((card) => ({
-    subject: bytesOf('account', card.account, 32),
-    source,
-    card,
-  }))
-  return { accounts, hasMore: found.hasMore }
+  const accounts = lists
+    .flatMap(({ cards }) => cards)
+    .map((card) => ({
+      subject: bytesOf('account', card.account, 32),
+      source,
+      card,
+    }))
+  return { accounts, hasMore: lists.some(({ hasMore }) => hasMore) }
 }
 
 /** Adds the ledger's hits to those of the own register, each account once. */
@@ -168,8 +183,9 @@ export async function findReadablePatients(
   const own = isError(register) ? [] : register.accounts
   const found = lookups.flatMap(({ accounts }) => accounts)
   const described = await withFound(client, input, own, found)
-  const [first] = outcomes
-  const isFoundByNumber = isLikelyNumber(query) && !isError(first) && first!.accounts.length > 0
+  const isFoundByNumber = outcomes
+    .slice(0, identifiersOf(query).length)
+    .some((each) => !isError(each) && each.accounts.length > 0)
   const failed = lookups.flatMap((each) => each.failed)
   if (isError(register))
     failed.push({ member, name: institution(member).name, code: register.code })

@@ -19,8 +19,21 @@ const TITLE = /^(?:mrs?|ms|miss|dra?|sra?|srta)\.?$/i
 const NAME_WORD = /^['’ʼ]?\p{L}[\p{L}\p{M}'’ʼ.·‐–-]*(?:(?<=[\p{Ll}\p{M}])\d+)?$/u
 /** These scripts put no space between the family name and the given name. */
 const UNSPACED = /[\p{sc=Han}\p{sc=Hangul}\p{sc=Hiragana}\p{sc=Katakana}]{2}/u
-/** Dates that are written so can also be the end of a number, as in MRN 19840602. */
+/** Dates that are written so can also be the end of a number, as in AB 19840602. */
 const LIKE_NUMBER = /^[\d -]+$/
+/** A lone vowel without a dot may be a whole name, such as the Korean O. */
+const INITIAL = /^(?:(?:\p{L}\.)+|[b-df-hj-np-tv-xz])$/iu
+/** What announces a number, as in MRN 106, NHS no. 943 476 5919 or #106. */
+const LABEL =
+  /^(?:(?:mrn|nhs|ssn|id|(?:medical )?record|chart|patient|hospital)(?: (?:number|no\.?|id))?[ :#]+|# ?)/i
+/** Its first word has a digit, and no name follows. */
+const BARE_NUMBER = /^[^ |]*\d[^ |]*(?: [\d-]+)*$/
+
+/** Gives the number behind a label, if the text has one. */
+function withoutLabel(text: string): string | undefined {
+  const bare = text.replace(LABEL, '')
+  return bare !== text && BARE_NUMBER.test(bare) ? bare : undefined
+}
 
 const tokensOf = (text: string): string[] =>
   text.split(/[ ,;:()*^"]+/).filter((token) => /[\p{L}\p{N}]/u.test(token))
@@ -66,6 +79,7 @@ export function parsePatientQuery(typed: string, nowMs: number): PatientQuery | 
   const value = text.slice(text.indexOf('|') + 1)
   if (!/\p{N}|\p{L}.*\p{L}/u.test(value)) return 'too-short'
   if (text.includes('|')) return byNumber(text.replace(/^\|/, ''))
+  if (withoutLabel(text) !== undefined) return byNumber(text)
 
   // In some time zones it is tomorrow already.
   const date = findBirthDate(text, new Date(nowMs + DAY_MS).toISOString().slice(0, 10))
@@ -77,14 +91,23 @@ export function parsePatientQuery(typed: string, nowMs: number): PatientQuery | 
   if (!isName(tokens)) return numberOrFault(text)
   const mayBeNumber = tokens.length === 1 && LIKE_NUMBER.test(written)
   if (readings.length === 0) return mayBeNumber ? byNumber(text) : 'bad-date'
-  const name = withoutTitle(tokens).join(' ')
-  const isWholeName = (name.includes(' ') || UNSPACED.test(name)) && readings[0]!.includes('-')
+  const words = withoutTitle(tokens)
+  const name = words.join(' ')
+  const wholeWords = words.filter((word) => !INITIAL.test(word))
+  const isWholeName = (wholeWords.length > 1 || UNSPACED.test(name)) && readings[0]!.includes('-')
   return { ...(mayBeNumber && { number: text }), name, birthDates: readings, isWholeName }
 }
 
 /**
  * Whether the text is worth a lookup as a number. A word without a digit is not, and nor is one with
- * a year or a date, unless that is one run of digits, as in MRN 19840602.
+ * a year or a date, unless that is one run of digits, as in AB 19840602.
  */
 export const isLikelyNumber = ({ number = '', birthDates }: PatientQuery): boolean =>
   (birthDates.length === 0 ? /[\p{N}|]/u : /\d{6}/).test(number)
+
+/** Lists the numbers to seek. A label may be a part of the number, as in MRN-1001, so both are. */
+export function numbersOf({ number }: PatientQuery): string[] {
+  if (number === undefined) return []
+  const bare = withoutLabel(number)
+  return bare === undefined ? [number] : [number, bare]
+}

@@ -77,6 +77,7 @@ export const text = {
   several: 'One number can belong to different people. Check the name and date of birth.',
   notFound: 'No patient found',
   notFoundAt: (here: string): string => `No patient found at ${here}`,
+  checkTyped: 'Check the number, or the spelling of the whole name and the date of birth.',
   notFinished: 'The search is incomplete',
   notFinishedWhy: 'The patient may still have records that you can read. Try again later.',
   consentNeeded: (here: string): string =>
