@@ -1,10 +1,13 @@
 /** Finds the documents that a sharing for care leaves out, and that arrived after it was given. */
 import { toHex } from '../../../primitives/bytes.ts'
-import { flagsOf, newestOf, recordIdOf } from '../../../primitives/calls/charts/chart-log.ts'
+import { newestOf, recordIdOf } from '../../../primitives/calls/charts/chart-log.ts'
 import type { ChartEntry } from '../../../primitives/calls/charts/chart-log.ts'
+import type { ChartRow } from '../../../primitives/calls/charts/chart-row.ts'
+import type { Labelled } from '../../../primitives/calls/directives/condition-bits.ts'
 import { decodeFlags } from '../../../primitives/calls/charts/pack-labels.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { getChartLog, type ChartLog } from '../../actions/get-chart-log.ts'
+import { readLateRows } from '../../charts/log-tail.ts'
 import { attempt } from '../../charts/own-accounts.ts'
 import type { ChartResource } from '../../charts/types.ts'
 import { RESOURCE_TYPE_SYSTEM } from '../../consent-choices.ts'
@@ -55,18 +58,47 @@ interface Arrival {
   readonly row: ChartLog['rows'][number]
 }
 
-/** Lists the records above level N whose type may be a document, each with its newest version's row. */
-function restrictedDocuments({ tags }: SharerAccount, { chart, rows }: ChartLog): Arrival[] {
+/** Returns a test for the labels of a record above level N whose type may be a document. */
+function restrictedDocumentTest({ tags }: SharerAccount): (labelled: Labelled) => boolean {
   const typeTags = DOCUMENT_TYPES.flatMap((value) =>
     tags ? [toHex(tags.tagOf({ kind: 'type', system: RESOURCE_TYPE_SYSTEM, value }))] : [],
   )
-  return chart.entries.flatMap((entry) => {
-    const { confidentiality, internal } = decodeFlags(flagsOf(entry))
-    const isRepacked = entry.original !== undefined && entry.history.length === 1
-    if (entry !== newestOf(entry) || entry.state !== 'live' || internal || isRepacked) return []
-    if (confidentiality !== 'R' && confidentiality !== 'V') return []
+  return (labelled) => {
+    const { confidentiality, internal } = decodeFlags(labelled.labels.flags[labelled.at]!)
+    if (internal || (confidentiality !== 'R' && confidentiality !== 'V')) return false
     // Without the tag key, any record may be a document.
-    if (tags && !tagsIn(entry).some((tag) => typeTags.includes(tag))) return []
+    return !tags || tagsIn(labelled).some((tag) => typeTags.includes(tag))
+  }
+}
+
+/** Whether these rows store a record, and give it labels that pass the test. */
+function storesAny(rows: readonly ChartRow[], passes: (labelled: Labelled) => boolean): boolean {
+  const packs = rows.flatMap(({ change }) => (change.kind === 'pack' ? [change.value.labels] : []))
+  const relabelled = rows.flatMap(({ change }) => (change.kind === 'relabel' ? [change.value] : []))
+  const stored = new Set(packs.flatMap(({ keys }) => keys.map((key) => toHex(key))))
+  return [...packs, ...relabelled].some((labels) =>
+    labels.keys.some((key, at) => stored.has(toHex(key)) && passes({ labels, at })),
+  )
+}
+
+/**
+ * Lists an account's restricted documents, each with its newest version's row. It reads the whole log
+ * only if its late rows have one, and lists none otherwise.
+ */
+async function restrictedDocuments(
+  { client }: Sharer,
+  at: SharerAccount,
+  isLate: (row: ChartRow) => boolean,
+): Promise<Arrival[]> {
+  const signed = { account: at.account }
+  const isRestrictedDocument = restrictedDocumentTest(at)
+  const late = await readLateRows(client, at.patient, isLate, signed)
+  if (!storesAny(late, isRestrictedDocument)) return []
+  const { chart, rows } = await getChartLog(client, at.patient, signed)
+  return chart.entries.flatMap((entry) => {
+    const isRepacked = entry.original !== undefined && entry.history.length === 1
+    if (entry !== newestOf(entry) || entry.state !== 'live' || isRepacked) return []
+    if (!isRestrictedDocument(entry)) return []
     return [{ record: toHex(recordIdOf(chart, entry)), entry, row: rows[entry.position]! }]
   })
 }
@@ -102,12 +134,14 @@ export async function findNewLeftOut(
     .filter(({ terms }) => terms.choices?.purpose === 'TREAT' && !opensNothing(terms))
   const unchecked = new Set<number>()
   const arrivalsAt = new Map<SharerAccount, Arrival[]>()
-  const accounts = new Set(forCare.flatMap(({ terms }) => terms.copies.map(({ at }) => at)))
-  for (const at of accounts) {
-    const read = () => getChartLog(sharer.client, at.patient, { account: at.account })
-    const log = await attempt(read, { attempts: 1 })
-    if (log instanceof SteleError) unchecked.add(at.member)
-    else arrivalsAt.set(at, restrictedDocuments(at, log))
+  const copies = forCare.flatMap(({ terms }) => terms.copies)
+  for (const at of new Set(copies.map((copy) => copy.at))) {
+    const isLate = (row: ChartRow): boolean =>
+      row.timeMs >= sinceMs &&
+      copies.some((copy) => copy.at === at && arrivedAfter(copy.annex ?? copy.consent, row))
+    const arrivals = await attempt(() => restrictedDocuments(sharer, at, isLate), { attempts: 1 })
+    if (arrivals instanceof SteleError) unchecked.add(at.member)
+    else arrivalsAt.set(at, arrivals)
   }
 
   const documents: LeftOutDocument[] = []
