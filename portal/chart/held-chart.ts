@@ -4,6 +4,7 @@ import { toHex, type ChartResource, type MergedChart } from 'stele'
 import type { ChartPart, OpenedChart } from 'stele/summary'
 import { withFirstPart, type PartOptions } from './first-part.ts'
 import type { ShownChart } from './gaps.tsx'
+import { loadPage } from './load-page.ts'
 import type { LoadOptions, Rest } from './load-types.ts'
 
 interface Source<T> {
@@ -142,7 +143,7 @@ export class HeldChart<T extends ShownChart = ShownChart> {
     const options = { partial: true, signal, keep }
     const before = opened.chart
     try {
-      await (part ? opened.loadMore(part, options) : opened.loadAll(options))
+      await (part ? loadPage(opened, part, options) : opened.loadAll(options))
     } catch (error) {
       // An account that is now denied has lost its records.
       if (opened.chart !== before && !this.#closing.signal.aborted) this.#update()

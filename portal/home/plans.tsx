@@ -14,10 +14,7 @@ import { RecordRow } from './record-row.tsx'
 const PART = { types: ['Appointment', 'Communication'] }
 const MESSAGES_FIRST = 2
 
-/**
- * Loads the appointments and messages that a long chart lacks. It needs every page, because pages go
- * by the day on which an appointment was made.
- */
+/** Loads the appointments and messages that a long chart lacks. */
 export async function loadPlans(held: HeldChart, signal: AbortSignal): Promise<void> {
   while (held.shown.rest && held.shown.rest.sinceMs(PART) > -Infinity)
     await held.shown.rest.loadMore(PART, { signal })
