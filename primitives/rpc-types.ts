@@ -2675,6 +2675,27 @@ export interface SignedMethods {
       readonly height: number
     }
   }
+  /** Tells a patient or her representative which of some records are ordinary now. */
+  chart_ordinary: {
+    readonly params: {
+      /** account id */
+      readonly subject: string
+      readonly purpose: 'PATRQT' | 'PWATRNY'
+      readonly records: readonly {
+        /** record id */
+        readonly record: string
+        readonly version: number
+        /** 1 for a packed record */
+        readonly section: number
+      }[]
+      /** `local` (default): this node's current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum */
+      readonly consistency?: 'local' | 'linearizable'
+    }
+    readonly result: {
+      /** in the order of `records` */
+      readonly ordinary: readonly boolean[]
+    }
+  }
   /** Tells whether a reader's rights to a chart are unchanged, and which records changed. */
   visit_check: {
     readonly params: {

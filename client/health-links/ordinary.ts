@@ -7,7 +7,7 @@ import { decodeFlags } from '../../primitives/calls/charts/pack-labels.ts'
 import type { MergedCharts } from '../../primitives/calls/charts/record-links.ts'
 import type { ChartResource } from '../charts/types.ts'
 import type { Client } from '../create-client.ts'
-import { recordLabels, type RecordLabels } from '../directives/record-labels.ts'
+import { recordLabels } from '../directives/record-labels.ts'
 
 const isOrdinary = ({ labels, at }: Labelled): boolean =>
   isWithinConfidentiality(decodeFlags(labels.flags[at]!).confidentiality, 'N')
@@ -28,12 +28,7 @@ async function labelReader(
       return [...(await recordLabels(client, at))]
     }),
   )
-  return testOfLabels(lists.flat())
-}
-
-function testOfLabels(
-  labels: readonly (readonly [string, RecordLabels])[],
-): (resource: ChartResource) => boolean | undefined {
+  const labels = lists.flat()
   const byRecord = new Map(labels)
   const charts = new Set(labels.flatMap(([, { linked }]) => linked?.chart ?? []))
   const others: MergedCharts = (own) => [...charts].filter((each) => each !== own)
@@ -66,31 +61,42 @@ export async function sensitiveResources(
   return resources.filter((each) => isKnownOrdinary(each) === false)
 }
 
-export interface Sensitivity {
-  /** Whether the ledger's label, or else the record's own descriptor, is above ordinary. */
-  isSensitive(resource: ChartResource): boolean
-  /** The accounts whose labels could not be read. Only descriptors tell of their records. */
-  readonly unread: readonly Uint8Array[]
+/** As many records as `chart_ordinary` takes. */
+const ASKED_MAX = 1024
+
+export interface HeldRecords {
+  readonly subject: Uint8Array
+  /** `PATRQT` for the patient, and `PWATRNY` for a representative. */
+  readonly purpose: 'PATRQT' | 'PWATRNY'
+  /** Records of that account. */
+  readonly resources: readonly ChartResource[]
 }
 
-/** Reads the labels of a patient's accounts once, for a chart that loads in parts. It opens no record. */
-export async function readSensitivity(
-  accounts: readonly { client: Client; subject: Uint8Array; member: number }[],
-): Promise<Sensitivity> {
-  const answers = await Promise.allSettled(
-    accounts.map(({ client, subject: patient, member }) =>
-      recordLabels(client, { patient, account: client.signer(), member, tags: undefined }),
-    ),
+/**
+ * Keeps the records that are ordinary by their descriptors and by the ledger's present labels. It
+ * asks a node about these records alone, opens none, and makes no audit entry.
+ */
+export async function ordinaryAmong(
+  client: Client,
+  { subject, purpose, resources }: HeldRecords,
+): Promise<ChartResource[]> {
+  const candidates = resources.filter(({ descriptor }) =>
+    isWithinConfidentiality(descriptor.confidentiality ?? 'N', 'N'),
   )
-  const isKnownOrdinary = testOfLabels(
-    answers.flatMap((each) => (each.status === 'fulfilled' ? [...each.value] : [])),
-  )
-  return {
-    isSensitive: (resource) =>
-      !isWithinConfidentiality(resource.descriptor.confidentiality ?? 'N', 'N') ||
-      isKnownOrdinary(resource) === false,
-    unread: accounts
-      .filter((_, at) => answers[at]!.status === 'rejected')
-      .map(({ subject }) => subject),
+  const kept: ChartResource[] = []
+  for (let from = 0; from < candidates.length; from += ASKED_MAX) {
+    const asked = candidates.slice(from, from + ASKED_MAX)
+    const { ordinary } = await client.callSigned('chart_ordinary', {
+      subject: toHex(subject),
+      purpose,
+      records: asked.map(({ record, version, section }) => ({
+        record: toHex(record),
+        version,
+        section,
+      })),
+      consistency: 'linearizable',
+    })
+    kept.push(...asked.filter((_, at) => ordinary[at] === true))
   }
+  return kept
 }

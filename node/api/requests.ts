@@ -17,7 +17,7 @@ type RequestsNode = NodeView<'clock' | 'executor' | 'rules' | 'verifier' | 'worl
 const OPEN_WHILE_SUSPENDED: ReadonlySet<string> = new Set(['consent_list', 'family_petitions', 'consent_directives', 'chain_proof', 'notice_list'])
 
 /** These tell an institution's staff about its patients and colleagues without a request on the ledger. */
-const CLOSED_TO_LIMITED: ReadonlySet<string> = new Set(['access_patients', 'chart_changes', 'chart_access', 'chart_news', 'policy_chartPurposes', 'policy_purposes', 'merge_status'])
+const CLOSED_TO_LIMITED: ReadonlySet<string> = new Set(['access_patients', 'chart_changes', 'chart_access', 'chart_news', 'chart_ordinary', 'policy_chartPurposes', 'policy_purposes', 'merge_status'])
 
 /** Checks signed private reads: key of the account, fresh, used once. */
 export class NodeRequests implements RequestVerifier {

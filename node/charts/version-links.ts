@@ -9,10 +9,19 @@ import {
   type Needs,
   type VersionName,
 } from '../../primitives/calls/charts/link-needs.ts'
+import type { MergedCharts } from '../../primitives/calls/charts/record-links.ts'
 import { memoize } from '../../primitives/collections/memoize.ts'
 
 /** An answer ends with the version that brings it to this many links. */
 const LINKS_PER_ANSWER = 4096
+
+/** The charts that are merged with a subject's. They are read once, when a link first needs them. */
+export const mergedCharts = (reader: Reader, subject: Uint8Array): MergedCharts =>
+  memoize(() =>
+    mergeRowOf(reader, subject)
+      .group.filter(({ account }) => !equalBytes(account, subject))
+      .map(({ account }) => linkedIndex(readEntries(reader, account))),
+  )
 
 /** Answers for the first of `versions`, and for as many more as fit. An unknown one gives null. */
 export function versionLinks(
@@ -22,11 +31,7 @@ export function versionLinks(
 ): (Needs | null)[] {
   const entries = readEntries(reader, subject)
   const chart = linkedIndex(entries)
-  const merged = memoize(() =>
-    mergeRowOf(reader, subject)
-      .group.filter(({ account }) => !equalBytes(account, subject))
-      .map(({ account }) => linkedIndex(readEntries(reader, account))),
-  )
+  const merged = mergedCharts(reader, subject)
   const items: (Needs | null)[] = []
   let count = 0
   for (const { record, version } of versions) {

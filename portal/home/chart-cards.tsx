@@ -1,7 +1,8 @@
 /** The cards of Home that read her chart: what is new, her appointments and messages, and her summary. */
 import type { ComponentChildren, JSX } from 'preact'
+import { useRef } from 'preact/hooks'
 import { useOwnPageHeader } from '../activity/own-header.ts'
-import { useNetwork, useSession } from '../app/session.ts'
+import { useNetwork, useSession, type Session } from '../app/session.ts'
 import { Gaps, type ShownChart } from '../chart/gaps.tsx'
 import { useShown } from '../chart/held-chart.ts'
 import '../chart/language.ts'
@@ -13,7 +14,7 @@ import { Button } from '../ui/button.tsx'
 import { useLoad, type Load } from '../ui/load.tsx'
 import { Card, Note } from '../ui/page.tsx'
 import { Loading } from '../ui/states.tsx'
-import { readHiding, type Hiding } from './hidden.ts'
+import { useHiding, type Hiding } from './hidden.ts'
 import { NewsCard } from './news-card.tsx'
 import { loadOwnNews, type OwnNews } from './own-news.ts'
 import { OwnSummary } from './own-summary.tsx'
@@ -23,13 +24,34 @@ import { choosePlans } from './choose-plans.ts'
 const NO_CHART: ShownChart = { resources: [], missing: [], failed: [], loadedMs: 0 }
 const NO_NEWS: ReadonlySet<string> = new Set()
 
+interface Loads {
+  readonly chart: ShownChart
+  readonly news: Load<OwnNews | null | undefined>
+  readonly plans: Load<boolean | undefined>
+}
+
+interface Checked extends Loads {
+  readonly hiding: Hiding
+}
+
+/**
+ * Returns the last state whose records' levels have been asked for. So a record that has just loaded
+ * does not first show as a sensitive one.
+ */
+function useChecked(session: Session, loads: Loads | undefined): Checked | undefined {
+  const hiding = useHiding(session, loads?.chart.resources)
+  const last = useRef<Checked | undefined>(undefined)
+  if (loads === undefined) last.current = undefined
+  else if (hiding !== undefined) last.current = { ...loads, hiding }
+  return last.current
+}
+
 /** `children` stand above the summary, and do not wait for the chart. */
 export function ChartCards({ children }: { readonly children: ComponentChildren }): JSX.Element {
   const network = useNetwork()
   const session = useSession()
   useOwnPageHeader()
   const { value: held, error } = useLoad(() => homeChart(network, session), [session])
-  const { value: hiding } = useLoad(() => readHiding(session), [session])
   const news = useLoad(
     async (signal) => held && loadOwnNews(network, session, held, signal),
     [held],
@@ -37,19 +59,20 @@ export function ChartCards({ children }: { readonly children: ComponentChildren 
   const plans = useLoad(async (signal) => held && loadPlans(held, signal).then(() => true), [held])
   const part = useFirstPart(session)
   const shown = useShown(held) ?? part
-  const isReady = shown !== undefined && hiding !== undefined && error === undefined
-  const chart = isReady ? shown : NO_CHART
+  const checked = useChecked(session, shown && { chart: shown, news, plans })
+  const isReady = checked !== undefined && error === undefined
+  const chart = isReady ? checked.chart : NO_CHART
   const reading = useReading(network, chart)
   return (
     <>
       {isReady && <Gaps chart={chart} />}
-      {isReady && hiding.hasFailed && <Note>{text.labelsUnread}</Note>}
-      {isReady && !chart.isLoading && <Arrivals {...{ reading, hiding, news, plans }} />}
+      {isReady && checked.hiding.hasFailed && <Note>{text.labelsUnread}</Note>}
+      {isReady && !chart.isLoading && <Arrivals {...checked} reading={reading} />}
       {children}
       <Card title={text.health}>
         {error !== undefined && <Note tone="warning">{text.healthUnread}</Note>}
         {isReady ? (
-          <OwnSummary {...{ chart, reading, hiding }} />
+          <OwnSummary {...{ chart, reading }} hiding={checked.hiding} />
         ) : (
           error === undefined && <Loading />
         )}
@@ -61,12 +84,7 @@ export function ChartCards({ children }: { readonly children: ComponentChildren 
   )
 }
 
-function Arrivals(props: {
-  readonly reading: ScreenReading
-  readonly hiding: Hiding
-  readonly news: Load<OwnNews | null | undefined>
-  readonly plans: Load<boolean | undefined>
-}): JSX.Element {
+function Arrivals(props: Checked & { readonly reading: ScreenReading }): JSX.Element {
   const { reading, hiding, news, plans } = props
   const records = news.value?.records ?? NO_NEWS
   const hasPlans = (plans.value ?? plans.error) !== undefined

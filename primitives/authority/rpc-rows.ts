@@ -95,6 +95,7 @@ export const rpc: Rows = {
   chart_access: ['account'],
   chart_news: ['account', '(an institution also for its own accounts and charts)'],
   chart_newRecords: ['grantee', '(who holds the permit)'],
+  chart_ordinary: ['account', '(only about records that the caller may read)'],
   policy_purposes: ['account'],
   policy_chartPurposes: ['account'],
   chart_shares: ['grantee', '(who holds the permit)'],

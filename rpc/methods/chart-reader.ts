@@ -11,9 +11,10 @@ import { chartAccess, chartRecords } from '../shapes/chart-reader.ts'
 import type { ChartAccess, ChartRecords } from '../shapes/chart-reader.ts'
 import { callerOf } from '../signed.ts'
 import { chartNewsMethods, type ChartNewsPort } from './chart-news.ts'
+import { chartOrdinary, type OrdinaryPort } from './chart-ordinary.ts'
 import { gaps, type GapsPort } from './damage.ts'
 
-export interface ChartReaderPort extends GapsPort, ChartNewsPort {
+export interface ChartReaderPort extends GapsPort, ChartNewsPort, OrdinaryPort {
   access(subject: string, purpose: Purpose, caller: Caller): Promise<ChartAccess>
   records(request: string, after: string | undefined, caller: Caller): Promise<ChartRecords>
 }
@@ -77,4 +78,10 @@ const records = defineMethod({
     ports.chart.records(request, after, callerOf(context)),
 })
 
-export const chartReaderMethods = [access, records, gaps, ...chartNewsMethods] as const
+export const chartReaderMethods = [
+  access,
+  records,
+  gaps,
+  ...chartNewsMethods,
+  chartOrdinary,
+] as const

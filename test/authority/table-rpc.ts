@@ -136,6 +136,11 @@ async function* charts({ callers: { patient, doctor, auditor } }) {
     { charts: [{ subject, after: 0, purpose: 'TREAT' }] },
     { secret: ['news', 'patient grantee anyRepresentative'] },
   )
+  yield rpc('chart_ordinary', {
+    subject,
+    purpose: 'PATRQT',
+    records: [{ record: random(), version: 1, section: 1 }],
+  })
   const asked = { subject: patient.id, purpose: 'TREAT', details: DETAILS, auditors: [auditor.id] }
   const read = () =>
     paramsSentBy(doctor.client, (client) =>

@@ -57,7 +57,7 @@ export const EXCUSED = {
     charts.dropDealings, charts.nameSuccessionKey, charts.endSuccession,
     charts.voteSuccessor, search.deal, search.publish, search.stage, search.assemble, search.amend,
     search.dealWithNames, search.requestByName, search.requestPatientByName,
-    search.report, chart_access, chart_gaps, chart_records, chart_holders, chart_deal, chart_stage,
+    search.report, chart_access, chart_ordinary, chart_gaps, chart_records, chart_holders, chart_deal, chart_stage,
     volume_records, chart_keep, chart_commit, visit_check, visit_add, visit_rows, index_*, queue_*, custody_*, vault_*,
     PUT /vault/:blob/:index, GET /vault/:blob/:index, stele search index, search_catchUp, stele custody status,
     stele custody losses, stele custody accept-loss, stele custody add-gateway, stele custody cancel,

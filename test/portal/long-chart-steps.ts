@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { startCustodian } from '../../cli/demo/start-custodian.ts'
 import { emergencyCardText } from '../../client/emergency/index.ts'
 import { grantConsentEverywhere, listAudit, sendAndWait } from '../../client/index.ts'
-import { revokeConsentEverywhere } from '../../client/index.ts'
+import { revokeConsentEverywhere, toHex } from '../../client/index.ts'
 import { checkScreen, DESKTOP, goTo, PHONE, see, signInAs } from '../helpers/clients/browser.ts'
 import { labResult, newsCard, newsRows, whenSeen } from './news-steps.ts'
 import { button, card, heading, shown, tab } from './records-page.ts'
@@ -79,6 +79,18 @@ const LASTING = [
     content: [{ attachment: { contentType: 'text/plain', url: 'Binary/long-file' } }],
   },
 ]
+
+/** One coming appointment was booked before more than a page of others. */
+const bookings = (patient) =>
+  sequence(0, 120).map((at) => ({
+    resourceType: 'Appointment',
+    id: `booking-${at}`,
+    status: at === 0 ? 'booked' : 'fulfilled',
+    description: at === 0 ? 'Battery change' : 'Dressing',
+    created: timeOf(at === 0 ? 700 : at, 8),
+    start: at === 0 ? new Date(Date.now() + 9 * 86_400_000).toISOString() : timeOf(at, 9),
+    participant: [{ actor: { reference: `Patient/${toHex(patient)}` }, status: 'accepted' }],
+  }))
 
 /** Counts the bytes that a page gets from nodes, and can hold back or spoil its reads of records. */
 async function watchTraffic(page) {
@@ -182,13 +194,34 @@ export async function longChartSteps(t, scene) {
       call: 'advanceIndex',
       args: { subject: ben.id, volumeBytes },
     })
+  /** What Home receives on a visit with no news, under a sharing that is newer than the records. */
+  async function measureHome() {
+    await revokeConsentEverywhere(ben.client, ben.wallet, { grantee })
+    await share()
+    const page = await openDevice(net.gateway(1).portal, PHONE)
+    const received = await watchTraffic(page)
+    async function visit(enter) {
+      await whenSeen(page, enter)
+      await see(page, /Latex/)
+      await page.waitForFunction(() => !document.querySelector('.loading'))
+    }
+    await visit(() => signInAs(page, 'Ben Okafor'))
+    const before = received.bytes
+    await visit(() => page.reload())
+    const bytes = received.bytes - before
+    t.notMatch(await shown(page), /could not check/)
+    await page.context().close()
+    return bytes
+  }
   let lines
+  let smallHome
 
   await t.test('the first screen costs no more when the chart is long', LONG, async (t) => {
     // A chart counts as long once it has a second volume.
     await setVolumeBytes(4096)
     await share()
     await store(ben.id, ...LASTING, ...sequence(0, DAYS.small).flatMap(recordsOfDay))
+    smallHome = await measureHome()
     const small = await openShort()
     await setVolumeBytes(256 * 1024)
     await store(ben.id, ...sequence(DAYS.small, DAYS.large).flatMap(recordsOfDay))
@@ -396,6 +429,12 @@ export async function longChartSteps(t, scene) {
     await see(doctor, /^Complete from/)
   })
 
+  await t.test('Home receives no more when the chart is long', LONG, async (t) => {
+    const largeHome = await measureHome()
+    t.comment(JSON.stringify({ smallHome, largeHome }))
+    t.ok(largeHome <= 1.5 * smallHome, `${largeHome} bytes against ${smallHome}`)
+  })
+
   await t.test('a load does not outlast the consent', LONG, async (t) => {
     await openShort()
     traffic.hold()
@@ -432,6 +471,16 @@ export async function longChartSteps(t, scene) {
       custodians[0] = await startCustodian(net.folderOf(1), undefined, net.launch)
     }
     await openShort()
+  })
+
+  await t.test('the first visits have an appointment that was booked long ago', LONG, async (t) => {
+    await store(ben.id, ...bookings(ben.id))
+    // After this opening they are no news, which would load them all.
+    await openShort()
+    await openShort()
+    await tab(doctor, 'Visits')
+    await see(doctor, /^Complete from/)
+    t.match(await doctor.locator('.timeline li').first().innerText(), 'Battery change')
     t.strictSame(doctor.faults, [])
     await doctor.context().close()
   })

@@ -9,14 +9,18 @@ import { OPENING_ACTIONS } from '../../../primitives/calls/labels.ts'
 import type { Purpose } from '../../../primitives/calls/purposes.ts'
 import type { ChartAccess, ChartRecords } from '../../../rpc/shapes/chart-reader.ts'
 import type { UseSources } from '../../../contracts/access/authority.ts'
+import type { OrdinaryQuery } from '../../../rpc/methods/chart-ordinary.ts'
 import type { Caller } from '../../../rpc/ports.ts'
 import { permittedOlderRecords } from '../../charts/older-records.ts'
+import { ordinaryAmong } from '../../charts/ordinary-records.ts'
 import { releaseRefused, requireInForce } from '../../charts/permits.ts'
 import type { EntryPermit, PermitParts } from '../../charts/permits.ts'
 import { Turns } from '../turns.ts'
 import { unappliedField, type Backlogs } from './unapplied.ts'
 
 const PAGE_RECORDS = 2_000
+/** The node may do other work after it has judged this many named records. */
+const STEP_RECORDS = 4
 /** A listing takes this long, or 4, 16, … times as long, so its time does not count hidden records. */
 const TIME_CLASS_MS = 20
 
@@ -51,6 +55,18 @@ export class ChartReader {
         (action) => typeof authorityFor(sources, { ...use, action }) !== 'string',
       ),
     }
+  }
+
+  async ordinary(query: OrdinaryQuery, caller: Caller, signal: AbortSignal): Promise<boolean[]> {
+    const requester = fromHex(caller.account)
+    const answers: boolean[] = []
+    for (let at = 0; at < query.records.length; at += STEP_RECORDS) {
+      await this.#turns.next()
+      signal.throwIfAborted()
+      const records = query.records.slice(at, at + STEP_RECORDS)
+      answers.push(...ordinaryAmong(presentSources(this.#parts), requester, { ...query, records }))
+    }
+    return answers
   }
 
   /** The cursor is the id of the last record listed, so it tells nothing about the others. */

@@ -5,7 +5,8 @@
 import { toHex } from '../../bytes.ts'
 import { newestOf, recordIdOf, type ChartEntry } from './chart-log.ts'
 import { marksOf } from './link-tags.ts'
-import { citersOf, madeFrom, type Linked, type MergedCharts } from './record-links.ts'
+import { citersOf, madeFrom } from './record-links.ts'
+import type { Linked, LinkedChart, MergedCharts } from './record-links.ts'
 
 /** One version of a record. The ids are in hex. */
 export interface VersionName {
@@ -55,11 +56,12 @@ export function namedNeedsOf(linked: Linked, merged: MergedCharts): Needs | null
 export function passesWithLinks(
   linked: Linked,
   merged: MergedCharts,
-  passes: (entry: ChartEntry) => boolean,
+  passes: (entry: ChartEntry, chart: LinkedChart) => boolean,
   depth = 0,
 ): boolean {
-  const { entry } = linked
-  if (entry.state !== 'live' || !passes(entry) || !passes(newestOf(entry))) return false
+  const { chart, entry } = linked
+  if (entry.state !== 'live') return false
+  if (!passes(entry, chart) || !passes(newestOf(entry), chart)) return false
   const needs = depth > LINK_DEPTH_MAX ? null : needsOf(linked, merged)
   const isOpen = (each: Linked): boolean => passesWithLinks(each, merged, passes, depth + 1)
   if (needs === null || !needs.made.every(isOpen)) return false
