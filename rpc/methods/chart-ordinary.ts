@@ -17,6 +17,11 @@ const heldRecord = Type.Object(
   CLOSED,
 )
 
+const ordinaryAnswer = record({
+  ordinary: Type.Array(Type.Boolean(), { description: 'in the order of `records`' }),
+})
+export type OrdinaryAnswer = Static<typeof ordinaryAnswer>
+
 export interface OrdinaryQuery {
   readonly subject: string
   readonly purpose: 'PATRQT' | 'PWATRNY'
@@ -24,7 +29,7 @@ export interface OrdinaryQuery {
 }
 
 export interface OrdinaryPort {
-  ordinary(query: OrdinaryQuery, caller: Caller, signal: AbortSignal): Promise<boolean[]>
+  ordinary(query: OrdinaryQuery, caller: Caller, signal: AbortSignal): Promise<OrdinaryAnswer>
 }
 
 const defineMethod = methodDefiner<{ readonly chart: OrdinaryPort; readonly reads: ReadBarrier }>()
@@ -43,9 +48,7 @@ export const chartOrdinary = defineMethod({
     auth,
     consistency,
   },
-  result: record({
-    ordinary: Type.Array(Type.Boolean(), { description: 'in the order of `records`' }),
-  }),
+  result: ordinaryAnswer,
   errors: ['RPC_UNAUTHENTICATED', 'RPC_FORBIDDEN', 'UPGRADE_VOTE_MISSING', ...FRESHNESS_ERRORS],
   examples: [
     {
@@ -64,6 +67,6 @@ export const chartOrdinary = defineMethod({
   timeoutMs: 30_000,
   handle: async (ports, params, context) => {
     await fresh(ports, params.consistency, context)
-    return { ordinary: await ports.chart.ordinary(params, callerOf(context), context.signal) }
+    return ports.chart.ordinary(params, callerOf(context), context.signal)
   },
 })

@@ -17,7 +17,7 @@ import { shareAnswer } from '../../../privacy/packs/share-messages.ts'
 import type { ShareAnswer } from '../../../privacy/packs/share-messages.ts'
 import type { ChartPort, DealParams } from '../../../rpc/methods/chart.ts'
 import type { ChartNewsQuery, ChartsWithNews, NewRecords } from '../../../rpc/methods/chart-news.ts'
-import type { OrdinaryQuery } from '../../../rpc/methods/chart-ordinary.ts'
+import type { OrdinaryAnswer, OrdinaryQuery } from '../../../rpc/methods/chart-ordinary.ts'
 import type { OfferedPack, OfferedRound } from '../../../rpc/methods/chart-group.ts'
 import type { ChartGaps } from '../../../rpc/shapes/damage.ts'
 import type { TransactionGate } from '../../../rpc/methods/tx.ts'
@@ -309,9 +309,13 @@ export class NodeChart implements ChartPort {
     return this.#news.name(await this.#permitOf(request, caller), after, signal)
   }
 
-  async ordinary(query: OrdinaryQuery, caller: Caller, signal: AbortSignal): Promise<boolean[]> {
+  async ordinary(
+    query: OrdinaryQuery,
+    caller: Caller,
+    signal: AbortSignal,
+  ): Promise<OrdinaryAnswer> {
     requireCharts(this.#node.parts)
-    return this.#forReaders.ordinary(query, caller, signal)
+    return { ordinary: await this.#forReaders.ordinary(query, caller, signal) }
   }
 
   async erasures(): Promise<ErasureCount> {
