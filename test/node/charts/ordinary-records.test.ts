@@ -57,6 +57,14 @@ t.test('a level that has risen counts for her and for each representative', asyn
   t.ok(atR.includes('raised'), 'he may still read it')
 })
 
+t.test('a held version is not ordinary once a newer one is sensitive', async (t) => {
+  const { world, ordinary } = scene()
+  const names = ['corrected', 'raised']
+  world.store(names)
+  t.equal(world.store(['corrected', { name: 'raised', confidentiality: 'R' }]), 'OK')
+  t.same(ordinary(world.patient, names), ['corrected'])
+})
+
 t.test('nobody learns anything of a record that he may not read', async (t) => {
   const { world, ordinary, appoint } = scene()
   const representative = appoint('R')
