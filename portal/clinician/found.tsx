@@ -19,7 +19,7 @@ import { SearchGaps } from './fields.tsx'
 import { openFound } from './open-found.ts'
 import { mayBreakGlass } from './roles.ts'
 import { soughtNumber } from './sought-number.ts'
-import { bornWords, placesOf } from './target.ts'
+import { bornWords, placesOf, type RequestedPatient } from './target.ts'
 
 interface Props {
   readonly query: PatientQuery
@@ -35,7 +35,12 @@ function soughtWords({ number, name, birthDates }: PatientQuery): string {
   )
 }
 
-export function Found({ query, result }: Props): JSX.Element {
+/** `link` is set if a link from the hospital's own system began the search. */
+export function Found({
+  query,
+  result,
+  link,
+}: Props & Pick<RequestedPatient, 'link'>): JSX.Element {
   const { hits, hasMore, failed, unindexed } = result
   const isByNumber =
     result.isFoundByNumber || (query.birthDates.length === 0 && isLikelyNumber(query))
@@ -53,7 +58,7 @@ export function Found({ query, result }: Props): JSX.Element {
       ) : (
         <List>
           {hits.map((hit) => (
-            <HitRow key={toHex(hit.accounts[0]!.subject)} {...hit} />
+            <HitRow key={toHex(hit.accounts[0]!.subject)} {...hit} link={link} />
           ))}
         </List>
       )}
@@ -78,7 +83,12 @@ function Limits({ nameOnlyHere, lookupError, isFoundByNumber }: ReadablePatients
   )
 }
 
-function HitRow({ name, birthDate, ...hit }: PatientHit): JSX.Element {
+function HitRow({
+  name,
+  birthDate,
+  link,
+  ...hit
+}: PatientHit & Pick<RequestedPatient, 'link'>): JSX.Element {
   const accounts = withPlaceNames(useNetwork(), hit.accounts)
   const places = accounts.map(({ source, number }) => text.placeWithNumber(source.name, number))
   return (
@@ -86,7 +96,7 @@ function HitRow({ name, birthDate, ...hit }: PatientHit): JSX.Element {
       {...(name ? { avatar: name } : { icon: 'hospital' })}
       title={name ? <bdi>{name}</bdi> : text.recordsAt(placesOf(accounts))}
       detail={name ? joined([bornWords(birthDate), ...places], ' · ') : text.nameNotShown}
-      onClick={() => openFound(accounts, 'TREAT')}
+      onClick={() => openFound(accounts, 'TREAT', link)}
     />
   )
 }

@@ -87,6 +87,7 @@ function Lookup({ linked }: { readonly linked: LinkedNumber }): JSX.Element {
   const { number, system } = linked
   const identifier = `${system}|${number}`
   const query = { number: identifier, birthDates: [], isWholeName: false }
+  const link = { number, isChecked: false }
   const lookup = useLoad(
     async (signal): Promise<ReadablePatients | undefined> => {
       const { client, member } = session.staff!
@@ -103,7 +104,7 @@ function Lookup({ linked }: { readonly linked: LinkedNumber }): JSX.Element {
       // Meanwhile she may have left, or another link may have come.
       if (signal.aborted || location.hash !== href(LINK_PATH)) return undefined
       const accounts = withPlaceNames(network, found.accounts)
-      const target = { accounts, link: { number, isChecked: false } }
+      const target = { accounts, link }
       resetChart({ target, use: { purpose: 'TREAT', reason: '' }, state: 'linked' })
       navigate('/find/chart', { replace: true })
       return undefined
@@ -112,7 +113,7 @@ function Lookup({ linked }: { readonly linked: LinkedNumber }): JSX.Element {
   )
   return (
     <Loaded load={lookup} label={text.lookingFor(number)}>
-      {(result) => result && <Found query={query} result={result} />}
+      {(result) => result && <Found query={query} result={result} link={link} />}
     </Loaded>
   )
 }

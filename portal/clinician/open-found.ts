@@ -2,10 +2,14 @@
 import type { Purpose } from 'stele/portal'
 import { href, navigate } from '../app/router.ts'
 import { resetChart } from './open-chart.ts'
-import type { PatientAccount } from './target.ts'
+import type { PatientAccount, RequestedPatient } from './target.ts'
 
-export function openFound(accounts: readonly PatientAccount[], purpose: Purpose): void {
-  resetChart({ target: { accounts }, use: { purpose, reason: '' }, state: 'linked' })
+export function openFound(
+  accounts: readonly PatientAccount[],
+  purpose: Purpose,
+  link?: RequestedPatient['link'],
+): void {
+  resetChart({ target: { accounts, link }, use: { purpose, reason: '' }, state: 'linked' })
   // Back leads to the screen from which she came.
   navigate(location.hash === href('/patients') ? '/patients/chart' : '/find/chart')
 }

@@ -228,6 +228,11 @@ export async function resumeSteps(t, net, openDevice) {
       await see(page, /could not search.* Lakeside Clinic/)
       t.notMatch(await shown(page), /No patient|nobody has/i)
       await checkScreen(t, page, 'link-silent')
+      // She chooses among the hits of the incomplete lookup, and the chart still names the link.
+      await goTo(page, linkTo('R-7005'))
+      await page.getByRole('button', { name: 'Lakeside Clinic' }).click()
+      await heading(page, 'Eli Moor')
+      await see(page, 'Opened by a link to the number R-7005')
     } finally {
       await reportGap(null)
       custodians[1] = await startCustodian(net.folderOf(2), undefined, net.launch)
