@@ -51,9 +51,9 @@ export const text = {
     consent:
       'A doctor needs your consent to read your records in Stele, also at your own hospital, except in an emergency.',
     forCare:
-      'In this network, doctors and nurses can read your ordinary records for your care, unless you refuse. Sensitive records need your consent, except as you allow for an emergency.',
+      'Care staff at any hospital of this network can read your ordinary records for your care, unless you refuse. Sensitive records need your consent, except as you allow for an emergency.',
     forAll:
-      'In this network, staff can read your ordinary records for any reason that its rules allow, unless you refuse. Sensitive records need your consent, except as you allow for an emergency.',
+      'The staff and systems of any hospital of this network can read your ordinary records for any reason that the network allows, unless you refuse. Sensitive records need your consent, except as you allow for an emergency.',
     unread:
       'We could not check whether doctors need consent to read ordinary records in this network.',
     systems: 'Each hospital’s own systems can still use the records that it keeps.',

@@ -43,8 +43,8 @@ export const wardWords = ({ name, level, isRestricted }: Ward) => ({
     contact: { title: `Contact ${name}’s hospital` },
     rule: {
       consent: `A doctor needs consent to read these records in Stele, also at ${name}’s own hospital, except in an emergency.`,
-      forCare: `In this network, doctors and nurses can read ${name}’s ordinary records to give care, unless that is refused. Sensitive records need consent, except as allowed for an emergency.`,
-      forAll: `In this network, staff can read ${name}’s ordinary records for any reason that its rules allow, unless that is refused. Sensitive records need consent, except as allowed for an emergency.`,
+      forCare: `Care staff at any hospital of this network can read ${name}’s ordinary records to give care, unless that is refused. Sensitive records need consent, except as allowed for an emergency.`,
+      forAll: `The staff and systems of any hospital of this network can read ${name}’s ordinary records for any reason that the network allows, unless that is refused. Sensitive records need consent, except as allowed for an emergency.`,
     },
     nothingNew:
       level === 'V' && !isRestricted

@@ -53,9 +53,9 @@ export const text: typeof en.text = {
     consent:
       'Un médico necesita su permiso para leer sus registros en Stele, también en su propio hospital, salvo en una emergencia.',
     forCare:
-      'En esta red, el personal médico y de enfermería puede leer sus registros comunes para su atención, salvo que usted se niegue. Los registros delicados necesitan su permiso, salvo lo que usted permita para una emergencia.',
+      'El personal de salud de cualquier hospital de esta red puede leer sus registros comunes para su atención, salvo que usted se niegue. Los registros delicados necesitan su permiso, salvo lo que usted permita para una emergencia.',
     forAll:
-      'En esta red, el personal puede leer sus registros comunes por cualquier motivo que sus normas permitan, salvo que usted se niegue. Los registros delicados necesitan su permiso, salvo lo que usted permita para una emergencia.',
+      'El personal y los sistemas de cualquier hospital de esta red pueden leer sus registros comunes por cualquier motivo que la red permita, salvo que usted se niegue. Los registros delicados necesitan su permiso, salvo lo que usted permita para una emergencia.',
     unread:
       'No pudimos comprobar si en esta red los médicos necesitan permiso para leer los registros comunes.',
     systems: 'Los sistemas de cada hospital sí pueden usar los registros que este guarda.',

@@ -35,8 +35,8 @@ export const wardWords: typeof en.wardWords = ({ name, level, isRestricted }) =>
     contact: { title: `Contacte con el hospital de ${name}` },
     rule: {
       consent: `Un médico necesita permiso para leer estos registros en Stele, también en el hospital de ${name}, salvo en una emergencia.`,
-      forCare: `En esta red, el personal médico y de enfermería puede leer los registros comunes de ${name} para su atención, salvo que haya una negativa. Los registros delicados necesitan permiso, salvo lo permitido para una emergencia.`,
-      forAll: `En esta red, el personal puede leer los registros comunes de ${name} por cualquier motivo que sus normas permitan, salvo que haya una negativa. Los registros delicados necesitan permiso, salvo lo permitido para una emergencia.`,
+      forCare: `El personal de salud de cualquier hospital de esta red puede leer los registros comunes de ${name} para su atención, salvo que haya una negativa. Los registros delicados necesitan permiso, salvo lo permitido para una emergencia.`,
+      forAll: `El personal y los sistemas de cualquier hospital de esta red pueden leer los registros comunes de ${name} por cualquier motivo que la red permita, salvo que haya una negativa. Los registros delicados necesitan permiso, salvo lo permitido para una emergencia.`,
     },
     nothingNew:
       level === 'V' && !isRestricted
