@@ -100,13 +100,15 @@ function Steps({ notices, isComplete }: Listing<Step>): JSX.Element {
       {!isComplete && <Note tone="warning">{emergencyText.incomplete}</Note>}
       <List>
         {notices
-          .filter(({ kind }) => kind === 'emergency.declared')
-          .map(({ id, outageAtMs, timeMs }) => (
+          .filter(({ kind }) => kind !== 'emergency.reviewed')
+          .map(({ id, kind, outageAtMs, timeMs }) => (
             <Row
               key={id}
               icon="emergency"
               tone="danger"
-              title={homeText.notices.emergency}
+              title={
+                kind === 'emergency.declared' ? homeText.notices.emergency : text.event.extended
+              }
               detail={formatMoment(outageAtMs ?? timeMs)}
             />
           ))}

@@ -129,7 +129,7 @@ export function namedSentence(notice: Worded, network: Network, findName: NameFi
 export function NoticeList(props: {
   readonly notices: readonly OwnNotice[]
   readonly isComplete: boolean
-  /** On the page of an emergency, which shows every step and the reads. */
+  /** On the page that a notice opens, which shows every step at once. */
   readonly isEvent?: boolean
 }): JSX.Element {
   const { notices, isComplete, isEvent = false } = props

@@ -15,11 +15,12 @@ import { formatMoment } from '../ui/format.ts'
 import { List, Row } from '../ui/list.tsx'
 import { useLoad, type Load } from '../ui/load.tsx'
 import { Card, Note } from '../ui/page.tsx'
+import { declarationOf, topicForWard, topicOf, type Topic } from './notice-topics.ts'
 
-type Topic = keyof typeof text.notices
-
+/** The pages of an emergency and of sharing mark a notice as seen, once they have shown it. */
 const PAGES: Partial<Record<Topic, string>> = {
   emergency: '/emergency/event',
+  earlier: '/emergency/event',
   changed: '/sharing',
   merged: '/sharing',
   family: '/emergency/helping',
@@ -31,40 +32,6 @@ const loadSeen = (): Promise<typeof import('./seen-notices.ts')> => import('./se
 
 const isUrgent = (topic: Topic): boolean =>
   ['emergency', 'veto', 'move', 'overrule', 'read'].includes(topic)
-
-/** Nothing settles a notice that a representative changed a consent, so it goes by itself. */
-const CHANGE_SHOWN_MS = 14 * 86_400_000
-
-function topicOf(
-  { kind, event, next, timeMs, isFollowUp, account, subject }: DescribedNotice,
-  nowMs: number,
-): Topic | undefined {
-  if (next === null) return undefined
-  if (toHex(account) !== toHex(subject)) return 'family'
-  if (kind.startsWith('consent.')) return nowMs - timeMs < CHANGE_SHOWN_MS ? 'changed' : undefined
-  if (kind === 'guardians.mergeChanged')
-    return event.change === 'asked' || nowMs - timeMs < CHANGE_SHOWN_MS ? 'merged' : undefined
-  if (kind === 'charts.erasureAnnounced') return isFollowUp ? 'followUp' : 'erasure'
-  if (kind === 'emergency.declared') return 'emergency'
-  if (kind === 'guardians.keysChanged') return event.cause === 'handover' ? 'yours' : 'keys'
-  if (next === 'check' && kind === 'guardians.approved') return 'overrule'
-  if (next === 'veto' && kind === 'guardians.approved' && event.aim !== 'takeover')
-    return event.aim === 'access' ? 'read' : 'move'
-  return next === 'veto' ? 'veto' : next === 'answer' ? 'claim' : 'family'
-}
-
-/** The other notices ask for a step that only the patient can take. */
-const topicForWard = ({ kind, timeMs }: DescribedNotice, nowMs: number): Topic | undefined =>
-  kind === 'emergency.declared' && nowMs - timeMs < CHANGE_SHOWN_MS ? 'emergency' : undefined
-
-/** The second step of an emergency opens more, so it brings back a notice that she has seen. */
-function declarationOf(notice: DescribedNotice, all: readonly DescribedNotice[]): DescribedNotice {
-  if (notice.kind !== 'emergency.extended') return notice
-  const id = toHex(notice.event.emergency)
-  const isDeclaration = ({ kind, event }: DescribedNotice): boolean =>
-    kind === 'emergency.declared' && toHex(event.emergency) === id
-  return all.find(isDeclaration) ?? notice
-}
 
 /** The notices of each topic that she has not seen, oldest first. */
 function useNotices(): Load<{ topics: Map<Topic, DescribedNotice[]>; isPartial: boolean }> {
@@ -140,7 +107,7 @@ export function Decisions(): JSX.Element {
   const notices = useNotices()
   const warnings = useAddOnWarnings()
   const places = usePlaces()
-  const { patientAccounts, wallet } = useSession()
+  const { patientAccounts } = useSession()
   const requests = inbox.value?.requests ?? []
   const topics = [...(notices.value?.topics ?? [])].sort(
     ([a], [b]) => Number(isUrgent(b)) - Number(isUrgent(a)),
@@ -174,11 +141,6 @@ export function Decisions(): JSX.Element {
                 title={text.notices[topic]}
                 detail={formatMoment(all.at(-1)!.outageAtMs ?? all.at(-1)!.timeMs)}
                 to={PAGES[topic] ?? '/emergency'}
-                // The page of an emergency marks it, once it has shown it.
-                onClick={() => {
-                  if (PAGES[topic] === '/sharing')
-                    void loadSeen().then((seen) => seen.markSeen(wallet, all))
-                }}
               />
             ))}
             {requests.map(({ id, asker }) => (

@@ -16,6 +16,7 @@ import { Loaded, useLoad, type Load } from '../ui/load.tsx'
 import { Card, Note, Page } from '../ui/page.tsx'
 import { Problem, UserError } from '../ui/states.tsx'
 import { Carried } from './carried.tsx'
+import { Changes } from './changes.tsx'
 import { ConsentRule } from './consent-rule.tsx'
 import { savingOf, startWith } from './draft.ts'
 import { EndedSharings } from './ended.tsx'
@@ -59,6 +60,7 @@ export default function SharingScreen(): JSX.Element {
     <Page title={text.title} lead={text.lead} actions={patientAccounts.length > 0 && share}>
       {suspendedAt && <Note tone="warning">{text.suspended(suspendedAt)}</Note>}
       {suspendedAt && patientAccounts.length === 0 && <LockedRequests />}
+      {!ward && patientAccounts.length > 0 && <Changes />}
       {!ward && <Merges onChange={load.reload} />}
       <Loaded load={load}>
         {(sharing) => (

@@ -58,10 +58,15 @@ export const text = {
       'We could not check whether doctors need consent to read ordinary records in this network.',
     systems: 'Each hospital’s own systems can still use the records that it keeps.',
   },
+  changes: {
+    title: 'What happened',
+    unread: 'We could not check what others have changed here.',
+  },
   event: {
     title: 'Opened in an emergency',
     happened: 'What happened',
     none: 'There was no emergency in the last six months.',
+    extended: 'A health professional asked for the rest of the records in an emergency',
     read: 'What was read, and why',
     noReads: 'No read that you may see belongs to it.',
     object: 'If you think this was wrong',

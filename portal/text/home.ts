@@ -5,6 +5,7 @@ export const text = {
   asks: (name: string): string => `${name} asks to see your records`,
   notices: {
     emergency: 'Your records were opened in an emergency',
+    earlier: 'Your records were opened in an earlier emergency',
     veto: 'Someone has asked to act for you. You can say no.',
     move: 'Someone has asked to move your account to a new device. You can say no.',
     overrule: 'The hospital plans to move your account to a new device. See what you can do.',

@@ -46,9 +46,15 @@ t.test('a second file', { timeout: 600_000 }, async (t) => {
 
   await mergeAccounts(client, { from, into })
   await goTo(page, '/home')
-  await page.getByRole('link', { name: 'news about a second file' }).click()
+  const notice = page.getByRole('link', { name: 'news about a second file' })
+  await notice.click()
+  await see(page, 'Your hospital joined your file')
   await see(page, 'Your sharing does not cover it')
   await checkScreen(t, page, 'second-file')
+  await goTo(page, '/home')
+  await page.getByRole('heading', { name: 'Contact your hospital' }).waitFor()
+  await page.waitForFunction(() => !document.querySelector('.loading'))
+  t.equal(await notice.count(), 0, 'the notice counts as seen, since Sharing has shown it')
 
   const next = await invite({ account: first.account })
   t.equal(next.account, second.account, 'a new invitation is for the account that she lacks')

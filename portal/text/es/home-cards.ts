@@ -60,10 +60,15 @@ export const text: typeof en.text = {
       'No pudimos comprobar si en esta red los médicos necesitan permiso para leer los registros comunes.',
     systems: 'Los sistemas de cada hospital sí pueden usar los registros que este guarda.',
   },
+  changes: {
+    title: 'Qué pasó',
+    unread: 'No pudimos comprobar qué han cambiado aquí otras personas.',
+  },
   event: {
     title: 'Acceso en una emergencia',
     happened: 'Qué pasó',
     none: 'No hubo ninguna emergencia en los últimos seis meses.',
+    extended: 'Un profesional de la salud pidió el resto de los registros en una emergencia',
     read: 'Qué se leyó y por qué',
     noReads: 'No le corresponde ninguna lectura que usted pueda ver.',
     object: 'Si cree que no debió pasar',

@@ -6,6 +6,7 @@ export const text: typeof en.text = {
   asks: (name) => `${name} pide ver sus registros`,
   notices: {
     emergency: 'Sus registros se abrieron en una emergencia',
+    earlier: 'Sus registros se abrieron en una emergencia anterior',
     veto: 'Alguien pidió actuar en nombre de usted. Puede decir que no.',
     move: 'Alguien pidió pasar su cuenta a un dispositivo nuevo. Puede decir que no.',
     overrule: 'El hospital piensa pasar su cuenta a un dispositivo nuevo. Vea qué puede hacer.',

@@ -1,7 +1,7 @@
 // A patient shares her HIV records, and her carer at the level of ordinary records learns nothing of it.
 import * as emergency from '../../../client/emergency/index.ts'
 import { appointRepresentative as appoint, fetchTagKey } from '../../../client/family/index.ts'
-import { toHex } from '../../../client/index.ts'
+import { fromHex, toHex } from '../../../client/index.ts'
 import * as sdk from '../../../main/sdk/portal.ts'
 import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/clients/browser.ts'
 import { addPasskeyDevice, joinWithPasskey, press } from '../../helpers/clients/portal-join.ts'
@@ -151,9 +151,20 @@ async function visitAsCarer(t, page, language) {
   await press(page, words.close)
 }
 
+/** The page that marks the steps of an emergency as seen shows each. The carer reads Spanish by now. */
+async function showBothSteps(t, page, { client }, subject) {
+  const input = { subjects: [subject], details: { who: 'Dr Rao', device: '', reason: 'a fall' } }
+  await emergency.breakGlass(client, input)
+  await emergency.extendBreakGlass(client, input)
+  await goTo(page, '/home')
+  await page.getByRole('link', { name: 'Se abrieron los registros de' }).click()
+  await see(page, 'pidió el resto de los registros')
+  await checkScreen(t, page, 'limited-emergency')
+}
+
 async function onTheScreens(t, { net, openDevice }, at, rao) {
   const invitee = { kind: 'patient', ...HER }
-  const { link } = await sdk.createInvitation(net.institution(1).client, at, invitee)
+  const { link, account } = await sdk.createInvitation(net.institution(1).client, at, invitee)
   const [hana, paul] = await Promise.all([openDevice(at.portal), openDevice(at.portal)])
   await addPasskeyDevice(hana)
   await joinWithPasskey(hana, link, HER.birthDate)
@@ -177,10 +188,13 @@ async function onTheScreens(t, { net, openDevice }, at, rao) {
   await visitAsCarer(t, paul, 'es')
   await goTo(hana, '/sharing')
   await see(hana, /Dr Rao can read .*HIV/)
+  await see(hana, 'Paul Lindgren stopped a sharing for you.')
+  await checkScreen(t, hana, 'sharing-changed')
 
   const desk = await openDevice(net.gateway(2).portal, DESKTOP)
   await signInAs(desk, 'Dr Rao', '/ask')
   await see(desk, 'such as the parent of a teenager, sees no request')
   await checkScreen(t, desk, 'limited-ask')
+  await showBothSteps(t, paul, rao, fromHex(account))
   await handOn(hana)
 }
