@@ -3,7 +3,7 @@
 import { filesOf, fitsSpareLane, jobsOf } from './jobs.ts'
 import { processorSecondsOf } from './times.ts'
 
-export const SHARE_COUNT = 4
+export const SHARE_COUNT = 5
 /**
  * The processor seconds of test/times.tsv that the core and one share may take. On the machine of
  * that table, this keeps the gate under 50 minutes with the installation and the short tier.
