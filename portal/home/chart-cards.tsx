@@ -14,6 +14,7 @@ import { Button } from '../ui/button.tsx'
 import { useLoad, type Load } from '../ui/load.tsx'
 import { Card, Note } from '../ui/page.tsx'
 import { Loading } from '../ui/states.tsx'
+import { FreshnessNote, useFreshness } from './changes.tsx'
 import { useHiding, type Hiding } from './hidden.ts'
 import { NewsCard } from './news-card.tsx'
 import { loadOwnNews, type OwnNews } from './own-news.ts'
@@ -47,7 +48,12 @@ function useChecked(session: Session, loads: Loads | undefined): Checked | undef
 }
 
 /** `children` stand above the summary, and do not wait for the chart. */
-export function ChartCards({ children }: { readonly children: ComponentChildren }): JSX.Element {
+export function ChartCards(props: {
+  readonly children: ComponentChildren
+  /** Asks for the cards to be loaded afresh. */
+  readonly onUpdate: () => void
+}): JSX.Element {
+  const { children, onUpdate } = props
   const network = useNetwork()
   const session = useSession()
   useOwnPageHeader()
@@ -67,7 +73,7 @@ export function ChartCards({ children }: { readonly children: ComponentChildren 
     <>
       {isReady && <Gaps chart={chart} />}
       {isReady && checked.hiding.hasFailed && <Note>{text.labelsUnread}</Note>}
-      {isReady && !chart.isLoading && <Arrivals {...checked} reading={reading} />}
+      {isReady && !chart.isLoading && <Arrivals {...checked} {...{ reading, onUpdate }} />}
       {children}
       <Card title={text.health}>
         {error !== undefined && <Note tone="warning">{text.healthUnread}</Note>}
@@ -84,8 +90,12 @@ export function ChartCards({ children }: { readonly children: ComponentChildren 
   )
 }
 
-function Arrivals(props: Checked & { readonly reading: ScreenReading }): JSX.Element {
+function Arrivals(
+  props: Checked & { readonly reading: ScreenReading; readonly onUpdate: () => void },
+): JSX.Element {
   const { reading, hiding, news, plans } = props
+  const freshness = useFreshness(news.value)
+  const isCurrent = freshness === 'current'
   const records = news.value?.records ?? NO_NEWS
   const hasPlans = (plans.value ?? plans.error) !== undefined
   const chosen = choosePlans(reading.items(), records, { nowMs: Date.now(), isLoading: !hasPlans })
@@ -93,7 +103,8 @@ function Arrivals(props: Checked & { readonly reading: ScreenReading }): JSX.Ele
   const shownBelow = [...chosen.appointments, ...chosen.messages]
   return (
     <>
-      {news.value && <NewsCard news={news.value} {...{ reading, hiding, shownBelow }} />}
+      <FreshnessNote freshness={freshness} onUpdate={props.onUpdate} />
+      {news.value && <NewsCard news={news.value} {...{ reading, hiding, shownBelow, isCurrent }} />}
       <Failure load={news} words={text.newsUnchecked} />
       {(!hasPlans || !hasNews) && <Loading label={text.checkingNews} />}
       <Failure load={plans} words={text.plansUnread} />

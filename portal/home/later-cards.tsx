@@ -1,5 +1,6 @@
 /** The parts of the patient's first screen that load after the others. */
 import type { ComponentChildren, JSX } from 'preact'
+import { useState } from 'preact/hooks'
 import type { Sharing } from 'stele/portal'
 import { useFeed } from '../activity/feed.ts'
 import { EntryRows, FeedState } from '../activity/rows.tsx'
@@ -32,7 +33,14 @@ export function Overview({ sharing }: { readonly sharing: Load<Sharing> }): JSX.
 /** The cards that read her chart need the summary's code, which is large. */
 function ChartCards({ children }: { readonly children: ComponentChildren }): JSX.Element {
   const { value, error } = useLoad(() => import('./chart-cards.tsx'), [])
-  if (value) return <value.ChartCards>{children}</value.ChartCards>
+  // A new key loads the labels again with the news, and opens only the records that have changed.
+  const [round, setRound] = useState(0)
+  if (value)
+    return (
+      <value.ChartCards key={round} onUpdate={() => setRound(round + 1)}>
+        {children}
+      </value.ChartCards>
+    )
   if (error === undefined) return <Loading />
   return (
     <>

@@ -10,6 +10,7 @@ import { Button } from '../ui/button.tsx'
 import { List } from '../ui/list.tsx'
 import { useLoad } from '../ui/load.tsx'
 import { Card, Note } from '../ui/page.tsx'
+import { HospitalContacts } from './contacts.tsx'
 import type { Hiding } from './hidden.ts'
 import { noteVisit, type OwnNews } from './own-news.ts'
 import { RecordRow } from './record-row.tsx'
@@ -51,6 +52,8 @@ export function NewsCard(props: {
   readonly hiding: Hiding
   /** The records that the cards below show. */
   readonly shownBelow: readonly Item[]
+  /** Nothing has arrived since `news` was read. */
+  readonly isCurrent: boolean
 }): JSX.Element {
   const { news, reading, hiding, shownBelow } = props
   const network = useNetwork()
@@ -84,7 +87,14 @@ export function NewsCard(props: {
     <>
       {items.length > 0 && (
         <Card title={news.isFirst ? text.recentRecords : text.news}>
-          <List>{shown.map(rowOf)}</List>
+          {criticalCount > 0 && (
+            <>
+              <List>{shown.slice(0, criticalCount).map(rowOf)}</List>
+              <p>{text.criticalAdvice(criticalCount)}</p>
+              <HospitalContacts />
+            </>
+          )}
+          {shown.length > criticalCount && <List>{shown.slice(criticalCount).map(rowOf)}</List>}
           {leftCount > 0 && (
             <Button onClick={() => setAddedRows(addedRows + MORE_ROWS)}>
               {leftCount > MORE_ROWS
@@ -100,7 +110,7 @@ export function NewsCard(props: {
         </Button>
       )}
       {news.unopened > 0 && <Note>{text.moreNews}</Note>}
-      {isQuiet && <p class="muted">{text.nothingNew}</p>}
+      {isQuiet && props.isCurrent && <p class="muted">{text.nothingNew}</p>}
       {isUnchecked && <Note tone="warning">{text.newsUnchecked}</Note>}
       {noting.error !== undefined && all.length > 0 && <Note>{text.newsUnsaved}</Note>}
     </>

@@ -10,6 +10,11 @@ export const text = {
     n === 1
       ? '1 new staff note or draft is under Records'
       : `${n} new staff notes or drafts are under Records`,
+  changed: 'Something has just arrived or changed, so this page is out of date.',
+  update: 'Show the latest',
+  changesUnknown: 'We cannot check for changes just now, so this page may be out of date.',
+  criticalAdvice: (n: number): string =>
+    `Please call the hospital now about ${n === 1 ? 'this result' : 'these results'}, unless someone there has already spoken to you. If it cannot wait, call your local emergency number.`,
   moreNews: 'More has arrived. You can find it under Records.',
   showMore: (n: number): string => `Show ${n} more`,
   showMoreOf: (n: number, left: number): string => `Show ${n} more of ${left}`,

@@ -22,6 +22,7 @@ const WORDS = {
     hidden: ['Sensitive record', 'Sensitive appointment', 'Sensitive message'],
     show: 'Show sensitive items',
     rule: 'A doctor needs your consent to read your records in Stele, also at your own hospital, except in an emergency.',
+    advice: 'Please call the hospital now about this result',
     call: 'Call +1 202 555 0101',
     notice: 'Your records were opened in an emergency',
     event: 'Opened in an emergency',
@@ -36,6 +37,7 @@ const WORDS = {
     hidden: ['Registro delicado', 'Cita delicada', 'Mensaje delicado'],
     show: 'Mostrar los datos delicados',
     rule: 'Un médico necesita su permiso para leer sus registros en Stele, también en su propio hospital, salvo en una emergencia.',
+    advice: 'llame ahora al hospital por este resultado',
     call: 'Llamar al +1 202 555 0101',
     notice: 'Sus registros se abrieron en una emergencia',
     event: 'Acceso en una emergencia',
@@ -160,9 +162,12 @@ async function readHome(t, page, language) {
   )
   for (const each of [words.from, words.rule, ...words.hidden]) await see(page, each)
   t.equal(
-    await page.getByRole('link', { name: words.call }).getAttribute('href'),
+    await card(page, words.news).getByRole('link', { name: words.call }).getAttribute('href'),
     'tel:+12025550101',
+    'the telephone stands beside the critical result',
   )
+  await see(page, words.advice)
+  t.equal(await page.getByRole('link', { name: words.call }).count(), 2, 'and in its own card')
   const everything = await page.locator('main').innerHTML()
   t.notMatch(everything, SENSITIVE, 'nothing sensitive is in the page, shown or not')
   t.notMatch(everything, /Between colleagues|Only a draft|Called off|Last week|Next month/)
@@ -245,9 +250,13 @@ export async function seeWhatIsNew(t, { net, openDevice }) {
   await card(phone, 'From the last two weeks').getByText('Sodium').waitFor()
 
   const tomorrow = dayIn(1)
-  await book('Kidney check', `${tomorrow}T23:30:00Z`, {
-    patientInstruction: 'Do not eat after midnight.',
-  })
+  const kidneyCheck = (more) =>
+    book('Kidney check', `${tomorrow}T23:30:00Z`, {
+      id: 'home-kidney-check',
+      patientInstruction: 'Do not eat after midnight.',
+      ...more,
+    })
+  await kidneyCheck()
   await book('Follow-up', `${tomorrow}T23:45:00Z`, { place: 'HIV clinic' })
   await book('Called off', `${tomorrow}T22:00:00Z`, { status: 'cancelled' })
   await book('Last week', `${dayIn(-7)}T10:00:00Z`)
@@ -277,6 +286,19 @@ export async function seeWhatIsNew(t, { net, openDevice }) {
   await visit(phone, 'en')
   await see(phone, 'Nothing is new since your last visit.')
   t.equal(await phone.getByRole('link', { name: WORDS.en.notice }).count(), 0, 'also after a lock')
+
+  await kidneyCheck({ status: 'cancelled' })
+  await see(phone, 'so this page is out of date')
+  t.equal(await phone.getByText('Nothing is new').count(), 0, 'an open Home notices a change')
+  await checkScreen(t, phone, 'home-changed')
+  await press(phone, 'Show the latest')
+  await card(phone, WORDS.en.news).getByText('Kidney check').waitFor()
+  await settle(phone)
+  t.notMatch(
+    await card(phone, WORDS.en.appointment).innerText(),
+    'Kidney check',
+    'one tap takes the cancelled appointment off its card',
+  )
   await goTo(phone, '/emergency')
   await see(phone, /Dr Rao.*emergency/)
 }

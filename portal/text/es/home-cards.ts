@@ -12,6 +12,11 @@ export const text: typeof en.text = {
     n === 1
       ? 'Hay 1 nota del personal o borrador nuevo en Registros'
       : `Hay ${n} notas del personal o borradores nuevos en Registros`,
+  changed: 'Algo acaba de llegar o de cambiar, así que esta página no está al día.',
+  update: 'Ver lo más reciente',
+  changesUnknown: 'Ahora no podemos buscar cambios, así que puede que esta página no esté al día.',
+  criticalAdvice: (n) =>
+    `Por favor, llame ahora al hospital por ${n === 1 ? 'este resultado' : 'estos resultados'}, salvo que ya hayan hablado con usted. Si no puede esperar, llame al número de emergencias local.`,
   moreNews: 'Llegó más. Lo encontrará en Registros.',
   showMore: (n) => `Ver ${n} más`,
   showMoreOf: (n, left) => `Ver ${n} más de ${left}`,
