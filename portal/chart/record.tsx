@@ -40,12 +40,15 @@ export function RecordView(
     .items()
     .flatMap(({ json }) => (json?.['resourceType'] === 'Patient' ? [json] : []))
   const date = (isAppointment(item.json) && appointmentTime(item.json)) || dateWords(item.date)
+  const isMessage = item.kind === 'messages'
   const origin = [
-    { label: text.source, words: item.resource.source.name },
+    { label: isMessage ? text.keptAt : text.source, words: item.resource.source.name },
     { label: text.author, words: authors },
     { label: text.writer, words: writer },
     { label: text.date, words: date || text.noDate },
   ].filter(({ words }) => words)
+  // A message's facts name its sender, who matters more than the hospital that keeps it.
+  const listed = isMessage ? [...facts, ...origin] : [...origin, ...facts]
   // A letter matters more than the fields that describe it.
   const isLetter = item.kind === 'documents' && files.length > 0 && facts.length > 0
   const part = partLike([item])
@@ -82,9 +85,9 @@ export function RecordView(
         {item.value && item.json?.['resourceType'] === 'Observation' && (
           <p class="record-result written">{item.value}</p>
         )}
-        {item.kind === 'messages' && item.value && <LongText words={item.value} />}
+        {isMessage && item.value && <LongText words={item.value} />}
         {!isLetter && <Flags item={item} />}
-        <DetailList details={isLetter ? facts : [...origin, ...facts]} onOpen={onOpen} />
+        <DetailList details={isLetter ? facts : listed} onOpen={onOpen} />
         {isCut && <Note tone="warning">{text.cutShort}</Note>}
         {codes.length > 0 && (
           <details>

@@ -138,6 +138,8 @@ function Screen(props: Props): JSX.Element {
   }
   if (item !== undefined) {
     const { key, type, json, resource } = item
+    // A patient opens a message for its text, and knows whose chart it is.
+    const leadsWithText = everyday === true && item.kind === 'messages'
     return (
       <Page
         key={key}
@@ -147,10 +149,11 @@ function Screen(props: Props): JSX.Element {
         actions={print}
         back={() => history.back()}
       >
-        {heading}
+        {!leadsWithText && heading}
         {cautions}
         <Gaps chart={chart} />
         <RecordView {...{ item, chart, reading }} onOpen={(next) => open([next])} />
+        {leadsWithText && heading}
         <div class="actions">
           {json && (
             <Button icon="download" onClick={() => download('record.json', resource.bytes!)}>

@@ -185,6 +185,8 @@ async function readHome(t, page, language) {
   await page.getByRole('link', { name: words.from }).first().click()
   await page.locator('h1', { hasText: words.from }).waitFor()
   await see(page, MARKUP)
+  const topOf = async (selector) => (await page.locator(selector).first().boundingBox()).y
+  t.ok((await topOf('.card .written')) < (await topOf('.patient')), 'the text comes first')
   await checkScreen(t, page, `message-${language}`)
 
   await goTo(page, '/records')

@@ -60,6 +60,7 @@ export const text = {
   deviceRecords: (n: number): string =>
     `Not listed here: ${count(n, 'record')} from watches and other devices. The download has them.`,
   source: 'From',
+  keptAt: 'Kept at',
   author: 'Written by',
   writer: 'Added by',
   date: 'Date',

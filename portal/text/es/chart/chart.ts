@@ -61,6 +61,7 @@ export const text: typeof en.text = {
   deviceRecords: (n) =>
     `Esta lista no incluye ${records(n)} de relojes y otros aparatos. La descarga sí.`,
   source: 'De',
+  keptAt: 'Guardado en',
   author: 'Escrito por',
   writer: 'Añadido por',
   date: 'Fecha',
