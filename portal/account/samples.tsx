@@ -43,11 +43,13 @@ export function Samples(): JSX.Element {
     joinWords(members.map((member) => network.institution(member).name))
   return (
     <Card title={text.samples} lead={text.samplesLead}>
+      <p>{text.firstSteps}</p>
       {!sessionStorage.getItem(TOUR_KEY) && (
         <Button kind="primary" onClick={startTour}>
           {text.tour}
         </Button>
       )}
+      <Button to="/network">{text.seeNetwork}</Button>
       <Loaded load={people}>
         {(list) => (
           <List>

@@ -4,6 +4,9 @@ export const text = {
   welcomeLead: 'See your records from every hospital, choose who can read them, and see who did.',
   samples: 'Try it as a sample person',
   samplesLead: 'These people and their records are made up.',
+  firstSteps:
+    'Start with the tour. Each consent and each read goes into a ledger that the hospitals share. To see a failure, stop a server as the tour shows.',
+  seeNetwork: 'See the network',
   tour: 'Take the five-minute tour',
   outbox: 'E-mail outbox',
   roleAt: (role: string, places: string): string => `${role} at ${places}`,

@@ -63,6 +63,11 @@ await t.test('the first go, on a phone', LONG, async (t) => {
   const check = (name, ids) => checkScreen(t, page, `tour-${name}`, ids)
   await see(page, 'Ana Silva')
   await check('0-welcome')
+  await see(page, /goes into a ledger.*To see a failure/)
+  t.match(
+    await page.getByRole('link', { name: 'See the network' }).getAttribute('href'),
+    '/network',
+  )
   await press(page, 'Take the five-minute tour')
   await says(page, 'You will share records as Ana')
   t.match(page.sent.join(), TOUR_SCRIPT)

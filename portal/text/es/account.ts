@@ -6,6 +6,9 @@ export const text: typeof en.text = {
     'Vea sus registros de cada hospital, elija quién puede leerlos y sepa quién los leyó.',
   samples: 'Pruebe con una persona de ejemplo',
   samplesLead: 'Estas personas y sus registros son inventados.',
+  firstSteps:
+    'Empiece por el recorrido. Cada permiso y cada lectura quedan en un libro que los hospitales comparten. Para ver un fallo, detenga un servidor como indica el recorrido.',
+  seeNetwork: 'Ver la red',
   tour: 'Hacer el recorrido de 5 minutos',
   outbox: 'Bandeja de salida',
   roleAt: (role, places) => `${role} en ${places}`,
