@@ -14,7 +14,7 @@ import {
   placeName,
 } from './datatypes.ts'
 import { CLEARED, clearedPaths, table, type Element } from './json.ts'
-import { cutBefore, named, type Segment, type Value } from './message.ts'
+import { cutBefore, named, type Segment } from './message.ts'
 import { textOf } from './observation-value.ts'
 import { addObservations } from './observations.ts'
 
@@ -119,12 +119,6 @@ function readComment(segments: readonly Segment[]): string {
   return notes.map((nte) => textOf(nte, 3)).join('\n')
 }
 
-/** Puts a location's description (PL-9) before its codes, which tell a patient little. */
-function describedPlace(pl: Value): string {
-  const [description, name] = [pl.whole(9), placeName(pl)]
-  return description && description !== name ? `${description} (${name})` : name
-}
-
 /**
  * Maps the people, rooms or devices of a segment. Each states its type, or a search for a clinician
  * would match a room too.
@@ -140,7 +134,7 @@ function mapActors(part: Segment, facility: string): (Element | undefined)[] {
     })
   }
   const type = part.name === 'AIL' ? 'Location' : 'Device'
-  const names = part.all(3).map(part.name === 'AIL' ? describedPlace : readWords)
+  const names = part.all(3).map(part.name === 'AIL' ? placeName : readWords)
   return names.filter(Boolean).map((display) => ({ type, display }))
 }
 

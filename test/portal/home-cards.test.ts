@@ -129,15 +129,13 @@ t.test('SIU messages book, move and cancel the next appointment', async (t) => {
       'PID|1||7^^^NORTH^MR||Silva^Ana||19840602|F',
       'RGS|1',
       'AIS|1||ECHO^Heart scan^L',
-      'AIL|1||ECHO^4^^NORTH^^^^^Heart unit',
+      'AIL|1||Room 4',
     ].join('\r')
   const next = () =>
     nextAppointments(read(...chart.list('Appointment')), NOW_MS).map(
       ({ title, value, ms, json }) => [title, value, ms, ...appointmentParties(json)],
     )
-  const scanAt = (ms) => [
-    ['Heart scan', 'Do not eat after midnight.', ms, 'Heart unit (NORTH, ECHO, 4)'],
-  ]
+  const scanAt = (ms) => [['Heart scan', 'Do not eat after midnight.', ms, 'Room 4']]
   await chart.send(siu('S12', 1, '202701090830-0500'))
   t.same(next(), scanAt(Date.UTC(2027, 0, 9, 13, 30)))
   await chart.send(siu('S13', 2, '202701110900-0500'))
