@@ -10,6 +10,7 @@ import { useNoticeWatch } from '../emergency/use-notice-watch.ts'
 import { takeDraft } from '../sharing/draft.ts'
 import { text as common } from '../text/common.ts'
 import { text } from '../text/family.ts'
+import { text as recoveryText } from '../text/recovery.ts'
 import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { Dialog } from '../ui/dialog.tsx'
@@ -115,6 +116,7 @@ export function Switch({ own, acting, isOwnScreen, onSwitch }: SwitchProps): JSX
           <ChangeStatus change={opening} pending={common.loading} />
         )}
         {mayMissRecords && <p class="muted">{text.capped}</p>}
+        {helped.value?.isIncomplete && <Note tone="warning">{recoveryText.incomplete}</Note>}
         {helped.error !== undefined && <Problem error={helped.error} onRetry={helped.reload} />}
         {[...Map.groupBy(helped.value?.ended ?? [], ({ label }) => label)].map(([label, ended]) => (
           <Ended key={label} own={own} ended={ended} onChange={helped.reload} />

@@ -33,6 +33,8 @@ interface Request {
 interface WardRequests {
   readonly requests: readonly Request[]
   readonly error: unknown
+  /** The node could not read all of its archive, so an old petition may be missing. */
+  readonly isIncomplete: boolean
 }
 
 /** The ledger's petitions show even if the gateway fails, so that a hospital cannot prevent a veto. */
@@ -45,7 +47,7 @@ async function loadWard(
   const { subject } = ward
   const at = network.institution(ward.member)
   const limit = { signal: AbortSignal.timeout(GATEWAY_TIMEOUT_MS) }
-  const [{ petitions }, [listed]] = await Promise.all([
+  const [{ petitions, incomplete }, [listed]] = await Promise.all([
     getFamily(client, { subject }),
     Promise.allSettled([listRecoveryKeys(client, at, toHex(subject), limit)]),
   ])
@@ -61,7 +63,8 @@ async function loadWard(
     keys: keys!,
     petitions: open.filter(({ fingerprint }) => fingerprint === code),
   }))
-  return { requests, error: listed.status === 'rejected' ? listed.reason : undefined }
+  const error: unknown = listed.status === 'rejected' ? listed.reason : undefined
+  return { requests, error, isIncomplete: incomplete === true }
 }
 
 async function loadWards(
@@ -78,7 +81,7 @@ async function loadWards(
     return Promise.all(wards.map((ward) => loadWard(network, session, client, ward)))
   })
   const wards = (await Promise.all(lists)).flat()
-  return { wards, isIncomplete }
+  return { wards, isIncomplete: isIncomplete || wards.some((each) => each.isIncomplete) }
 }
 
 export function ContactRequests(): JSX.Element {

@@ -52,6 +52,19 @@ t.test('an older recovery copy does not bring back an ended appointment', async 
   ])
 })
 
+t.test('a ward that an incomplete list omits has not ended', async (t) => {
+  async function sync(answer) {
+    const client = { signer: () => ({ id: id(2) }), callSigned: async () => answer }
+    const { ended, isIncomplete } = await api.syncWards(
+      { client, wallet: parentWallet(), relations: [0] },
+      {},
+    )
+    return [ended.map(({ label }) => label), isIncomplete]
+  }
+  t.strictSame(await sync({ items: [] }), [['Mia'], false])
+  t.strictSame(await sync({ items: [], incomplete: true }), [[], true])
+})
+
 t.test('no account is offered twice, and the code covers each', async (t) => {
   const property = fc.property(members, members, (his, [member, ...others]) => {
     const link = api.parsePortalLink(

@@ -26,6 +26,8 @@ export interface Helped {
   readonly people: readonly HelpedPerson[]
   /** The accounts that the wallet has represented, and represents no longer. */
   readonly ended: readonly Ward[]
+  /** The node could not read all of its archive. People may be missing, so none counts as ended. */
+  readonly isIncomplete: boolean
 }
 
 export interface WardLookup {
@@ -88,9 +90,13 @@ export async function syncWards(
   { institution, unnamed }: WardLookup,
 ): Promise<Helped> {
   const { wards } = wallet
+  let isIncomplete = false
+  const onIncomplete = (): void => {
+    isIncomplete = true
+  }
   const lists = relations.map(async (relation) => {
     const signed = { account: wallet.account(relation) }
-    const named = (await listWards(client, signed)).map(async (view) => {
+    const named = (await listWards(client, { ...signed, onIncomplete })).map(async (view) => {
       const { subject, member } = view
       const names = await attempt(
         () => getFamilyNames(client, institution(member), subject, signed),
@@ -135,7 +141,8 @@ export async function syncWards(
   })
   const isRepresented = ({ account }: Ward): boolean =>
     all.some(({ subject, isRepresentative }) => isRepresentative && equalBytes(subject, account))
-  return { people, ended: wards.list().filter((each) => each.holder && !isRepresented(each)) }
+  const unlisted = wards.list().filter((each) => each.holder && !isRepresented(each))
+  return { people, ended: isIncomplete ? [] : unlisted, isIncomplete }
 }
 
 /** Drops the tag key and the birth date. The label stays, or a recovery copy would bring all back. */
