@@ -66,6 +66,17 @@ t.test('only an exact identifier of one patient reaches that patient', SLOW, asy
   t.strictSame([await idsOf(ANA), await idsOf(BEN)], [[forAna], [forBen]])
 })
 
+t.test(
+  'a number with a label reaches its patient, as the search box finds her',
+  SLOW,
+  async (t) => {
+    const { send, idsOf } = await setUp(t)
+    await send('rao', { value: 'NHS no. MRN-7' })
+    const forBen = await send('rao', { value: 'Patient number MRN-1' })
+    t.strictSame([await idsOf(ANA), await idsOf(BEN)], [[], [forBen]])
+  },
+)
+
 t.test('a newer request replaces the older, and a refusal holds for a week', SLOW, async (t) => {
   const { store, clock, send, idsOf } = await setUp(t)
   await send('rao')

@@ -30,7 +30,7 @@ const LABEL =
 const BARE_NUMBER = /^[^ |]*\d[^ |]*(?: [\d-]+)*$/
 
 /** Gives the number behind a label, if the text has one. */
-function withoutLabel(text: string): string | undefined {
+export function withoutLabel(text: string): string | undefined {
   const bare = text.replace(LABEL, '')
   return bare !== text && BARE_NUMBER.test(bare) ? bare : undefined
 }

@@ -4,6 +4,7 @@ import type {
   AccessRequestTerms,
   SignedAccessRequest,
 } from '../../../client/portal/access-request-terms.ts'
+import { withoutLabel } from '../../../client/portal/finding/query.ts'
 import { toIdentity } from '../../../custodian-api/patients/patient-identity.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
@@ -126,8 +127,10 @@ export class AccessRequestStore {
       if (identifiers.some((each) => each.value.toLowerCase() === text)) accounts.push(account)
     }
     if (accounts.length > 0) return accounts
-    // Find a patient ignores spaces and hyphens, and hands its number on as it was typed.
-    return custodian.findByNumber({ system: OWN_NUMBER_SYSTEM, value })
+    // Find a patient ignores spaces, hyphens and a label, and hands its number on as it was typed.
+    const asTyped = await custodian.findByNumber({ system: OWN_NUMBER_SYSTEM, value })
+    const bare = withoutLabel(value)
+    return asTyped.length > 0 || bare === undefined ? asTyped : this.#findInAnySystem(bare)
   }
 
   #nowMs(): number {
