@@ -15,7 +15,11 @@ const CHECK_MS = 15_000
 export type Freshness = 'current' | 'changed' | 'unknown'
 
 /** Leaves out the accounts that Home could not check, which it already says. */
-async function hasChanged(session: Session, news: OwnNews, signal: AbortSignal): Promise<boolean> {
+async function readFreshness(
+  session: Session,
+  news: OwnNews,
+  signal: AbortSignal,
+): Promise<Freshness> {
   const { purpose } = readingAs(session)
   const unchecked = new Set(news.unchecked.map((subject) => toHex(subject)))
   const checked = news.seen.filter(({ subject }) => !unchecked.has(toHex(subject)))
@@ -27,7 +31,9 @@ async function hasChanged(session: Session, news: OwnNews, signal: AbortSignal):
       return markPatients(client, openings, [{ accounts: [{ subject }] }], { signal })
     }),
   )
-  return statuses.flat().includes('news')
+  const found = new Set(statuses.flat())
+  if (found.has('news')) return 'changed'
+  return found.has('delayed') ? 'unknown' : 'current'
 }
 
 /** Asks while the page is in view, until something has arrived after `news` was read. */
@@ -42,9 +48,9 @@ export function useFreshness(news: OwnNews | null | undefined): Freshness {
     const check = async (): Promise<void> => {
       if (document.hidden || signal.aborted) return
       try {
-        const isChanged = await hasChanged(session, news, signal)
-        if (!signal.aborted) setFreshness(isChanged ? 'changed' : 'current')
-        if (isChanged) stop.abort()
+        const found = await readFreshness(session, news, signal)
+        if (!signal.aborted) setFreshness(found)
+        if (found === 'changed') stop.abort()
       } catch (error) {
         if (signal.aborted) return
         setFreshness('unknown')
