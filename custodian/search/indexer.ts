@@ -316,14 +316,13 @@ export class Indexer {
 
   /** Indexes every change that came before this call, and updates the reported gap. */
   async #flush(): Promise<void> {
-    const startMs = Date.now()
     await this.#indexChanges()
-    this.#flushedAsOfMs = startMs
     await this.#reportIfChanged()
   }
 
   /** Indexes the batch, and whatever else has changed on the ledger. */
   async #indexChanges(): Promise<void> {
+    const startMs = Date.now()
     this.#recentImports.records = 0
     this.#batchAtMs = Infinity
     this.#flushAtMs = Infinity
@@ -337,6 +336,7 @@ export class Indexer {
       this.#flushWithin(0)
       throw error
     }
+    this.#flushedAsOfMs = startMs
   }
 
   /**
