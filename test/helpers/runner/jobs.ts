@@ -20,10 +20,11 @@ const ENDINGS = {
 const FILES_PER_PROCESS_MAX = { short: 50, medium: 20 }
 /**
  * Files of those tiers that get a process of their own: slow ones, two that patch a library, one that
- * patches the product as it loads, and one that starts nodes although its neighbours run in the spare lane.
+ * patches the product as it loads, one that sets the browser's region before the Spanish texts load, and
+ * one that starts nodes although its neighbours run in the spare lane.
  */
 const ALONE =
-  /^test\/(?:e2e|sim|compat|package)\/|\/(?:yamux-windows|outgoing-proxy|hospital\/rules\.medium|announcer\.medium)\.test\.ts$/
+  /^test\/(?:e2e|sim|compat|package)\/|\/(?:yamux-windows|outgoing-proxy|portal\/spanish|hospital\/rules\.medium|announcer\.medium)\.test\.ts$/
 
 /**
  * The files of a group run in this order in one process, and share its sample network, its browser
