@@ -28,6 +28,7 @@ import { sha256 } from '../../../primitives/hash.ts'
 import { activationRoot } from '../../../primitives/member-history.ts'
 import { memberSetHash } from '../../../primitives/member-set.ts'
 import { merkleRoot } from '../../../primitives/merkle.ts'
+import { createTransaction } from '../../../primitives/transaction.ts'
 import { silentLogger } from '../../../primitives/ports.ts'
 import { receiptSchema } from '../../../primitives/receipt.ts'
 import { signedRecovery } from '../../../primitives/recovery.ts'
@@ -152,9 +153,12 @@ t.test('blocks are exported, verified with no node, and served again after they 
   await new LookupRows({ prunes: true }, { ...ports, archives }).run()
   t.same([store.locate(tx), findHeight(world.rows(), block.hash)], [{ height: 3, position: 0 }, 3], 'and the archive brings them back')
   const gate = new NodeTransactions(cluster.nodes[0]!, new Head(cluster.nodes[0]!))
-  await t.rejects(gate.send(cluster.enrolment(0, -20 * LIFETIME_MS).bytes), { code: 'BLOCK_PRUNED' }, 'a transaction that a pruned block may hold is not called expired')
+  // The state shows whether an enrolment took effect, so these are other calls.
+  const expiredCall = (agoMs: number): Uint8Array =>
+    createTransaction({ ...cluster.enrolment(0, -agoMs).body, call: 'suspend' }, cluster.operators[0]!).bytes
+  await t.rejects(gate.send(expiredCall(20 * LIFETIME_MS)), { code: 'BLOCK_PRUNED' }, 'a transaction that a pruned block may hold is not called expired')
   await until(() => Date.now() > Number(store.block(16)!.header.timeMs) + LIFETIME_MS + 20)
-  await t.rejects(gate.send(cluster.enrolment(0, -10).bytes), { code: /^TX_EXPIRED$/ }, 'one that only a kept block could hold is')
+  await t.rejects(gate.send(expiredCall(10)), { code: /^TX_EXPIRED$/ }, 'one that only a kept block could hold is')
   await cluster.stopNode(0) // Pruning may be under way, and the folder goes with the test.
 })
 
