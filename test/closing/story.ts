@@ -103,7 +103,7 @@ export class Story {
   /** Sends the facts, and finds their records in the patient's own view of her chart. */
   async plant() {
     if (this.closing.isBeforehand) await this.close()
-    this.heightBeforeFacts = (await markOf(this, 0)).height
+    if (this.doctor) this.heightBeforeFacts = (await markOf(this, 0)).height
     const answers = await this.route.send(this.scene, this, 0)
     const chart = (await ownChart(this)).map((hit) => ({
       hit,
