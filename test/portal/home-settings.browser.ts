@@ -88,8 +88,8 @@ t.test('the consent rule is that of the network', async (t) => {
   for (const [given, words] of [
     [{ implicit: 'deny' }, NEEDS_CONSENT],
     [{ implicit: 'break-glass-only' }, NEEDS_CONSENT],
-    [{ implicit: 'basic-normal' }, /^In this network, doctors and nurses can .* for your care/],
-    [{ implicit: 'all-normal' }, /^In this network, staff can .* for any reason/],
+    [{ implicit: 'basic-normal' }, /^Care staff at any hospital .* for your care/],
+    [{ implicit: 'all-normal' }, /^The staff and systems of any hospital .* for any reason/],
     [{ code: 'UPGRADE_VOTE_MISSING' }, NEEDS_CONSENT],
     [{ code: 'NO_LEADER' }, /^We could not check whether doctors need consent/],
   ]) {
