@@ -244,7 +244,7 @@ export async function findSteps(t, net, openDevice) {
       t.same(await rows(), ['Una Holm: Born 4 Mar 1970 · City Hospital (F-101)'])
       await checkScreen(t, page, 'find-partial')
       t.match(await search(page, 'Holm 1970'), /We searched only City Hospital[^]*F-101/)
-      t.match(await search(page, 'U Holm 4/3/1970'), /We searched only City Hospital[^]*F-101/)
+      t.match(await search(page, 'U. Holm 4/3/1970'), /We searched only City Hospital[^]*F-101/)
       t.notMatch(await search(page, 'F-103'), /Yara|1980/, 'her consent leaves out her Patient')
       t.match(await rows(), [/^Records at City Hospital/])
     },
