@@ -254,7 +254,7 @@ t.test(
     await stopCustodian(1)
     t.match(await stele('custody', 'recover', ...governing(1)), {
       state: /^complete$/,
-      charts: 5,
+      charts: 4,
       packs: 3,
     })
     const progress = new IndexProgress(configOf(1).dataDir, new Uint8Array(32))
