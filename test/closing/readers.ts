@@ -158,8 +158,8 @@ export const READERS = {
   'marks and counts of news': {
     party: 'hospital',
     covers: ['chart_news', 'chart_newRecords'],
-    // A file or a drug is no news by itself.
-    shows: (fact) => !fact.isInPart,
+    // A file or a drug is no news by itself. The test of rereading checks that a moved record is.
+    shows: (fact, story) => !fact.isInPart && (fact === story.allergy || !story.route.moves),
     async read(_scene, story) {
       const input = { subject: stele.fromHex(story.account), ...TREATMENT }
       return askForNews(story, input, await unlessDenied(stele.readChart(story.doctor, input)))

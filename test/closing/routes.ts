@@ -348,6 +348,7 @@ export const ROUTES = {
       const admission = facts.adtOf({ ...stranger, facts: [] }, 0)
       return [admission, facts.oruOf(stranger, 0, { visit }), facts.moveOf(story, number, visit)]
     }),
+    moves: true,
     suits: ({ isBeforehand }) => !isBeforehand,
   },
   'ORU that a merged duplicate has too': {
