@@ -8,6 +8,7 @@ import { nodeFileSystem } from '../../../state/fs/node-file-system.ts'
 import { createCluster, lead, until } from '../../helpers/cluster.ts'
 import { testDirectory } from '../../helpers/directory.ts'
 import { keepingLogger } from '../../helpers/log-lines.ts'
+import { override } from '../../helpers/time/short-waits.ts'
 
 t.setTimeout(600_000)
 
@@ -105,6 +106,8 @@ t.test(
 )
 
 t.test('a leader whose signature thread is stuck hands over', async (t) => {
+  // The followers' complaints are due at the same look, and would sometimes move the lead first.
+  override(t, PATIENCE, { inclusion: 10 * PATIENCE.inclusion })
   const term = await begin(0)
   // The first thread that gets a batch is the leader's, and it never sees one.
   const { postMessage } = Worker.prototype
