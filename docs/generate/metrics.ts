@@ -31,7 +31,7 @@ export const ALERTS: Readonly<Record<string, string>> = {
   stele_ledger_sync_duration_seconds: '99th percentile above 0.5 s for 10 min: warn ([runbook](../operators/runbooks.md#stelediskslow)).',
   stele_mempool_oldest_waiting_seconds: 'Above 15 after a minute without a block: page ([runbook](../operators/runbooks.md#stelewritesstopped)).',
   stele_storage_free_bytes: 'Below 10 GiB for 10 min: warn. The process exits when the disk is full.',
-  stele_store_days_left: 'Below 30 for 1 h: warn. Below 7: page ([runbook](../operators/runbooks.md#stelestorefillssoon)).',
+  stele_store_time_left_seconds: 'Below 30 days for 1 h: warn. Below 7 days: page ([runbook](../operators/runbooks.md#stelestorefillssoon)).',
   stele_p2p_connected_nodes: 'Below the number of other voters for 10 min: warn.',
   stele_p2p_gate_refused_total: 'Steady growth means that strangers are connecting, or that a member uses old keys.',
   stele_p2p_faults_total: 'If it grows, check the label `code`. A member misbehaves or runs another version.',

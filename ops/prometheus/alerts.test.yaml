@@ -244,11 +244,17 @@ tests:
     interval: 1m
     input_series:
       - {
-          series: 'stele_store_days_left{instance="a",store="vault"}',
-          values: '31x59 29.5x179 6.5x130',
+          series: 'stele_store_time_left_seconds{instance="a",store="vault"}',
+          values: '2678400x59 2548800x179 561600x130',
         }
-      - { series: 'stele_store_days_left{instance="a",store="ledger"}', values: 'NaN+0x370' }
-      - { series: 'stele_store_days_left{instance="a",store="state"}', values: '+Inf+0x370' }
+      - {
+          series: 'stele_store_time_left_seconds{instance="a",store="ledger"}',
+          values: 'NaN+0x370',
+        }
+      - {
+          series: 'stele_store_time_left_seconds{instance="a",store="state"}',
+          values: '+Inf+0x370',
+        }
     alert_rule_test:
       - { eval_time: 1h, alertname: SteleStoreFillsSoon, exp_alerts: [] }
       - { eval_time: 3h, alertname: SteleStoreFillsThisWeek, exp_alerts: [] }

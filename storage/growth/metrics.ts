@@ -4,9 +4,9 @@ import type { MetricsRegister } from '../../primitives/ports.ts'
 const LABELS = ['service', 'store']
 
 export const createStoreMetrics = (metrics: MetricsRegister) => ({
-  daysLeft: metrics.gauge(
-    'stele_store_days_left',
-    'Days until the store reaches its limit or its disk is full; NaN while not known, +Inf without growth',
+  timeLeft: metrics.gauge(
+    'stele_store_time_left_seconds',
+    'Time until the store reaches its limit or its disk is full; NaN while not known, +Inf without growth',
     LABELS,
   ),
   bytes: metrics.gauge(

@@ -100,7 +100,7 @@ export class GrowthWatch {
   /** Sets a store's metrics, and logs if it is soon full. */
   #report({ name: store }: Store, { bytes, bytesPerDay, nearest }: Forecast): void {
     const labels = { service: this.#watched.service, store }
-    this.#gauges.daysLeft.set(nearest.days ?? NaN, labels)
+    this.#gauges.timeLeft.set((nearest.days ?? NaN) * (DAY_MS / 1000), labels)
     this.#gauges.bytes.set(bytes ?? NaN, labels)
     this.#gauges.growth.set(bytesPerDay ?? NaN, labels)
 

@@ -51,11 +51,11 @@ function hospital(t, vault, freeGiB) {
 t.test('stores on one disk fill it together, and the history survives restarts', async (t) => {
   const site = hospital(t, { bytesMax: 1000 * GIB }, 160)
   await site.runUntil(7)
-  t.match(await site.metric('days_left', 'vault'), /^nan$/i)
+  t.match(await site.metric('time_left_seconds', 'vault'), /^nan$/i)
   t.match((await site.doctor('vault')).text, /not known yet, with 7 of 8 days measured/)
   await site.runUntil(10)
   for (const store of ['vault', 'ledger', 'snapshots'])
-    t.equal(await site.metric('days_left', store), '30', store)
+    t.equal(await site.metric('time_left_seconds', store), String(30 * 86_400), store)
   t.equal(await site.metric('daily_growth_bytes', 'ledger'), '65536')
   t.strictSame(site.logged, [])
   await site.runUntil(11)
@@ -70,8 +70,8 @@ t.test('a limit counts if it is nearer than the disk, and alone in a bucket', as
     await t.test(driver, async (t) => {
       const site = hospital(t, { bytesMax: 20 * GIB, driver }, 1000)
       await site.runUntil(8)
-      t.equal(await site.metric('days_left', 'vault'), '12')
-      t.equal(await site.metric('days_left', 'ledger'), '242')
+      t.equal(await site.metric('time_left_seconds', 'vault'), String(12 * 86_400))
+      t.equal(await site.metric('time_left_seconds', 'ledger'), String(242 * 86_400))
       t.has(site.logged, [{ store: 'vault', daysLeft: 12, bound: 'vault.bytesMax' }])
     })
 })
@@ -124,8 +124,8 @@ t.test("a custodian's metrics have its folder from the start", async (t) => {
   }))
   t.teardown(running.stop)
   const scrape = async () => (await fetch(`${running.metrics}/metrics`)).text()
-  const text = await eventually(scrape, (each) => each.includes('stele_store_days_left{'))
-  t.match(text, /^stele_store_days_left\{service="custodian",store="custodian"\} nan$/im)
+  const text = await eventually(scrape, (each) => each.includes('stele_store_time_left_seconds{'))
+  t.match(text, /^stele_store_time_left_seconds\{service="custodian",store="custodian"\} nan$/im)
 })
 
 t.test('a walk counts a linked file once, and ends when its service stops', async (t) => {
