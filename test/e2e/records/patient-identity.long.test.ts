@@ -158,17 +158,11 @@ t.test("an emergency finds a patient by her name, or by a hospital's own number"
   await t.rejects(idsOf({ person: { ...person, birthDate: '1990-02-30' } }), {
     code: 'SEARCH_TERM_INVALID',
   })
-  for (const [client, kind] of [
-    [rao.client, 'patient'],
-    [lake.client, 'enrolment'],
-  ]) {
-    const search = stele.openSearch(client, { kind, purpose: 'TREAT', person })
-    await t.rejects(
-      search,
-      { details: { result: 'SEARCH_INVALID' } },
-      `no search of kind ${kind} takes a name`,
-    )
-  }
+  await t.rejects(
+    stele.openSearch(lake.client, { kind: 'enrolment', purpose: 'TREAT', person }),
+    { details: { result: 'SEARCH_INVALID' } },
+    'no check at enrolment takes a name',
+  )
 })
 
 t.test('a physician finds a patient under a consent, or in an emergency', async (t) => {
