@@ -285,7 +285,13 @@ t.test('with two broken links, no node says that writes have stopped', SLOW, asy
       () => statusAt(node),
       ({ code }) => code === 5,
     )
-    t.match(stdout, /3 of 4 reachable · 1 more failure would stop writes and reads/)
+    t.match(stdout, /3 of 4 reachable.* · 1 more failure would stop writes and reads/)
+    // Peers vouch for node 1 until its next report tells them that it has lost the leader.
+    const settled = await statusSays(
+      node,
+      /3 of 4 reachable · 1 more failure would stop writes and/,
+    )
+    t.equal(settled.code, 5)
   }
   t.match(await stepDown(one), { code: 0, stdout: /^node 1 does not lead; node 2 \(/ })
 })
