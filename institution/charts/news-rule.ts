@@ -7,8 +7,8 @@ import {
   listedIn,
   MESSAGE_TYPE_SYSTEM,
 } from '../../interop/fhir/originals.ts'
-import { canonical } from '../../interop/updates/elements.ts'
 import type { Resource } from '../../interop/updates/view.ts'
+import { sha256Hex } from '../../primitives/hash.ts'
 
 /**
  * Whether a resource only serves other records, as a Provenance, a drug or a stored message does.
@@ -24,9 +24,22 @@ export function isBookkeeping({ resourceType, codes, bytes }: FhirResource): boo
   return /^ADT\b/.test(messageType.code) || (listedIn(json) ?? []).length > 0
 }
 
+/** Sorts an object's members by name. A decimal that keeps its digits has no prototype, and stays. */
+function sortMembers(_name: string, value: unknown): unknown {
+  if (!value || Object.getPrototypeOf(value) !== Object.prototype) return value
+  return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
+}
+
 /** The mark of an assumed time zone is left out, since a resend adds it to an older appointment. */
 const shownContent = (resource: Resource): string =>
-  canonical({ ...resource, _start: undefined, meta: valuesAt(resource, 'meta.tag') })
+  JSON.stringify(
+    { ...resource, _start: undefined, meta: valuesAt(resource, 'meta.tag') },
+    sortMembers,
+  )
+
+/** A hash that two versions share if they say the same. */
+export const shownDigest = (resource: Resource): string =>
+  sha256Hex(Buffer.from(shownContent(resource)))
 
 /** Whether two versions differ only in their security labels, or in what the update rules remember of their messages. */
 export const saysTheSame = (a: Resource, b: Resource): boolean =>

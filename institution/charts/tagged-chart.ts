@@ -79,6 +79,11 @@ export class TaggedChart {
     this.tagOf = tagOf
   }
 
+  /** Every version that was stored as `Type/id`, of any record and in any state. */
+  storedAs(reference: string): readonly ChartEntry[] {
+    return this.tagged(instanceOf(reference))
+  }
+
   /** The live records that were stored as `Type/id`, or that the gateway shows so. */
   named(reference: string): ChartEntry[] {
     const [, type, id] = REFERENCE_BY_RECORD_ID.exec(reference) ?? []

@@ -22,6 +22,7 @@ import {
 import type { Outline, UpdateRequest, UpdateResponse } from './messages.ts'
 import { applyConversionsAfterMoves, applyMessageAfterMoves } from './late-messages.ts'
 import { moveVisit } from './move-visit.ts'
+import { findRestated } from './restated.ts'
 import { settle } from './settle.ts'
 
 /** The operations that a writer may ask for. Their results go back to the writer. */
@@ -31,6 +32,7 @@ const OPERATIONS = {
   applyConversions: applyConversionsAfterMoves,
   moveVisit,
   findLate,
+  findRestated,
   joinPatient,
   storeJoined,
   settle,

@@ -11,6 +11,7 @@ import { claimAccount } from '../../../institution/enrolment/unclaimed.ts'
 import { createLabeller } from '../../../interop/labels/labeller.ts'
 import { historyOf, tagsOf } from '../../../primitives/calls/charts/chart-log.ts'
 import { ed25519KeyId } from '../../../primitives/signature.ts'
+import { newsSinceNow } from '../../helpers/clients/news.ts'
 import { eventually } from '../../helpers/dev.ts'
 import { skipDelay } from '../../helpers/scenes/erasure.ts'
 import { startSampleNetwork } from '../../helpers/networks/sample-network.ts'
@@ -152,6 +153,43 @@ await t.test('a patch keeps the level, names and tags of an imported record', LO
     const withheld = await net.fhir(2, method, names[pulse], ...rest)
     const unknown = await net.fhir(2, method, `Observation/${'1'.repeat(64)}`, ...rest)
     t.same([withheld.status, withheld.text], [404, unknown.text], method)
+  }
+})
+
+await t.test('a PUT that changes only labels is no news', LONG, async (t) => {
+  const number = randomUUID()
+  const identifier = [{ system: 'urn:oid:2.999.41', value: number }]
+  const her = await create({ ...person(), identifier, birthDate: '1961-02-03' })
+  const message = [
+    `MSH|^~\\&|LAB|CITY|STELE|CITY|20240301120000+0000||ORU^R01|${number}|P|2.5.1`,
+    `PID|1||${number}^^^&2.999.41&ISO^MR||Varga||19610203`,
+    'OBR|1||LABELS-1^LAB|2823-3^Potassium^LN|||20240301110000+0000||||||||||||||||||F',
+    'OBX|1|NM|2823-3^Potassium^LN||4.10|mmol/L|3.5-5.1|N|||F',
+  ].join('\r')
+  await ok('POST', '$ingest', message, { 'content-type': 'x-application/hl7-v2+er7' })
+  const [converted] = await found(`Observation?patient=${her}`)
+  const valueQuantity = { value: JSON.rawJSON('1.50'), unit: 'mmol/L' }
+  const written = await create(result({ subject: { reference: her }, valueQuantity }))
+
+  const keepDigits = (_name, value, { source }) =>
+    typeof value === 'number' ? JSON.rawJSON(source) : value
+  async function newsOfPut(name, security, change) {
+    const stored = JSON.parse((await net.fhir(1, 'GET', name)).text, keepDigits)
+    const news = await newsSinceNow(client, idIn(her))
+    const resource = { ...stored, meta: { ...stored.meta, security } }
+    const { meta } = await ok('PUT', name, { ...resource, ...change?.(stored) })
+    t.equal(Number(meta.versionId), Number(stored.meta.versionId) + 1)
+    return news()
+  }
+  const normal = [{ ...RESTRICTED[0], code: 'N' }]
+  const reordered = (stored) => ({
+    valueQuantity: Object.fromEntries(Object.entries(stored.valueQuantity).reverse()),
+  })
+  const corrected = (stored) => ({ valueQuantity: { ...stored.valueQuantity, value: 6.8 } })
+  for (const [origin, name] of Object.entries({ written, converted })) {
+    t.equal(await newsOfPut(name, RESTRICTED), 'none', `${origin}: a label`)
+    t.equal(await newsOfPut(name, normal, reordered), 'none', `${origin}: the order of members`)
+    t.equal(await newsOfPut(name, RESTRICTED, corrected), 'news', `${origin}: a label and a value`)
   }
 })
 

@@ -15,6 +15,7 @@ import { recognise } from '../../../../interop/fhir/record.ts'
 import { forEachBounded } from '../../../../primitives/bounded.ts'
 import { groupBy } from '../../../../primitives/collections/group-by.ts'
 import { forbidden, Refusal } from '../../../core/refusal.ts'
+import type { AdmittedRequest } from '../rules/admit.ts'
 import type { OpenChart } from '../shared/chart.ts'
 import type { Lookups } from '../shared/lookups.ts'
 import {
@@ -34,6 +35,7 @@ import { checkDoubled } from './doubled.ts'
 import type { CheckParts, DraftedWrites } from './draft-types.ts'
 import { labelWrites, type LabelledWrite } from './labelled-writes.ts'
 import { keepLevels } from './left-out.ts'
+import { markRestated } from './restated.ts'
 
 const SENSITIVE_PROVIDER = 'it refers to sensitive data, so it cannot go into the directory'
 
@@ -79,7 +81,7 @@ export async function prepareChanges(
   const toCheck = writes.filter(
     ({ target }) => onlyAccounts === undefined || onlyAccounts.has(target.chart.account),
   )
-  const charts = await checkCharts(toCheck, request.lookups)
+  const charts = await checkCharts(toCheck, request)
   if (charts instanceof RefusedStep) {
     await keepLevels(writes, charts.refusals, parts)
     return charts
@@ -99,13 +101,13 @@ export async function prepareChanges(
 
 async function checkCharts(
   writes: readonly LabelledWrite[],
-  lookups: Lookups,
+  { context, lookups }: AdmittedRequest,
 ): Promise<CheckedChart[] | RefusedStep> {
   const passed: CheckedChart[] = []
   const refusals: RefusalsByWrite[] = []
   const byChart = [...groupBy(writes, ({ target }) => target.chart)]
   await forEachBounded(byChart, CHECKS_AT_ONCE, async ([chart, list]) => {
-    const checked = await checkChart(chart, list, lookups)
+    const checked = await checkChart(chart, await markRestated(context, chart, list), lookups)
     if (checked instanceof RefusedStep) refusals.push(checked.refusals)
     else passed.push(checked)
   })

@@ -34,7 +34,7 @@ export async function rebase(
     const { onlyAfter = latestVersion(chartRecord), ...unguarded } = each
     const state = stateOfRecord(chartRecord)
     // The importer decides whether a withdrawn or erased record takes another version.
-    if (state !== 'live') kept.push(unguarded)
+    if (state !== 'live') kept.push({ ...unguarded, isRestated: false })
     // Nobody has changed the record.
     else if (onlyAfter === latestVersion(chartRecord)) kept.push(each)
     // The change was an earlier attempt's, so the importer will find this resource stored.
@@ -44,7 +44,8 @@ export async function rebase(
   }
   const outdated = new Set(await findOutdatedResults(institution, scope, overtaken))
   const changedMs = institution.client.nowMs()
+  // A resource was compared with an earlier version than the one that it now replaces, so it is news.
   for (const { each, place } of overtaken.filter((one) => !outdated.has(one)))
-    kept.push({ ...each, changedMs, onlyAfter: latestVersion(place) })
+    kept.push({ ...each, changedMs, onlyAfter: latestVersion(place), isRestated: false })
   return kept
 }
