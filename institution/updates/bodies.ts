@@ -49,12 +49,14 @@ const OPENING_BRACE = 0x7b
 /**
  * Reads the JSON text of each entry, from memory or from its pack. Leaves out what is withdrawn or
  * erased, what is no resource, what is lost, and what has no key here. Throws
- * `IMPORT_UPDATE_PENDING` if a pack is out of reach: a merge without it would lose data.
+ * `IMPORT_UPDATE_PENDING` if a pack is out of reach: a merge without it would lose data. A failed
+ * read is repeated until `deadline`, or for as long as any step of an import.
  */
 export async function readBodies(
   { client, packs }: BodyParts,
   { chart, rows, lost }: ChartLog,
   entries: readonly ChartEntry[],
+  deadline?: number,
 ): Promise<Map<ChartEntry, Body>> {
   const versionOf = (entry: ChartEntry): Version => ({
     record: recordIdOf(chart, entry),
@@ -79,7 +81,7 @@ export async function readBodies(
     const keys = await packs.getIntact(pack)
     return keys && equalBytes(keys.subject, chart.subject) ? keys : undefined
   }
-  await retry(client, async () => {
+  const readMissing = async (): Promise<void> => {
     const parts = { client, packs: { getIntact }, signal: new AbortController().signal }
     for await (const { entry, descriptor, bytes } of readEntries(parts, [...missing])) {
       missing.delete(entry)
@@ -88,7 +90,8 @@ export async function readBodies(
       bodies.set(entry, { text, fullUrl: descriptor.fullUrl })
       cacheBody(chart.subject, versionOf(entry), bodies.get(entry)!)
     }
-  })
+  }
+  await retry(client, readMissing, deadline)
   const unread = [...missing].filter((entry) => !isLost(entry))
   await requireNoneOutOfReach(client, packs, unread)
   return bodies

@@ -10,6 +10,9 @@ import { openChart, type UpdateContext } from './apply-updates.ts'
 import { readBodies } from './bodies.ts'
 import type { CurrentChart } from './current-chart.ts'
 
+/** The chart's other updates wait behind a comparison, and a write can do without one. */
+const PATIENCE_MS = 2_000
+
 export interface Replacement {
   readonly record: Uint8Array
   /** The version that the write replaces. */
@@ -33,6 +36,7 @@ export async function findRestated(
     parts,
     chart.stored.log,
     entries.filter((each) => each !== undefined),
+    parts.client.nowMs() + PATIENCE_MS,
   )
   return writes.map(({ record, digest, citedTypes }, at) => {
     const body = entries[at] && bodies.get(entries[at])
