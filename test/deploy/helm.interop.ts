@@ -45,7 +45,7 @@ t.test("the volumes hold a large hospital's first year, unless a value sets them
   const claims = of('StatefulSet')[0].spec.volumeClaimTemplates
   t.strictSame(
     claims.map(({ spec }) => spec.resources.requests.storage),
-    ['2Ti', '20Gi', '20Gi'],
+    ['3Ti', '20Gi', '20Gi'],
   )
 })
 

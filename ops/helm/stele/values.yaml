@@ -39,7 +39,7 @@ node:
   hostname: ''
   # Default: the member number.
   id: null
-  # Default: 2Ti, for a year of 30,000 messages a day at each of ten members. Kubernetes refuses
+  # Default: 3Ti, for a year of 30,000 messages a day at each of ten members. Kubernetes refuses
   # another size in an upgrade, so without a value an installed release keeps its own.
   storage: null
   resources: { requests: { cpu: 1, memory: 1Gi } }

@@ -69,7 +69,7 @@ spec:
         {{- range $name, $process := $processes }}
         {{- include "stele.volumes" (list $ $name) | nindent 8 }}
         {{- end }}
-  {{- $sizes := dict "node" "2Ti" "custodian" "250Gi" "gateway" "20Gi" }}
+  {{- $sizes := dict "node" "3Ti" "custodian" "250Gi" "gateway" "20Gi" }}
   {{- /* Kubernetes refuses a change to the claims, so the installed sizes replace the defaults. */}}
   {{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
   {{- range dig "spec" "volumeClaimTemplates" list $installed }}
