@@ -30,6 +30,16 @@ export interface WatchParts {
   readonly freeBytes?: typeof freeBytesFor
 }
 
+/** Measures each store in turn, so that one failure hides no other store. Returns the failures. */
+async function tryEach(
+  stores: readonly Store[],
+  measure: (store: Store) => Promise<void>,
+): Promise<unknown[]> {
+  const failures: unknown[] = []
+  for (const store of stores) await measure(store).catch((error: unknown) => failures.push(error))
+  return failures
+}
+
 export class GrowthWatch {
   readonly #watched: ServiceStores
   readonly #parts: Required<WatchParts>
@@ -62,7 +72,7 @@ export class GrowthWatch {
     const { countedBytes, freeBytes, nowMs } = this.#parts
     const isFirst = this.#history === undefined
     const history = (this.#history ??= await readHistory(dataDir))
-    for (const store of stores) {
+    const failures = await tryEach(stores, async (store) => {
       const free = await freeBytes(store)
       const before = history[store.name] ?? NO_HISTORY
       const disk = free === undefined ? [] : withMeasurement(before.disk, -free, nowMs())
@@ -70,10 +80,11 @@ export class GrowthWatch {
       const after = { ...(bytes === undefined ? before : this.#withSize(before, bytes)), disk }
       history[store.name] = after
       this.#report(store, forecastOf(store, after, free, nowMs()))
-    }
+    })
     // The file is written last, so that a full disk is still reported. A start writes none, because
     // the service may yet find that the folder is the wrong one.
     if (!isFirst) await writeHistory(dataDir, history)
+    if (failures.length > 0) throw failures[0]
   }
 
   /** Measures the folders that are due. The next forecast saves their sizes. */
@@ -81,16 +92,19 @@ export class GrowthWatch {
     const { nowMs, signal } = this.#parts
     const history = this.#history
     if (history === undefined) return
-    for (const { name, folder, limit } of this.#watched.stores) {
-      if (limit !== undefined || folder === undefined) continue
+    const failures = await tryEach(this.#watched.stores, async ({ name, folder, limit }) => {
+      if (limit !== undefined || folder === undefined) return
       const waitMs = (history[name]?.nextWalkMs ?? 0) - nowMs()
       // A longer wait than any pause comes from a clock that was wrong.
-      if (waitMs > 0 && waitMs <= WALK_PAUSE.msMax) continue
+      if (waitMs > 0 && waitMs <= WALK_PAUSE.msMax) return
+      // A walk that fails waits too.
+      history[name] = { ...(history[name] ?? NO_HISTORY), nextWalkMs: nowMs() + WALK_PAUSE.msMin }
       const { bytes, entries } = await walkFolder(folder, signal)
       const pauseMs = Math.max(WALK_PAUSE.msMin, entries * WALK_PAUSE.msPerEntry)
       const nextWalkMs = nowMs() + Math.min(pauseMs, WALK_PAUSE.msMax)
       history[name] = { ...this.#withSize(history[name] ?? NO_HISTORY, bytes), nextWalkMs }
-    }
+    })
+    if (failures.length > 0) throw failures[0]
   }
 
   #withSize(before: StoreHistory, bytes: number): StoreHistory {

@@ -114,6 +114,23 @@ t.test('a start writes nothing, and repeats no walk that is not due', async (t) 
   t.equal(await site.metric('size_bytes', 'ledger'), '65536')
 })
 
+t.test('a store that cannot be measured hides no other', async (t) => {
+  const dataDir = t.testdir({ sound: { file: 'x' }, broken: t.fixture('symlink', 'broken') })
+  const stores = ['broken', 'sound'].map((name) => ({ name, folder: join(dataDir, name) }))
+  const metrics = new PrometheusRegister({})
+  async function freeBytes({ name }) {
+    if (name === 'broken') throw new Error('the disk does not answer')
+    return GIB
+  }
+  const parts = { logger: silentLogger, metrics, signal, freeBytes }
+  const watch = new GrowthWatch({ service: 'node', dataDir, stores }, parts)
+  await t.rejects(watch.forecast(), /does not answer/)
+  await t.rejects(watch.walk(), { code: 'ELOOP' })
+  await t.resolves(watch.walk(), 'the failed walk is not repeated at once')
+  await t.rejects(watch.forecast(), /does not answer/)
+  t.match(await metrics.text(), /^stele_store_size_bytes{.*"sound"} [1-9]/m)
+})
+
 t.test("a custodian's metrics have its folder from the start", async (t) => {
   const dataDir = t.testdir()
   const admin = { host: '127.0.0.1', port: 0 }
