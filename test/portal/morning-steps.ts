@@ -29,7 +29,12 @@ async function actionsOf(page, act) {
   return page.evaluate(() => window.actions)
 }
 
-const tapMenu = (page, name) => page.getByRole('navigation').getByRole('link', { name }).click()
+/** Waits for the new screen, because the old one outlasts the tap and may have the same box. */
+async function tapMenu(page, name) {
+  await page.getByRole('navigation').getByRole('link', { name }).click()
+  await page.getByRole('heading', { name, level: 1 }).waitFor()
+}
+
 const field = (page, name) => page.getByLabel(name, { exact: true })
 
 /** Whether each of the rows has the mark for news, by the first of `names` in it. */
