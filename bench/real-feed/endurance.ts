@@ -30,6 +30,8 @@ const ADMISSION_INTERVAL_MS = 2_000
 /** Of the last period against the second. The first fills the caches and compiles the code. */
 const LEVEL: Goal = { ratioAtMost: 1.3 }
 const ELAPSED = 'time'
+/** How a call fails while a node closes its port to switch to a snapshot. */
+const SWITCHING = /ECONNREFUSED|ECONNRESET|EPIPE|RPC_STOPPING|socket hang up/
 
 type Say = (text: string) => void
 
@@ -95,8 +97,11 @@ async function measureLayout(
   }
   const rows = periodRows(periods)
   say(await compareSample(net, ward))
-  say('a node prunes, and another joins')
-  return [...rows, ...(await measurePruning(net, cleanup)), await measureJoin(net, cleanup)]
+  const pruning = await measurePruning(net, cleanup)
+  say(
+    `a node has pruned ${formatNumber(pruning[0]!.values[0]!)} % of the blocks, and another joins`,
+  )
+  return [...rows, ...pruning, await measureJoin(net, quick, cleanup)]
 }
 
 const readMemory = ({ nodes, custodians, gateways }: FeedNetwork): Usage => ({
@@ -178,14 +183,26 @@ async function measurePruning(net: FeedNetwork, cleanup: Cleanup): Promise<Row[]
   ]
 }
 
-/** Times the latecomer from its start until it has every block. Throws if it took no snapshot. */
-async function measureJoin(net: FeedNetwork, cleanup: Cleanup): Promise<Row> {
+/**
+ * Times the latecomer from its start until it has every block. Throws if it took no snapshot, except
+ * in a quick run, whose few blocks may be replayed before the node has found one.
+ */
+async function measureJoin(net: FeedNetwork, quick: boolean, cleanup: Cleanup): Promise<Row> {
   const { height } = (await net.hospital.client.call('chain_head', {})).committed
   const startMs = performance.now()
   const infoOf = watchNode(await net.startLatecomer(), cleanup)
-  const hasCaughtUp = async (): Promise<boolean> => (await infoOf()).asOf.height >= height
+  async function hasCaughtUp(): Promise<boolean> {
+    try {
+      return (await infoOf()).asOf.height >= height
+    } catch (error) {
+      if (SWITCHING.test(String(error))) return false
+      throw error
+    }
+  }
   await until(hasCaughtUp, 'the node that joins does not catch up')
   const seconds = (performance.now() - startMs) / 1000
-  if ((await infoOf()).firstHeight <= 1) throw new Error('the node that joins replayed all blocks')
-  return { figure: 'a node joins from a snapshot', unit: 's', values: [seconds] }
+  const isReplayed = (await infoOf()).firstHeight <= 1
+  if (isReplayed && !quick) throw new Error('the node that joins replayed all blocks')
+  const figure = `a node joins ${isReplayed ? 'by replay' : 'from a snapshot'}`
+  return { figure, unit: 's', values: [seconds] }
 }

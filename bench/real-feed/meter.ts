@@ -10,7 +10,8 @@ import { liveBytes } from './stores.ts'
 const POLL_MS = 250
 /** A node writes its state to the disk within this time. */
 const QUIET_MS = 2_000
-const WAIT_MS_MAX = 30 * 60_000
+/** All charts of a long feed can be due for compaction at once. */
+const WAIT_MS_MAX = 2 * 60 * 60_000
 
 /** The names of the figures that have a goal. */
 export const TOTALS = {
@@ -20,7 +21,7 @@ export const TOTALS = {
   cpu: 'CPU of all services',
 } as const
 
-/** Waits until `isDone`, and throws an error with `failure` if that takes half an hour. */
+/** Waits until `isDone`, and throws an error with `failure` if that takes two hours. */
 export async function until(isDone: () => Promise<boolean>, failure: string): Promise<void> {
   const deadline = performance.now() + WAIT_MS_MAX
   while (!(await isDone())) {
