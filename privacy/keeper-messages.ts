@@ -28,6 +28,13 @@ export const KEEPER_BYTES_MAX = {
   answer: PADDED.answer.max + ENVELOPE_BYTES,
 } as const
 
+/**
+ * How long a keeper works on a question before it answers that it is still at work. The first answer
+ * comes soon, and so shows that the keeper is there. The repeated question then gets time, because
+ * listing a chart takes about ten times as long as the keeper's work on it.
+ */
+export const keeperWorkMs = (isRepeated: boolean): number => (isRepeated ? 20_000 : 1_200)
+
 const id = fixedBytes(32)
 const signature = fixedBytes(64)
 const sealedUpTo = (max: number) => bytes({ max: max + SEAL_LIMITS.overheadBytes })
@@ -37,12 +44,14 @@ const questionBody = struct({
   permit: id,
   subject: id,
   reader: id,
+  /** The keeper has just answered that it is at work on this question. */
+  isRepeated: boolean,
   signer: fixedBytes(KEY_ID_BYTES),
   sealed: sealedUpTo(PADDED.question.max),
 })
 export const signedQuestion = struct({ body: questionBody, signature })
 export type SignedQuestion = Infer<typeof signedQuestion>
-type Asker = Pick<SignedQuestion['body'], 'permit' | 'subject' | 'reader'>
+type Asker = Pick<SignedQuestion['body'], 'permit' | 'subject' | 'reader' | 'isRepeated'>
 
 /** The value is encoded by itself, so that a keeper can decline a kind that it does not know. */
 const questionContent = struct({
@@ -112,11 +121,10 @@ const answerBytes = (chain: Uint8Array, body: SignedAnswer['body']): Uint8Array 
 /** Seals and signs a question. Throws `SEAL_INPUT_INVALID` or `CODEC_*` if it is too long. */
 export async function sealQuestion(
   chain: Uint8Array,
-  { permit, subject, reader }: Asker,
+  asker: Asker,
   content: QuestionContent,
   { signer, keeperKey }: { readonly signer: Signer; readonly keeperKey: Uint8Array },
 ): Promise<SignedQuestion> {
-  const asker = { permit, subject, reader }
   const padded = pad(encode(questionContent, content), PADDED.question)
   const context = questionContext(chain, asker)
   const sealed = await seal(keeperKey, context, padded, KEEPER_BYTES_MAX.question)

@@ -10,7 +10,7 @@ import { decode, encode } from '../../primitives/codec.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import { KEEPER_KINDS } from '../../privacy/keeper-kinds.ts'
 import type { KeeperKind, ProposalOf, QuestionOf } from '../../privacy/keeper-kinds.ts'
-import { openAnswer, sealQuestion } from '../../privacy/keeper-messages.ts'
+import { keeperWorkMs, openAnswer, sealQuestion } from '../../privacy/keeper-messages.ts'
 import { signedAnswer, signedQuestion } from '../../privacy/keeper-messages.ts'
 import { getStateProof } from '../actions/get-state-proof.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
@@ -18,12 +18,8 @@ import { bytesOf } from '../hex.ts'
 import type { ChartDecision } from '../packs/request-types.ts'
 import { provenAccount, provenCustodian, signedOf } from './sources.ts'
 
-const WAIT_MS = 2_000
-/**
- * A keeper that is still at work is asked so many times in all. That takes about six seconds, and
- * listing a chart that needs so long takes about ten times that.
- */
-const ATTEMPTS = 5
+/** The reader's wait beyond the keeper's work. */
+const TRANSIT_MS = 800
 
 /** The proven keys of the institution that keeps a chart. */
 export interface Keeper {
@@ -67,30 +63,30 @@ export async function findKeeper(
 }
 
 /**
- * Returns the keeper's verified answer, whose proposal is null if the keeper declines or takes too
- * long, or a node refuses this question. Returns undefined if no valid answer comes within two seconds, as when a
- * node or the custodian is down or runs 0.5.0. It throws only if `signal` aborts.
+ * Returns the keeper's verified answer, whose proposal is null if the keeper declines or a node
+ * refuses this question. Returns undefined if no such answer comes in time, as when a node or the
+ * custodian is down, stuck or runs 0.5.0. It throws only if `signal` aborts.
  */
 export async function askKeeper<K extends KeeperKind>(
   client: Client,
   asked: KeeperQuestion<K>,
   options: SignedOptions = {},
 ): Promise<KeeperAnswer<K> | undefined> {
-  for (let attempt = 1; ; attempt++) {
-    const answer = await askOnce(client, asked, options)
-    if (answer !== AT_WORK || attempt === ATTEMPTS) return answer
-  }
+  const answer = await askOnce(client, asked, false, options)
+  return answer === AT_WORK ? askOnce(client, asked, true, options) : answer
 }
 
 async function askOnce<K extends KeeperKind>(
   client: Client,
   asked: KeeperQuestion<K>,
+  isRepeated: boolean,
   options: SignedOptions,
 ): Promise<KeeperAnswer<K> | undefined> {
-  const timeout = AbortSignal.timeout(WAIT_MS)
+  const timeoutMs = keeperWorkMs(isRepeated) + TRANSIT_MS
+  const timeout = AbortSignal.timeout(timeoutMs)
   const signal = options.signal ? AbortSignal.any([options.signal, timeout]) : timeout
   try {
-    return await exchange(client, asked, { ...signedOf(options), signal })
+    return await exchange(client, asked, isRepeated, { ...signedOf(options), signal, timeoutMs })
   } catch (error) {
     if (options.signal?.aborted || !(timeout.aborted || error instanceof SteleError)) throw error
     return REFUSALS.includes(errorCode(error) ?? '') ? NO_PROPOSAL : undefined
@@ -100,6 +96,7 @@ async function askOnce<K extends KeeperKind>(
 async function exchange<K extends KeeperKind>(
   client: Client,
   { permit: { decision, readerKeys }, kind, ...asked }: KeeperQuestion<K>,
+  isRepeated: boolean,
   signed: SignedOptions,
 ): Promise<KeeperAnswer<K> | undefined> {
   const { request: permit, subject } = decision
@@ -111,7 +108,7 @@ async function exchange<K extends KeeperKind>(
   try {
     const content = { kind, value: encode(KEEPER_KINDS[kind].question, asked.question) }
     const keys = { signer, keeperKey: keeper.operatorSealKey }
-    question = await sealQuestion(chain, { permit, subject, reader }, content, keys)
+    question = await sealQuestion(chain, { permit, subject, reader, isRepeated }, content, keys)
   } catch (error) {
     // The question is too long, which says nothing about the keeper.
     if (error instanceof SteleError) return NO_PROPOSAL
@@ -124,7 +121,8 @@ async function exchange<K extends KeeperKind>(
   const { operatorKey } = keeper
   const content = await openAnswer(chain, question, answer, { operatorKey, readerKeys })
   if (content === undefined) return undefined
-  if (content.value === null) return content.isAtWork ? AT_WORK : NO_PROPOSAL
+  if (content.isAtWork) return isRepeated ? undefined : AT_WORK
+  if (content.value === null) return NO_PROPOSAL
   const proposal = decode(KEEPER_KINDS[kind].answer, content.value)
   return { proposal, height: Number(content.height) }
 }

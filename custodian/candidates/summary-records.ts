@@ -14,6 +14,7 @@ import { loadUnits } from '../../clinical/units/load.ts'
 import { FULL_SPEED, gently, type Pause } from '../../host/gently.ts'
 import { bytesToText, toHex } from '../../primitives/bytes.ts'
 import type { ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
+import { keeperWorkMs } from '../../privacy/keeper-messages.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import type { CandidateParts } from './candidate-index.ts'
 import { parseVersion } from './facts.ts'
@@ -25,8 +26,8 @@ const CACHED_BYTES_MAX = 64 * 1024 * 1024
 const VERSION_BYTES = 64
 /** What a choice counts for, for each record among which it was made. */
 const AMONG_BYTES = 8
-/** A reader asks for about this long. Her question then gets no proposal, and its work goes on in the background. */
-const WAIT_MS_MAX = 6_000
+/** A reader waits this long. Her question then gets no proposal, and its work goes on in the background. */
+const WAIT_MS_MAX = keeperWorkMs(false) + keeperWorkMs(true)
 /** Further questions about one chart are not queued, so that readers cannot pile up work. */
 const WAITING_MAX = 16
 /** Work goes on in the background for only so many charts, because each holds its records in memory. */

@@ -19,7 +19,12 @@ import { errorCode } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import type { RpcResult } from '../../primitives/rpc-types.ts'
 import { isKeeperKind, KEEPER_KINDS, type KeeperKind } from '../../privacy/keeper-kinds.ts'
-import { openQuestion, questionId, sealAnswer } from '../../privacy/keeper-messages.ts'
+import {
+  keeperWorkMs,
+  openQuestion,
+  questionId,
+  sealAnswer,
+} from '../../privacy/keeper-messages.ts'
 import { signedAnswer, signedQuestion } from '../../privacy/keeper-messages.ts'
 import type { SignedQuestion } from '../../privacy/keeper-messages.ts'
 import type { CandidateIndex } from '../candidates/candidate-index.ts'
@@ -31,8 +36,6 @@ const WAIT_MS = 20_000
 const CALL_MS = 5_000
 /** The pause after the node gave no questions: it is down, older, or another institution's. */
 const PAUSE_MS = { retryable: 1_000, lasting: 30_000 } as const
-/** After this long the reader is told to ask again, so that she does not take the keeper for away. */
-const WORK_MS_MAX = 1_200
 /** The questions of one member that may be at work, with those whose readers have given up. */
 const AT_WORK_MAX = 32
 const PERMITS_MAX = 1024
@@ -151,7 +154,8 @@ export class Answerer {
         return null
       })
       .finally(() => this.#atWork.set(member, count() - 1))
-    return Promise.race([this.#track(proposing), sleep(WORK_MS_MAX, undefined, { ref: false })])
+    const timeout = sleep(keeperWorkMs(question.body.isRepeated), undefined, { ref: false })
+    return Promise.race([this.#track(proposing), timeout])
   }
 
   async #propose(question: SignedQuestion): Promise<Uint8Array | null> {

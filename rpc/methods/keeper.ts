@@ -36,8 +36,9 @@ const ask = defineMethod({
   summary: 'Asks the keeper of a chart which of its records fit a sealed question.',
   description:
     'For the reader who signed the question, which names her final permit to read bodies of that ' +
-    "chart. The node relays it, and waits up to three seconds. The keeper's node checks the " +
-    "permit as a holder of key shares does, and limits each reader's questions.",
+    'chart. The node relays it, and waits up to three seconds, or 22 for a repeated question. ' +
+    "The keeper's node checks the permit as a holder of key shares does, and limits each " +
+    "reader's questions.",
   params: { question: hexUpTo(33 * 1024, 'the signed and sealed question'), auth },
   result: keeperAnswer,
   errors: ['RPC_UNAUTHENTICATED', 'RELEASE_REFUSED'],
@@ -50,6 +51,7 @@ const ask = defineMethod({
   ],
   access: 'signed',
   rateClass: 'heavy',
+  timeoutMs: WAIT_MS_MAX,
   handle: (ports, { question }, context) => ports.keeper.ask(question, callerOf(context)),
 })
 

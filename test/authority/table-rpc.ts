@@ -177,7 +177,7 @@ async function* charts({ callers: { patient, doctor, auditor } }) {
     // Each caller signs a question of its own, under the doctor's permit.
     async send(caller) {
       const { id, signer } = caller.client.account ?? doctor.client.account
-      const asker = { permit: fromHex(request), subject: patient.id, reader: id }
+      const asker = { permit: fromHex(request), subject: patient.id, reader: id, isRepeated: false }
       const content = { kind: 'none', value: new Uint8Array() }
       const keys = { signer, keeperKey: doctor.client.account.sealKeys.publicKey }
       const question = await sealQuestion(doctor.client.chain.id, asker, content, keys)

@@ -11,7 +11,7 @@ import { isActiveSignKey, readAccount, readerOf } from '../../../contracts/index
 import type { StateView } from '../../../contracts/runtime/ports.ts'
 import { Changes } from '../../../host/changes.ts'
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
-import { isSigned, questionId } from '../../../privacy/keeper-messages.ts'
+import { isSigned, keeperWorkMs, questionId } from '../../../privacy/keeper-messages.ts'
 import type { SignedAnswer, SignedQuestion } from '../../../privacy/keeper-messages.ts'
 import type { NodeParts } from '../../runtime/node-parts.ts'
 import { finalPermit, releaseRefused, requireInForce } from '../permits.ts'
@@ -19,10 +19,15 @@ import type { EntryPermit, PermitParts } from '../permits.ts'
 import { QuestionQuota } from './question-quota.ts'
 import { judgeEntries, type Verdicts } from './question-verdicts.ts'
 
-/** How long a question waits for the custodian. Its reader has given up by then. */
-export const ANSWER_WAIT_MS = 2_500
+/** A question waits this much longer than its custodian works. Its reader has given up by then. */
+const GRACE_MS = 1_300
 /** A custodian that has not asked for questions for this long is away. */
 const AWAY_MS = 2_000
+const STEP_MS = 2_500
+
+/** How long a question waits for the custodian. */
+export const answerWaitMs = ({ body }: SignedQuestion): number =>
+  keeperWorkMs(body.isRepeated) + GRACE_MS
 
 export interface TakenQuestion {
   readonly question: SignedQuestion
@@ -83,7 +88,7 @@ export class QuestionDesk {
 
   /** Waits for the answer. Null if the custodian is away or too slow. Throws `RELEASE_REFUSED`. */
   async ask(question: SignedQuestion): Promise<SignedAnswer | null> {
-    const { parts, signal } = this.#with
+    const { parts } = this.#with
     const { body } = question
     const member = this.#memberOfSigner(question)
     const id = toHex(questionId(parts.rules.chain, question))
@@ -92,14 +97,13 @@ export class QuestionDesk {
     if (release === undefined) throw releaseRefused(body.permit, 'QUESTION_LIMIT', true)
     try {
       const permit = await this.#permitOf(question)
-      const isAway = this.#listeners === 0 && parts.clock.monotonicMs() > this.#heardAtMs + AWAY_MS
-      if (isAway) return null
+      if (this.#isCustodianAway()) return null
       const { height } = parts.world
       const answered = new Changes()
       const waiting: Waiting = { question, member, height, permit, answered, isHandedOut: false }
       this.#waiting.set(id, waiting)
       this.#arrivals.notify()
-      await answered.after(0, ANSWER_WAIT_MS, signal)
+      await this.#waitForAnswer(waiting)
       // The check comes last, so that a revocation during the custodian's work still counts.
       await requireInForce(parts, permit)
       return waiting.answer ?? null
@@ -140,6 +144,18 @@ export class QuestionDesk {
     waiting.answer = answer
     waiting.answered.notify()
     return true
+  }
+
+  #isCustodianAway(): boolean {
+    return this.#listeners === 0 && this.#with.parts.clock.monotonicMs() > this.#heardAtMs + AWAY_MS
+  }
+
+  /** Waits in steps, so that a long wait ends soon after the custodian has gone. */
+  async #waitForAnswer({ question, answered }: Waiting): Promise<void> {
+    for (let leftMs = answerWaitMs(question); leftMs > 0; leftMs -= STEP_MS) {
+      await answered.after(0, Math.min(leftMs, STEP_MS), this.#with.signal)
+      if (answered.count > 0 || this.#isCustodianAway()) return
+    }
   }
 
   #newest(): StateView {

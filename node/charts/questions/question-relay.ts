@@ -13,7 +13,7 @@ import { signedAnswer, signedQuestion } from '../../../privacy/keeper-messages.t
 import type { SignedAnswer, SignedQuestion } from '../../../privacy/keeper-messages.ts'
 import type { NodeParts } from '../../runtime/node-parts.ts'
 import { releaseRefused } from '../permits.ts'
-import { ANSWER_WAIT_MS, type QuestionDesk } from './question-desk.ts'
+import { answerWaitMs, type QuestionDesk } from './question-desk.ts'
 import { QUESTION_LIMITS, QuestionQuota } from './question-quota.ts'
 
 const METHOD = 'keeper-questions'
@@ -22,7 +22,8 @@ const METHOD = 'keeper-questions'
  * that are checked before any quota applies.
  */
 const ALLOWANCE = { perSecond: 200, burst: 2 * QUESTION_LIMITS.reader.inWindow } as const
-const REQUEST = { timeoutMs: ANSWER_WAIT_MS + 500, maxBytes: KEEPER_BYTES_MAX.answer } as const
+/** This node waits that much longer than the keeper's. */
+const TRANSIT_MS = 500
 
 const outcome = variant({
   answer: optional(signedAnswer),
@@ -89,7 +90,9 @@ export class QuestionRelay {
     if (node === config.node) return this.#take(question)
     try {
       const body = encode(signedQuestion, question)
-      return decode(outcome, await network.sync.request(node, METHOD, body, REQUEST))
+      const timeoutMs = answerWaitMs(question) + TRANSIT_MS
+      const limits = { timeoutMs, maxBytes: KEEPER_BYTES_MAX.answer }
+      return decode(outcome, await network.sync.request(node, METHOD, body, limits))
     } catch (error) {
       this.#logger.debug({ node, code: errorCode(error) }, "no answer from a chart's keeper")
       return SILENCE

@@ -49,7 +49,7 @@ export async function askSealed(
   const chain = client.chain.id
   const { operatorKey, operatorSealKey: keeperKey } = await findKeeper(client, subject)
   const { id: reader, signer } = client.signer()
-  const asker = { permit, subject, reader }
+  const asker = { permit, subject, reader, isRepeated: false }
   const question = await sealQuestion(chain, asker, { kind, value }, { signer, keeperKey })
   const params = { question: toHex(encode(signedQuestion, question)) }
   const { answer } = await client.callSigned('keeper_ask', params, { retries: 0 })

@@ -1,6 +1,7 @@
 // A keeper's node takes a question only under a permit in force, and within its reader's limits.
 import { randomBytes } from 'node:crypto'
 import { setImmediate as turn } from 'node:timers/promises'
+import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { askKeeper } from '../../../client/charts/ask-keeper.ts'
 import { releaseRefused } from '../../../node/charts/permits.ts'
@@ -27,7 +28,12 @@ const contentOf = (text) => ({ kind: 'search', value: utf8Bytes(text) })
 
 t.test('messages are bound to their parties, and their lengths tell no code', async (t) => {
   const chain = bytes32('chain')
-  const asker = { permit: bytes32('p'), subject: bytes32('s'), reader: bytes32('r') }
+  const asker = {
+    permit: bytes32('p'),
+    subject: bytes32('s'),
+    reader: bytes32('r'),
+    isRepeated: false,
+  }
   const keys = { signer: signerOf('reader'), keeperKey }
   const [short, long] = await Promise.all(
     ['a', 'code '.repeat(300)].map((text) => sealQuestion(chain, asker, contentOf(text), keys)),
@@ -40,6 +46,7 @@ t.test('messages are bound to their parties, and their lengths tell no code', as
     t.notOk(isSigned(chain, moved))
     await t.rejects(openQuestion(chain, moved, keeperKeys.secretKey), { code: 'SEAL_OPEN_FAILED' })
   }
+  t.notOk(isSigned(chain, { ...short, body: { ...short.body, isRepeated: true } }))
   await t.rejects(sealQuestion(chain, asker, contentOf('a'.repeat(2 ** 15)), keys))
 
   const answerWith = (value, signer = operator) =>
@@ -62,24 +69,25 @@ t.test('messages are bound to their parties, and their lengths tell no code', as
   t.equal(await openAnswer(chain, short, forged, opening), undefined, 'by another signer')
 })
 
-t.test('a reader asks again only while the keeper is at work, and not for ever', async (t) => {
+t.test('a reader asks once more if the keeper is at work, and then waits longer', async (t) => {
   const chain = bytes32('chain')
   const operator = signerOf('operator')
   const page = { chosen: [], sinceMs: null }
   async function askWith(...answers) {
-    let asked = 0
-    async function callSigned(_, params) {
-      const given = answers[asked++] ?? answers.at(-1)
+    const asked = []
+    async function callSigned(_, params, { timeoutMs }) {
+      const given = answers[asked.length]
       const value = given === page ? encode(KEEPER_KINDS.page.answer, page) : null
       const content = { height: 7n, value, isAtWork: given === 'at work' }
       const question = decode(signedQuestion, fromHex(params.question))
+      asked.push([question.body.isRepeated, timeoutMs])
       const keys = { operator, readerKey: readerKeys.publicKey }
       return {
         answer: toHex(encode(signedAnswer, await sealAnswer(chain, question, content, keys))),
       }
     }
     const signer = () => ({ id: bytes32('reader'), signer: signerOf('reader') })
-    const { proposal } = await askKeeper(
+    const answer = await askKeeper(
       { chain: { id: chain }, signer, callSigned },
       {
         permit: { decision: { request: bytes32('permit'), subject: bytes32('chart') }, readerKeys },
@@ -88,11 +96,14 @@ t.test('a reader asks again only while the keeper is at work, and not for ever',
         question: { types: null, like: [], beforeMs: null, count: 1 },
       },
     )
-    return [proposal, asked]
+    return [answer?.proposal, asked]
   }
-  t.same(await askWith('at work', 'at work', page), [page, 3])
-  t.same(await askWith('at work', 'declined', page), [null, 2])
-  t.same(await askWith('at work'), [null, 5])
+  const first = [false, 2_000]
+  const repeated = [true, 20_800]
+  t.strictSame(await askWith('declined'), [null, [first]])
+  t.same(await askWith('at work', page), [page, [first, repeated]])
+  t.strictSame(await askWith('at work', 'declined'), [null, [first, repeated]])
+  t.strictSame(await askWith('at work', 'at work'), [undefined, [first, repeated]], 'it is stuck')
 })
 
 /** The nodes of the keeper, member 1, and of the reader, member 2, over one world. */
@@ -110,6 +121,7 @@ function createScene(t) {
     finality,
     hasDetails: true,
     isCutOff: false,
+    isRepeated: false,
     relayed: [],
     consent: world.grant(),
   }
@@ -157,7 +169,8 @@ function createScene(t) {
     },
     question(permit, { account: reader, signer } = world.doctor, subject = world.patient.account) {
       const keys = { signer, keeperKey }
-      return sealQuestion(world.chain, { permit, subject, reader }, contentOf('a'), keys)
+      const asker = { permit, subject, reader, isRepeated: scene.isRepeated }
+      return sealQuestion(world.chain, asker, contentOf('a'), keys)
     },
     answerTo: (question) => ({
       body: { question: questionId(world.chain, question), sealed: new Uint8Array(1) },
@@ -193,6 +206,31 @@ t.test('a question wakes the custodian, and the call waits for the answer', asyn
   desk.answer(scene.answerTo(late))
   await t.rejects(revoked, refusal('BASIS_GONE'), 'the answer does not leave after a revocation')
 })
+
+t.test(
+  'only a repeated question waits for a slow custodian, and only while that listens',
+  async (t) => {
+    const scene = createScene(t)
+    const { world, desk, relay, signal } = scene
+    const permit = scene.permit()
+    const first = await scene.question(permit)
+    scene.isRepeated = true
+    const [repeated, abandoned] = [await scene.question(permit), await scene.question(permit)]
+    await desk.next(0, signal)
+    const [asking, repeating, abandoning] = [first, repeated, abandoned].map((each) =>
+      relay.ask(each),
+    )
+    t.equal(await asking, null)
+    // Any question that waited only as long as the first has ended by the end of another such wait.
+    scene.isRepeated = false
+    t.equal(await relay.ask(await scene.question(permit)), null)
+    t.ok(desk.answer(scene.answerTo(repeated)))
+    t.same(await repeating, scene.answerTo(repeated))
+    world.timeMs += 3_000n
+    const later = sleep(10_000, 'it still waits', { ref: false })
+    t.equal(await Promise.race([abandoning, later]), null, 'the custodian has gone')
+  },
+)
 
 t.test('a question without its own permit in force reaches no custodian', async (t) => {
   const scene = createScene(t)
