@@ -56,8 +56,8 @@ const ITEMS_PER_PAUSE = 2048
 
 const part = bytes({ max: SEARCH_LIMITS.segmentBytesMax })
 /** Lets a vault tell a segment from other blobs, which begin with random bytes. */
-const MARK = utf8Bytes('stele/segment/v1')
-export const HEAD_MARK: Uint8Array = utf8Bytes('stele/segment/v2')
+const MARK = /* @__PURE__ */ utf8Bytes('stele/segment/v1')
+export const HEAD_MARK: Uint8Array = /* @__PURE__ */ utf8Bytes('stele/segment/v2')
 const segmentSchema = /* @__PURE__ */ (() =>
   struct({
     subjects: part,
