@@ -36,7 +36,7 @@ export async function search(
   return resultOf(client, await openChecked(client, input, options), input, options)
 }
 
-/** As `search`, but yields every page under one permit, so the budget is charged once. */
+/** As `search`, but yields every page under the same permits, so each is charged once. */
 export async function* searchPages(
   client: Client,
   input: SearchInput,
@@ -68,11 +68,13 @@ async function openChecked(
 
 async function resultOf(
   client: Client,
-  { search: id, remaining, hospitals, unindexed, page }: OpenedSearch,
+  openedSearch: OpenedSearch,
   input: SearchInput,
   options: PagesOptions,
 ): Promise<SearchResult> {
-  const { handles, next, ...found } = await page(input)
+  const { handles, next, ...found } = await openedSearch.page(input)
+  // The page may have taken a further permit, so `remaining` is read after it.
+  const { search: id, remaining, hospitals, unindexed } = openedSearch
   const failed = [...found.failed]
   const faults = [...found.faults]
   const opening = { ...signedOf(options), partial: true }

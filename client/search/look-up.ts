@@ -1,5 +1,5 @@
 /** Gets one page of handles from a quorum of nodes. */
-import { maybeFromHex, toHex } from '../../primitives/bytes.ts'
+import { maybeFromHex, toHex, u32Bytes } from '../../primitives/bytes.ts'
 import { decode, encode } from '../../primitives/codec.ts'
 import { releaseQuorum } from '../../primitives/signed-head.ts'
 import { lookUpAnswer, lookUpQuestion, pageCursor } from '../../privacy/search/messages.ts'
@@ -16,18 +16,28 @@ export const SEARCH_DEFAULTS = { limit: 200 } as const
 
 const ROUNDS_MAX = ROUNDS_TO_BLAME + 1
 
-export const cursorText = (cursor: PageCursor): string => toHex(encode(pageCursor, cursor))
+/** A page starts after the nodes' cursor, or with the group whose first member is `groupFrom`. */
+export type Position = PageCursor | { readonly groupFrom: number }
+
+export interface PagePlace {
+  readonly limit: number
+  readonly after: Position | null
+}
+
+/** The text of a `groupFrom`. A cursor of the nodes is far longer. */
+const GROUP_FROM = /^[0-9a-f]{8}$/
+
+export const cursorText = (position: Position): string =>
+  toHex('member' in position ? encode(pageCursor, position) : u32Bytes(position.groupFrom))
 
 /** Throws `CLIENT_CALL_INVALID`. */
-export function parsePage({
-  limit = SEARCH_DEFAULTS.limit,
-  after,
-}: PageInput): Pick<LookUpQuestion, 'limit' | 'after'> {
+export function parsePage({ limit = SEARCH_DEFAULTS.limit, after }: PageInput): PagePlace {
   if (!Number.isInteger(limit) || limit < 1 || limit > QUESTION_LIMITS.pageMax) {
     const rule = `must be an integer from 1 to ${QUESTION_LIMITS.pageMax}`
     throw invalidCall('limit', rule)
   }
   if (after === undefined) return { limit, after: null }
+  if (GROUP_FROM.test(after)) return { limit, after: { groupFrom: Number.parseInt(after, 16) } }
   try {
     return { limit, after: decode(pageCursor, maybeFromHex(after) ?? new Uint8Array(0)) }
   } catch (cause) {

@@ -43,19 +43,32 @@ export function parseQuery({ where = [], since, until }: SearchCriteria): Parsed
   return { clauses: clauses.length === 0 ? [[ANY_RECORD]] : clauses, cover }
 }
 
-/** The terms for a search of so many segments. Throws `CLIENT_SEARCH_TOO_LARGE`. */
-export function planTerms({ clauses, cover }: ParsedQuery, segments: number): PlannedTerm[] {
-  const { datedTokensMax } = QUESTION_LIMITS
+function termsFor({ clauses, cover }: ParsedQuery, segments: number): PlannedTerm[] {
   // A record has one date, so one clause carries the range: the shortest, or else one of its own.
   const sorted = clauses.toSorted((a, b) => a.length - b.length)
-  if (cover !== undefined && sorted[0]!.length * segments > datedTokensMax)
+  if (cover !== undefined && sorted[0]!.length * segments > QUESTION_LIMITS.datedTokensMax)
     sorted.unshift([ANY_RECORD])
-  const terms = sorted.flatMap((list, clause) =>
+  return sorted.flatMap((list, clause) =>
     list.map((term) => ({ ...term, clause, dated: cover !== undefined && clause === 0 })),
   )
+}
+
+/** Whether one permit can cover so many segments. If it can, it can also cover fewer. */
+export function fitsOnePermit(query: ParsedQuery, segments: number): boolean {
   const { termsMax, evaluationsMax, segmentsPerSearchMax } = SEARCH_LIMITS
-  const segmentsMax = cover === undefined ? segmentsPerSearchMax : datedTokensMax
-  if (terms.length > termsMax || segments > segmentsMax || terms.length * segments > evaluationsMax)
-    throw searchClientError('CLIENT_SEARCH_TOO_LARGE', { terms: terms.length, segments })
-  return terms
+  const segmentsMax =
+    query.cover === undefined ? segmentsPerSearchMax : QUESTION_LIMITS.datedTokensMax
+  const terms = termsFor(query, segments).length
+  return terms <= termsMax && segments <= segmentsMax && terms * segments <= evaluationsMax
+}
+
+export function tooLarge(query: ParsedQuery, segments: number): Error {
+  const terms = termsFor(query, segments).length
+  return searchClientError('CLIENT_SEARCH_TOO_LARGE', { terms, segments })
+}
+
+/** The terms for a permit of so many segments. Throws `CLIENT_SEARCH_TOO_LARGE`. */
+export function planTerms(query: ParsedQuery, segments: number): PlannedTerm[] {
+  if (!fitsOnePermit(query, segments)) throw tooLarge(query, segments)
+  return termsFor(query, segments)
 }

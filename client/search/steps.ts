@@ -1,22 +1,22 @@
-/** A search up to its handles: the permit, the tokens and the pages (docs/reference/spec/search.md). */
+/** A search up to its handles: the permits, the tokens and the pages (docs/reference/spec/search.md). */
 import { mayMissHits } from '../../primitives/calls/search.ts'
 import { retry } from '../../primitives/async/retry.ts'
+import { errorCode } from '../../primitives/error.ts'
 import { searchError } from '../../privacy/search/errors.ts'
 import { loadGroup } from '../../privacy/search/group.ts'
-import { queryBytes } from '../../privacy/search/messages.ts'
 import { signedOf } from '../charts/sources.ts'
-import type { ChartSource } from '../charts/types.ts'
 import type { Client } from '../create-client.ts'
 import { resultOf } from '../failed-call.ts'
 import { cursorsOf } from './cursor.ts'
+import { GroupSearch } from './group-search.ts'
+import { permitsMaxOf, splitIntoGroups } from './hospital-groups.ts'
 import { provenHospitals, type Hospital } from './indexes.ts'
-import { cursorText, lookUp, parsePage } from './look-up.ts'
+import { joinedPage, startingGroup } from './joined-page.ts'
+import { cursorText, parsePage, type PagePlace } from './look-up.ts'
 import { parseNameTerm } from './name-term.ts'
-import { requestPermit } from './permit.ts'
 import { parseQuery } from './query.ts'
 import type { ParsedQuery } from './query.ts'
-import { deriveQuery } from './tokens.ts'
-import type { OpenedSearch, OpenSearchInput, SearchOptions } from './types.ts'
+import type { OpenedSearch, OpenSearchInput, PageInput, SearchOptions } from './types.ts'
 
 const ATTEMPTS = 4
 
@@ -54,7 +54,7 @@ async function openOnce(
   proven: readonly Hospital[] | undefined,
 ): Promise<OpenedSearch> {
   const signed = signedOf(options)
-  const [all, group] = await Promise.all([
+  const [all, oprfGroup] = await Promise.all([
     proven ?? provenHospitals(client, input.hospitals, signed, input.person !== undefined),
     loadGroup(),
   ])
@@ -76,31 +76,40 @@ async function openOnce(
     return { search: null, remaining: null, hospitals, unindexed, page }
   }
 
-  const permit = await requestPermit(client, group, { ...input, query: parsed, targets }, options)
-  const { query, faults } = await deriveQuery(client, group, permit, signed)
-  const { signer, elements, event } = permit
-  const { search, remaining } = event
-  const signature = signer.sign(queryBytes(search, query))
-  const question = { search, queryKey: signer.publicKey, elements, query, signature }
-  const sourceOf = (id: number): ChartSource => hospitals.find(({ member }) => member === id)!
-  const cursors = cursorsOf(client.signer(options.account), input, parsed)
-  const page: OpenedSearch['page'] = async ({ limit, after } = {}) => {
-    const place = { limit, after: cursors.unbind(after) }
-    const found = await lookUp(client, { ...question, ...parsePage(place) }, signed)
-    const { handles, next, skipped } = found.page
-    const failed = targets.flatMap(({ member }, i) => {
-      if (query.tokens[i] === null)
-        return [{ ...sourceOf(member), code: 'CLIENT_SEARCH_UNANSWERED' }]
-      return skipped.includes(member) && !incomplete.some((each) => each.member === member)
-        ? [{ ...sourceOf(member), code: 'SEARCH_INDEX_UNREADABLE' }]
-        : []
-    })
+  const account = client.signer(options.account)
+  const parts = { client, oprfGroup, input, query: parsed, options, hospitals, incomplete }
+  const groups = splitIntoGroups(parsed, targets, permitsMaxOf(account)).map(
+    (group) => new GroupSearch(group, parts),
+  )
+  const cursors = cursorsOf(account, input, parsed)
+  const placeOf = ({ limit, after }: PageInput): PagePlace =>
+    parsePage({ limit, after: cursors.unbind(after) })
+  const isSplit = groups.length > 1
+  const first = isSplit ? startingGroup(groups, placeOf({ after: input.after }).after) : groups[0]!
+  await first.open().catch((error: unknown) => {
+    // The nodes may still hold the keys of the other groups. The page reports this failure.
+    if (!isSplit || errorCode(error) !== 'CLIENT_SEARCH_UNANSWERED') throw error
+  })
+  const page: OpenedSearch['page'] = async (asked = {}) => {
+    const { handles, next, failed, faults } = await joinedPage(
+      groups,
+      placeOf(asked),
+      options.signal,
+    )
     return {
-      handles: handles.map((each) => ({ search, ...each })),
+      handles,
       next: next && cursors.bind(cursorText(next)),
       failed: [...failed, ...incomplete],
-      faults: [...faults, ...found.faults],
+      faults,
     }
   }
-  return { search, remaining, hospitals, unindexed, page }
+  return {
+    search: first.event!.search,
+    get remaining() {
+      return Math.min(...groups.flatMap(({ event }) => event?.remaining ?? []))
+    },
+    hospitals,
+    unindexed,
+    page,
+  }
 }

@@ -35,6 +35,8 @@ export interface OpenSearchInput extends SearchCriteria {
   readonly purpose: Purpose
   /** Member numbers. Default: all. */
   readonly hospitals?: readonly number[] | undefined
+  /** The cursor of the first page to be read. A split search then skips the groups before it. */
+  readonly after?: string | undefined
 }
 
 export interface PageInput {
@@ -51,7 +53,8 @@ export interface DisclosureInput {
   readonly auditors?: readonly Uint8Array[]
 }
 
-export interface SearchInput extends Omit<OpenSearchInput, 'kind'>, PageInput, DisclosureInput {
+export interface SearchInput
+  extends Omit<OpenSearchInput, 'kind' | 'after'>, PageInput, DisclosureInput {
   /** False gives only the ids, which needs no key shares. Default: true. */
   readonly descriptors?: boolean
 }
@@ -97,14 +100,17 @@ export interface HandlePage {
 }
 
 export interface OpenedSearch {
-  /** The search's transaction. Null if no hospital has anything indexed, so that none was needed. */
+  /** The first permit's transaction. Null if no hospital has anything indexed, so none was needed. */
   readonly search: Uint8Array | null
-  /** Terms that the account has left today. Null if `search` is. */
+  /** Terms that the account has left today, after the pages read so far. Null if `search` is. */
   readonly remaining: number | null
   /** The hospitals that have an index. */
   readonly hospitals: readonly ChartSource[]
   readonly unindexed: readonly ChartSource[]
-  /** It can be called until the permit ends, and uses no further budget. */
+  /**
+   * It can be called until the permit ends. If the hospitals do not fit one permit, they are split
+   * into groups, and the first page to reach a further group spends the terms again.
+   */
   page(input?: PageInput): Promise<HandlePage>
 }
 

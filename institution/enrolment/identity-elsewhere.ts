@@ -141,8 +141,12 @@ async function searchOthers(
       const where = [{ identifier: terms.slice(at, at + SEARCH_LIMITS.termsMax) }]
       const query = { kind: 'enrolment', purpose: 'TREAT', where, hospitals } as const
       const search = await runSteps(client, query, { signal }, others)
-      lookupsLeft = search.remaining ?? undefined
-      batches.push(await allHandles(search))
+      try {
+        batches.push(await allHandles(search))
+      } finally {
+        // Reading the pages may take further permits, also if it then fails.
+        lookupsLeft = search.remaining ?? undefined
+      }
     }
   } catch (error) {
     const deferred = failureCodeOf(error, signal)

@@ -86,6 +86,9 @@ async function otherAccounts(
   try {
     const { accounts, failed } = await findPatient(client, asked, { signal: context.signal })
     noteFailures(reading, failed)
+    // The budget can end between two groups of hospitals, and the patient may be in the second.
+    if (failed.some((each) => each.code === 'CLIENT_SEARCH_BUDGET_SPENT'))
+      reading.noteSpentBudget(spentForToday('GATEWAY_RATE_LIMITED', LOOKUPS_SPENT, Date.now()))
     return accounts.map(({ subject }) => subject)
   } catch (error) {
     const refusal = refusalOfSearch(error, LOOKUPS_SPENT)

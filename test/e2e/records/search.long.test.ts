@@ -27,6 +27,7 @@ import {
   SYSTEM,
 } from './search-inputs.ts'
 import { searchProtocolSteps } from './search-protocol-steps.ts'
+import { searchSplitSteps } from './search-split-steps.ts'
 
 t.setTimeout(290_000)
 const SLOW = { timeout: 280_000 }
@@ -247,6 +248,8 @@ t.test('from here on the custodians are stopped', SLOW, async (t) => {
   await scene.stopCustodians()
   t.same(await find(sugar), SUGARS)
 })
+
+searchSplitSteps(t, { scene, researcher, doctor, ana, search, named, SUGARS })
 
 t.test(
   'its codes give the consented plaintext hits',
