@@ -11,7 +11,8 @@ async function mayHelp({ wallet, suspendedRelations, patientAccounts }: Session)
   if (suspendedRelations.length + wallet.wards.list().length > 0) return true
   const answers = patientAccounts.map(({ client }) =>
     client.callSigned('family_wards', {}).then(
-      ({ items }) => items.length > 0,
+      // The switch warns of an incomplete list.
+      ({ items, incomplete }) => incomplete || items.length > 0,
       // The switch asks again, and shows the error.
       (error: unknown) => errorCode(error) !== 'UPGRADE_VOTE_MISSING',
     ),

@@ -14,6 +14,7 @@ import { Card, Note } from '../ui/page.tsx'
 import { clientOf, hospitalsOf, requireAll } from './accounts.ts'
 import { takeoverSentences } from './takeover.ts'
 import { Nominees } from '../representatives/staff-appointments.tsx'
+import { IncompleteNote } from '../family/incomplete-note.tsx'
 import { useHelperNames, type NameFinder } from '../family/use-names.ts'
 
 function stateOf({ aim, state, approvals, needed, readyMs, untilMs }: PetitionView): string {
@@ -60,6 +61,7 @@ export function Requests(props: {
     props.families.flatMap((each) => (each.error ? [] : each.value.petitions)).length,
   )
   const unread = props.families.filter(({ error }) => error !== undefined)
+  const isIncomplete = props.families.some((each) => !each.error && each.value.incomplete)
   const sentences = props.families.flatMap((each) =>
     each.error ? [] : vetoable(each.value, network.institution(each.member).name, findName),
   )
@@ -84,6 +86,7 @@ export function Requests(props: {
       {unread.length > 0 && (
         <Note tone="warning">{text.unreadAt(hospitalsOf(network, unread))}</Note>
       )}
+      {isIncomplete && <IncompleteNote />}
       {overruled.map((sentence) => (
         <Card key={sentence} title={text.requestToMove} tone="warning">
           <p>{sentence}</p>

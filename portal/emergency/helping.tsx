@@ -21,23 +21,29 @@ import { ContactTakeovers } from '../representatives/contact-takeovers.tsx'
 import type { HelpedPerson } from 'stele/portal'
 import { currentVault } from '../account/vault.ts'
 import { loadHelped } from '../family/helped.ts'
+import { IncompleteNote } from '../family/incomplete-note.tsx'
 import { OfferCard } from '../family/offer-card.tsx'
 import { Represented } from '../family/represented.tsx'
 import { ContactVetoes } from '../representatives/contact-vetoes.tsx'
 
 const WAIT_MS = { margin: 1_000, max: 3_600_000 } as const
 
+interface GuardedAccount extends WardAccount {
+  /** The open request may be in a part of the audit archive that cannot be read. */
+  readonly isIncomplete: boolean
+}
+
 /** The person's accounts for which the user is a contact, each with its open request. */
 function loadRequests(
   session: Session,
   { name, accounts }: HelpedPerson,
   signal: AbortSignal,
-): Promise<WardAccount[]> {
+): Promise<GuardedAccount[]> {
   const guarded = accounts
     .filter(({ isGuardian }) => isGuardian)
-    .map(async (ward): Promise<WardAccount> => {
+    .map(async (ward): Promise<GuardedAccount> => {
       const account = session.wallet.account(ward.relation)
-      const { petitions } = await getFamily(clientOf(session), {
+      const { petitions, incomplete } = await getFamily(clientOf(session), {
         account,
         subject: ward.subject,
         signal,
@@ -45,7 +51,7 @@ function loadRequests(
       const open = petitions.filter((each) => each.open && each.aim === 'access')
       const access = open.find(({ readyMs }) => readyMs !== null) ?? open.at(-1)
       const hasAgreed = access?.approvals.some((each) => toHex(each) === toHex(account.id)) ?? false
-      return { ...ward, name, account, access, hasAgreed }
+      return { ...ward, name, account, access, hasAgreed, isIncomplete: incomplete === true }
     })
   return Promise.all(guarded)
 }
@@ -56,9 +62,13 @@ export default function Helping(): JSX.Element {
   const [offers] = useState(() => currentVault()?.keyring.offers ?? [])
   const wards = useLoad(
     async (signal) => {
-      const { people } = await loadHelped(network, session)
+      const { people, isIncomplete } = await loadHelped(network, session)
       const lists = await Promise.all(people.map((person) => loadRequests(session, person, signal)))
-      return { people, guarded: lists.filter(({ length }) => length > 0) }
+      return {
+        people,
+        guarded: lists.filter(({ length }) => length > 0),
+        isIncomplete: isIncomplete || lists.flat().some((each) => each.isIncomplete),
+      }
     },
     [session],
   )
@@ -77,6 +87,7 @@ export default function Helping(): JSX.Element {
   if (chart !== undefined) return <WardRecords chart={chart} onClose={() => setChart(undefined)} />
   return (
     <Page title={text.helping} lead={text.helpingLead}>
+      {wards.value?.isIncomplete && <IncompleteNote />}
       <OwnAppointments />
       <ContactVetoes />
       <ContactTakeovers />

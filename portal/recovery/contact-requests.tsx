@@ -16,6 +16,7 @@ import { useLoad } from '../ui/load.tsx'
 import { Card, Note } from '../ui/page.tsx'
 import { Problem } from '../ui/states.tsx'
 import { helperAccounts } from '../family/helped.ts'
+import { IncompleteNote } from '../family/incomplete-note.tsx'
 import { explainContactRefusal } from '../family/locked-veto.tsx'
 
 const POLL_MS = 5_000
@@ -100,7 +101,7 @@ export function ContactRequests(): JSX.Element {
       {stopping.state !== 'idle' && (
         <ChangeStatus change={stopping}>{text.hasStopped}</ChangeStatus>
       )}
-      {helpsSomebody && wards.value?.isIncomplete && <Note tone="warning">{text.incomplete}</Note>}
+      {helpsSomebody && wards.value?.isIncomplete && <IncompleteNote />}
       {wards.value?.wards
         .flatMap(({ requests }) => requests)
         .map((request) => (

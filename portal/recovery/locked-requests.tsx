@@ -6,6 +6,7 @@ import { errorCode } from 'stele/portal'
 import { useNetwork, useSession } from '../app/session.ts'
 import { usePolling } from '../approvals/use-polling.ts'
 import { takeoverSentences } from '../emergency/takeover.ts'
+import { IncompleteNote } from '../family/incomplete-note.tsx'
 import { text } from '../text/emergency.ts'
 import { text as overruleText } from '../text/overrule.ts'
 import { Button } from '../ui/button.tsx'
@@ -45,9 +46,15 @@ export function LockedRequests(): JSX.Element {
     const lists = suspendedRelations.map(async (relation) => {
       const client = createClient({ transport, chain, account: wallet.account(relation) })
       const hospital = network.institution(wallet.relations[relation]!.member).name
-      return listCards(await getFamily(client), hospital).map((card) => ({ ...card, client }))
+      const family = await getFamily(client)
+      const cards = listCards(family, hospital).map((card) => ({ ...card, client }))
+      return { cards, isIncomplete: family.incomplete === true }
     })
-    return (await Promise.all(lists)).flat()
+    const loaded = await Promise.all(lists)
+    return {
+      cards: loaded.flatMap(({ cards }) => cards),
+      isIncomplete: loaded.some(({ isIncomplete }) => isIncomplete),
+    }
   }, [suspendedRelations])
   usePolling(load, POLL_MS, true)
   const veto = (client: Client): Promise<boolean> =>
@@ -62,7 +69,8 @@ export function LockedRequests(): JSX.Element {
   return (
     <>
       {load.error !== undefined && <Problem error={load.error} onRetry={load.reload} />}
-      {load.value?.map(({ title, sentence, overrulesVeto, client }, at) => (
+      {load.value?.isIncomplete && <IncompleteNote />}
+      {load.value?.cards.map(({ title, sentence, overrulesVeto, client }, at) => (
         <Card key={at} title={title} tone="warning">
           <p>{sentence}</p>
           {overrulesVeto ? (
@@ -74,7 +82,7 @@ export function LockedRequests(): JSX.Element {
           )}
         </Card>
       ))}
-      <ChangeStatus change={change}>{load.value?.length === 0 && text.vetoed}</ChangeStatus>
+      <ChangeStatus change={change}>{load.value?.cards.length === 0 && text.vetoed}</ChangeStatus>
     </>
   )
 }

@@ -1,11 +1,13 @@
 /** For a contact: asks to act for a person whose hospital has attested death or incapacity. */
 import type { JSX } from 'preact'
 import { toHex, type Client } from 'stele'
-import { completePetition, getFamily, listWards, startPetition } from 'stele/family'
+import { completePetition, startPetition } from 'stele/family'
 import type { PetitionView, WardView } from 'stele/family'
-import { useNetwork, usePortal, useSession, type OwnAccount } from '../app/session.ts'
+import { useNetwork, usePortal, useSession } from '../app/session.ts'
 import { usePolling } from '../approvals/use-polling.ts'
+import { loadGuardedWards, type GuardedWard } from '../family/guarded-wards.ts'
 import { helperAccounts } from '../family/helped.ts'
+import { IncompleteNote } from '../family/incomplete-note.tsx'
 import { text } from '../text/representatives.ts'
 import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
@@ -23,31 +25,24 @@ interface Attested {
   readonly petition: PetitionView | undefined
 }
 
-async function listAttested({ client, account }: OwnAccount): Promise<Attested[]> {
-  const wards = (await listWards(client)).filter(
-    (each) => each.attested && each.isGuardian && !each.isRepresentative,
-  )
+const mayTakeOver = ({ attested, isRepresentative }: WardView): boolean =>
+  attested && !isRepresentative
+
+function withOwnTakeover({ own: { client, account }, ward, petitions }: GuardedWard): Attested {
   const isOwn = ({ open, aim, approvals }: PetitionView): boolean =>
     open && aim === 'takeover' && approvals.map(toHex).includes(toHex(account.id))
-  return Promise.all(
-    wards.map(async (ward) => {
-      const { petitions } = await getFamily(client, { subject: ward.subject })
-      return { client, ward, petition: petitions.find(isOwn) }
-    }),
-  )
+  return { client, ward, petition: petitions.find(isOwn) }
 }
 
 export function ContactTakeovers(): JSX.Element {
   const session = useSession()
-  const load = useLoad(
-    async () => (await Promise.all(helperAccounts(session).map(listAttested))).flat(),
-    [session],
-  )
-  usePolling(load, POLL_MS, Boolean(load.value?.length))
+  const load = useLoad(() => loadGuardedWards(helperAccounts(session), mayTakeOver), [session])
+  usePolling(load, POLL_MS, Boolean(load.value?.wards.length))
   return (
     <>
       {load.error !== undefined && <Problem error={load.error} onRetry={load.reload} />}
-      {load.value?.map((each) => (
+      {load.value?.isIncomplete && <IncompleteNote />}
+      {load.value?.wards.map(withOwnTakeover).map((each) => (
         <Takeover key={toHex(each.ward.subject)} {...each} onChange={load.reload} />
       ))}
     </>

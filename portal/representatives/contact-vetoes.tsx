@@ -1,11 +1,13 @@
 /** For a contact: stops an appointment by staff, which the patient may be too ill to veto. */
 import type { JSX } from 'preact'
 import { toHex, type Client } from 'stele'
-import { getFamily, listWards, stopPetition, type PetitionView } from 'stele/family'
+import { stopPetition, type PetitionView } from 'stele/family'
 import { getFamilyNames, listRepresentatives } from 'stele/portal'
-import { useNetwork, useSession, type OwnAccount } from '../app/session.ts'
+import { useNetwork, useSession } from '../app/session.ts'
 import { usePolling } from '../approvals/use-polling.ts'
+import { loadGuardedWards, type GuardedWard } from '../family/guarded-wards.ts'
 import { helperAccounts } from '../family/helped.ts'
+import { IncompleteNote } from '../family/incomplete-note.tsx'
 import { explainContactRefusal } from '../family/locked-veto.tsx'
 import { text as recovery } from '../text/recovery.ts'
 import { text } from '../text/representatives.ts'
@@ -25,25 +27,18 @@ interface Nomination {
   readonly petition: PetitionView
 }
 
-/** One list for each patient who has named this account. */
-async function listNominations({ client }: OwnAccount): Promise<Nomination[][]> {
-  const wards = (await listWards(client)).filter(({ isGuardian }) => isGuardian)
-  return Promise.all(
-    wards.map(async ({ subject, member }) => {
-      const { petitions } = await getFamily(client, { subject })
-      const asked = petitions.filter(({ open, appointment }) => open && appointment !== null)
-      return asked.map((petition) => ({ client, member, petition }))
-    }),
-  )
+function listNominations({ own, ward, petitions }: GuardedWard): Nomination[] {
+  const asked = petitions.filter(({ open, appointment }) => open && appointment !== null)
+  return asked.map((petition) => ({ client: own.client, member: ward.member, petition }))
 }
 
 export function ContactVetoes(): JSX.Element {
   const session = useSession()
-  const load = useLoad(async () => {
-    const accounts = session.ward ? [] : helperAccounts(session)
-    return (await Promise.all(accounts.map(listNominations))).flat()
-  }, [session])
-  usePolling(load, POLL_MS, Boolean(load.value?.length))
+  const load = useLoad(
+    () => loadGuardedWards(session.ward ? [] : helperAccounts(session)),
+    [session],
+  )
+  usePolling(load, POLL_MS, Boolean(load.value?.wards.length))
   // Most patients are nobody's contact, and Home reports an outage to them already.
   const helpsSomebody = session.wallet.wards.list().length > 0
   const stopping = useChange()
@@ -59,7 +54,8 @@ export function ContactVetoes(): JSX.Element {
       {stopping.state !== 'idle' && (
         <ChangeStatus change={stopping}>{recovery.hasStopped}</ChangeStatus>
       )}
-      {load.value?.flat().map((each) => (
+      {helpsSomebody && load.value?.isIncomplete && <IncompleteNote />}
+      {load.value?.wards.flatMap(listNominations).map((each) => (
         <NominationCard key={toHex(each.petition.id)} {...each}>
           <Button kind="danger" busy={stopping.isPending} onClick={() => stop(each)}>
             {recovery.stop}

@@ -1,4 +1,5 @@
 // Accounts that only act for others, the link to help a patient, and how people are told apart.
+import { registerHooks } from 'node:module'
 import fc from 'fast-check'
 import t from 'tap'
 import { ownAccounts } from '../../client/charts/own-accounts.ts'
@@ -12,6 +13,16 @@ import {
 import { helperCode } from '../../client/portal/family/terms.ts'
 import { findSamePerson, unusedLabel } from '../../client/portal/family/wards.ts'
 import * as api from '../../client/portal/index.ts'
+
+// These stand-ins ask the test's client, because the SDK's functions need proofs of the state.
+const FAMILY = `data:text/javascript,
+  export const listWards = (client, options) => client.listWards(options);
+  export const getFamily = (client, options) => client.getFamily(options)`
+const hooks = registerHooks({
+  resolve: (name, context, next) => next(name === 'stele/family' ? FAMILY : name, context),
+})
+const { loadGuardedWards } = await import('../../portal/family/guarded-wards.ts')
+hooks.deregister()
 
 const id = (byte) => new Uint8Array(32).fill(byte)
 const token = 'a'.repeat(32)
@@ -63,6 +74,29 @@ t.test('a ward that an incomplete list omits has not ended', async (t) => {
   }
   t.strictSame(await sync({ items: [] }), [['Mia'], false])
   t.strictSame(await sync({ items: [], incomplete: true }), [[], true])
+})
+
+t.test('a contact learns that a person or a petition may be missing', async (t) => {
+  async function load({ lacksWards = false, lacksPetitions = false }) {
+    const client = {
+      async listWards({ onIncomplete }) {
+        if (lacksWards) onIncomplete()
+        return [
+          { subject: id(3), isGuardian: true },
+          { subject: id(4), isGuardian: false },
+        ]
+      },
+      getFamily: async ({ subject }) => ({
+        petitions: [subject[0]],
+        ...(lacksPetitions && { incomplete: true }),
+      }),
+    }
+    const { wards, isIncomplete } = await loadGuardedWards([{ client }])
+    return [wards.flatMap(({ petitions }) => petitions), isIncomplete]
+  }
+  t.strictSame(await load({}), [[3], false])
+  t.strictSame(await load({ lacksWards: true }), [[3], true])
+  t.strictSame(await load({ lacksPetitions: true }), [[3], true])
 })
 
 t.test('no account is offered twice, and the code covers each', async (t) => {

@@ -28,6 +28,7 @@ import { atWards, fingerprint, report, withWallet } from '../../support/options/
 import { petitionText, shortId } from '../../support/text/family-text.ts'
 import { print, printJson, say } from '../../support/output.ts'
 import { hospitalName } from '../../support/patient-accounts.ts'
+import { warnOfMissing } from '../../support/names/listed-wards.ts'
 import { onlyMatch, prefixOf, Reference } from '../../support/names/references.ts'
 import { usage } from '../../support/usage.ts'
 import { findWards, forOption } from '../../support/names/wards.ts'
@@ -169,7 +170,8 @@ async function petitionsOf(person: Person, options: RequestOptions): Promise<Fou
   const found: Found[] = []
   for (const ward of await findWards(person, options.for, options)) {
     const signer = signingAs(person.client, person.wallet, ward.relation)
-    const { petitions } = await getFamily(signer, { subject: ward.account })
+    const { petitions, incomplete } = await getFamily(signer, { subject: ward.account })
+    if (incomplete) warnOfMissing('requests')
     found.push(...petitions.map((petition) => ({ ...ward, petition })))
   }
   return found

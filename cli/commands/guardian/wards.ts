@@ -2,7 +2,6 @@
 import type { Command } from 'commander'
 import { getFamilyEverywhere } from '../../../client/actions/family/family-everywhere.ts'
 import { getFamily } from '../../../client/actions/family/get-family.ts'
-import { listWalletWards } from '../../../client/actions/family/list-wallet-wards.ts'
 import type { WalletWard } from '../../../client/actions/family/list-wallet-wards.ts'
 import { checkLabel } from '../../../client/wallet-wards.ts'
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
@@ -11,8 +10,13 @@ import { personOptions } from '../../support/options/network-options.ts'
 import type { Person, PersonOptions } from '../../support/command-options.ts'
 import { atWards, report, withWallet } from '../../support/options/family-options.ts'
 import { familyText } from '../../support/text/family-text.ts'
-import { print, printJson, say, table } from '../../support/output.ts'
+import { EXIT, print, printJson, say, table } from '../../support/output.ts'
 import { hospitalName } from '../../support/patient-accounts.ts'
+import {
+  listWardsOrWarn,
+  warnOfMissing,
+  type ListedWards,
+} from '../../support/names/listed-wards.ts'
 import { onlyMatch, prefixOf, Reference } from '../../support/names/references.ts'
 import { obtainTags } from '../../support/tag-key.ts'
 import { usage } from '../../support/usage.ts'
@@ -54,7 +58,9 @@ function status(options: PersonOptions & { for?: string }, command: Command): Pr
         : await atWards(person, await findWards(person, options.for, options), (signer, ward) =>
             getFamily(signer, { subject: ward.account }),
           )
-    await report(client, outcomes, { ...options, field: 'family' }, familyText)
+    const isIncomplete = outcomes.some((each) => !each.error && each.value.incomplete)
+    await report(client, outcomes, { ...options, field: 'family', isIncomplete }, familyText)
+    if (isIncomplete) warnOfMissing('requests')
     const isOpen = outcomes.some((each) => !each.error && each.value.petitions.some((p) => p.open))
     if (isOpen && options.for === undefined)
       say('if you did not ask for this, stop it now: stele guardian veto')
@@ -75,14 +81,17 @@ async function wardsTable({ client }: Person, wards: readonly WalletWard[]): Pro
 }
 
 function list({ json }: PersonOptions, command: Command): Promise<void> {
-  return withWallet(command, async (person) => {
-    const wards = await listWalletWards(person.client, person.wallet, {
-      onIncomplete: () =>
-        say('incomplete: the node cannot read its audit archive, so people may be missing'),
-    })
-    if (json === true) printJson(wards)
-    else print(wards.length === 0 ? 'nobody has named you' : await wardsTable(person, wards))
-  })
+  return withWallet(command, (person) => printWards(person, json === true))
+}
+
+/** Prints the people who have named the signer, and sets the exit code if some may be missing. */
+export async function printWards(person: Person, asJson: boolean): Promise<void> {
+  const { wards, isIncomplete } = await listWardsOrWarn(person)
+  if (isIncomplete) process.exitCode = EXIT.incomplete
+  // Programs expect an array, so each entry carries the flag.
+  if (asJson) printJson(isIncomplete ? wards.map((ward) => ({ ...ward, incomplete: true })) : wards)
+  else if (wards.length > 0) print(await wardsTable(person, wards))
+  else print(isIncomplete ? 'nobody was found' : 'nobody has named you')
 }
 
 function accept(
@@ -94,11 +103,11 @@ function accept(
   const label = checkLabel(name)
   return withWallet(command, async (person) => {
     const { client, wallet } = person
-    const listed = await listWalletWards(client, wallet)
+    const listed = await listWardsOrWarn(person)
     const chosen =
       ids.length > 0
-        ? ids.map((id) => byPrefix(listed, id))
-        : await unnamed(person, listed, label, options)
+        ? ids.map((id) => byPrefix(listed.wards, id))
+        : await chooseWithoutIds(person, listed, label, options)
     const wards = chosen.map(({ subject: account, member, relation }) => ({
       label,
       account,
@@ -137,10 +146,13 @@ function byPrefix(wards: readonly WalletWard[], text: string): WalletWard {
   return onlyMatch(new Reference('account', text), matches, hint).ward
 }
 
-/** Anyone can name anyone, so a new account never joins a saved person without its id. */
-async function unnamed(
+/**
+ * Chooses the accounts that `accept` saves under `label` if it gets no ids. Anyone can name anyone,
+ * so a new account never joins a saved person without its id.
+ */
+export async function chooseWithoutIds(
   person: Person,
-  wards: readonly WalletWard[],
+  { wards, isIncomplete }: ListedWards,
   label: string,
   options: PersonOptions,
 ): Promise<WalletWard[]> {
@@ -149,11 +161,14 @@ async function unnamed(
   const same = wards.filter(({ subject }) => ids.has(toHex(subject)))
   if (same.length > 0) return same
   const fresh = wards.filter((ward) => ward.label === null)
-  if (fresh.length === 1) return fresh
-  if (fresh.length > 1)
+  // The only new account in an incomplete list may be a stranger's.
+  if (fresh.length === 1 && !isIncomplete) return fresh
+  if (fresh.length > 0)
     throw usage(`give the ids of this person's accounts:\n${await wardsTable(person, fresh)}`)
   throw new SteleError({
     code: 'USAGE_NAME_UNKNOWN',
-    message: 'nobody new has named you as a guardian or representative',
+    message: isIncomplete
+      ? 'nobody new was found; try again when the audit archive can be read'
+      : 'nobody new has named you as a guardian or representative',
   })
 }

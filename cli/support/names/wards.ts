@@ -1,7 +1,6 @@
 /** Resolves `--for NAME`: the accounts of a person whom the signer guards or represents. */
 import { Option } from 'commander'
 import { listWards } from '../../../client/actions/family/get-family.ts'
-import { listWalletWards } from '../../../client/actions/family/list-wallet-wards.ts'
 import { provenAccount } from '../../../client/charts/sources.ts'
 import type { Ward } from '../../../client/wallet-wards.ts'
 import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
@@ -11,6 +10,7 @@ import type { Person, PersonOptions } from '../command-options.ts'
 import { selectedContext } from '../contexts/context-selection.ts'
 import { plain } from '../output.ts'
 import { hospitalName } from '../patient-accounts.ts'
+import { listWardsOrWarn, warnOfMissing } from './listed-wards.ts'
 import { onlyMatch, prefixOf, Reference } from './references.ts'
 
 export const forOption = (
@@ -32,7 +32,7 @@ export async function findWards(
   const [, name, hospital] = /^(.+)@([\w-]+)$/.exec(text) ?? []
   if (name !== undefined)
     return atHospital(person, await findWards(person, name, options), hospital!)
-  const listed = (await listWalletWards(client, wallet)).map(
+  const listed = (await listWardsOrWarn(person)).wards.map(
     ({ subject: account, member, relation, label }): Ward => ({
       account,
       member,
@@ -108,11 +108,12 @@ export async function wardParts(
 }> {
   const { client, wallet } = person
   const parts: ChartPart[] = []
+  const onIncomplete = (): void => warnOfMissing('people')
   let represents = false
   for (const { account: subject, member, relation } of await findWards(person, text, options)) {
     const account = wallet.account(relation)
     parts.push({ subject, account, hospital: await hospitalName(client, member) })
-    represents ||= (await listWards(client, { account })).some(
+    represents ||= (await listWards(client, { account, onIncomplete })).some(
       (ward) => ward.isRepresentative && equalBytes(ward.subject, subject),
     )
   }

@@ -81,18 +81,27 @@ export async function atWards<W extends Ward, T>(
   return outcomes
 }
 
+interface ReportOptions {
+  readonly json?: boolean | undefined
+  /** The name of the value in JSON. */
+  readonly field: string
+  /** A value may lack entries, although its hospital has answered. */
+  readonly isIncomplete?: boolean
+}
+
 /**
- * Prints one result for each hospital. If all failed it throws the first error, and if some did it
- * sets the exit code. `field` names the value in JSON.
+ * Prints one result for each hospital. If all failed it throws the first error. If some did, or a
+ * value is incomplete, it sets the exit code.
  */
 export async function report<T>(
   client: Client,
   outcomes: readonly FamilyOutcome<T>[],
-  { json, field }: { readonly json?: boolean | undefined; readonly field: string },
+  { json, field, isIncomplete = false }: ReportOptions,
   text: (value: T) => string,
 ): Promise<void> {
   if (outcomes.length > 0 && outcomes.every(({ error }) => error)) throw outcomes[0]!.error
-  const complete = outcomes.every(({ error }) => !error)
+  const hasFailed = outcomes.some(({ error }) => error)
+  const complete = !hasFailed && !isIncomplete
   const accounts: object[] = []
   const rows: string[][] = []
   for (const outcome of outcomes) {
@@ -114,6 +123,7 @@ export async function report<T>(
   if (json === true) printJson({ complete, accounts })
   else print(table(rows))
   if (complete) return
-  say('incomplete: run the same command again to finish; it repeats nothing that is done')
+  if (hasFailed)
+    say('incomplete: run the same command again to finish; it repeats nothing that is done')
   process.exitCode = EXIT.incomplete
 }

@@ -49,7 +49,7 @@ export function petitionText(petition: PetitionView): string {
 }
 
 export function familyText(family: FamilyView): string {
-  const { subject, circle, representatives, attested, petitions } = family
+  const { subject, circle, representatives, attested, petitions, incomplete } = family
   const guardians = circle && [
     `guardians: any ${circle.threshold} of ${circle.guardians.map(shortId).join(', ')}`,
     `  access after ${durationText(Number(circle.accessDelayMs))}, up to level ${circle.confidentialityMax}; recovery after ${durationText(Number(circle.recoveryDelayMs))}`,
@@ -70,7 +70,10 @@ export function familyText(family: FamilyView): string {
         `lapsed: ${shortId(fromHex(account))} was recovered, and ${role === 'guardian' ? `is a guardian again after \`stele guardian reconfirm ${account}\`` : 'must be made a representative again'}`,
     ),
     ...(attested ? ['the hospital attests death or incapacity'] : []),
-    ...(petitions.some(({ open }) => open) ? [] : ['no open requests']),
+    ...(incomplete || petitions.some(({ open }) => open) ? [] : ['no open requests']),
     ...petitions.map(petitionText),
+    ...(incomplete
+      ? ['INCOMPLETE: requests older than 90 days may be missing, even open ones']
+      : []),
   ].join('\n')
 }
