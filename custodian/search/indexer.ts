@@ -1,25 +1,21 @@
 /**
- * Decides when the custodian indexes, merges and deals its search keys
+ * Keeps the custodian's search index up to date with the charts
  * (docs/operators/storage.md#the-search-index).
  *
  * Changed charts wait in two queues. A flush indexes the urgent one, for which writers and searches
  * wait. The background task works off the other, and merges segments. `IndexWriter` does each step.
- * A chart's turn is its number in the order of queueing.
+ * A chart's turn is its number in the order of queueing. A scan compares every chart with the
+ * index, and a sweep is a slow, routine one.
  *
- * A flush costs a transaction, so the writes of a steady feed wait for a batch. A search of the own
- * institution flushes sooner, and so does a patient's new name or identifier (ADR 0226).
- *
- * To deal the keys is to split them into shares for the nodes, and a survey asks the nodes whether
- * they still have theirs. A scan compares every chart with the index, and a sweep is a slow,
- * routine one. A gap is what the index lacks: a `backlog` of changes, or `records` that it cannot
- * hold. It is reported on the ledger, so that searchers know when an answer may be incomplete.
+ * `FlushSchedule` says when a flush is due. A search of the own institution flushes sooner, and so
+ * does a patient's new name or identifier (ADR 0226). The indexer also runs `GapReporter`, which
+ * tells searchers what the index lacks, and `KeyDealer`, which keeps the nodes' key shares complete.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { causeOf } from '../../client/failed-call.ts'
 import type { Task } from '../../host/tasks.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import type { ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
-import type { IndexGap } from '../../primitives/calls/search.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { HOUR_MS } from '../../primitives/time.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
@@ -27,12 +23,13 @@ import { rethrowUnlessBeforeUpgrade } from '../../institution/core/before-upgrad
 import type { ReadEntry } from '../../institution/charts/read-entries.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
 import { ChangeFinder } from './change-finder.ts'
+import { FlushSchedule } from './flush-schedule.ts'
+import { GapReporter } from './gap-reporter.ts'
 import { CHARTS_AT_ONCE } from './index-ledger.ts'
 import { QUEUE, type IndexProgress } from './index-progress.ts'
 import { IndexWriter } from './index-writer.ts'
 import type { WriterOptions, WriterParts } from './index-writer.ts'
-import type { KeySurvey } from './key-survey.ts'
-import { PromptFlushes } from './prompt-flushes.ts'
+import { KeyDealer } from './key-dealer.ts'
 import type { IndexCommand, IndexStatus } from '../../custodian-api/messages/index-status.ts'
 import type { OpenPack } from '../../custodian-api/messages/pack-keys.ts'
 import type { TokensRequest } from '../../custodian-api/messages/search-tokens.ts'
@@ -42,32 +39,16 @@ const TIMES = {
   pollMs: 500,
   retryMs: 5_000,
   surveyMs: 10_000,
-  /** A change waits at most this long for a flush. The ledger is also looked at this often. */
-  batchMs: 20_000,
-  /** Changes that do not wait for the batch still gather this long for one segment. */
-  gatherMs: 500,
-  gatherMaxMs: 10_000,
   /** How long a search waits for the writes before it. */
   searchWaitMs: 2_000,
   /** How long an importer waits for its flush. */
   flushWaitMs: 45_000,
-  /** Searchers are told of a change that has waited this long. */
-  lateMs: 30_000,
   /** One page of charts is compared this often, and one page of unreadable ones is tried again. */
   sweepMs: 300_000,
   /** The rest between two sweeps. */
   sweepRestMs: 24 * HOUR_MS,
 } as const
-/** A long import is indexed as it goes, after this many records, so that its flush is short. */
-const BULK_RECORDS = 4_000
-/** Under load, flushes ahead of the batch pause this many times as long as the last one took. */
-const GATHER_FACTOR = 10
 const PENDING = 'CUSTODIAN_INDEX_PENDING'
-/** A holder that always claims to have lost its shares must not fill the ledger with dealings. */
-const DEALINGS_PER_HOUR_MAX = 10
-
-const isLongAgo = (timeMs: number | undefined): boolean =>
-  timeMs !== undefined && Date.now() - timeMs > TIMES.lateMs
 
 const failureCode = (error: unknown): string => (causeOf(error) ?? 'INTERNAL').slice(0, 64)
 
@@ -89,44 +70,41 @@ export class Indexer {
   readonly #lock = new KeyedLock()
   readonly #finder: ChangeFinder
   readonly #progress: IndexProgress
-  readonly #promptFlushes = new PromptFlushes()
+  readonly #schedule = new FlushSchedule()
+  readonly #gaps: GapReporter
+  readonly #dealer: KeyDealer
   /** The queued accounts whose identity may differ from the one in the index. */
   readonly #identitiesToCompare = new Set<string>()
-  /** When keys last came from an importer, and for how many records since the last flush. */
-  #recentImports = { atMs: -Infinity, records: 0 }
-  /** The times of the dealings that count towards `DEALINGS_PER_HOUR_MAX`. */
-  #dealingTimesMs: number[] = []
-  /** When the oldest change that waits for the batch has waited long enough. */
-  #batchAtMs = Infinity
-  /** When a flush ahead of the batch is wanted. It also waits for `#gatherUntilMs`. */
-  #flushAtMs = Infinity
-  #gatherUntilMs = 0
   #sweepAtMs = 0
-  /** Every change before this time of day is indexed. */
-  #flushedAsOfMs = 0
   /** Whether the folder was compared with the ledger since the start. */
   #isSynced = false
-  /**
-   * The gap on the ledger: null for none, and `unsupported` before protocol 3. Undefined if it must
-   * be read again.
-   */
-  #reportedGap: IndexGap | null | 'unsupported' | undefined
   /** Background work pauses until then, because the network lacks an upgrade. */
   #restUntilMs = 0
   #failure: string | null = null
 
   constructor(options: WriterOptions, services: IndexerParts) {
-    const onReset = (): Promise<void> => this.#reportGap('backlog')
+    const onReset = (): Promise<void> => this.#gaps.report('backlog')
     const writer = new IndexWriter(options, { ...services, onReset })
     this.#services = services
     this.#writer = writer
     this.#progress = writer.progress
     this.#finder = new ChangeFinder({ ...services, writer })
+    this.#gaps = new GapReporter({
+      writer,
+      finder: this.#finder,
+      isSynced: () => this.#isSynced,
+      isInheriting: () => services.isInheriting?.() === true,
+    })
+    this.#dealer = new KeyDealer({
+      writer,
+      runStep: (work) => this.#runStep(work),
+      logger: services.logger,
+    })
   }
 
   /** Looks for changes at once, because charts have changed without an importer. */
   rescan(): void {
-    this.#flushWithin(0)
+    this.#schedule.requestNow()
   }
 
   /** Opens the folder. Call it before erasures are applied. */
@@ -154,7 +132,7 @@ export class Indexer {
       task(pollMs, 'a gap in the search index could not be reported', () =>
         this.#reportIfChanged(),
       ),
-      task(surveyMs, 'the search keys could not be dealt again', () => this.#checkHolders()),
+      task(surveyMs, 'the search keys could not be dealt again', () => this.#dealer.checkHolders()),
     ]
   }
 
@@ -175,12 +153,7 @@ export class Indexer {
     // The node may not list the change, if it is old or a recovery has made it use a height again.
     // So the chart is queued here.
     this.#progress.markWritten(toHex(subject))
-    this.#recentImports = {
-      atMs: performance.now(),
-      records: this.#recentImports.records + records,
-    }
-    // The flush comes before searchers would be warned of a backlog.
-    this.#batchAtMs = Math.min(this.#batchAtMs, performance.now() + TIMES.batchMs)
+    this.#schedule.addToBatch(records)
   }
 
   /** Holds the entries that came with a pack's keys. They are indexed once the ledger lists them. */
@@ -206,18 +179,14 @@ export class Indexer {
     this.packKept(subject, 0)
     if (!isSoon) return
     const name = toHex(subject)
-    if (this.#promptFlushes.admit(performance.now())) this.#flushWithin(TIMES.gatherMs)
+    if (this.#schedule.admitPromptFlush()) this.#schedule.requestSoon()
     else if (!this.#progress.revisionOf(name)) this.#identitiesToCompare.add(name)
-  }
-
-  #flushWithin(ms: number): void {
-    this.#flushAtMs = Math.min(this.#flushAtMs, performance.now() + ms)
   }
 
   /** Queues an inherited chart whose keys have arrived. No writer's flush waits for it. */
   restored(subject: Uint8Array): void {
     this.#progress.mark([toHex(subject)], QUEUE.background)
-    this.#flushWithin(TIMES.gatherMs)
+    this.#schedule.requestSoon()
   }
 
   /**
@@ -237,7 +206,8 @@ export class Indexer {
     // A set's iterator also yields what is added meanwhile, and a feed would never let it end.
     for (const name of Array.from(this.#identitiesToCompare)) {
       const isStillQueued = this.#identitiesToCompare.delete(name)
-      if (isStillQueued && (await this.#writer.changedIdentity(name))) return this.#flushWithin(0)
+      if (isStillQueued && (await this.#writer.changedIdentity(name)))
+        return this.#schedule.requestNow()
     }
   }
 
@@ -261,7 +231,7 @@ export class Indexer {
     } else if (command !== 'status') {
       if (command === 'rebuild') await this.#runStep(() => this.#writer.replaceKeys())
       this.#progress.startScan('asked')
-      this.#recentImports.atMs = -Infinity
+      this.#schedule.assumeQuiet()
       this.#restUntilMs = 0
       this.#failure = null
     }
@@ -270,13 +240,13 @@ export class Indexer {
 
   #status(): IndexStatus {
     const { row, segments, isMergeDue } = this.#writer
-    const isCatchingUp = !this.#isSynced || this.#isScanning || this.#isBacklogUnflushed
+    const isCatchingUp = !this.#isSynced || this.#isScanning || this.#gaps.isBacklogUnflushed
     return {
       segments: segments.length,
       records: segments.reduce((sum, { records }) => sum + records, 0),
       dealing: row?.dealing.number ?? 0,
       holders: [...(row?.holders ?? [])],
-      busy: isCatchingUp || isMergeDue || this.#isReportDue,
+      busy: isCatchingUp || isMergeDue || this.#gaps.isReportDue,
       waiting: this.#progress.waiting,
       unreadable: this.#progress.recordsMissing('unreadable'),
       formatOne: this.#isScanning ? null : this.#progress.recordsMissing('formatOne'),
@@ -305,7 +275,7 @@ export class Indexer {
     const deadline = performance.now() + TIMES.searchWaitMs
     const indexBehindError = (): Error =>
       new SteleError({ code: PENDING, message: 'the index is behind' })
-    if (this.#isFarBehind) throw indexBehindError()
+    if (this.#gaps.isFarBehind) throw indexBehindError()
     // With nothing new, a search does not wait for a merge.
     await this.#indexChanges()
     while (!this.#isSynced || this.#progress.noted('scan')!.kind === 'needed') {
@@ -323,20 +293,17 @@ export class Indexer {
   /** Indexes the batch, and whatever else has changed on the ledger. */
   async #indexChanges(): Promise<void> {
     const startMs = Date.now()
-    this.#recentImports.records = 0
-    this.#batchAtMs = Infinity
-    this.#flushAtMs = Infinity
+    this.#schedule.flushing()
     this.#identitiesToCompare.clear()
-    this.#promptFlushes.flushing(performance.now())
     try {
       await this.#finder.follow()
       await this.#indexUrgent()
     } catch (error) {
       // These changes may have waited for a whole batch already, so they wait for no other.
-      this.#flushWithin(0)
+      this.#schedule.requestNow()
       throw error
     }
-    this.#flushedAsOfMs = startMs
+    this.#gaps.flushed(startMs)
   }
 
   /**
@@ -353,21 +320,9 @@ export class Indexer {
     while (hasMore) hasMore = await this.#runStep(indexBatch)
   }
 
-  /** Flushes once the batch is due or large, urgent changes have gathered, or writers are quiet. */
   async #flushIfDue(): Promise<void> {
-    const now = performance.now()
-    const isQuiet = now - this.#recentImports.atMs >= TIMES.batchMs
-    const hasGathered = now >= Math.max(this.#flushAtMs, this.#gatherUntilMs)
-    const isBatchDue = now >= this.#batchAtMs || this.#recentImports.records >= BULK_RECORDS
-    const isDue = isBatchDue || hasGathered || isQuiet
-    if (!isDue || now < this.#restUntilMs) return
-    await this.#recordOutcome(() => this.#flush())
-    const end = performance.now()
-    // A long batch must not hold up the next new patient.
-    if (hasGathered)
-      this.#gatherUntilMs = end + Math.min(GATHER_FACTOR * (end - now), TIMES.gatherMaxMs)
-    // Without new keys, the next look at the ledger can wait.
-    if (isQuiet) this.#recentImports.atMs = end
+    if (performance.now() < this.#restUntilMs) return
+    await this.#schedule.runIfDue(() => this.#recordOutcome(() => this.#flush()))
   }
 
   get #isScanning(): boolean {
@@ -410,7 +365,7 @@ export class Indexer {
   async #sweep(): Promise<void> {
     await this.#runStep(() => this.#writer.sync())
     await this.#finder.follow()
-    this.#flushWithin(0)
+    this.#schedule.requestNow()
     const unreadable = this.#progress.unreadable(CHARTS_AT_ONCE)
     this.#progress.mark(unreadable, QUEUE.background)
     const message = 'records without keys or blobs are not indexed; see stele custody status'
@@ -418,7 +373,7 @@ export class Indexer {
     const { kind, sinceMs } = this.#progress.noted('scan')!
     if (kind === 'sweep' && Date.now() - sinceMs >= TIMES.sweepRestMs) await this.#finder.scanPage()
     // A recovery of the chain may have discarded a report.
-    this.#reportedGap = undefined
+    this.#gaps.forgetReport()
     this.#isSynced = true
     this.#sweepAtMs = performance.now() + TIMES.sweepMs
   }
@@ -432,86 +387,13 @@ export class Indexer {
     return unfinished.size > 0 || batch.length === CHARTS_AT_ONCE
   }
 
-  get #isFarBehind(): boolean {
-    return [this.#progress.waitingSinceMs, this.#finder.behindSinceMs].some(isLongAgo)
-  }
-
-  /** A backlog ends only when what came in meanwhile is indexed too. */
-  get #isBacklogUnflushed(): boolean {
-    return this.#reportedGap === 'backlog' && isLongAgo(this.#flushedAsOfMs)
-  }
-
-  /** What searchers must be told that the index lacks, or null if nothing. */
-  get #currentGap(): IndexGap | null {
-    if (this.#services.isInheriting?.() === true) return 'backlog'
-    const { kind, sinceMs } = this.#progress.noted('scan')!
-    const needsScan = kind === 'needed'
-    // A backlog that was reported lasts until the index has wholly caught up.
-    const isCatchingUp = this.#isBacklogUnflushed || !this.#isSynced || needsScan
-    if (this.#reportedGap === 'backlog' && isCatchingUp) return 'backlog'
-    const isScanOverdue = needsScan && isLongAgo(sinceMs)
-    if (this.#isFarBehind || isScanOverdue) return 'backlog'
-    if (!this.#progress.hasGaps) return null
-    // Only a backlog warns those who search by identifier.
-    return this.#progress.lacksIdentities ? 'backlog' : 'records'
-  }
-
-  get #isReportDue(): boolean {
-    return this.#reportedGap !== 'unsupported' && this.#reportedGap !== this.#currentGap
-  }
-
   async #reportIfChanged(): Promise<void> {
-    if (this.#isReportDue && performance.now() >= this.#restUntilMs) await this.#reportGap()
-  }
-
-  /** Puts on the ledger what the index lacks, where every searcher sees it. */
-  #reportGap(given?: IndexGap): Promise<void> {
-    const { ledger } = this.#writer
-    return this.#lock.run('report', async () => {
-      const { details } = await ledger.state()
-      this.#reportedGap = details === undefined ? 'unsupported' : details.gap
-      const gap = given ?? this.#currentGap
-      if (details === undefined || gap === details.gap) return
-      this.#reportedGap = undefined
-      await ledger.send('report', { gap })
-      this.#reportedGap = gap
-    })
+    if (this.#gaps.isReportDue && performance.now() >= this.#restUntilMs) await this.#gaps.report()
   }
 
   /** Deals the keys for a planned change of members. Returns what the change must still wait for. */
   prepareForPlan(): Promise<string | undefined> {
-    // As a step, so that no dealing from before the vote is still on its way to the ledger.
-    return this.#runStep(async () => {
-      const survey = await this.#writer.survey()
-      if (survey === undefined || survey.isReady) return undefined
-      await this.#dealIfDue(survey)
-      return 'the search keys have not reached every node that stays'
-    })
-  }
-
-  /** Asks the nodes for their shares, and deals the keys if a node or the name key needs it. */
-  async #checkHolders(): Promise<void> {
-    if (this.#writer.row === undefined) return
-    const survey = await this.#writer.survey()
-    if (survey?.lacksNameKey) await this.#runStep(() => this.#writer.addNameKey())
-    if (!survey?.isDue) return
-    // The step before this one may be a dealing, so the voters are asked again.
-    await this.#runStep(async () => this.#dealIfDue(await this.#writer.survey()))
-  }
-
-  /**
-   * Deals the keys again if the survey calls for it, within the hourly limit. A dealing that
-   * follows from a vote (`isOutdated`) is not limited, because no single holder can cause it.
-   */
-  async #dealIfDue(survey: KeySurvey | undefined): Promise<void> {
-    if (!survey?.isDue) return
-    const now = performance.now()
-    this.#dealingTimesMs = this.#dealingTimesMs.filter((atMs) => now - atMs < HOUR_MS)
-    if (!survey.isOutdated && this.#dealingTimesMs.length >= DEALINGS_PER_HOUR_MAX) return
-    const hasDealt = await this.#writer.redeal(survey)
-    if (!hasDealt) return
-    this.#dealingTimesMs = survey.isOutdated ? [] : [...this.#dealingTimesMs, now]
-    this.#services.logger.info({}, 'the search keys were dealt again')
+    return this.#dealer.prepareForPlan()
   }
 
   /** Runs one step of the writer at a time, once the erasures are applied. */
