@@ -1,6 +1,5 @@
-import { hkdf } from '@noble/hashes/hkdf.js'
-import { sha256 } from '@noble/hashes/sha2.js'
-import { equalBytes, utf8Bytes } from '../primitives/bytes.ts'
+import { equalBytes } from '../primitives/bytes.ts'
+import { hkdfSha256 } from '../primitives/hmac.ts'
 import type { Random } from '../primitives/ports.ts'
 import { createTagDictionary, type TagDictionary, type TagMeaning } from '../privacy/tags.ts'
 import { keysFromSeeds, type Account, type AccountKeys } from './account.ts'
@@ -177,7 +176,7 @@ class SeedWallet implements Wallet {
 
   /** HKDF-SHA256 (RFC 5869): seed as key material, chain id as salt, purpose as info. Another chain gives unrelated keys. */
   #derive(purpose: 'sign' | 'seal', seed: Uint8Array): Uint8Array {
-    return hkdf(sha256, seed, this.chain, utf8Bytes(`stele/wallet/v1/${purpose}`), 32)
+    return hkdfSha256(seed, this.chain, `stele/wallet/v1/${purpose}`)
   }
 }
 

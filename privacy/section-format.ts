@@ -1,10 +1,9 @@
-import { hkdf } from '@noble/hashes/hkdf.js'
-import { sha256 as nobleSha256 } from '@noble/hashes/sha2.js'
-import { concatBytes, u32Bytes, u64Bytes, utf8Bytes } from '../primitives/bytes.ts'
+import { concatBytes, u32Bytes, u64Bytes } from '../primitives/bytes.ts'
 import { boolean, encode, fixedBytes, struct, u32 } from '../primitives/codec.ts'
 import type { Infer } from '../primitives/codec.ts'
 import { SteleError } from '../primitives/error.ts'
 import { hash } from '../primitives/hash.ts'
+import { hkdfSha256 } from '../primitives/hmac.ts'
 import type { Random } from '../primitives/ports.ts'
 import { GCM_NONCE_BYTES, requireLength } from './web-crypto.ts'
 
@@ -61,7 +60,7 @@ export function chunkNonce(index: number): Uint8Array {
  * The HKDF part commits to the key itself: AES-GCM alone lets one ciphertext open under two keys to two texts.
  */
 export function sectionCommitment(place: SectionPlace, key: SectionKey, chunkRoot: Uint8Array, size: bigint): Uint8Array {
-  const keyCommitment = hkdf(nobleSha256, key.key, undefined, utf8Bytes('commit'), 32)
+  const keyCommitment = hkdfSha256(key.key, new Uint8Array(0), 'commit')
   const placeBytes = concatBytes(place.record, u32Bytes(place.version), u32Bytes(place.section))
   return hash('section', key.salt, placeBytes, key.plaintextDigest, chunkRoot, u64Bytes(size), keyCommitment)
 }

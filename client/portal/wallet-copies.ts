@@ -1,8 +1,7 @@
 /** Encrypted copies of a wallet that institutions keep, for a recovery or for another device. */
-import { hkdf } from '@noble/hashes/hkdf.js'
-import { sha256 } from '@noble/hashes/sha2.js'
 import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { errorCode, type SteleError } from '../../primitives/error.ts'
+import { hkdfSha256 } from '../../primitives/hmac.ts'
 import type { Client } from '../create-client.ts'
 import { clientError } from '../errors.ts'
 import { invalidResponse } from '../invalid.ts'
@@ -50,7 +49,7 @@ const derive = (
   secret: Uint8Array,
   use: string,
 ): Uint8Array =>
-  hkdf(sha256, secret, chain.id, utf8Bytes(`stele/wallet-copy/v1/${at.member}/${use}`), 32)
+  hkdfSha256(secret, chain.id, `stele/wallet-copy/v1/${at.member}/${use}`)
 
 const idOf = (client: Client, at: PortalAddress, secret: string): string =>
   toHex(derive(client, at, utf8Bytes(secret), 'id'))
