@@ -17,6 +17,13 @@ export function permitsMaxOf({ id, signer }: Account): number {
   return isAnonymous ? 1 : SEARCH_LIMITS.openMax
 }
 
+/** How many terms a search without dates can have, and take no more permits than one term does. */
+export function termsAtLeastCost(targets: readonly Target[]): number {
+  const { termsMax, evaluationsMax, segmentsPerSearchMax } = SEARCH_LIMITS
+  const segments = Math.min(countSegments(targets), segmentsPerSearchMax)
+  return Math.min(termsMax, Math.floor(evaluationsMax / segments))
+}
+
 /**
  * Cuts the list into as few groups as fit, and keeps its order. Throws `CLIENT_SEARCH_TOO_LARGE` if
  * one hospital alone does not fit, or if that takes more than `permitsMax` groups.

@@ -12,6 +12,7 @@ import { waitForReceipt } from '../../client/actions/wait-for-receipt.ts'
 import type { Client } from '../../client/create-client.ts'
 import { causeOf, resultOf } from '../../client/failed-call.ts'
 import { allHandles } from '../../client/search/all-handles.ts'
+import { termsAtLeastCost } from '../../client/search/hospital-groups.ts'
 import { provenHospitals } from '../../client/search/indexes.ts'
 import type { SearchHandle } from '../../client/search/types.ts'
 import { buildTransaction } from '../../client/transaction.ts'
@@ -20,7 +21,6 @@ import type { PatientIdentity } from '../../custodian-api/patients/patient-ident
 import type { Doubt, IdentityCheck, Review } from '../../custodian-api/patients/identity-reviews.ts'
 import type { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
-import { SEARCH_LIMITS } from '../../primitives/calls/search.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import { SharedSearch, type Matches, type Searched } from './shared-search.ts'
@@ -137,8 +137,10 @@ async function searchOthers(
 
     const hospitals = others.map(({ source }) => source.member)
     const { runSteps } = await import('../../client/search/steps.ts')
-    for (let at = 0; at < terms.length; at += SEARCH_LIMITS.termsMax) {
-      const where = [{ identifier: terms.slice(at, at + SEARCH_LIMITS.termsMax) }]
+    // Each further permit would spend all of a batch's terms again.
+    const batchSize = termsAtLeastCost(others.flatMap(({ index }) => index ?? []))
+    for (let at = 0; at < terms.length; at += batchSize) {
+      const where = [{ identifier: terms.slice(at, at + batchSize) }]
       const query = { kind: 'enrolment', purpose: 'TREAT', where, hospitals } as const
       const search = await runSteps(client, query, { signal }, others)
       try {

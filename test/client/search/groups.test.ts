@@ -6,6 +6,7 @@ import { keysFromSeeds } from '../../../client/account.ts'
 import { oneTimeClient } from '../../../client/credentials/anonymous.ts'
 import { searchClientError } from '../../../client/search/errors.ts'
 import { permitsMaxOf, splitIntoGroups } from '../../../client/search/hospital-groups.ts'
+import { termsAtLeastCost } from '../../../client/search/hospital-groups.ts'
 import { joinedPage } from '../../../client/search/joined-page.ts'
 import { cursorText, parsePage } from '../../../client/search/look-up.ts'
 import { parseQuery, planTerms } from '../../../client/search/query.ts'
@@ -59,6 +60,20 @@ t.test('groups fit, keep the order, and are as few as can be', async (t) => {
     },
   )
   t.doesNotThrow(() => fc.assert(property, { seed: 231, numRuns: 300 }))
+})
+
+t.test('a batch of identifiers takes no more permits than one identifier', async (t) => {
+  const property = fc.property(
+    fc.array(fc.integer({ min: 0, max: 64 }), { minLength: 1, maxLength: 16, size: 'max' }),
+    (counts) => {
+      const targets = targetsOf(counts)
+      const permits = (terms) => splitIntoGroups(queryOf([terms]), targets, 16).length
+      const terms = termsAtLeastCost(targets)
+      assert.equal(permits(terms), permits(1))
+      assert.ok(terms >= (sum(counts) <= 128 ? 16 : 4))
+    },
+  )
+  t.doesNotThrow(() => fc.assert(property, { seed: 232, numRuns: 100 }))
 })
 
 t.test('ten full indexes take the permits that the sizing page states', async (t) => {
