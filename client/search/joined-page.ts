@@ -46,18 +46,23 @@ export function startingGroup<T extends PagedGroup>(
 
 /**
  * Asks the groups in turn until the page is full. The hospitals of a group that fails are listed in
- * `failed`. It throws instead if that is the cursor's group, or if every group fails.
+ * `failed`. It throws instead if that is the cursor's group, or if every group fails. It also throws
+ * on an abort, unless `outlastsAbort` is set and an earlier group has given hits.
  */
 export async function joinedPage(
   groups: readonly PagedGroup[],
   { limit, after }: PagePlace,
   signal?: AbortSignal,
+  outlastsAbort = false,
 ): Promise<JoinedPage> {
   const first = startingGroup(groups, after)
   const handles: SearchHandle[] = []
   const failed: FailedHospital[] = []
   const faults: SearchFault[] = []
   const errors: SteleError[] = []
+  const noteFailure = ({ hospitals }: PagedGroup, code: string): void => {
+    failed.push(...hospitals.map((source) => ({ ...source, code })))
+  }
   for (const group of groups.slice(groups.indexOf(first))) {
     const isResumed = group === first && after !== null
     const cursor = isResumed && 'member' in after ? after : null
@@ -67,9 +72,13 @@ export async function joinedPage(
       // A cursor promises a further hit, so a full page still asks whether there is one.
       page = await group.page({ limit: Math.max(1, room), after: cursor })
     } catch (error) {
+      if (signal?.aborted === true && outlastsAbort && handles.length > 0) {
+        noteFailure(group, 'CLIENT_TIMED_OUT')
+        continue
+      }
       if (isResumed || signal?.aborted === true || !(error instanceof SteleError)) throw error
       errors.push(error)
-      failed.push(...group.hospitals.map((source) => ({ ...source, code: causeOf(error) })))
+      noteFailure(group, causeOf(error))
       continue
     }
     failed.push(...page.failed)

@@ -95,6 +95,8 @@ async function openOnce(
       groups,
       placeOf(asked),
       options.signal,
+      // A death that one group has reported must stop the enrolment, even if the next is too slow.
+      input.kind === 'enrolment',
     )
     return {
       handles,

@@ -186,6 +186,18 @@ t.test('a page fails if no group answers, or on an abort or a bug', async (t) =>
   await t.rejects(joinedPage([withHits(1), failing(new TypeError('a bug'), 2)], START), TypeError)
 })
 
+t.test("an enrolment's hits outlast a timeout in a later group", async (t) => {
+  const signal = AbortSignal.abort()
+  const late = [failing(signal.reason, 2), failing(signal.reason, 3)]
+  const { handles, failed } = await joinedPage([withHits(1), ...late], START, signal, true)
+  t.equal(handles.length, 1)
+  t.same(
+    failed,
+    [2, 3].map((member) => ({ member, code: 'CLIENT_TIMED_OUT' })),
+  )
+  await t.rejects(joinedPage(late, START, signal, true), { name: 'AbortError' })
+})
+
 t.test('a cursor skips no hits when its group fails or the groups change', async (t) => {
   const before = [withHits(1), withHits(2, 3)]
   const resume = async (groups, limit) => {
