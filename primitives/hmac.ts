@@ -19,6 +19,8 @@ export function hmacSha256(key: Uint8Array, ...parts: readonly Uint8Array[]): Ui
 
 /** HKDF-SHA256 (RFC 5869) with an output of 32 bytes. */
 export function hkdfSha256(secret: Uint8Array, salt: Uint8Array, info: string): Uint8Array {
+  // A string from an untyped caller would count as zeros.
+  invariant(ArrayBuffer.isView(secret), 'the secret is bytes')
   const key = hmacSha256(hmacSha256(salt, secret), utf8Bytes(`${info}\x01`))
   // The shared buffer would otherwise keep what derives every other key of this secret.
   borrowJoined(new Uint8Array(BLOCK_BYTES + secret.length))

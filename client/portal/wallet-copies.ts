@@ -48,8 +48,7 @@ const derive = (
   at: PortalAddress,
   secret: Uint8Array,
   use: string,
-): Uint8Array =>
-  hkdfSha256(secret, chain.id, `stele/wallet-copy/v1/${at.member}/${use}`)
+): Uint8Array => hkdfSha256(secret, chain.id, `stele/wallet-copy/v1/${at.member}/${use}`)
 
 const idOf = (client: Client, at: PortalAddress, secret: string): string =>
   toHex(derive(client, at, utf8Bytes(secret), 'id'))

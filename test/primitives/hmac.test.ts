@@ -15,6 +15,10 @@ t.test("hmacSha256 equals Node's HMAC", async (t) => {
   t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 100 }))
 })
 
+t.test('hkdfSha256 refuses a secret that is not bytes', async (t) => {
+  t.throws(() => hkdfSha256('a'.repeat(32), new Uint8Array(32), 'use'), /the secret is bytes/)
+})
+
 t.test("hkdfSha256 equals Node's HKDF", async (t) => {
   const bytes = fc.uint8Array({ maxLength: 64, size: 'max' })
   const property = fc.property(
