@@ -25,7 +25,7 @@ import type { ChartContents, ChartInput, WholeChartOptions } from './types.ts'
 /** A chart is read whole if the named records fail to open in their versions so many times. */
 const ATTEMPTS = 3
 /** A permit that ends sooner than this is not used for further questions. */
-const PERMIT_LEFT_MS = 15_000
+const PERMIT_LEFT_MS = 30_000
 
 /** Returns `fallback` if the work fails, unless that is an abort or a bug. */
 const orElse = <T, F>(

@@ -63,9 +63,9 @@ export async function findKeeper(
 }
 
 /**
- * Returns the keeper's verified answer, whose proposal is null if the keeper declines or a node
- * refuses this question. Returns undefined if no such answer comes in time, as when a node or the
- * custodian is down, stuck or runs 0.5.0. It throws only if `signal` aborts.
+ * Returns the keeper's verified answer, whose proposal is null if the keeper declines or takes too
+ * long, or a node refuses this question. Returns undefined if no valid answer comes in time, as when a
+ * node or the custodian is down or runs 0.5.0. It throws only if `signal` aborts.
  */
 export async function askKeeper<K extends KeeperKind>(
   client: Client,
@@ -121,8 +121,7 @@ async function exchange<K extends KeeperKind>(
   const { operatorKey } = keeper
   const content = await openAnswer(chain, question, answer, { operatorKey, readerKeys })
   if (content === undefined) return undefined
-  if (content.isAtWork) return isRepeated ? undefined : AT_WORK
-  if (content.value === null) return NO_PROPOSAL
+  if (content.value === null) return content.isAtWork ? AT_WORK : NO_PROPOSAL
   const proposal = decode(KEEPER_KINDS[kind].answer, content.value)
   return { proposal, height: Number(content.height) }
 }

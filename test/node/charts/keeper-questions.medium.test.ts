@@ -103,7 +103,7 @@ t.test('a reader asks once more if the keeper is at work, and then waits longer'
   t.strictSame(await askWith('declined'), [null, [first]])
   t.same(await askWith('at work', page), [page, [first, repeated]])
   t.strictSame(await askWith('at work', 'declined'), [null, [first, repeated]])
-  t.strictSame(await askWith('at work', 'at work'), [undefined, [first, repeated]], 'it is stuck')
+  t.strictSame(await askWith('at work', 'at work'), [null, [first, repeated]], 'it is not silent')
 })
 
 /** The nodes of the keeper, member 1, and of the reader, member 2, over one world. */
