@@ -20,7 +20,7 @@ function formatBytes(bytes: number): string {
 }
 
 function describeDays({ name, roomBytes, bytesPerDay, days, measuredDays }: Bound): string {
-  const room = `${formatBytes(roomBytes)} ${name === 'disk' ? 'on its disk' : `below ${name}`}`
+  const room = `${formatBytes(roomBytes)} ${name === 'disk' ? 'free on its disk' : `below ${name}`}`
   if (days === undefined)
     return `days left not known yet, with ${measuredDays} of ${DAYS_NEEDED} days measured; ${room}`
   if (roomBytes === 0) return `0 days left; ${room}`
