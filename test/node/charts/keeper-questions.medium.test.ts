@@ -215,7 +215,8 @@ t.test(
     const permit = scene.permit()
     const first = await scene.question(permit)
     scene.isRepeated = true
-    const [repeated, abandoned] = [await scene.question(permit), await scene.question(permit)]
+    const repeated = await scene.question(permit)
+  const abandoned = await scene.question(permit)
     await desk.next(0, signal)
     const [asking, repeating, abandoning] = [first, repeated, abandoned].map((each) =>
       relay.ask(each),
