@@ -216,7 +216,7 @@ t.test(
     const first = await scene.question(permit)
     scene.isRepeated = true
     const repeated = await scene.question(permit)
-  const abandoned = await scene.question(permit)
+    const abandoned = await scene.question(permit)
     await desk.next(0, signal)
     const [asking, repeating, abandoning] = [first, repeated, abandoned].map((each) =>
       relay.ask(each),
