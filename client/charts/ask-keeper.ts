@@ -18,8 +18,11 @@ import { bytesOf } from '../hex.ts'
 import type { ChartDecision } from '../packs/request-types.ts'
 import { provenAccount, provenCustodian, signedOf } from './sources.ts'
 
-/** The reader's wait beyond the keeper's work. */
-const TRANSIT_MS = 800
+/**
+ * The reader's wait beyond the keeper's work. It lasts as long as her node's, because she would
+ * otherwise list a long chart while a busy keeper's answer is on its way.
+ */
+const TRANSIT_MS = 1_800
 
 /** The proven keys of the institution that keeps a chart. */
 export interface Keeper {

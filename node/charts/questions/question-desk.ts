@@ -19,7 +19,7 @@ import type { EntryPermit, PermitParts } from '../permits.ts'
 import { QuestionQuota } from './question-quota.ts'
 import { judgeEntries, type Verdicts } from './question-verdicts.ts'
 
-/** A question waits this much longer than its custodian works. Its reader has given up by then. */
+/** A question waits this much longer than its custodian works. */
 const GRACE_MS = 1_300
 /** A custodian that has not asked for questions for this long is away. */
 const AWAY_MS = 2_000

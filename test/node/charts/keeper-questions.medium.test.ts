@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { askKeeper } from '../../../client/charts/ask-keeper.ts'
 import { releaseRefused } from '../../../node/charts/permits.ts'
-import { QuestionDesk } from '../../../node/charts/questions/question-desk.ts'
+import { answerWaitMs, QuestionDesk } from '../../../node/charts/questions/question-desk.ts'
 import { QUESTION_LIMITS, QuestionQuota } from '../../../node/charts/questions/question-quota.ts'
 import { QuestionRelay } from '../../../node/charts/questions/question-relay.ts'
 import { fromHex, toHex, utf8Bytes } from '../../../primitives/bytes.ts'
@@ -81,6 +81,7 @@ t.test('a reader asks once more if the keeper is at work, and then waits longer'
       const content = { height: 7n, value, isAtWork: given === 'at work' }
       const question = decode(signedQuestion, fromHex(params.question))
       asked.push([question.body.isRepeated, timeoutMs])
+      t.ok(timeoutMs > answerWaitMs(question), 'she takes any answer that the node passes on')
       const keys = { operator, readerKey: readerKeys.publicKey }
       return {
         answer: toHex(encode(signedAnswer, await sealAnswer(chain, question, content, keys))),
@@ -98,8 +99,8 @@ t.test('a reader asks once more if the keeper is at work, and then waits longer'
     )
     return [answer?.proposal, asked]
   }
-  const first = [false, 2_000]
-  const repeated = [true, 20_800]
+  const first = [false, 3_000]
+  const repeated = [true, 21_800]
   t.strictSame(await askWith('declined'), [null, [first]])
   t.same(await askWith('at work', page), [page, [first, repeated]])
   t.strictSame(await askWith('at work', 'declined'), [null, [first, repeated]])
