@@ -23,6 +23,7 @@ import { genesisAccountId } from '../../../primitives/genesis.ts'
 import { decode } from '../../../primitives/codec.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { evaluations, signedAnswer } from '../../../privacy/search/messages.ts'
+import { isRepeatedQuestion } from '../../helpers/clients/keeper-questions.ts'
 import { testDirectory } from '../../helpers/directory.ts'
 import { enrolPatient } from '../../helpers/scenes/gateway-patient.ts'
 
@@ -72,7 +73,7 @@ export async function candidatesScene(t, net, reader = 1) {
         return result
       },
       async request(method, params, ...rest) {
-        calls.push(method)
+        if (!(await isRepeatedQuestion(method, params))) calls.push(method)
         await probe.before?.(method, params)
         if (method === 'visit_check') probe.judged += (await params()).records?.length ?? 0
         if (method === 'volume_next' && listsWholeChart(hospital.client.chain, await params()))

@@ -6,6 +6,7 @@ import { withTransport } from '../../../client/create-client.ts'
 import { summarizeChart } from '../../../client/summary/index.ts'
 import { bytesToText, toHex } from '../../../primitives/bytes.ts'
 import { grantConsent } from '../../../client/actions/index.ts'
+import { isRepeatedQuestion } from '../../helpers/clients/keeper-questions.ts'
 import { eventually } from '../../helpers/dev.ts'
 import { enrolPatient } from '../../helpers/scenes/gateway-patient.ts'
 
@@ -26,10 +27,10 @@ export function counting(client) {
     name: 'counting',
     nodes: () => [transport],
     bytes: (...args) => client.transport.bytes(...args),
-    async request(method, ...rest) {
-      probe.calls.push(method)
+    async request(method, params, ...rest) {
+      if (!(await isRepeatedQuestion(method, params))) probe.calls.push(method)
       await probe.before?.(method)
-      const result = await client.transport.request(method, ...rest)
+      const result = await client.transport.request(method, params, ...rest)
       probe.bytes += JSON.stringify(result ?? null).length
       return result
     },

@@ -15,6 +15,16 @@ export interface NamedQuestion extends QuestionContent {
   readonly kind: KeeperKind
 }
 
+/**
+ * Whether a transport's request repeats a question at which the keeper is still at work. That depends on
+ * the machine's speed, so a count of questions leaves it out.
+ */
+export async function isRepeatedQuestion(method: string, params): Promise<boolean> {
+  if (method !== 'keeper_ask') return false
+  const { question } = await params()
+  return decode(signedQuestion, fromHex(question)).body.isRepeated
+}
+
 /** Questions of every kind. Two of them aim at a code, and at the records that are `like` some. */
 export function keeperQuestions({ code, like }: { code: string; like: Uint8Array[] }) {
   const all = { type: null, codes: null, identifiers: null, names: null, categories: null }
