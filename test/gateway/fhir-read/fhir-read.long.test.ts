@@ -23,6 +23,7 @@ import { generatePatientBundle } from '../../../interop/fhir/generator.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { CORPUS_ABSENT, corpusPath } from '../../helpers/corpus.ts'
 import { eventually } from '../../helpers/dev.ts'
+import { settled } from '../../helpers/time/settled.ts'
 import { careRangeSteps } from './care-range-steps.ts'
 import {
   CODES,
@@ -191,15 +192,18 @@ t.test('reading through the gateway', { timeout: 1_800_000 }, async (t) => {
     'Consent?patient=@',
     'AuditEvent?patient=@',
   ]
-  const patientChecks = (t) =>
-    Promise.all([
+  async function patientChecks(t) {
+    await Promise.all([
       ...['', '/$everything', '/$everything?start=2024', '/$summary', '/_history'].map((end) =>
         sameAsAbsent(t, `Patient/@${end}`, ida.id, 404),
       ),
       ...searches.map((path) => sameAsAbsent(t, path, ida.id, 200)),
-      sameAsAbsent(t, `Patient?identifier=${MRN}|@`, RUN, 200),
-      sameAsAbsent(t, 'Observation?code=urn:example:codes:@|mass', RUN, 200),
     ])
+    // A search of the indexes warns while one of them is behind or slow, whatever it looks for.
+    await settled()
+    await sameAsAbsent(t, `Patient?identifier=${MRN}|@`, RUN, 200)
+    await sameAsAbsent(t, 'Observation?code=urn:example:codes:@|mass', RUN, 200)
+  }
 
   await t.test('without consent, a patient looks like one who does not exist', SLOW, async (t) => {
     await patientChecks(t)
