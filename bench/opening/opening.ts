@@ -75,8 +75,9 @@ export async function measureOpening(
   const readings: Reading[] = []
   for (let round = 0; round < runs; round++) {
     for (const job of jobs) {
-      readings.push(...(await measureJob(await start(job), job, run, running)))
+      const ownReadings = await measureJob(await start(job), job, run, running)
       await running.run()
+      readings.push(...(await withPeerTimes(ownReadings, job, run)))
     }
   }
   return rowsOf(readings)
@@ -118,21 +119,38 @@ async function measureJob(
     for (let times = 0; times < 2; times++) await reader.read(stored.get(WARM_UP_CHART)!)
     readers.set(condition, reader)
   }
-  await askPeer(run, job, WARM_UP_CHART)
 
   const readings: Reading[] = []
   for (const chart of charts) {
     for (const [condition, { pid, read }] of readers) {
       await settle(net)
-      const isPeerDue = condition === 'cold' && run.peerCharts.includes(chart)
-      const peer = isPeerDue ? await askPeer(run, job, chart) : undefined
       net.setRoundTrip(condition === 'distant' ? ROUND_TRIP_MS : 0)
       const costs = await measureCosts(net, pid, () => read(stored.get(chart)!))
-      readings.push({ job, chart, condition, peer, ...costs })
+      readings.push({ job, chart, condition, ...costs })
       say(progressLine(readings.at(-1)!))
     }
   }
   return readings
+}
+
+/**
+ * Adds the peer's time to a job's cold readings. Call it once the network has stopped. The relays run
+ * in this thread, so checking a long answer would cut the members off and cause an election.
+ */
+async function withPeerTimes(
+  readings: readonly Reading[],
+  job: JobName,
+  run: Run,
+): Promise<Reading[]> {
+  await askPeer(run, job, WARM_UP_CHART)
+  const all: Reading[] = []
+  for (const reading of readings) {
+    const isPeerDue = reading.condition === 'cold' && run.peerCharts.includes(reading.chart)
+    const peer = isPeerDue ? await askPeer(run, job, reading.chart) : undefined
+    all.push({ ...reading, peer })
+    if (peer !== undefined) run.say(progressLine(all.at(-1)!))
+  }
+  return all
 }
 
 /** Returns the peer's time, or its failure. Undefined if it lacks the job or the chart. */
