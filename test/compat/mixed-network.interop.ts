@@ -82,7 +82,13 @@ async function writeUnder(leaders, { clients, start, stop }) {
     writes.push(...round)
     const other = round.find(({ proposer }) => !leaders.includes(proposer))
     if (other === undefined) return writes
-    await stop(other.proposer)
+    // A stopping leader prefers a successor that reports its links, and a released node reports none.
+    // So the other current node is away meanwhile, or the two would pass the lead back and forth.
+    const twins = NODES.current.includes(other.proposer)
+      ? NODES.current.filter((node) => node !== other.proposer)
+      : []
+    for (const node of [...twins, other.proposer]) await stop(node)
+    await Promise.all(twins.map(start))
     // The stopped node misses this block, and must fetch it from its successor.
     writes.push(await write(clients.get(leaders[0])))
     await start(other.proposer)
