@@ -6,13 +6,11 @@ import { cpSync, existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { currentBundle } from '../main/find-program.js'
 import { compileEntries, TSC } from './compile-entries.js'
-import { linkOwnNode } from './link-node.js'
 import { writeShippedLock } from './shipped-lock.js'
 
 const root = join(import.meta.dirname, '..')
 const dist = join(root, 'dist')
 
-linkOwnNode(root)
 
 if (!existsSync(TSC)) {
   // After `npm install --omit=dev` the command line still runs, from the sources.
