@@ -4,6 +4,7 @@ import t from 'tap'
 import { Changes } from '../host/changes.ts'
 import { CLEANUP_SCHEDULE, Tasks } from '../host/tasks.ts'
 import { silentLogger } from '../primitives/ports.ts'
+import { watchHeights } from './helpers/time/node-heights.ts'
 import { settled, watchTasksHere, whileSettled } from './helpers/time/settled.ts'
 
 /** No pass begins by this schedule while a test runs. */
@@ -122,4 +123,42 @@ t.test('passes never overlap, and none runs while a test looks', async (t) => {
   })
   await nextPass(60_000)
   t.match(events.join(' '), /^(?:begin end )+look looked (?:begin end )*begin$/)
+})
+
+/** Nodes that only have heights. An entry that is undefined is a stopped node. */
+function startNodes(t, network, heights) {
+  for (const i of heights.keys()) watchHeights(`/${network}/node-${i + 1}`, () => heights[i])
+  t.teardown(() => void heights.fill(undefined))
+  return heights
+}
+const at = (committed, final = committed) => ({ committed, final })
+const complaintsOf = (options) =>
+  settled({ timeoutMs: 20, ...options }).then(
+    () => [],
+    ({ message }) => message.split('\n').slice(1),
+  )
+
+t.test('it waits until every node has the newest block, and knows it to be final', async (t) => {
+  const { add } = startTasks(t)
+  const heights = startNodes(t, 'first', [at(9), at(9), at(9, 1), at(0)])
+  add('replicates', () => {
+    if (heights[3].committed < 9) heights[3] = at(heights[3].committed + 1)
+    else if (heights[2].final < 9) heights[2] = at(9, heights[2].final + 1)
+  })
+  await settled()
+  t.same(heights, [at(9), at(9), at(9), at(9)])
+})
+
+t.test('it names a node that stays behind, and compares only what can be equal', async (t) => {
+  startTasks(t).add('rests', () => {})
+  startNodes(t, 'other', [at(70)])
+  const heights = startNodes(t, 'second', [at(9), at(9), at(9), at(7)])
+  t.same(await complaintsOf(), ['"node-4" has 7 of 9 blocks final'])
+  await t.resolves(settled({ except: ['node-4'] }))
+  heights[3] = undefined
+  await t.resolves(settled(), 'a stopped node')
+  heights.splice(0, 3, at(11, 9), at(10, 9), undefined)
+  t.same(await complaintsOf(), ['"node-2" has 10 of 11 blocks committed'])
+  heights[1] = at(11, 9)
+  await t.resolves(settled(), 'two of four nodes make no block final')
 })

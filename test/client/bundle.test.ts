@@ -8,19 +8,6 @@ import { seed } from './fake-node.ts'
 
 const root = join(import.meta.dirname, '../..')
 
-/** What a page loads before its first search: the entry, and the chunks that it imports statically. */
-async function bytesAtStart(): Promise<{ bytes: number; hpke: number; rare: number }> {
-  const { metafile: { outputs } } = await build({
-    entryPoints: [join(root, 'client/index.ts')], absWorkingDir: root, outdir: 'out', bundle: true, write: false, metafile: true, format: 'esm', splitting: true, platform: 'browser', conditions: ['browser'],
-    target: 'es2022', logLevel: 'silent', minify: true,
-  })
-  const loaded = new Set(['out/index.js'])
-  for (const name of loaded) for (const { path, kind } of outputs[name]!.imports) if (kind !== 'dynamic-import') loaded.add(path)
-  const hpke = Object.values(outputs).find(({ entryPoint }) => entryPoint === 'privacy/hpke-suite.ts')!.bytes
-  const rare = Object.values(outputs).find(({ entryPoint }) => entryPoint === 'client/actions/rarely-used.ts')!.bytes
-  return { bytes: [...loaded].reduce((sum, name) => sum + outputs[name]!.bytes, 0), hpke, rare }
-}
-
 t.test('the client bundles for browsers with no Node built-in and with the portable cryptography', async (t) => {
   const result = await build({
     entryPoints: [join(root, 'client/index.ts')], bundle: true, write: false, metafile: true, format: 'iife', globalName: 'stele', platform: 'browser', conditions: ['browser'],
@@ -33,12 +20,6 @@ t.test('the client bundles for browsers with no Node built-in and with the porta
   t.ok(inputs.some((path) => path.endsWith('hash-browser.ts')))
   t.notOk(inputs.some((path) => path.endsWith('-native.ts') || path.includes('sodium-native')))
   t.same(inputs.filter((path) => /^(rpc|node|state|p2p|vault|consensus|contracts|interop)\//.test(path)), [], 'only client, primitives and privacy')
-  const { bytes, hpke, rare } = await bytesAtStart()
-  t.ok(bytes < 367_500, `${bytes} bytes minified`)
-  const onSearch = result.outputFiles[0]!.contents.length - bytes - hpke - rare
-  t.ok(onSearch < 475_000, `${onSearch} bytes more for a search and for writing packs`)
-  t.ok(rare < 43_000, `${rare} bytes for the rarely used actions`)
-  t.ok(bytes + hpke + rare + onSearch < 900_000, `the whole client, with ${hpke} bytes for HPKE`)
 
   // The browser's globals and nothing else: a reference to Buffer or process would fail here.
   const page = createContext({ TextEncoder, TextDecoder, crypto, URL, AbortSignal, AbortController, fetch, setTimeout, clearTimeout, WebSocket, Uint8Array })

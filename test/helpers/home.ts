@@ -32,6 +32,7 @@ const V8_FLAGS = [
 /** For each process that runs commands. */
 export const NODE_FLAGS = [
   preload('./compile-ahead.js'),
+  preload('./preloads/long-patience.js'),
   preload('./preloads/remember-keys.js'),
   preload('./preloads/short-life.js'),
   ...V8_FLAGS,

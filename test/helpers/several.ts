@@ -3,9 +3,11 @@
 // takes longer than most files do. Appends each file's time to the file named by STELE_TEST_TIMES.
 import { once } from 'node:events'
 import { appendFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { resolve } from 'node:path'
 import './bundles/use-libraries.ts'
 import './home.ts'
+import { keepLogs } from './runner/evidence.ts'
 import { processorSeconds } from './runner/processor-time.ts'
 import { startSharing } from './runner/shared.ts'
 import './preloads/short-life.js'
@@ -15,9 +17,12 @@ const LIMITS_MS = process.env['STELE_TEST_LIMITS_MS']!.split(',').map(Number)
 
 // tap names temporary folders after the arguments, so the files leave them before tap loads.
 const files = process.argv.splice(3)
-// The tests of key files are in the two shorter tiers, and derive every key.
-if (!/(?<!\.long)\.test\.ts$/.test(files[0]!)) await import('./preloads/remember-keys.js')
-const { default: t, Base } = await import('tap')
+// The tests of key files and of a reader's deadlines are in the two shorter tiers.
+if (!/(?<!\.long)\.test\.ts$/.test(files[0]!)) {
+  await import('./preloads/remember-keys.js')
+  await import('./preloads/long-patience.js')
+}
+const { default: t, Base, TestBase } = await import('tap')
 
 // The runner's limit follows the file's recorded time. It replaces the fixed limits that a file
 // sets for itself and its cases, which a slow machine could reach.
@@ -32,6 +37,18 @@ Base.prototype.setTimeout = function (ms) {
 const teardowns: (() => unknown)[] = []
 t.teardown = (teardown) => void teardowns.push(teardown)
 
+// Every failed assertion, error and timeout ends in `fail`. The file's networks still exist then.
+let unfailedFile
+const testFoldersOf = (test) => (test ? [test.t.testdirName, ...testFoldersOf(test.parent)] : [])
+const { fail } = TestBase.prototype
+TestBase.prototype.fail = function (...args) {
+  const places = [tmpdir(), ...testFoldersOf(this)]
+  if (unfailedFile !== undefined) keepLogs(process.env['STELE_TEST_EVIDENCE'], places, unfailedFile)
+  unfailedFile = undefined
+  this.currentAssert = TestBase.prototype.fail
+  return fail.apply(this, args)
+}
+
 const stopShared = startSharing()
 for (const [i, file] of files.entries()) {
   const startMs = performance.now()
@@ -39,6 +56,7 @@ for (const [i, file] of files.entries()) {
   setLimit(LIMITS_MS[i])
   t.jobs = 1
   t.comment(file)
+  unfailedFile = file
   try {
     await import(resolve(file))
   } catch (error) {

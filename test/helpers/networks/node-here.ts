@@ -7,6 +7,7 @@ import { readKeys } from '../../../keystore/keys.ts'
 import { loadConfig } from '../../../node/config/config.ts'
 import { NodeProcess } from '../../../node/node-process.ts'
 import { LEAN, until } from '../cluster.ts'
+import { watchHeights } from '../time/node-heights.ts'
 import { warningLogger } from './warning-logger.ts'
 
 /** The nodes share one event loop, so a burst of work must not look like a lost leader. */
@@ -32,6 +33,12 @@ export async function startNodeHere(
   const settings = { config, genesis: readGenesis(config.genesis), keys }
   const running = new NodeProcess(settings, logger, onFatal, undefined, clock, fileSystem)
   const { rpc, metrics } = await running.start()
+  let { store } = running.node.parts
+  watchHeights(dirname(path), () => store && { committed: store.height, final: store.finalHeight })
+  function stop() {
+    store = undefined
+    return running.stop()
+  }
   return {
     rpc,
     metrics,
@@ -39,11 +46,11 @@ export async function startNodeHere(
     passphrase,
     keys,
     parts: running.node.parts,
-    stop: () => running.stop(),
+    stop,
     /** Stops without handing the lead over, which takes an election timeout if nobody is left. */
     halt() {
       running.node.parts.driver.stop()
-      return running.stop()
+      return stop()
     },
   }
 }

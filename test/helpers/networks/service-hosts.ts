@@ -5,9 +5,16 @@ import { closeSync, openSync, readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { INSTITUTIONS } from '../../../cli/demo/people.ts'
 import '../home.ts'
+import { heightsAt, watchHeights } from '../time/node-heights.ts'
 
 const LOG_END_LENGTH = 2000
 const presentFlags = () => process.env['STELE_NODE_FLAGS']
+
+/** False if a signal has frozen or ended a child process. */
+export function isAwakeProcess({ pid, exitCode, signalCode }) {
+  if (exitCode !== null || signalCode !== null) return false
+  return !/^State:\s+[TZ]/m.test(readFileSync(`/proc/${pid}/status`, 'utf8'))
+}
 
 /** The hosts whose process has not ended, of all networks. */
 const liveHosts = new Set<Host>()
@@ -43,11 +50,8 @@ class Host {
     return join(basename(dirname(this.#log)), basename(this.#log))
   }
 
-  /** False if a signal has frozen or ended the process. */
   get isAwake() {
-    if (!this.process.connected) return false
-    const status = readFileSync(`/proc/${this.process.pid}/status`, 'utf8')
-    return !/^State:\s+[TZ]/m.test(status)
+    return this.process.connected && isAwakeProcess(this.process)
   }
 
   get isRunning() {
@@ -104,6 +108,8 @@ export class ServiceHosts {
     const ready = await host.ask({ action: 'start', config, args })
     let stopping
     const stopService = () => (stopping ??= host.isRunning && host.ask({ action: 'stop', config }))
+    const isAwake = () => host.isRunning && host.isAwake && stopping === undefined
+    if (kind === 'node') watchHeights(folder, heightsAt(ready.rpc, isAwake))
     return {
       ready,
       pid: host.process.pid,

@@ -11,8 +11,10 @@ import { silentLogger } from '../../../primitives/ports.ts'
 import { holderKeys } from '../../../privacy/packs/share-messages.ts'
 import { until } from '../cluster.ts'
 import { callRpc, eventually, institutionsOf } from '../dev.ts'
+import { heightsAt, watchHeights } from '../time/node-heights.ts'
 import { electAtOnce, startNodeHere } from './node-here.ts'
 import { createQuietNetwork } from './quiet-network.ts'
+import { isAwakeProcess } from './service-hosts.ts'
 
 const NAMES = ['hospital-a', 'clinic-b', 'lab-c', 'institute-d']
 
@@ -70,6 +72,9 @@ export async function startServingNodes(
       ? await startNode(member, name, directory)
       : await startHere(members[i], loggerOf(folder), clockOf(i), onFatal)
     running.add(i)
+    const { rpc, child } = nodes[i]
+    const isAwake = () => running.has(i) && isAwakeProcess(child.process)
+    if (isApart) watchHeights(folder, heightsAt(rpc, isAwake))
   }
   const live = () => [...running].map((i) => nodes[i])
   const here = () => live().flatMap(({ parts }) => parts ?? [])

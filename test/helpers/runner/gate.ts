@@ -1,47 +1,48 @@
-// Says which files the gate runs. The committed test/last-full-run chooses the share, so a
-// contributor's run and CI's run the same files, and submitting again cannot avoid a failure.
+// Says which files the gate runs, and records a full run.
 //
-// Usage: gate.ts report          names the share, the files that it leaves out and the last full run
-//        gate.ts record COMMIT   writes that commit and the next share into test/last-full-run
+// Usage: gate.ts report          names the files that the gate leaves out, and the last full run
+//        gate.ts record COMMIT   writes that commit into test/last-full-run
+//        gate.ts files TIER      lists the files that a run of that STELE_TEST_TIER would have
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { filesOf, ROOT } from './jobs.ts'
-import { divideTests, SHARE_COUNT } from './shares.ts'
+import { filesOf, jobsOf, ROOT } from './jobs.ts'
 
 const LAST_FULL_RUN = join(ROOT, 'test/last-full-run')
+
+/** The processor seconds of test/times.tsv that a run may take, with the short tier. */
+export const BUDGET_SECONDS = { gate: 2_200, all: 7_000 }
+
+/** After the short tier, the gate runs every process that has one of these files. */
+const IN_GATE = [
+  /\.medium\.test\.ts$/,
+  /^test\/closing\//,
+  /^test\/compat\/.*\.long\.test\.ts$/,
+  /^test\/portal\/journey\.browser\.ts$/,
+]
 
 /** Lists the files that have passed in an unfinished full run. `.ci/run --all` names and empties it. */
 export const PASSED_LIST = process.env['STELE_TEST_PASSED']
 
 const git = (...args) => spawnSync('git', args, { cwd: ROOT, encoding: 'utf8' })
 
-/** Reads the text of test/last-full-run. Shares count from 1. */
+/** Returns the commit that the text of test/last-full-run names. */
 export function parseFullRun(text) {
-  const [, commit, share] = /^commit ([0-9a-f]{40})\nshare ([1-9]\d*)\n$/.exec(text) ?? []
-  if (commit === undefined || Number(share) > SHARE_COUNT) {
-    throw new Error(
-      `test/last-full-run must have two lines: "commit" with a full hash, and "share" with a number from 1 to ${SHARE_COUNT}`,
-    )
-  }
-  return { commit, share: Number(share) }
+  const [, commit] = /^commit ([0-9a-f]{40})\n$/.exec(text) ?? []
+  if (commit === undefined)
+    throw new Error('test/last-full-run must have one line: "commit" with a full hash')
+  return commit
 }
-
-/** The text of test/last-full-run after `commit` has passed in full, when it named `share` before. */
-export const nextFullRun = (commit, share) =>
-  `commit ${commit}\nshare ${(share % SHARE_COUNT) + 1}\n`
 
 export const lastFullRun = () => parseFullRun(readFileSync(LAST_FULL_RUN, 'utf8'))
 
-/** The files after the short tier that the gate runs with this share, and those that it leaves out. */
-export function gateOf(share) {
-  const { core, shares } = divideTests()
-  const chosen = new Set([...core, ...shares[share - 1]])
-  const files = filesOf('slow')
-  return {
-    chosen: files.filter((file) => chosen.has(file)),
-    leftOut: files.filter((file) => !chosen.has(file)),
-  }
+/** Divides the files after the short tier into those of the `gate`, and those that are `leftOut`. */
+function divideTests() {
+  const isInGate = (job) => job.some((file) => IN_GATE.some((pattern) => pattern.test(file)))
+  const { gate, leftOut } = Object.groupBy(jobsOf(filesOf('slow')), (job) =>
+    isInGate(job) ? 'gate' : 'leftOut',
+  )
+  return { gate: gate.flat().sort(), leftOut: leftOut.flat().sort() }
 }
 
 /** The files after the short tier that the list at `path` does not name. */
@@ -52,21 +53,26 @@ export function unpassedFiles(path = PASSED_LIST) {
   return filesOf('slow').filter((file) => !passed.has(file))
 }
 
-/** The files of a value of STELE_TEST_TIER. */
-export function filesToRun(name) {
-  if (name === 'gate') return gateOf(lastFullRun().share).chosen
-  if (name === 'left-out') return gateOf(lastFullRun().share).leftOut
+function filesOfTier(name) {
+  if (name === 'gate') return divideTests().gate
+  if (name === 'left-out') return divideTests().leftOut
   return name === 'unpassed' ? unpassedFiles() : filesOf(name)
 }
 
+/** Narrows a run to the paths that match. */
+export const ONLY = new RegExp(process.env['STELE_TEST_ONLY'] ?? '')
+
+/** The files of a value of STELE_TEST_TIER whose paths match `only`. */
+export const filesToRun = (name, only = ONLY) => filesOfTier(name).filter((file) => only.test(file))
+
 function report() {
-  const { commit, share } = lastFullRun()
-  const { leftOut } = gateOf(share)
+  const commit = lastFullRun()
+  const { leftOut } = divideTests()
   const { status, stdout } = git('rev-list', '--count', `${commit}..HEAD`)
   const age = status === 0 ? `${stdout.trim()} commits old` : 'not in this history'
-  console.log(`The gate left out these files, which \`.ci/run --all\` runs:`)
+  console.log(`The gate leaves out these ${leftOut.length} files:`)
   for (const file of leftOut) console.log(`  ${file}`)
-  console.log(`It ran share ${share} of ${SHARE_COUNT}, and left out ${leftOut.length} files.`)
+  console.log('`.ci/run --only PATTERN` runs some of them, and `.ci/run --all` runs every one.')
   console.log(`The last full run, of commit ${commit.slice(0, 8)}, is ${age}.`)
 }
 
@@ -79,9 +85,13 @@ function record(commit) {
     throw new Error(
       `the checkout changed during the run; commit, and run \`.ci/run --resume\`\n${changes}`,
     )
-  writeFileSync(LAST_FULL_RUN, nextFullRun(commit, lastFullRun().share))
+  writeFileSync(LAST_FULL_RUN, `commit ${commit}\n`)
   rmSync(PASSED_LIST)
-  console.log('Every test file has passed. Commit test/last-full-run, which names the next share.')
+  console.log('Every test file has passed. Commit test/last-full-run.')
 }
 
-if (import.meta.main) ({ report, record })[process.argv[2]](process.argv[3])
+function files(tier) {
+  for (const file of filesToRun(tier)) console.log(file)
+}
+
+if (import.meta.main) ({ report, record, files })[process.argv[2]](process.argv[3])

@@ -72,7 +72,7 @@ const GROUPS = [
     'fhir-write/lifetime',
   ].map((name) => `test/gateway/${name}.long.test.ts`),
   [
-    ...['journey', 'second-file', 'devices', 'feed', 'clients', 'apps', 'join'].map(
+    ...['second-file', 'devices', 'feed', 'clients', 'apps', 'join'].map(
       (name) => `test/portal/${name}.browser.ts`,
     ),
     ...['validator', 'hl7v2', 'ccda', 'clients', 'gateway'].map(

@@ -1,8 +1,8 @@
-// Gives each process of a run a folder in memory for its temporary files. Every block costs each
-// node several syncs, which take processor time on a disk. What a killed process leaves behind is
+// Gives each process of a run a folder for its temporary files, in memory if it can. Every block costs
+// each node several syncs, which take processor time on a disk. What a killed process leaves behind is
 // the same in both places, and power cuts are tested with helpers/crash-file-system.ts.
 import { chmodSync, existsSync, mkdtempSync, readFileSync, statfsSync } from 'node:fs'
-import { freemem } from 'node:os'
+import { freemem, tmpdir } from 'node:os'
 
 const MEMORY = '/dev/shm'
 /** A container often has only 64 MiB there. */
@@ -19,11 +19,12 @@ function hasRoom() {
   return Math.min(bavail * bsize, freemem()) >= ROOM_BYTES_MIN
 }
 
-/** Returns a new folder, or undefined if the machine has no room or the user has chosen a TMPDIR. */
-export function newScratchFolder() {
-  if (process.env['TMPDIR'] || !existsSync(MEMORY) || !allowsPrograms() || !hasRoom()) return
+/** Makes a new folder. It is on the disk if the machine has no room, or the user has chosen a TMPDIR. */
+export function newScratchFolder({ fitsMemory }) {
+  const isInMemory =
+    fitsMemory && !process.env['TMPDIR'] && existsSync(MEMORY) && allowsPrograms() && hasRoom()
   // The name is short, because the path of a Unix socket is limited.
-  const folder = mkdtempSync(`${MEMORY}/st-`)
-  chmodSync(folder, SHARED_MODE)
-  return folder
+  const path = mkdtempSync(`${isInMemory ? MEMORY : tmpdir()}/st-`)
+  chmodSync(path, SHARED_MODE)
+  return { path, isInMemory }
 }

@@ -5,11 +5,12 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Tasks } from '../../../host/tasks.ts'
 import { awakeHosts } from '../networks/service-hosts.ts'
 import { TaskWatch } from '../preloads/task-watch.js'
+import { nodesBehind } from './node-heights.ts'
 import { override } from './short-waits.ts'
 
 export interface SettleOptions {
   /**
-   * The tasks that cannot settle, for instance because the test has stopped their peer. They are
+   * The tasks and nodes that cannot settle, for instance because the test has stopped their peer. They are
    * neither hurried nor awaited. Name each as the error of `settled` does.
    */
   readonly except?: readonly string[]
@@ -61,7 +62,8 @@ const notSettled = (lines) => new Error(['background work did not settle', ...li
 
 /**
  * Makes every task run a pass now, round after round, until none runs, fails, has work left or gets
- * new work. It also waits for spawned work. Throws an error that names what has not settled.
+ * new work. It also waits for spawned work, and until the running nodes of each network have the same
+ * height. Throws an error that names what has not settled.
  *
  * It does not move the clock. So it waits neither for an erasure's delay, nor for work that a pass
  * puts off without `hasWorkLeft`, such as a backup or the retry of a failed chart.
@@ -74,9 +76,10 @@ export async function settled(options: SettleOptions = {}): Promise<void> {
   let quietRounds = 0
   while (quietRounds < QUIET_ROUNDS) {
     const round = await askAll(reachableProcesses(), 'hurry', { except, timeoutMs })
-    const { unsettled, changeCounts } = round
-    if (unsettled.length === 0 && changeCounts.length === 0)
+    const { changeCounts } = round
+    if (round.unsettled.length === 0 && changeCounts.length === 0)
       throw new Error('no task is watched: start a sample network, or call watchTasksHere first')
+    const unsettled = [...round.unsettled, ...(await nodesBehind(except))]
     const hasNewWork = lastCounts !== undefined && changeCounts.join() !== lastCounts
     const isBusy = hasNewWork || unsettled.length > 0
     // The first round has no counts to compare with.
