@@ -2,7 +2,6 @@
  * Which records the first step of break-glass opens (ADR 0117). The ledger applies their levels.
  * After a release, a rule that takes in more records needs a new `SUMMARY_RULE`.
  */
-import { groupBy } from '../primitives/collections/group-by.ts'
 import { isAdministrativeAlert } from './administrative-alerts.ts'
 import { bloodGroup } from './blood-group.ts'
 import { isPersonalContact } from './contacts.ts'
@@ -99,7 +98,7 @@ export function summaryRecords<T extends Resource>(records: readonly T[]): Set<T
   /** Builds a reverse lookup, from a record to those that refer to it at these paths. */
   function indexReferrers(paths: readonly string[]): (target: T) => T[] {
     const pairs = records.flatMap((from) => cited(from, paths).map((to) => ({ from, to })))
-    const byTarget = groupBy(pairs, ({ to }) => to)
+    const byTarget = Map.groupBy(pairs, ({ to }) => to)
     return (target) => byTarget.get(target)?.map(({ from }) => from) ?? []
   }
 

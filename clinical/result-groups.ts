@@ -1,5 +1,4 @@
 /** Keeps the lines of a report that OBX-4 groups together, in lists of single records. */
-import { groupBy } from '../primitives/collections/group-by.ts'
 import { textAt, valuesAt } from './json.ts'
 import { Links, type Entry } from './links.ts'
 import { outerGroupOf, subIdOf } from './sub-id.ts'
@@ -30,11 +29,11 @@ export function findGroupPlaces<T extends Entry>(
       .flatMap<T>((reference) => links.find(report, reference) ?? [])
       .filter(keepsItsGroup)
       .map((line) => ({ line, subId: subIdOf(line.json) }))
-    const groups = groupBy(lines, ({ subId }) => outerGroupOf(subId))
+    const groups = Map.groupBy(lines, ({ subId }) => outerGroupOf(subId))
     const isDivided = new Set(lines.map(({ subId }) => subId)).size > 1
     if (!isDivided || groups.size === lines.length) continue
     const together = [...groups.values()].flatMap((group) =>
-      [...groupBy(group, ({ subId }) => subId).values()].flat(),
+      [...Map.groupBy(group, ({ subId }) => subId).values()].flat(),
     )
     for (const [position, { line, subId }] of together.entries())
       places.set(line, { report, subId, position })
@@ -48,6 +47,6 @@ export function withGroupsTogether<T>(
   placeOf: (each: T) => GroupPlace<unknown> | undefined,
 ): T[] {
   const positionOf = (each: T): number => placeOf(each)!.position
-  const runs = groupBy(all, (each) => placeOf(each)?.report ?? Symbol())
+  const runs = Map.groupBy(all, (each) => placeOf(each)?.report ?? Symbol())
   return [...runs.values()].flatMap((run) => run.sort((a, b) => positionOf(a) - positionOf(b)))
 }

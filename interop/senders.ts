@@ -1,5 +1,4 @@
 /** The settings of each system that sends messages or documents, and which of them apply. */
-import { groupBy } from '../primitives/collections/group-by.ts'
 import type { BoilerplateLevel } from './labels/document-marking.ts'
 
 /** One of a sender's own codes, and the standard code that it means. */
@@ -87,7 +86,7 @@ export function mappedCode(
   if (!codeIndexes.has(codes))
     codeIndexes.set(
       codes,
-      groupBy(codes, (row) => row.code),
+      Map.groupBy(codes, (row) => row.code),
     )
   const rows = codeIndexes.get(codes)!.get(code) ?? []
   // A row for this system comes first. A row without a system applies only to non-standard ones.

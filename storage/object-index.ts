@@ -4,7 +4,6 @@ import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { replaceFile } from '../host/durable-file.ts'
 import { errorCode } from '../primitives/error.ts'
-import { groupBy } from '../primitives/collections/group-by.ts'
 import { fileExists } from './disk.ts'
 import { IndexDb } from './index-db.ts'
 import type { Hint } from './prefix-index.ts'
@@ -113,7 +112,7 @@ export class ObjectIndex {
   /** `hints` are all those of the further segments up to `through`. */
   extend(hints: Iterable<Hint>, through: number): void {
     this.#db.transaction(() => {
-      for (const [id, added] of groupBy(hints, ({ prefix }) => rowOf(prefix))) {
+      for (const [id, added] of Map.groupBy(hints, ({ prefix }) => rowOf(prefix))) {
         const bytes = Buffer.alloc(added.length * HINT_BYTES)
         for (const [i, { prefix, place }] of added.entries()) {
           bytes.writeUInt32BE(prefix % PREFIXES_PER_ROW, i * HINT_BYTES)

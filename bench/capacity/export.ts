@@ -3,7 +3,6 @@ import { hash } from 'node:crypto'
 import { appendFileSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { patientBundle } from '../charts/chart-bundle.ts'
 
 const UUID = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g
@@ -47,7 +46,7 @@ export function writeExport(
   for (let from = 0; from < count; from += PATIENTS_PER_WRITE) {
     const length = Math.min(PATIENTS_PER_WRITE, count - from)
     const all = Array.from({ length }, (_, i) => chartAt(from + i)).flat()
-    for (const [type, list] of groupBy(all, ({ resourceType }) => resourceType)) {
+    for (const [type, list] of Map.groupBy(all, ({ resourceType }) => resourceType)) {
       const lines = list.map((each) => `${JSON.stringify(each)}\n`).join('')
       appendFileSync(join(folder, `${type}.ndjson.gz`), gzipSync(lines))
     }

@@ -3,7 +3,6 @@ import { forEachBounded } from '../../primitives/bounded.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { decode } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { isNoteSigned, openNote, patientNote } from '../../privacy/patient-note.ts'
 import type { PatientNote } from '../../privacy/patient-note.ts'
 import { linkAccounts, matchesNote } from '../charts/link-accounts.ts'
@@ -66,7 +65,7 @@ export async function listPatients(
   const candidates = matching(opened).flat()
   const sourceOf = sourceFinder(client, signed)
   const verified: (Opened & { readonly source: ChartSource })[] = []
-  const bySender = [...groupBy(candidates, ({ account }) => toHex(account)).values()]
+  const bySender = [...Map.groupBy(candidates, ({ account }) => toHex(account)).values()]
   await forEachBounded(bySender, PROOFS_AT_ONCE, async (notes) => {
     const row = await provenAccount(client, notes[0]!.account, signed)
     const source = await sourceOf(row.member)
@@ -130,7 +129,7 @@ async function openNotes(
 
 function patientOf(notes: readonly (Opened & { readonly source: ChartSource })[]): ListedPatient {
   const lastFirst = [...notes].sort((a, b) => b.until - a.until)
-  const bySender = groupBy(lastFirst, ({ account }) => toHex(account))
+  const bySender = Map.groupBy(lastFirst, ({ account }) => toHex(account))
   const named = new Set(notes.flatMap(({ content }) => content.accounts.map(toHex)))
   const { name, birthDate } = (lastFirst.find(({ content }) => content.name) ?? notes[0]!).content
   const accounts = [...bySender.values()].map((list) => {

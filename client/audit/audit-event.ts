@@ -1,7 +1,6 @@
 /** Maps an audit entry to a FHIR R4 AuditEvent. */
 import { concatBytes, equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { WHOLE_CHART } from '../../primitives/calls/charts/chart-requests.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { sha256Hex } from '../../primitives/hash.ts'
 import type { RpcMergeEntry } from '../../primitives/rpc-types.ts'
 import type { ExportedEntry } from './exported-entry.ts'
@@ -217,7 +216,7 @@ function recordEntities({ decision, records }: ExportedEntry): object[] {
     role: hl7('object-role', '4'),
   }
   if (records.length === 0) return 'what' in data ? [data] : []
-  const kinds = groupBy(records, (each) => `${each.type} ${each.class} ${each.confidentiality}`)
+  const kinds = Map.groupBy(records, (each) => `${each.type} ${each.class} ${each.confidentiality}`)
   return [...kinds.values()].map((kind) => {
     const { type, class: coarse, confidentiality } = kind[0]!
     return {

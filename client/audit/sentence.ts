@@ -5,7 +5,6 @@ import { WHOLE_CHART } from '../../primitives/calls/charts/chart-requests.ts'
 import { copyKindOf } from '../../primitives/calls/copies.ts'
 import type { Action } from '../../primitives/calls/labels.ts'
 import { isOversight } from '../../primitives/calls/oversight.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { RpcAlert } from '../../primitives/rpc-types.ts'
 import { printable } from '../../primitives/staff-directory/staff-directory.ts'
 import { capacityOf, FAMILY_WORDS } from './capacity.ts'
@@ -164,11 +163,11 @@ function recordWords(count: number, records: readonly AuditRecord[]): string {
   const keyOf = (record: AuditRecord): string =>
     record.internal ? '' : (record.type ?? `${record.class} ${record.confidentiality}`)
   // Several types share a noun, so the groups are joined again.
-  const groups = [...groupBy(records, keyOf).values()].map((each) => ({
+  const groups = [...Map.groupBy(records, keyOf).values()].map((each) => ({
     noun: nounOf(each[0]!),
     size: each.length,
   }))
-  const kinds = [...groupBy(groups, ({ noun }) => noun[0]).values()]
+  const kinds = [...Map.groupBy(groups, ({ noun }) => noun[0]).values()]
     .map((each) => ({ noun: each[0]!.noun, size: sizeOf(each) }))
     .sort((a, b) => b.size - a.size || (a.noun[0] < b.noun[0] ? -1 : 1))
     .slice(0, KINDS_MAX)

@@ -5,7 +5,6 @@
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { readRecord } from '../actions/read-record.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { invalidResponse } from '../invalid.ts'
@@ -127,7 +126,7 @@ export async function readOlderRecords(
     await forEachBounded(list.slice(1), AT_ONCE, read)
   }
 
-  const byMember = groupBy(records, ({ member }) => member)
+  const byMember = Map.groupBy(records, ({ member }) => member)
   await Promise.all([...byMember].map(([member, list]) => readMember(member, list)))
   return { resources, missing }
 }

@@ -1,7 +1,6 @@
 /** Groups patients' notes into persons. A name never links two accounts; only their notes do. */
 import { wordsOf } from '../../clinical/names.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { NoteContent } from '../../privacy/patient-note.ts'
 
 export interface OpenedNote {
@@ -12,7 +11,7 @@ export interface OpenedNote {
 
 /** Two accounts are one person only if a note of each names the other. */
 export function linkAccounts<T extends OpenedNote>(notes: readonly T[]): T[][] {
-  const bySender = groupBy(notes, ({ account }) => toHex(account))
+  const bySender = Map.groupBy(notes, ({ account }) => toHex(account))
   const named = new Map(
     [...bySender].map(([sender, list]) => [
       sender,

@@ -1,6 +1,5 @@
 /** Puts together the notices of an outage's reads that the ledger would have refused. */
 import { toHex } from '../../primitives/bytes.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { Notice } from '../notices/notice.ts'
 
 /** The flagged reads of one account in one patient's chart, during one outage. */
@@ -21,7 +20,7 @@ export function groupFlaggedReads(notices: readonly Notice[], sinceMs: number): 
       kind === 'emergency.outageRead' && asOfficer && timeMs >= sinceMs ? [event] : [],
     )
     .sort((a, b) => Number(a.readAtMs - b.readAtMs))
-  const groups = groupBy(reads, (read) =>
+  const groups = Map.groupBy(reads, (read) =>
     [toHex(read.requester), toHex(read.subject), read.sinceMs].join(' '),
   )
   return [...groups.values()].map((group) => ({

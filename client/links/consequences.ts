@@ -5,7 +5,6 @@ import { marksOf } from '../../primitives/calls/charts/link-tags.ts'
 import { citersOf, leftoverOf, linkedFold } from '../../primitives/calls/charts/record-links.ts'
 import { madeFrom, storedLabels } from '../../primitives/calls/charts/record-links.ts'
 import type { Linked, LinkedChart } from '../../primitives/calls/charts/record-links.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { isLive, mergedAmong, openingFor } from './opening.ts'
 
 export interface LinkedRecord {
@@ -48,7 +47,7 @@ export function consequencesOf(
     .map((each) => (isWhole ? each : { ...each, citing: () => [] }))
   const merged = mergedAmong(views)
   const links = [...linksIn(charts, views)]
-  const linksOn = groupBy(links, ({ on }): History => on.entry.history)
+  const linksOn = Map.groupBy(links, ({ on }): History => on.entry.history)
   const named = new Set(records.map((record) => historyOf(charts[0]!, record)))
 
   // Earlier erasures count too, because the custodian may not have destroyed their leftovers yet.

@@ -1,7 +1,6 @@
 /** Finds out which of a reader's patients have news. It opens nothing, and no trail gets an entry. */
 import { toHex } from '../../primitives/bytes.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { invalidResponse } from '../invalid.ts'
 import { sinceOf, type Opening } from './openings.ts'
@@ -41,7 +40,7 @@ export async function markPatients(
   patients: readonly WithAccounts[],
   options: SignedOptions = {},
 ): Promise<NewsStatus[]> {
-  const bySubject = groupBy(openings, ({ subject }) => toHex(subject))
+  const bySubject = Map.groupBy(openings, ({ subject }) => toHex(subject))
   const askedByPatient = patients.map(({ accounts }) => {
     const own = accounts
       .flatMap(({ subject }) => bySubject.get(toHex(subject)) ?? [])

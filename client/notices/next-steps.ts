@@ -1,7 +1,6 @@
 /** Finds the notices that their reader can still act on. */
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { PETITION_TIMES } from '../../primitives/calls/guardians.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { oldestFirst, type Notice } from './notice.ts'
 
 /** `check` asks a patient to look at the audit trail, the consents, the erasures or a request. */
@@ -39,7 +38,7 @@ const mayOverruleVeto = (first: Approval, group: readonly Notice[]): boolean =>
 /** `notices` are oldest first. A disputed notice settles nothing, so one node cannot hide a step. */
 export function nextSteps(notices: readonly Notice[], nowMs: number): Map<Notice, NoticeStep> {
   const steps = new Map<Notice, NoticeStep>()
-  const groups = groupBy(notices, ({ account, subject }) => toHex(account) + toHex(subject))
+  const groups = Map.groupBy(notices, ({ account, subject }) => toHex(account) + toHex(subject))
   for (const group of groups.values()) {
     const voidedAt = group.findLastIndex(({ kind, disputed }) => VOIDING.has(kind) && !disputed)
     const overruled = group.findLast(
@@ -55,7 +54,7 @@ export function nextSteps(notices: readonly Notice[], nowMs: number): Map<Notice
           : [],
       ),
     )
-    for (const ofOne of groupBy(approvals, ({ event }) => toHex(event.petition)).values()) {
+    for (const ofOne of Map.groupBy(approvals, ({ event }) => toHex(event.petition)).values()) {
       const newest = ofOne.findLast(({ disputed }) => !disputed) ?? ofOne.at(-1)!
       if (closed.has(toHex(newest.event.petition))) continue
       const step = petitionStep(newest, ofOne, nowMs)

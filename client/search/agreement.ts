@@ -1,7 +1,6 @@
 /** Finds the page of hits on which most nodes agree, and names those that signed another. */
 import { bytesToText, concatBytes } from '../../primitives/bytes.ts'
 import { encode } from '../../primitives/codec.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { hitPage } from '../../privacy/search/messages.ts'
 import type { HitPage, LookUpAnswer } from '../../privacy/search/messages.ts'
 import type { SearchFault } from './types.ts'
@@ -50,7 +49,7 @@ export class Agreement {
       if (answer === undefined) this.#faults.set(node, { node, code: 'SEARCH_PAGE_WRONG' })
       return answer === undefined ? [] : [{ node, ...answer, name: nameOf(answer.page) }]
     })
-    const groups = [...groupBy(answers, ({ name }) => name).values()]
+    const groups = [...Map.groupBy(answers, ({ name }) => name).values()]
     const [most = [], second = []] = groups.sort((a, b) => b.length - a.length)
     const before = this.#doubts
     this.#doubts = new Map()

@@ -4,7 +4,6 @@ import { toHex } from '../../primitives/bytes.ts'
 import { PAGE_LIMITS } from '../../primitives/calls/charts/chart-requests.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { isPackFault } from '../../primitives/custody/pack-fault.ts'
 import { openChartPage } from '../actions/request-chart.ts'
 import { withoutVisitOfDeath } from '../charts/death-stamp.ts'
@@ -83,7 +82,7 @@ export async function fetchHits(
   }
 
   const { entriesMax } = PAGE_LIMITS
-  const parts = [...groupBy(hits, ({ subject }) => toHex(subject)).values()].flatMap((own) =>
+  const parts = [...Map.groupBy(hits, ({ subject }) => toHex(subject)).values()].flatMap((own) =>
     Array.from({ length: Math.ceil(own.length / entriesMax) }, (_, i) =>
       own.slice(i * entriesMax, (i + 1) * entriesMax),
     ),

@@ -1,7 +1,6 @@
 /** Reads an institution's staff directory at its own node, and decides where changed entries go. */
 import { toHex } from '../../primitives/bytes.ts'
 import { encode } from '../../primitives/codec.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { openPart, partOf } from '../../primitives/staff-directory/staff-directory-parts.ts'
 import type {
   DirectoryPart,
@@ -77,6 +76,6 @@ export function placeEntries(
   const rest = staff.filter((entry) => !main.has(entry))
   return {
     main: staff.filter((entry) => main.has(entry)),
-    parts: groupBy(rest, ({ account }) => partOf(account)),
+    parts: Map.groupBy(rest, ({ account }) => partOf(account)),
   }
 }

@@ -14,7 +14,6 @@ import { isResultLine, groupByTest, type Group, type Row } from '../../clinical/
 import { quantityOf, type Convert } from '../../clinical/units/quantities.ts'
 import { numberWords, unitWords } from '../../clinical/values.ts'
 import { text } from '../../clinical/words/words.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { Item } from './items.ts'
 
 export interface PanelCell {
@@ -76,7 +75,7 @@ function panelRow({ key, labels, all }: Row<Item>, convert?: Convert): PanelRow 
     ...labels,
     unit,
     range: describeRange(lead),
-    cells: groupBy(cells, ({ item }) => item.date),
+    cells: Map.groupBy(cells, ({ item }) => item.date),
   }
 }
 
@@ -86,7 +85,10 @@ export function panelsOf(items: readonly Item[], convert?: Convert): Panel[] {
   const series = seriesOf(items).sort(
     (a, b) => compare(placeOf(a), placeOf(b)) || compare(a.labels.name, b.labels.name),
   )
-  const panels = groupBy(series, ({ labels }) => labels.panel ?? text.results.groups[labels.group])
+  const panels = Map.groupBy(
+    series,
+    ({ labels }) => labels.panel ?? text.results.groups[labels.group],
+  )
   return [...panels].map(([name, own]) => {
     const rows = own.map((each) => panelRow(each, convert))
     const moments = new Map(

@@ -1,5 +1,4 @@
 /** Finds the results that can be drawn over time: those with one test and one unit. */
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { listOf, objectOf, textAt, type Json } from '../../clinical/json.ts'
 import { LOINC_PREFIX } from '../../clinical/terminology/tests.ts'
 import type { Row } from '../../clinical/summary/rows.ts'
@@ -92,7 +91,7 @@ function trendOf(key: string, readings: readonly Reading[], row: Row<Item>): Tre
   const { all, labels } = row
   const items = [...new Set(readings.map(({ item }) => item))]
   const [{ item, quantity }] = readings as [Reading]
-  const lines = [...groupBy(readings, partKey).values()]
+  const lines = [...Map.groupBy(readings, partKey).values()]
   // The many parts of a panel each get a chart.
   if (lines.length > SERIES_MAX) {
     return lines.flatMap((line, at) =>
@@ -124,7 +123,7 @@ function trendOf(key: string, readings: readonly Reading[], row: Row<Item>): Tre
 
 /** In the unit of the newest result of each part, where that is possible. */
 function converted(readings: readonly Reading[], convert: Convert | undefined): Reading[] {
-  const byPart = groupBy(readings, partKey)
+  const byPart = Map.groupBy(readings, partKey)
   return readings.map((each) => {
     const { quantity } = byPart.get(partKey(each))![0]!
     const value = numberAs(each.quantity, unitKey(quantity), each.part['code'], convert)
@@ -137,7 +136,7 @@ export function trendsOf(items: readonly Item[], convert?: Convert): Trend[] {
   return seriesOf(items)
     .flatMap((row) => {
       const readings = converted(row.all.flatMap(readingsOf), convert)
-      const byUnit = groupBy(readings, ({ quantity }) => unitKey(quantity))
+      const byUnit = Map.groupBy(readings, ({ quantity }) => unitKey(quantity))
       return [...byUnit].flatMap(([unit, group]) => trendOf(`${row.key} ${unit}`, group, row))
     })
     .sort((a, b) => b.items.length - a.items.length || a.name.localeCompare(b.name))

@@ -10,7 +10,6 @@ import { extractTerms, isAbout } from '../../clinical/terminology/topics.ts'
 import { conceptOrCode, conceptWords, instantOf } from '../../clinical/values.ts'
 import { visitKind } from '../../clinical/visit-kind.ts'
 import { text } from '../../clinical/words/words.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { Item } from './items.ts'
 
 export interface VisitWords {
@@ -117,7 +116,7 @@ function describeSetting({ json = {}, title }: Item): string {
 /** Returns a function that describes a visit, by the diagnoses among `items`. */
 export function visitWordsOf(items: readonly Item[]): (visit: Item) => VisitWords {
   const diagnoses = items.filter((each) => isOfType(each, 'Condition') && !isVoid(each))
-  const byVisit = groupBy(diagnoses, (each) => each.resolve(each.json!['encounter'])?.key)
+  const byVisit = Map.groupBy(diagnoses, (each) => each.resolve(each.json!['encounter'])?.key)
   return (visit) => ({
     setting: describeSetting(visit),
     diagnosis: describeDiagnoses(visit, byVisit.get(visit.key) ?? []),

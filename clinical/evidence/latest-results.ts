@@ -1,5 +1,4 @@
 /** Chooses the results that a test's line may come to show, once another hospital's are read beside them. */
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { RecordFacts } from '../facts.ts'
 import { compare } from '../json.ts'
 import type { Entry, Links } from '../links.ts'
@@ -23,7 +22,7 @@ export function latestResults(
   const variantKey = (each: RecordFacts): string =>
     [each.title, codeKeys(each), hasValidValue(each), each.date.includes('T')].join('\n')
   return groupByTest(results, family)
-    .flatMap(({ all }) => [...groupBy(all, variantKey).values()])
+    .flatMap(({ all }) => [...Map.groupBy(all, variantKey).values()])
     .flatMap((same) => [
       ...greatestGroups(same, ({ date }) => momentOf(date), MOMENTS_SHOWN).flat(),
       ...firstOfEach(same, (each) => family.head(each)?.title ?? ''),

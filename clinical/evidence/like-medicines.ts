@@ -2,7 +2,6 @@
  * Chooses the medicines' records that a line may come to rest on, once another hospital's are read
  * beside them. Of records that the rules treat alike, only the newest can do so.
  */
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { dosagesOf, expiryOf, lastDayOf, startOf } from '../course.ts'
 import { hasFlag, type RecordFacts } from '../facts.ts'
 import { compare, listOf, textAt, textsAt, valuesAt } from '../json.ts'
@@ -148,7 +147,7 @@ function findListEntries<T>(all: readonly Described<T>[]): Described<T>[] {
   const entries = all
     .filter(({ list }) => list !== '')
     .sort((a, b) => compare(b.times[1], a.times[1]))
-  const lists = [...groupBy(entries, ({ list }) => list).values()]
+  const lists = [...Map.groupBy(entries, ({ list }) => list).values()]
   return [
     ...lists.slice(0, LISTS_KEPT).flat(),
     ...firstOfEach(entries.toReversed(), ({ renewal }) => renewal),
@@ -161,7 +160,7 @@ function findListEntries<T>(all: readonly Described<T>[]): Described<T>[] {
  */
 export function latestMedicines<T extends Entry>(described: readonly Described<T>[]): T[] {
   const all = described.toSorted((a, b) => compare(b.times[0], a.times[0]))
-  const alike = [...groupBy(all, ({ key }) => key).values()]
+  const alike = [...Map.groupBy(all, ({ key }) => key).values()]
   const newest = alike.flatMap(unsurpassed)
   const shown = new Set(withParts(newest, all).map(({ record }) => record))
   const others = alike.flatMap((same) => underOtherOrders(same, shown))

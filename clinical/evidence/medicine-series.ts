@@ -3,7 +3,6 @@
  * opening. The records of a series differ only in their times, and stand alike to their visits and to
  * the present. `like-medicines.ts` then chooses among those that were opened.
  */
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { compare } from '../json.ts'
 import { firstOfEach } from '../summary/lines.ts'
 import { DAY_MS, instantOf } from '../values.ts'
@@ -149,7 +148,7 @@ export function shortlistMedicines<T extends Traced>(
       .filter((one) => one.moments.some((each) => moments.has(each)))
       .map(({ record }) => record)
   }
-  const series = [...groupBy(all, (each) => each.series).values()]
+  const series = [...Map.groupBy(all, (each) => each.series).values()]
   const shortened = series.map(keptOf)
   const others = all.filter(({ record }) => record.trace.role !== 'serial')
   const kept = [...others, ...shortened.flatMap((each) => each.kept)]

@@ -3,7 +3,6 @@
  * each. The results of a series differ in nothing but ids, times and numbers, and their reports list
  * the same tests.
  */
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { memoize } from '../../primitives/collections/memoize.ts'
 import { compare } from '../json.ts'
 import { greatestGroups, numbering, type Shortlist } from './series.ts'
@@ -62,7 +61,7 @@ export function groupSeries<T extends Traced>(results: readonly T[], graph: Trac
     const standing = cancelled.length > CANCELLED_COMPARED_MAX ? issuedMs : cancelled.map(isLater)
     return `${shape}${citedBy(one)}/${number}/${standing}`
   }
-  return [...groupBy(results, keyOf).values()]
+  return [...Map.groupBy(results, keyOf).values()]
 }
 
 /**
@@ -72,10 +71,10 @@ export function groupSeries<T extends Traced>(results: readonly T[], graph: Trac
 export function findSharedCodes<T extends Traced>(series: readonly (readonly T[])[]): T[] {
   const titleOf = (one: T): string => resultOf(one).title
   const uses = series.flatMap((all) => resultOf(all[0]!).codes.map((code) => ({ code, all })))
-  return [...groupBy(uses, ({ code }) => code).values()].flatMap((sharing) => {
+  return [...Map.groupBy(uses, ({ code }) => code).values()].flatMap((sharing) => {
     if (new Set(sharing.map(({ all }) => titleOf(all[0]!))).size < 2) return []
     const results = sharing.flatMap(({ all }) => all)
-    const moments = [...groupBy(results, momentOf)].sort(([a], [b]) => compare(b, a))
+    const moments = [...Map.groupBy(results, momentOf)].sort(([a], [b]) => compare(b, a))
     const clashes = moments
       .map(([, same]) => same)
       .filter(
@@ -83,7 +82,9 @@ export function findSharedCodes<T extends Traced>(series: readonly (readonly T[]
           new Set(same.map(titleOf)).size > 1 &&
           new Set(same.map((one) => resultOf(one).value)).size > 1,
       )
-    const byNames = groupBy(clashes, (same) => [...new Set(same.map(titleOf))].sort().join('\n'))
+    const byNames = Map.groupBy(clashes, (same) =>
+      [...new Set(same.map(titleOf))].sort().join('\n'),
+    )
     return [...byNames.values()].flatMap(([newest]) => newest!)
   })
 }

@@ -1,5 +1,4 @@
 /** The list of allergies, with the most dangerous first. */
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { describeReactions, type RecordFacts } from '../facts.ts'
 import { lookUp, textAt, textsAt, valuesAt } from '../json.ts'
 import { mergeParts, type SummaryPart } from './parts.ts'
@@ -29,7 +28,7 @@ function gradedSigns(resources: readonly unknown[]): GradedSign[] {
   const signs = valuesAt(resources, 'reaction').flatMap((reaction) =>
     describeReactions({ reaction }).map((sign) => ({ sign, grade: textAt(reaction, 'severity') })),
   )
-  return [...groupBy(signs, ({ sign }) => folded(sign)).values()].map((same) => ({
+  return [...Map.groupBy(signs, ({ sign }) => folded(sign)).values()].map((same) => ({
     sign: same[0]!.sign,
     grade: worstOf(same.map(({ grade }) => grade)),
   }))

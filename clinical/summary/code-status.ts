@@ -1,5 +1,4 @@
 /** Orders and directives about resuscitation. None replaces another: all are shown, newest first. */
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { plannedDirectives } from '../emergency-kind.ts'
 import { hasFlag, type RecordFacts } from '../facts.ts'
 import { distinct, joined, textAt, textsAt, valuesAt, type Json } from '../json.ts'
@@ -161,13 +160,13 @@ function directiveState(directive: Directive): 'retracted' | 'over' | 'draft' | 
 
 /** Lists the directives in force, with at most one conflict. Ended ones and drafts become notes. */
 export function summarizeCodeStatus(records: readonly RecordFacts[]): SummaryPart {
-  const byState = groupBy(records.map(readDirective), directiveState)
+  const byState = Map.groupBy(records.map(readDirective), directiveState)
   const { retracted = [], over: ended = [], draft = [], current = [] } = Object.fromEntries(byState)
   const restated = ended.filter((each) => isRestated(each, current))
   const over = ended.filter((each) => !restated.includes(each))
   // An unconfirmed order gets its own line, so that it lends no date or note to a confirmed one.
   const byTitle = (all: Directive[]): Directive[][] => [
-    ...groupBy(
+    ...Map.groupBy(
       all,
       (each) => `${folded(each.title)} ${hasFlag(each, 'unconfirmed-order')}`,
     ).values(),

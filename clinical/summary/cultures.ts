@@ -1,5 +1,4 @@
 /** Builds the summary's cultures: one line for each organism of each specimen. None replaces another. */
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { RecordFacts } from '../facts.ts'
 import { compare, distinct, joined, objectOf, textAt, textsAt, valuesAt } from '../json.ts'
 import type { Json } from '../json.ts'
@@ -193,7 +192,7 @@ export function summarizeCultures(
   /** Equal for the records that one source made at one time, and '' for a missing or void one. */
   const momentOf = (each?: RecordFacts): string =>
     each === undefined || isVoid(each) ? '' : each.source + each.date
-  const byMoment = groupBy(isolates, ({ organism }) => momentOf(organism))
+  const byMoment = Map.groupBy(isolates, ({ organism }) => momentOf(organism))
   const unconfirmed = findUnconfirmed(isolates, family)
   const organismsByRecord = new Map<RecordFacts, string[]>()
   const lines: Culture[] = []
@@ -222,7 +221,7 @@ export function summarizeCultures(
   }
   lines.sort((a, b) => compare(instantOf(b.date), instantOf(a.date)) || compare(a.text, b.text))
   // Lines with the same words are copies of one culture, and become one line with all their records.
-  const cultures = [...groupBy(lines, (each) => each.text).values()].map((copies) => ({
+  const cultures = [...Map.groupBy(lines, (each) => each.text).values()].map((copies) => ({
     ...copies[0]!,
     records: copies.flatMap(({ records }) => records),
   }))

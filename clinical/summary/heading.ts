@@ -1,5 +1,4 @@
 /** Whom to call and the blood group, for the patient's heading. */
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { bloodGroup } from '../blood-group.ts'
 import { isPersonalContact, rankContact } from '../contacts.ts'
 import type { RecordFacts } from '../facts.ts'
@@ -59,7 +58,7 @@ export function contactLines(readings: readonly RecordFacts[], nowMs: number): L
     .filter(({ json }) => isInUse(json, nowMs))
     .filter(({ json }) => isPersonalContact(json))
     .sort((a, b) => rankContact(a.json) - rankContact(b.json))
-  return [...groupBy(contacts, ({ json }) => contactWords(json, nowMs))]
+  return [...Map.groupBy(contacts, ({ json }) => contactWords(json, nowMs))]
     .filter(([words]) => words !== '')
     .map(([words, group]) => ({
       text: words,
@@ -82,7 +81,7 @@ export function bloodGroupLine(readings: readonly RecordFacts[]): Line | undefin
     const when = joined([dateWords(test.date) || text.summary.undated, doubts], ', ')
     return [{ value: lookUp(text.lists.rhesus, value) ?? value, when }]
   })
-  const dated = [...groupBy(parts, ({ when }) => when)].map(
+  const dated = [...Map.groupBy(parts, ({ when }) => when)].map(
     ([when, group]) => `${textsAt(group, 'value').join(' ')} (${when})`,
   )
   return { text: dated.join(', '), records }

@@ -1,5 +1,4 @@
 /** Gathers the findings of each C-CDA imaging report under a report, which the chart does not store. */
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { imagingDocumentOf } from '../imaging-document.ts'
 import { textAt } from '../json.ts'
 import type { Entry } from '../links.ts'
@@ -11,7 +10,7 @@ export function imagingReportsOf(entries: readonly Entry[]): Entry[] {
     const isVoid = /^(?:cancelled|entered-in-error)$/.test(textAt(entry.json, 'status'))
     return document && !isVoid ? [{ ...document, entry }] : []
   })
-  const byDocument = groupBy(
+  const byDocument = Map.groupBy(
     findings.sort((a, b) => a.position - b.position),
     ({ id, entry }) => `${entry.account ?? entry.source} ${id}`,
   )

@@ -1,5 +1,4 @@
 /** The implants that a patient has, from devices, diagnoses and the operations that put them in. */
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { deviceTerms, isEquipment, isImplant } from '../emergency-kind.ts'
 import { ownTitle, typeWords, type RecordFacts } from '../facts.ts'
 import { compare, distinct, joined, textAt, textsAt, valuesAt, type Json } from '../json.ts'
@@ -155,7 +154,7 @@ const isInPlace = (record: RecordFacts): boolean =>
   !isVoid(record) && !isMarkedEnded(record) && !isRemoval(record)
 
 const RULES: Rules = {
-  group: (records) => [...groupBy(records, implantKey).values()],
+  group: (records) => [...Map.groupBy(records, implantKey).values()],
   standing: (each) => (isInPlace(each) ? 'current' : 'past'),
   disputes,
 }

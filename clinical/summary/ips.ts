@@ -1,5 +1,4 @@
 /** A chart's summary as an International Patient Summary (IPS 2.0), and the records of such a bundle. */
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { ReadOptions } from '../flags.ts'
 import { ipsCited, ipsPatient, ipsResource, ipsUse, SOURCE } from './ips-resources.ts'
 import type { RecordFacts } from '../facts.ts'
@@ -23,7 +22,7 @@ export interface IpsOptions extends ReadOptions {
 function mapOrganisms({ cultures }: Summary, findRecords: FindRecords): Map<Json, Json> {
   const organisms = new Map<Json, Json>()
   for (const { records } of cultures) {
-    const bySource = groupBy(findRecords(records), ({ source }) => source)
+    const bySource = Map.groupBy(findRecords(records), ({ source }) => source)
     for (const [first, ...rest] of bySource.values()) {
       const namesOrganism = isType(first!, 'Observation') && !isSusceptibility(first!.json!)
       if (!namesOrganism) continue

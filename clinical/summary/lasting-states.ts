@@ -1,5 +1,4 @@
 /** Decides which lasting states and recent grave events hold today by the diagnoses of visits. */
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { hasFlag, type RecordFacts } from '../facts.ts'
 import { compare, distinct, textAt } from '../json.ts'
 import { STATES, type State } from '../terminology/lasting-states.ts'
@@ -152,7 +151,7 @@ function mergeTwins<T extends StateWordings>(
   states: readonly T[],
   keyOf: (each: T) => unknown,
 ): T[] {
-  return [...groupBy(states, keyOf).values()].map((twins) => ({
+  return [...Map.groupBy(states, keyOf).values()].map((twins) => ({
     ...twins[0]!,
     others: twins.flatMap(({ others }) => others),
     all: newestFirst(twins.flatMap(({ all }) => all)),

@@ -1,5 +1,4 @@
 /** Finds the records on which a summary's current lines and conflicts rest. They are the entries of its IPS. */
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { hasFlag, type RecordFacts } from '../facts.ts'
 import { textsAt } from '../json.ts'
 import type { Entry } from '../links.ts'
@@ -32,7 +31,7 @@ export type FindRecords = (records: readonly Source[]) => RecordFacts[]
 
 export function indexRecords(readings: readonly RecordFacts[]): FindRecords {
   const keyOf = ({ source, record }: Source | Entry): string => JSON.stringify([source, record])
-  const byRecord = groupBy(readings, keyOf)
+  const byRecord = Map.groupBy(readings, keyOf)
   return (records) =>
     records.flatMap((each) => {
       const all = byRecord.get(keyOf(each)) ?? []

@@ -1,6 +1,5 @@
 /** Makes the parts that all lines share: names, codes, sources and conflicts. */
 import { codeSystemUri } from '../../primitives/terminology/code-systems.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { isFiller } from '../fillers.ts'
 import type { Flag } from '../flags.ts'
 import type { RecordFacts } from '../facts.ts'
@@ -22,7 +21,7 @@ const codingsOf = ({ concept }: RecordFacts): Fact['codes'] =>
  */
 export function codeKeys(record: RecordFacts): string[] {
   const codings = codingsOf(record).filter(({ system, code }) => !isFiller(system, code))
-  const bySystem = groupBy(codings, ({ system }) => system || record.source)
+  const bySystem = Map.groupBy(codings, ({ system }) => system || record.source)
   return [...bySystem].map(([system, all]) => `${system}|${distinct(textsAt(all, 'code')).sort()}`)
 }
 
@@ -50,7 +49,7 @@ export function nameKey(name: string): string {
 
 /** Keeps the first item of each key, in their order. */
 export const firstOfEach = <T>(all: readonly T[], keyOf: (each: T) => string): T[] =>
-  [...groupBy(all, keyOf).values()].map(([first]) => first!)
+  [...Map.groupBy(all, keyOf).values()].map(([first]) => first!)
 
 export const flagWords = (flags: readonly Flag[]): string =>
   distinct(flags.map(({ words }) => words)).join(', ')

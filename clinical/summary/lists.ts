@@ -1,5 +1,4 @@
 /** Sorts records into the summary's lists, apart from medicines and results, and builds those lists. */
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { isOperation, type EmergencyKind } from '../emergency-kind.ts'
 import type { RecordFacts } from '../facts.ts'
 import { compare } from '../json.ts'
@@ -68,7 +67,7 @@ export function summarizeLists(
       return [{ ...withDateAndEnd(each, nowMs), list }]
     })
     .sort((a, b) => compare(b.ms, a.ms))
-  const byList = groupBy(listedRecords, ({ list }) => list)
+  const byList = Map.groupBy(listedRecords, ({ list }) => list)
   const inList = (list: EmergencyKind): ListedRecord[] => byList.get(list) ?? []
   const allergies = inList('allergy').map((each) => ({ ...each, kind: 'allergies' as const }))
   const part = mergeParts([

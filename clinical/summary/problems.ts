@@ -2,7 +2,6 @@
  * The problem list, and beside it the diagnoses of past visits and the grave illnesses that are over.
  * Records come newest first. A line's `lead` is the record that gives it its name.
  */
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { hasFlag, type RecordFacts } from '../facts.ts'
 import { compare, distinct, textAt } from '../json.ts'
 import { disagree } from '../patient.ts'
@@ -184,7 +183,7 @@ function assignToLists(
   endings: CodedStates['endings'],
   nowMs: number,
 ): IllnessPlacement {
-  const byClass = groupBy(records, (each) => classifyDiagnosis(each, nowMs))
+  const byClass = Map.groupBy(records, (each) => classifyDiagnosis(each, nowMs))
   if (byClass.has('current')) return { forProblemList: records }
   const pastRecords = byClass.get('past') ?? []
   const codedAtVisits = byClass.get('note') ?? []
@@ -215,7 +214,7 @@ function otherRank(lead: RecordFacts, fact: Fact): number {
 
 /** Builds the lines of the problem list and of the states that only visits have, the gravest first. */
 function buildProblems(items: readonly CurrentItem[], { states, ranks }: CodedStates): Fact[] {
-  const byEntry = groupBy(states, ({ listed }) => listed)
+  const byEntry = Map.groupBy(states, ({ listed }) => listed)
   const listedLines = items.map((item) => {
     const coded = item.current.flatMap((each) => byEntry.get(each) ?? [])
     const line = buildProblemLine(item, distinct(coded.flatMap(({ news }) => news)))

@@ -3,7 +3,6 @@
  * any record calls it current, it stays current, and a record that says otherwise becomes a
  * conflict.
  */
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { endOf } from '../course.ts'
 import { hasFlag, type RecordFacts } from '../facts.ts'
 import { distinct, joined, textAt } from '../json.ts'
@@ -89,7 +88,7 @@ function findContradictions(
 ): RecordFacts[] {
   const { standing = standingOf } = rules
   const relatedRecords = rules.related ? rules.related(all) : all
-  const related = groupBy(relatedRecords, (each) => standing(each, nowMs))
+  const related = Map.groupBy(relatedRecords, (each) => standing(each, nowMs))
   const prohibitions = (related.get('note') ?? []).filter(isProhibition)
   const contradictions = (related.get('past') ?? []).filter((each) =>
     rules.disputes(each, lead, nowMs),
@@ -127,11 +126,11 @@ export function reconcile(
   const parts: SummaryPart[] = []
   const denials: RecordFacts[][] = []
   for (const all of rules.group(records)) {
-    const byStanding = groupBy(all, (each) => standing(each, nowMs))
+    const byStanding = Map.groupBy(all, (each) => standing(each, nowMs))
     const { current = [], denial = [], note = [] } = Object.fromEntries(byStanding)
     const lead = current.find(isCertain) ?? current[0]
     const prohibition = note.find(isProhibition)
-    denials.push(...groupBy(denial, ({ source }) => source).values())
+    denials.push(...Map.groupBy(denial, ({ source }) => source).values())
     if (prohibition) parts.push({ prohibitions: [buildFact(prohibition, all)] })
     else if (!lead) parts.push(summarizeNotCurrent(all, note))
     if (!lead) continue

@@ -1,5 +1,4 @@
 /** Puts the findings of one study into words, so that each stays with its site or specimen. */
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { RecordFacts } from '../facts.ts'
 import { distinct, joined, textAt, textsAt, valuesAt } from '../json.ts'
 import { subIdsOf } from '../observation.ts'
@@ -61,7 +60,7 @@ function gather(lines: readonly ReportLine[], depth: number): Part[] {
   if (isDeepest) return lines.map(({ record, words }) => ({ records: [record], words }))
   const isUndivided = new Set(lines.map(({ path }) => path[depth] ?? '')).size === 1
   if (isUndivided) return gather(lines, depth + 1)
-  const groups = groupBy(lines, (line) => line.path[depth] || line)
+  const groups = Map.groupBy(lines, (line) => line.path[depth] || line)
   return [...groups.values()].map((group) => {
     const words = textsAt(gather(group, depth + 1), 'words').join('; ')
     const records = group.map(({ record }) => record)

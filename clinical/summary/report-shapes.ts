@@ -1,5 +1,4 @@
 /** Reads from the shape of a chart's reports what a local name does not say. */
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { RecordFacts } from '../facts.ts'
 import { subIdsOf } from '../observation.ts'
 import { outerGroupOf } from '../sub-id.ts'
@@ -23,10 +22,10 @@ function findGroupedLines(lines: readonly RecordFacts[], family: ResultTree): Re
   const subIdByLine = new Map(lines.map((each, at) => [each, outerGroupOf(subIds[at] ?? '')]))
   const groupOf = (line: RecordFacts): unknown =>
     subIdByLine.get(line) || family.parents(line).find(({ json }) => json!['hasMember'])
-  const groups = [...groupBy(lines, groupOf)]
+  const groups = [...Map.groupBy(lines, groupOf)]
     .filter(([key, group]) => key !== undefined && group.length > 1)
     .map(([, group]) => group)
-  const groupsByName = groupBy(
+  const groupsByName = Map.groupBy(
     groups.flatMap((group) => [...new Set(group.map(({ title }) => title))]),
     (title) => title,
   )
@@ -36,8 +35,8 @@ function findGroupedLines(lines: readonly RecordFacts[], family: ResultTree): Re
 
 function readShapes(family: ResultTree): ReportShapes {
   const lines = family.results.filter((each) => each.value !== '' && family.head(each))
-  const byHead = groupBy(lines, (each) => family.head(each))
-  const byName = groupBy(lines, ({ source, title }) => `${source}\n${title}`)
+  const byHead = Map.groupBy(lines, (each) => family.head(each))
+  const byName = Map.groupBy(lines, ({ source, title }) => `${source}\n${title}`)
   const isShared = (same: readonly RecordFacts[]): boolean =>
     new Set(same.map((each) => nameKey(family.head(each)!.title))).size > 1
   return {

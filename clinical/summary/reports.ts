@@ -1,5 +1,4 @@
 /** Builds the summary's reports: one line for each study, with its findings. None replaces another. */
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { hasFlag, type RecordFacts } from '../facts.ts'
 import { compare, distinct, joined, listOf, textAt, textsAt } from '../json.ts'
 import { isFromMessage } from '../observation.ts'
@@ -102,7 +101,7 @@ function areNumberedApart({ head: one }: Account, { head: other }: Account): boo
  */
 function markOutdated(accounts: readonly Account[]): Account[] {
   const keyOf = ({ name, dated }: Account): string => `${nameKey(name)} ${dated.ms}`
-  const correctionsByKey = groupBy(accounts.filter(isCorrected), keyOf)
+  const correctionsByKey = Map.groupBy(accounts.filter(isCorrected), keyOf)
   const flag = { code: 'has-correction', words: words.hasCorrection, tone: 'warning' } as const
   return accounts.map((account) => {
     const corrections = isCorrected(account) ? [] : (correctionsByKey.get(keyOf(account)) ?? [])
@@ -170,7 +169,7 @@ export function summarizeReports(
   organismsByRecord: ReadonlyMap<RecordFacts, string[]>,
   family: ResultTree,
 ): SummaryPart {
-  const accounts = [...groupBy([...studyByFinding], ([, { head }]) => head).values()]
+  const accounts = [...Map.groupBy([...studyByFinding], ([, { head }]) => head).values()]
     .map((pairs) =>
       readStudy(
         pairs[0]![1],
@@ -187,7 +186,7 @@ export function summarizeReports(
   const grown = [...organismsByRecord.keys()]
     .filter((each) => organismsByRecord.get(each)!.length > 0)
     .sort((a, b) => compare(b.ms, a.ms))
-  const grownByName = groupBy(grown, (each) => nameKey(nameStudy(each, [], family)))
+  const grownByName = Map.groupBy(grown, (each) => nameKey(nameStudy(each, [], family)))
 
   /** Names what grew at or after a study, so that "No growth" does not pass for the latest word. */
   function growthRemark({ head, name, dated }: Account): string {
@@ -199,7 +198,7 @@ export function summarizeReports(
 
   const reports: Report[] = []
   const results: Result[] = []
-  for (const same of groupBy(markOutdated(accounts), lineKey).values()) {
+  for (const same of Map.groupBy(markOutdated(accounts), lineKey).values()) {
     const newest = same[0]!
     const report = buildReport(same, growthRemark(newest))
     const result = asResult(report, newest)

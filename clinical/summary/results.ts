@@ -2,7 +2,6 @@
  * The latest result of each test, with its range and trend. A test's `lead` is its latest valid
  * result, which gives the line its value and unit.
  */
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { bloodGroup } from '../blood-group.ts'
 import type { ReadOptions } from '../flags.ts'
 import type { Entry, Links } from '../links.ts'
@@ -348,7 +347,7 @@ function sortResults(unsorted: readonly Result[]): Result[] {
   const instantByLine = new Map(unsorted.map((each) => [each, instantOf(each.date)]))
   const results = unsorted.toSorted((a, b) => compare(instantByLine.get(b), instantByLine.get(a)))
   const sinceMs = (instantByLine.get(results[0]!) ?? 0) - RECENT_MS
-  const byName = groupBy(results, ({ name }) => nameKey(name))
+  const byName = Map.groupBy(results, ({ name }) => nameKey(name))
   const recentAbnormal = new Set(
     [...byName.values()].flatMap((group) => {
       const fromMs = Math.max(sinceMs, instantByLine.get(group[0]!)!)
@@ -385,7 +384,7 @@ export function findConflictingResults(
     return hasOnlyDay || isSameMeasurement(each, lead, family)
   }
   return groupByTest(results, family)
-    .flatMap(({ all }) => [...groupBy(all.filter(isCompared), ({ ms }) => ms).values()])
+    .flatMap(({ all }) => [...Map.groupBy(all.filter(isCompared), ({ ms }) => ms).values()])
     .filter((group) => {
       // All are compared with one record of each rank and unit.
       const leads = firstOfEach(group, (each) => rankOf(each) + unitKey(quantityOf(each.json!)))
@@ -417,7 +416,7 @@ function findFindings(
 function findRivalFindings(findings: Iterable<RecordFacts>, family: ResultTree): Conflict[] {
   const keyOf = (each: RecordFacts): string =>
     [each.source, each.date, each.title, family.head(each)?.title].join('\n')
-  return [...groupBy([...findings].filter(isInDoubt), keyOf).values()].flatMap((versions) => {
+  return [...Map.groupBy([...findings].filter(isInDoubt), keyOf).values()].flatMap((versions) => {
     const [first, ...others] = firstOfEach(versions, ({ value }) => value)
     return others.length > 0 ? [buildConflict('value', first!, others)] : []
   })

@@ -1,5 +1,4 @@
 /** Groups results by test, for the summary, its graphs and its panels. When in doubt, they stay apart. */
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { emergencyKindOf } from '../emergency-kind.ts'
 import { hasFlag, type RecordFacts } from '../facts.ts'
 import { distinct, textsAt } from '../json.ts'
@@ -223,7 +222,7 @@ function identifyVariant(all: readonly RecordFacts[], family: ResultTree): TestV
 function isOverused(variants: readonly TestVariant[]): boolean {
   if (new Set(variants.map(({ localKey }) => localKey)).size < 2) return false
   const results = variants.flatMap(({ all }) => all)
-  const resultsByMoment = groupBy(
+  const resultsByMoment = Map.groupBy(
     results,
     (each) =>
       `${each.account ?? each.source} ${each.ms} ${codeTokens(each.concept).filter(isExact)}`,
@@ -300,12 +299,12 @@ export function groupByTest<T extends RecordFacts>(
   results: readonly T[],
   family: ResultTree,
 ): Row<T>[] {
-  const resultsByVariant = groupBy(results, (each) => variantKey(each, family))
+  const resultsByVariant = Map.groupBy(results, (each) => variantKey(each, family))
   const variants = [...resultsByVariant.values()].map((all) => identifyVariant(all, family))
   const codedVariants = variants.filter(({ standardKey }) => standardKey !== '')
-  const byCode = groupBy(codedVariants, ({ scope, standardKey }) => scope + standardKey)
+  const byCode = Map.groupBy(codedVariants, ({ scope, standardKey }) => scope + standardKey)
   const overusedVariants = new Set([...byCode.values()].filter(isOverused).flat())
-  const byLocalKey = groupBy(codedVariants, ({ scope, localKey }) => scope + localKey)
+  const byLocalKey = Map.groupBy(codedVariants, ({ scope, localKey }) => scope + localKey)
 
   const rows = new Map<RecordFacts, RowIdentity>()
   for (const variant of variants) {
@@ -321,7 +320,7 @@ export function groupByTest<T extends RecordFacts>(
     }
     for (const result of variant.all) rows.set(result, row)
   }
-  return [...groupBy(results, (each) => rows.get(each)!.key)].map(([key, all]) => {
+  return [...Map.groupBy(results, (each) => rows.get(each)!.key)].map(([key, all]) => {
     const newest = all[0]!
     const { qualifiers, test } = rows.get(newest)!
     return { key, test, labels: buildLabels(newest, qualifiers, test), all }

@@ -3,7 +3,6 @@
  * have the same name, or share a code that is known to mean one thing.
  */
 import { codeSystemUri } from '../../primitives/terminology/code-systems.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { codeName } from '../code-names.ts'
 import type { RecordFacts } from '../facts.ts'
 import { isFillerName } from '../fillers.ts'
@@ -47,7 +46,7 @@ function codeProvesSame(key: string, named: readonly RecordFacts[]): boolean {
   const qualifiers = named.map(({ title }) => folded(title).match(QUALIFIERS)?.join() ?? '')
   if (distinct(qualifiers).length > 1) return false
   // A source that gives one code to two names uses it for a class, or as a filler.
-  const bySource = [...groupBy(named, ({ source }) => source).values()]
+  const bySource = [...Map.groupBy(named, ({ source }) => source).values()]
   if (bySource.some((own) => distinct(own.map(normalizedName)).length > 1)) return false
   // An illness has many names, such as "HTN". Any other name must resemble that of its code.
   const stem = folded(nameOfCode.replace(ALLERGY_TO, '')).slice(0, STEM_LENGTH)
@@ -74,9 +73,9 @@ export function groupSameConcept<T extends RecordFacts>(records: readonly T[]): 
     const [root, ...others] = new Set(group.map(rootOf))
     for (const each of others) parents.set(each, root!)
   }
-  for (const [meaning, group] of groupBy(records, normalizedName)) if (meaning) join(group)
+  for (const [meaning, group] of Map.groupBy(records, normalizedName)) if (meaning) join(group)
   const codeUses = records.flatMap((one) => publicKeys(one).map((key) => ({ key, one })))
-  const byCode = [...groupBy(codeUses, ({ key }) => key)].map(([key, sharing]) => {
+  const byCode = [...Map.groupBy(codeUses, ({ key }) => key)].map(([key, sharing]) => {
     const all = sharing.map(({ one }) => one)
     return { key, named: all.filter((one) => !isNameless(one)), nameless: all.filter(isNameless) }
   })
@@ -87,5 +86,5 @@ export function groupSameConcept<T extends RecordFacts>(records: readonly T[]): 
     const hasOneMeaning = new Set(named.map(rootOf)).size === 1
     join(hasOneMeaning ? [...named, ...unjoined] : unjoined)
   }
-  return [...groupBy(records, rootOf).values()]
+  return [...Map.groupBy(records, rootOf).values()]
 }

@@ -1,5 +1,4 @@
 /** Sorts a chart's diagnoses and operations by the lasting state or grave event that each names. */
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { hasFlag, type RecordFacts } from '../facts.ts'
 import { compare, textAt } from '../json.ts'
 import { standingOf } from '../standing.ts'
@@ -77,7 +76,7 @@ export function collectEvidence(records: readonly RecordFacts[], nowMs: number):
   const pairs = readMentions(records).flatMap((mention) =>
     [...mention.stated, ...mention.over].map((state) => ({ state, mention })),
   )
-  const byState = groupBy(pairs, ({ state }) => state)
+  const byState = Map.groupBy(pairs, ({ state }) => state)
   return STATES.flatMap((state) => {
     const all = (byState.get(state) ?? []).map(({ mention }) => mention)
     const roleOf = (each: Mention): string => {
@@ -86,9 +85,9 @@ export function collectEvidence(records: readonly RecordFacts[], nowMs: number):
       if (hasFlag(each.record, 'differential')) return ''
       return each.over.includes(state) ? 'history' : 'holding'
     }
-    const illnesses = groupBy(all, (each) => (state.isOtherTumour ? tumourKey(each) : ''))
+    const illnesses = Map.groupBy(all, (each) => (state.isOtherTumour ? tumourKey(each) : ''))
     return [...illnesses.values()].map((own) => {
-      const { holding = [], past = [], history = [] } = Object.fromEntries(groupBy(own, roleOf))
+      const { holding = [], past = [], history = [] } = Object.fromEntries(Map.groupBy(own, roleOf))
       return { state, holding, past, history }
     })
   })

@@ -1,5 +1,4 @@
 /** Tells of the results that were withdrawn from a culture because its organism got another name. */
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { RecordFacts } from '../facts.ts'
 import { distinct, textAt } from '../json.ts'
 import { ANTIMICROBIAL, susceptibilityCategoryOf } from '../microbiology.ts'
@@ -69,12 +68,12 @@ export function findUnconfirmed(
     findSuccessors(line, byContext, named, family).map((isolate) => ({ isolate, line })),
   )
   const remarksOn = (lines: readonly RecordFacts[]): string[] =>
-    [...groupBy(lines, formerNameOf)].map(([name, own]) => {
+    [...Map.groupBy(lines, formerNameOf)].map(([name, own]) => {
       const resistances = own.filter(showsResistance).map((each) => drugOf(each, own))
       return text.results.unconfirmed(name, distinct(resistances).sort())
     })
   return new Map(
-    [...groupBy(pairs, ({ isolate }) => isolate)].map(([isolate, own]) => [
+    [...Map.groupBy(pairs, ({ isolate }) => isolate)].map(([isolate, own]) => [
       isolate,
       remarksOn(own.map(({ line }) => line)),
     ]),

@@ -29,7 +29,6 @@ import type {
 import { dealingHash } from '../../primitives/calls/charts/charts.ts'
 import { decodeFlags } from '../../primitives/calls/charts/pack-labels.ts'
 import { VOLUME_LIMITS } from '../../primitives/calls/charts/volumes.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { VOLUMES_PROTOCOL } from '../../primitives/protocol.ts'
 import { originsOf, placeFinder, type Placement } from '../charts/placement.ts'
 import { detailsRecipients } from '../charts/read.ts'
@@ -144,7 +143,7 @@ const loggedPlace = ({ pack: { pack, root }, slot }: ChartEntry): Placement => (
 })
 
 const byPack = (places: readonly Placed[]): Placed[][] => [
-  ...groupBy(places, ({ name }) => name).values(),
+  ...Map.groupBy(places, ({ name }) => name).values(),
 ]
 
 /**

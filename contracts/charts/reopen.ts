@@ -2,7 +2,6 @@
 import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
 import { announcedBy, undoingChange } from '../../primitives/calls/charts/announcements.ts'
 import { chartsCalls, reopeningBytes } from '../../primitives/calls/charts/charts.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { records } from '../records/tables.ts'
 import { call, pass } from '../runtime/contract.ts'
 import type { ApplyContext, CheckContext } from '../runtime/contract.ts'
@@ -54,7 +53,10 @@ function markedAmong(
  * of that erasure opens.
  */
 function openFormatOne(context: ApplyContext, marked: readonly Marked[]): void {
-  for (const group of groupBy(marked, ({ erasure }) => erasure && bytesToText(erasure)).values()) {
+  for (const group of Map.groupBy(
+    marked,
+    ({ erasure }) => erasure && bytesToText(erasure),
+  ).values()) {
     const id = group[0]!.erasure
     const named = group.map(({ record }) => record)
     if (id === undefined) {

@@ -2,7 +2,6 @@
 import { crc32 } from 'node:zlib'
 import { array, fixedBytes, optional, struct, text, u32 } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { SEARCH_LIMITS, searchFields } from '../../privacy/keeper-kinds.ts'
 
 export const CANDIDATE_LIMITS = { records: 100_000, ...SEARCH_LIMITS } as const
@@ -59,7 +58,7 @@ export const candidatesAnswer = {
   tags: { proposedRecords: optional(groups) },
   wrap(found: Candidate[] | undefined): Message {
     if (found === undefined) return { kind: 'proposedRecords', value: null }
-    const alike = groupBy(found, (each) =>
+    const alike = Map.groupBy(found, (each) =>
       JSON.stringify([each.position, each.version, each.outline]),
     )
     const value = [...alike.values()].map((list) => {

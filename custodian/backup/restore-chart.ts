@@ -19,7 +19,6 @@ import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { isBackupCopy, placeNumberOf, recordIdOf } from '../../primitives/calls/charts/chart-log.ts'
 import type { Chart, ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
 import { PAGE_LIMITS } from '../../primitives/calls/charts/chart-requests.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { isPackFault, RECORD_LOST } from '../../primitives/custody/pack-fault.ts'
 import type { SealKeyPair } from '../../privacy/seal.ts'
 import {
@@ -218,7 +217,7 @@ async function packsToOpen(
 ): Promise<LoggedPack[]> {
   const unerasedEntries = chart.entries.filter(({ state }) => state !== 'erased')
   const packs: LoggedPack[] = []
-  for (const [{ pack: id }, entries] of groupBy(unerasedEntries, (entry) => entry.pack)) {
+  for (const [{ pack: id }, entries] of Map.groupBy(unerasedEntries, (entry) => entry.pack)) {
     const storedKeys = await keys.packs.getIntact(id)
     const slots = new Set(storedKeys?.entries.map(({ slot }) => slot))
     const lacksKeys = !entries.every(({ slot }) => slots.has(slot))

@@ -25,7 +25,6 @@ import {
   type ChartEntry,
 } from '../../primitives/calls/charts/chart-log.ts'
 import { isInternal } from '../../primitives/calls/charts/pack-labels.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { resourceIn } from '../search/item-terms.ts'
 
 /**
@@ -122,7 +121,7 @@ export function extractFacts(subject: Uint8Array, read: ReadEntry): Facts {
  */
 export function summarizeFacts(versions: readonly (Facts | null)[]): Facts[] {
   const openedVersions = versions.filter((each) => each !== null)
-  return [...groupBy(openedVersions, ({ type }) => type)].map(([type, sameType]) => ({
+  return [...Map.groupBy(openedVersions, ({ type }) => type)].map(([type, sameType]) => ({
     type,
     mayBeFile: sameType.some(({ mayBeFile }) => mayBeFile),
     date: null,

@@ -13,7 +13,6 @@ import {
 } from '../../primitives/calls/erasures.ts'
 import type { ErasureScope } from '../../primitives/calls/erasures.ts'
 import { errorCode } from '../../primitives/error.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
 import { latestVersions } from './proven-erasures.ts'
@@ -110,7 +109,7 @@ async function destroyLeftOverPacks(
   { keys, state, logger, signal }: DestroyParts,
   scopes: readonly ErasureScope[],
 ): Promise<void> {
-  const bySubject = groupBy(scopes, ({ subject }) => toHex(subject))
+  const bySubject = Map.groupBy(scopes, ({ subject }) => toHex(subject))
   const candidates: { pack: Uint8Array; afterMs: number }[] = []
   for (const [subject, subjectErasures] of bySubject) {
     for await (const { id, note } of keys.packs.find(subject, damageReporter(logger))) {

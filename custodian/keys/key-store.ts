@@ -6,7 +6,6 @@ import { sectionKeySchema } from '../../privacy/section-format.ts'
 import type { SectionKey } from '../../privacy/section-format.ts'
 import type { EncryptedFiles } from '../../storage/encrypted-files.ts'
 import type { VaultErrorCode } from '../../vault/errors.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import { foundBy, type StoreLayout } from '../lookup/indexed-files.ts'
 
@@ -129,7 +128,7 @@ function idOf(record: Uint8Array, version: number): Uint8Array { return concatBy
 
 /** Of each section: keys stand by section, and those of one in the order in which they came. */
 function newerHalf(keys: readonly SectionKeyEntry[]): SectionKeyEntry[] {
-  return [...groupBy(keys, ({ section }) => section).values()].flatMap((attempts) => attempts.slice(Math.ceil(attempts.length / 2)))
+  return [...Map.groupBy(keys, ({ section }) => section).values()].flatMap((attempts) => attempts.slice(Math.ceil(attempts.length / 2)))
 }
 
 function problem(code: VaultErrorCode, message: string, record: Uint8Array, version: number, section?: number): SteleError {

@@ -10,7 +10,6 @@ import { keptFinder, packAt } from '../../contracts/charts/kept-packs.ts'
 import { packs } from '../../contracts/charts/tables.ts'
 import type { RemoteState } from '../../datasets/remote-state.ts'
 import { originsBySlot } from '../../primitives/calls/charts/compactions.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { Reader } from '../../contracts/runtime/table.ts'
 import type { ReadParts } from '../../institution/charts/read-entries.ts'
 
@@ -58,7 +57,7 @@ export async function keysToDeal(
     if (proven[i] === undefined) return 'needless'
     const { subject, places } = proven[i]
     const entries: PackKeys['entries'][number][] = []
-    for (const [logged, list] of groupBy(places, (place) => place.logged)) {
+    for (const [logged, list] of Map.groupBy(places, (place) => place.logged)) {
       const stored = await store.getIntact(logged)
       const storedBySlot = new Map(stored?.entries.map((each) => [each.slot, each]))
       if (!list.every(({ loggedSlot }) => storedBySlot.has(loggedSlot))) return 'missing'

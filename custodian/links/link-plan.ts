@@ -14,7 +14,6 @@ import {
   type ChartEntry,
 } from '../../primitives/calls/charts/chart-log.ts'
 import { decodeFlags, type LabelKind } from '../../primitives/calls/charts/pack-labels.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { BACKUP_TIMES } from '../backup/backups.ts'
 
 /** What it takes to store a new version. */
@@ -82,7 +81,7 @@ export function relabelCalls(
   entries: readonly ChartEntry[],
   change: (entry: ChartEntry) => Partial<EntryLabels>,
 ): LinkCall[] {
-  const byKinds = groupBy(entries, ({ labels }) => labels.kinds.join())
+  const byKinds = Map.groupBy(entries, ({ labels }) => labels.kinds.join())
   return [...byKinds.values()].flatMap((alike) => {
     const records = alike.map((entry) => ({
       ...decodeFlags(flagsOf(entry)),

@@ -22,7 +22,6 @@ import {
   originalMark,
 } from '../../primitives/calls/charts/link-tags.ts'
 import { decodeFlags } from '../../primitives/calls/charts/pack-labels.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { distinct, fitsInEntry, type ChartLinks } from '../../institution/links/chart-links.ts'
 import { DOSE_TYPES, inferErasedCiter, type StoredFile } from './erased-citers.ts'
 import { importOf, StoredAccount, type StoredResource } from './stored-account.ts'
@@ -205,7 +204,7 @@ class LinkPlanner {
     )
     const kindOf = ({ entry, descriptor }: StoredFile): string =>
       importOf(entry) + descriptor.resourceType
-    const sameKind = groupBy(files, kindOf)
+    const sameKind = Map.groupBy(files, kindOf)
     const citesAny = (entry: ChartEntry): boolean => this.#tagsOf(newestOf(entry)).some(isCitation)
     const hasErasedDose = this.#accounts.some((account) =>
       account.log.chart.entries.some((each) => isErased(each) && account.isOf(DOSE_TYPES, each)),
@@ -230,7 +229,7 @@ class LinkPlanner {
       .filter(([, { tags }]) => this.#isComplete || !isFile(tags))
       .map(([{ labels }, planned]) => ({ ...planned, kinds: labels.kinds }))
       .sort((a, b) => sendingOrder(a.tags) - sendingOrder(b.tags))
-    const groups = groupBy(relabellings, ({ account, kinds, tags }) =>
+    const groups = Map.groupBy(relabellings, ({ account, kinds, tags }) =>
       [sendingOrder(tags), this.#accounts.indexOf(account), kinds].join(),
     )
     return [...groups.values()].flatMap((sameKind) => {

@@ -31,7 +31,6 @@ import { NAMED_MAX, type VersionLimit } from '../../primitives/calls/charts/char
 import { asNoNews } from '../../primitives/calls/charts/no-news.ts'
 import { decodeFlags, firstHalf } from '../../primitives/calls/charts/pack-labels.ts'
 import { hasTag, linkedFold, madeFrom } from '../../primitives/calls/charts/record-links.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { memoize } from '../../primitives/collections/memoize.ts'
 import type { Random } from '../../primitives/ports.ts'
 import { retry } from '../../primitives/async/retry.ts'
@@ -186,7 +185,7 @@ async function storeVersions(
 ): Promise<boolean> {
   const isChartChanged = (error: unknown): boolean => resultOf(error) === 'CHART_CHANGED'
   let storedCount = 0
-  for (const sameKinds of groupBy(due, ({ entry }) => entry.labels.kinds.join()).values()) {
+  for (const sameKinds of Map.groupBy(due, ({ entry }) => entry.labels.kinds.join()).values()) {
     const { kinds } = sameKinds[0]!.entry.labels
     for (let at = 0; at < sameKinds.length; at += VERSIONS_PER_IMPORT) {
       const batch = new Map(

@@ -11,7 +11,6 @@ import { instanceOf, typeAndCodes } from '../../institution/charts/resource-entr
 import { toHex } from '../../primitives/bytes.ts'
 import { recordIdOf, type ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
 import { hasTag } from '../../primitives/calls/charts/record-links.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { AccountToLink } from './link-plan.ts'
 import type { StoredAccount } from './stored-account.ts'
 
@@ -53,7 +52,7 @@ export async function readSenderNames(
     (namesRead.get(entry) ?? []).map((name) => ({ name, entry })),
   )
   return {
-    byName: groupBy(pairs, ({ name }) => name),
+    byName: Map.groupBy(pairs, ({ name }) => name),
     erased: renamed.filter(({ state }) => state === 'erased'),
     isComplete: kept.every((entry) => namesRead.has(entry)),
   }

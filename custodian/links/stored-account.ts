@@ -22,7 +22,6 @@ import { recordIdOf, tagsOf, type ChartEntry } from '../../primitives/calls/char
 import { isLinkTag } from '../../primitives/calls/charts/link-tags.ts'
 import { isInternal } from '../../primitives/calls/charts/pack-labels.ts'
 import { hasTag } from '../../primitives/calls/charts/record-links.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { memoize } from '../../primitives/collections/memoize.ts'
 import { createTagDictionary, type TagDictionary } from '../../privacy/tags.ts'
 import { everTagged } from '../../institution/charts/log-index.ts'
@@ -121,7 +120,7 @@ export class StoredAccount {
   storedWith(entry: ChartEntry): readonly ChartEntry[] {
     // The followed log grows in place, so the entries are grouped again for an unknown import.
     if (this.#imports?.has(importOf(entry)) !== true)
-      this.#imports = groupBy(this.log.chart.entries, importOf)
+      this.#imports = Map.groupBy(this.log.chart.entries, importOf)
     return this.#imports.get(importOf(entry))!
   }
 
@@ -131,7 +130,7 @@ export class StoredAccount {
    */
   async *inputsOf(entries: readonly ChartEntry[]): AsyncGenerator<StoredResource[]> {
     let batch: ChartEntry[] = []
-    for (const importEntries of groupBy(entries, importOf).values()) {
+    for (const importEntries of Map.groupBy(entries, importOf).values()) {
       const linked = this.storedWith(importEntries[0]!).filter((each) =>
         this.isOf(LINKED_TYPES, each),
       )
@@ -186,7 +185,7 @@ export class StoredAccount {
   /** Yields the resources of each import, unless one of its records did not open. */
   async *#readImports(entries: readonly ChartEntry[]): AsyncGenerator<StoredResource[]> {
     const resources = await this.#read(entries, { withFiles: false })
-    for (const openedResources of groupBy(resources, ({ entry }) => importOf(entry)).values()) {
+    for (const openedResources of Map.groupBy(resources, ({ entry }) => importOf(entry)).values()) {
       const { entry } = openedResources[0]!
       const importResources = needsRecords(openedResources)
         ? await this.#read(this.storedWith(entry), { withFiles: true })

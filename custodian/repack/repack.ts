@@ -15,7 +15,6 @@ import { asNoNews } from '../../primitives/calls/charts/no-news.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { RpcRecordVersion } from '../../primitives/rpc-types.ts'
 import { collectBytes, openSection } from '../../privacy/decrypt-section.ts'
 import { PACK_BYTES } from '../../privacy/packs/pack-format.ts'
@@ -108,7 +107,7 @@ export async function repackChart(
 
   let repacked = 0
   let raised = 0
-  for (const group of groupBy(entries, ({ kinds }) => kinds.join()).values()) {
+  for (const group of Map.groupBy(entries, ({ kinds }) => kinds.join()).values()) {
     const stored = await storeGroup(services, subject, group, options)
     repacked += stored.entries.size
     raised += stored.raised
@@ -188,7 +187,7 @@ async function readCopies(
     retry(client, () => client.callSigned('record_list', { ...listParams, ...page })),
   )
   const current = new Map(listedVersions.map((each) => [each.record, each]))
-  const originalsByEntryKey = groupBy(originalsToRepack, ({ record }) => entryKeyOf(record))
+  const originalsByEntryKey = Map.groupBy(originalsToRepack, ({ record }) => entryKeyOf(record))
   const results = new Map<Original, RecordCopy | LeftReason>()
   await forEachBounded(originalsToRepack, IMPORT_DEFAULTS.atOnce, async (original) => {
     // Only one record can have an entry key, so of several the first gets it.

@@ -13,7 +13,6 @@
  */
 import { LRUCache } from 'lru-cache'
 import { entriesUpTo } from '../../primitives/collections/cache-limit.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { bytesToText, compareBytes, equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { SEARCH_LIMITS } from '../../primitives/calls/search.ts'
 import type { StoredSegment } from '../../primitives/calls/search.ts'
@@ -446,7 +445,7 @@ export class SegmentWriter {
 
 /** Joins each patient's items. Of two with the same version, such as her identity, the later stays. */
 function joinByPatient(all: readonly PatientItems[]): PatientItems[] {
-  return [...groupBy(all, ({ subject }) => toHex(subject)).values()].map((own) => {
+  return [...Map.groupBy(all, ({ subject }) => toHex(subject)).values()].map((own) => {
     const items = own.flatMap((each) => each.items)
     return {
       subject: own[0]!.subject,

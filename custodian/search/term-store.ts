@@ -15,7 +15,6 @@ import { firstHalf } from '../../primitives/calls/charts/pack-labels.ts'
 import { array, boolean, decode, encode, struct } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { namesIn, withFile } from '../../storage/disk.ts'
 import { EncryptedFiles } from '../../storage/encrypted-files.ts'
 import { fileCipher } from '../../storage/file-cipher.ts'
@@ -134,7 +133,7 @@ export class TermStore {
           .filter(({ value }) => affects(erasure, { versions: value }))
           .map(({ file }) => ({ id: file, erasure })),
       )
-      for (const ofOneFile of groupBy(affected, ({ id }) => toHex(id)).values()) {
+      for (const ofOneFile of Map.groupBy(affected, ({ id }) => toHex(id)).values()) {
         const { id } = ofOneFile[0]!
         const fileErasures = ofOneFile.map(({ erasure }) => erasure)
         const file = await this.#readOrDestroy(id)

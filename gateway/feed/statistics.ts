@@ -9,7 +9,6 @@ import type { FeedSender, MessageHeading } from '../../client/portal/feed.ts'
 import { readHeader } from '../../interop/hl7v2/ack.ts'
 import { senderOf } from '../../interop/senders.ts'
 import { errorCode } from '../../primitives/error.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { noMetrics, type MetricsRegister } from '../../primitives/ports.ts'
 import type { Grant } from '../auth/caller.ts'
 import type { GatewayContext } from '../core/context.ts'
@@ -168,7 +167,10 @@ export class SenderStatistics {
   }
 
   list(nowMs = Date.now()): FeedSender[] {
-    const held = groupBy(this.#context.service(ReviewQueue).held, ({ heading }) => heading.sender)
+    const held = Map.groupBy(
+      this.#context.service(ReviewQueue).held,
+      ({ heading }) => heading.sender,
+    )
     const fromMinute = nowMs / MINUTE_MS - HOUR_MINUTES
     return [...this.#tallies].map(([name, { sinceMs, minutes, ...shown }]) => {
       const recent = minutes.filter(([minute]) => minute > fromMinute)

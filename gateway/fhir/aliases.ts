@@ -9,7 +9,6 @@
  * encrypted copy of an alias that is stored in the chart, from which alias-recovery.ts rebuilds
  * this store.
  */
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { Caller } from '../auth/caller.ts'
 import { callersOf } from '../auth/enrolled.ts'
 import { clientIdOf, Clients, privateSpaceOf } from '../clients/clients.ts'
@@ -97,7 +96,7 @@ export class Aliases {
   ): Promise<T[]> {
     const store = await this.#store()
     const missing: T[] = []
-    for (const [prefix, ofChart] of groupBy(aliases, ({ type, id }) => prefixOf(type, id))) {
+    for (const [prefix, ofChart] of Map.groupBy(aliases, ({ type, id }) => prefixOf(type, id))) {
       const list = await this.#lists.read(prefix)
       for (const each of ofChart) {
         const { type, alias, id, isOneWay } = each
@@ -118,7 +117,7 @@ export class Aliases {
   async setInSpace(space: string, aliases: readonly Alias[]): Promise<void> {
     const store = await this.#store()
     const chosen = aliases.filter(({ alias, id }) => alias !== id)
-    for (const [prefix, list] of groupBy(chosen, ({ type, id }) => prefixOf(type, id))) {
+    for (const [prefix, list] of Map.groupBy(chosen, ({ type, id }) => prefixOf(type, id))) {
       await this.#context.locks.run(`aliases ${prefix}`, async () => {
         // The chart's list comes first, because erasure finds the aliases through it.
         const added = list.map(({ type, alias, id }) => [`${space} ${type}/${id}`, alias])
@@ -204,7 +203,7 @@ export class Aliases {
     const isInSpace = (name: string): boolean =>
       name.includes(' ') ? name.startsWith(`${space} `) : seesSharedAliases
     const list = space === undefined ? all : all.filter(([name]) => isInSpace(name))
-    const byName = groupBy(list, ([name]) => name.slice(name.indexOf(' ') + 1))
+    const byName = Map.groupBy(list, ([name]) => name.slice(name.indexOf(' ') + 1))
     return new Map([...byName].map(([name, each]) => [name, each.map(([, alias]) => alias)]))
   }
 

@@ -17,7 +17,6 @@ import {
 } from '../../primitives/calls/charts/chart-log.ts'
 import type { ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
 import { isInternal } from '../../primitives/calls/charts/pack-labels.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { RESOURCE_TYPES } from '../../primitives/terminology/resource-types.ts'
 import type { RpcDamagedPacks } from '../../primitives/rpc-types.ts'
 import { createTagDictionary, type TagMeaning } from '../../privacy/tags.ts'
@@ -113,7 +112,7 @@ async function isAnyKeyMissing(
   entries: readonly ChartEntry[],
 ): Promise<boolean> {
   let isMissing = false
-  for (const [{ pack }, ofPack] of groupBy(entries, (entry) => entry.pack)) {
+  for (const [{ pack }, ofPack] of Map.groupBy(entries, (entry) => entry.pack)) {
     const slotsWithKey = new Set((await custodian.packNotes(pack)).map(({ slot }) => slot))
     if (ofPack.some(({ slot }) => !slotsWithKey.has(slot))) isMissing = true
   }
@@ -189,7 +188,7 @@ export async function describeLosses(
   const affectingReaders = losses.filter(
     ({ damaged, entries }) => !damaged.moved && entries.length > 0,
   )
-  for (const [subject, lossesOfChart] of groupBy(
+  for (const [subject, lossesOfChart] of Map.groupBy(
     affectingReaders,
     ({ damaged }) => damaged.subject,
   )) {

@@ -11,7 +11,6 @@ import { concatBytes, toHex } from '../../primitives/bytes.ts'
 import type { ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
 import { firstHalf } from '../../primitives/calls/charts/pack-labels.ts'
 import { errorCode } from '../../primitives/error.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { RpcIndexPacks } from '../../primitives/rpc-types.ts'
 import { chunkCount, type BlobRef } from '../../privacy/blob.ts'
 import {
@@ -96,7 +95,7 @@ export async function* findEntries(
   entries: readonly ChartEntry[],
 ): AsyncGenerator<FoundEntry> {
   const { client, packs, signal } = parts
-  const entriesByPack = [...groupBy(entries, (entry) => toHex(entry.pack.pack))]
+  const entriesByPack = [...Map.groupBy(entries, (entry) => toHex(entry.pack.pack))]
   // Packs that follow each other are usually in the same compacted pack, so the last downloads are
   // kept.
   const blobs = new LRUCache<string, Promise<EntryFinder | undefined>>({ max: DOWNLOADS_AT_ONCE })

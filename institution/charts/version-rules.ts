@@ -9,7 +9,6 @@ import {
   isWithinConfidentiality as isAtMostAsConfidential,
   type Confidentiality,
 } from '../../primitives/calls/labels.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 
 /** A version that this institution has stored, compared with the resource at hand. */
 export interface StoredVersion {
@@ -43,7 +42,7 @@ export function versionsByName(resources: readonly KnownResource[]): KnownResour
     if (a.changedMs === undefined || b.changedMs === undefined) return 0
     return a.changedMs - b.changedMs
   }
-  return [...groupBy(resources, ({ name }) => name).values()].map((versions) =>
+  return [...Map.groupBy(resources, ({ name }) => name).values()].map((versions) =>
     versions.toReversed().sort(byTime),
   )
 }

@@ -9,7 +9,6 @@
 import { toHex } from '../../primitives/bytes.ts'
 import type { MembershipChange } from '../../primitives/calls/membership.ts'
 import type { ChangeTerms } from '../../primitives/calls/planned-change.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { PLANS_PROTOCOL, runsProtocol } from '../../primitives/protocol.ts'
 import type { RpcCustodyStatus, RpcMembership } from '../../primitives/rpc-types.ts'
 import { releaseQuorum } from '../../primitives/signed-head.ts'
@@ -131,7 +130,7 @@ function discardEffects(
   const obstacle = (group: Group): string | undefined => whyUnrepairable(group, discard, situation)
   const losses: Loss[] = []
   const risks: string[] = []
-  for (const sameCause of groupBy(
+  for (const sameCause of Map.groupBy(
     belowThreshold,
     (group) => `${group.custodian} ${obstacle(group)}`,
   ).values()) {

@@ -15,7 +15,6 @@ import { DIRECTORY_TYPES } from '../../interop/fhir/sensitivity.ts'
 import { packLevel } from '../../interop/fhir/import/spread.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { isForInstitutionChart } from '../writes/institution-chart.ts'
 import { claimIdentity, requirePatient, requireTagKey } from '../enrolment/identity-check.ts'
 import type { Institution } from '../core/institution.ts'
@@ -174,7 +173,7 @@ export function resourceSelector(
   const names = plan
     .shared()
     .flatMap((resource) => namesFor(resource).map((name) => ({ name, resource })))
-  const shared = groupBy(names, ({ name }) => name)
+  const shared = Map.groupBy(names, ({ name }) => name)
   return ({ patient }) => {
     const selected = new Set(plan.resourcesOf(patient!))
     // The iteration also visits what it adds, so it follows chains of citations.

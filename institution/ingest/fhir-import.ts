@@ -8,7 +8,6 @@ import { resolverOf } from '../../interop/fhir/facets.ts'
 import type { ImportPlan, PlannedResource } from '../../interop/fhir/import/plan.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 import { collectable } from '../writes/collection.ts'
 import { isForInstitutionChart } from '../writes/institution-chart.ts'
@@ -187,7 +186,7 @@ async function storeFhirPatients(job: ImportJob, routes: readonly Route[]): Prom
   const isRequired = options.format === 2
   const isExported = ({ isConverted }: PlannedResource): boolean => !(hasUpdates && isConverted)
   const select = resourceSelector(plan, isPacked)
-  const byAccount = [...groupBy(routes, (route) => toHex(route.subject)).values()]
+  const byAccount = [...Map.groupBy(routes, (route) => toHex(route.subject)).values()]
   await forEachBounded(byAccount, isPacked ? PATIENTS_AT_ONCE : 1, async (ofAccount) => {
     for (const route of ofAccount) {
       const resources = select(route).filter(isExported)

@@ -10,7 +10,6 @@ import type { PlannedResource } from '../../interop/fhir/import/plan.ts'
 import { stateOf } from '../../interop/updates/state.ts'
 import type { Resource } from '../../interop/updates/view.ts'
 import { AFFECTING_TYPES, mayAffectOthers } from '../../interop/updates/written.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { withAnswers } from '../core/answers.ts'
 import type { Institution } from '../core/institution.ts'
 import { withCustodian } from '../core/with-custodian.ts'
@@ -152,7 +151,7 @@ async function updateAffectedRecords(
     (each) => AFFECTING_TYPES.has(each.resourceType) && mayAffectOthers(jsonOf(each)),
   )
   // The writes of several callers may share a pack.
-  const byCaller = groupBy(affecting, ({ by, mayChange }) => JSON.stringify([by, mayChange]))
+  const byCaller = Map.groupBy(affecting, ({ by, mayChange }) => JSON.stringify([by, mayChange]))
   for (const causes of byCaller.values()) {
     const { source, indexSoon } = options
     const { by = options.by, mayChange } = causes[0]!

@@ -17,7 +17,6 @@ import {
 } from '../../interop/fhir/originals.ts'
 import { partsOf, quotes, TRAIL_TYPES, wordsOfFile } from '../../interop/fhir/originals.ts'
 import { parseOnce } from '../../interop/fhir/parse-once.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { memoize } from '../../primitives/collections/memoize.ts'
 
 export interface Linkable extends Pick<
@@ -129,7 +128,7 @@ export class InputLinks<Resource extends Linkable> {
     const citations = possibleCiters.flatMap((citer) =>
       this.citedBy(citer).inside.map((cited) => ({ citer, cited })),
     )
-    const citers = groupBy(citations, ({ cited }) => cited)
+    const citers = Map.groupBy(citations, ({ cited }) => cited)
     const addFollower = (resource: Resource, cause: Resource | undefined): void => {
       if (cause !== undefined && !causes.has(resource)) causes.set(resource, causes.get(cause)!)
     }
@@ -154,7 +153,7 @@ export class InputLinks<Resource extends Linkable> {
         const names = [resource.reference, `urn:uuid:${resource.id}`, ...citableNames(resource)]
         return [...new Set(names)].map((citedAs) => ({ citedAs, resource }))
       })
-      this.#resourcesByName = groupBy(named, ({ citedAs }) => citedAs)
+      this.#resourcesByName = Map.groupBy(named, ({ citedAs }) => citedAs)
     }
     return this.#resourcesByName.get(name)?.map(({ resource }) => resource) ?? []
   }

@@ -15,7 +15,6 @@ import type { KnownResource } from '../../interop/fhir/record.ts'
 import { localName } from '../../interop/fhir/references.ts'
 import { originOf } from '../../interop/updates/keys.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { createTagDictionary, type TagMeaning } from '../../privacy/tags.ts'
 import { askOnce, withAnswers, type SharedAnswers } from '../core/answers.ts'
 import { mayHaveRemovedRecords } from '../charts/log-index.ts'
@@ -294,7 +293,7 @@ function withOrphans(
 ): Barred {
   if (accessories.length === 0) return alreadyBarred
   const barred = new Map(alreadyBarred)
-  const citers = groupBy(
+  const citers = Map.groupBy(
     resources.flatMap((known) =>
       linksOf(parseResource(known.resource)).map(({ target }) => ({ known, target })),
     ),

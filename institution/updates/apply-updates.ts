@@ -27,7 +27,6 @@ import {
   lastRegistrationMs,
   wasRevived,
 } from '../../interop/updates/patient-stamps.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { withAnswers } from '../core/answers.ts'
 import { collectable, collectionRule } from '../writes/collection.ts'
 import { requireTagKey } from '../enrolment/identity-check.ts'
@@ -211,8 +210,8 @@ async function storeInChart(
 ): Promise<Set<string>> {
   const chartDrafts = changed.filter((each) => each.chart === chart).map(({ draft }) => draft)
   const allowedDrafts = chartDrafts.filter((draft) => !forbidden.has(draft))
-  const newestFirst = [...groupBy(allowedDrafts, ({ name }) => name).values()].flatMap((versions) =>
-    versions.reverse(),
+  const newestFirst = [...Map.groupBy(allowedDrafts, ({ name }) => name).values()].flatMap(
+    (versions) => versions.reverse(),
   )
   const storedNames = new Set<string>()
   // Even with nothing to store, it finishes a relabelling that a crash cut short.

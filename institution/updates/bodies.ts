@@ -11,7 +11,6 @@ import {
   type ChartEntry,
 } from '../../primitives/calls/charts/chart-log.ts'
 import { isInternal } from '../../primitives/calls/charts/pack-labels.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { updatePending, type StoredRecord } from '../writes/chart-writes.ts'
 import { retry } from '../core/retry.ts'
 
@@ -106,7 +105,7 @@ async function requireNoneOutOfReach(
   packs: ReadParts['packs'],
   unread: readonly ChartEntry[],
 ): Promise<void> {
-  for (const [{ pack }, list] of groupBy(unread, (entry) => entry.pack)) {
+  for (const [{ pack }, list] of Map.groupBy(unread, (entry) => entry.pack)) {
     const slotsWithKey = new Set((await packs.getIntact(pack))?.entries.map(({ slot }) => slot))
     if (list.some(({ slot }) => slotsWithKey.has(slot)) || (await awaitsNodes(client, pack)))
       throw updatePending('a record is out of reach')

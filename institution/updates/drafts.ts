@@ -20,7 +20,6 @@ import { halvesOf, PANEL } from '../../interop/updates/halves.ts'
 import { digestOf, stateOf } from '../../interop/updates/state.ts'
 import type { Resource, Update } from '../../interop/updates/view.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { saysTheSame } from '../charts/news-rule.ts'
 import { latestVersion } from '../charts/stored-chart.ts'
 import type { CurrentChart } from './current-chart.ts'
@@ -99,7 +98,7 @@ export async function draftUpdate(
   // What is not stored still lends its codes, authors and labels to what cites it, so it is planned
   // too. The new versions come first, and so keep their positions in `planned`.
   const context = [patient, ...update.resources, ...update.unchanged, ...clinical]
-  const allResources = [...groupBy([...resources, ...context], nameOf).values()].map(
+  const allResources = [...Map.groupBy([...resources, ...context], nameOf).values()].map(
     ([first]) => first!,
   )
   const judged = planResources(

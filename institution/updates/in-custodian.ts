@@ -6,7 +6,6 @@ import type { LabellerOptions } from '../../interop/labels/labeller.ts'
 import { topicsOf } from '../../interop/labels/verdict.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { sha256Hex } from '../../primitives/hash.ts'
 import type { ImportRun } from '../writes/import-run.ts'
 import { retry } from '../core/retry.ts'
@@ -83,7 +82,7 @@ function addToRun({ run, sentAs }: UpdateCaller, response: UpdateResponse): void
   const [lastStored] = stored.at(-1) ?? []
   if (lastStored) run.countSent(lastStored.subject, stored.length, stored.length)
   for (const [each, version] of stored) run.countStored(each.subject, resourceOf(each), version)
-  for (const list of groupBy(offered, ({ subject }) => toHex(subject)).values())
+  for (const list of Map.groupBy(offered, ({ subject }) => toHex(subject)).values())
     run.countOffered(list[0]!.subject, list.map(resourceOf))
 }
 

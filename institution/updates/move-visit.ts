@@ -21,7 +21,6 @@ import { toHex } from '../../primitives/bytes.ts'
 import { newestOf } from '../../primitives/calls/charts/chart-log.ts'
 import { CHART_LIMITS } from '../../primitives/calls/charts/charts.ts'
 import { linkedFold, madeFrom } from '../../primitives/calls/charts/record-links.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { applyUpdates, openChart, type UpdateContext } from './apply-updates.ts'
 import { draftCopies, type Copies } from './move-copies.ts'
 import { makeExcerpt, isMessage, isOfPerson } from './move-excerpts.ts'
@@ -184,7 +183,7 @@ async function withdraw(
   const files = [...visit.members]
     .flatMap((each) => visit.supportingRecords(each))
     .filter((each) => typeOf(each.resource) === 'Binary' && !stillCited.has(each))
-  const byChart = groupBy([...visit.members, ...files].reverse(), ({ chart }) => chart)
+  const byChart = Map.groupBy([...visit.members, ...files].reverse(), ({ chart }) => chart)
   for (const [{ scope }, toWithdraw] of byChart) {
     while (toWithdraw.length > 0) {
       const records = toWithdraw

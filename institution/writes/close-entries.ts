@@ -9,7 +9,6 @@ import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { flagsOf, tagsOf, type ChartEntry } from '../../primitives/calls/charts/chart-log.ts'
 import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
 import { decodeFlags, type LabelKind } from '../../primitives/calls/charts/pack-labels.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { TagMeaning } from '../../privacy/tags.ts'
 import { changeChart, sendChartCall } from './chart-writes.ts'
 import type { RequiredLevel, UnderLabelledRecord } from './earlier-labels.ts'
@@ -116,7 +115,7 @@ export async function sendLabels(
   onRelabelled?: (count: number) => void,
 ): Promise<void> {
   let { revision } = chart.log.head
-  for (const withSameKinds of groupBy(changed, ({ kinds }) => kinds.join()).values()) {
+  for (const withSameKinds of Map.groupBy(changed, ({ kinds }) => kinds.join()).values()) {
     for (const part of divideLabels(withSameKinds)) {
       const labels = packLabelsOf(part, withSameKinds[0]!.kinds, client.random)
       await sendChartCall(client, 'relabel', {

@@ -14,7 +14,6 @@ import { encodeFlags, LABEL_KINDS } from '../../primitives/calls/charts/pack-lab
 import type { EntryFlags, LabelKind } from '../../primitives/calls/charts/pack-labels.ts'
 import { decode } from '../../primitives/codec.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 import { askOnce, type SharedAnswers } from '../core/answers.ts'
 import { EarlierLabels } from './earlier-labels.ts'
@@ -96,7 +95,7 @@ async function readRules(parts: Asker, subject: Uint8Array): Promise<Rules> {
   const collectionLimits = inForce.filter(({ rules }) =>
     rules.some(({ actions }) => actions.includes('collect')),
   )
-  return [...groupBy(collectionLimits, ({ owner }) => owner)].map(([owner, directives]) => ({
+  return [...Map.groupBy(collectionLimits, ({ owner }) => owner)].map(([owner, directives]) => ({
     owner: fromHex(owner),
     isRefused: refusalOf(parts, directives),
   }))

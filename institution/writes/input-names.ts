@@ -23,7 +23,6 @@ import { areTwoServers, fullName, indexReferences } from '../../interop/fhir/ref
 import { identifiersOf } from '../../interop/fhir/search.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { firstHalf } from '../../primitives/calls/charts/pack-labels.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { memoize } from '../../primitives/collections/memoize.ts'
 import { createTagDictionary, type TagMeaning } from '../../privacy/tags.ts'
 import { everTagged } from '../charts/log-index.ts'
@@ -242,7 +241,7 @@ function inputFinder(
     const pairs = all.flatMap((known) =>
       identifiersOf(parseResource(known.resource)['identifier']).map((each) => ({ known, each })),
     )
-    return groupBy(pairs, ({ each }) => identifierKey(each))
+    return Map.groupBy(pairs, ({ each }) => identifierKey(each))
   })
   return ({ reference, identifier, type }, from) => {
     const targetName = fullName(reference, from.reference)
@@ -265,7 +264,7 @@ async function findTitled(
   targets: readonly StoredTarget[],
 ): Promise<Set<string>> {
   const titledIds = new Set<string>()
-  for (const [subject, accountTargets] of groupBy(targets, (each) => toHex(each.subject))) {
+  for (const [subject, accountTargets] of Map.groupBy(targets, (each) => toHex(each.subject))) {
     const ids = [...new Set(accountTargets.map(({ record }) => toHex(record)))].map(fromHex)
     for (let at = 0; at < ids.length; at += TITLES_PER_REQUEST) {
       const asked = { subject: fromHex(subject), records: ids.slice(at, at + TITLES_PER_REQUEST) }

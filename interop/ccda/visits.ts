@@ -5,7 +5,6 @@
  * after all resources have their ids, so those stay what they were in every release.
  */
 import { listOf, lookUp, objectOf, textAt } from '../../clinical/json.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { numberOf, numbersOf, timeOf } from '../updates/elements.ts'
 import {
   citeJoined,
@@ -74,7 +73,7 @@ export class Visits {
   /** Joins the mentions in the output, and points the entries and the original at the visits. */
   finish(original: Reference): void {
     const output = this.#output
-    const byPlace = groupBy([...this.#mentions.values()], ({ place }) => place)
+    const byPlace = Map.groupBy([...this.#mentions.values()], ({ place }) => place)
     const mentions = PLACES.flatMap((place) => byPlace.get(place) ?? [])
     // An undated mention fits every visit, so it is placed once all of them are known.
     for (const each of mentions) if (timeOf(each.resource) !== '') this.#place(each)

@@ -1,7 +1,6 @@
 /** Parses a CDA document into a tree of elements, and finds elements in it. */
 import { SaxesParser, type SaxesTagNS } from 'saxes'
 import { SteleError } from '../../primitives/error.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { Spend } from '../conversion.ts'
 import { declaredEncodingOf } from '../fhir/import/text.ts'
 import { checkLimit } from './limits.ts'
@@ -99,7 +98,7 @@ function childrenNamed(element: Element, name: string): Element[] {
   if (!indexes.has(element))
     indexes.set(
       element,
-      groupBy(children(element), (each) => each.name),
+      Map.groupBy(children(element), (each) => each.name),
     )
   return indexes.get(element)!.get(name) ?? []
 }

@@ -1,7 +1,6 @@
 /**
  * Groups the resources of an import plan by patient, and marks those that are no longer current.
  */
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { valuesAt, type JsonObject } from '../fhir/json.ts'
 import type { ImportPlan, PlannedPatient, PlannedResource } from '../fhir/import/plan.ts'
 import { localName } from '../fhir/references.ts'
@@ -12,13 +11,13 @@ import type { SourceResource } from './deidentifier.ts'
 export type Deletions = ReadonlyMap<string, readonly ImportWarning[]>
 
 export function deletionsOf(warnings: readonly ImportWarning[]): Deletions {
-  return groupBy(warnings, ({ reference = '' }) => localName(reference))
+  return Map.groupBy(warnings, ({ reference = '' }) => localName(reference))
 }
 
 /** One patient's resources at a time, and last those that belong to nobody. */
 export function* chartsOf(plan: ImportPlan, deletions: Deletions): Generator<SourceResource[]> {
   // A resource that names several patients, such as a mother and her child, goes with its subject.
-  const unassigned = groupBy(plan.unassigned(), ({ patient }) => patient)
+  const unassigned = Map.groupBy(plan.unassigned(), ({ patient }) => patient)
   for (const patient of plan.patients) {
     const resources = [...plan.resourcesOf(patient), ...(unassigned.get(patient.reference) ?? [])]
     unassigned.delete(patient.reference)
@@ -36,7 +35,7 @@ function markOutdated(
   resources: readonly PlannedResource[],
   deletions: Deletions,
 ): SourceResource[] {
-  const byName = groupBy(resources, ({ name }) => name)
+  const byName = Map.groupBy(resources, ({ name }) => name)
   return resources.map((resource) => {
     const versions = byName.get(resource.name)!
     if (versions[0] !== resource) return { ...resource, outdated: 'superseded' }

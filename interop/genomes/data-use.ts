@@ -1,5 +1,4 @@
 /** Use limits in the terms of GA4GH's Data Use Ontology (DUO), and whether they allow a use. */
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { genomicsError, quote } from './errors.ts'
 
 /** Shorthand → DUO number. */
@@ -128,7 +127,7 @@ const nameOf = (term: string): string => term.split('=', 1)[0]!
  */
 export function allowsUse(limits: readonly string[], use: DataUse, nowMs: number): boolean {
   const today = new Date(nowMs).toISOString().slice(0, 10)
-  const terms = [...groupBy(limits, nameOf)].map(([name, same]) => ({
+  const terms = [...Map.groupBy(limits, nameOf)].map(([name, same]) => ({
     name,
     values: same.map((term) => term.slice(name.length + 1)),
   }))

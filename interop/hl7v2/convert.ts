@@ -1,6 +1,5 @@
 /** Converts HL7 v2 messages to FHIR R4. It loads a large library, so import it only when needed. */
 import { SteleError } from '../../primitives/error.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { Conversion, ConvertOptions } from '../conversion.ts'
 import { boilerplateOf, senderOf, type Senders } from '../senders.ts'
 import { readHeader, type Header } from './ack.ts'
@@ -80,7 +79,9 @@ export function convertMessage(
   const sender = { facility: facilityOf(message), spend: message.spend }
   const [head, ...groups] = cutBefore(segments, ({ name }) => name === 'PID')
   // Without any PID, the empty group makes `patientKey` throw.
-  const byPatient = groupBy(groups.length > 0 ? groups : [[]], ([pid]) => patientKey(pid, sender))
+  const byPatient = Map.groupBy(groups.length > 0 ? groups : [[]], ([pid]) =>
+    patientKey(pid, sender),
+  )
   if (byPatient.size === 1) {
     return {
       header,
@@ -222,7 +223,7 @@ function countUnmapped(segments: readonly Segment[]): string[] {
     ENVELOPE_SEGMENTS.has(segment.name) ? [] : segment.unread(),
   )
   // Whole segments come first, because a long warning is cut short.
-  return [...groupBy(unread, (name) => name)]
+  return [...Map.groupBy(unread, (name) => name)]
     .sort(([a], [b]) => Number(a.includes('-')) - Number(b.includes('-')))
     .map(([name, { length }]) => `${name} (${length})`)
 }

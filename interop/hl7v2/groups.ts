@@ -3,7 +3,6 @@
  * lines of each text.
  */
 import { outerGroupOf } from '../../clinical/sub-id.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { Segment } from './message.ts'
 import { textOf } from './observation-value.ts'
 
@@ -25,11 +24,11 @@ export function findGroups(segments: readonly Segment[]): Set<string> {
   const lines = segments.filter(groupOf)
   const isShared = (group: readonly Segment[]): boolean => new Set(group.map(codeOf)).size > 1
   const shared = new Set(
-    [...groupBy(lines, groupOf)].flatMap(([name, group]) => (isShared(group) ? [name] : [])),
+    [...Map.groupBy(lines, groupOf)].flatMap(([name, group]) => (isShared(group) ? [name] : [])),
   )
   const runStarts = lines.filter((obx, at) => at === 0 || codeOf(obx) !== codeOf(lines[at - 1]!))
   const evidence = [lines.filter(namesSubject), runStarts]
-    .flatMap((candidates) => [...groupBy(candidates, codeOf).values()])
+    .flatMap((candidates) => [...Map.groupBy(candidates, codeOf).values()])
     .map((ofCode) => [...new Set(ofCode.map(groupOf))])
   return new Set(
     evidence.filter((names) => names.filter((each) => shared.has(each)).length > 1).flat(),

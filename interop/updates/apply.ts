@@ -19,7 +19,6 @@
  * are the records of which it may be a duplicate.
  */
 import { valuesAt } from '../../clinical/json.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { Conversion } from '../conversion.ts'
 import { parseWithDecimals } from '../fhir/decimals.ts'
 import { isDocumentOnly } from '../fhir/originals.ts'
@@ -70,7 +69,7 @@ export async function applyUpdate(conversion: Conversion, view: ChartView): Prom
   await withdrawChildren(draft, items)
   for (const item of items) markPossibleDuplicates(draft, item)
   if (isMessage) await markMissedUpdates(draft)
-  for (const list of groupBy(items, ({ resource }) => typeOf(resource)).values())
+  for (const list of Map.groupBy(items, ({ resource }) => typeOf(resource)).values())
     await applyListRules(draft, list)
   await endReplacedAlerts(draft, items, conversion.hints?.get(idOf(patient))?.alerts ?? [])
   if (isMessage) await followVisits(draft, items)
@@ -119,7 +118,7 @@ async function propagateOrdersAndReports(
   draft: ChartDraft,
   items: readonly Item[],
 ): Promise<Item[]> {
-  const byGroup = groupBy(items, ({ state }) => state.group)
+  const byGroup = Map.groupBy(items, ({ state }) => state.group)
   const updated: (readonly Item[])[] = []
   for (const item of items) {
     const type = typeOf(item.resource)

@@ -7,7 +7,6 @@
  * sender (`by`), and the role in which that sender spoke.
  */
 import { compare } from '../../clinical/json.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { Claim, Role, Stamp, Stated } from './state.ts'
 import { compareStamps } from './versions.ts'
 
@@ -67,7 +66,7 @@ function restateFact(
     : statedValues
   const added = [...statedValues].map((value) => ({ fact, value, ...first, ...source }))
   // The repetitions of a value become one claim, with the last stamp and the first times.
-  const repetitions = groupBy([...ofSender, ...added], (each) => each.role + each.value)
+  const repetitions = Map.groupBy([...ofSender, ...added], (each) => each.role + each.value)
   return [...repetitions.values()].map((same) => ({
     ...latestClaim(same)!,
     firstMs: Math.min(...same.map((each) => each.firstMs)),
@@ -111,7 +110,7 @@ export function upheldValues(claims: readonly Claim[], fact: string): string[] {
     ...each,
     firstMs: firstMsBySender.get(each.by)!,
   }))
-  return [...groupBy(all, ({ value }) => value)].flatMap(([value, same]) => {
+  return [...Map.groupBy(all, ({ value }) => value)].flatMap(([value, same]) => {
     const decidingClaims = [originalClaim(same)!, ...same.filter(({ role }) => role === 'action')]
     const holds = decidingClaims.some((each) => !each.isDropped || isSecondHand(each))
     return value !== NO_VALUE && holds ? [value] : []

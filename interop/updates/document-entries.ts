@@ -1,6 +1,5 @@
 /** Recognizes an entry of a FHIR document in a later one, which usually gives it a new `fullUrl`. */
 import { textAt } from '../../clinical/json.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { identifiersOf, searchName } from '../fhir/search.ts'
 import { codeOf, msOf, timeOf, typeOf } from './elements.ts'
 import { EVENT_TYPES } from './keys.ts'
@@ -28,6 +27,6 @@ function buildNames(entry: Resource): string[] {
 /** For each entry, the names that no other entry of the document has. */
 export function businessNames(entries: readonly Resource[]): string[][] {
   const names = entries.map((each) => [...new Set(buildNames(each))])
-  const uses = groupBy(names.flat(), (name) => name)
+  const uses = Map.groupBy(names.flat(), (name) => name)
   return names.map((ofEntry) => ofEntry.filter((name) => uses.get(name)!.length === 1))
 }

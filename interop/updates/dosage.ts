@@ -10,7 +10,6 @@ import {
 } from '../../clinical/dosage-details.ts'
 import { objectOf } from '../../clinical/json.ts'
 import { conceptWords } from '../../clinical/values.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { asList } from '../fhir/json.ts'
 import { codeOf } from './elements.ts'
 import type { Fields, FieldVersions } from './fields.ts'
@@ -52,7 +51,7 @@ type Elements = [name: string, value: unknown][]
 /** Lists the elements of a dosage. Each detail has its own entry, apart from other instructions. */
 function elementsOf(dosage: Resource): Elements {
   const { additionalInstruction: _all, ...others } = dosage
-  const byKind = groupBy(instructionsOf(dosage), kindOfDetail)
+  const byKind = Map.groupBy(instructionsOf(dosage), kindOfDetail)
   return [
     ...Object.entries(others),
     ...[...byKind].map(([kind, list]): Elements[0] => [DETAIL + kind, list]),

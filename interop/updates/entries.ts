@@ -7,7 +7,6 @@
  */
 import { textAt, textsAt, valuesAt } from '../../clinical/json.ts'
 import { wordsOf } from '../../clinical/names.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import {
   currentClaims,
   latestClaim,
@@ -93,7 +92,7 @@ function combineReactions(merged: Resource, claims: Claim[], versions: Resource[
   // If no claim holds, the merged reactions stay as they are.
   if (keys.size === 0 && !severity) return merged['reaction']
   // A claim has only a digest, so the words come from the versions.
-  const byKey = groupBy(valuesAt([merged, ...versions], 'reaction.manifestation'), reactionKey)
+  const byKey = Map.groupBy(valuesAt([merged, ...versions], 'reaction.manifestation'), reactionKey)
   const upheld = [...byKey].flatMap(([key, [first]]) => (keys.has(key) ? [first] : []))
   // FHIR requires a manifestation, so a severity alone gets a placeholder.
   const placeholder = byKey.get(UNNAMED)?.find((each) => !textAt(each, 'text'))

@@ -1,6 +1,5 @@
 /** Splits a resource into the fields that a message can change separately, and joins them again. */
 import { textAt } from '../../clinical/json.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { asList, asObject } from '../fhir/json.ts'
 import { isValue, typeOf } from './elements.ts'
 import { originOf } from './keys.ts'
@@ -46,7 +45,9 @@ export function splitFields(resource: Resource): Fields {
     const hasParts =
       COMPOSITE.test(name) || (name === 'context' && typeOf(resource) === 'DocumentReference')
     if (isMessage && name === 'participant') {
-      for (const [role, list] of groupBy(asList(value), (each) => textAt(each, 'type.coding.code')))
+      for (const [role, list] of Map.groupBy(asList(value), (each) =>
+        textAt(each, 'type.coding.code'),
+      ))
         fields.set(`${name}.${role}`, { [name]: list })
     } else if (isMessage && hasParts && asList(value).length === 1) {
       for (const [key, part] of Object.entries(asObject(asList(value)[0]) ?? {}))

@@ -5,7 +5,6 @@
  * A member, such as a result or a specimen, is found within its group, which is usually its report.
  * An item is one incoming resource, and its `stored` is the record that it was matched with.
  */
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { ChartDraft } from './draft.ts'
 import { reconcileWithQuotes } from './quotes.ts'
 import { idOf } from './elements.ts'
@@ -42,7 +41,7 @@ async function matchIndependent(
   const keys = items.flatMap(({ resource }) => [
     ...new Set([...numberKeys(resource), ...identityKeys(resource)]),
   ])
-  const uses = groupBy(keys, (key) => key)
+  const uses = Map.groupBy(keys, (key) => key)
   const isReused = (key: string): boolean => (uses.get(key)?.length ?? 0) > 1
   const independent = items.filter(({ state }) => !state.group)
   const byId = new Map(independent.map((item) => [idOf(item.resource), item]))
@@ -80,7 +79,10 @@ async function matchMembers(
 ): Promise<Map<Resource, Item>> {
   const members = items.filter(({ state }) => state.group)
   const matched = new Map<Resource, Item>()
-  for (const [key, group] of groupBy(members, ({ hints, state }) => hints.parent ?? state.group!)) {
+  for (const [key, group] of Map.groupBy(
+    members,
+    ({ hints, state }) => hints.parent ?? state.group!,
+  )) {
     const parent = parents.get(key)
     const parentId = parent && draft.recordIdFor(parent.resource)
     const grouped = parentId ? group.map((item) => withParentRecord(item, parentId)) : group

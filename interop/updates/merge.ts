@@ -7,7 +7,6 @@
  * merged like fields, and kept in the state.
  */
 import { textAt } from '../../clinical/json.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { asObject, valuesAt } from '../fhir/json.ts'
 import { AUTHORITY } from './claims.ts'
 import { withoutClearedDosageParts, fillDosageGaps } from './dosage.ts'
@@ -248,7 +247,7 @@ const fillsGap = (field: Resource, stored: Resource | undefined): boolean =>
 
 /** Lists each distinct stamp with the fields that it wrote, which is how the state stores them. */
 function groupByWriter(stamps: Stamps): State['written'] {
-  const byStamp = groupBy([...stamps.keys()].sort(), (name) => {
+  const byStamp = Map.groupBy([...stamps.keys()].sort(), (name) => {
     const { rank, occurred, recorded, sent, by, role } = stamps.get(name)!
     return [rank, occurred, recorded, sent, by, role].join()
   })
@@ -315,7 +314,7 @@ function mergeIdentity(stored: Resource | undefined, incoming: Resource): Resour
   const valuesOfBoth = (path: string): unknown[] =>
     [stored, incoming].flatMap((each) => valuesAt(each, path))
   const union = (path: string, keyOf: (item: unknown) => string): unknown[] =>
-    [...groupBy(valuesOfBoth(path), keyOf).values()].map(preferRetired)
+    [...Map.groupBy(valuesOfBoth(path), keyOf).values()].map(preferRetired)
   const security = union('meta.security', (each) => JSON.stringify(each))
   const identifier = union('identifier', numberOf)
   const [lastUpdated] = valuesOfBoth('meta.lastUpdated')

@@ -4,7 +4,6 @@
  * children of one parent. A result's `group` is a digest of its report's id.
  */
 import { textAt } from '../../clinical/json.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { Hints } from '../conversion.ts'
 import { CANDIDATES_MAX, distinctById, type ChartDraft } from './draft.ts'
 import { citedIds, codeOf, idOf, typeOf, wordsOf } from './elements.ts'
@@ -36,7 +35,7 @@ type Place = Pick<Source, 'code' | 'subId' | 'setId'>
 function familiesIn(items: readonly Item[]): Item[][] {
   const children = items.filter(({ hints }) => hints.source)
   return [
-    ...groupBy(children, ({ hints }) => JSON.stringify([hints.source, hints.parent])).values(),
+    ...Map.groupBy(children, ({ hints }) => JSON.stringify([hints.source, hints.parent])).values(),
   ]
 }
 
@@ -48,7 +47,7 @@ const isReport = ({ resource }: Item): boolean => typeOf(resource) === 'Diagnost
 
 /** Returns the items of a message, with each child given those of them that may be its parent. */
 export function withSentParents(items: readonly Item[]): Item[] {
-  const byReport = groupBy(
+  const byReport = Map.groupBy(
     items.filter(({ resource, hints }) => typeOf(resource) === 'Observation' && !hints.source),
     ({ hints }) => hints.parent,
   )
@@ -209,7 +208,7 @@ export async function withdrawChildren(draft: ChartDraft, items: readonly Item[]
     ...(await draft.find('Observation', keys, CANDIDATES_MAX)),
     ...sentChildren,
   ])
-  const families = groupBy(children, (each) => parentIdOf(draft.current(each)))
+  const families = Map.groupBy(children, (each) => parentIdOf(draft.current(each)))
   for (const parent of await draft.getCurrent('Observation', [...families.keys()])) {
     const stamp = lastWriterStamp(parent, 'status')
     if (stamp?.rank !== RANK.void) continue

@@ -10,7 +10,6 @@
  * A field's stamp tells who last set the field, and when.
  */
 import { isDeepStrictEqual as isEqual } from 'node:util'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { asList, asObject, asText, valuesAt, type JsonObject } from '../fhir/json.ts'
 import { identifierKey, personOf } from '../fhir/person.ts'
 import { identifiersOf } from '../fhir/search.ts'
@@ -301,11 +300,11 @@ function splitPatient(patient: JsonObject = {}): Map<string, JsonObject> {
     const name = key.replace(/^_/, '').replace(/^(deceased|multipleBirth).*/, '$1')
     fields.set(name, { ...fields.get(name), [key]: value })
   }
-  const phones = groupBy(asList(patient['telecom']), (each) =>
+  const phones = Map.groupBy(asList(patient['telecom']), (each) =>
     asObject(each)?.['use'] === 'work' ? 'workTelecom' : 'telecom',
   )
   for (const [name, telecom] of phones) fields.set(name, { telecom })
-  for (const [name, extension] of groupBy(asList(patient['extension']), classifyExtension))
+  for (const [name, extension] of Map.groupBy(asList(patient['extension']), classifyExtension))
     fields.set(name, { extension })
   return fields
 }

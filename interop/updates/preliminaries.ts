@@ -2,7 +2,6 @@
  * Withdraws the preliminary text that a final report has replaced, whichever arrives first. A stamp
  * has the status (`rank`) and the times of the message that wrote a result.
  */
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { distinctById, type ChartDraft } from './draft.ts'
 import { citedIds, codeOf, msOf, sectionOf, timeOf, wordsOf } from './elements.ts'
 import type { Item } from './item.ts'
@@ -39,7 +38,7 @@ export async function dropPreliminaries(
     return [codeOf(each), sectionOf(each), time].join()
   }
   const finals = results.filter((each) => isFinal(rankOf(each)))
-  const finalsByKey = groupBy(finals, matchKeyOf)
+  const finalsByKey = Map.groupBy(finals, matchKeyOf)
   for (const text of results.filter(wordsOf)) {
     const textStamp = lastWriterStamp(text, 'status')
     if (textStamp?.rank !== RANK.preliminary) continue

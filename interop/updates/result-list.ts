@@ -6,7 +6,6 @@
  * from a sender that always sends the whole report.
  */
 import { textAt, valuesAt } from '../../clinical/json.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { ChartDraft } from './draft.ts'
 import { citedIds, codeOf, idOf, isEqual, isVitalSign, timeOf, typeOf } from './elements.ts'
 import type { Item } from './item.ts'
@@ -48,7 +47,7 @@ export async function updateResultList(
   }
   const specimenIds = [stored, item.resource].flatMap((each) => citedIds(each, 'specimen'))
   const specimen = cite([...new Set(specimenIds)])
-  const forms = groupBy(valuesAt([stored, item.resource], 'presentedForm'), (each) =>
+  const forms = Map.groupBy(valuesAt([stored, item.resource], 'presentedForm'), (each) =>
     textAt(each, 'url'),
   )
   const presentedForm = forms.size > 0 ? [...forms.values()].map(([first]) => first) : undefined

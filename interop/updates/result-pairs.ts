@@ -8,7 +8,6 @@
  *
  * Each function that takes the draft reserves the records that it pairs, so none is paired twice.
  */
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { ChartDraft } from './draft.ts'
 import { codeOf, isEqual, isSameTime, sectionOf, typeOf, valueOf, wordsOf } from './elements.ts'
 import { replaceItems, type Item } from './item.ts'
@@ -96,7 +95,7 @@ function pairByRule(
 ): Item[] {
   const unreserved = stored.filter(({ resource }) => draft.isMatchable(resource))
   // The lists are reversed, so that `pop` takes the first record of a key.
-  const recordsByKey = groupBy(unreserved.reverse(), key)
+  const recordsByKey = Map.groupBy(unreserved.reverse(), key)
   const paired: Item[] = []
   for (const item of items) {
     if (item.stored || !key(item)) {

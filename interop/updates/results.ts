@@ -6,7 +6,6 @@
  * its messages. A legacy result was stored by an earlier release without one, so no key finds it.
  */
 import { textAt } from '../../clinical/json.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { CANDIDATES_MAX, isPossibleDuplicate, type ChartDraft } from './draft.ts'
 import {
   citedIds,
@@ -106,7 +105,7 @@ async function settleContradiction(draft: ChartDraft, item: Item): Promise<Item>
  * Matches the results whose own identifier (OBX-21) is unique in both the message and the report.
  */
 async function matchByIdentifier(draft: ChartDraft, items: readonly Item[]): Promise<Item[]> {
-  const byNumber = groupBy(items, ({ resource, state }) =>
+  const byNumber = Map.groupBy(items, ({ resource, state }) =>
     instanceKeys(state.group!, resource).at(-1),
   )
   const matched: Item[] = []
@@ -128,7 +127,7 @@ async function matchByCodeAndTime(
   parent: Item | undefined,
   legacy: readonly Resource[],
 ): Promise<Item[]> {
-  const legacyByCode = groupBy(legacy, codeOf)
+  const legacyByCode = Map.groupBy(legacy, codeOf)
   const setIds = new Set(items.map(({ state }) => state.setId))
   const unmatchedItems = items.filter(({ stored }) => !stored)
   const codeAndSubIdOf = (item: Item): string => {
@@ -137,8 +136,8 @@ async function matchByCodeAndTime(
     return codeKey(`${typeOf(resource)} ${group} ${nameKey(resource)}`, resource)
   }
   const matched: Item[][] = []
-  for (const itemsOfCode of groupBy(unmatchedItems, codeAndSubIdOf).values()) {
-    const byTime = groupBy(itemsOfCode, ({ resource }) => timeOf(resource))
+  for (const itemsOfCode of Map.groupBy(unmatchedItems, codeAndSubIdOf).values()) {
+    const byTime = Map.groupBy(itemsOfCode, ({ resource }) => timeOf(resource))
     const listedLegacy = legacyByCode.get(codeOf(itemsOfCode[0]!.resource)) ?? []
     // Several times in one message are a series, so none of them is a changed time.
     const isSeries = byTime.size > 1
@@ -258,7 +257,7 @@ async function doubtWithReport(
     'Observation',
     reports.flatMap((each) => citedIds(each, 'result')),
   )
-  const byCode = groupBy(results, codeOf)
+  const byCode = Map.groupBy(results, codeOf)
   return items.map((item) =>
     isChange(item) ? { ...item, doubts: byCode.get(codeOf(item.resource)) ?? [] } : item,
   )
@@ -304,9 +303,9 @@ function matchLegacySections(
   items: readonly Item[],
   legacy: readonly Resource[],
 ): Item[] {
-  const legacyByCode = groupBy(legacy, codeOf)
+  const legacyByCode = Map.groupBy(legacy, codeOf)
   const sections = items.filter(({ stored, resource }) => !stored && sectionOf(resource))
-  const matched = [...groupBy(sections, legacySectionCode)].flatMap(([code, sent]) =>
+  const matched = [...Map.groupBy(sections, legacySectionCode)].flatMap(([code, sent]) =>
     pairSections(draft, sent, legacyByCode.get(code) ?? []),
   )
   return replaceItems(items, matched)

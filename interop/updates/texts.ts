@@ -8,7 +8,6 @@
  * lines that an earlier release stored, each as a result of its own and without a sender.
  */
 import { outerGroupOf, subIdOf } from '../../clinical/sub-id.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { distinctById, isPossibleDuplicate, type ChartDraft } from './draft.ts'
 import { codeOf, idOf, isSameTime, sectionOf, timeOf, wordsOf } from './elements.ts'
 import { replaceItems, type Item } from './item.ts'
@@ -45,7 +44,7 @@ function textsBeside(sent: readonly Item[], stored: readonly Resource[]): Resour
   const isSection = sectionOf(resource) !== ''
   const signed = stored.filter((each) => isFinal(rankOf(each)) && stateOf(each)?.text !== 'excerpt')
   // The lines that one message issued make one text.
-  const byMessage = groupBy(signed, (each) => issueStamp(each).sent)
+  const byMessage = Map.groupBy(signed, (each) => issueStamp(each).sent)
   return [...byMessage.values()].flatMap((lines) => {
     const order = compareStamps(stamp, issueStamp(lines[0]!))
     if (order === 0) return []
@@ -83,7 +82,7 @@ async function groupTexts(
   items: readonly Item[],
   legacy: readonly Resource[],
 ): Promise<TextGroup[]> {
-  const byCodeSectionAndTime = groupBy(
+  const byCodeSectionAndTime = Map.groupBy(
     items.filter(({ state }) => state.text && state.text !== 'addendum' && !state.rival),
     ({ resource }) => [codeOf, nameKey, sectionOf, timeOf].map((read) => read(resource)).join(),
   )
@@ -115,7 +114,7 @@ function divideBySubject(
   stored: readonly Resource[],
   addenda: Resource[],
 ): TextGroup[] {
-  const bySubject = groupBy(all, ({ resource, state }) =>
+  const bySubject = Map.groupBy(all, ({ resource, state }) =>
     state.isGrouped ? subjectOf(resource) : '',
   )
   // A text that spans the groups, as release 0.5.0 stored it, is compared with all of them together.

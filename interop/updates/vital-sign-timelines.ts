@@ -6,7 +6,6 @@
  * A `timeline` is a digest of that sender and that visit.
  */
 import { textAt } from '../../clinical/json.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { Conversion } from '../conversion.ts'
 import { codeOf, isVitalSign, numberOf } from './elements.ts'
 import { hasEventTime } from './event-time.ts'
@@ -20,7 +19,7 @@ const eventMs = (result: Resource): number => Date.parse(textAt(result, 'effecti
 export function withTimelines(items: readonly Item[], conversion: Conversion): readonly Item[] {
   const { type, recorded, visit } = conversion
   if (type !== 'ADT' || !recorded || !visit) return items
-  const byCode = groupBy(items, ({ resource }) => codeOf(resource))
+  const byCode = Map.groupBy(items, ({ resource }) => codeOf(resource))
   return items.map((item) => {
     const { resource, hints, state } = item
     const isAlone = byCode.get(codeOf(resource))?.length === 1

@@ -1,6 +1,5 @@
 /** What a resource that was written in FHIR means for the other records of its chart. */
 import { textAt } from '../../clinical/json.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { ChartDraft } from './draft.ts'
 import { citedIds, idOf, msOf, typeOf } from './elements.ts'
 import { endDenials, isActive } from './lists.ts'
@@ -44,7 +43,7 @@ export async function settleWritten(
   view: ChartView,
 ): Promise<Update> {
   const draft = new ChartDraft(view, [])
-  const causes = groupBy(fhirWrites.filter(mayAffectOthers), typeOf)
+  const causes = Map.groupBy(fhirWrites.filter(mayAffectOthers), typeOf)
   if (causes.get('AllergyIntolerance')) await endDenials(draft, [])
   const { resources, warnings } = draft.finish()
   const withdrawnVersions = await cancelDependents(

@@ -13,7 +13,6 @@ import { isBloodGroup, findConflictingResults } from '../../clinical/summary/res
 import { readAll, buildSummary } from '../../clinical/summary/summarize.ts'
 import type { Summary } from '../../clinical/summary/types.ts'
 import { personName } from '../../clinical/values.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { mainCodings, recordDate } from '../fhir/fields.ts'
 
 export interface SourcedResource {
@@ -207,7 +206,7 @@ function findDuplicates(readings: readonly RecordFacts[]): Finding[] {
   const keyedReadings = readings.flatMap((reading) =>
     duplicateKeys(reading).map((each) => ({ ...each, reading })),
   )
-  return [...groupBy(keyedReadings, ({ key }) => key).values()].map((same) => {
+  return [...Map.groupBy(keyedReadings, ({ key }) => key).values()].map((same) => {
     const records = [...new Set(same.map(({ reading }) => reading))]
     return buildFinding('duplicate', same[0]!.headline, records, ({ record }) => record)
   })

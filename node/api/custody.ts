@@ -14,7 +14,6 @@ import type { Changes } from '../../host/changes.ts'
 import { systemRandom } from '../../host/system.ts'
 import { fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { sha256 } from '../../primitives/hash.ts'
 import { isLost } from '../../primitives/custody/pack-health.ts'
 import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
@@ -112,7 +111,7 @@ export class NodeCustody implements CustodyPort {
       answering: [...answering],
       checking: [...checking],
       copying,
-      groups: [...groupBy(groups, kindOf).values()].map((alike) => {
+      groups: [...Map.groupBy(groups, kindOf).values()].map((alike) => {
         const { custodian, repairable, atRisk } = alike[0]!
         const count = alike.reduce((sum, each) => sum + each.count, 0)
         const lost = isLost(alike[0]!) && { lost: true }

@@ -13,7 +13,6 @@ import { flagsOf, type ChartEntry } from '../../primitives/calls/charts/chart-lo
 import { WHOLE_CHART } from '../../primitives/calls/charts/chart-requests.ts'
 import { marksOf } from '../../primitives/calls/charts/link-tags.ts'
 import { decodeFlags } from '../../primitives/calls/charts/pack-labels.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { NamedRecords, RecordGroup } from '../../rpc/methods/volume.ts'
 import { worthSearching } from './find-volume.ts'
 import type { EntryPermit } from './permits.ts'
@@ -39,7 +38,7 @@ function describe(entry: ChartEntry): RecordGroup {
 /** Groups the entries of one pack. Sorting hides the order of their slots. */
 function groupByLabels(entries: readonly ChartEntry[]): RecordGroup[] {
   const described = entries.map(describe).sort((a, b) => (a.keys < b.keys ? -1 : 1))
-  const groups = groupBy(described, (each) => [each.class, each.summary, each.document].join())
+  const groups = Map.groupBy(described, (each) => [each.class, each.summary, each.document].join())
   return [...groups.values()].map((alike) => ({
     ...alike[0]!,
     keys: alike.map(({ keys }) => keys).join(''),
@@ -62,7 +61,7 @@ export function nameVolume(
     const isPermitted = entryFilter(authority, use, EVERYTHING, null)
     const permitted = [...chart.inRows(from, to)].filter(isPermitted)
     const placeOf = placeFinder(sources.reader)
-    const byPack = groupBy(permitted, (entry) => toHex(placeOf(entry).pack))
+    const byPack = Map.groupBy(permitted, (entry) => toHex(placeOf(entry).pack))
     return [...byPack.values()].map(groupByLabels)
   }
   if (!isDivided(sources.reader, use.subject))

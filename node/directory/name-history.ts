@@ -9,7 +9,6 @@ import { rm } from 'node:fs/promises'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { fromHex, toHex, u32Bytes, utf8Bytes } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import {
   INSTITUTION_ENTRY,
@@ -126,7 +125,7 @@ export class NameHistory {
   }
 
   findChanges(member: number, accounts: readonly string[]): NameChanges {
-    const byPart = groupBy(accounts, (account) => partOf(fromHex(account)))
+    const byPart = Map.groupBy(accounts, (account) => partOf(fromHex(account)))
     const items = [...byPart].flatMap(([part, wanted]) => {
       const claimed = this.#readClaims({ member, part }, (account) => wanted.includes(account))
       const seen = this.#shards.get(slotOf(PARTS, { member, part }))?.accounts
@@ -206,7 +205,7 @@ export class NameHistory {
     const { stores } = this.#parts
     const main = stores.main.get(place.member)?.directory
     const part = stores.parts.get(slotOf(PARTS, place))?.directory
-    const former = groupBy(part?.former ?? [], ({ account }) => toHex(account))
+    const former = Map.groupBy(part?.former ?? [], ({ account }) => toHex(account))
     const institution = main?.name ? [{ account: INSTITUTION_ENTRY, name: main.name }] : []
     const entries = [...institution, ...(main?.staff ?? []), ...(part?.staff ?? [])].filter(
       ({ account }) => partOf(account) === place.part && isWanted(toHex(account)),

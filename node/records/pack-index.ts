@@ -1,5 +1,4 @@
 /** The packs of the whole network on disk, grouped by who enrolled the subject and by dealing. */
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import type { PackHolding } from '../../primitives/custody/pack-health.ts'
 import type { PackDatabase } from './pack-database.ts'
 
@@ -85,7 +84,7 @@ export class PackIndex {
         const liveOf = (pack: string): number[] =>
           live.filter((node) => answers.get(node)!.get(pack) !== placement.number)
         const lost = (reported.get(id) ?? []).filter((pack) => liveOf(pack).length < live.length)
-        const reduced = [...groupBy(lost, (pack) => liveOf(pack).join())]
+        const reduced = [...Map.groupBy(lost, (pack) => liveOf(pack).join())]
           .sort(([a], [b]) => (a < b ? -1 : 1))
           .map(([, list]): PackGroup => ({
             ...placement,
@@ -113,7 +112,7 @@ export class PackIndex {
       if (id !== undefined) found.set(pack, id)
     }
     this.#reported = found
-    return groupBy(found.keys(), (pack) => found.get(pack)!)
+    return Map.groupBy(found.keys(), (pack) => found.get(pack)!)
   }
 
   #placementOf(pack: string): number | undefined {

@@ -10,7 +10,6 @@ import { handleKeys } from '../../contracts/search/tables.ts'
 import type { Reader } from '../../contracts/runtime/table.ts'
 import { equalBytes, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { hash } from '../../primitives/hash.ts'
 import { openHandle, sealHandle } from '../../privacy/search/handle.ts'
 import type { Hits } from '../../privacy/search/handle.ts'
@@ -52,7 +51,7 @@ const segmentsDigest = ({ segments }: IndexQuery): Uint8Array => digestOf(segmen
 function queryDigest({ segments, terms, tokens }: IndexQuery): Uint8Array {
   const textOf = (i: number): string =>
     `${terms[i]!.field} ${tokens[i]!.map(({ key, dates }) => toHex(key) + (dates && toHex(dates)))}`
-  const clauses = [...groupBy([...terms.keys()], (i) => terms[i]!.clause).values()]
+  const clauses = [...Map.groupBy([...terms.keys()], (i) => terms[i]!.clause).values()]
   return digestOf([segments.map(toHex), clauses.map((each) => each.map(textOf).sort()).sort()])
 }
 

@@ -1,7 +1,6 @@
 /** Evaluates a query on one institution's segments. It does not judge consent. */
 import type { Pause } from '../../host/gently.ts'
 import { compareBytes, equalBytes } from '../../primitives/bytes.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { byAccount } from '../../privacy/search/by-account.ts'
 import type { SearchQuery } from '../../privacy/search/messages.ts'
 import { PATIENT_KEY } from '../../privacy/search/segment.ts'
@@ -33,7 +32,7 @@ const ITEMS_PER_PAUSE = 16
 const PARTS_AT_ONCE_MAX = 8
 
 const clausesOf = (terms: Terms): number[][] => [
-  ...groupBy([...terms.keys()], (i) => terms[i]!.clause).values(),
+  ...Map.groupBy([...terms.keys()], (i) => terms[i]!.clause).values(),
 ]
 
 /** The positions that have a term of every clause, each with its flag. */

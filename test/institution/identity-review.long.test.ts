@@ -14,7 +14,6 @@ import { claimIdentity } from '../../institution/enrolment/identity-check.ts'
 import { routePatients } from '../../institution/identity/import-routing.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { createSigner, ed25519KeyId } from '../../primitives/signature.ts'
 import { FakeNode, seed } from '../client/fake-node.ts'
 import { bytes32 } from '../helpers/contract-world.ts'
@@ -153,7 +152,7 @@ const table = corpusPath('fhir/patients_flat.csv')
 
 t.test('look-alikes stay apart', { skip: table === undefined && CORPUS_ABSENT }, async (t) => {
   const rows = parse(readFileSync(table), { columns: true })
-  const alike = groupBy(rows, ({ birthDate, gender }) => `${birthDate} ${gender}`)
+  const alike = Map.groupBy(rows, ({ birthDate, gender }) => `${birthDate} ${gender}`)
   const groups = [...alike.values()].filter((group) => group.length > 1)
   t.equal(groups.length, 63)
   // The table has no names, so all get the same one, which is the hardest case.

@@ -4,7 +4,6 @@ import { join } from 'node:path'
 import t from 'tap'
 import { withImportPlan } from '../../institution/ingest/fhir-import-plan.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 
 const options = { labeller: createLabeller() }
@@ -12,7 +11,7 @@ const bulk = corpusPath('fhir-bulk')
 const synthea = corpusPath('fhir/synthea')
 const countTypes = (resources: Iterable<{ resourceType: string }>) =>
   Object.fromEntries(
-    [...groupBy(resources, ({ resourceType }) => resourceType)].map(([type, all]) => [
+    [...Map.groupBy(resources, ({ resourceType }) => resourceType)].map(([type, all]) => [
       type,
       all.length,
     ]),

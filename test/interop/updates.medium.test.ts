@@ -5,7 +5,6 @@ import t from 'tap'
 import { convertMessage } from '../../interop/hl7v2/convert.ts'
 import { isStale } from '../../interop/updates/versions.ts'
 import { loadValidator } from '../../interop/validation/validate.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 import { corpusPath } from '../helpers/corpus.ts'
 import {
   adt,
@@ -425,7 +424,7 @@ t.test('Simulated Hospital gives all its results', { skip: !folder && 'no corpus
     .filter((name) => name.endsWith('.hl7'))
     .flatMap((name) => readFileSync(join(folder, name), 'utf8').split(/^(?=MSH\|)/m))
   const results = []
-  for (const own of groupBy(inputs, (text) => /^PID\|.*?\|(\d+)\^/m.exec(text)[1]).values()) {
+  for (const own of Map.groupBy(inputs, (text) => /^PID\|.*?\|(\d+)\^/m.exec(text)[1]).values()) {
     const chart = new MemoryChart([{ processingIds: ['T'] }])
     await chart.send(...own)
     results.push(...chart.list('Observation'))

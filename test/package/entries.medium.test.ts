@@ -1,13 +1,11 @@
-// Goal: the entry points export what they promise, and what stands in on Node 20 equals Node 26's own.
+// Goal: the entry points export what they promise, and the browsers' Argon2id equals Node's own.
 import { argon2Sync } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { build } from 'esbuild'
 import fc from 'fast-check'
 import t from 'tap'
-import { portableArgon2id } from '../../keystore/argon2.ts'
+import { portableArgon2id } from '../../client/keystore/argon2.ts'
 import * as entry from '../../main/sdk/node.ts'
-import { groupBy } from '../../primitives/collections/group-by.ts'
 
 t.setTimeout(290_000)
 
@@ -23,33 +21,6 @@ t.test('stele/node has every name of the seven public paths', async (t) => {
       path,
     )
   }
-})
-
-t.test('what stele/node loads at once needs nothing that Node 20 lacks', async (t) => {
-  const { metafile } = await build({
-    entryPoints: ['main/sdk/node.ts'],
-    absWorkingDir: ROOT,
-    bundle: true,
-    write: false,
-    metafile: true,
-    format: 'esm',
-    platform: 'node',
-    packages: 'external',
-    conditions: ['stele-source'],
-    logLevel: 'silent',
-  })
-  const loaded = new Set(['main/sdk/node.ts'])
-  for (const file of loaded)
-    for (const { path, kind } of metafile.inputs[file]?.imports ?? [])
-      if (kind !== 'dynamic-import') loaded.add(path)
-  t.ok(loaded.has('institution/ingest/fhir-import.ts'))
-  t.notOk(loaded.has('@medplum/core'), 'it needs the global WebSocket')
-  const newer = /(?:Map|Object)\.groupBy\(|Promise\.withResolvers|Array\.fromAsync/
-  const isNewer = (file) => newer.test(readFileSync(join(ROOT, file), 'utf8'))
-  t.strictSame(
-    [...loaded].filter((file) => file in metafile.inputs && isNewer(file)),
-    [],
-  )
 })
 
 t.test('Argon2id in JavaScript gives the bytes of the native one', async (t) => {
@@ -75,12 +46,6 @@ t.test('Argon2id in JavaScript gives the bytes of the native one', async (t) => 
     },
   )
   await t.resolves(fc.assert(same, { seed: 1, numRuns: 25 }))
-})
-
-t.test('groupBy equals Map.groupBy, order included', async (t) => {
-  for (const items of fc.sample(fc.array(fc.nat(50)), { seed: 1, numRuns: 25 })) {
-    t.strictSame([...groupBy(items, (n) => n % 5)], [...Map.groupBy(items, (n) => n % 5)])
-  }
 })
 
 // The page is made from the source text. This compares it with what the entries export when run.

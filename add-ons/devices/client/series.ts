@@ -1,5 +1,4 @@
 /** Turns batches into series in which each moment counts once, and reduces them for charts. */
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { MEASURES, type Measure } from '../../../primitives/terminology/measures.ts'
 import { compareReadings, countOnce, type Delivery } from '../clinical/count-once.ts'
 import type { Reading } from './batch.ts'
@@ -45,7 +44,7 @@ const distinctCount = (batches: readonly Delivery[]): number =>
 
 /** The order of the batches, and repeated batches or points, do not change the result. */
 export function mergeBatches(batches: readonly ReceivedBatch[], thefts: Thefts): DeviceSeries[] {
-  const groups = groupBy(batches, ({ measure, key, source }) => `${measure} ${key} ${source}`)
+  const groups = Map.groupBy(batches, ({ measure, key, source }) => `${measure} ${key} ${source}`)
   return [...groups.keys()].sort().map((name) => {
     const group = groups.get(name)!
     const { key, measure, source } = group[0]!
@@ -69,7 +68,9 @@ export type Plotted = readonly [timeMs: number, value: number]
 
 /** One value for each day in the reader's time zone. A period counts for the day of its middle. */
 export function dailyValues({ measure, points }: DeviceSeries): Plotted[] {
-  const days = groupBy(points, ([start, end]) => new Date((start + end) / 2).setHours(0, 0, 0, 0))
+  const days = Map.groupBy(points, ([start, end]) =>
+    new Date((start + end) / 2).setHours(0, 0, 0, 0),
+  )
   return [...days]
     .map(([dayMs, ofDay]): Plotted => [dayMs, summaryValue(measure, ofDay)])
     .sort(([a], [b]) => a - b)

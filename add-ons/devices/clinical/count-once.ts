@@ -1,5 +1,4 @@
 /** Counts each moment of one source once, however its exports overlap (ADR 0212). */
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { MEASURES, type Measure } from '../../../primitives/terminology/measures.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 import { dateOfDay, hasLocalTimes, zoneShifts, type Reading } from './local-times.ts'
@@ -80,7 +79,7 @@ function candidatesOf(deliveries: readonly Delivery[], isLocal: boolean): Candid
 
 /** For each date, the total of the newest export, or all its values if they do not add up. */
 function newestDays(days: readonly Candidate[], isCumulative: boolean): Candidate[] {
-  const byDate = [...groupBy(days, ({ date }) => date!)].sort(([a], [b]) => a - b)
+  const byDate = [...Map.groupBy(days, ({ date }) => date!)].sort(([a], [b]) => a - b)
   let previousEndMs = -Infinity
   return byDate.flatMap(([, versions]) => {
     const [best, ...rest] = versions.toSorted(
@@ -143,7 +142,7 @@ function settle(group: Candidate[]): Reading[] {
   )
   const taken: Span[] = []
   const kept: Reading[] = []
-  for (const ofExport of groupBy(group, ({ reach }) => reach.join()).values()) {
+  for (const ofExport of Map.groupBy(group, ({ reach }) => reach.join()).values()) {
     const current = ofExport.filter((each) => 2 * totalOf(gapsIn(taken, each)) >= lengthOf(each))
     for (const each of current) {
       const gaps = gapsIn(taken, each)

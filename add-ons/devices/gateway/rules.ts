@@ -1,7 +1,6 @@
 /** When a spool is stored or full, how it divides into entries, and when an alert is due. */
 import type { Reading } from '../client/batch.ts'
 import type { AlertFacts, ReceivedBatch } from '../client/entries.ts'
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { HOUR_MS } from '../../../primitives/time.ts'
 import type { KeptRule, Spooled } from './owners.ts'
 
@@ -45,7 +44,7 @@ export function isFlushDue(spool: readonly Sized[], flushedMs: number, nowMs: nu
 
 /** The batches of each entry: of one device, measure and source. */
 export function divideSpool(spool: readonly Spooled[]): Spooled[][] {
-  const groups = groupBy(spool, ({ key, measure, source }) => `${key} ${measure} ${source}`)
+  const groups = Map.groupBy(spool, ({ key, measure, source }) => `${key} ${measure} ${source}`)
   const entries: Spooled[][] = []
   for (const group of groups.values()) {
     let size = Infinity

@@ -6,7 +6,6 @@ import { GLUCOSE_UNIT, type GlucoseFormat } from '../../../interop/recognize-wea
 import { CLARITY_TIME, glucoseHeader } from '../../../interop/recognize-wearables.ts'
 import { isDateLike } from '../../../interop/table/dates.ts'
 import { cleanText, foldName, isMissingMarker } from '../../../interop/table/text.ts'
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import type { Measure } from '../../../primitives/terminology/measures.ts'
 import { wearableError } from './errors.ts'
 import type { Tally } from './report.ts'
@@ -67,7 +66,7 @@ export function readGlucoseTable(text: string, format: GlucoseFormat, tally: Tal
   }
   const measureOf = format === 'libreview' ? libreMeasure : clarityMeasures(rows)
   const readings = new Map<Measure, readonly GlucoseRow[]>()
-  for (const [measure, ofMeasure] of groupBy(rows, measureOf)) {
+  for (const [measure, ofMeasure] of Map.groupBy(rows, measureOf)) {
     if (measure !== undefined) readings.set(measure, ofMeasure)
     else for (const row of ofMeasure) tally.skip(typeName(row, format), 'no measure', row.line)
   }
@@ -129,7 +128,7 @@ const libreMeasure = ({ type }: GlucoseRow): Measure | undefined =>
  */
 function clarityMeasures(rows: readonly GlucoseRow[]): (row: GlucoseRow) => Measure | undefined {
   const timed = rows.filter(({ time, type }) => time !== '' && !CALIBRATION.test(type))
-  const byType = groupBy(timed, ({ type }) => type.toLowerCase())
+  const byType = Map.groupBy(timed, ({ type }) => type.toLowerCase())
   const [mostFrequent] = [...byType].sort(([, a], [, b]) => b.length - a.length)[0] ?? []
   const sensor = byType.has('egv') ? 'egv' : mostFrequent
   return ({ time, type }) => {

@@ -16,7 +16,6 @@ import { awaitsRecovery } from '../../../institution/core/retry.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { LOSS_PROTOCOL, runsProtocol } from '../../../primitives/protocol.ts'
 import { retry } from '../../../primitives/async/retry.ts'
 import { operatorPassphrase } from '../../support/command-options.ts'
@@ -153,7 +152,7 @@ function list(options: CustodyOptions & { readonly source: string[] }): Promise<
     const items = await withLosses(site, damaged, (losses, custodian) =>
       describeLosses(site.institution, custodian, losses, options.source),
     )
-    const patients = [...groupBy(items, ({ subject }) => subject).values()]
+    const patients = [...Map.groupBy(items, ({ subject }) => subject).values()]
     if (options.json === true) printJson({ items })
     else print(patients.map(formatPatient).join('\n\n') || 'no record is lost')
     for (const remedy of remediesFor(damaged, options)) say(remedy)

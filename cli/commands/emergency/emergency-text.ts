@@ -4,7 +4,6 @@ import type { IdentityConflict } from '../../../client/emergency/identity-confli
 import { peopleIn, summarizeChart } from '../../../client/summary/index.ts'
 import { resourceOf, textsAt } from '../../../clinical/json.ts'
 import { toHex } from '../../../primitives/bytes.ts'
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { chartTable } from '../../support/text/chart-text.ts'
 import { bad, plain } from '../../support/output.ts'
 import { HISTORY_CAUTION } from '../../../client/emergency/caution.ts'
@@ -40,9 +39,9 @@ export function emergencyChartText(
 ): string {
   const textOf = (own: readonly ChartResource[]): string => summaryText(own, isFirstStep, isPartial)
   if (conflict === null) return textOf(resources)
-  const accounts = [...groupBy(resources, (each) => toHex(each.mergedInto ?? each.subject))].map(
-    ([id, own]) => `===== Account ${id} at ${plain(own[0]!.source.name)} =====\n${textOf(own)}`,
-  )
+  const accounts = [
+    ...Map.groupBy(resources, (each) => toHex(each.mergedInto ?? each.subject)),
+  ].map(([id, own]) => `===== Account ${id} at ${plain(own[0]!.source.name)} =====\n${textOf(own)}`)
   return [bad(conflict.warning), ...accounts].join('\n\n')
 }
 

@@ -17,7 +17,6 @@ import { createLabeller } from '../../../interop/labels/labeller.ts'
 import { applyUpdate } from '../../../interop/updates/apply.ts'
 import { keysOf } from '../../../interop/updates/keys.ts'
 import { loadValidator } from '../../../interop/validation/validate.ts'
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { isBinary, isDocument } from '../../support/text/note-text.ts'
 import { plain, say } from '../../support/output.ts'
 
@@ -43,7 +42,7 @@ export async function readEntries(
     const reading = { warn, keepsInvalid: true, isCheck: true, onConversion }
     for await (const batch of readBatches(files, reading)) {
       const kept = screen(batch, validator, warn).filter(({ isLeftOut }) => !isLeftOut)
-      const bundles = [...groupBy(kept, ({ bundle }) => bundle).values()]
+      const bundles = [...Map.groupBy(kept, ({ bundle }) => bundle).values()]
       bundles.forEach((resources, nth) => {
         const { file = '', isConverted } = resources[0]!
         const source =
@@ -94,7 +93,7 @@ function newestOf(chosen: number[], decisions: Decisions, origins: Origin[]): En
   })
   // References cross files, as in a bulk export, except from a bundle whose ids another one uses.
   const accounts = new Map<Origin, string>()
-  for (const [record, same] of groupBy(found, (each) => each.record))
+  for (const [record, same] of Map.groupBy(found, (each) => each.record))
     if (!/^(?:Patient|#)/.test(record) && same.slice(1).some(({ row }) => repeats[row] === 0))
       for (const { origin, row } of same) accounts.set(origin, String(row))
   return found.map((each) => ({ ...each, account: accounts.get(each.origin) ?? '' }))

@@ -4,7 +4,6 @@ import type { ChartContents, ChartResource } from '../../../client/charts/types.
 import { SHARE_FAULT_CODES } from '../../../client/packs/codes.ts'
 import { SEARCH_FAULT_CODES } from '../../../client/search/errors.ts'
 import { toHex } from '../../../primitives/bytes.ts'
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { cell, counted, linksOf, summaryOf } from '../../support/text/chart-text.ts'
 import { plain, table } from '../../support/output.ts'
 
@@ -51,7 +50,7 @@ export function searchWarnings(
   { faults, failed, unindexed }: Pick<SearchResult, 'faults' | 'failed' | 'unindexed'>,
   read?: ChartContents,
 ): string[] {
-  const unread = groupBy(read?.missing ?? [], ({ source, code }) => `${source.member} ${code}`)
+  const unread = Map.groupBy(read?.missing ?? [], ({ source, code }) => `${source.member} ${code}`)
   return [
     ...[...faults, ...(read?.faults ?? [])]
       .filter(({ code }) => Object.hasOwn(MEANINGS, code))

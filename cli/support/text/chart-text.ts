@@ -16,7 +16,6 @@ import {
 import { nameOfUnnamedVisit } from '../../../clinical/visit-kind.ts'
 import { text as words } from '../../../clinical/words/words.ts'
 import { IMPORTER } from '../../../institution/charts/record-lookup.ts'
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { documentText, isBinary } from './note-text.ts'
 import { plain, table } from '../output.ts'
 
@@ -145,7 +144,7 @@ export function chartWarnings({
   const lines = faults
     .filter(({ code }) => Object.hasOwn(meanings, code))
     .map(({ node, code }) => `warning: node ${node}: ${code}: ${meanings[code]}`)
-  const groups = groupBy(
+  const groups = Map.groupBy(
     missing,
     ({ source, format, code }) => `${source.member} ${format} ${code}`,
   )

@@ -3,7 +3,6 @@ import { compare, distinct, joined } from '../../../clinical/json.ts'
 import { withCommonRemark } from '../../../clinical/summary/common-remarks.ts'
 import type { Culture, Fact, Line, Result, Summary } from '../../../clinical/summary/types.ts'
 import { dateWords } from '../../../clinical/values.ts'
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { cell, counted } from './chart-text.ts'
 import { bad, dim, plain } from '../output.ts'
 
@@ -55,7 +54,7 @@ function heading({ patient, codeStatus, alerts, implants, pregnancy }: Summary):
 function byPanel(results: readonly Result[]): string[] {
   const others = results.filter(({ panel }) => !panel)
   if (others.length === results.length) return results.map(factText)
-  const panels = [...groupBy(results, ({ panel }) => panel)].flatMap(([panel, all]) =>
+  const panels = [...Map.groupBy(results, ({ panel }) => panel)].flatMap(([panel, all]) =>
     panel ? [facts(plain(panel), all)] : [],
   )
   return [...panels, facts('Other tests', others)].filter(Boolean)
@@ -64,7 +63,10 @@ function byPanel(results: readonly Result[]): string[] {
 /** The drugs that the organism resists get a line below it, and the others the next. */
 function cultureText(culture: Culture): string {
   let text = factText(culture)
-  for (const [first] of groupBy(culture.susceptibilities, (each) => each.isResistant).values()) {
+  for (const [first] of Map.groupBy(
+    culture.susceptibilities,
+    (each) => each.isResistant,
+  ).values()) {
     const start = plain(`${first!.drug}: ${first!.value}`)
     text = text.replace(`; ${start}`, () => `\n    ${start}`)
   }

@@ -9,7 +9,6 @@ import {
 } from '../../../primitives/calls/charts/compactions.ts'
 import { decode } from '../../../primitives/codec.ts'
 import { errorCode } from '../../../primitives/error.ts'
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import type { RpcRecordVersion } from '../../../primitives/rpc-types.ts'
 import { attemptInto } from '../../audit/attempt.ts'
 import type { Attempt, AuditGap } from '../../audit/attempt.ts'
@@ -58,7 +57,7 @@ export async function describeAudit(
   const attempt = attemptInto(gaps, options.signal)
   const accounts = entries.map(({ decision }) => decision.requester)
   const permits = entries.filter(({ decision }) => decision.decision === 'permit')
-  const bySubject = groupBy(permits, ({ decision }) => toHex(decision.subject))
+  const bySubject = Map.groupBy(permits, ({ decision }) => toHex(decision.subject))
   const [requesterAt, found] = await Promise.all([
     attempt('requesters', () => loadRequesters(client, accounts, attempt, options)),
     Promise.all(

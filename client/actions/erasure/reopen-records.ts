@@ -5,7 +5,6 @@ import { withdrawalsInForce } from '../../../primitives/calls/charts/announcemen
 import { CHART_LIMITS, reopeningBytes } from '../../../primitives/calls/charts/charts.ts'
 import type { WithdrawalReason } from '../../../primitives/calls/charts/charts.ts'
 import { SteleError } from '../../../primitives/error.ts'
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import type { RpcCustodySubjects } from '../../../primitives/rpc-types.ts'
 import { createSigner } from '../../../primitives/signature.ts'
 import type { Client, SignedOptions } from '../../create-client.ts'
@@ -122,7 +121,7 @@ export async function reopenRecords(
   const signer = createSigner(governanceKey)
   const reopened: Withdrawal[] = []
   const skipped: Withdrawal[] = []
-  const charts = [...groupBy(withdrawals, ({ subject }) => toHex(subject)).values()]
+  const charts = [...Map.groupBy(withdrawals, ({ subject }) => toHex(subject)).values()]
   await forEachBounded(charts, CHARTS_AT_ONCE, async (own) => {
     const { subject } = own[0]!
     for (const batch of batchesOf(own)) {

@@ -1,5 +1,4 @@
 /** Lists, follows and words the notices about emergencies and family (docs/staff/emergency.md). */
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { REQUEST_TOLERANCE_MS } from '../../../primitives/request.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
@@ -96,7 +95,7 @@ export async function listNotices(
     const copies = lists.flatMap(({ notices, incomplete }) => [
       ...new Map(notices.map((notice) => [notice.id, { notice, incomplete }])).values(),
     ])
-    const notices = [...groupBy(copies, ({ notice }) => notice.id).values()].map((same) => ({
+    const notices = [...Map.groupBy(copies, ({ notice }) => notice.id).values()].map((same) => ({
       ...same[0]!.notice,
       // An incomplete list does not speak against a notice that it lacks.
       disputed: 2 * same.length <= complete.length + same.filter((each) => each.incomplete).length,

@@ -2,7 +2,6 @@
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { retry } from '../../../primitives/async/retry.ts'
 import { partOf, signPart } from '../../../primitives/staff-directory/staff-directory-parts.ts'
 import type { DirectoryPart } from '../../../primitives/staff-directory/staff-directory-parts.ts'
@@ -109,7 +108,7 @@ async function publish(
   const names = held.hasParts
     ? formerNamesAfter(heldNames, joined.staff, changed.staff, BigInt(node.nowMs()))
     : []
-  const former = groupBy(names, ({ account }) => partOf(account))
+  const former = Map.groupBy(names, ({ account }) => partOf(account))
   const placed = placeEntries(changed.staff, touched, heldParts)
   const main = nextOf(held.main, { ...changed, staff: placed.main }, signDirectory)
   const numbers = new Set([

@@ -3,7 +3,6 @@ import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
 import { NO_END } from '../../../primitives/calls/directives/directives.ts'
 import { REPRESENTATIVES_MAX, type AppointmentLevel } from '../../../primitives/calls/guardians.ts'
 import { SteleError } from '../../../primitives/error.ts'
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { getFamily, type FamilyView } from '../../actions/family/get-family.ts'
 import {
   appointRepresentative,
@@ -116,7 +115,7 @@ export function listHelpers(hospitals: readonly HospitalFamily[], role: HelperRo
     const { circle, representatives } = hospital.family
     const accounts =
       role === 'contact' ? (circle?.guardians ?? []) : representatives.map(({ account }) => account)
-    const byName = groupBy(accounts, (account) => hospital.names?.[toHex(account)])
+    const byName = Map.groupBy(accounts, (account) => hospital.names?.[toHex(account)])
     return [...byName].flatMap(([name, same]) =>
       same.map((account, position) => ({
         name,
@@ -125,7 +124,7 @@ export function listHelpers(hospitals: readonly HospitalFamily[], role: HelperRo
       })),
     )
   })
-  return [...groupBy(all, ({ key }) => key).values()].map((same) => ({
+  return [...Map.groupBy(all, ({ key }) => key).values()].map((same) => ({
     name: same[0]!.name,
     posts: same.map(({ post }) => post),
   }))

@@ -1,7 +1,6 @@
 /** The patient's side of inviting a contact or a representative (ADR 0158). */
 import { fromHex, utf8Bytes } from '../../../primitives/bytes.ts'
 import { SteleError } from '../../../primitives/error.ts'
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { hmacSha256 } from '../../../primitives/hmac.ts'
 import { displayText } from '../../../primitives/staff-directory/staff-directory.ts'
 import { attempt } from '../../charts/own-accounts.ts'
@@ -87,7 +86,7 @@ export async function listHelperInvitations(
         found.push({ ...item, ...(JSON.parse(new TextDecoder().decode(json)) as Boxed), own })
     }
   }
-  return [...groupBy(found, ({ link }) => link.token).values()].map((copies) => {
+  return [...Map.groupBy(found, ({ link }) => link.token).values()].map((copies) => {
     const { terms, link, untilMs } = copies[0]!
     const parts = copies
       .toSorted((a, b) => a.position - b.position)

@@ -1,7 +1,6 @@
 /** Finds the people whom a wallet helps, by name, and keeps `wallet.wards` in step with the ledger. */
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
 import { SteleError } from '../../../primitives/error.ts'
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { NOTE_LIMITS } from '../../../privacy/patient-note.ts'
 import { listWards } from '../../actions/family/get-family.ts'
 import type { WalletWard } from '../../actions/family/list-wallet-wards.ts'
@@ -133,7 +132,10 @@ export async function syncWards(
     ...each,
     label: savedWard(wards, each.subject)?.label ?? null,
   }))
-  const byPerson = groupBy(labelled, ({ label, subject }) => label?.toLowerCase() ?? toHex(subject))
+  const byPerson = Map.groupBy(
+    labelled,
+    ({ label, subject }) => label?.toLowerCase() ?? toHex(subject),
+  )
   const people = [...byPerson].map(([key, accounts]): HelpedPerson => {
     const { label, member } = accounts[0]!
     const holder = accounts.find((each) => each.holder)?.holder

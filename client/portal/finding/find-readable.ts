@@ -3,7 +3,6 @@
  * searches its register, and the ledger's lookup searches every hospital. No record is opened.
  */
 import { toHex } from '../../../primitives/bytes.ts'
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { NAME_LOOKUPS_PROTOCOL } from '../../../primitives/protocol.ts'
 import type { AuditDetails } from '../../../privacy/audit-details.ts'
@@ -149,7 +148,7 @@ async function withFound(
     ({ subject }) => needsHashes || !byAccount.has(toHex(subject)),
   )
   const described = await Promise.all(
-    [...groupBy(asked, ({ source }) => source.member)].map(([keeper, accounts]) =>
+    [...Map.groupBy(asked, ({ source }) => source.member)].map(([keeper, accounts]) =>
       describe(client, institution(keeper), accounts),
     ),
   )

@@ -4,7 +4,6 @@ import type { Chart } from '../../../primitives/calls/charts/chart-log.ts'
 import type { RuleUse } from '../../../primitives/calls/directives/directive-matcher.ts'
 import type { Labelled } from '../../../primitives/calls/directives/condition-bits.ts'
 import type { DirectiveTerms } from '../../../primitives/calls/directives/directives.ts'
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import type { TagDictionary } from '../../../privacy/tags.ts'
 import type { ChartResource } from '../../charts/types.ts'
 import { readingUnder, tagsIn, type RecordLabels } from '../../directives/record-labels.ts'
@@ -143,7 +142,7 @@ export function findLeftOut(
       return [{ item, tags, account: toHex(patient), has: tagsIn(own), isRefused }]
     })
   const closed = items.flatMap((item) => ifClosed(item))
-  const byRecord = groupBy(items, ({ record }) => record)
+  const byRecord = Map.groupBy(items, ({ record }) => record)
   const closedVersions = ({ versions }: Needs) =>
     versions.flatMap(({ record, labels }) =>
       (byRecord.get(record) ?? []).flatMap((item) => ifClosed(item, labels)),
@@ -154,7 +153,7 @@ export function findLeftOut(
     const needs = needsOf([item.record])
     return !needs.isImpossible && closedVersions(needs).length === 0
   }
-  const byTag = groupBy(
+  const byTag = Map.groupBy(
     closed.flatMap(({ item, has, isRefused }) =>
       (isRefused ? [] : has).map((tag) => ({ tag, item })),
     ),

@@ -1,7 +1,6 @@
 /** Lists a patient's current grants and directives by grantee, merged over their hospitals. */
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { attemptInto } from '../../audit/attempt.ts'
 import { loadRequesters, type Requester } from '../../audit/requesters.ts'
 import { attempt } from '../../charts/own-accounts.ts'
@@ -175,12 +174,12 @@ export async function listSharing(
     terms.rules[0]!.effect === 'deny' ? 'active' : status
   const groupsOf = (status: StoredConsent['status']): SharingGroup[] => {
     const listed = all.filter(({ consent }) => statusOf(consent) === status)
-    return [...groupBy(listed, (each) => keysOf(each)[0]!)].map(([key, own]) => ({
+    return [...Map.groupBy(listed, (each) => keysOf(each)[0]!)].map(([key, own]) => ({
       key,
       keys: keysOf(own[0]!),
       effect: own[0]!.rules[0]!.effect,
       grantee: granteeOf(own[0]!.consent),
-      terms: [...groupBy(own, ({ meaning }) => meaning).values()].map(termsOf),
+      terms: [...Map.groupBy(own, ({ meaning }) => meaning).values()].map(termsOf),
     }))
   }
   const withPolicy = async (terms: SharedTerms): Promise<SharedTerms> => {

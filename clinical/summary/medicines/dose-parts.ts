@@ -1,5 +1,4 @@
 /** Keeps one record of a dose from reading as the whole, where a ward records each tablet or vial. */
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import type { RecordFacts } from '../../facts.ts'
 import { drugOf } from '../../terminology/drugs.ts'
 import { text } from '../../words/words.ts'
@@ -25,10 +24,10 @@ function formKey({ concept, title }: RecordFacts): string {
  */
 export function withDoseParts(records: readonly RecordFacts[]): RecordFacts[] {
   const values = new Map<RecordFacts, string>()
-  const byTime = groupBy(records.filter(isTimedDose), ({ source, ms }) => `${ms} ${source}`)
+  const byTime = Map.groupBy(records.filter(isTimedDose), ({ source, ms }) => `${ms} ${source}`)
   for (const ofTime of byTime.values()) {
     if (ofTime.length === 1) continue
-    for (const parts of groupBy(ofTime, formKey).values()) {
+    for (const parts of Map.groupBy(ofTime, formKey).values()) {
       if (parts.length === 1) continue
       const value = text.dosage.inParts(parts.map((each) => each.value))
       for (const each of parts) values.set(each, value)

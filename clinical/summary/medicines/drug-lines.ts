@@ -1,5 +1,4 @@
 /** Pairs the lines of a laboratory that sends a drug as one result, and its verdict as another. */
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import type { RecordFacts } from '../../facts.ts'
 import { ANTIMICROBIAL, susceptibilityCategoryOf } from '../../microbiology.ts'
 import { subIdsOf } from '../../observation.ts'
@@ -59,7 +58,7 @@ export function pairDrugLines(
     const lines = members.filter((each) => isDrugLine(each) || isVerdictLine(each))
     const subIds = subIdsOf(lines.map(({ json }) => json!))
     const subIdByLine = new Map(lines.map((each, at) => [each, subIds[at]]))
-    for (const group of groupBy(lines, (each) => subIdByLine.get(each)).values()) {
+    for (const group of Map.groupBy(lines, (each) => subIdByLine.get(each)).values()) {
       const valid = group.filter((each) => !isVoid(each))
       const [drug, ...otherDrugs] = valid.filter(isDrugLine)
       const answers = valid.filter((each) => !isDrugLine(each))

@@ -2,7 +2,6 @@
  * Compares the lists of home medicines that a hospital takes at its visits. An entry of an earlier
  * list is marked, and is no longer listed once two later lists omit its drug.
  */
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { hasFlag, type RecordFacts } from '../../facts.ts'
 import { compare, textAt } from '../../json.ts'
 import type { Links } from '../../links.ts'
@@ -59,7 +58,7 @@ function listsOf(entries: readonly RecordFacts[]): HomeList[] {
     .map((one) => ({ one, ms: listedMs(one) }))
     .sort((a, b) => compare(a.ms, b.ms))
   const lists: HomeList[] = []
-  for (const ofVisit of groupBy(oldestFirst, ({ one }) => wholeVisitOf(one)).values()) {
+  for (const ofVisit of Map.groupBy(oldestFirst, ({ one }) => wholeVisitOf(one)).values()) {
     const fromMs = ofVisit[0]!.ms
     const isNewList = lists.length === 0 || fromMs - lists.at(-1)!.fromMs >= DAY_MS
     if (isNewList) lists.push({ entries: [], fromMs })
@@ -70,7 +69,7 @@ function listsOf(entries: readonly RecordFacts[]): HomeList[] {
 }
 
 const listsBySource = (entries: readonly RecordFacts[]): HomeList[][] =>
-  [...groupBy(entries, ({ source }) => source).values()].map(listsOf)
+  [...Map.groupBy(entries, ({ source }) => source).values()].map(listsOf)
 
 /** Marks what a source listed at one visit, without a status, if it took a new list at a later one. */
 export function markEarlierLists(records: readonly RecordFacts[]): RecordFacts[] {
@@ -163,7 +162,7 @@ export function findUnlisted(
   const statements = records.filter(
     (one) => isType(one, 'MedicationStatement') && !hasFlag(one, 'entered-in-error'),
   )
-  const unlisted = [...groupBy(statements, ({ source }) => source).values()].flatMap((own) => {
+  const unlisted = [...Map.groupBy(statements, ({ source }) => source).values()].flatMap((own) => {
     const lists = listsOf(own.filter(isEntry)).filter((list) => canOmit(list, nowMs))
     if (lists.length < 2) return []
     const namedMs = latestFinder(

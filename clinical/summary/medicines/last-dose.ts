@@ -1,5 +1,4 @@
 /** Finds the last known dose of a medicine whose leading record gives none. */
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { dosagesOf, expiryOf, startOf } from '../../course.ts'
 import { hasFlag, type RecordFacts } from '../../facts.ts'
 import { compare, distinct, joined, textAt, valuesAt, type Json } from '../../json.ts'
@@ -268,7 +267,7 @@ export function lastDoseFinder(
     products.flatMap((product) => product.records.map((each) => [each, product] as const)),
   )
   const records = [...productOf.keys()]
-  const dispensesOf = groupBy(
+  const dispensesOf = Map.groupBy(
     records.filter((one) => isType(one, 'MedicationDispense') && !isNegated(one)),
     (one) => orderOf(one, orders)?.json,
   )

@@ -2,7 +2,6 @@
  * The list of current medicines. docs/reference/clinical/medicines.md has the rules.
  * A medicine's `lead` is the current record that gives its line the name, the dosage and the flags.
  */
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { dosagesOf, lastDayOf, startOf } from '../../course.ts'
 import { dosageKey } from '../../dosage.ts'
 import { hasFlag, describeValue, type RecordFacts } from '../../facts.ts'
@@ -223,7 +222,7 @@ function findDuplicateProducts(
     const knownDrugRecord = alike.find((each) => productOf.get(each)!.drug)
     return knownDrugRecord ? productOf.get(knownDrugRecord)!.related : related
   }
-  return [...groupBy(recentlyListed, drugKey).values()].flatMap((same) => {
+  return [...Map.groupBy(recentlyListed, drugKey).values()].flatMap((same) => {
     const [first, ...otherRecords] = same.map(({ lead }) => lead)
     return otherRecords.length > 0 ? [buildConflict('products', first!, otherRecords)] : []
   })

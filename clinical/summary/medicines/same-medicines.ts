@@ -2,7 +2,6 @@
  * Groups medicine records by product, such as one strength and form of a drug, and relates the
  * products of one drug. Records are grouped only if their names or codes prove them the same.
  */
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { dosagesOf } from '../../course.ts'
 import type { RecordFacts } from '../../facts.ts'
 import { compare, distinct, textAt, textsAt, valuesAt } from '../../json.ts'
@@ -144,7 +143,7 @@ function joinsByCode(identities: readonly Identity[]): Map<string, Identity> {
         compare(!a.isNamed, !b.isNamed) || compare(!a.drug, !b.drug) || compare(a.key, b.key),
     )
     .flatMap((one) => one.codes.map((code) => ({ code, one })))
-  const joins = [...groupBy(codeUses, ({ code }) => code)].flatMap(([code, sharing]) => {
+  const joins = [...Map.groupBy(codeUses, ({ code }) => code)].flatMap(([code, sharing]) => {
     const all = sharing.map(({ one }) => one)
     if (!agreeOnCode(code, all)) return []
     const lead = all[0]!
@@ -159,7 +158,7 @@ function joinsByCode(identities: readonly Identity[]): Map<string, Identity> {
       .map((one) => ({ key: one.key, to: identityAfterJoin(one) }))
   })
   // An identity whose codes lead to different drugs is joined to none of them.
-  const unambiguousJoins = [...groupBy(joins, ({ key }) => key).values()].filter((all) =>
+  const unambiguousJoins = [...Map.groupBy(joins, ({ key }) => key).values()].filter((all) =>
     all.every(({ to }) => to.drugKey === all[0]!.to.drugKey),
   )
   return new Map(unambiguousJoins.map(([first]) => [first!.key, first!.to]))
@@ -168,14 +167,14 @@ function joinsByCode(identities: readonly Identity[]): Map<string, Identity> {
 /** Identifies every record, first by its own name, code and route, and then by the codes it shares. */
 function identifyAll<T extends RecordFacts>(records: readonly T[]): Map<T, Identity | undefined> {
   const identities = new Map<T, Identity | undefined>()
-  for (const namesakes of groupBy(records, ({ title }) => title.toLowerCase()).values()) {
-    const byRoute = groupBy(namesakes, routeWords)
+  for (const namesakes of Map.groupBy(records, ({ title }) => title.toLowerCase()).values()) {
+    const byRoute = Map.groupBy(namesakes, routeWords)
     const routes = distinct([...byRoute.keys()]).sort()
     // A record without a route has that of its namesakes, if they agree.
     const sites = new Set(routes.map(siteIn))
     const defaultRoute = sites.size === 1 ? routes[0]! : ''
     for (const [route, all] of byRoute)
-      for (const identicalRecords of groupBy(
+      for (const identicalRecords of Map.groupBy(
         all,
         (one) => one.drug ?? JSON.stringify(one.concept),
       ).values()) {
@@ -194,7 +193,7 @@ export function groupByProduct<T extends RecordFacts>(readings: readonly T[]): P
   const identities = identifyAll(readings)
   // In each grouping, a record without a key is its own key, and so stays alone.
   const drugKey = (one: T): string | T => identities.get(one)?.drugKey ?? one
-  const byDrug = groupBy(readings, drugKey)
+  const byDrug = Map.groupBy(readings, drugKey)
   function mentionKey(one: T): string | T {
     const identity = identities.get(one)
     if (identity === undefined) return one
@@ -202,8 +201,8 @@ export function groupByProduct<T extends RecordFacts>(readings: readonly T[]): P
     const mayBeMixture = !drug && MIXTURE.test(one.title)
     return mentions && !mayBeMixture ? `${mentions}|${site}` : one
   }
-  const byMention = groupBy(readings, mentionKey)
-  const byProduct = groupBy(readings, (one) => identities.get(one)?.key ?? one)
+  const byMention = Map.groupBy(readings, mentionKey)
+  const byProduct = Map.groupBy(readings, (one) => identities.get(one)?.key ?? one)
   return [...byProduct.values()].map((records) => {
     const related = byDrug.get(drugKey(records[0]!))!
     const mentioning = byMention.get(mentionKey(records[0]!))!

@@ -1,5 +1,4 @@
 /** Joins a name without a strength, such as "warfarin", to its drug's only fuller name. */
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import type { RecordFacts } from '../../facts.ts'
 import { distinct, textsAt } from '../../json.ts'
 import { wardUse } from '../../medicine-end.ts'
@@ -100,7 +99,7 @@ function indexHalves(candidates: readonly Candidate[]): Map<string, { full: Cand
     const names = drug ? [] : (GENERIC_AND_BRAND.exec(records[0]!.title)?.slice(1) ?? [])
     return distinct(names.map(nameKey)).map((key) => ({ key, full }))
   })
-  return groupBy(halves, ({ key }) => key)
+  return Map.groupBy(halves, ({ key }) => key)
 }
 
 /** Merges each product into the one that its name is short for. The records keep the order of `records`. */
@@ -120,7 +119,7 @@ export function joinShortNames(
     if (only && others.length === 0 && !mayDiffer(short, only.full))
       targets.set(short.product, only.full.product)
   }
-  for (const ofDrug of groupBy(candidates, ({ product }) => product.related).values())
+  for (const ofDrug of Map.groupBy(candidates, ({ product }) => product.related).values())
     for (const short of ofDrug) {
       const full = findFullName(short, ofDrug)
       if (full) targets.set(short.product, full.product)
@@ -129,7 +128,7 @@ export function joinShortNames(
   const chosen = new Set(targets.values())
   const lineOf = (each: Product<RecordFacts>): Product<RecordFacts> =>
     chosen.has(each) ? each : (targets.get(each) ?? each)
-  return [...groupBy(products, lineOf)].map(([full, all]) => {
+  return [...Map.groupBy(products, lineOf)].map(([full, all]) => {
     if (all.length === 1) return full
     const members = new Set(all.flatMap((each) => each.records))
     const alike = [...new Set(all.flatMap((each) => each.alike))]

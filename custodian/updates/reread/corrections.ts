@@ -22,7 +22,6 @@ import { describeAllergy, isActive } from '../../../interop/updates/lists.ts'
 import { ALL_FIELDS, lastWriterStamp } from '../../../interop/updates/merge.ts'
 import { stateOf, withState } from '../../../interop/updates/state.ts'
 import type { Resource } from '../../../interop/updates/view.ts'
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { listedRecordIds, type Original, type Replay } from './replay.ts'
 
 /** Why a record is left as it is, although its originals now give something else. */
@@ -192,7 +191,7 @@ function correctRecords(
   stored: StoredById,
   heldRecords: HeldRecords,
 ): Map<string, Correction> {
-  const listingsById = groupBy(
+  const listingsById = Map.groupBy(
     listChanges.flatMap((message) => message.ids.map((id) => ({ id, ...message }))),
     ({ id }) => id,
   )

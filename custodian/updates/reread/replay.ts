@@ -14,7 +14,6 @@ import { timeOf, typeOf, valueOf } from '../../../interop/updates/elements.ts'
 import { keysOf, isFoundByKey } from '../../../interop/updates/keys.ts'
 import { digestOf } from '../../../interop/updates/state.ts'
 import type { ChartView, Resource } from '../../../interop/updates/view.ts'
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 
 export interface Original {
   readonly resource: Resource
@@ -120,7 +119,7 @@ function matchStoredIds(
       const unmatchedStoredIds = [...new Set(listedRecordIds(original.resource))].filter(
         (id) => !matchedStoredIds.has(id),
       )
-      const candidates = groupBy(
+      const candidates = Map.groupBy(
         unmatchedStoredIds.flatMap<Resource>((id) => stored.get(id) ?? []),
         keyOf,
       )

@@ -22,7 +22,6 @@ import { recognise } from '../../../interop/fhir/record.ts'
 import { idOf, typeOf } from '../../../interop/updates/elements.ts'
 import type { Resource } from '../../../interop/updates/view.ts'
 import { toHex } from '../../../primitives/bytes.ts'
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import {
   applyUpdates,
   openChart,
@@ -85,7 +84,7 @@ export async function rereadPatient(job: Rereading): Promise<Reread> {
  */
 async function keepLevels({ run }: UpdateContext, leftOut: Drafted['changed']): Promise<void> {
   const sensitive = leftOut.filter(({ draft }) => draft.leaves.length > 0)
-  for (const [{ scope }, changesInChart] of groupBy(sensitive, ({ chart }) => chart)) {
+  for (const [{ scope }, changesInChart] of Map.groupBy(sensitive, ({ chart }) => chart)) {
     const { route } = await openChart(run, scope.subject)
     await run.leaveOut(
       route,
@@ -223,7 +222,7 @@ async function findUnstorable(
   { changed, planned }: Drafted,
 ): Promise<string[]> {
   const ids: string[] = []
-  for (const [{ stored, scope }, changesInChart] of groupBy(changed, ({ chart }) => chart)) {
+  for (const [{ stored, scope }, changesInChart] of Map.groupBy(changed, ({ chart }) => chart)) {
     const drafts = changesInChart.map(({ draft }) => draft)
     const allowed = new Set(
       await collectable(parts, scope, drafts, { format: 2, resolve: resolverOf(planned) }),

@@ -20,7 +20,6 @@ import { stateOf } from '../../../interop/updates/state.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import type { ChartEntry } from '../../../primitives/calls/charts/chart-log.ts'
 import { hasTag } from '../../../primitives/calls/charts/record-links.ts'
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { readEntries, type ReadParts } from '../../../institution/charts/read-entries.ts'
 import type { CurrentChart } from '../../../institution/updates/current-chart.ts'
 import type { RecordInChart } from '../../../institution/updates/visit-records.ts'
@@ -175,7 +174,7 @@ function findBesideMissing(
 
 /** Finds the uncharted messages that one which must stay a document may have cancelled. */
 function findBesideDocuments(originals: readonly ArrivedOriginal[]): ArrivedOriginal[] {
-  const byType = groupBy(originals.filter(isUncharted), ({ conversion }) => conversion.type)
+  const byType = Map.groupBy(originals.filter(isUncharted), ({ conversion }) => conversion.type)
   return [...byType.values()].flatMap((originalsOfType) => {
     const notDocumentOnly = originalsOfType.filter(({ resource }) => !isDocumentOnly(resource))
     return notDocumentOnly.length === originalsOfType.length ? [] : notDocumentOnly
@@ -195,7 +194,7 @@ interface Trace {
  * followed soon by an original in a merged account.
  */
 function createTracer(originals: readonly ArrivedOriginal[]): (record: RecordInChart) => Trace {
-  const imports = groupBy(originals, (each) => importOf(arrivalOf(each)))
+  const imports = Map.groupBy(originals, (each) => importOf(arrivalOf(each)))
   const originalTimes = new Set(
     originals.flatMap((each) => [sentMs(each), msOf(each.conversion.recorded)]),
   )

@@ -12,7 +12,6 @@
  */
 import type { IndexedPart } from '../../../institution/load/sort-thread.ts'
 import { OWNER } from '../../../interop/fhir/import/planner.ts'
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { hasSeveralPatients, type JudgedLine } from './judge-lines.ts'
 import { indexLines } from './lines.ts'
 
@@ -62,7 +61,7 @@ export function chartsOf(stage: IndexedPart['stage'], judged: readonly JudgedLin
   const rank = ({ kind }: JudgedLine): number => (kind === 'patient' ? 0 : 1)
   const orderedLines = [...chartOf.keys()].sort((a, b) => rank(a) - rank(b) || a.number - b.number)
   return {
-    charts: [...groupBy(orderedLines, (line) => chartOf.get(line)).values()].map(withShared),
+    charts: [...Map.groupBy(orderedLines, (line) => chartOf.get(line)).values()].map(withShared),
     unclear: withShared(ownLines.filter((line) => !chartOf.has(line))),
   }
 }

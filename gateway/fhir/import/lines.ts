@@ -8,7 +8,6 @@ import { gunzipped } from '../../../interop/fhir/import/input.ts'
 import { asText, type JsonObject } from '../../../interop/fhir/json.ts'
 import { isResource, type RawResource } from '../../../interop/fhir/import/source.ts'
 import type { Labeller } from '../../../interop/labels/labeller.ts'
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { Refusal, tooLarge } from '../../core/refusal.ts'
 import { requireJsonWithinLimits, parseFhirJson } from '../json.ts'
 
@@ -133,7 +132,7 @@ export function indexLines<T extends Line>(
   side: 'offers' | 'needs',
 ): (names: readonly number[]) => T[] {
   const pairs = lines.flatMap((line) => line[side].map((name) => ({ name, line })))
-  const byName = groupBy(pairs, ({ name }) => name)
+  const byName = Map.groupBy(pairs, ({ name }) => name)
   return (names) => names.flatMap((name) => byName.get(name) ?? []).map(({ line }) => line)
 }
 

@@ -1,6 +1,5 @@
 /** Decides between the lines of one chart that have the same type and id. */
 import { asList, asObject, asText, type JsonObject } from '../../../interop/fhir/json.ts'
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { badRequest, Refusal } from '../../core/refusal.ts'
 import type { Line } from './lines.ts'
 
@@ -24,7 +23,7 @@ export function refusedRepeats(
   read: (line: Line) => JsonObject,
 ): Map<Line, Refusal> {
   const refused = new Map<Line, Refusal>()
-  for (const [name, same] of groupBy(lines, (line) => line.name)) {
+  for (const [name, same] of Map.groupBy(lines, (line) => line.name)) {
     if (name === undefined || same.length === 1) continue
     const all = same.map((line) => ({ line, ...readDetails(read(line)) }))
     // Two Patients with one id are different people if both birth date and family name differ.

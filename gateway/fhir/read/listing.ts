@@ -2,7 +2,6 @@
 import type { Descriptor } from '../../../client/packs/descriptor.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
 import { PAGE_LIMITS } from '../../../primitives/calls/charts/chart-requests.ts'
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import type { Names } from '../../../interop/fhir/record-references.ts'
 
 /** The newest version of a record. */
@@ -49,7 +48,7 @@ export class Listing {
     this.byId = new Map(rows.filter(({ id }) => !gaps.has(id)).map((row) => [row.id, row]))
     this.rows = [...this.byId.values()]
     this.weight = this.rows.reduce((sum, { weight }) => sum + weight, 0)
-    this.#byType = groupBy(this.rows, certainTypeOf)
+    this.#byType = Map.groupBy(this.rows, certainTypeOf)
   }
 
   /** Every type that `ofTypes` may have rows for. */
@@ -75,7 +74,7 @@ export const wantedOf = (id: string): Wanted => ({ id, record: fromHex(id) })
 
 /** Orders records so that those of one pack, the unit in which they are stored, are adjacent. */
 export const inPackOrder = (wanted: readonly Wanted[]): Wanted[] =>
-  [...groupBy(wanted, ({ pack }) => pack).values()].flat()
+  [...Map.groupBy(wanted, ({ pack }) => pack).values()].flat()
 
 /**
  * Cuts records, which are grouped by pack, into lists. One access decision of the ledger can open

@@ -17,7 +17,6 @@ import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { firstHalf } from '../../../primitives/calls/charts/pack-labels.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { genesisAccountId } from '../../../primitives/genesis.ts'
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { memoize } from '../../../primitives/collections/memoize.ts'
 import { RECORD_LOST } from '../../../primitives/custody/pack-fault.ts'
 import { RESOURCE_TYPES } from '../../../primitives/terminology/resource-types.ts'
@@ -277,7 +276,7 @@ export class RequestReading {
     const recordGaps = [...this.#charts.values()].flatMap((chart) =>
       [...chart.missing.values()].map((cause) => describeGap(chart, cause)),
     )
-    const counted = [...groupBy(recordGaps, ({ text }) => text)].map(([text, sameGaps]) => ({
+    const counted = [...Map.groupBy(recordGaps, ({ text }) => text)].map(([text, sameGaps]) => ({
       text: mayCount() ? `${sameGaps.length} permitted ${text}` : text,
       isLost: sameGaps[0]!.isLost,
     }))
@@ -338,7 +337,7 @@ export class RequestReading {
       located.push({ type, ...location })
     })
     const found = new Map<string, Served>()
-    const byChart = [...groupBy(located, ({ subject }) => toHex(subject)).values()]
+    const byChart = [...Map.groupBy(located, ({ subject }) => toHex(subject)).values()]
     await forEachBounded(byChart, CHARTS_AT_ONCE, async (list) => {
       const chart = this.chart(list[0]!.subject)
       const ids = new Set(list.filter(({ type }) => type !== 'Patient').map(({ id }) => id))
@@ -392,7 +391,7 @@ export class RequestReading {
     const cited: Served[][] = []
     for (let unreadIds = new Set(ids); unreadIds.size > 0;) {
       for (const id of unreadIds) seen.add(id)
-      const reads = [...groupBy([...unreadIds], chartPrefixOf)].map(([prefix, idsInChart]) =>
+      const reads = [...Map.groupBy([...unreadIds], chartPrefixOf)].map(([prefix, idsInChart]) =>
         this.chart(this.#institutionChartOf(prefix)!).records(idsInChart.map(fromHex)),
       )
       const found = (await Promise.all(reads)).flat()

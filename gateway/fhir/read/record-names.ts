@@ -16,7 +16,6 @@ import { linksOf } from '../../../interop/fhir/links.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { errorCode } from '../../../primitives/error.ts'
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { RECORD_LOST } from '../../../primitives/custody/pack-fault.ts'
 import type { FhirJson } from '../json.ts'
 import type { Chart } from './chart.ts'
@@ -136,7 +135,7 @@ async function describePermitted(
 ): Promise<Map<string, Descriptor>> {
   const permitted = new Map<string, Descriptor>()
   const knownIds = [...ids].filter((id) => id !== UNKNOWN_ID)
-  const byChart = groupBy(knownIds, (id) => chartOf(charts, id))
+  const byChart = Map.groupBy(knownIds, (id) => chartOf(charts, id))
   for (const [chart, idsInChart] of byChart) {
     const rows = await chart.rowsInScope(idsInChart)
     const withheld = await scopeLinks?.withheldRows(chart.hex, rows)

@@ -9,7 +9,6 @@ import { localName } from '../../../interop/fhir/references.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { genesisAccountId } from '../../../primitives/genesis.ts'
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { memoize } from '../../../primitives/collections/memoize.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
@@ -83,7 +82,7 @@ export class ReferenceLinker {
   /** Links the resources that are not linked yet. */
   async link(list: readonly Served[]): Promise<void> {
     const unlinked = list.filter((each) => !this.#links.has(each))
-    const byChart = [...groupBy(unlinked, ({ subject }) => toHex(subject)).values()]
+    const byChart = [...Map.groupBy(unlinked, ({ subject }) => toHex(subject)).values()]
     await forEachBounded(byChart, CHARTS_AT_ONCE, (each) => this.#linkChart(each))
   }
 
@@ -100,7 +99,7 @@ export class ReferenceLinker {
         const elements = new Set(elementsOf(served))
         return this.#lookupsIn(served, targets).filter(({ holder }) => elements.has(holder))
       })
-    const byChart = [...groupBy(lookups, ({ served }) => this.#source.chart(served.subject))]
+    const byChart = [...Map.groupBy(lookups, ({ served }) => this.#source.chart(served.subject))]
     await forEachBounded(byChart, CHARTS_AT_ONCE, ([chart, chartLookups]) =>
       this.#linkLogical(chart, chartLookups),
     )

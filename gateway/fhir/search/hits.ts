@@ -1,7 +1,6 @@
 /** Opens one page of hits. A hit is a match with a sort key, whose body may not be open yet. */
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { toHex } from '../../../primitives/bytes.ts'
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import type { Chart } from '../read/chart.ts'
 import type { Row } from '../read/listing.ts'
 import { CHARTS_AT_ONCE } from '../read/reading.ts'
@@ -57,7 +56,7 @@ export async function openPage(
   const opened = new Map<string, Served>()
   let bytes = 0
   const isTooLarge = (): boolean => bytes > PAGE_BYTES_MAX && opened.size > 1
-  const byChart = groupBy(
+  const byChart = Map.groupBy(
     page.filter((hit) => 'row' in hit),
     ({ chart }) => chart,
   )

@@ -2,7 +2,6 @@
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { errorCode } from '../../../primitives/error.ts'
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { RECORD_LOST } from '../../../primitives/custody/pack-fault.ts'
 import { wantedOf } from '../read/listing.ts'
 import { withMergeLinks } from '../read/merged.ts'
@@ -48,7 +47,7 @@ export async function openListed(
 ): Promise<OpenedVersions> {
   const opened = new Map<string, Served>()
   const olderVersions = versions.filter(({ isNewest }) => !isNewest)
-  const byChart = groupBy(
+  const byChart = Map.groupBy(
     versions.filter(({ isNewest }) => isNewest),
     ({ subject }) => reading.chart(subject),
   )

@@ -11,7 +11,6 @@ import { forEachBounded } from '../../../primitives/bounded.ts'
 import { fromHex, toHex, u32Bytes } from '../../../primitives/bytes.ts'
 import { idInChart } from '../../../primitives/calls/charts/pack-labels.ts'
 import { decode } from '../../../primitives/codec.ts'
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { hash32 } from '../../../primitives/ids.ts'
 import { openHandle } from '../../../privacy/search/handle.ts'
 import { OwnNode } from '../../core/own-node.ts'
@@ -50,7 +49,7 @@ export class PageReads {
     if (!row?.values[0]) return
     const key = decode(hash32, fromHex(row.values[0]))
     const hits = ownHandles.flatMap(({ search, handle }) => openHandle(key, search, handle) ?? [])
-    const byChart = groupBy(hits, ({ subject }) => this.#reading.chart(subject))
+    const byChart = Map.groupBy(hits, ({ subject }) => this.#reading.chart(subject))
     // Only so many charts are read early. `open` reads the others after the disclosure.
     const charts = [...byChart].slice(0, PATIENTS_AT_ONCE)
     // `chartsOf` checks each chart's read session with the node. Do that now, so that the reads
@@ -70,7 +69,7 @@ export class PageReads {
 
   /** Returns the disclosed records, from the reads that `start` began or from new ones. */
   async open(type: string, hits: readonly SearchHit[]): Promise<Served[]> {
-    const byChart = groupBy(hits, ({ subject }) => this.#reading.chart(subject))
+    const byChart = Map.groupBy(hits, ({ subject }) => this.#reading.chart(subject))
     const charts = new Set([...byChart.keys(), ...this.#started.keys()])
     const found: Served[] = []
     await forEachBounded([...charts], PATIENTS_AT_ONCE, async (chart) => {

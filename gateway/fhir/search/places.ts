@@ -8,7 +8,6 @@
 import { RELATIVE_ROLES } from '../../../interop/fhir/subjects.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { requireScope } from '../../auth/caller.ts'
 import { badRequest, type Refusal } from '../../core/refusal.ts'
 import { isFhirId } from '../ids.ts'
@@ -150,7 +149,7 @@ async function readByIds(
     const inKnownCharts = locations.filter(({ id, subject }) =>
       id.includes(toHex(subject).slice(0, 32)),
     )
-    const byChart = groupBy(inKnownCharts, ({ subject }) => reading.chart(subject))
+    const byChart = Map.groupBy(inKnownCharts, ({ subject }) => reading.chart(subject))
     await forEachBounded([...byChart], CHARTS_AT_ONCE, async ([chart, chartLocations]) => {
       const listing = await chart.listing()
       const rows =

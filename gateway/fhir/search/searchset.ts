@@ -7,7 +7,6 @@
  */
 import { hash } from 'node:crypto'
 import { forEachBounded } from '../../../primitives/bounded.ts'
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { requireScope } from '../../auth/caller.ts'
 import { badRequest } from '../../core/refusal.ts'
 import type { FhirJson } from '../json.ts'
@@ -249,7 +248,7 @@ async function sortedPage(search: Search, plan: SearchPlan): Promise<CountedPage
   if (query.includes.length > 0) {
     const pageHits = selectPage(hits, byKey, query.count, start).page.filter((hit) => 'row' in hit)
     await forEachBounded(
-      [...groupBy(pageHits, ({ chart }) => chart)],
+      [...Map.groupBy(pageHits, ({ chart }) => chart)],
       CHARTS_AT_ONCE,
       ([chart, chartHits]) =>
         preload(

@@ -3,7 +3,6 @@ import { latestVersion } from '../../../institution/charts/stored-chart.ts'
 import { asObject, asText, type JsonObject } from '../../../interop/fhir/json.ts'
 import { findConflicts } from '../../../interop/validation/conflicts.ts'
 import { toHex } from '../../../primitives/bytes.ts'
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { Aliases } from '../aliases.ts'
 import { referencesIn } from '../../../interop/fhir/record-references.ts'
 import type { Committed } from './chart-write-queue.ts'
@@ -36,7 +35,10 @@ export async function describeResults(
     .filter(({ resource }) => replaced.has(resource))
     .map(({ target }) => target)
   const final = keepStored(checked, overtaken, 'a concurrent write has replaced it')
-  const warnings = groupBy([...final.warnings, ...conflictWarnings(final)], ({ write }) => write)
+  const warnings = Map.groupBy(
+    [...final.warnings, ...conflictWarnings(final)],
+    ({ write }) => write,
+  )
 
   const results = new Map<Write, Written>()
   for (const [write, targets] of final.targets) {

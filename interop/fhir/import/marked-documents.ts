@@ -1,5 +1,4 @@
 /** Finds the FHIR documents among an import's resources, and deals with their own markings. */
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import {
   hasInlineLabel,
   markingWarning,
@@ -16,7 +15,7 @@ import type { Warn } from './warnings.ts'
 
 /** Lists the entries of each bundle that starts with a Composition, and is no list of requests. */
 const documentsAmong = (resources: readonly RawResource[]): RawResource[][] =>
-  [...groupBy(resources, ({ bundle }) => bundle).values()].filter(([first]) => {
+  [...Map.groupBy(resources, ({ bundle }) => bundle).values()].filter(([first]) => {
     const { bundle, resourceType } = first!
     const isRequest = bundle?.type === 'transaction' || bundle?.type === 'batch'
     return bundle !== undefined && !isRequest && resourceType === 'Composition'

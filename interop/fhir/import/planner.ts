@@ -8,7 +8,6 @@
  * about it that planning needs), goes to the spool, which is temporary storage.
  */
 import { SteleError } from '../../../primitives/error.ts'
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import type { Labeller } from '../../labels/labeller.ts'
 import type { StayCopy } from '../../labels/stay-copy.ts'
 import { describeResources, MentionList, type Described } from './describe.ts'
@@ -123,7 +122,7 @@ export class Planner {
   /** Adds the resources of one top-level JSON value. Throws `FHIR_TOO_LARGE`. */
   add(resources: readonly RawResource[]): void {
     const start = this.count
-    for (const entries of groupBy(resources, ({ bundle }) => bundle).values()) {
+    for (const entries of Map.groupBy(resources, ({ bundle }) => bundle).values()) {
       const described = describeResources(entries, this.#options.labeller, this.#mentions)
       for (const each of described) this.#addRow(each)
     }

@@ -6,7 +6,6 @@ import { readAccount, takesPart } from '../../../contracts/index.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { CallerSlots } from '../../../primitives/caller-slots.ts'
 import type { Purpose } from '../../../primitives/calls/purposes.ts'
-import { groupBy } from '../../../primitives/collections/group-by.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import type { AskedChart, ChartNewsQuery } from '../../../rpc/methods/chart-news.ts'
 import type { ChartsWithNews, NewRecords } from '../../../rpc/methods/chart-news.ts'
@@ -73,7 +72,7 @@ export class ChartNews {
     signal: AbortSignal,
   ): Promise<ChartsWithNews> {
     const { height } = this.#parts.world
-    const byKey = groupBy(charts, keyOf)
+    const byKey = Map.groupBy(charts, keyOf)
     const call = { requester, height, asked: new Set(byKey.keys()), signal }
     const statuses = new Map<string, Status>()
     await this.#turns.each([...byKey], async ([key, repeats]) => {

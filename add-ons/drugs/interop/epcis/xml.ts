@@ -2,7 +2,6 @@
  * Turns an EPCIS 1.2 or 2.0 XML document into its JSON-LD form, so that one set of rules checks,
  * hashes and stores both. The header, with its SBDH and master data, is no part of any event.
  */
-import { groupBy } from '../../../../primitives/collections/group-by.ts'
 import type { JsonObject } from '../../../../interop/fhir/json.ts'
 import { checkLimit, refuseDocument, refuseField } from './errors.ts'
 import { REPOSITORY, STANDARD_CONTEXT } from './vocabulary.ts'
@@ -45,7 +44,7 @@ export function documentOfXml(text: string): JsonObject {
   const ignored = parts
     .filter(({ uri, local }) => uri === REPOSITORY && local === 'ignoreFields')
     .flatMap(({ children }) => children)
-  const ignoredIn = groupBy(ignored, ({ uri }) => uri)
+  const ignoredIn = Map.groupBy(ignored, ({ uri }) => uri)
   const ignoredNames = new Map(
     [...ignoredIn].map(([uri, nodes]) => [uri, new Set(nodes.map(({ local }) => local))]),
   )
@@ -104,7 +103,7 @@ class EventWriter {
     const given = children.filter(
       (child) => !isStandard || child.uri !== '' || ITEMS.has(child.local) || !isEmpty(child),
     )
-    const fields = [...groupBy(given, (child) => this.#nameOf(child))].map(([name, nodes]) => {
+    const fields = [...Map.groupBy(given, (child) => this.#nameOf(child))].map(([name, nodes]) => {
       const values = nodes.map((node) => this.#valueOf(node, isStandard && node.uri === ''))
       const isList = values.length > 1 || (isStandard && REPEATED.includes(name))
       if (isStandard && ITEMS.has(name) && isList)

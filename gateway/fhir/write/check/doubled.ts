@@ -1,7 +1,6 @@
 /** Notices the lines of a bulk import that their chart already has from another source. */
 import { writtenBy } from '../../../../institution/charts/resource-entry.ts'
 import { findDoubled } from '../../../../institution/ingest/doubled-records.ts'
-import { groupBy } from '../../../../primitives/collections/group-by.ts'
 import { Refusal } from '../../../core/refusal.ts'
 import type { AdmittedRequest } from '../rules/admit.ts'
 import { authorshipOf } from '../shared/authorship.ts'
@@ -32,7 +31,7 @@ export function checkDoubled(
   }
   const warnings: Warning[] = []
   const inDoubledCharts: Write[] = []
-  for (const [chart, list] of groupBy(writes, ({ target }) => target.chart)) {
+  for (const [chart, list] of Map.groupBy(writes, ({ target }) => target.chart)) {
     const resources = list.map(({ resource }) => resource)
     const doubled = new Set(findDoubled(chart.stored, chart.scope, resources, importer))
     if (doubled.size === 0) continue

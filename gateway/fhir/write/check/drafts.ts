@@ -7,7 +7,6 @@
 import { findOutdatedResults } from '../../../../institution/ingest/store-fhir.ts'
 import { forEachBounded } from '../../../../primitives/bounded.ts'
 import { toHex } from '../../../../primitives/bytes.ts'
-import { groupBy } from '../../../../primitives/collections/group-by.ts'
 import type { OpenChart } from '../shared/chart.ts'
 import { deduplicationNames } from '../shared/lasting-names.ts'
 import {
@@ -182,7 +181,7 @@ async function findOutdated({ drafts }: DraftedWrites): Promise<WriteTarget[]> {
   const all = [...drafts]
     .filter(([, { write }]) => write.ifMatch === undefined)
     .map(([target, { resource }]) => ({ target, place: target.chartRecord, resource }))
-  const byChart = [...groupBy(all, ({ target }) => target.chart)]
+  const byChart = [...Map.groupBy(all, ({ target }) => target.chart)]
   const outdated: WriteTarget[] = []
   await forEachBounded(byChart, CHECKS_AT_ONCE, async ([{ institution, scope }, list]) => {
     for (const { target } of await findOutdatedResults(institution, scope, list))

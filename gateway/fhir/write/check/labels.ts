@@ -7,7 +7,6 @@ import { memorySpool } from '../../../../interop/fhir/import/resource-store.ts'
 import { WarningList } from '../../../../interop/fhir/import/warnings.ts'
 import { asText, type JsonObject } from '../../../../interop/fhir/json.ts'
 import type { Labeller } from '../../../../interop/labels/labeller.ts'
-import { groupBy } from '../../../../primitives/collections/group-by.ts'
 import { isLedgerId } from '../../ids.ts'
 import { refuseAll, RefusedStep } from '../shared/outcome.ts'
 import { translateWriteError } from '../shared/refusals.ts'
@@ -56,7 +55,7 @@ export function labelDrafts(
   })
   const entries = drafts.map((draft, entry) => ({ draft, entry }))
   // One planner for all charts, so that a label also follows a reference into another chart.
-  for (const ofChart of groupBy(entries, ({ draft }) => draft.account).values()) {
+  for (const ofChart of Map.groupBy(entries, ({ draft }) => draft.account).values()) {
     const bundle = { type: 'collection', security }
     planner.add(
       ofChart.map(({ draft, entry }) => {

@@ -6,7 +6,6 @@
 import { latestVersion } from '../../../../institution/charts/stored-chart.ts'
 import { withAnswers } from '../../../../institution/core/answers.ts'
 import { ImportRun } from '../../../../institution/writes/import-run.ts'
-import { groupBy } from '../../../../primitives/collections/group-by.ts'
 import { provisionalAccounts } from '../patients/find-patient.ts'
 import { isOwn } from '../shared/app-marks.ts'
 import type { RefusalsByWrite } from '../shared/outcome.ts'
@@ -37,7 +36,7 @@ export async function keepLevels(
   }
   const provisional = provisionalAccounts(patients)
   const stopped = (options.isAtomic ? writes : refused).filter(mayWrite)
-  for (const [chart, list] of groupBy(stopped, ({ target }) => target.chart)) {
+  for (const [chart, list] of Map.groupBy(stopped, ({ target }) => target.chart)) {
     if (chart.isInstitutionChart || provisional.has(chart.account)) continue
     const { subject, source } = chart.scope
     const run = new ImportRun(withAnswers(context.institution), { source, indexSoon: true })

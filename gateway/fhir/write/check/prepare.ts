@@ -13,7 +13,6 @@ import { isForInstitutionChart } from '../../../../institution/writes/institutio
 import type { FhirResource } from '../../../../interop/fhir/fhir-resource.ts'
 import { recognise } from '../../../../interop/fhir/record.ts'
 import { forEachBounded } from '../../../../primitives/bounded.ts'
-import { groupBy } from '../../../../primitives/collections/group-by.ts'
 import { forbidden, Refusal } from '../../../core/refusal.ts'
 import type { AdmittedRequest } from '../rules/admit.ts'
 import type { OpenChart } from '../shared/chart.ts'
@@ -105,7 +104,7 @@ async function checkCharts(
 ): Promise<CheckedChart[] | RefusedStep> {
   const passed: CheckedChart[] = []
   const refusals: RefusalsByWrite[] = []
-  const byChart = [...groupBy(writes, ({ target }) => target.chart)]
+  const byChart = [...Map.groupBy(writes, ({ target }) => target.chart)]
   await forEachBounded(byChart, CHECKS_AT_ONCE, async ([chart, list]) => {
     const checked = await checkChart(chart, await markRestated(context, chart, list), lookups)
     if (checked instanceof RefusedStep) refusals.push(checked.refusals)

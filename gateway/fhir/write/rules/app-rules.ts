@@ -17,7 +17,6 @@ import type { JsonObject } from '../../../../interop/fhir/json.ts'
 import { judgeInThread } from '../../../../interop/labels/document-thread.ts'
 import { fromHex, toHex } from '../../../../primitives/bytes.ts'
 import { idInChart, isIdInChart } from '../../../../primitives/calls/charts/pack-labels.ts'
-import { groupBy } from '../../../../primitives/collections/group-by.ts'
 import { memoize } from '../../../../primitives/collections/memoize.ts'
 import type { Author } from '../../../auth/caller.ts'
 import { WriteScopes, type Permission } from '../../../auth/scopes.ts'
@@ -115,7 +114,7 @@ export class ApplicationRules implements WriteRules {
     const limits = this.#parts.context.service(ApplicationLimits)
     const uncharged = changed.filter(({ target }) => !this.#chargedWrites.has(target.placed.write))
     const refusals: RefusalsByWrite[] = []
-    for (const [account, list] of groupBy(uncharged, ({ target }) => target.chart.account)) {
+    for (const [account, list] of Map.groupBy(uncharged, ({ target }) => target.chart.account)) {
       const writes = list.map(({ target }) => target.placed.write)
       const sizes = list.map(({ resource }) => resource.bytes.length)
       const charged = await catchRefusal(() => limits.count(account, sizes))
