@@ -50,10 +50,13 @@ function openPaths() {
   return paths
 }
 
-function removeUnused() {
+/** Removes the bundles that no process uses. This process holds the folder `built` open. */
+function removeUnused(built) {
   const names = readdirSync(BUNDLES).filter((name) => /^\d+-\d+$/.test(name))
-  const used = openPaths()?.add(currentBundle()?.folder)
-  if (used === undefined) return
+  const used = openPaths()
+  // A list without that folder would lack those of other processes too, as it does without /proc.
+  if (!used?.has(built)) return
+  used.add(currentBundle()?.folder)
   const compiled = compileCacheFolder()
   for (const name of names) {
     const folder = join(BUNDLES, name)
@@ -74,6 +77,6 @@ openSync(folder, 'r')
 // A file is stamped before it is read, so an edit during the build leads to another one.
 const stamps = Object.fromEntries(RECIPE.map((path) => [path, stampOf(path)]))
 await bundleProgram(folder, (path) => (stamps[path] = stampOf(path)))
-removeUnused()
+removeUnused(folder)
 writeFileSync(`${CURRENT}.${process.pid}`, JSON.stringify({ name, stamps }))
 renameSync(`${CURRENT}.${process.pid}`, CURRENT)
