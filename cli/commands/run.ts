@@ -31,8 +31,9 @@ Examples:
 In the foreground, all services run as you, and log to the folder logs. One that ends or freezes
 is started again. SIGHUP reloads certificates and log levels, and Ctrl-C stops all.
 
-With --systemd, repeat the command after you install a new version. It restarts the services that
-run the old one. See docs/operators/installation.md.`
+With --systemd, the services use the Node that runs this command. Repeat it after you install a new
+version of Stele or Node. It restarts the services that run the old one.
+See docs/operators/installation.md.`
 
 export function register(program: Command): void {
   const root = new Option(

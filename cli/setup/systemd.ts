@@ -15,6 +15,8 @@ import { accountOf, foldersOf, groupOf, unitOf, writeUnits } from './units.ts'
 /** A running service may delete files while `chown -R` walks its folder. */
 const ONLY_VANISHED = /^(chown: .*: No such file or directory\n)+$/
 
+const NODE_COPY = '/opt/node/bin/node'
+
 /** Runs a system command, and returns its output. */
 function system(call: string, ...args: string[]): string {
   const env = { ...process.env, LC_ALL: 'C' }
@@ -24,14 +26,33 @@ function system(call: string, ...args: string[]): string {
   throw new SteleError({ code: 'SYSTEM_REFUSED', message: 'a system command failed', details })
 }
 
-/** Refuses a place that the sandbox hides, or that the services' users cannot get to. */
-export function requireReachable(path: string): void {
+/** Says why the sandbox hides a place, or why the services' users cannot get to it. */
+function obstacleTo(path: string): string | undefined {
   const real = exists(path) ? realpathSync(path) : path
   if (/^\/(home|root|tmp|var\/tmp|run\/user)(\/|$)/.test(real))
-    throw usage(`the services cannot see ${real}: use a folder outside /home, /root and /tmp`)
+    return `the services cannot see ${real}: use a folder outside /home, /root and /tmp`
   for (let above = dirname(real); above !== '/'; above = dirname(above))
     if (exists(above) && (statSync(above).mode & 0o001) === 0)
-      throw usage(`the services' users cannot enter ${above}; allow it with chmod o+x`)
+      return `the services' users cannot enter ${above}; allow it with chmod o+x`
+  return undefined
+}
+
+export function requireReachable(path: string): void {
+  const obstacle = obstacleTo(path)
+  if (obstacle !== undefined) throw usage(obstacle)
+}
+
+/** Refuses the running Node if the services could not start it. nvm keeps its own in a home folder. */
+function requireReachableNode(): void {
+  const node = process.execPath
+  const isPrivate = (statSync(node).mode & 0o001) === 0
+  const obstacle = isPrivate ? `the services' users may not run ${node}` : obstacleTo(node)
+  if (obstacle === undefined) return
+  const copy = `install -D '${node}' ${NODE_COPY}`
+  throw usage(
+    `${obstacle}. To give them a copy of this Node, run \`${copy}\`, ` +
+      `and repeat this command with STELE_NODE=${NODE_COPY}`,
+  )
 }
 
 function assignFiles(dir: string, site: Site, configs: Configs, root: string): void {
@@ -83,14 +104,14 @@ function assignFiles(dir: string, site: Site, configs: Configs, root: string): v
   }
 }
 
-/** Whether the unit's process started before the package was installed, or the unit was written. */
+/** Whether the unit's process started before the package or Node was installed, or the unit was written. */
 function isOutdated(unit: string): boolean {
   const show = (name: string): number =>
     Number(system('systemctl', 'show', '--value', `--property=${name}`, unit))
   if (show('MainPID') === 0) return false
   const ageMs =
     Number(process.hrtime.bigint()) / 1e6 - show('ExecMainStartTimestampMonotonic') / 1e3
-  const files = [LAUNCHER, join('/etc/systemd/system', unit)]
+  const files = [LAUNCHER, process.execPath, join('/etc/systemd/system', unit)]
   return files.some((path) => statSync(path).ctimeMs > Date.now() - ageMs)
 }
 
@@ -98,7 +119,7 @@ function isOutdated(unit: string): boolean {
 function startUnits(units: readonly string[]): void {
   const outdated = units.filter(isOutdated)
   if (outdated.length > 0) {
-    say(`the program or the units have changed; restarting ${outdated.join(', ')}`)
+    say(`the program, Node or the units have changed; restarting ${outdated.join(', ')}`)
     // systemctl queues them one by one, and the gateway needs the node to finish its requests.
     system('systemctl', 'restart', ...outdated.toReversed())
   }
@@ -110,6 +131,7 @@ export async function installUnits(dir: string, site: Site, configs: Configs, ro
   if (process.getuid?.() !== 0) throw usage('--systemd creates users, so run it as root')
   if (root === undefined) {
     if (!exists('/run/systemd/system')) throw usage('systemd does not run here; omit --systemd')
+    requireReachableNode()
     const folders = Object.values(foldersOf(dir, site, configs)).flat()
     const outside = folders.filter((folder) => !folder.startsWith(`${dir}/`))
     for (const path of [LAUNCHER, dir, ...outside]) requireReachable(path)

@@ -74,6 +74,7 @@ Type=exec
 User=${user}
 Group=${groupOf(site, service)}
 ExecStart=${[`:${LAUNCHER}`, ...argumentsOf(dir, service)].map(quoted).join(' ')}
+Environment=${quoted(`STELE_NODE=${process.execPath}`)}
 ${own}
 ReadWritePaths=${folders}
 CacheDirectory=${user}

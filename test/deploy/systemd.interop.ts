@@ -1,13 +1,21 @@
 // systemd's own checker reads the units. No systemd runs them.
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import {
+  chmodSync,
+  copyFileSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  writeFileSync,
+} from 'node:fs'
+import { dirname, join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import t from 'tap'
-import { startChild } from '../../cli/devnet/children.ts'
+import { LAUNCHER, startChild } from '../../cli/devnet/children.ts'
 import { argumentsOf, SERVICES } from '../../cli/setup/services.ts'
 import { testDirectory } from '../helpers/directory.ts'
+import { cannotHide, hiding } from '../helpers/hidden-folder.ts'
 import { freePortBase, loneSite, siteParent, stele } from '../helpers/networks/site.ts'
 import { ROOT } from './processes.ts'
 
@@ -71,6 +79,30 @@ t.test('each service arms the watchdog, and keeps feeding it', async (t) => {
     t.match(beats, /^(WATCHDOG_USEC=5000000\nWATCHDOG=1\s){2}$/)
 })
 
+t.test(
+  'a Node that the services cannot start is refused',
+  { skip: cannotHide('/run') },
+  async (t) => {
+    const dir = join(siteParent(t), 'city')
+    await loneSite(dir)
+    const STELE_NODE = join(dirname(dir), '.nvm/versions/node/v26/bin/node')
+    mkdirSync(dirname(STELE_NODE), { recursive: true })
+    copyFileSync(process.execPath, STELE_NODE)
+    // The folder is the sign that systemd runs.
+    const script = 'mkdir -p /run/systemd/system && exec "$0" run --systemd --dir "$1"'
+    const install = () =>
+      spawnSync(...hiding('/run', 'sh', '-c', script, LAUNCHER, dir), {
+        env: { ...process.env, STELE_NODE },
+        encoding: 'utf8',
+      }).stderr
+    const hidden = install()
+    t.match(hidden, `the services cannot see ${STELE_NODE}`)
+    t.match(hidden, `install -D '${STELE_NODE}' /opt/node/bin/node`)
+    chmodSync(STELE_NODE, 0o700)
+    t.match(install(), `the services' users may not run ${STELE_NODE}`)
+  },
+)
+
 const skip = process.getuid() !== 0 && 'only root can give files to other users'
 
 t.test('stele run installs such units, and separates their users', { skip }, async (t) => {
@@ -88,6 +120,10 @@ t.test('stele run installs such units, and separates their users', { skip }, asy
     t,
     units.map((unit) => join(folder, unit)),
   )
+  for (const unit of units) {
+    const [, STELE_NODE] = /^Environment="STELE_NODE=(.*)"$/m.exec(readFileSync(join(folder, unit)))
+    t.equal(STELE_NODE, process.execPath, 'the unit records where Node is')
+  }
   const capabilityOf = (unit) =>
     /^AmbientCapabilities=(.*)/m.exec(readFileSync(join(folder, unit)))[1]
   t.strictSame(units.map(capabilityOf), ['', '', 'CAP_NET_BIND_SERVICE', 'CAP_DAC_READ_SEARCH'])
