@@ -9,7 +9,7 @@ import { lines, pdfOf } from '../helpers/inputs/pdf.ts'
 import { runManualFolder } from './compose-manual.ts'
 import { output, runSetupFolder } from './compose-setup.ts'
 import { composeProject, giveToUser, readCompose } from './compose.ts'
-import { buildImage } from './image.ts'
+import { buildImage, thrifty } from './image.ts'
 import { ROOT } from './processes.ts'
 
 t.setTimeout(0)
@@ -107,8 +107,9 @@ t.test('the image', SLOW, async (t) => {
     t.equal(await output(owners), 'node /network/node4/genesis.json')
   })
 
+  // Only this step is thrifty. The others show that the image works with nothing added.
   await t.test('runs the folder of `stele setup`', SLOW, (t) =>
-    runSetupFolder(t, image, subfolder('setup')),
+    runSetupFolder(t, thrifty(image, subfolder('keys')), subfolder('setup')),
   )
   await t.test('runs the folder of `stele keygen`', SLOW, (t) =>
     runManualFolder(t, image, subfolder('manual')),

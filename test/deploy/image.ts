@@ -1,9 +1,10 @@
 // Builds the Dockerfile with Buildah, and runs commands in the image. It needs no registry and no
 // container engine: the base image is a stand-in, and a container is a chroot with its own mounts.
 import { execFile, execFileSync, spawn } from 'node:child_process'
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { NODE_FLAGS } from '../helpers/home.ts'
 import { baseImage, installBaseImage } from '../outside/base-image.ts'
 import { ROOT, watch } from './processes.ts'
 
@@ -90,4 +91,29 @@ export async function buildImage(folder) {
     return { ...watch(child), pid, kill }
   }
   return { config, run, root: await buildah('mount', container) }
+}
+
+/**
+ * The same image, whose processes save time as those of other tests do: they share derived keys
+ * through `folder`, their nodes beat slowly, and V8 does less work in the background.
+ */
+export function thrifty(image, folder) {
+  chmodSync(folder, 0o777)
+  const added = [
+    { source: join(ROOT, 'test/helpers'), target: '/helpers', isReadOnly: true },
+    { source: folder, target: '/derived-keys' },
+  ]
+  const flags = [
+    '--import=/helpers/preloads/remember-keys.js',
+    '--import=/helpers/time/slow-heartbeat.js',
+    ...NODE_FLAGS.filter((flag) => !flag.startsWith('--import')),
+  ]
+  const variables = { STELE_NODE_FLAGS: flags.join(' '), STELE_TEST_KEYS: '/derived-keys' }
+  const run = (command, { mounts = [], environment, ...options } = {}) =>
+    image.run(command, {
+      ...options,
+      mounts: [...mounts, ...added],
+      environment: { ...variables, ...environment },
+    })
+  return { ...image, run }
 }
