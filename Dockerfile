@@ -3,7 +3,7 @@
 #   docker build -t stele .
 #   docker run --read-only -v stele-tmp:/tmp --network host -v ./hospital-a:/data stele
 
-# Both stages have exactly the Node that package.json brings.
+# Both stages have the same release of Node 26.
 FROM node:26.15.1-bookworm-slim AS build
 WORKDIR /app
 COPY package.json package-lock.json ./

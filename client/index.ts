@@ -1,4 +1,6 @@
 /** The client SDK: browser-safe, no Node built-ins. See docs/integrators/sdk.md for how the parts fit. */
+import '../primitives/platform/require-node.ts'
+
 export { institutionAccount, keysFromSeeds, type Account, type AccountKeys } from './account.ts'
 export * from './actions/index.ts'
 export { auditEventOf, type AuditEvent } from './audit/audit-event.ts'

@@ -37,9 +37,8 @@ export async function takeLock(path: string): Promise<() => Promise<void>> {
 }
 
 function open(path: string): DatabaseSync {
-  // Loaded here, so that the rest of `stele/node` works on Node 20, which has no SQLite.
-  const sqlite = process.getBuiltinModule('node:sqlite') as { DatabaseSync: typeof DatabaseSync } | undefined
-  if (sqlite === undefined) throw unusable(path, `file locks need Node 26; this is Node ${process.versions.node}`)
+  // With a static import, an older Node would fail before the SDK tells it what to install.
+  const sqlite = process.getBuiltinModule('node:sqlite')
   try {
     return new sqlite.DatabaseSync(path, { timeout: 0 })
   } catch (error) {

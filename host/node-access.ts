@@ -18,8 +18,7 @@ export interface NodeAccess {
 /** Options for the SDK's `http` and `webSocket`. */
 export interface ConnectionOptions {
   readonly fetch: typeof fetch
-  /** Absent on Node 20, which has none. */
-  readonly WebSocket?: typeof WebSocket
+  readonly WebSocket: typeof WebSocket
 }
 
 /** An undici agent. The DOM's types do not know the options that Node adds. */
@@ -52,20 +51,14 @@ export function connector(tls: NodeAccess): (statusTokenFile?: string) => Connec
     return {
       // With the settings, the SDK can use `node:http` instead (client/transports/exchange-native.ts).
       fetch: Object.assign(send, { [Symbol.for('stele.connection')]: settings }),
-      ...('WebSocket' in globalThis && {
-        WebSocket: class extends WebSocket {
-          constructor(url: string | URL) {
-            super(url, { headers: token, ...dispatch() } as never)
-          }
-        },
-      }),
+      WebSocket: class extends WebSocket {
+        constructor(url: string | URL) {
+          super(url, { headers: token, ...dispatch() } as never)
+        }
+      },
     }
   }
 }
-
-/** Node 20 can list only the authorities that it ships. */
-const trustedByDefault = (): readonly string[] =>
-  nodeTls.getCACertificates?.() ?? nodeTls.rootCertificates
 
 interface LoadedTls {
   readonly secureContext: nodeTls.SecureContext
@@ -86,7 +79,7 @@ function tlsFor({
     return () => undefined
   const load = (): (() => LoadedTls) => {
     const own = ca === undefined ? authorities : [readCertificates(ca), ...authorities]
-    const trust = own.length > 0 && { ca: [...trustedByDefault(), ...own] }
+    const trust = own.length > 0 && { ca: [...nodeTls.getCACertificates(), ...own] }
     const build = (pair?: Pem): LoadedTls => {
       const secureContext = nodeTls.createSecureContext({ ...pair, ...trust })
       return {
@@ -117,7 +110,7 @@ function tlsFor({
  */
 function newAgent(connect: object): Dispatcher {
   void new Headers() // Loads undici.
-  const shared = defaultFetchAgent(process.versions['undici'])
+  const shared = defaultFetchAgent()
   if (!(shared instanceof Object) || !/^(EnvHttpProxy)?Agent$/.test(shared.constructor.name))
     throw invalidTls('the default agent of `fetch` was replaced; pass a `fetch` of your own', {})
   // Through a proxy, undici ignores `connect` and takes the server's settings from `requestTls`.

@@ -1,14 +1,10 @@
-// Plain JavaScript that any Node can read: says what is missing before modern code is loaded. It must stay JavaScript: Node strips types by a WebAssembly module that takes 15 MiB and a
+// Starts the command line. This must stay JavaScript: Node strips types by a WebAssembly module that takes 15 MiB and a
 // tenth of a second, and does without when every TypeScript file comes out of the compile cache.
+import './require-node.js'
 import * as modules from 'node:module'
 import { compileCacheFolder } from '../host/compile-cache.js'
 import { findProgram, importProgram } from './find-program.js'
 
-const [major] = process.versions.node.split('.').map(Number)
-if (major < 26) {
-  process.stderr.write(`stele: needs Node 26; found ${process.versions.node}. On Linux, npm install brings Node 26 as an optional dependency; otherwise install Node 26 yourself.\n`)
-  process.exit(1)
-}
 // Without a listener, SIGUSR1 opens a debugger through which any local user could read the keys. This covers starts that bypass node/stele.
 process.on('SIGUSR1', () => {})
 // SIGHUP asks a service to reload. It must not end one that is still loading its modules.

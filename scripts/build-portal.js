@@ -1,5 +1,5 @@
 // Builds the portal into dist/portal, unless its sources are unchanged. The same sources give the
-// same bytes. It is plain JavaScript, because npm runs it on install with whatever Node the user has.
+// same bytes.
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
@@ -7,6 +7,8 @@ import { alsoIn, CATALOGUE, translated, TRANSLATIONS } from './portal-language.j
 
 const root = join(import.meta.dirname, '..')
 const target = join(root, 'dist/portal')
+/** docs/patients/README.md names them, and portal/tsconfig.json has the library that they share. */
+const OLDEST_BROWSERS = ['chrome120', 'edge120', 'firefox128', 'safari17.4', 'ios17.4']
 const STAMP = 'SOURCES'
 const FOLDERS = [
   'main',
@@ -29,6 +31,7 @@ for (const path of [
   ...files.filter((each) => /\.\w+$/.test(each)).sort(),
   'package.json',
   'NOTICE',
+  'scripts/build-portal.js',
 ])
   hash.update(`${path}\0`).update(readFileSync(join(root, path)))
 const stamp = `${hash.digest('hex')}\n`
@@ -54,7 +57,7 @@ if (!isBuilt()) {
       outDir,
       emptyOutDir: false,
       license: { fileName: 'licenses.txt' },
-      target: 'es2022',
+      target: OLDEST_BROWSERS,
       // The content security policy allows no `data:` URL.
       assetsInlineLimit: 0,
       modulePreload: { polyfill: false },

@@ -1,5 +1,7 @@
 // Builds the package into dist/: the SDK, the program, the portal and the manual. npm runs this on
-// install, on pack and for a git dependency, with whatever Node the user has, so it is plain JavaScript.
+// install, on pack and for a git dependency, with whatever Node the user has. It is plain JavaScript,
+// so that an older Node gets as far as the line that says what to install.
+import '../main/require-node.js'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { cpSync, existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
@@ -10,7 +12,6 @@ import { writeShippedLock } from './shipped-lock.js'
 
 const root = join(import.meta.dirname, '..')
 const dist = join(root, 'dist')
-
 
 if (!existsSync(TSC)) {
   // After `npm install --omit=dev` the command line still runs, from the sources.

@@ -20,6 +20,7 @@ const OWN_FILES = [
   'dist/host/compile-cache.js',
   'dist/main/find-program.js',
   'dist/main/launch.js',
+  'dist/main/require-node.js',
   'dist/portal',
   'dist/program',
 ]

@@ -5,12 +5,8 @@ import { join } from 'node:path'
 
 export function writeShippedLock(root) {
   const { lockfileVersion, packages } = JSON.parse(readFileSync(join(root, 'package-lock.json')))
-  for (const [place, entry] of Object.entries(packages)) {
-    // Without addresses, npm uses the installer's registry. The checksums still apply.
-    delete entry.resolved
-    // The `overrides` that put this in the place of other systems' binaries apply to a checkout only.
-    if (entry.name === 'empty-npm-package') delete packages[place]
-  }
+  // Without addresses, npm uses the installer's registry. The checksums still apply.
+  for (const entry of Object.values(packages)) delete entry.resolved
   // The installation's folder depends on Stele alone, so npm drops every entry that Stele does not need.
   const lock = { lockfileVersion, packages: { ...packages, '': {} } }
   writeFileSync(join(root, 'dist/package-lock.json'), `${JSON.stringify(lock, null, 2)}\n`)

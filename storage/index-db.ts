@@ -32,7 +32,7 @@ export class IndexDb {
       mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
       closeSync(openSync(path, 'a', 0o600))
     }
-    // Loaded here, because Node 20 has no SQLite and must still import this module.
+    // With a static import, an older Node would fail before the SDK tells it what to install.
     const sqlite = process.getBuiltinModule('node:sqlite')
     this.#database = new sqlite.DatabaseSync(path, { timeout: BUSY_MS, readOnly })
   }

@@ -54,6 +54,5 @@ export function decodeText(bytes: Uint8Array, ...charsets: (string | undefined)[
     } catch (error) {
       if (!(error instanceof RangeError || error instanceof TypeError)) throw error
     }
-  // Some versions of Node take this name for Latin-1.
   return asWindows(new TextDecoder('windows-1252').decode(bytes))
 }

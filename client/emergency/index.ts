@@ -1,4 +1,6 @@
 /** The entry `stele/emergency`: break-glass, the card and notices, so that other apps stay smaller. */
+import '../../primitives/platform/require-node.ts'
+
 export * from '../actions/emergency/break-glass.ts'
 export * from '../actions/emergency/emergency-choices.ts'
 export * from '../actions/emergency/emergency-reviews.ts'

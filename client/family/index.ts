@@ -1,4 +1,6 @@
 /** The entry `stele/family`: guardians, representatives and recovery, so that other apps stay smaller. */
+import '../../primitives/platform/require-node.ts'
+
 export * from '../actions/family/family-everywhere.ts'
 export * from '../actions/fetch-tag-key.ts'
 export * from '../actions/family/finish-recovery.ts'

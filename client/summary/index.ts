@@ -1,4 +1,6 @@
 /** The entry `stele/summary`: a chart's reconciled summary, and the words for its single records. */
+import '../../primitives/platform/require-node.ts'
+
 export { ipsOfChart, summarizeChart } from './chart.ts'
 export { openChart } from '../actions/open-chart.ts'
 export type { ChartPart, OpenChartInput, OpenedChart } from '../actions/open-chart.ts'

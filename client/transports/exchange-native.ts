@@ -37,7 +37,7 @@ export async function exchange(request: HttpRequest, send?: typeof fetch): Promi
 
 /** False if a proxy, a mock or a tracer has replaced Node's `fetch` or its agent. */
 function isFetchUntouched(): boolean {
-  const dispatcher = defaultFetchAgent(process.versions['undici'])
+  const dispatcher = defaultFetchAgent()
   return (
     (dispatcher === undefined || dispatcher.constructor.name === 'Agent') &&
     String(globalThis.fetch).includes('internal/deps/undici')

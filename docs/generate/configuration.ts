@@ -121,6 +121,7 @@ ${parameterRows()}
 | variable | meaning |
 |---|---|
 | \`STELE_PASSPHRASE\` | The passphrase, if the configuration names no file. |
+| \`STELE_NODE\` | The path of the Node.js that runs \`stele\`. The default is the \`node\` on the \`PATH\`. |
 | \`STELE_NODE_FLAGS\` | Extra Node.js flags for diagnosis, such as \`--cpu-prof\`. Stele ignores \`SIGUSR1\`, so a debugger needs \`--inspect\` here; anyone who can reach its port can read the keys. |
 | \`STELE_FROM_SOURCES\` | With \`1\`, a checkout runs its source files instead of their bundle. It starts more slowly, but profiles and debuggers show those files. |
 | \`NO_COLOR\` | Turns off coloured output. |

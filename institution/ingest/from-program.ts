@@ -11,7 +11,7 @@ import { readWhole } from '../../host/files.ts'
 import { ScratchStore } from '../../host/scratch-store.ts'
 import { planImport, type ImportPlan } from '../../interop/fhir/import/plan.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
-import { loadValidator, type Validator } from '../../interop/validation/validate.ts'
+import { loadValidator } from '../../interop/validation/validate.ts'
 import { equalBytes, utf8Bytes } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
@@ -45,17 +45,6 @@ const enrolments = new KeyedLock()
 const withEnrolmentLock = <T>({ member }: GivenInstitution, enrol: () => Promise<T>): Promise<T> =>
   enrolments.run(String(member), enrol)
 
-/**
- * Loads the FHIR validator. Validation cannot be skipped: it restricts the resources that the
- * labeller would misread.
- */
-function requireValidator(): Promise<Validator> {
-  // The validator's library does not load without this global.
-  if ('WebSocket' in globalThis) return loadValidator()
-  const message = 'to validate FHIR on Node 20, start it with --experimental-websocket'
-  throw new SteleError({ code: 'USAGE_CHOICE', message })
-}
-
 /** Validates and plans the input, and calls `use` while the plan's scratch store is open. */
 async function withPlan<T>(
   fhir: object,
@@ -74,7 +63,8 @@ async function withPlan<T>(
     labelLists.map(async (file) => labelListOf(file, await readWhole(file))),
   )
   const labeller = createLabeller({ lists })
-  const validator = await requireValidator()
+  // Validation cannot be skipped: it restricts the resources that the labeller would misread.
+  const validator = await loadValidator()
   const spool = new ScratchStore()
   try {
     const files = [{ name: 'input', inFolder: false, open }]

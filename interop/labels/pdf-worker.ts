@@ -2,10 +2,7 @@
  * The thread of pdf-text.ts: finds a PDF's text, and whether the file shows more than that text.
  */
 import { workerData, type MessagePort } from 'node:worker_threads'
-import { addPdfPolyfills } from '../../primitives/platform/pdf-polyfills.ts'
-
-addPdfPolyfills()
-const { getDocument, OPS, Util } = await import('unpdf/pdfjs')
+import { getDocument, OPS, Util } from 'unpdf/pdfjs'
 
 type Pdf = Awaited<ReturnType<typeof getDocument>['promise']>
 type Page = Awaited<ReturnType<Pdf['getPage']>>

@@ -1,5 +1,7 @@
 // The package entry `stele/node`: saved contexts, key files, genesis, wallet files and importing records.
 /// <reference types="node" preserve="true" />
+import '../../primitives/platform/require-node.ts'
+
 export * from './connect.ts'
 export * from '../../institution/ingest/from-program.ts'
 export * from '../../custodian-api/config/config.ts'

@@ -1,4 +1,6 @@
 /** The entry `stele/portal`: the API that an institution serves beside its portal. */
+import '../../primitives/platform/require-node.ts'
+
 export * from '../../client/portal/index.ts'
 export * from '../../add-ons/claims/client/index.ts'
 export * from '../../add-ons/coin/client/index.ts'

@@ -8,8 +8,6 @@ import { licenceNotices } from '../licence-notices.js'
 const ROOT = join(import.meta.dirname, '../..')
 /** The code of these libraries is copied into the package, because each would be a bad dependency. */
 export const INLINED = new Set([
-  // It refuses to install on Node 20, although it runs there.
-  '@docknetwork/crypto-wasm',
   // It depends on some twenty packages that only its own build needs.
   '@lhncbc/ucum-lhc',
   // It brings a native module with an install script.

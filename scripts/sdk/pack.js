@@ -1,5 +1,6 @@
 // Packs the browser-safe entries as the package `stele-sdk`, and prints the tarball's path.
 // It reads only the sources, so it needs no earlier build. Usage: npm run pack:sdk [-- FOLDER]
+import '../../main/require-node.js'
 import { execFileSync } from 'node:child_process'
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, normalize, resolve } from 'node:path'

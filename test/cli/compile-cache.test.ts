@@ -1,8 +1,8 @@
-// Goal: compiled code comes from a folder that only the user can fill; whoever fills it runs code with the rights of the node. And the launcher finds a Node that can start.
+// Goal: compiled code comes from a folder that only the user can fill; whoever fills it runs code with the rights of the node.
 import { execFileSync } from 'node:child_process'
-import { chmodSync, copyFileSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join, resolve } from 'node:path'
+import { join, resolve } from 'node:path'
 import t from 'tap'
 import type { Test } from 'tap'
 import { compileCacheFolder } from '../../host/compile-cache.js'
@@ -52,51 +52,4 @@ t.test('the launcher takes no code from the temporary folder, and keeps its own 
   execFileSync(STELE, ['--version'], { env: { ...env, XDG_CACHE_HOME: cache, TMPDIR: temporary } })
   t.not(readdirSync(join(cache, 'stele')).length, 0)
   t.notOk(existsSync(join(temporary, 'node-compile-cache')))
-})
-
-t.test('the launcher takes the Node that lies beside it, or the one on the PATH where that cannot start here', async (t) => {
-  const root = home(t)
-  const bundled = ['x64', 'arm64'].map((arch) => join(root, `node_modules/node-linux-${arch}/bin/node`))
-  for (const node of bundled) {
-    mkdirSync(dirname(node), { recursive: true })
-    writeFileSync(node, Buffer.concat([Buffer.from('\x7fELF'), Buffer.alloc(60)]), { mode: 0o755 })
-  }
-  mkdirSync(join(root, 'node'))
-  mkdirSync(join(root, 'main'))
-  copyFileSync(STELE, join(root, 'node/stele'))
-  writeFileSync(join(root, 'main/launch.js'), 'console.log(process.argv0)')
-  const started = (): string => execFileSync(join(root, 'node/stele'), { encoding: 'utf8', env: { PATH: `${dirname(process.execPath)}:/usr/bin:/bin` } }).trim()
-  t.equal(started(), 'node')
-  const own = bundled.find((node) => node.includes(process.arch))!
-  rmSync(own)
-  symlinkSync(process.execPath, own)
-  t.equal(started(), own)
-})
-
-t.test('an installed launcher finds a hoisted Node, takes none from other parent folders, and prefers sources to dist/', async (t) => {
-  const outer = home(t)
-  const nested = join(outer, 'my app/node_modules/other/node_modules/stele')
-  const write = (path: string, text: string): void => {
-    mkdirSync(dirname(join(nested, path)), { recursive: true })
-    writeFileSync(join(nested, path), text)
-  }
-  const nodeIn = (folder: string): string => {
-    const node = join(folder, `node_modules/node-linux-${process.arch}/bin/node`)
-    mkdirSync(dirname(node), { recursive: true })
-    symlinkSync(process.execPath, node)
-    return node
-  }
-  write('dist/main/launch.js', 'console.log(process.argv0)')
-  mkdirSync(join(nested, 'node'))
-  copyFileSync(STELE, join(nested, 'node/stele'))
-  symlinkSync(join(nested, 'node/stele'), join(outer, 'link'))
-  const started = (): string => execFileSync(join(outer, 'link'), { encoding: 'utf8', env: { PATH: `${dirname(process.execPath)}:/usr/bin:/bin` } }).trim()
-  nodeIn(outer)
-  t.equal(started(), 'node')
-  for (const folder of [join(outer, 'my app'), join(outer, 'my app/node_modules/other'), nested]) {
-    const nearest = nodeIn(folder)
-    t.equal(started(), nearest)
-  }
-  write('main/launch.js', 'console.log("sources")')
-  t.equal(started(), 'sources')
 })

@@ -46,8 +46,9 @@ t.test('the image has the packages and definitions that the program loads at run
 t.test('the image runs as a user without rights, reports its health and starts the launcher', async (t) => {
   const stages = dockerfile.split(/^FROM /m).slice(1)
   t.equal(stages.length, 2)
-  const { optionalDependencies } = JSON.parse(await text('package.json'))
-  for (const stage of stages) for (const cpu of ['x64', 'arm64']) t.equal(stage.split(/\s/)[0], `node:${optionalDependencies[`node-linux-${cpu}`]}-bookworm-slim`, "the base image has the package's Node")
+  const [built, run] = stages.map((stage) => stage.split(/\s/)[0])
+  t.equal(built, run, 'both stages have the same base')
+  t.match(run, `node:${(await text('.nvmrc')).trim()}.`, 'the base has the Node that Stele is developed on')
   const last = stages.at(-1)!
   t.match(last, /^USER node$/m)
   t.match(last, /^HEALTHCHECK /m)

@@ -4,7 +4,6 @@ import { installBaseImage } from './base-image.ts'
 import { deployTool } from './deploy-tools.ts'
 import { installHapi, installIpsProfiles } from './hapi.ts'
 import { installLinkClient } from './health-link-steps.ts'
-import { installNode20 } from './node-20.ts'
 import { installPrometheus } from './prometheus.ts'
 import {
   pythonForExample,
@@ -19,7 +18,6 @@ const folders = await Promise.all([
   installHapi(),
   installIpsProfiles(),
   installLinkClient(),
-  installNode20(),
   installSmartClient(),
   pythonForExample(),
   pythonWithAiosmtpd(),

@@ -14,9 +14,8 @@ export function checkVersions(t, root, project) {
   // Node's types are also a peer dependency, for the SDK's declarations.
   const tested = packagesOf(root, 'package-lock.json')
     .filter(({ id, dev }) => !dev || /^node_modules\/(@types\/node|undici-types)@/.test(id))
-    .filter(
-      ({ name, cpu }) => name !== 'empty-npm-package' && (cpu?.includes(process.arch) ?? true),
-    )
+    .filter(({ cpu }) => cpu?.includes(process.arch) ?? true)
+    .filter(({ os }) => os?.includes(process.platform) ?? true)
   const installed = packagesOf(project, 'node_modules/.package-lock.json')
   t.strictSame(
     installed.map(({ id }) => id).sort(),

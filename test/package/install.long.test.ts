@@ -1,5 +1,5 @@
 // Goal: the package works for someone who installs it into an empty project outside the checkout.
-// Method: the real npm, with Node 20 as the user's own. Needs the npm registry or cache.
+// Method: the real npm. Needs the npm registry or cache.
 import {
   copyFileSync,
   existsSync,
@@ -17,7 +17,6 @@ import t from 'tap'
 import { SOURCES, versionOfSources } from '../../host/build-version.ts'
 import { bySize } from '../helpers/runner/size.ts'
 import { SLOW_HEARTBEAT } from '../helpers/networks/up.ts'
-import { NODE_20 } from '../outside/node-20.ts'
 import { compileIn } from './compile-in.ts'
 import { checkNotices, checkVersions } from './contents.ts'
 import { followGuide } from './follow-guide.ts'
@@ -34,7 +33,7 @@ const ROOT = resolve(import.meta.dirname, '../..')
 const folder = mkdtempSync(join(tmpdir(), 'st-package-'))
 t.teardown(() => rmSync(folder, { recursive: true, force: true }))
 
-const env = { ...(await userEnvironment()), ...SLOW_HEARTBEAT }
+const env = { ...userEnvironment(), ...SLOW_HEARTBEAT }
 
 const run = (cwd, ...line) => runIn(cwd, env, ...line)
 const stele = (project, ...args) => run(project, join(project, 'node_modules/.bin/stele'), ...args)
@@ -61,7 +60,6 @@ function whatToPack() {
 }
 
 t.test('installed from a tarball', async (t) => {
-  t.equal(await run(folder, 'node', '--version'), `v${NODE_20}\n`)
   const [packed] = Object.values(
     JSON.parse(
       await run(ROOT, 'npm', 'pack', ...whatToPack(), '--json', '--pack-destination', folder),
@@ -167,10 +165,7 @@ t.test('installed from a tarball', async (t) => {
       const verdict = createLabeller().judge('DocumentReference', ${JSON.stringify(LETTER)})
       console.log(verdict.confidentiality)`
     writeFileSync(join(project, 'label.js'), script)
-    t.equal(
-      await run(project, `node_modules/node-linux-${process.arch}/bin/node`, 'label.js'),
-      'N\n',
-    )
+    t.equal(await run(project, 'node', 'label.js'), 'N\n')
   })
 
   await t.test('a browser bundle takes the portable halves', async (t) => {

@@ -3,15 +3,17 @@ import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { cpSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
+import { createInterface } from 'node:readline'
 import { text } from 'node:stream/consumers'
 import t from 'tap'
 import { testDirectory } from '../helpers/directory.ts'
+import { cannotHide, hiding } from '../helpers/hidden-folder.ts'
 
 t.setTimeout(290_000)
 
 const ROOT = resolve(import.meta.dirname, '../..')
 const COPIED = `package.json tsconfig.json scripts main/launch.js main/find-program.js
-  host/compile-cache.js host/source-stacks.ts`
+  main/require-node.js host/compile-cache.js host/source-stacks.ts`
 
 const MAIN = `import { translateUncaught } from '../host/source-stacks.ts'
 translateUncaught()
@@ -57,7 +59,12 @@ function checkout(t) {
     spawnSync(process.execPath, [launch, command], { env: { ...env, ...more }, encoding: 'utf8' })
   const start = (command) => spawn(process.execPath, [launch, command], { env })
   const bundles = () => readdirSync(join(root, '.bundles')).filter((name) => /^\d/.test(name))
-  return { root, write, run, start, bundles }
+  const runWithoutProc = (command) =>
+    spawnSync(...hiding('/proc', process.execPath, launch, command), {
+      env: { ...env, PATH: process.env.PATH },
+      encoding: 'utf8',
+    })
+  return { root, write, run, runWithoutProc, start, bundles }
 }
 
 t.test('an edit takes effect at once, and a running process keeps its own bundle', async (t) => {
@@ -78,6 +85,46 @@ t.test('an edit takes effect at once, and a running process keeps its own bundle
   running.stdin.end()
   t.equal(await text(running.stdout), 'first thread\n')
   t.equal(run('later').stdout, 'second thread\n', 'the build found the thread and its data')
+})
+
+const skip = cannotHide('/proc')
+
+t.test('without /proc, a build keeps its bundle, and those in use', { skip }, async (t) => {
+  const { write, runWithoutProc, start } = checkout(t)
+  t.has(runWithoutProc('where'), { stdout: 'one\n', stderr: '' })
+  const running = start('later')
+  t.teardown(() => running.kill())
+  await once(running.stderr, 'data')
+  for (const word of ['eight', 'eleven']) {
+    write('cli/commands/where.ts', `console.log('${word}')`)
+    t.equal(runWithoutProc('where').stdout, `${word}\n`)
+  }
+  running.stdin.end()
+  t.equal(await text(running.stdout), 'first thread\n')
+})
+
+t.test('without /proc, the real program starts a node, and stops it', { skip }, async (t) => {
+  const data = testDirectory(t)
+  const line = [
+    join(ROOT, 'node/stele'),
+    'dev',
+    '--nodes',
+    '1',
+    '--data',
+    join(data, 'net'),
+    '--json',
+  ]
+  const env = { ...process.env, STELE_CONTEXTS: join(data, 'contexts.json') }
+  const dev = spawn(...hiding('/proc', ...line), { env })
+  t.teardown(() => dev.kill())
+  const [exit, said] = [once(dev, 'exit'), text(dev.stderr)]
+  const { value: ready } = await createInterface(dev.stdout)[Symbol.asyncIterator]().next()
+  if (ready === undefined) throw new Error(await said)
+  const [{ rpc }] = JSON.parse(ready).nodes
+  const status = hiding('/proc', line[0], 'status', '--rpc', rpc)
+  t.match(spawnSync(...status, { env, encoding: 'utf8' }), { status: 0, stdout: /^chain +\w+$/m })
+  dev.kill()
+  t.same(await exit, [0, null])
 })
 
 t.test('a running process loads no part of a package that was installed over it', async (t) => {

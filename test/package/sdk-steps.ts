@@ -35,7 +35,7 @@ function checkContents(t, project) {
     ],
     'it has no server code',
   )
-  for (const library of ['@docknetwork/crypto-wasm', '@lhncbc/ucum-lhc', 'msgpackr'])
+  for (const library of ['@lhncbc/ucum-lhc', 'msgpackr'])
     t.match(read(folder, 'dist/licenses.txt'), `## ${library} ${STELE.dependencies[library]} `)
 
   const { packages } = JSON.parse(read(project, 'package-lock.json'))
@@ -67,11 +67,13 @@ async function checkTypes(t, project, env) {
   const check = (...flags) =>
     compileIn(project, env, '--noEmit', '--checkJs', ...flags, 'entries.mts', 'first-record.mjs')
   const forNode = await check('--module', 'nodenext')
-  const forBundler = await check('--module', 'preserve', '--moduleResolution', 'bundler')
+  // The declarations themselves are checked once, under Node's stricter rules.
+  const bundler = ['--module', 'preserve', '--moduleResolution', 'bundler', '--skipLibCheck']
+  const forBundler = await check(...bundler)
   t.equal(forBundler, forNode, 'a bundler finds the same declarations as Node')
 }
 
-/** These libraries are copied into the package, and load only on first use. */
+/** These libraries load only on first use. */
 async function checkLazyLibraries(t, project, env) {
   const script = `const dist = './node_modules/stele-sdk/dist'
     const { loadUnits } = await import(dist + '/clinical/units/load.js')

@@ -26,7 +26,7 @@ function consoleOf(page) {
 }
 
 t.test('a page built with Vite shares and audits a record', async (t) => {
-  const env = await userEnvironment()
+  const env = userEnvironment()
   const project = await installSdk(t, env)
   const net = await startSampleNetwork(t)
   saveFromReadme(project, 'index.html')
