@@ -14,7 +14,6 @@ import type { Role } from '../../primitives/calls/attributes.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { NO_PATIENTS } from '../core/lifetime.ts'
-import { Refusal } from '../core/refusal.ts'
 import type { Store } from '../core/store.ts'
 import { NetworkMarks } from '../rollback/network-marks.ts'
 import { CREDENTIAL_KINDS, wantedFor, type CredentialKind, type History } from './certifications.ts'
@@ -97,10 +96,7 @@ export async function enrolCaller(
     if (account === undefined && readBack) account = await findReadBackAccount(context, card)
     if (account !== undefined) return { account: fromHex(account), isNew: false }
   }
-  return enrol(institution, kind, card, () => {
-    // Without the custodian's memory, a suspended caller would get a second account.
-    throw new Refusal(503, 'GATEWAY_UNAVAILABLE', 'the custodian is not available; try again')
-  })
+  return enrol(institution, kind, card)
 }
 
 /**

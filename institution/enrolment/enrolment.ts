@@ -41,12 +41,12 @@ const OVER: ReadonlySet<string | undefined> = new Set(['TX_EXPIRED', 'BLOCK_PRUN
 
 /**
  * Enrols the account of a card once. An account's id is that of the transaction that makes it, so the custodian keeps transaction and tag key before anything stands on the ledger: whatever ends this half-way, the
- * same call goes on with the same account. Staff, who have no tag key, are enrolled without a custodian too, and `onForgetful` is told that nobody will remember it.
+ * same call goes on with the same account. Staff need the custodian too, because the ledger cannot find an account by its keys.
  * A card that names its account is of one who was enrolled long ago: the custodian, restored from a copy without it, gets the tag key back.
- * Throws CUSTODIAN_* (for a patient nothing was sent then), `CARD_ENROLLED` for another kind than before, `CARD_FOREIGN`, CLIENT_*.
+ * Throws CUSTODIAN_* (nothing was sent then), `CARD_ENROLLED` for another kind than before, `CARD_FOREIGN`, CLIENT_*.
  */
-export async function enrol(desk: EnrolDesk, kind: EnrolledKind, card: Card | UnclaimedCard, onForgetful: () => void = () => {}): Promise<Enrolled> {
-  return complete(desk.client, await begin(desk, kind, card, onForgetful))
+export async function enrol(desk: EnrolDesk, kind: EnrolledKind, card: Card | UnclaimedCard): Promise<Enrolled> {
+  return complete(desk.client, await begin(desk, kind, card))
 }
 
 async function complete(client: Client, begun: Enrolled | Transaction): Promise<Enrolled> {
@@ -54,17 +54,16 @@ async function complete(client: Client, begun: Enrolled | Transaction): Promise<
 }
 
 /** The account of an earlier try, or else a new transaction that the custodian has kept. */
-async function begin(desk: EnrolDesk, kind: EnrolledKind, card: Card | UnclaimedCard, onForgetful: () => void = () => {}, built?: Transaction): Promise<Enrolled | Transaction> {
+async function begin(desk: EnrolDesk, kind: EnrolledKind, card: Card | UnclaimedCard, built?: Transaction): Promise<Enrolled | Transaction> {
   if (card.account !== undefined) return recognise(desk, kind, card, card.account)
   const { client, door } = desk
   const { chain } = client
   const id = cardId(card)
-  const memory = await recall(door, id, kind)
-  if (memory === undefined) onForgetful()
-  const earlier = memory?.transaction === undefined ? undefined : await finish(client, decodeTransaction(memory.transaction, chain.id), kind)
+  const kept = await door.enrolment(id)
+  const earlier = kept === undefined ? undefined : await finish(client, decodeTransaction(kept, chain.id), kind)
   if (earlier !== undefined) return earlier
   const transaction = built && built.body.validUntil > client.nowMs() + VALID_MS_MIN ? built : buildEnrolment(client, kind, card)
-  if (memory !== undefined) await door.keepEnrolment({ card: id, account: transaction.id, transaction: transaction.bytes, tagKey: kind === 'patient' ? card.tagKey : null })
+  await door.keepEnrolment({ card: id, account: transaction.id, transaction: transaction.bytes, tagKey: kind === 'patient' ? card.tagKey : null })
   return transaction
 }
 
@@ -113,7 +112,7 @@ export async function enrolPatient(
     await requireApproval(door, doubts.at(-1)!)
   }
 
-  const begun = await begin(desk, 'patient', card, undefined, built)
+  const begun = await begin(desk, 'patient', card, built)
   if ('body' in begun && doubts.length === 0 && !samePerson) {
     const height = await inRound?.(begun)
     if (height !== undefined) return { account: begun.id, height, isNew: true, elsewhere: await tellPatients(checkParts, begun.id, lookup) }
@@ -141,16 +140,6 @@ async function recognise({ member, client, door }: EnrolDesk, kind: EnrolledKind
 }
 
 const enrolledAs = (account: Uint8Array, kind: string, asked: EnrolledKind): SteleError => new SteleError({ code: 'CARD_ENROLLED', message: 'this card has been enrolled as another kind of account', details: { account: toHex(account), kind, asked } })
-
-/** What the custodian remembers of a card; undefined where none answers and none is needed. */
-async function recall(door: EnrolDesk['door'], card: Uint8Array, kind: EnrolledKind): Promise<{ readonly transaction: Uint8Array | undefined } | undefined> {
-  try {
-    return { transaction: await door.enrolment(card) }
-  } catch (error) {
-    if (kind === 'patient' || errorCode(error) !== 'CUSTODIAN_UNREACHABLE') throw error
-    return undefined
-  }
-}
 
 /** The account of an earlier enrolment: as it stands on the ledger, or by sending the same bytes again. Undefined when it never came to be and cannot any more. */
 export async function finish(client: Client, transaction: Transaction, kind: EnrolledKind): Promise<Enrolled | undefined> {

@@ -106,13 +106,12 @@ t.test('a custodian restored from before an enrolment gets the tag key back from
   t.throws(() => cardOf(wallet, 0), { code: 'CLIENT_WALLET_INVALID' })
 })
 
-t.test('staff have no tag key: without a custodian they are enrolled, and told that nobody remembers it', async (t) => {
-  const { desk, service, keys } = await open(t)
+t.test('staff have no tag key, and are not enrolled while the custodian is away', async (t) => {
+  const { desk, service, keys, sent } = await open(t)
   const { account } = await enrol(desk, 'clinician', card(10))
   t.equal(await keys.tagKey(account), undefined)
   t.match(await enrol(desk, 'clinician', card(10)), { account, isNew: false })
   await service.stop()
-  let told = 0
-  t.match(await enrol(desk, 'clinician', card(20), () => told++), { isNew: true })
-  t.equal(told, 1)
+  for (const each of [card(10), card(20)]) await t.rejects(enrol(desk, 'clinician', each), { code: 'CUSTODIAN_UNREACHABLE', retryable: true })
+  t.equal(sent(), 1)
 })

@@ -63,9 +63,9 @@ A patient's identifiers, name and birth date go to the custodian, never to the l
 \`stele identity patient --help\`. An identifier of another account here, or of a patient who is
 recorded as dead anywhere, stops the enrolment: see \`stele identity review --help\`.
 
-To enrol a patient, the custodian must be running: it stores the patient's tag key, which hides
-record types and codes on the ledger. It also remembers each card, so enrolling the same card again
-returns the same account, even after an interrupted attempt.
+The custodian must be running. It remembers each card, so enrolling the same card again returns
+the same account, even after an interrupted attempt. It also stores a patient's tag key, which hides
+record types and codes on the ledger.
 
 If the custodian was restored from an older backup and lost a tag key, enrol a card from
 \`stele wallet card\` to restore the key.`)
@@ -273,8 +273,7 @@ async function enrol({ kind, card: path, ...options }: DeskOptions & PatientOpti
   if (kind !== 'patient' && !isEmptyIdentity(stated)) throw new SteleError({ code: 'USAGE_CHOICE', message: '--identifier and --birth-date are only for --kind patient' })
   const card = await readCard(path)
   const desk = await openDesk(options)
-  const forgetful = (): void => say('note: the custodian is not responding, so enrolling this card again would create a second account')
-  const enrolling = isEmptyIdentity(stated) ? enrolOnce(desk, kind, card, forgetful) : enrolPatient(desk, card, stated, options.samePerson === true).then(async ({ elsewhere, ...enrolled }) => {
+  const enrolling = isEmptyIdentity(stated) ? enrolOnce(desk, kind, card) : enrolPatient(desk, card, stated, options.samePerson === true).then(async ({ elsewhere, ...enrolled }) => {
     sayCheck(elsewhere)
     await carryRefusals(desk, enrolled.account)
     return enrolled

@@ -135,15 +135,7 @@ export async function enrolStaff(
   const { client } = institution
   // The custodian keeps tag keys only for patients, so this one is a placeholder.
   const card = { ...keys, tagKey: new Uint8Array(32) }
-  const { account } = await enrol(
-    institution,
-    ACCOUNT_KIND_BY_ROLE[role] ?? 'clinician',
-    card,
-    () => {
-      // Without the custodian's memory, a repeat would make a second account, so we refuse.
-      throw new Refusal(503, 'GATEWAY_UNAVAILABLE', 'the custodian is not available; try again')
-    },
-  )
+  const { account } = await enrol(institution, ACCOUNT_KIND_BY_ROLE[role] ?? 'clinician', card)
   // Link before certifying a role, so that refusals of the person bind the account from its first
   // read.
   if (sameAs !== undefined) await linkAccounts(client, { account, other: fromHex(sameAs) })
