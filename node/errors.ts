@@ -30,7 +30,7 @@ export const NODE_ERRORS = {
   DEMO_INPUT: 'The demo cannot use the folder given with `--fhir`. It needs FHIR R4 bundles as `*.json` files, and one of them must have a Patient and an Observation that is not sensitive.',
   DEMO_ACTOR_ENDED: 'A process of the demo ended early. Check that the machine has enough free memory, then run the demo again.',
   DEMO_METHOD_UNKNOWN: 'A process of the demo got a request it does not know. This is a bug; please report it.',
-  CHILD_FAILED: 'A process of the local network did not start. Check its last output and its log, both in the details. On a busy machine, try again.',
+  CHILD_FAILED: 'A process of the local network did not start, or it ended or stopped making progress during the setup. The details say what was awaited, or give its last output and its log. The next start continues the setup.',
   DEV_PORT_IN_USE: 'A port of the local network is in use. Choose another `--port-base`, or omit the option.',
 
   TX_SIGNATURE_INVALID: 'A signature of the transaction does not verify, so nothing was written. Sign the transaction again.',

@@ -6,8 +6,8 @@ export const studies: AddOn = {
   errors: async () => [(await import('./datasets/errors.ts')).STUDY_ERRORS],
   gateway: async () => ({ portal: (await import('./gateway/routes.ts')).serveStudies }),
   custodian: async () => (await import('./custodian/service.ts')).createService,
-  async addVolunteers(directory, count) {
+  async addVolunteers(directory, count, run) {
     const { addVolunteers } = await import('./cli/volunteers.ts')
-    await addVolunteers(directory, count)
+    await addVolunteers(directory, count, run)
   },
 }

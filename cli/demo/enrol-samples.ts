@@ -12,6 +12,7 @@ import { createWallet } from '../../client/wallet.ts'
 import type { Wallet } from '../../client/wallet.ts'
 import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
 import { writeDurably } from '../../host/durable-file.ts'
+import type { Card } from '../../institution/enrolment/card-file.ts'
 import { enrol } from '../../institution/enrolment/enrolment.ts'
 import { withImportPlan } from '../../institution/ingest/fhir-import-plan.ts'
 import { importFhir } from '../../institution/ingest/fhir-import.ts'
@@ -22,6 +23,7 @@ import { openWallet, saveWallet } from '../../keystore/wallet-store.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
 import { DAY_MS } from '../../primitives/time.ts'
+import type { RunStep } from '../support/add-on.ts'
 import { labellerOf } from '../support/options/import-options.ts'
 import { INSTITUTIONS } from './people.ts'
 import { SAMPLE_PEOPLE, sampleBundle } from './sample-people.ts'
@@ -73,7 +75,11 @@ export function listSamples(directory: string, people: readonly EnrolledPerson[]
 }
 
 /** On a network of fewer than four `members`, people get accounts only at the members that exist. */
-export async function enrolSamples(directory: string, members: number): Promise<EnrolledPerson[]> {
+export async function enrolSamples(
+  directory: string,
+  members: number,
+  run: RunStep,
+): Promise<EnrolledPerson[]> {
   const people = SAMPLE_PEOPLE.map((person) => ({
     ...person,
     members: person.members.filter((member) => member <= members),
@@ -88,7 +94,9 @@ export async function enrolSamples(directory: string, members: number): Promise<
     const accounts: AccountsFile = {}
     await allEnded(
       people.map(async (person) => {
-        accounts[person.name] = await setUp(person, directory, institutions)
+        accounts[person.name] = await run(`the account of ${person.fullName}`, () =>
+          setUp(person, directory, institutions),
+        )
       }),
     )
     await writeDurably(accountsPath(directory), `${JSON.stringify(accounts, null, 2)}\n`)
@@ -122,12 +130,10 @@ async function setUp(
   await allEnded(
     person.members.map(async (member, relation) => {
       const institution = institutions[member - 1]!
-      const { signer, sealKeys } = wallet.keys(relation)
-      const { account } = await enrol(institution, person.kind, {
-        signKey: ed25519KeyId(signer.publicKey),
-        sealKey: sealKeys.publicKey,
-        tagKey: wallet.relations[relation]!.tagKey!,
-      })
+      // An account that the wallet has proven stays, whichever one the custodian remembers.
+      const account =
+        wallet.relations[relation]!.account ??
+        (await enrol(institution, person.kind, cardOf(wallet, relation))).account
       wallet.setAccount(relation, account)
       await checkAccount(institution.client, wallet, relation)
       if (person.kind !== 'patient') return introduce(institution, account, person)
@@ -143,6 +149,15 @@ async function setUp(
   return person.members.map((member, relation) => {
     return { relation, member, account: toHex(wallet.account(relation).id) }
   })
+}
+
+function cardOf(wallet: Wallet, relation: number): Card {
+  const { signer, sealKeys } = wallet.keys(relation)
+  return {
+    signKey: ed25519KeyId(signer.publicKey),
+    sealKey: sealKeys.publicKey,
+    tagKey: wallet.relations[relation]!.tagKey!,
+  }
 }
 
 function newWallet(person: SamplePerson, chain: Uint8Array): Wallet {

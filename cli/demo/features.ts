@@ -1,4 +1,5 @@
 /** Switches the optional features on in a development network, with the example settings. */
+import { hkdfSync } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { voteOnFeature, getFeature, type Feature } from '../../client/features/index.ts'
@@ -15,10 +16,19 @@ import { INSTITUTIONS } from './people.ts'
 
 type Settings = FeatureRow['settings']
 
-/** Puts each member's share of the opening key in its folder. */
+/**
+ * Puts each member's share of the opening key in its folder. The key is derived from the first
+ * member's passphrase, so the shares still fit if the votes of an earlier attempt arrive late.
+ */
 async function dealShares(directory: string): Promise<Settings> {
   const members = INSTITUTIONS.map((_, at) => at + 1)
-  const { settings, shares } = dealOpeningKey(members, 3, webRandom)
+  const secret = readFileSync(join(directory, INSTITUTIONS[0]!.slug, 'passphrase'))
+  let drawn = 0
+  function bytes(length: number): Uint8Array {
+    drawn++
+    return new Uint8Array(hkdfSync('sha256', secret, '', `opening key ${drawn}`, length))
+  }
+  const { settings, shares } = dealOpeningKey(members, 3, { ...webRandom, bytes })
   for (const [member, share] of shares) {
     const path = join(directory, INSTITUTIONS[member - 1]!.slug, 'opening-share.txt')
     writeFileSync(path, `${toHex(share)}\n`, { mode: 0o600 })

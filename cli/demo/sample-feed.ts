@@ -53,8 +53,10 @@ export async function deliverFeed(
     for await (const bytes of receive(context, grant, frame)) {
       const answer = new TextDecoder().decode(bytes)
       if (answer.includes('\rMSA|AA|')) continue
-      const message = 'the gateway refused a sample message; the next start sends it again'
-      throw new SteleError({ code: 'CHILD_FAILED', message, details: { answer } })
+      // The gateway answers `AR` to a passing failure, and `AE` to a fault of the message.
+      const retryable = answer.includes('\rMSA|AR|')
+      const message = 'the gateway refused a sample message'
+      throw new SteleError({ code: 'CHILD_FAILED', message, details: { answer }, retryable })
     }
   } finally {
     await stop()

@@ -1,7 +1,7 @@
 /** Configures and starts the gateways of a development network. */
 import { randomBytes } from 'node:crypto'
 import { existsSync, readFileSync, rmSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
 import { gatewayKeyOf } from '../../gateway/gateway.ts'
@@ -11,8 +11,10 @@ import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
 import { loadConfig } from '../../node/config/config.ts'
 import { startChild, type Child } from '../devnet/children.ts'
 import { freePorts, mustBeFree } from '../devnet/free-ports.ts'
+import type { RunStep } from '../support/add-on.ts'
 import { approveDevClients } from './approve-clients.ts'
 import { deliverFeed, UNSENT_FEED } from './sample-feed.ts'
+import { runOnce } from './setup-steps.ts'
 
 export interface DevGateway {
   readonly member: number
@@ -102,6 +104,7 @@ export async function startDevGateway(
   folder: string,
   signal?: AbortSignal,
   launch = startChild,
+  run: RunStep = runOnce,
 ): Promise<DevGateway> {
   const config = pathIn(folder)
   const read = (name: string): string => readFileSync(join(folder, name), 'utf8').trim()
@@ -109,9 +112,11 @@ export async function startDevGateway(
   const isNewKey = !existsSync(join(settings.file(settings.dataDir), 'key.json'))
   // The passphrase is stored next to the key, so a slow key derivation would protect nothing.
   const key = await gatewayKeyOf(settings, read('passphrase'), KEYSTORE_TEST_COST)
-  await approveDevClients(settings, key, isNewKey)
+  await run(`the approval of the clients of ${basename(folder)}`, () =>
+    approveDevClients(settings, key, isNewKey),
+  )
   if (existsSync(join(folder, UNSENT_FEED))) {
-    await deliverFeed(read(UNSENT_FEED), settings, read('passphrase'))
+    await run('the sample feed', () => deliverFeed(read(UNSENT_FEED), settings, read('passphrase')))
     rmSync(join(folder, UNSENT_FEED))
   }
   const args = ['gateway', '--config', config, '--json']

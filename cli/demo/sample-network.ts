@@ -10,6 +10,7 @@ import { takeLock } from '../../host/lock.ts'
 import { setYamlValue } from '../../host/yaml-writer.ts'
 import { readKeys } from '../../keystore/keys.ts'
 import { loadConfig } from '../../node/config/config.ts'
+import { retry } from '../../primitives/async/retry.ts'
 import { utf8Bytes } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { Child, startChild } from '../devnet/children.ts'
@@ -23,12 +24,14 @@ import { INSTITUTIONS } from './people.ts'
 import { sampleFeed, UNSENT_FEED } from './sample-feed.ts'
 import { configureGateways, startDevGateway, type DevGateway } from './sample-gateways.ts'
 import { listSampleNodes } from './sample-nodes.ts'
+import { SetupSteps } from './setup-steps.ts'
 import { startCustodian } from './start-custodian.ts'
 
 /** Marks a folder that is deleted when its network ends. */
 const TEMPORARY = '.temporary'
 const LOCK = 'up.lock'
-const READY_MS_MAX = 120_000
+/** The services of a start that was killed need a moment to notice that, and to free their ports. */
+const PORT_RETRIES = { attempts: 25, pauseMs: 200 }
 const NAMES = INSTITUTIONS.map(({ slug }) => slug)
 
 export interface SampleOptions {
@@ -45,6 +48,8 @@ export interface SampleOptions {
   readonly launch?: typeof startChild
   readonly signal: AbortSignal
   readonly onProgress: (text: string) => void
+  /** Is told what a slow step is waiting for. Default: `onProgress`. */
+  readonly onWaiting?: (text: string) => void
   readonly onWarning: (text: string) => void
 }
 
@@ -56,6 +61,8 @@ export class SampleNetwork {
   readonly custodians: Child[] = []
   readonly gateways: DevGateway[] = []
   people: readonly EnrolledPerson[] = []
+  /** Runs further steps of the setup, once `start` has resolved. */
+  steps: SetupSteps | undefined
   #socketFolder: string | undefined
   #unlock: (() => Promise<void>) | undefined
 
@@ -76,9 +83,10 @@ export class SampleNetwork {
     consensus,
     configure,
     hasFeed = false,
-    launch,
+    launch: startService,
     signal,
     onProgress,
+    onWaiting = onProgress,
     onWarning,
   }: SampleOptions): Promise<void> {
     const { directory } = this
@@ -87,10 +95,22 @@ export class SampleNetwork {
     this.#unlock = await lockFolder(directory)
     if (this.isTemporary) writeFileSync(join(directory, TEMPORARY), '')
     const isNew = !existsSync(this.genesis)
-    if (!isNew) await this.#checkExisting(names, portBase, onWarning)
-
-    await buildPortalIfChanged()
     const folders = names.map((name) => join(directory, name))
+    const whenPortsAreFree = (step: () => Promise<void>): Promise<void> =>
+      retry(step, {
+        ...PORT_RETRIES,
+        signal,
+        when: (error) => errorCode(error) === 'DEV_PORT_IN_USE',
+      })
+    if (!isNew) {
+      this.#checkExisting(names, portBase, onWarning)
+      await whenPortsAreFree(() => requireNodePorts(folders))
+    }
+
+    const steps = new SetupSteps({ signal, onWaiting, launch: startService })
+    this.steps = steps
+    const { launch, run } = steps
+    await steps.waitFor('the portal to be built', buildPortalIfChanged)
     const network = await startDevNetwork({
       nodes: names.length,
       names,
@@ -99,9 +119,12 @@ export class SampleNetwork {
       onProgress,
       tied: true,
       launch,
+      async onCreate(made) {
+        await configureGateways(made, portBase)
+        await Promise.all(made.map(turnOnOutageReads))
+      },
       async beforeStart() {
-        await configureGateways(folders, isNew ? portBase : undefined)
-        if (isNew) await Promise.all(folders.map(turnOnOutageReads))
+        await whenPortsAreFree(() => configureGateways(folders, undefined))
         for (const folder of consensus === undefined ? [] : folders)
           await setYamlValue(join(folder, 'config.yaml'), ['consensus'], consensus)
         await configure?.(folders)
@@ -122,21 +145,18 @@ export class SampleNetwork {
 
     // Loading the importer takes a moment, which the nodes spend on their election.
     const { enrolledSamples, enrolSamples, listSamples } = await import('./enrol-samples.ts')
-    if (!(await allReady(this.nodes, READY_MS_MAX, signal))) {
-      const message = 'the nodes did not become ready; is the machine busy?'
-      throw new SteleError({ code: 'CHILD_FAILED', message, details: { logs: directory } })
-    }
+    await run('the nodes to elect a leader', (step) => allReady(this.nodes, Infinity, step))
     const enrolled = enrolledSamples(directory)
     if (enrolled === undefined) onProgress('enrolling sample people and importing their records')
     if (enrolled === undefined && hasFeed)
       await writeDurably(join(folders[0]!, UNSENT_FEED), sampleFeed(Date.now()))
-    this.people = enrolled ?? (await untilAborted(enrolSamples(directory, members), signal))
+    this.people = enrolled ?? (await enrolSamples(directory, members, run))
 
     onProgress('starting their gateways')
     listSamples(directory, this.people)
     listSampleNodes(directory, this.nodes)
     const gateways = await Promise.allSettled(
-      folders.map((each) => startDevGateway(each, signal, launch)),
+      folders.map((each) => startDevGateway(each, signal, launch, run)),
     )
     for (const each of gateways) if (each.status === 'fulfilled') this.gateways.push(each.value)
     for (const each of gateways) if (each.status === 'rejected') throw each.reason
@@ -155,11 +175,11 @@ export class SampleNetwork {
     if (this.isTemporary) rmSync(this.directory, { recursive: true, force: true, maxRetries: 5 })
   }
 
-  async #checkExisting(
+  #checkExisting(
     names: readonly string[],
     portBase: number | undefined,
     warn: (text: string) => void,
-  ): Promise<void> {
+  ): void {
     const { kind, members } = readGenesis(this.genesis)
     if (kind !== 'development' || String(members.map(({ name }) => name)) !== String(names)) {
       throw new SteleError({
@@ -168,16 +188,9 @@ export class SampleNetwork {
         details: { path: this.directory },
       })
     }
-    const configs = names.map((name) => loadConfig(join(this.directory, name, 'config.yaml')))
-    const first = configs[0]!.rpc.port
+    const first = loadConfig(join(this.directory, names[0]!, 'config.yaml')).rpc.port
     if (portBase !== undefined && portBase !== first) {
       warn(`--port-base is ignored: this network keeps its ports, and the first is ${first}`)
-    }
-    for (const { rpc, admin, p2p } of configs) {
-      const peerPorts = p2p.listen.map((address) => Number(address.split('/').at(-1)))
-      for (const port of [rpc.port, admin.port, ...peerPorts]) {
-        await mustBeFree(port, 'a port of the network in --data is in use; stop what listens on it')
-      }
     }
   }
 
@@ -189,6 +202,16 @@ export class SampleNetwork {
     const others = readFileSync(path, 'utf8').replace(/^socket:.*\n/m, '')
     const socket = join(this.#socketFolder, `${member}.sock`)
     await replaceFile(path, `${path}.new`, utf8Bytes(`${others}socket: ${socket}\n`))
+  }
+}
+
+async function requireNodePorts(folders: readonly string[]): Promise<void> {
+  for (const folder of folders) {
+    const { rpc, admin, p2p } = loadConfig(join(folder, 'config.yaml'))
+    const peerPorts = p2p.listen.map((address) => Number(address.split('/').at(-1)))
+    for (const port of [rpc.port, admin.port, ...peerPorts]) {
+      await mustBeFree(port, 'a port of the network in --data is in use; stop what listens on it')
+    }
   }
 }
 
@@ -223,13 +246,4 @@ export async function removeIfAbandoned(directory: string): Promise<void> {
   } catch (error) {
     if (errorCode(error) !== 'LEDGER_LOCKED') throw error
   }
-}
-
-/** The work is left to fail by itself, as its nodes stop. */
-function untilAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
-  return new Promise((fulfil, fail) => {
-    work.then(fulfil, fail)
-    signal.throwIfAborted()
-    signal.addEventListener('abort', () => fail(signal.reason), { once: true })
-  })
 }

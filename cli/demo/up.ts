@@ -38,26 +38,29 @@ export async function runUp(
   })
   try {
     const onProgress = json ? () => {} : say
-    await network.start({ portBase, hasFeed: true, signal, onProgress, onWarning: warn })
+    const output = { onProgress, onWaiting: say, onWarning: warn }
+    await network.start({ portBase, hasFeed: true, signal, ...output })
+    const steps = network.steps!
     if (features) {
       onProgress('switching on the optional features')
       const { switchOnFeatures } = await import('./features.ts')
-      await Promise.race([switchOnFeatures(network.directory, FEATURES, addOns), stopped])
-      signal.throwIfAborted()
+      await steps.run('the optional features', () =>
+        switchOnFeatures(network.directory, FEATURES, addOns),
+      )
     }
     for (const { addVolunteers } of addOns) {
       if (addVolunteers === undefined || volunteers === 0) continue
       onProgress(`importing ${volunteers} volunteers for studies at each of three hospitals`)
-      await Promise.race([addVolunteers(network.directory, volunteers), stopped])
-      signal.throwIfAborted()
+      await addVolunteers(network.directory, volunteers, steps.run)
     }
     context = await saveContext(network, contextsPath()).catch((error: unknown) => {
       warn(`the context is saved with the network's data instead: ${explain(error)}`)
       return saveContext(network, join(network.directory, 'contexts.json'))
     })
     reportExits(network, signal)
-    if (json) printJson(readyJson(network, context, await docs))
-    else print(readyText(network, context, await docs))
+    const manual = await steps.waitFor('the manual to be built', () => docs)
+    if (json) printJson(readyJson(network, context, manual))
+    else print(readyText(network, context, manual))
     await stopped
   } catch (error) {
     if (!signal.aborted) throw error

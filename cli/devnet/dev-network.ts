@@ -33,6 +33,8 @@ export interface DevOptions {
   readonly signal?: AbortSignal
   /** The nodes exit when this process ends, even by SIGKILL. */
   readonly tied?: boolean
+  /** Completes the members' folders of a new network. They then move into `directory`, so it must write only relative paths. */
+  readonly onCreate?: (folders: readonly string[]) => Promise<void>
   /** Runs when the configuration files exist, before any node starts. */
   readonly beforeStart?: () => Promise<void>
   /** Starts each node, in place of `startChild`. */
@@ -40,9 +42,9 @@ export interface DevOptions {
 }
 
 /** Makes (or finds) a network of local nodes and starts each in a process of its own. Throws `DEV_PORT_IN_USE`, `DEV_FOLDER_TAKEN` or `CHILD_FAILED`; nothing is left running then. */
-export async function startDevNetwork({ nodes: count, directory, portBase, names = MEMBER_NAMES, parameters, onProgress = () => {}, signal, tied, beforeStart, launch }: DevOptions): Promise<DevNetwork> {
+export async function startDevNetwork({ nodes: count, directory, portBase, names = MEMBER_NAMES, parameters, onProgress = () => {}, signal, tied, onCreate, beforeStart, launch }: DevOptions): Promise<DevNetwork> {
   const genesisPath = join(directory, 'genesis.json')
-  if (!existsSync(genesisPath)) await createDevNetwork(count, directory, portBase, names, onProgress, parameters)
+  if (!existsSync(genesisPath)) await createDevNetwork(count, directory, portBase, names, onProgress, parameters, onCreate)
   else if (portBase !== undefined) onProgress('reusing the existing network, with its members and ports')
   const genesis = readGenesis(genesisPath)
   await beforeStart?.()
@@ -60,7 +62,7 @@ export async function startDevNetwork({ nodes: count, directory, portBase, names
   return { nodes, keys: directory, genesis: genesisPath, stop }
 }
 
-async function createDevNetwork(count: number, directory: string, portBase: number | undefined, names: readonly string[], onProgress: (text: string) => void, parameters: Partial<ChainParameters> = {}): Promise<void> {
+async function createDevNetwork(count: number, directory: string, portBase: number | undefined, names: readonly string[], onProgress: (text: string) => void, parameters: Partial<ChainParameters> = {}, onCreate?: DevOptions['onCreate']): Promise<void> {
   const making = join(directory, MAKING)
   // The first member's folder is moved only once everything is made, so this run was killed while it moved them.
   if (existsSync(join(making, 'genesis.json')) && !existsSync(join(making, nameOf(names, 0)))) return moveInto(directory)
@@ -72,10 +74,11 @@ async function createDevNetwork(count: number, directory: string, portBase: numb
   if (portBase !== undefined) for (const port of ports) await mustBeFree(port)
   // Made beside and moved at the end, so that an interrupted run leaves nothing that the next one stumbles over.
   rmSync(making, { recursive: true, force: true })
-  await createNetwork({
+  const { members } = await createNetwork({
     network: 'development', kind: 'development', directory: making, timeMs: Date.now(), cost: KEYSTORE_TEST_COST, parameters,
     members: Array.from({ length: count }, (_, i) => ({ name: nameOf(names, i), custodianPort: portBase === undefined ? 0 : portBase + 10 * i + 5, node: { host: '127.0.0.1', rpc: ports[3 * i]!, admin: ports[3 * i + 1]!, p2p: ports[3 * i + 2]! } })),
   })
+  await onCreate?.(members.map(({ folder }) => folder))
   moveInto(directory)
 }
 

@@ -6,29 +6,9 @@
  * the service. The watch counts its own ticks and reads no clock, so a suspended machine or
  * supervisor costs the service nothing.
  */
-import { readFileSync } from 'node:fs'
+import { readMainThread } from '../../host/main-thread.ts'
 
 export const FREEZE_LIMITS = { tickMs: 5_000, stoppedMs: 20_000, hungMs: 120_000 }
-/** Linux reports processor time in hundredths of a second. */
-const CLOCK_TICK_MS = 10
-
-interface ThreadState {
-  /** `R` runs or waits for a processor, `D` waits for a disk, `S` sleeps, and `T` is stopped. */
-  readonly state: string
-  readonly cpuMs: number
-}
-
-/** Where /proc cannot be read, the thread counts as asleep, so that only its silence decides. */
-function readMainThread(pid: number): ThreadState {
-  try {
-    const line = readFileSync(`/proc/${pid}/task/${pid}/stat`, 'utf8')
-    const [state = 'S', ...fields] = line.slice(line.lastIndexOf(')') + 2).split(' ')
-    const [user, system] = fields.slice(10)
-    return { state, cpuMs: (Number(user) + Number(system)) * CLOCK_TICK_MS }
-  } catch {
-    return { state: 'S', cpuMs: 0 }
-  }
-}
 
 export class FreezeWatch {
   readonly #pid: number

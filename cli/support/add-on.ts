@@ -6,6 +6,12 @@ import type { Institution } from '../../institution/core/institution.ts'
 import type { FeatureRow } from '../../primitives/calls/features.ts'
 import type { Signer } from '../../primitives/signature.ts'
 
+/**
+ * Runs a step of the setup of `stele up`, and repeats it after a passing failure. `what` completes
+ * "waiting for".
+ */
+export type RunStep = <T>(what: string, attempt: (signal: AbortSignal) => Promise<T>) => Promise<T>
+
 export interface AddOn {
   readonly command: TopCommand
   /** Its tables of error codes, from which the command line takes its advice. */
@@ -15,7 +21,7 @@ export interface AddOn {
   /** What `stele up --features` switches on. */
   readonly sampleFeature?: SampleFeature
   /** Adds the made-up patients of `stele up --volunteers` to the network in `directory`. */
-  readonly addVolunteers?: (directory: string, count: number) => Promise<unknown>
+  readonly addVolunteers?: (directory: string, count: number, run: RunStep) => Promise<unknown>
 }
 
 export interface TopCommand {

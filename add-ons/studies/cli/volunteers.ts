@@ -5,6 +5,7 @@ import { keysFromSeeds } from '../../../client/account.ts'
 import { grantConsent, listConsents } from '../../../client/actions/consent.ts'
 import { createClient, type Client } from '../../../client/create-client.ts'
 import { loadCustodianConfig } from '../../../custodian-api/config/config.ts'
+import { writeDurably } from '../../../host/durable-file.ts'
 import { enrol } from '../../../institution/enrolment/enrolment.ts'
 import { withImportPlan } from '../../../institution/ingest/fhir-import-plan.ts'
 import { importFhir } from '../../../institution/ingest/fhir-import.ts'
@@ -16,9 +17,11 @@ import { sha256 } from '../../../primitives/hash.ts'
 import { ed25519KeyId } from '../../../primitives/signature.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 import { createTagDictionary } from '../../../privacy/tags.ts'
+import type { RunStep } from '../../../cli/support/add-on.ts'
 import { labellerOf } from '../../../cli/support/options/import-options.ts'
 import { dayText } from '../../../cli/support/usage.ts'
 import { INSTITUTIONS } from '../../../cli/demo/people.ts'
+import { runOnce } from '../../../cli/demo/setup-steps.ts'
 
 export const VOLUNTEER_SITES = [1, 2, 3]
 const SOURCE = { system: 'urn:stele:importer', value: 'stele up' }
@@ -117,7 +120,7 @@ async function add(institution: Institution, volunteer: Volunteer, folder: strin
   const done = join(folder, `${volunteer.id}.enrolled`)
   if (existsSync(done)) return
   const { account, client, tags } = await enrolled(institution, volunteer)
-  if (!existsSync(file)) writeFileSync(file, bundleOf(volunteer))
+  await writeDurably(file, bundleOf(volunteer))
   await withImportPlan([file], { labeller: await labellerOf({}) }, (plan) =>
     importFhir(institution, plan, { subject: account, source: SOURCE, flush: false }),
   )
@@ -140,16 +143,21 @@ export function openSampleInstitution(directory: string, member: number): Promis
 }
 
 /** Imports a FHIR bundle for each of `count` patients at three hospitals. Safe to repeat. */
-export async function addVolunteers(directory: string, count: number): Promise<void> {
+export async function addVolunteers(
+  directory: string,
+  count: number,
+  run: RunStep = runOnce,
+): Promise<void> {
   const folder = join(directory, 'volunteers')
   mkdirSync(folder, { recursive: true })
   const atSite = async (member: number): Promise<void> => {
     const institution = await openSampleInstitution(directory, member)
     const waiting = volunteersOf(count).filter((each) => each.member === member)
+    const addOne = (each: Volunteer): Promise<void> =>
+      run('the volunteers', () => add(institution, each, folder))
     try {
-      while (waiting.length > 0)
-        await Promise.all(waiting.splice(0, AT_ONCE).map((each) => add(institution, each, folder)))
-      await flushIndex(institution.custodian)
+      while (waiting.length > 0) await Promise.all(waiting.splice(0, AT_ONCE).map(addOne))
+      await run('the volunteers', () => flushIndex(institution.custodian))
     } finally {
       await institution.close()
     }

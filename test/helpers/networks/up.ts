@@ -27,17 +27,18 @@ const COMMANDS = {
   package: ['node_modules/.bin/stele', 'up'],
 }
 
-/** Through `npx` or `package`, it runs the package that is installed in `cwd`. */
+/**
+ * Through `npx` or `package`, it runs the package that is installed in `cwd`. A `detached` command
+ * leads a process group. npx passes no signal on, so its whole group gets one, as from a terminal.
+ */
 export function startUp(
   t: Test,
   args: string[],
   env: NodeJS.ProcessEnv,
-  { through = 'launcher', cwd = ROOT } = {},
+  { through = 'launcher', cwd = ROOT, detached = through === 'npx' } = {},
 ) {
   const { NODE_OPTIONS: _preloads, ...inherited } = process.env
   const [file, ...first] = COMMANDS[through]
-  // npx passes no signal on, so its whole group gets one, as from a terminal.
-  const detached = through === 'npx'
   const child = spawn(file, [...first, ...args], { cwd, env: { ...inherited, ...env }, detached })
   const output = { stdout: '', stderr: '' }
   for (const stream of ['stdout', 'stderr'] as const) {
@@ -45,7 +46,8 @@ export function startUp(
   }
   const ended = once(child, 'close').then(([code]) => ({ code, ...output }))
   t.teardown(async () => {
-    if (detached && child.exitCode === null) process.kill(-child.pid!, 'SIGINT')
+    if (detached && child.exitCode === null && child.signalCode === null)
+      process.kill(-child.pid!, 'SIGINT')
     else child.kill()
     await ended
   })
