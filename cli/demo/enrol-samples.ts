@@ -28,6 +28,7 @@ import { labellerOf } from '../support/options/import-options.ts'
 import { INSTITUTIONS } from './people.ts'
 import { SAMPLE_PEOPLE, sampleBundle } from './sample-people.ts'
 import type { SamplePerson } from './sample-people.ts'
+import { allEnded } from './setup-steps.ts'
 
 const CERTIFIED_MS = 3650 * DAY_MS
 /** The default source of `stele record put`, so that it recognises these records. */
@@ -104,12 +105,6 @@ export async function enrolSamples(
   } finally {
     await Promise.all(institutions.map((institution) => institution.close()))
   }
-}
-
-/** Unlike `Promise.all`, it leaves nothing running that could write into a removed folder. */
-async function allEnded(tasks: readonly Promise<unknown>[]): Promise<void> {
-  const failed = (await Promise.allSettled(tasks)).find(({ status }) => status === 'rejected')
-  if (failed?.status === 'rejected') throw failed.reason
 }
 
 async function setUp(

@@ -99,28 +99,37 @@ export async function configureGateways(
   }
 }
 
-/** The process ends with this one at the latest. */
+const readIn = (folder: string, name: string): string =>
+  readFileSync(join(folder, name), 'utf8').trim()
+
+/**
+ * Creates a gateway's key, approves its clients, and delivers the sample feed, unless that is done.
+ * The gateway must not be running.
+ */
+export async function prepareGateway(folder: string, run: RunStep = runOnce): Promise<void> {
+  const passphrase = readIn(folder, 'passphrase')
+  const settings = loadGatewayConfig(pathIn(folder))
+  const isNewKey = !existsSync(join(settings.file(settings.dataDir), 'key.json'))
+  // The passphrase is stored next to the key, so a slow key derivation would protect nothing.
+  const key = await gatewayKeyOf(settings, passphrase, KEYSTORE_TEST_COST)
+  await run(`the approval of the clients of ${basename(folder)}`, () =>
+    approveDevClients(settings, key, isNewKey),
+  )
+  if (!existsSync(join(folder, UNSENT_FEED))) return
+  await run('the sample feed', () => deliverFeed(readIn(folder, UNSENT_FEED), settings, passphrase))
+  rmSync(join(folder, UNSENT_FEED))
+}
+
+/** Prepares the gateway if necessary, and starts it. The process ends with this one at the latest. */
 export async function startDevGateway(
   folder: string,
   signal?: AbortSignal,
   launch = startChild,
-  run: RunStep = runOnce,
 ): Promise<DevGateway> {
+  await prepareGateway(folder)
   const config = pathIn(folder)
-  const read = (name: string): string => readFileSync(join(folder, name), 'utf8').trim()
-  const settings = loadGatewayConfig(config)
-  const isNewKey = !existsSync(join(settings.file(settings.dataDir), 'key.json'))
-  // The passphrase is stored next to the key, so a slow key derivation would protect nothing.
-  const key = await gatewayKeyOf(settings, read('passphrase'), KEYSTORE_TEST_COST)
-  await run(`the approval of the clients of ${basename(folder)}`, () =>
-    approveDevClients(settings, key, isNewKey),
-  )
-  if (existsSync(join(folder, UNSENT_FEED))) {
-    await run('the sample feed', () => deliverFeed(read(UNSENT_FEED), settings, read('passphrase')))
-    rmSync(join(folder, UNSENT_FEED))
-  }
   const args = ['gateway', '--config', config, '--json']
   const child = await launch('gateway', args, folder, { signal, tied: true })
   const { member, portal, fhir } = child.ready as Pick<DevGateway, 'member' | 'portal' | 'fhir'>
-  return { member, portal, fhir, token: read('gateway-token'), config, child }
+  return { member, portal, fhir, token: readIn(folder, 'gateway-token'), config, child }
 }

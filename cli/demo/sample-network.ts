@@ -1,5 +1,6 @@
 /** The processes and the folder of `stele up`: four nodes, their custodians and gateways, and sample people. */
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { flushCompileCache } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { SOCKET_PATH_MAX } from '../../custodian/server/socket-server.ts'
@@ -22,9 +23,10 @@ import { signFirstOutageSwitch } from '../support/outage-switch.ts'
 import type { EnrolledPerson } from './enrol-samples.ts'
 import { INSTITUTIONS } from './people.ts'
 import { sampleFeed, UNSENT_FEED } from './sample-feed.ts'
-import { configureGateways, startDevGateway, type DevGateway } from './sample-gateways.ts'
+import { configureGateways, prepareGateway, startDevGateway } from './sample-gateways.ts'
+import type { DevGateway } from './sample-gateways.ts'
 import { listSampleNodes } from './sample-nodes.ts'
-import { SetupSteps } from './setup-steps.ts'
+import { allEnded, SetupSteps } from './setup-steps.ts'
 import { startCustodian } from './start-custodian.ts'
 
 /** Marks a folder that is deleted when its network ends. */
@@ -150,13 +152,18 @@ export class SampleNetwork {
     if (enrolled === undefined) onProgress('enrolling sample people and importing their records')
     if (enrolled === undefined && hasFeed)
       await writeDurably(join(folders[0]!, UNSENT_FEED), sampleFeed(Date.now()))
-    this.people = enrolled ?? (await enrolSamples(directory, members, run))
+    // Both spend much of their time waiting for blocks, so they run side by side.
+    const enrolling = enrolled ? Promise.resolve(enrolled) : enrolSamples(directory, members, run)
+    await allEnded([enrolling, ...folders.map((folder) => prepareGateway(folder, run))])
+    this.people = await enrolling
 
     onProgress('starting their gateways')
+    // This process has compiled much of a gateway's code. Node would share that only at its exit.
+    flushCompileCache()
     listSamples(directory, this.people)
     listSampleNodes(directory, this.nodes)
     const gateways = await Promise.allSettled(
-      folders.map((each) => startDevGateway(each, signal, launch, run)),
+      folders.map((each) => startDevGateway(each, signal, launch)),
     )
     for (const each of gateways) if (each.status === 'fulfilled') this.gateways.push(each.value)
     for (const each of gateways) if (each.status === 'rejected') throw each.reason

@@ -118,6 +118,12 @@ export class SetupSteps {
   }
 }
 
+/** Unlike `Promise.all`, it leaves nothing running that could write into a removed folder. */
+export async function allEnded(tasks: readonly Promise<unknown>[]): Promise<void> {
+  const failed = (await Promise.allSettled(tasks)).find(({ status }) => status === 'rejected')
+  if (failed?.status === 'rejected') throw failed.reason
+}
+
 /** The work is left to fail by itself, as its nodes stop. */
 function untilAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((fulfil, fail) => {

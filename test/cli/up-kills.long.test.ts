@@ -89,15 +89,15 @@ await t.test('it is killed while the nodes create their ledgers', SLOW, (t) =>
   killAt(t, `${oneOf(MEMBERS)}/data/ledger`, { withServices: true, delayMsMax: 300 }),
 )
 
-/** Both have staff, and a chart of Ana. */
-const away = oneOf(['city-hospital', 'st-brigid'])
+/** It has staff, patients and the sample feed. */
+const AWAY = 'city-hospital'
 
 await t.test('it waits for a custodian that is unreachable, and is killed', SLOW, async (t) => {
-  const socket = join(data, away, 'custodian/custodian.sock')
+  const socket = join(data, AWAY, 'custodian/custodian.sock')
   rmSync(socket, { force: true })
   const up = start(t)
   // The command stands still until the custodian's socket is gone, so it never gets a connection.
-  await up.until(() => processesOf(join(data, away, 'custodian.yaml')).length > 0)
+  await up.until(() => processesOf(join(data, AWAY, 'custodian.yaml')).length > 0)
   up.child.kill('SIGSTOP')
   try {
     await up.until(() => existsSync(socket))
@@ -117,12 +117,12 @@ await t.test('it waits for a custodian that is unreachable, and is killed', SLOW
 const remembered = join(data, 'lakeside-clinic/custodian/enrolments/files')
 for (const name of readdirSync(remembered)) rmSync(join(remembered, name), { recursive: true })
 
-await t.test('it is killed while it imports the records', SLOW, (t) =>
-  killAt(t, `people/ana/${away}.fhir.json`, { withServices: false, delayMsMax: 200 }),
+await t.test('it is killed while it imports the records and sends the feed', SLOW, (t) =>
+  killAt(t, `${AWAY}/read-back-clients.json`, { withServices: false, delayMsMax: 300 }),
 )
 
-await t.test('it is killed while it prepares the gateways', SLOW, (t) =>
-  killAt(t, 'city-hospital/read-back-clients.json', { withServices: true, delayMsMax: 300 }),
+await t.test('it is killed while the gateways start', SLOW, (t) =>
+  killAt(t, `${oneOf(MEMBERS)}/gateway.log`, { withServices: true, delayMsMax: 300 }),
 )
 
 /** The accounts that the ledger's transactions have made, and the keys of each. */
@@ -171,8 +171,8 @@ await t.test('the next start finishes the setup', SLOW, async (t) => {
   await t.test("each of Ana's records is stored once", async (t) => {
     const cli = new CommandLine(folder, env)
     t.teardown(() => cli.stop())
-    const file = join(data, 'people/ana', `${away}.fhir.json`)
-    const list = await cli.run('record', 'list', '--as', away, '--subject', 'ana', '--json')
+    const file = join(data, 'people/ana', `${AWAY}.fhir.json`)
+    const list = await cli.run('record', 'list', '--as', AWAY, '--subject', 'ana', '--json')
     t.strictSame(
       JSON.parse(list.stdout).map(({ version }) => version),
       JSON.parse(read(file)).entry.map(() => 1),
