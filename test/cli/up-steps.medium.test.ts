@@ -110,20 +110,20 @@ t.test('a service that ends, or a request to stop, ends the wait', async (t) => 
 })
 
 t.test('a starting process gets more than the deadline only if it makes progress', async (t) => {
-  // The module takes the place of the program. It reports once it has done so many rounds.
+  // This module replaces the program. It repeats `round` for four seconds, and is then ready.
   const start = (round) => {
     const source = `
       import { writeSync } from 'node:fs'
       const pause = (ms) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)
-      for (const end = Date.now() + 1500; Date.now() < end; ) ${round}
+      for (const end = Date.now() + 4000; Date.now() < end; ) ${round}
       writeSync(1, '{}\\n')
       process.exit()`
     const env = { STELE_NODE_FLAGS: `--import=data:text/javascript;base64,${btoa(source)}` }
-    return startChild('node', [], testDirectory(t), { env, timeoutMs: 1_000 })
+    return startChild('node', [], testDirectory(t), { env, timeoutMs: 3_000 })
   }
   await Promise.all([
     t.resolves(start(';'), 'it computes'),
     t.resolves(start("pause(writeSync(2, 'working'))"), 'it logs'),
-    t.rejects(start('pause()'), { code: 'CHILD_FAILED', details: { seconds: 1 } }, 'it hangs'),
+    t.rejects(start('pause()'), { code: 'CHILD_FAILED', details: { seconds: 3 } }, 'it hangs'),
   ])
 })
