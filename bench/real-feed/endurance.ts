@@ -56,13 +56,16 @@ export async function measureEndurance(
 
 function layoutFor(
   basics: Pick<Layout, 'checkout' | 'members' | 'delivery'>,
-  { messages, quick }: RealFeedOptions,
+  { messages, quick, launch }: RealFeedOptions,
 ): Layout {
   const lifetimeMsMax = quick ? LIFETIME_MS.quick : LIFETIME_MS.usual
   const blocks = Math.ceil(messages / MESSAGES_PER_SNAPSHOT_BLOCK)
   const snapshotBlocks = Math.max(SNAPSHOT_BLOCKS_MIN, blocks)
   return {
     ...basics,
+    launch,
+    // The second member reads the charts.
+    serving: quick ? 2 : basics.members,
     parameters: { lifetimeMsMax, permitMsMax: lifetimeMsMax, snapshotBlocks },
     hasLatecomer: true,
     async configure(configs) {

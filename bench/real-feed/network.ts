@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { listSamples } from '../../cli/demo/enrol-samples.ts'
 import type * as Gateways from '../../cli/demo/sample-gateways.ts'
 import type * as Custodians from '../../cli/demo/start-custodian.ts'
-import type { Child } from '../../cli/devnet/children.ts'
+import type { Child, startChild } from '../../cli/devnet/children.ts'
 import type * as Nodes from '../../cli/devnet/dev-network.ts'
 import type * as Ports from '../../cli/devnet/free-ports.ts'
 import { allReady } from '../../cli/devnet/ready.ts'
@@ -26,6 +26,9 @@ export interface Layout {
   readonly members: number
   readonly delivery: Delivery
   readonly parameters: Partial<ChainParameters>
+  /** Only so many members run a custodian and a gateway. By default, all do. */
+  readonly serving?: number | undefined
+  readonly launch?: typeof startChild | undefined
   /** Adds a member whose node stops before the feed begins, and that has no other service. */
   readonly hasLatecomer?: boolean
   /** May change the nodes' configuration files before they start. */
@@ -57,7 +60,7 @@ async function loadLaunchers(checkout: string) {
 }
 
 export async function startFeedNetwork(layout: Layout, cleanup: Cleanup): Promise<FeedNetwork> {
-  const { members, parameters } = layout
+  const { members, parameters, serving = members, launch } = layout
   const code = await loadLaunchers(layout.checkout)
   const directory = mkdtempSync(join(tmpdir(), 'stele-'))
   cleanup.add(() => rmSync(directory, { recursive: true, maxRetries: 5 }))
@@ -81,7 +84,7 @@ export async function startFeedNetwork(layout: Layout, cleanup: Cleanup): Promis
   }
 
   await code.buildPortalIfChanged()
-  const options = { nodes: count, names, directory, parameters, beforeStart, tied: true }
+  const options = { nodes: count, names, directory, parameters, beforeStart, tied: true, launch }
   const network = await code.startDevNetwork(options)
   cleanup.add(() => network.stop())
   if (!(await allReady(network.nodes, READY_MS_MAX))) throw new Error('the nodes are not ready')
@@ -93,9 +96,9 @@ export async function startFeedNetwork(layout: Layout, cleanup: Cleanup): Promis
     await Promise.all(gateways.map(({ child }) => child.stop()))
     await Promise.all(custodians.map((child) => child.stop()))
   })
-  for (const folder of folders) {
-    custodians.push(await code.startCustodian(folder))
-    gateways.push(await code.startDevGateway(folder))
+  for (const folder of folders.slice(0, serving)) {
+    custodians.push(await code.startCustodian(folder, undefined, launch))
+    gateways.push(await code.startDevGateway(folder, undefined, launch))
   }
   const config = loadCustodianConfig(custodianConfig)
   const passphrase = readFileSync(config.passphraseFile!, 'utf8').trim()
@@ -110,7 +113,7 @@ export async function startFeedNetwork(layout: Layout, cleanup: Cleanup): Promis
     custodianFolder: config.dataDir,
     mllpPort,
     async startLatecomer() {
-      const node = await code.startNode(count, names.at(-1)!, directory, undefined, true)
+      const node = await code.startNode(count, names.at(-1)!, directory, undefined, true, launch)
       cleanup.add(() => node.child.stop())
       return node
     },

@@ -1,4 +1,5 @@
 /** The flags of `npm run bench -- --only pace` and `--only endurance`. */
+import type { startChild } from '../../cli/devnet/children.ts'
 
 export const REAL_FEED_FLAGS = {
   messages: { type: 'string' },
@@ -29,7 +30,7 @@ const DEFAULTS = {
 } as const
 const QUICK_DEFAULTS = {
   pace: { messages: '33', patients: '1', members: '4', delivery: 'direct' },
-  endurance: { messages: '40', patients: '4', members: '4', delivery: 'queued' },
+  endurance: { messages: '10', patients: '2', members: '4', delivery: 'queued' },
 } as const
 
 export interface RealFeedOptions {
@@ -39,6 +40,8 @@ export interface RealFeedOptions {
   readonly memberCounts: readonly number[]
   readonly deliveries: readonly Delivery[]
   readonly quick: boolean
+  /** Starts each service, in place of `startChild`. A test runs several in one process. */
+  readonly launch?: typeof startChild
 }
 
 type Flags = { readonly [Flag in keyof typeof REAL_FEED_FLAGS | 'patients']?: string | undefined }

@@ -45,7 +45,9 @@ export async function measurePace(
     for (const delivery of options.deliveries) {
       const title = `${members} members, ${delivery}`
       say(`${title}: ${options.messages} messages, ${options.intervalMs} ms apart`)
-      const layout = { checkout, members, delivery, parameters: PARAMETERS }
+      const { launch, quick } = options
+      const serving = quick ? 1 : members
+      const layout = { checkout, members, serving, launch, delivery, parameters: PARAMETERS }
       rows.push(...titled(title, await measureLayout(layout, options, cleanup)))
       await cleanup.run()
     }

@@ -4,18 +4,24 @@ import { Cleanup } from '../../bench/cleanup.ts'
 import { readOptions } from '../../bench/options.ts'
 import { measureEndurance } from '../../bench/real-feed/endurance.ts'
 import { measurePace } from '../../bench/real-feed/pace.ts'
-import { NODE_FLAGS } from '../helpers/home.ts'
+import { sharedLauncher } from '../helpers/networks/shared-launcher.ts'
+import { useSlowHeartbeat } from '../helpers/networks/up.ts'
 
 t.setTimeout(0)
 const SLOW = { timeout: 900_000 }
-process.env['STELE_NODE_FLAGS'] = NODE_FLAGS.filter((flag) => !/short-life/.test(flag)).join(' ')
+useSlowHeartbeat(t)
+const { env } = process
+env['STELE_NODE_FLAGS'] = env['STELE_NODE_FLAGS'].replace('short-life.js', '$&?batches')
+const launch = sharedLauncher(t)
 const { pace, endurance, opening } = readOptions(['--quick'])
 
 /** Returns the value of each figure, by its name without the layout's. */
 async function figuresOf(t, measure, options) {
   const cleanup = new Cleanup()
   t.teardown(() => cleanup.run())
-  const rows = await measure(options, opening.checkout, cleanup, (text) => t.comment(text))
+  const rows = await measure({ ...options, launch }, opening.checkout, cleanup, (text) =>
+    t.comment(text),
+  )
   return Object.fromEntries(
     rows.map(({ figure, values }) => [figure.replace(/^.*?: /, ''), values[0]]),
   )

@@ -10,9 +10,10 @@ editOnLoad(/\/keystore\d*\.[jt]s$/, '= KEYSTORE_COST)', '= KEYSTORE_TEST_COST)')
 editOnLoad(/\/tune-v8\.[jt]s$/, /function settleAfterStart\(.*\{/, '$& return;')
 
 // A test writes as fast as a feed, and would then wait 20 s for another hospital's search to find it.
-// test/bench/real-feed.long.test.ts runs a network whose index writes in batches.
-editOnLoad(
-  /\/(?:custodian|prompt-flushes)\d*\.[jt]s$/,
-  /(?<=PROMPT_FLUSHES = \{\s*tokensMax: )3/,
-  'Infinity',
-)
+// test/bench/real-feed.long.test.ts asks for a network whose index writes in batches.
+if (!import.meta.url.endsWith('?batches'))
+  editOnLoad(
+    /\/(?:custodian|prompt-flushes)\d*\.[jt]s$/,
+    /(?<=PROMPT_FLUSHES = \{\s*tokensMax: )3/,
+    'Infinity',
+  )
