@@ -2,7 +2,7 @@
  * Reduces a converted resource to the forms that earlier releases made of the same source.
  *
  * The ids of C-CDA entries and the fingerprints of erased records are hashes of those forms. A
- * converter that adds or changes an element must therefore undo that in `TO_0_5_0` below. Otherwise
+ * converter that adds or changes an element must therefore undo that in `TO_0_6_0` below. Otherwise
  * a resent entry would be stored twice, and an erased one would return. See ADR 0173.
  */
 import { listOf, lookUp, objectOf, textAt, valuesAt } from '../../clinical/json.ts'
@@ -37,10 +37,13 @@ type Origin = 'message' | 'document'
 type Reductions = Readonly<Record<Origin, Record<string, Reduction>>>
 
 /**
- * Leads from what the converters make today to what release 0.5.0 stored. Add new reductions here,
+ * Leads from what the converters make today to what release 0.6.0 stored. Add new reductions here,
  * such as `Procedure: () => ({ category: undefined })`.
  */
-export const TO_0_5_0: Reductions = {
+export const TO_0_6_0: Reductions = { message: {}, document: {} }
+
+/** Leads from what release 0.6.0 stored to what 0.5.0 stored. Both are released, so it is frozen. */
+const TO_0_5_0: Reductions = {
   message: {
     Condition: withoutPrincipalCategory,
     MedicationAdministration: withoutGivenDetails,
@@ -93,6 +96,7 @@ const TO_0_4_0: Reductions = {
 
 /** The releases, newest first. Each step takes the form that the step before it gives. */
 const STEPS: Readonly<Record<string, (resource: Resource, origin: Origin) => Resource>> = {
+  '0.6.0': (resource, origin) => reduce(resource, TO_0_6_0[origin]),
   '0.5.0': (resource, origin) => reduce(resource, TO_0_5_0[origin]),
   '0.4.0': (resource, origin) =>
     withSentUnits(reduce(withoutEventTime(resource), TO_0_4_0[origin])),

@@ -1,12 +1,15 @@
-/** Writes `664b2f58/tables.json`. Usage: generate-tables.ts CHECKOUT, with STELE_CORPUS set. */
+/** Writes a release's `tables.json`. Usage: generate-tables.ts CHECKOUT RELEASE, with STELE_CORPUS set. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { corpusPath } from '../helpers/corpus.ts'
+import { folderOf, releasedCheckout, type Release } from './release.ts'
 import { ALGORITHMS, FIRST_MAPPING, tablesBy } from './tables.ts'
 
+const release = process.argv[3] as Release
+const checkout = releasedCheckout(release)
 const scratch = mkdtempSync(join(tmpdir(), 'stele-tables-'))
-const released = tablesBy(process.argv[2]!, scratch)
+const released = tablesBy(checkout, scratch)
 const byAlgorithm = (make: (algorithm: string) => string) =>
   Object.fromEntries(ALGORITHMS.map((algorithm) => [algorithm, make(algorithm)]))
 const mapping = readFileSync(released.deidentify(FIRST_MAPPING).proposedMapping!, 'utf8')
@@ -16,6 +19,6 @@ const tables = {
   adult: byAlgorithm((algorithm) => released.adult(corpusPath('adult/arx_adult.csv')!, algorithm)),
   deidentified: { mapping, method, hash },
 }
-const file = new URL('664b2f58/tables.json', import.meta.url)
+const file = join(folderOf(release), 'tables.json')
 writeFileSync(file, `${JSON.stringify(tables, null, 2)}\n`)
 rmSync(scratch, { recursive: true })

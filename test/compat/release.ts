@@ -4,9 +4,19 @@ import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 
-/** Releases 0.1.0, 0.2.0, 0.3.0, 0.4.0 and 0.5.0. */
-export const RELEASES = ['c22edce', '4deff9f4', '0b3c5777', 'bb52f782', '664b2f58'] as const
+/** Releases 0.1.0, 0.2.0, 0.3.0, 0.4.0, 0.5.0 and 0.6.0. */
+export const RELEASES = [
+  'c22edce',
+  '4deff9f4',
+  '0b3c5777',
+  'bb52f782',
+  '664b2f58',
+  'da58f9de7',
+] as const
 export type Release = (typeof RELEASES)[number]
+
+/** The release whose public names are kept. Its folder has the only list of them. */
+export const NAMED_RELEASE: Release = 'da58f9de7'
 
 /** Holds the files that the released code produced. */
 export const folderOf = (release: Release): string => join(import.meta.dirname, release)

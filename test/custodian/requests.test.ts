@@ -1,6 +1,6 @@
 // Callers and custodians of different releases talk to each other, so no request may change.
 // `requests.json` was recorded from the hand-written client and server that the table replaced.
-// The files in `../compat/` were recorded from releases 0.4.0 and 0.5.0, for the requests that each added.
+// The files in `../compat/` were recorded from releases 0.4.0 to 0.6.0, for the requests that each added.
 // Never record any of them again. A new request needs no entry until it is released.
 import { hash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
@@ -21,6 +21,7 @@ const PINNED = [
   'requests.json',
   '../compat/bb52f782/requests.json',
   '../compat/664b2f58/requests.json',
+  '../compat/da58f9de7/requests.json',
 ].map((file) => JSON.parse(readFileSync(new URL(file, import.meta.url), 'utf8')))
 const SEEDS = [0, 1, 2, 3, 4, 5, 6]
 
@@ -57,7 +58,8 @@ function sample(shape, seed, name = '') {
     case 'text':
       // These fit the patterns, which a shape does not show.
       return (
-        { code: '718-7', products: '208', timeMs: '-1' }[name] ?? '2026-01-01'.slice(0, shape.max)
+        { code: '718-7', otherCodes: '4548-4', products: '208', timeMs: '-1' }[name] ??
+        '2026-01-01'.slice(0, shape.max)
       )
     default:
       return { boolean: pick([true, false]), u32: seed + 1, u64: BigInt(seed) }[shape.kind]
@@ -84,7 +86,7 @@ t.test('every request and answer keeps its tag, its bounds and its bytes', async
 })
 
 const TAKE_THE_REQUEST = `keepEnrolment keepPack findByName tombstones addLabels replaceLabels
-  finishLabels readHeld aliasMemos readFact findVisits studyRows countGenomes gatewayMark
+  finishLabels readHeld readMarks readTestFact reportHandover findByNumber findByNameAndBirth aliasMemos readFact findVisits studyRows countGenomes gatewayMark
   stageNewcomer enrolNewcomer likelyDuplicates proposeVersions searchTokens
   numberSystems erasureReviews erasedLevels decideErasureReview eraseFirstCopies removeNames titledRecords rankRecords successionKey`.split(
   /\s+/,

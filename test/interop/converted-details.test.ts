@@ -30,7 +30,7 @@ const RELEASED_DIGESTS = {
   document: '80c6e7aa8357892d',
 }
 const ADVICE =
-  'Never change a digest. Undo the change in TO_0_5_0 of interop/updates/identity-form.ts; released-forms.test.ts names the element.'
+  'Never change a digest. Undo the change in TO_0_6_0 of interop/updates/identity-form.ts; released-forms.test.ts names the element.'
 const UNKNOWN = { extension: [{ valueCode: 'unknown' }] }
 const document = convertDocument(DETAILED_DOCUMENT)
 const codesIn = (concept) => concept.coding?.map(({ code }) => code)

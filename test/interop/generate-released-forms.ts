@@ -2,7 +2,7 @@
 // Run it for a new release or a new source, and never to make a test pass. It takes an unmodified
 // checkout of that release, with its dependencies installed:
 //
-//   node test/interop/generate-released-forms.ts CHECKOUT 0.5.0
+//   node test/interop/generate-released-forms.ts CHECKOUT 0.6.0
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { gzipSync } from 'node:zlib'

@@ -18,7 +18,7 @@ import {
 } from '../helpers/inputs/filled-sources.ts'
 
 const ADVICE = `A converter no longer gives what a release stored for the same source. Take each new
-element out again, and give each changed one its earlier value, with a reduction in TO_0_5_0 of
+element out again, and give each changed one its earlier value, with a reduction in TO_0_6_0 of
 interop/updates/identity-form.ts. Keep the order of the elements, and the key that a converter passes
 to Chart.add. For a resource that is new or no longer made, see ADDED_OR_DROPPED in this test. Never
 regenerate or edit the expected values: hospitals hold hashes of exactly these forms, for erased

@@ -9,7 +9,7 @@ import { Draw, times } from '../../fuzz/draw.ts'
 import { tagOf } from '../../helpers/contract-world.ts'
 import { ConsentWorld, person, ruleOf, tagged } from '../../helpers/worlds/consent-world.ts'
 
-/** For each seed, what protocol 5 charges the blocks of all its decisions. Never change these. */
+/** For each seed, what protocols 5 and 6 charge the blocks of all its decisions. Never change these. */
 const COSTS = [231_559, 257_060, 233_684, 240_370, 253_801, 223_821]
 const TAGS = ['a', 'b', 'c']
 const FILES = ['file', 'drug']
@@ -83,8 +83,8 @@ function forgetValues({ state: { entries } }) {
   for (const [key, value] of entries) entries.set(key, new Uint8Array(value))
 }
 
-function play(seed) {
-  const w = new ConsentWorld({ v: 5 })
+function play(protocol, seed) {
+  const w = new ConsentWorld({ v: protocol })
   const d = new Draw(`shared work ${seed}`)
   const rescuer = w.staff('rescuer')
   const readers = [
@@ -109,7 +109,10 @@ function play(seed) {
   return total
 }
 
-t.strictSame(times(COSTS.length, play), COSTS, 'verdicts and costs stay the same')
+for (const protocol of [5, 6]) {
+  const charged = times(COSTS.length, (seed) => play(protocol, seed))
+  t.strictSame(charged, COSTS, `verdicts and costs of protocol ${protocol} stay the same`)
+}
 t.strictSame(
   [...causes].sort(),
   [

@@ -11,7 +11,7 @@ import { fillMessages } from './filled-messages.ts'
 import type { IsSent } from './filled-segments.ts'
 
 /** The commit of each release whose forms the tombstones are asked about. */
-export const COMMITS = { '0.5.0': '664b2f58', '0.4.0': 'bb52f782' } as const
+export const COMMITS = { '0.6.0': 'da58f9de7', '0.5.0': '664b2f58', '0.4.0': 'bb52f782' } as const
 
 /** The file with what a release made of each source. */
 export const formsFileOf = (commit: string): string =>
