@@ -15,8 +15,7 @@ import { createLogger } from '../../host/logger.ts'
 import { systemClock } from '../../host/system.ts'
 import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
 import { noMetrics } from '../../primitives/ports.ts'
-import { gatewayAddOns } from '../helpers/networks/add-ons.ts'
-import { importFrom, THIS_CHECKOUT } from './release.ts'
+import { importFrom } from './release.ts'
 import { input, path, present, schemaEntries, type Entry } from './surface-items.ts'
 
 const logger = createLogger('error')
@@ -77,9 +76,9 @@ async function gatewayEntries(
   const { gatewayConfigSchema, loadGatewayConfig } = await importFrom(
     checkout,
     'gateway/config/config.ts',
-    'gateway/config.ts',
   )
-  const { PortalApi } = await importFrom(checkout, 'gateway/core/api.ts', 'gateway/portal/api.ts')
+  const { PortalApi } = await importFrom(checkout, 'gateway/core/api.ts')
+  const { gatewayAddOns } = await importFrom(checkout, 'test/helpers/networks/add-ons.ts')
   await buildPortalIfChanged()
   const directory = mkdtempSync(join(tmpdir(), 'stele-surface-'))
   // `signed` also registers its method through `open`.
@@ -101,8 +100,7 @@ async function gatewayEntries(
     writeFileSync(join(config.file(config.portal.samples), 'people.json'), '[]')
     const passphrase = readFileSync(passphraseFile, 'utf8').trim()
     await gatewayKeyOf(config, passphrase, KEYSTORE_TEST_COST)
-    // The gateways of releases up to 0.4.0 import their add-ons themselves.
-    const addOns = checkout === THIS_CHECKOUT ? await gatewayAddOns() : []
+    const addOns = await gatewayAddOns()
     const gateway = await startGateway(config, { passphrase, logger, addOns })
     const routes = ['portal', 'fhir'].flatMap((name) => routesAt(name, config[name].port))
     const methods: Entry[] = []

@@ -49,33 +49,56 @@ export function breakingChanges(released: Surface, current: Surface): string[] {
   return changes
 }
 
-/** `commands` names top-level commands to look for, even if `stele --help` does not register them. */
-export async function collectSurface(checkout: string, commands: string[] = []): Promise<Surface> {
-  const modules = PUBLIC_MODULES.map((file) => ({ item: path('export', file), file }))
+export async function collectSurface(checkout: string): Promise<Surface> {
+  const modules = PUBLIC_MODULES.filter((file) => existsSync(join(checkout, file))).map((file) => ({
+    item: path('export', file),
+    file,
+  }))
   const entries = [
-    ...(await programEntries(checkout, commands)),
+    ...(await programEntries(checkout)),
     ...(await rpcEntries(checkout)),
     ...(await exportEntries(checkout, modules)),
     ...(await actionEntries(checkout)),
     ...(await configEntries(checkout)),
     ...(await metricEntries(checkout)),
+    ...(await packageEntries(checkout)),
+    ...(await httpEntries(checkout)),
   ]
-  // Release 0.1.0 has neither a gateway nor a package.
-  if (existsSync(join(checkout, 'gateway')))
-    entries.push(...(await packageEntries(checkout)), ...(await httpEntries(checkout)))
   return Object.fromEntries(entries.sort(([a], [b]) => (a < b ? -1 : 1)))
 }
 
+/** Returns the help of every command that a user can find from `stele --help`. */
+export async function collectHelp(checkout: string): Promise<string[]> {
+  const helpOf = (command: Commander.Command): string[] => [
+    command.helpInformation(),
+    ...command.createHelp().visibleCommands(command).flatMap(helpOf),
+  ]
+  const { root, commands } = await loadCommands(checkout)
+  const visible = root.createHelp().visibleCommands(root).flatMap(namesOf)
+  const listed = [...commands].filter(([name]) => visible.includes(name))
+  return [root.helpInformation(), ...listed.flatMap(([, command]) => helpOf(command))]
+}
+
+async function programEntries(checkout: string): Promise<Entry[]> {
+  const { root, commands } = await loadCommands(checkout)
+  return [
+    ...ownEntries('command', root),
+    ...[...commands].flatMap(([name, command]) => [
+      ...commandEntries(path('command', name), command),
+    ]),
+  ]
+}
+
 /** Asks for the help of each command, because the entry point loads only what its arguments need. */
-async function programEntries(checkout: string, commands: string[]): Promise<Entry[]> {
+async function loadCommands(checkout: string) {
   const root = await loadProgram(checkout, '--help')
-  const entries = [...ownEntries('command', root)]
-  for (const name of new Set([...root.commands.flatMap(namesOf), ...commands])) {
+  const commands = new Map<string, Commander.Command>()
+  for (const name of root.commands.flatMap(namesOf)) {
     const program = await loadProgram(checkout, name, '--help')
     const command = program.commands.find((each) => namesOf(each).includes(name))
-    if (command !== undefined) entries.push(...commandEntries(path('command', name), command))
+    if (command !== undefined) commands.set(name, command)
   }
-  return entries
+  return { root, commands }
 }
 
 /** Returns the command tree that the entry point builds, by intercepting the call that runs it. */
@@ -85,8 +108,6 @@ async function loadProgram(checkout: string, ...args: string[]): Promise<Command
   const { runCli } = await importFrom<{ runCli(argv: string[]): Promise<number> }>(
     checkout,
     'main/cli.ts',
-    'cli/main.ts',
-    'node/cli.ts',
   )
   const { parseAsync } = Command.prototype
   const programs: Commander.Command[] = []
@@ -157,12 +178,10 @@ async function configEntries(checkout: string): Promise<Entry[]> {
   const { configSchema } = await importFrom<{ configSchema: Schema }>(
     checkout,
     'node/config/config.ts',
-    'node/config.ts',
   )
   const { custodianConfigSchema } = await importFrom<{ custodianConfigSchema: Schema }>(
     checkout,
-    'custodian/config.ts',
-    'node/custodian-config.ts',
+    'custodian-api/config/config.ts',
   )
   return [
     ...schemaEntries(path('config', 'node'), configSchema, 'input'),
