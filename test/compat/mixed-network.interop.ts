@@ -10,9 +10,9 @@ import { STELE_VERSION } from '../../host/version.ts'
 import { readGenesis, readKeys } from '../../main/sdk/node.ts'
 import { hex } from './fixture.ts'
 import { CUSTODIAN_CONFIG, MEMBERS, Stele, waitUntil, waitUntilReady } from './network.ts'
-import { THIS_CHECKOUT } from './release.ts'
+import { THIS_CHECKOUT, type Release } from './release.ts'
 import { createReleasedNetwork } from './released-hospital.ts'
-import { testReleasedKeeper } from './released-keeper.ts'
+import { testAnsweringKeeper, testSilentKeeper } from './released-keeper.ts'
 import { hasRelease, installRelease, LAST_RELEASE, RELEASE_ABSENT } from './released.ts'
 
 /** By node number. With four nodes, every quorum has both versions. */
@@ -26,8 +26,8 @@ const configOf = (node) => `${MEMBERS[node - 1]}/config.yaml`
 const seed = () => new Uint8Array(randomBytes(32))
 
 /** Starts a new network of the release, and upgrades two of its nodes. */
-async function startMixedNetwork(t) {
-  const checkout = await installRelease(LAST_RELEASE)
+async function startMixedNetwork(t, release: Release) {
+  const checkout = await installRelease(release)
   const folder = mkdtempSync(join(tmpdir(), 'stele-mixed-'))
   const released = new Stele(checkout, folder)
   const current = new Stele(THIS_CHECKOUT, folder)
@@ -82,11 +82,10 @@ async function writeUnder(leaders, { clients, start, stop }) {
     writes.push(...round)
     const other = round.find(({ proposer }) => !leaders.includes(proposer))
     if (other === undefined) return writes
-    // A stopping leader prefers a successor that reports its links, and a released node reports none.
-    // So the other current node is away meanwhile, or the two would pass the lead back and forth.
-    const twins = NODES.current.includes(other.proposer)
-      ? NODES.current.filter((node) => node !== other.proposer)
-      : []
+    // The other node of the leader's version is away meanwhile, or the two could pass the lead back and forth.
+    const twins = [...clients.keys()].filter(
+      (node) => !leaders.includes(node) && node !== other.proposer,
+    )
     for (const node of [...twins, other.proposer]) await stop(node)
     await Promise.all(twins.map(start))
     // The stopped node misses this block, and must fetch it from its successor.
@@ -100,14 +99,14 @@ t.setTimeout(0)
 const options = { timeout: 800_000, skip: !hasRelease() && RELEASE_ABSENT }
 
 t.test(`nodes of ${LAST_RELEASE} and of this checkout form one network`, options, async (t) => {
-  const network = await startMixedNetwork(t)
+  const network = await startMixedNetwork(t, LAST_RELEASE)
   for (const [node, client] of network.clients) {
     const { software } = (await client.call('node_info', {})).versions
     t.equal(software === STELE_VERSION, NODES.current.includes(node), `node ${node}: ${software}`)
   }
 
-  await t.test('a reader lists the chart of a released keeper', options, (t) =>
-    testReleasedKeeper(t, network.folder),
+  await t.test('a released keeper answers the questions of a reader', options, (t) =>
+    testAnsweringKeeper(t, network.folder),
   )
   await network.stopCustodians()
 
@@ -130,4 +129,9 @@ t.test(`nodes of ${LAST_RELEASE} and of this checkout form one network`, options
     t.strictSame(lost, [], `node ${node} proves every write`)
   }
   t.equal(hashes.size, 1, 'all nodes have the same last block')
+})
+
+t.test('a reader lists the chart of a keeper on release 0.5.0', options, async (t) => {
+  const { folder } = await startMixedNetwork(t, '664b2f58')
+  await testSilentKeeper(t, folder)
 })

@@ -1,4 +1,4 @@
-// Today's gateway reads a large chart whose keeper runs the last release, and so answers no question.
+// Today's gateway reads a large chart whose keeper runs a release.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import * as sdk from '../../client/index.ts'
@@ -31,13 +31,14 @@ async function openMembers(t, folder: string) {
   }
 }
 
-export async function testReleasedKeeper(t, folder: string): Promise<void> {
+/** Returns the means to start the reader's gateways, and the reads that check the chart through one. */
+async function storeLongChart(t, folder: string) {
   const net = await openMembers(t, folder)
   // The gateways run in this process, and listen on no port.
   const gateway =
     'version: 1\ncustodian: custodian.yaml\nfhir: { port: 8080, url: "http://127.0.0.1" }\n'
   writeFileSync(net.gateway(READER).config, gateway)
-  const { account, startGateway, storeRaw } = await candidatesScene(t, net, READER)
+  const { account, startGateway, unlisted, storeRaw } = await candidatesScene(t, net, READER)
 
   const keeper = net.institution(KEEPER)
   const { chain, transport } = keeper.client
@@ -65,12 +66,33 @@ export async function testReleasedKeeper(t, folder: string): Promise<void> {
   }
 
   const id = sdk.toHex(subject)
-  const searching = startGateway()
-  const summarizing = startGateway()
-  const { total, entry } = await searching.get(`Observation?patient=${id}&_sort=-date&_count=2`)
-  t.same([total, entry.map(({ resource }) => resource.valueQuantity.value)], [RESULTS, [11, 10]])
-  const summary = await summarizing.get(`Patient/${id}/$summary`)
-  t.match(JSON.stringify(summary), /"valueQuantity":\{"value":11\}/)
-  for (const { count, probe } of [searching, summarizing])
+  async function search({ get }) {
+    const { total, entry } = await get(`Observation?patient=${id}&_sort=-date&_count=2`)
+    t.same([total, entry.map(({ resource }) => resource.valueQuantity.value)], [RESULTS, [11, 10]])
+  }
+  async function summarize({ get }) {
+    const summary = await get(`Patient/${id}/$summary`)
+    t.match(JSON.stringify(summary), /"valueQuantity":\{"value":11\}/)
+  }
+  return { startGateway, unlisted, reads: [search, summarize] }
+}
+
+/** For a keeper on release 0.6.0 or later. */
+export async function testAnsweringKeeper(t, folder: string): Promise<void> {
+  const { unlisted, reads } = await storeLongChart(t, folder)
+  for (const read of reads) {
+    const { count } = await unlisted(read)
+    t.ok(count('keeper_ask') > 0, 'it asks, and does not list')
+  }
+}
+
+/** For a keeper on release 0.5.0, which answers no question. */
+export async function testSilentKeeper(t, folder: string): Promise<void> {
+  const { startGateway, reads } = await storeLongChart(t, folder)
+  for (const read of reads) {
+    const gateway = startGateway()
+    await read(gateway)
+    const { count, probe } = gateway
     t.same([count('keeper_ask'), probe.hasListed], [1, true], 'it asks once, and then lists')
+  }
 }

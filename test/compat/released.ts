@@ -7,7 +7,12 @@ import { RELEASE, RELEASES, THIS_CHECKOUT, type Release } from './release.ts'
 
 export const LAST_RELEASE = RELEASES.at(-1)!
 /** The releases whose code a test runs. */
-export const RUNNING_RELEASES: readonly Release[] = ['c22edce', '4deff9f4', LAST_RELEASE]
+export const RUNNING_RELEASES: readonly Release[] = [
+  'c22edce',
+  '4deff9f4',
+  '664b2f58',
+  LAST_RELEASE,
+]
 export const RELEASE_ABSENT = `the git history does not have ${RELEASE}: fetch all of it`
 
 /** A history that has the oldest release has the later ones too. */
