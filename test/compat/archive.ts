@@ -7,6 +7,8 @@ import { gzipSync } from 'node:zlib'
 
 /** Diagnostics of LevelDB and of `stele up`. LevelDB's numbered *.log files hold data. */
 const LOGS = ['LOG', 'LOG.old', 'node.log', 'custodian.log', 'gateway.log']
+/** Each start of `stele up` writes this file again, with the paths of that run. */
+const NODE_COMMANDS = './people/nodes.json'
 
 /** Throws if a file mentions the path of the folder or of the checkout that filled it. */
 export function packFolder(
@@ -14,7 +16,7 @@ export function packFolder(
   archive: string,
   { checkout, mtime }: { checkout: string; mtime: string },
 ): void {
-  const excluded = LOGS.map((name) => `--exclude=${name}`)
+  const excluded = [...LOGS, NODE_COMMANDS].map((name) => `--exclude=${name}`)
   const metadata = ['--sort=name', '--owner=0', '--group=0', '--numeric-owner', `--mtime=${mtime}`]
   const tar = execFileSync('tar', ['-c', '-C', folder, ...excluded, ...metadata, '.'], {
     maxBuffer: 256 * 1024 * 1024,

@@ -15,7 +15,7 @@ import { testDirectory } from '../helpers/directory.ts'
 import { unpackFolder } from './archive.ts'
 
 const archives = globSync('*/network.tar.gz', { cwd: import.meta.dirname })
-t.ok(archives.length >= 5, 'every release has a fixture')
+t.ok(archives.length >= 6, 'every release has a fixture')
 
 for (const archive of archives) {
   t.test(`the snapshot of ${dirname(archive)}`, async (t) => {

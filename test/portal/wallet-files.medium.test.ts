@@ -9,6 +9,7 @@ import { createWallet } from '../../client/wallet.ts'
 import { KEYSTORE_TEST_COST, openJson, sealJson } from '../../keystore/keystore.ts'
 import { openWallet } from '../../keystore/wallet-store.ts'
 import { WALLET_PASSPHRASE } from '../compat/fixture.ts'
+import { RELEASES } from '../compat/release.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 300_000 }
@@ -30,7 +31,7 @@ t.test('the commands open a saved file, with its wards', LONG, async (t) => {
 })
 
 t.test('a file of each release opens whole', LONG, async (t) => {
-  for (const release of ['c22edce', '4deff9f4', '0b3c5777', 'bb52f782', '664b2f58']) {
+  for (const release of RELEASES) {
     const archive = join(import.meta.dirname, '../compat', release, 'network.tar.gz')
     const extract = (path) => execFileSync('tar', ['xzOf', archive, path], { encoding: 'utf8' })
     const [file, passphrase] =

@@ -18,6 +18,7 @@ const FOLDERS = {
   '0b3c5777': '../protocol-3',
   bb52f782: '../protocol-4',
   '664b2f58': '../protocol-5',
+  da58f9de7: '../protocol-6',
 }
 
 const release = process.argv[3]

@@ -32,17 +32,21 @@ export async function sendResult({ mllpPort }: Fixture, value: string): Promise<
 }
 
 /** Asks for a token as the registered laboratory, with an assertion that lasts five minutes. */
-export async function requestToken(fixture: Fixture, jti: string) {
+export async function requestToken(
+  fixture: Fixture,
+  jti: string,
+  { client = 'lab', scope = 'system/Observation.rs' } = {},
+) {
   const url = new URL('/auth/token', fixture.gateway(1).fhir).href
   const exp = Math.floor(Date.now() / 1000) + 300
-  const assertion = await new SignJWT({ iss: 'lab', sub: 'lab', aud: url, jti, exp })
+  const assertion = await new SignJWT({ iss: client, sub: client, aud: url, jti, exp })
     .setProtectedHeader({ alg: 'ES384' })
     .sign(await importJWK(fixture.notes.labKey, 'ES384'))
   const body = new URLSearchParams({
     grant_type: 'client_credentials',
     client_assertion_type: 'urn:ietf:params:oauth:client-assertion-type:jwt-bearer',
     client_assertion: assertion,
-    scope: 'system/Observation.rs',
+    scope,
   })
   return (await fetch(url, { method: 'POST', body })).json()
 }

@@ -92,7 +92,7 @@ async function representatives(f: Fixture): Promise<void> {
 }
 
 /** Remy has lost her wallet. One of the two officers has approved her new keys. */
-async function openRecovery(f: Fixture): Promise<void> {
+export async function openRecovery(f: Fixture): Promise<void> {
   await register(f, 'remy', ...medicines('remy'))
   await claim(f, 'remy')
   const { client, at } = await f.person('adler')
