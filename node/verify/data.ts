@@ -66,7 +66,7 @@ export async function verifyData({ dataDir, genesis, config, parts = VERIFY_PART
     const base = ledger?.image.state.index.base.index ?? 0
     const ground = ledger === undefined || base === 0 || !wanted('chain') ? undefined : await findGround(dataDir, ledger, rules, journal, signal)
     const view = state === undefined ? undefined : state.world.rows()
-    const index = view === undefined ? undefined : new IndexComparison(view, state!.world.height, rules.chain, journal, base === 0)
+    const index = view === undefined ? undefined : new IndexComparison(view, state!.world.height, rules.chain, journal, base === 0, state!.world.floor)
     await index?.start()
     const node = ledger === undefined ? undefined : nodeOf(ledger)
     const blobs = !wanted('vault') || ledgerAlone ? undefined : await openVault(dataDir, config && vaultPlaceOf(config, rules.chain), journal)

@@ -12,6 +12,8 @@ import { ArchiveComparison } from './trail.ts'
 
 const NOT_FROM_BLOCKS: readonly Keyspace[] = ['meta', 'value', 'node', 'trailBuilt', 'trailPart', 'trailBlob', 'savedProof']
 const INDEXES = (Object.keys(KEYSPACE) as Keyspace[]).filter((space) => !NOT_FROM_BLOCKS.includes(space))
+/** Pruning deletes these rows, even while a file of the ledger still holds their blocks. */
+const PRUNED: readonly Keyspace[] = ['receipts', 'transaction', 'block', 'blockHash']
 
 /** Compares the rows a node keeps beside the state (by transaction, account, subject, record, …) with those the re-executed blocks give. `height`: what the database stands at. */
 export class IndexComparison {
@@ -20,11 +22,13 @@ export class IndexComparison {
   readonly #journal: VerifyJournal
   readonly #expected = new Map<Keyspace, number>()
   readonly #isWhole: boolean
+  readonly #floor: number
   readonly #archives: ArchiveComparison
   #abandoned = false
   rows = 0
 
-  constructor(view: DatabaseView, height: number, chain: Uint8Array, journal: VerifyJournal, isWhole: boolean) {
+  constructor(view: DatabaseView, height: number, chain: Uint8Array, journal: VerifyJournal, isWhole: boolean, floor: number) {
+    this.#floor = floor
     this.#view = view
     this.#height = height
     this.#journal = journal
@@ -64,7 +68,8 @@ export class IndexComparison {
     this.#expected.set(space, (this.#expected.get(space) ?? 0) + 1)
     try {
       const stored = this.#view.get(rowKey(space, key))
-      if (stored === undefined) this.#find('every block left its rows in the index', { index: space, row: toHex(key) }, height)
+      if (stored === undefined && height < this.#floor && PRUNED.includes(space)) this.#expected.set(space, this.#expected.get(space)! - 1)
+      else if (stored === undefined) this.#find('every block left its rows in the index', { index: space, row: toHex(key) }, height)
       else if (!equalBytes(stored, value)) this.#find('the index says what the block gave it', { index: space, row: toHex(key) }, height)
     } catch (error) {
       if (!(error instanceof SteleError) || errorCode(error) === 'INVARIANT_BROKEN') throw error
