@@ -1,15 +1,15 @@
 // The snapshots that the releases stored still install. From the installed state, this version
-// writes the same bytes again, so its nodes agree with a release's until protocol 6.
+// writes the same bytes again, so its nodes agree with a release's.
 import { globSync, readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import t from 'tap'
+import { readGenesis } from '../../node/genesis-file.ts'
 import { restoreState, snapshotBlock, snapshotWindow } from '../../node/snapshot/restore.ts'
 import { manifestVersion } from '../../node/snapshot/version.ts'
 import { packWindow } from '../../node/snapshot/window.ts'
-import { decode } from '../../primitives/codec.ts'
+import { chainIdOf } from '../../primitives/genesis.ts'
 import { memoryDatabase } from '../../state/db/memory.ts'
 import { SnapshotFolder } from '../../state/snapshot/folder.ts'
-import { manifestSchema } from '../../state/snapshot/format.ts'
 import { writeSnapshot } from '../../state/snapshot/write.ts'
 import { testDirectory } from '../helpers/directory.ts'
 import { unpackFolder } from './archive.ts'
@@ -23,10 +23,10 @@ for (const archive of archives) {
     unpackFolder(join(import.meta.dirname, archive), directory)
     const [path] = globSync(join(directory, '*/data/kept-snapshots/*/manifest'))
     const released = readFileSync(path)
-    const { chunks: _chunks, ...head } = decode(manifestSchema, released)
+    const genesis = readGenesis(join(directory, 'genesis.json'))
+    const chain = chainIdOf(genesis)
     const height = Number(basename(dirname(path)))
-    const folder = new SnapshotFolder(dirname(dirname(path)), head.chain)
-    const genesis = JSON.parse(readFileSync(join(directory, 'genesis.json'), 'utf8'))
+    const folder = new SnapshotFolder(dirname(dirname(path)), chain)
 
     const { lifetimeMsMax } = genesis.parameters
     const world = await restoreState(memoryDatabase(), folder, height, lifetimeMsMax, undefined)
@@ -39,11 +39,11 @@ for (const archive of archives) {
       view: rows,
       databaseBytes: 0,
       stateRoot: world.root,
-      head: { ...head, v: manifestVersion(rows, height) },
+      head: { ...read.manifest, v: manifestVersion(rows, height) },
       window: packWindow(await snapshotWindow(folder, height)),
       block: await snapshotBlock(folder.of(height), read),
     }
-    const again = new SnapshotFolder(join(directory, 'again'), head.chain)
+    const again = new SnapshotFolder(join(directory, 'again'), chain)
     const written = await writeSnapshot(again, source, { pace: async () => {} })
     t.ok(released.equals(written), 'the manifest, which has the hash of every part')
     const filesOf = (each) => globSync('**/*.part', { cwd: each.of(height) }).toSorted()
