@@ -1,10 +1,15 @@
-// US Core's searches on its own examples.
-import { readFileSync } from 'node:fs'
+// US Core's searches on its own examples. us-core-filters.test.ts asks the plain filters in more ways.
 import t from 'tap'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { CORPUS_ABSENT, corpusPath } from '../../helpers/corpus.ts'
 import { startSampleNetwork } from '../../helpers/networks/sample-network.ts'
-import { casesOf, searchesOf, valuesOf } from '../../helpers/inputs/us-core.ts'
+import {
+  casesOf,
+  plainFiltersOf,
+  readUsCore,
+  searchesOf,
+  valuesOf,
+} from '../../helpers/inputs/us-core.ts'
 import { ids, nameOf, requestsTo } from './us-core-requests.ts'
 
 t.setTimeout(0)
@@ -15,18 +20,7 @@ const net = await startSampleNetwork(t, { members: 1 })
 const { get, found, store } = requestsTo(net)
 
 await t.test("US Core's server", { ...LONG, skip: !CORPUS && CORPUS_ABSENT }, async (t) => {
-  const read = (name) => readFileSync(`${CORPUS}/${name}`, 'utf8').trim()
-  const required = JSON.parse(read('CapabilityStatement-us-core-server.json'))
-  const patient = JSON.parse(read('uscore_bundle_patient_client_test.json')).entry.map(
-    ({ resource }) => resource,
-  )
-  // The Bundles are examples of answers, and the other two show Patient/example a second time.
-  const examples = read('examples.ndjson')
-    .split('\n')
-    .map((line) => JSON.parse(line))
-    .filter(
-      ({ resourceType, id }) => resourceType !== 'Bundle' && id !== 'example-targeted-provenance',
-    )
+  const { required, patient, examples } = readUsCore(CORPUS)
   await store(patient)
   await store(examples)
   const all = [...examples, ...patient]
@@ -54,7 +48,7 @@ await t.test("US Core's server", { ...LONG, skip: !CORPUS && CORPUS_ABSENT }, as
 
       const varied = new Set()
       for (const [at, search] of searchesOf(wanted).entries()) {
-        const cases = casesOf(search, own, varied)
+        const cases = casesOf(search, own, varied, plainFiltersOf(search))
         const name = search.map((each) => each.name).join('+')
         if (!t.ok(cases[0]?.ids.length, `${name} has data`)) continue
         // What other files have left at this hospital has the server's ids.

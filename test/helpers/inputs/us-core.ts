@@ -1,6 +1,26 @@
 // Derives searches from US Core's CapabilityStatement, and works out their answers from the input.
 // It imports nothing from the product, and takes no path from the definitions that the product reads.
+import { readFileSync } from 'node:fs'
+
 const DAY_MS = 86_400_000
+
+/** Reads US Core's statement for servers, the chart of its test patient, and its other examples. */
+export function readUsCore(folder) {
+  const read = (name) => readFileSync(`${folder}/${name}`, 'utf8').trim()
+  const { entry } = JSON.parse(read('uscore_bundle_patient_client_test.json'))
+  // The Bundles are examples of answers, and the other two show Patient/example a second time.
+  const examples = read('examples.ndjson')
+    .split('\n')
+    .map((line) => JSON.parse(line))
+    .filter(
+      ({ resourceType, id }) => resourceType !== 'Bundle' && id !== 'example-targeted-provenance',
+    )
+  return {
+    required: JSON.parse(read('CapabilityStatement-us-core-server.json')),
+    patient: entry.map(({ resource }) => resource),
+    examples,
+  }
+}
 
 /** The elements that parameters cover. Any other parameter is its element's name in kebab case. */
 const PATHS = {
@@ -134,10 +154,22 @@ const WAYS = {
 }
 
 /**
- * Queries with the ids that they must find among `resources`, which are of one type. The values are
- * those of the first resource that has them all. A parameter that is in `varied` is asked in one way.
+ * The names of the parameters that only filter the records of a chart that the search has named.
+ * The others also decide where the gateway looks, or need references resolved.
  */
-export function casesOf(parameters, resources, varied) {
+export function plainFiltersOf(search) {
+  if (!search.some(({ name }) => name === 'patient')) return []
+  return search
+    .filter(({ name, type }) => ['token', 'date'].includes(type) && name !== 'code')
+    .map(({ name }) => name)
+}
+
+/**
+ * Queries with the ids that they must find among `resources`, which are of one type. The values are
+ * those of the first resource that has them all. A parameter that is in `varied` or `fixed` is asked
+ * in one way. The others are added to `varied`.
+ */
+export function casesOf(parameters, resources, varied, fixed = []) {
   const waysIn = (resource) =>
     parameters.map(({ name, type }) => {
       const [value] = valuesOf(resource, name)
@@ -149,9 +181,11 @@ export function casesOf(parameters, resources, varied) {
   const ways = waysIn(sample)
   const plain = ways.map(([first]) => first)
   const variants = parameters.flatMap(({ name }, at) =>
-    varied.has(name) ? [] : ways[at].slice(1).map((way) => plain.with(at, way)),
+    varied.has(name) || fixed.includes(name)
+      ? []
+      : ways[at].slice(1).map((way) => plain.with(at, way)),
   )
-  for (const { name } of parameters) varied.add(name)
+  for (const { name } of parameters) if (!fixed.includes(name)) varied.add(name)
   return [plain, ...variants].map((chosen) => ({
     query: String(new URLSearchParams(parameters.map(({ name }, at) => [name, chosen[at][0]]))),
     ids: resources
