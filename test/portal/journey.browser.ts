@@ -8,6 +8,7 @@ import {
   DESKTOP,
   goTo,
   handOn,
+  PHONE,
   see,
   signInAs,
   startBrowser,
@@ -62,7 +63,7 @@ t.test(
     const openDevice = await startBrowser(t)
     const [office, phone, ward] = await Promise.all([
       openDevice(net.gateway(1).portal, DESKTOP),
-      openDevice(net.gateway(1).portal),
+      openDevice(net.gateway(1).portal, PHONE, { serviceWorkers: 'allow' }),
       openDevice(net.gateway(2).portal, DESKTOP),
     ])
     await see(phone, 'Ana Silva')

@@ -117,8 +117,14 @@ const launch = shared(async (t) => {
   return browser
 })
 
+/**
+ * The portal's service worker only keeps the page for offline use, and after a reload it repeats the
+ * request for each script. journey.browser.ts allows it.
+ */
+const DEVICE = { reducedMotion: 'reduce', serviceWorkers: 'block' }
+
 async function newDevice(browser, options) {
-  const context = await browser.newContext({ reducedMotion: 'reduce', ...options })
+  const context = await browser.newContext({ ...DEVICE, ...options })
   context.setDefaultTimeout(WAIT_MS)
   const page = await context.newPage()
   explainTimeouts(page, (self) => self)
@@ -228,6 +234,7 @@ async function findFaults(ids) {
   const { violations } = await window.axe.run(document, {
     resultTypes: ['violations'],
     preload: false,
+    selectors: false,
     rules: { 'target-size': { enabled: true } },
   })
   const faults = violations.map(
