@@ -5,6 +5,7 @@ import {
   checkScreen,
   DESKTOP,
   goTo,
+  handOn,
   see,
   signInAs,
   startBrowser,
@@ -22,7 +23,7 @@ async function takePicture(t, page, name) {
 }
 
 t.test('the screens that the manual shows', { timeout: 800_000 }, async (t) => {
-  const net = await startSampleNetwork(t, { members: 3 })
+  const net = await startSampleNetwork(t)
   const openDevice = await startBrowser(t)
   const [phone, ward] = await Promise.all([
     openDevice(net.gateway(1).portal),
@@ -87,4 +88,5 @@ t.test('the screens that the manual shows', { timeout: 800_000 }, async (t) => {
   await takePicture(t, ward, 'clinician-emergency')
   t.match(await shown(ward), /\d left[^]*may be incomplete[^]*penicillin/)
   t.equal(await button(ward, 'Open the full chart').count(), 1)
+  await handOn(phone, ward)
 })

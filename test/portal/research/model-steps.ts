@@ -5,6 +5,7 @@ import { STUDY_FILE_CHARACTERS_MAX } from '../../../add-ons/studies/client/studi
 import { importDefinition } from '../../../add-ons/studies/datasets/atlas/import.ts'
 import { expandConceptSets } from '../../../add-ons/studies/datasets/vocabulary/expand.ts'
 import { checkScreen, see } from '../../helpers/clients/browser.ts'
+import { approveElsewhere } from './approve-elsewhere.ts'
 import { downloaded } from './downloaded.ts'
 
 /** Nine of a site's ten have diabetes, which is k more than the earlier tables had. */
@@ -86,19 +87,18 @@ export async function requestModel(t, page) {
   await button(page, 'Back').click()
 }
 
-export async function fitModel(t, net, researcher, stewards) {
+export async function fitModel(t, net, researcher, steward) {
   await addVolunteers(net.network.directory, VOLUNTEERS)
-  for (const steward of stewards) {
-    await steward.getByRole('button', { name: MODEL }).click()
-    await see(steward, 'Parameters of the model')
-    t.match(await steward.locator('main').innerText(), /at least 6.5[^]+with every value\s+9\b/)
-    await see(steward, 'would use 9 of its patients for the main model')
-    await see(steward, 'would refuse the sensitivity analysis oldest')
-    await see(steward, 'Earlier results that share patients')
-    if (steward === stewards[0]) await checkScreen(t, steward, 'study-verdicts')
-    await button(steward, 'Approve').click()
-    await see(steward, 'Your decision is saved')
-  }
+  await steward.getByRole('button', { name: MODEL }).click()
+  await see(steward, 'Parameters of the model')
+  t.match(await steward.locator('main').innerText(), /at least 6.5[^]+with every value\s+9\b/)
+  await see(steward, 'would use 9 of its patients for the main model')
+  await see(steward, 'would refuse the sensitivity analysis oldest')
+  await see(steward, 'Earlier results that share patients')
+  await checkScreen(t, steward, 'study-verdicts')
+  await button(steward, 'Approve').click()
+  await see(steward, 'Your decision is saved')
+  await approveElsewhere(net, MODEL)
   await button(researcher, 'Back').click()
   await researcher.getByRole('button', { name: MODEL }).click()
   await see(researcher, 'Forest plot')

@@ -1,7 +1,8 @@
-// A study and a weekly count through the portal: researcher, three stewards and a patient.
+// A study and a weekly count through the portal: a researcher, a steward and a patient.
 import { parse } from 'csv-parse/sync'
 import { addVolunteers, volunteersOf } from '../../../add-ons/studies/cli/volunteers.ts'
 import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/clients/browser.ts'
+import { approveElsewhere } from './approve-elsewhere.ts'
 import { downloaded } from './downloaded.ts'
 import { fitModel, requestModel } from './model-steps.ts'
 
@@ -129,24 +130,21 @@ export async function studySteps(t, net, openDevice) {
   await button(researcher, 'Send to the institutions').click()
   await see(researcher, 'Has not decided')
 
-  const stewards = []
-  for (const [at, name] of ['Jo Weber', 'Ren Moreau', 'Sam Novak'].entries()) {
-    const steward = await open(at + 1, name, '/study-approvals')
-    for (const title of [TITLE, SERIES]) {
-      await steward.getByRole('button', { name: title }).click()
-      await see(steward, 'Risk before')
-      if (at === 0 && title === TITLE) {
-        t.match(await steward.locator('main').innerText(), /Patients who consent\s+5\b/)
-        await see(steward, 'a record of death, until the day of the index event')
-        await steward.getByText('Codes of flu (2)').click()
-        await see(steward, `${SNOMED} 6142004: Influenza`)
-        await checkScreen(t, steward, 'study-review')
-      }
-      await button(steward, 'Approve').click()
-      await see(steward, 'Your decision is saved')
-      await button(steward, 'Back').click()
+  const steward = await open(1, 'Jo Weber', '/study-approvals')
+  for (const title of [TITLE, SERIES]) {
+    await steward.getByRole('button', { name: title }).click()
+    await see(steward, 'Risk before')
+    if (title === TITLE) {
+      t.match(await steward.locator('main').innerText(), /Patients who consent\s+5\b/)
+      await see(steward, 'a record of death, until the day of the index event')
+      await steward.getByText('Codes of flu (2)').click()
+      await see(steward, `${SNOMED} 6142004: Influenza`)
+      await checkScreen(t, steward, 'study-review')
     }
-    stewards.push(steward)
+    await button(steward, 'Approve').click()
+    await see(steward, 'Your decision is saved')
+    await button(steward, 'Back').click()
+    await approveElsewhere(net, title)
   }
 
   await see(researcher, 'is spent after 2 weekly counts')
@@ -196,6 +194,6 @@ export async function studySteps(t, net, openDevice) {
     [...classes.values()].every(({ length }) => length >= 5),
     'and is 5-anonymous',
   )
-  await fitModel(t, net, researcher, stewards)
-  await handOn(ben, researcher, ...stewards)
+  await fitModel(t, net, researcher, steward)
+  await handOn(ben, researcher, steward)
 }
