@@ -5,7 +5,7 @@ import { promisify } from 'node:util'
 import { listErasures, toHex } from '../../client/index.ts'
 import { checkScreen, goTo, handOn, see } from '../helpers/clients/browser.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
-import { LETTER } from './long-chart-steps.ts'
+import { LETTER, WHOLE_COUNT } from './long-chart-steps.ts'
 import { button, heading, NAME, shown, tab } from './records-page.ts'
 
 const LONG = { timeout: 600_000 }
@@ -169,7 +169,7 @@ export async function erasureSteps(t, scene) {
     await see(page, 'The record is erased.')
     t.equal(await button(page, LETTER).count(), 0)
     await tab(page, 'All records')
-    await see(page, /^3\d{3} records$/)
+    await see(page, WHOLE_COUNT)
 
     await goTo(page, '/erase')
     await button(page, 'Erase everything').click()

@@ -5,12 +5,19 @@ import { emergencyCardText } from '../../client/emergency/index.ts'
 import { grantConsentEverywhere, listAudit, sendAndWait } from '../../client/index.ts'
 import { revokeConsentEverywhere, toHex } from '../../client/index.ts'
 import { checkScreen, DESKTOP, goTo, PHONE, see, signInAs } from '../helpers/clients/browser.ts'
+import { bySize } from '../helpers/runner/size.ts'
 import { labResult, newsCard, newsRows, whenSeen } from './news-steps.ts'
 import { button, card, heading, shown, tab } from './records-page.ts'
 
 const LONG = { timeout: 600_000 }
-/** With Ben's 300 potassium results, the chart has about 350 records, and then ten times as many. */
-const DAYS = { small: 5, large: 320 }
+/**
+ * With Ben's 300 potassium results, the chart has about 350 records. Each further day adds ten, and
+ * together they are more than the card of news lists.
+ */
+const DAYS = { small: 5, large: bySize({ usual: 120, full: 320 }) }
+const NEWS_LISTED = 1000
+/** How the portal counts the whole chart. */
+export const WHOLE_COUNT = bySize({ usual: /^1\d{3} records$/, full: /^3\d{3} records$/ })
 const DOSES_A_DAY = 2
 const TESTS = [
   ['2951-2', 'Sodium'],
@@ -229,7 +236,11 @@ export async function longChartSteps(t, scene) {
     await setVolumeBytes(256 * 1024)
     await store(ben.id, ...sequence(DAYS.small, DAYS.large).flatMap(recordsOfDay))
     await openChart()
-    t.match(await newsCard(doctor).innerText(), /1,000 records since[^]*2,150 more arrived before/)
+    const unlisted = (10 * (DAYS.large - DAYS.small) - NEWS_LISTED).toLocaleString('en')
+    t.match(
+      await newsCard(doctor).innerText(),
+      new RegExp(`1,000 records since[^]*\\b${unlisted} more arrived before`),
+    )
     await checkScreen(t, doctor, 'long-news')
 
     // The summary has no need of an old result, so only its arrival brings it to the screen.
