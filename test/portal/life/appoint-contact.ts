@@ -1,65 +1,55 @@
-// A contact stops the carer whom staff have invited, and then takes over after an attestation.
-import { randomBytes } from 'node:crypto'
-import { fingerprintOf, nameGuardians, publicKeysOf } from '../../../client/family/index.ts'
-import { fromHex, keysFromSeeds, toHex } from '../../../client/index.ts'
+// A patient and his contact stop the carers whom staff have invited. The contact then takes over
+// after an attestation.
+import * as family from '../../../client/family/index.ts'
+import { toHex } from '../../../client/index.ts'
 import * as sdk from '../../../main/sdk/portal.ts'
-import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/clients/browser.ts'
-import { addPasskeyDevice, joinWithPasskey, press } from '../../helpers/clients/portal-join.ts'
-import { openAtDesk } from './desk-steps.ts'
+import { eventually } from '../../helpers/dev.ts'
+import { askToAct, listHelped } from './lost-phone-scene.ts'
 import { addressOf, joinedPatient } from './recovery-scene.ts'
 
 const FATHER = { name: 'Hugo Stamm', birthDate: '1950-01-02' }
 const DAUGHTER = { name: 'Edda Stamm', birthDate: '1980-03-04' }
 const CARER = { name: 'Kurt Falk', birthDate: '1966-05-06' }
 
-export async function takeOverAsContact(t, { net, openDevice }): Promise<void> {
+export async function takeOverAsContact(t, { net, adler, weber }): Promise<void> {
   const city = addressOf(net, 1)
-  const { client: adler } = await net.person('adler')
-  const officer = await openDevice(city.portal, DESKTOP)
-  const daughter = await openDevice(city.portal)
-  const [father, hers] = await Promise.all([
-    joinedPatient(net, FATHER, [1]),
-    sdk.createInvitation(adler, city, { kind: 'patient', ...DAUGHTER }),
-    signInAs(officer, 'Jo Weber', '/approvals'),
-    addPasskeyDevice(daughter),
-  ])
-  await joinWithPasskey(daughter, hers.link, DAUGHTER.birthDate)
-  await nameGuardians(father.clients[0], {
-    guardians: [fromHex(hers.account)],
-    recoveryDelayMs: 1_000,
-  })
-  const patient = toHex(father.ids[0])
-  const { link } = await sdk.createInvitation(adler, city, {
-    kind: 'representative',
-    ...CARER,
-    patient: { ...FATHER, account: patient },
-    relationship: 'legal',
-    proof: 'Letter',
-    level: 'N',
-  })
-  const keys = keysFromSeeds(randomBytes(32), randomBytes(32))
-  await sdk.redeemInvitation(
-    city,
-    { token: sdk.parsePortalLink(link).token, birthDate: CARER.birthDate },
-    keys,
+  const [father, daughter] = await Promise.all(
+    [FATHER, DAUGHTER].map((each) => joinedPatient(net, each, [1])),
   )
-  const [{ id }] = await sdk.listApprovalRequests(adler, city, { patient })
-  await sdk.confirmShortCode(adler, city, { id, code: fingerprintOf(publicKeysOf(keys)) })
-  await openAtDesk(officer, FATHER.name)
-  await press(officer, 'Attest death or incapacity')
-  await press(officer, 'Yes, attest it')
-  await see(officer, 'The hospital has attested it')
-  await checkScreen(t, officer, 'desk-attestation')
+  const [hers] = daughter.clients
+  const [subject] = father.ids
+  const patient = toHex(subject)
+  await family.nameGuardians(father.clients[0], { guardians: daughter.ids, recoveryDelayMs: 1_000 })
+  const ward = { ...FATHER, account: patient, member: 1 }
+  const listFor = (client) => sdk.listRepresentatives(client, city, patient)
+  const carer = await askToAct(net, [adler, weber], ward, CARER, { relationship: 'legal' })
+  await carer.approve()
+  t.match(await listFor(hers), [{ name: CARER.name, state: /^asked$/ }])
+  const { petitions } = await family.getFamily(hers, { subject })
+  await family.stopPetition(hers, petitions.find(({ open }) => open).id)
+  t.same(await listFor(adler.client), [])
 
-  await goTo(daughter, '/emergency/helping')
-  await see(daughter, `${CARER.name} asks to act for ${FATHER.name}`)
-  await checkScreen(t, daughter, 'contact-takes-over')
-  await press(daughter, 'Stop this request')
-  await see(daughter, 'You have stopped the request')
-  t.same(await sdk.listRepresentatives(adler, city, patient), [])
-  await press(daughter, 'Ask to act for them')
-  await press(daughter, 'Start acting for them')
-  await press(daughter, 'Switch person')
-  await see(daughter.getByRole('dialog'), FATHER.name)
-  await handOn(officer, daughter)
+  await sdk.setAttestation(weber.client, city, { patient, attested: true })
+  t.match(await family.listWards(hers), [{ attested: true, isRepresentative: false }])
+  const { id } = await family.startPetition(hers, { subject, aim: 'takeover' })
+  await family.completePetition(hers, id, { wait: true })
+  t.match((await listHelped(net, daughter.wallet)).people, [
+    { name: FATHER.name, accounts: [{ isRepresentative: true }] },
+  ])
+}
+
+export async function vetoCarer(t, { net, adler, weber }): Promise<void> {
+  const city = addressOf(net, 1)
+  const holder = { name: 'Tess Stamm', birthDate: `${new Date().getFullYear() - 14}-03-04` }
+  const { clients, ids } = await joinedPatient(net, holder, [1])
+  const ward = { ...holder, account: toHex(ids[0]), member: 1 }
+  const carer = await askToAct(net, [adler, weber], ward, CARER, { relationship: 'legal' })
+  await carer.approve()
+  const status = () => sdk.getOwnAppointment(carer.client, city)
+  t.match(await status(), { state: 'collecting', approved: 1, needed: 2 })
+  t.match(await sdk.listRepresentatives(clients[0], city, ward.account), [
+    { name: CARER.name, state: /^asked$/, grounds: { proof: 'Passport' } },
+  ])
+  await family.vetoPetitions(clients[0])
+  await eventually(status, ({ state }) => state === 'stopped')
 }

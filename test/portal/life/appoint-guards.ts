@@ -1,5 +1,4 @@
 // Those who must not be appointed fail, and the age limits hold after the gateway's data went back.
-import { randomBytes } from 'node:crypto'
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import * as family from '../../../client/family/index.ts'
@@ -9,11 +8,10 @@ import { loadGatewayConfig } from '../../../gateway/config/config.ts'
 import * as sdk from '../../../main/sdk/portal.ts'
 import { ruleOf, termsOf } from '../../helpers/worlds/consent-world.ts'
 import { eventually } from '../../helpers/dev.ts'
-import { addressOf, joinedPatient } from './recovery-scene.ts'
+import { addressOf, joinedPatient, newKeys } from './recovery-scene.ts'
 import { invitedOfficer } from './new-colleagues.ts'
 
 const aged = (years: number): string => `${new Date().getFullYear() - years}-01-01`
-const newKeys = () => stele.keysFromSeeds(randomBytes(32), randomBytes(32))
 const MOTHER = { name: 'Vera Novak', birthDate: '1985-04-05' }
 const FATHER = { name: 'Emil Novak', birthDate: '1983-06-07' }
 const GRANDMOTHER = { name: 'Alma Novak', birthDate: '1940-08-09' }

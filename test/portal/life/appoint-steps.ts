@@ -20,16 +20,6 @@ export async function fillRepresentative(office, { name, birthDate }): Promise<v
   await office.getByLabel('Proof seen').fill(PROOF)
 }
 
-/** For a child who has no account yet. By a clerk or an administrator. Returns the link. */
-export async function inviteParent(office, child, parent): Promise<string> {
-  await goTo(office, '/invite')
-  await press(office, 'Invite a parent or representative')
-  await office.getByLabel('Patient’s full name').fill(child.name)
-  await office.getByLabel('Patient’s date of birth').fill(child.birthDate)
-  await fillRepresentative(office, parent)
-  return takeLink(office)
-}
-
 /** For a patient who is on file. Returns the link. */
 export async function inviteCarer(office, patientName: string, carer): Promise<string> {
   await openAtDesk(office, patientName)

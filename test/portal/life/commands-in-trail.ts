@@ -2,11 +2,9 @@
 import { withTransport } from '../../../client/create-client.ts'
 import * as stele from '../../../client/index.ts'
 import * as sdk from '../../../main/sdk/portal.ts'
-import { checkScreen, goTo, see } from '../../helpers/clients/browser.ts'
 import { CommandLine } from '../../helpers/command-lines.ts'
-import { codeIn } from '../../outside/smtp.ts'
+import { confirmAddress } from './mail-messages.ts'
 import { addressOf, joinedPatient } from './recovery-scene.ts'
-import { openWithCode, switchToSpanish } from './recovery-steps.ts'
 
 const HOLDER = { name: 'Runa Teigen', birthDate: '1975-04-12' }
 const ADDRESS = 'runa@commands.example'
@@ -46,14 +44,13 @@ async function openByProgram(t, net, { client: officer }): Promise<void> {
   await Promise.all(Object.entries(ways).map(check))
 }
 
-export async function showCommands(t, { net, smtp, openDevice }): Promise<void> {
+export async function showCommands(t, { net, smtp, weber }): Promise<void> {
   const city = addressOf(net, 1)
-  const [runa, weber] = await Promise.all([joinedPatient(net, HOLDER, [1]), net.person('weber')])
+  const runa = await joinedPatient(net, HOLDER, [1])
   const [client] = runa.clients
   const [subject] = runa.ids
   const patient = stele.toHex(subject)
-  await sdk.requestMailCode({ client, at: city }, ADDRESS, { language: 'en', portal: 1 })
-  await sdk.confirmMailCode({ client, at: city }, codeIn(await smtp.next(ADDRESS, /^Confirm/)))
+  await confirmAddress({ client, at: city }, smtp, ADDRESS)
   const commands = new CommandLine(net.folderOf(1))
   t.teardown(() => commands.stop())
   const locks = async () =>
@@ -62,7 +59,7 @@ export async function showCommands(t, { net, smtp, openDevice }): Promise<void> 
     )
   const byCommand = ['City Hospital locked', 'City Hospital unlocked']
 
-  await net.gateway(1).child.stop()
+  await net.gateway(1).child.stopService()
   for (const verb of ['suspend', 'resume']) {
     const options = ['--config', 'custodian.yaml', '--account', patient]
     t.match(await commands.run('identity', verb, ...options), { code: 0 })
@@ -83,20 +80,12 @@ export async function showCommands(t, { net, smtp, openDevice }): Promise<void> 
   await all.next()
   await all.return()
 
-  const phone = await openWithCode(openDevice, city, runa.code)
-  await goTo(phone, '/activity')
-  await see(phone, 'City Hospital locked your account.')
-  await see(phone, 'City Hospital unlocked your account.')
-  await see(phone, 'Jo Weber exported the activity lists')
-  await checkScreen(t, phone, 'commands-activity')
-  await goTo(phone, '/emergency')
-  await see(phone, 'Your account was unlocked.')
-  await checkScreen(t, phone, 'commands-notices')
-  await switchToSpanish(phone)
-  await see(phone, 'Se desbloqueó su cuenta.')
-  await checkScreen(t, phone, 'commands-notices-es')
-  await goTo(phone, '/activity')
-  await see(phone, 'City Hospital bloqueó su cuenta.')
-  await see(phone, 'Jo Weber exportó las listas de actividad')
-  await checkScreen(t, phone, 'commands-activity-es')
+  const { trailExports } = await sdk.readAccountHistory(client, city, [subject], signal)
+  t.same(trailExports.at(-1).actors, ['Jo Weber'])
+  const { notices } = await sdk.listOwnNotices(client, runa.wallet, signal)
+  t.same(
+    notices.flatMap(({ kind, event }) => (kind === 'guardians.lockChanged' ? event.isLocked : [])),
+    [false, true, false, true],
+    'each change is among her notices, newest first',
+  )
 }

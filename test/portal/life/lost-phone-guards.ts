@@ -1,6 +1,5 @@
 // A lock and a recovery reach a mother's appointments however they are made, and spare a namesake
-// whom an officer has restored. It needs no browser.
-import { randomBytes } from 'node:crypto'
+// whom an officer has restored.
 import { cpSync, rmSync } from 'node:fs'
 import { sendAndWait } from '../../../client/actions/wait-for-receipt.ts'
 import * as family from '../../../client/family/index.ts'
@@ -18,10 +17,9 @@ import {
   registerWard,
   shareFor,
 } from './lost-phone-scene.ts'
-import { addressOf, joinedPatient } from './recovery-scene.ts'
+import { addressOf, askToRecover, joinedPatient, newKeys } from './recovery-scene.ts'
 
 const MOTHER = { name: 'Marit Oyelaran', birthDate: '1986-08-21' }
-const newKeys = () => stele.keysFromSeeds(randomBytes(32), randomBytes(32))
 const child = (name) => ({ name, birthDate: `${new Date().getFullYear() - 4}-01-01` })
 
 export async function guardLocks(t, { net }): Promise<void> {
@@ -104,13 +102,9 @@ export async function guardLocks(t, { net }): Promise<void> {
   await raoReadsTwin()
 
   const keys = newKeys()
-  const invitee = { kind: 'recovery', ...MOTHER, account: patient }
-  const { link } = await sdk.createInvitation(adler.client, city, invitee)
-  const secret = { token: sdk.parsePortalLink(link).token, birthDate: MOTHER.birthDate }
-  await sdk.redeemInvitation(city, secret, keys)
+  const { id } = await askToRecover(net, adler.client, { ...MOTHER, account: patient }, keys)
   const onward = newKeys()
   await sdk.extendRecovery(city, keys, { member: 2, keys: family.publicKeysOf(onward) })
-  const [{ id }] = await sdk.listApprovalRequests(adler.client, city, { patient })
   await sdk.confirmShortCode(adler.client, city, { id, code: codeOf(keys) })
   const back = await appoint(net, staff, twin, MOTHER)
   await eventually(
@@ -137,6 +131,13 @@ export async function guardLocks(t, { net }): Promise<void> {
     status.acting,
     { locked: 2, open: 0, restored: 1 },
     'the one that waited for approval counts too',
+  )
+  const ending = { patient: stranger.account, account: namesake.account, voidsConsents: false }
+  await sdk.endRepresentative(weber.client, city, ending)
+  t.same(
+    (await sdk.getRecoveryStatus(city, keys)).acting,
+    { locked: 2, open: 0 },
+    "the namesake's access is not reported once it has ended",
   )
   const requests = await sdk.listApprovalRequests(adler.client, city, { patient: baby.account })
   t.same(
@@ -165,7 +166,7 @@ export async function guardLocks(t, { net }): Promise<void> {
   await t.rejects(raoReads(), 'what the lost phone shared has ended for good')
   t.equal(await reads(second, son), true)
 
-  await net.gateway(1).child.stop()
+  await net.gateway(1).child.stopService()
   await recover(family.publicKeysOf(newKeys()))
   const { petitions } = await family.getFamily(adler.client, { subject })
   const last = petitions.find(({ open }) => open)
@@ -195,7 +196,7 @@ async function guardRestore(t, net, { client }): Promise<void> {
   const folder = config.file(config.dataDir)
   const backup = t.testdir()
   const aunt = await joinedPatient(net, { name: 'Zita Ferrante', birthDate: '1939-02-03' }, [1])
-  await net.gateway(1).child.stop()
+  await net.gateway(1).child.stopService()
   cpSync(folder, backup, { recursive: true })
   await net.reopenGateway(1)
   const [carer] = await chooseCarer(net, aunt, holder, 'My nephew')
@@ -206,7 +207,7 @@ async function guardRestore(t, net, { client }): Promise<void> {
   await lock(true)
   t.equal(await readsAunt(), false, "a lock reaches an account that a patient's link made")
 
-  await net.gateway(1).child.stop()
+  await net.gateway(1).child.stopService()
   rmSync(folder, { recursive: true })
   cpSync(backup, folder, { recursive: true })
   await net.reopenGateway(1)

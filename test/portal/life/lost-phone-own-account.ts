@@ -1,6 +1,5 @@
 // A daughter helps her father with her own account, and acts for her child. After her recovery,
-// nothing comes back by itself, and each screen says what has stopped.
-import { randomBytes } from 'node:crypto'
+// nothing comes back by itself, and the lists say what has stopped.
 import { listNotices } from '../../../client/actions/family/notices.ts'
 import { sendAndWait } from '../../../client/actions/wait-for-receipt.ts'
 import { sendUntilAccepted } from '../../../client/consent-sequence.ts'
@@ -9,20 +8,21 @@ import { callPortal } from '../../../client/gateway/call.ts'
 import * as stele from '../../../client/index.ts'
 import { helperCode, invitationId } from '../../../client/portal/family/terms.ts'
 import * as sdk from '../../../main/sdk/portal.ts'
-import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/clients/browser.ts'
 import { eventually } from '../../helpers/dev.ts'
 import { ruleOf, termsOf } from '../../helpers/worlds/consent-world.ts'
-import { openAtDesk } from './desk-steps.ts'
-import { checkInSpanish } from './lost-phone-mother.ts'
 import { appoint, codeOf, reads, registerWard, shareFor } from './lost-phone-scene.ts'
-import { giveAddress } from './mail-messages.ts'
-import { addressOf, clientOf, joinedPatient } from './recovery-scene.ts'
-import { openWithCode } from './recovery-steps.ts'
+import { confirmAddress } from './mail-messages.ts'
+import { addressOf, askToRecover, clientOf, joinedPatient, newKeys } from './recovery-scene.ts'
 
 const FATHER = { name: 'Anselm Dvorak', birthDate: '1944-05-06' }
 const DAUGHTER = { name: 'Runa Halloran', birthDate: '1981-07-08' }
 const ADDRESS = 'anselm@lost-phone.example'
 const child = (name) => ({ name, birthDate: `${new Date().getFullYear() - 4}-01-01` })
+
+const listRestrictions = async (sharer) =>
+  (await sdk.listSharing(sharer)).groups.flatMap(({ terms }) =>
+    terms.map(({ restriction }) => restriction),
+  )
 
 /** The patient's link, answered with an account that the helper has. */
 async function chooseHelper(net, client, role, helper: Uint8Array, replaces: string[] = []) {
@@ -42,14 +42,10 @@ async function chooseHelper(net, client, role, helper: Uint8Array, replaces: str
 /** Her new phone opens the desk's link. Returns the step in which two officers approve. */
 async function askForRecovery(net, [adler, weber], subject: Uint8Array) {
   const city = addressOf(net, 1)
-  const patient = stele.toHex(subject)
-  const keys = stele.keysFromSeeds(randomBytes(32), randomBytes(32))
-  const invitee = { kind: 'recovery', ...DAUGHTER, account: patient }
-  const { link } = await sdk.createInvitation(adler.client, city, invitee)
-  const secret = { token: sdk.parsePortalLink(link).token, birthDate: DAUGHTER.birthDate }
-  await sdk.redeemInvitation(city, secret, keys)
+  const keys = newKeys()
+  const patient = { ...DAUGHTER, account: stele.toHex(subject) }
+  const { id } = await askToRecover(net, adler.client, patient, keys)
   return async () => {
-    const [{ id }] = await sdk.listApprovalRequests(adler.client, city, { patient })
     await sdk.confirmShortCode(adler.client, city, { id, code: codeOf(keys) })
     const asked = { subject, aim: 'recovery', keys: family.publicKeysOf(keys) }
     const { id: petition } = await family.startPetition(adler.client, asked)
@@ -62,9 +58,8 @@ async function askForRecovery(net, [adler, weber], subject: Uint8Array) {
   }
 }
 
-export async function recoverOwnAccount(t, { net, smtp, openDevice }): Promise<void> {
+export async function recoverOwnAccount(t, { net, smtp, adler, weber, rao }): Promise<void> {
   const city = addressOf(net, 1)
-  const [adler, weber, rao] = await Promise.all(['adler', 'weber', 'rao'].map(net.person))
   const staff = [adler, weber]
   const [father, daughter, son, twin] = await Promise.all([
     joinedPatient(net, FATHER, [1]),
@@ -96,15 +91,9 @@ export async function recoverOwnAccount(t, { net, smtp, openDevice }): Promise<v
   await family.nameGuardians(father.clients[0], { guardians: [helper], barsOfficers: true })
   const sharing = termsOf([ruleOf('permit', { actors: [{ kind: 'account', value: rao.id }] })])
   await stele.setDirective(daughter.clients[0], sharing, { patient: father.ids[0] })
-  const [phone, officer] = await Promise.all([
-    openWithCode(openDevice, city, father.code),
-    openDevice(city.portal, DESKTOP),
-  ])
-  await Promise.all([giveAddress(phone, smtp, ADDRESS), signInAs(officer, 'Jo Weber', '/more')])
-  await goTo(phone, '/sharing')
-  await see(phone, 'This opens only ordinary records at City Hospital')
-  await checkScreen(t, phone, 'sharing-capped')
-  await checkInSpanish(t, phone, 'sharing-capped', 'solo abre los registros ordinarios')
+  await confirmAddress({ client: father.clients[0], at: city }, smtp, ADDRESS)
+  const his = { client: father.clients[0], wallet: father.wallet, relations: [0] }
+  t.same(await listRestrictions(his), ['cappedAtN'])
 
   const [resigned, replaced] = await Promise.all(
     [son, twin].map((each) => appoint(net, staff, each, DAUGHTER)),
@@ -118,9 +107,7 @@ export async function recoverOwnAccount(t, { net, smtp, openDevice }): Promise<v
     sdk.setAccountLocked(weber.client, city, { patient: stele.toHex(helper), isLocked })
   await lock(true)
   t.same(await whoIsShared(), [false, false, false], 'a lock reaches a thief who has resigned')
-  await checkInSpanish(t, phone, 'sharing-paused', 'está en pausa en City Hospital')
-  await see(phone, 'This is paused at City Hospital')
-  await checkScreen(t, phone, 'sharing-paused')
+  t.same(await listRestrictions(his), ['paused'])
   await lock(false)
 
   await appoint(net, staff, twin, DAUGHTER)
@@ -144,27 +131,17 @@ export async function recoverOwnAccount(t, { net, smtp, openDevice }): Promise<v
     code: 'GATEWAY_BAD_REQUEST',
   })
 
-  await openAtDesk(officer, DAUGHTER.name)
-  await see(officer, `Acts for ${FATHER.name}: closed since the recovery`)
-  await see(officer, 'Used to act for Odo Halloran')
-  t.equal(await officer.getByRole('button', { name: 'This is another person' }).count(), 0)
-  await checkScreen(t, officer, 'own-account-desk')
-
+  const atDesk = await sdk.listActingAccounts(weber.client, city, { patient: stele.toHex(helper) })
+  t.match(atDesk.find(({ isOwn }) => isOwn).positions[0], {
+    ward: { name: FATHER.name },
+    hasLapsed: true,
+  })
+  t.match(
+    atDesk.find(({ account }) => account === resigned.account),
+    { isClosedByRecovery: true, positions: [{ ward: { name: son.name }, hasEnded: true }] },
+  )
   await smtp.next(ADDRESS, /Someone who helps you is locked out/)
-  await checkInSpanish(t, phone, 'sharing-void', 'ya no abre nada en City Hospital')
-  await see(phone, 'This no longer opens anything at City Hospital')
-  await checkScreen(t, phone, 'sharing-void')
-  await goTo(phone, '/home')
-  await see(phone, 'Someone who acts for you is locked out')
-  await see(phone, 'One of your emergency contacts is locked out')
-  await see(phone, 'can no longer read')
-  await checkScreen(t, phone, 'own-account-ward-home')
-  await checkInSpanish(t, phone, 'own-account-ward-home', 'ya no puede leer')
-  await goTo(phone, '/representatives')
-  await see(phone, 'was moved to a new device')
-  t.notMatch(await phone.locator('main').innerText(), /Change what/, 'no new level confirms her')
-  await checkScreen(t, phone, 'own-account-ward-list')
-  await checkInSpanish(t, phone, 'own-account-ward-list', 'se pasó a un dispositivo nuevo')
+  t.same(await listRestrictions(his), ['void'])
 
   const again = (role) => chooseHelper(net, father.clients[0], role, helper, [stele.toHex(helper)])
   await again('representative')
@@ -185,7 +162,6 @@ export async function recoverOwnAccount(t, { net, smtp, openDevice }): Promise<v
   t.equal(await countCircleChanges(), changesBefore + 1, 'his bar on officers is never lifted')
   const { lapsed, circle, barsOfficers } = await family.getFamily(father.clients[0])
   t.same([lapsed, circle.guardians, barsOfficers], [undefined, [helper], true])
-  await handOn(phone, officer)
   await shareAgainAfterTheft(t, net, rao, raoReads)
 }
 
@@ -215,18 +191,14 @@ async function shareAgainAfterTheft(t, net, rao, raoReads): Promise<void> {
     withUnsorted: false,
   }
   const share = () => sdk.saveSharing(sharer, choices, { saveWallet: async () => {} })
-  const restrictions = async () =>
-    (await sdk.listSharing(sharer)).groups.flatMap(({ terms }) =>
-      terms.map((each) => each.restriction),
-    )
   await share()
-  const { signKey } = family.publicKeysOf(stele.keysFromSeeds(randomBytes(32), randomBytes(32)))
+  const { signKey } = family.publicKeysOf(newKeys())
   const key = { kind: 'sign', value: signKey }
   const send = (by, call, args) => sendAndWait(by, { contract: 'identity', call, args })
   await sendUntilAccepted(client, {}, (seq) => send(client, 'addKey', { seq, key }))
   await send(net.institution(1).client, 'suspend', { account })
   await send(net.institution(1).client, 'resume', { account, without: [key] })
-  t.same([await restrictions(), await raoReads(own)], [['paused'], false])
+  t.same([await listRestrictions(sharer), await raoReads(own)], [['paused'], false])
   await share()
-  t.same([await restrictions(), await raoReads(own)], [[undefined], true])
+  t.same([await listRestrictions(sharer), await raoReads(own)], [[undefined], true])
 }

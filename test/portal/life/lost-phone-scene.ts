@@ -1,4 +1,5 @@
 // Wards, and the people who act for them, made without a browser.
+import assert from 'node:assert/strict'
 import { randomInt } from 'node:crypto'
 import * as family from '../../../client/family/index.ts'
 import * as stele from '../../../client/index.ts'
@@ -6,7 +7,37 @@ import * as sdk from '../../../main/sdk/portal.ts'
 import { addressOf, clientOf } from './recovery-scene.ts'
 
 export const codeOf = (keys) => family.fingerprintOf(family.publicKeysOf(keys))
-const newWallet = (net) => stele.createWallet({ chain: net.chain.id })
+export const newWallet = (net) => stele.createWallet({ chain: net.chain.id })
+
+/** Stores a resource through a member's gateway, and returns its id. */
+export async function store(net, resource, member = 1): Promise<string> {
+  const { resourceType: type, id } = resource
+  const [method, path] = id === undefined ? ['POST', type] : ['PUT', `${type}/${id}`]
+  const { status, text, json } = await net.fhir(member, method, path, resource)
+  assert.ok(status < 300, text)
+  return json.id
+}
+
+/** How the portal finds a ward's hospital, and what it calls her if that gives no name. */
+export const wardLookup = (net) => ({
+  institution: (member) => addressOf(net, member),
+  unnamed: String,
+})
+
+/** The people whom the wallet helps, as the switch between people lists them. */
+export const listHelped = (net, wallet) =>
+  sdk.syncWards(
+    { client: clientOf(net), wallet, relations: [...wallet.relations.keys()] },
+    wardLookup(net),
+  )
+
+/** The patient's helpers at each of her hospitals, which are the first members. */
+export const readFamilies = (net, { clients }) =>
+  Promise.all(
+    clients.map((client, at) =>
+      sdk.readHospitalFamily({ client, member: at + 1, at: addressOf(net, at + 1) }),
+    ),
+  )
 
 /** A patient who has not joined, with one diagnosis. */
 export async function registerWard(net, member, person, diagnosis = 'Croup') {
@@ -23,13 +54,16 @@ export async function registerWard(net, member, person, diagnosis = 'Croup') {
   return { ...person, account: json.id, member }
 }
 
-/** Staff invite `person`, whose phone opens the link. `approve` then appoints her. */
-export async function askToAct(net, [inviter, officer], { member, ...ward }, person) {
+/**
+ * Staff invite `person`, whose phone opens the link. `approve` then appoints her. The last argument
+ * gives her wallet, and changes the grounds.
+ */
+export async function askToAct(net, [inviter, officer], { member, ...ward }, person, more = {}) {
   const at = addressOf(net, member)
-  const grounds = { relationship: 'parent', level: 'N', proof: 'Passport' }
+  const { wallet = newWallet(net), ...changes } = more
+  const grounds = { relationship: 'parent', level: 'N', proof: 'Passport', ...changes }
   const invitee = { kind: 'representative', ...person, patient: ward, ...grounds }
   const { link } = await sdk.createInvitation(inviter.client, at, invitee)
-  const wallet = newWallet(net)
   const { index } = wallet.addActing(member)
   const secret = { token: sdk.parsePortalLink(link).token, birthDate: person.birthDate }
   wallet.setAccount(index, await sdk.redeemInvitation(at, secret, wallet.keys(index)))
@@ -64,20 +98,14 @@ export async function appoint(...args) {
 }
 
 /** She appoints the carer at each of her hospitals, under a nickname. Returns his account at each. */
-export async function chooseCarer(net, patient, holder, nickname) {
-  const institution = (member) => addressOf(net, member)
-  const hospitals = () =>
-    Promise.all(
-      patient.clients.map((client, at) =>
-        sdk.readHospitalFamily({ client, member: at + 1, at: institution(at + 1) }),
-      ),
-    )
-  const terms = { role: 'representative', name: nickname, level: 'N', replaces: [] }
+export async function chooseCarer(net, patient, holder, nickname, replaces = []) {
+  const hospitals = () => readFamilies(net, patient)
+  const terms = { role: 'representative', name: nickname, level: 'N', replaces }
   const link = await sdk.inviteHelper(await hospitals(), terms)
   const wallet = newWallet(net)
   wallet.setHolder(holder)
   const offer = sdk.prepareOffer(wallet, link, [])
-  const send = () => sdk.sendOffer(clientOf(net), wallet, offer, { institution, unnamed: String })
+  const send = () => sdk.sendOffer(clientOf(net), wallet, offer, wardLookup(net))
   await sdk.confirmHelper(await hospitals(), link, (await send()).code)
   await send()
   return wallet.relations.map(({ index }) => ({ client: clientOf(net, wallet.account(index)) }))

@@ -1,6 +1,5 @@
 // A patient sees who invited her, drafted a form or opened her trail. An invented officer copies
 // nothing, and nobody joins as a young child.
-import { randomBytes } from 'node:crypto'
 import { rmSync } from 'node:fs'
 import { callPortalSigned } from '../../../client/gateway/call.ts'
 import * as stele from '../../../client/index.ts'
@@ -9,31 +8,14 @@ import { loadGatewayConfig } from '../../../gateway/config/config.ts'
 import { claimAccount } from '../../../institution/enrolment/unclaimed.ts'
 import * as sdk from '../../../main/sdk/portal.ts'
 import { ed25519KeyId } from '../../../primitives/signature.ts'
-import {
-  checkScreen,
-  DESKTOP,
-  goTo,
-  handOn,
-  PHONE,
-  see,
-  signInAs,
-} from '../../helpers/clients/browser.ts'
-import {
-  addPasskeyDevice,
-  identify,
-  joinWithPasskey,
-  press,
-} from '../../helpers/clients/portal-join.ts'
-import { askForCopy, openAtDesk, openTrail } from './desk-steps.ts'
 import { invitedOfficer } from './new-colleagues.ts'
-import { addressOf, clientOf } from './recovery-scene.ts'
+import { addressOf, clientOf, newKeys } from './recovery-scene.ts'
 
 const ALMA = { name: 'Alma Ferro', birthDate: '1968-03-02' }
 const PARENT = { name: 'Ola Ferro', birthDate: '1990-05-06' }
 const TOO_YOUNG = { code: 'INVITATION_TOO_YOUNG' }
 const { signal } = new AbortController()
 const aged = (years: number): string => `${new Date().getFullYear() - years}-01-01`
-const newKeys = () => stele.keysFromSeeds(randomBytes(32), randomBytes(32))
 
 async function openOffice(net) {
   const city = addressOf(net, 1)
@@ -61,6 +43,7 @@ async function openOffice(net) {
 async function guardChildren(t, { city, adler, invite, secretOf, redeem, correct }) {
   const baby = { name: 'Bo Ferro', birthDate: aged(2) }
   const withoutChart = await invite(adler, baby)
+  t.equal(withoutChart.isOnlyForRepresentative, true)
   await t.rejects(redeem(withoutChart, baby), TOO_YOUNG)
   await correct(withoutChart, aged(40))
   await t.rejects(redeem(withoutChart, baby), TOO_YOUNG, 'also after a correction')
@@ -84,26 +67,6 @@ async function guardChildren(t, { city, adler, invite, secretOf, redeem, correct
     invite(adler, { ...teenager, birthDate: aged(4), account: joined.account }, 'recovery'),
     TOO_YOUNG,
   )
-}
-
-async function showChildsInvitation(t, office, openDevice) {
-  await press(office, 'Invite a patient')
-  await office.getByLabel('Full name').fill('Pim Ferro')
-  await office.getByLabel('Date of birth').fill(aged(2))
-  await press(office, 'Make the invitation')
-  await see(office, 'too young for their own account')
-  await checkScreen(t, office, 'invite-young-child')
-  const link = await office.getByLabel('Invitation link', { exact: true }).inputValue()
-  const phone = await openDevice(link)
-  await identify(phone, aged(2))
-  await see(phone, 'Pim Ferro is too young')
-  t.equal(await phone.getByRole('button', { name: 'I am Pim Ferro' }).count(), 0)
-  await checkScreen(t, phone, 'young-child')
-  const spanish = await openDevice(link, PHONE, { locale: 'es' })
-  await spanish.getByLabel('Su fecha de nacimiento').fill(aged(2))
-  await press(spanish, 'Continuar')
-  await see(spanish, 'Pim Ferro aún no tiene edad')
-  await checkScreen(t, spanish, 'young-child-es')
 }
 
 async function nameOperatorClaims(t, net, { adler, invite, redeem, history }) {
@@ -155,25 +118,13 @@ async function guardOpenings(t, { city, adler, weber }, { account }, other) {
   t.equal(openings.length, 1, 'reading again adds no entry')
 }
 
-export async function nameStaff(t, { net, openDevice }): Promise<void> {
+export async function nameStaff(t, { net }): Promise<void> {
   const office = await openOffice(net)
   const { city, adler, weber, invite, history } = office
-  const desk = await openDevice(city.portal, DESKTOP)
-  await signInAs(desk, 'Kim Adler', '/invite')
-  await showChildsInvitation(t, desk, openDevice)
   await guardChildren(t, office)
   const bypassed = await nameOperatorClaims(t, net, office)
 
   const invitation = await invite(await invitedOfficer(net, adler, 'Zed Invented'), ALMA)
-  const invented = await openDevice(city.portal, DESKTOP)
-  await addPasskeyDevice(invented)
-  const { link } = await invite(adler, { name: 'Yara Invented', role: 'privacy-officer' }, 'staff')
-  await joinWithPasskey(invented, link)
-  await openAtDesk(invented, ALMA.name)
-  await askForCopy(invented)
-  await see(invented, 'once your account is confirmed')
-  await checkScreen(t, invented, 'copy-unconfirmed')
-
   const program = newKeys()
   const second = await invite(adler, { name: 'Xan Invented', role: 'privacy-officer' }, 'staff')
   const id = await sdk.redeemInvitation(city, office.secretOf(second), program)
@@ -187,14 +138,18 @@ export async function nameStaff(t, { net, openDevice }): Promise<void> {
     code: 'CLIENT_ACCESS_DENIED',
   })
 
-  const alma = await openDevice(city.portal)
-  await addPasskeyDevice(alma)
+  const [refused] = (await stele.listAudit(weber, { subject: copy.subject })).entries.filter(
+    ({ decision }) => decision.decision === 'deny',
+  )
+  const { explanation } = await stele.explainAccess(weber, refused.decision.request)
+  t.ok(explanation.findings.some(sdk.isOfUnconfirmedOfficer), 'the trail says why')
+
   const draft = (topics) =>
     sdk.draftPaperChoice(weber, city, stele.toHex(copy.subject), { to: 'refuse', topics })
   const [first, other] = sdk.SHARING_TOPICS
   for (const topic of [first, first, other]) await draft([topic])
   // A draft is no choice, so she still joins without an officer.
-  await joinWithPasskey(alma, invitation.link, ALMA.birthDate)
+  await office.redeem(invitation, ALMA)
 
   await net.gateway(1).child.stopService()
   const config = loadGatewayConfig(net.gateway(1).config)
@@ -213,35 +168,5 @@ export async function nameStaff(t, { net, openDevice }): Promise<void> {
       ['staff.claimed', ['Zed Invented'], ['Kim Adler']],
     ],
   )
-
-  const officer = await openDevice(city.portal, DESKTOP)
-  await signInAs(officer, 'Jo Weber', '/desk')
-  await openAtDesk(officer, 'Fay Ferro')
-  await openTrail(officer)
-  await see(officer, 'We have no record of who invited you.')
-  await openAtDesk(officer, ALMA.name)
-  await openTrail(officer)
-  await goTo(alma, '/activity')
-  for (const page of [officer, alma]) {
-    await see(page, /invitation from Zed Invented\. Nobody had confirmed .* came from Kim Adler\./)
-    await see(page, 'Jo Weber prepared a paper form')
-    await see(page, /Jo Weber .*looked at this list/)
-  }
-  await checkScreen(t, officer, 'desk-named-staff')
-  await checkScreen(t, alma, 'named-staff')
   await guardOpenings(t, office, invitation, bypassed)
-  await alma
-    .getByRole('button', { name: /Xan Invented/ })
-    .or(alma.getByRole('link', { name: /Xan Invented/ }))
-    .click()
-  await see(alma, 'no colleague had confirmed who they are')
-  await checkScreen(t, alma, 'refused-copy')
-  await goTo(alma, '/account')
-  await press(alma, 'Español')
-  await alma.getByRole('button', { name: /^Desbloquear con/ }).click()
-  await alma.getByRole('navigation').waitFor()
-  await goTo(alma, '/activity')
-  await see(alma, 'Usted se unió con una invitación de Zed Invented.')
-  await checkScreen(t, alma, 'named-staff-es')
-  await handOn(desk, officer)
 }

@@ -1,20 +1,26 @@
-// One life, from a birth to a carer. Everybody uses only the portal and their mail.
+// One life, from a birth to a carer. People use only the portal and their mail.
 // The ledger's clock cannot skip years, so the birth is dated sixteen years back.
 import { readFileSync } from 'node:fs'
-import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/clients/browser.ts'
+import { lookUpPatients } from '../../../main/sdk/portal.ts'
+import { DAY_MS } from '../../../primitives/time.ts'
+import { checkScreen, DESKTOP, goTo, see, signInAs } from '../../helpers/clients/browser.ts'
 import { addPasskeyDevice, joinWithPasskey, press } from '../../helpers/clients/portal-join.ts'
 import * as appointing from './appoint-steps.ts'
 import { openAtDesk, openTrail } from './desk-steps.ts'
-import { giveAddress } from './mail-messages.ts'
+import { store } from './lost-phone-scene.ts'
+import { giveAddress } from './mail-steps.ts'
+import { addressOf } from './recovery-scene.ts'
 import {
   approveAsContact,
   approveAsOfficer,
+  cardTitled,
   getBackIn,
   inviteAgain,
   joinAgain,
 } from './recovery-steps.ts'
 import { openSharedChart, refuse, shareWith, stopSharingWith } from './sharing-steps.ts'
 import { nameContact } from './switch-steps.ts'
+import { moveByWalletFile } from './wallet-file-steps.ts'
 
 const HER = { name: 'Liv Åkesson', birthDate: `${new Date().getFullYear() - 16}-01-01` }
 const MOTHER = { name: 'Greta Åkesson', birthDate: '1981-05-06' }
@@ -74,6 +80,7 @@ async function takingOver(t, { office, officer, mother, doctor, phone, friend, s
   await press(phone, 'Everything left is mine')
   await see(mother, `${HER.name} now looks after their own account`)
   t.notMatch(await shownOn(mother), DIAGNOSIS, "the mother's access has ended")
+  await mother.close()
 
   await giveAddress(phone, smtp, HER_ADDRESS)
   await nameContact(phone, friend, FRIEND)
@@ -82,7 +89,28 @@ async function takingOver(t, { office, officer, mother, doctor, phone, friend, s
   await see(doctor, 'Your access has ended')
 }
 
-async function pregnancy(t, { office, midwife, phone }) {
+/** Returns the function with which the hospital sets the status of her scan. */
+async function planScan(net) {
+  const { client } = await net.person('adler')
+  const [{ account }] = (await lookUpPatients(client, addressOf(net, 1), HER.name)).patients
+  const start = new Date(Date.now() + DAY_MS).toISOString()
+  const participant = [{ actor: { reference: `Patient/${account}` }, status: 'accepted' }]
+  const scan = { id: 'scan', description: 'Ultrasound', start, end: start, participant }
+  return (status) => store(net, { resourceType: 'Appointment', ...scan, status })
+}
+
+/** Locks the portal, and unlocks it in this language. Home then tells her hospital the language of her mail. */
+async function reopenIn(page, tag) {
+  await page.evaluate((chosen) => void (document.cookie = `stele-language=${chosen}`), tag)
+  await page.reload()
+  const isTold = page.waitForResponse(/mail_status$/)
+  await press(page, /^(?:Unlock with|Desbloquear con)/)
+  await isTold
+}
+
+async function pregnancy(t, { net, office, midwife, phone }) {
+  const setScan = await planScan(net)
+  await setScan('booked')
   await goTo(office, '/invite')
   await press(office, 'Invite a colleague')
   await office.getByLabel('Full name').fill(MIDWIFE)
@@ -94,10 +122,22 @@ async function pregnancy(t, { office, midwife, phone }) {
   await see(midwife, DIAGNOSIS)
   await goTo(phone, '/home')
   await see(phone, /Mae Corrin .*read .* for treatment/)
+  await see(cardTitled(phone, 'Your next appointment'), 'Ultrasound')
   await checkScreen(t, phone, 'life-own-home')
+
+  await setScan('cancelled')
+  await see(phone, 'so this page is out of date')
+  await checkScreen(t, phone, 'home-changed')
+  await press(phone, 'Show the latest')
+  await see(cardTitled(phone, 'From the last two weeks'), 'Ultrasound')
+  await cardTitled(phone, 'Your next appointment').waitFor({ state: 'detached' })
+  // The news outlasts a lock and a change of language.
+  await reopenIn(phone, 'es')
+  await see(cardTitled(phone, 'De las últimas dos semanas'), 'Ultrasound')
+  await reopenIn(phone, 'en')
 }
 
-async function lostPhone(t, { office, phone, newPhone, friend, doctor, smtp }) {
+async function lostPhone(t, { office, phone, newPhone, friend, doctor, smtp, kept }) {
   const portal = phone.url()
   await phone.goto('about:blank')
   const code = await joinAgain(newPhone, await inviteAgain(office, HER.name), HER.birthDate)
@@ -106,7 +146,7 @@ async function lostPhone(t, { office, phone, newPhone, friend, doctor, smtp }) {
   await smtp.next(FRIENDS_ADDRESS, /recover/i)
   await goTo(friend, '/helping')
   await approveAsContact(friend, HER.name, code)
-  await getBackIn(newPhone)
+  kept.code = await getBackIn(newPhone)
   await smtp.next(HER_ADDRESS, /moved to a new device/)
 
   await goTo(newPhone, '/home')
@@ -125,6 +165,8 @@ async function lostPhone(t, { office, phone, newPhone, friend, doctor, smtp }) {
   await press(phone, 'Unlock with passkey')
   await see(phone, /no longer|shut out/)
   t.notMatch(await shownOn(phone), DIAGNOSIS, 'whoever finds the old phone gets nothing')
+  // An open page keeps asking the network.
+  await Promise.all([phone, friend, doctor].map((page) => page.close()))
 }
 
 async function oldAge(t, { office, officer, carer, newPhone, midwife, smtp }) {
@@ -144,6 +186,7 @@ async function oldAge(t, { office, officer, carer, newPhone, midwife, smtp }) {
   await stopSharingWith(carer, MIDWIFE)
   await see(midwife, 'Your access has ended')
   await checkScreen(t, carer, 'life-carer')
+  await Promise.all([carer, midwife, office].map((page) => page.close()))
 }
 
 const ACCOUNT_CHANGES = [
@@ -180,7 +223,13 @@ async function lookingBack(t, { officer, newPhone, smtp }) {
   const received = smtp.messages.filter(({ to }) => String(to).endsWith('@life.example'))
   t.ok(received.length > 0)
   t.notMatch(JSON.stringify(received), /jaundice|Rao|Corrin|kesson|Demir/, 'mail names nobody')
+  await officer.close()
 }
+
+const newLaptop = (t, { net, newPhone, laptop, kept }) =>
+  moveByWalletFile(t, { net, phone: newPhone, laptop, code: kept.code })
+
+const CHAPTERS = [childhood, takingOver, pregnancy, lostPhone, oldAge, lookingBack, newLaptop]
 
 export async function playOneLife(t, { net, smtp, openDevice }) {
   const { portal } = net.gateway(1)
@@ -194,18 +243,18 @@ export async function playOneLife(t, { net, smtp, openDevice }) {
     signInAs(pages.officer, 'Jo Weber', '/approvals'),
     signInAs(pages.doctor, 'Dr Rao'),
   ])
-  for (const name of ['mother', 'phone', 'friend', 'midwife', 'newPhone', 'carer']) {
+  for (const name of ['mother', 'phone', 'friend', 'midwife', 'newPhone', 'carer', 'laptop']) {
     pages[name] = await openDevice(portal)
     await addPasskeyDevice(pages[name])
   }
-  for (const chapter of [childhood, takingOver, pregnancy, lostPhone, oldAge, lookingBack]) {
+  const scene = { ...pages, net, smtp, kept: {} }
+  for (const chapter of CHAPTERS) {
     t.comment(chapter.name)
-    await chapter(t, { ...pages, smtp })
+    await chapter(t, scene)
   }
   const all = Object.values(pages)
   t.strictSame(
     all.flatMap(({ faults }) => faults),
     [],
   )
-  await handOn(...all)
 }

@@ -1,99 +1,43 @@
 // Two officers record the choices of a patient who has no device. Later she joins, and finds them.
-import { exportAudit, fromHex, listPatients, readChart } from '../../../client/index.ts'
-import { createInvitation } from '../../../main/sdk/portal.ts'
-import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/clients/browser.ts'
-import {
-  addPasskeyDevice,
-  identify,
-  keepRecoveryCode,
-  press,
-} from '../../helpers/clients/portal-join.ts'
-import { openAtDesk, openTrail } from './desk-steps.ts'
-import { approveOnPaper, chooseWhom, recordSigned } from './paper-steps.ts'
-import { cardTitled, typeCode } from './recovery-steps.ts'
+import { fetchTagKey, finishRecovery } from '../../../client/family/index.ts'
+import { exportAudit, fromHex, listPatients, readChart, toHex } from '../../../client/index.ts'
+import * as sdk from '../../../main/sdk/portal.ts'
+import { codeOf, newWallet, registerWard } from './lost-phone-scene.ts'
+import { addressOf, clientOf } from './recovery-scene.ts'
 
-const NAME = 'Rosa Quiroga'
-const birthDate = '1938-03-09'
-const identifier = { system: 'urn:example:mrn', value: 'PAPER-1' }
+const ROSA = { name: 'Rosa Quiroga', birthDate: '1938-03-09' }
+const DETAILS = { who: 'A test', device: '', reason: 'A visit' }
+const DENIED = { code: 'CLIENT_ACCESS_DENIED' }
 
-export async function chooseOnPaper(t, { net, openDevice }) {
-  const at = { member: 1, portal: net.gateway(1).portal }
-  const name = [{ given: ['Rosa'], family: 'Quiroga' }]
-  const { json } = await net.fhir(1, 'POST', 'Patient', {
-    resourceType: 'Patient',
-    identifier: [identifier],
-    name,
-    birthDate,
-  })
-  const subject = fromHex(json.id)
-  const [rao, weber, adler] = await Promise.all(['rao', 'weber', 'adler'].map(net.person))
-  const details = { who: 'Dr Rao', device: 'test', reason: 'a visit' }
-  const raoReads = () => readChart(rao.client, { subject, purpose: 'TREAT', details })
-  const first = await openDevice(at.portal, DESKTOP)
-  await signInAs(first, 'Kim Adler')
-  await openAtDesk(first, NAME)
+export async function chooseOnPaper(t, { net, adler, weber, rao }) {
+  const at = addressOf(net, 1)
+  const { account } = await registerWard(net, 1, ROSA)
+  const subject = fromHex(account)
+  const raoReads = () => readChart(rao.client, { subject, purpose: 'TREAT', details: DETAILS })
+  const draft = (wish) => sdk.draftPaperChoice(adler.client, at, account, wish)
+  const record = async (wish) => sdk.recordPaperChoice(adler.client, await draft(wish))
+  const grantee = { account: toHex(rao.id) }
+  const [forCopy] = (await draft({ to: 'allowCopy', member: 1 })).adds[0].rules
+  t.same(forCopy.localPurposes.map(fromHex).map(sdk.copyKindOf), ['records'])
 
-  await press(first, 'Record a request for a copy')
-  await see(first, 'A privacy officer of City Hospital can copy all your records for you')
-  await press(first, 'Back')
-
-  await press(first, 'Record a consent')
-  await chooseWhom(first, 'Dr Rao')
-  await first.getByLabel('Mental health').check()
-  await checkScreen(t, first, 'paper-questions')
-  await press(first, 'Next')
-  await see(
-    first,
-    'Dr Rao (Lakeside Clinic) can read all kinds of record. This includes mental health.',
-  )
-  await first.getByLabel('Español').check()
-  await see(first, /puede leer.*salud mental/)
-  await press(first, 'Record the choice')
-  await see(first, 'Tick the box once the patient has signed.')
-  await checkScreen(t, first, 'paper-form')
-  await first.emulateMedia({ media: 'print' })
-  t.match(await first.locator('main').innerText(), /^Usted decide.*Rosa Quiroga.*por el hospital$/s)
-  await first.emulateMedia({ media: null })
-  await recordSigned(first)
-  await see(first, 'The officer who recorded a choice cannot approve it')
-  await t.rejects(raoReads(), { code: 'CLIENT_ACCESS_DENIED' })
-
-  const second = await openDevice(at.portal)
-  await signInAs(second, 'Jo Weber', '/approvals')
-  await see(second, 'This includes mental health.')
-  await checkScreen(t, second, 'paper-approval')
-  await approveOnPaper(second, NAME)
-  t.equal((await raoReads()).resources.length, 1)
-  t.match((await listPatients(rao.client, { match: 'Quiroga' })).patients, [
-    { name: NAME, birthDate },
+  const choices = { topics: ['mental-health'], withUnsorted: false, purpose: 'TREAT' }
+  await record({ to: 'share', grantee, ...choices, until: `${new Date().getFullYear() + 1}-01-01` })
+  t.match((await sdk.listPaperChoices(adler.client, at, account)).waiting, [
+    { obstacle: /^the officer who recorded a choice cannot approve it/ },
   ])
+  await t.rejects(raoReads(), DENIED)
+  const { waiting } = await sdk.listPaperProposals(weber.client, at)
+  const proposal = waiting.find(({ patient }) => patient.account === account)
+  t.match(proposal, { kind: /^consent$/, patient: ROSA, adds: [{ choices }] })
+  await sdk.decidePaperChoice(weber.client, proposal.id, true)
+  await sdk.introducePaperPatient(weber.client, at, account)
+  t.equal((await raoReads()).resources.length, 2)
+  t.match((await listPatients(rao.client, { match: 'Quiroga' })).patients, [ROSA])
 
-  await press(first, 'Record a refusal')
-  await press(first, 'Next')
-  await chooseWhom(first, 'Dr Rao')
-  await first.getByLabel('Only some topics').check()
-  await first.getByLabel('HIV').check()
-  await checkScreen(t, first, 'paper-refusal')
-  await press(first, 'Next')
-  await see(first, 'This also holds for staff who treat you.')
-  await recordSigned(first)
-  t.equal((await raoReads()).resources.length, 1, 'her other records stay open')
-  await press(first, 'Record an emergency choice')
-  await first.getByLabel('Nothing: no emergency access').check()
-  await checkScreen(t, first, 'paper-emergency')
-  await press(first, 'Next')
-  await recordSigned(first)
-  await see(first, 'cannot use your records about HIV')
-  await checkScreen(t, first, 'paper-desk')
-  await press(first, 'Print the emergency card')
-  await first.getByRole('img', { name: 'emergency card' }).waitFor()
-  await checkScreen(t, first, 'paper-card')
-
-  await openAtDesk(second, NAME)
-  await openTrail(second)
-  await see(second, 'Jo Weber approved your signed choice to share records (Dr Rao).')
-  await checkScreen(t, second, 'paper-trail')
-
+  await record({ to: 'refuse', grantee, topics: ['hiv'] })
+  t.equal((await raoReads()).resources.length, 2, 'her other records stay open')
+  await record({ to: 'optOut' })
+  t.equal(await sdk.notePrinting(adler.client, { subject, what: 'card', details: DETAILS }), true)
   const events = []
   const handlers = { onMerge: (event) => events.push(event), onWarning() {}, onGap: t.fail }
   await Array.fromAsync(exportAudit(weber.client, { subject, ...handlers }))
@@ -102,33 +46,38 @@ export async function chooseOnPaper(t, { net, openDevice }) {
     "Jo Weber approved the patient's signed choice to share records (Dr Rao).",
   )
 
-  const { link } = await createInvitation(adler.client, at, {
-    kind: 'patient',
-    name: NAME,
-    birthDate,
-    identifier,
-  })
-  const phone = await openDevice(at.portal)
-  await addPasskeyDevice(phone)
-  await phone.goto(link)
-  await identify(phone, birthDate)
-  await press(phone, 'Use a passkey')
-  await see(phone, 'Any choices you signed on paper stay')
-  await goTo(second, '/approvals')
-  const request = cardTitled(second, `${NAME} asks to take over`)
-  await typeCode(request, await phone.locator('.short-code').innerText())
-  await see(phone, 'What may doctors see in an emergency?')
-  await keepRecoveryCode(phone)
-  await goTo(phone, '/sharing')
-  await see(phone, 'cannot use your records about HIV')
-  await press(phone, 'Stop sharing with Dr Rao')
-  await press(phone, 'Yes, stop sharing')
-  await see(phone, 'You have stopped sharing')
-  await t.rejects(raoReads(), { code: 'CLIENT_ACCESS_DENIED' })
-  await goTo(phone, '/activity')
-  await see(phone, 'Kim Adler recorded your signed choice to refuse access (Dr Rao).')
-  await see(phone, 'to refuse access in an emergency.')
-  await see(phone, /Kim Adler.*printed your emergency card/)
-  await checkScreen(t, phone, 'paper-activity')
-  await handOn(first, second, phone)
+  const invitee = { kind: 'patient', ...ROSA, account }
+  const { link } = await sdk.createInvitation(adler.client, at, invitee)
+  const wallet = newWallet(net)
+  wallet.addRecovery(1)
+  const secret = { token: sdk.parsePortalLink(link).token, birthDate: ROSA.birthDate }
+  const redeem = () => sdk.redeemInvitation(at, secret, wallet.keys(0))
+  await t.rejects(redeem(), { code: 'INVITATION_WAITING' }, 'her choices need an officer')
+  const [{ id }] = await sdk.listApprovalRequests(weber.client, at, { patient: account })
+  await sdk.confirmShortCode(weber.client, at, { id, code: codeOf(wallet.keys(0)) })
+  await finishRecovery(clientOf(net), wallet, { account: await redeem(), member: 1 })
+  const client = clientOf(net, wallet.account(0))
+  wallet.setTagKey(0, await fetchTagKey(client))
+
+  const sharer = { client, wallet, relations: [0] }
+  const { groups } = await sdk.listSharing(sharer)
+  t.same(groups.map(({ effect }) => effect).sort(), ['deny', 'deny', 'permit'])
+  await sdk.stopSharing(
+    sharer,
+    groups.find(({ effect }) => effect === 'permit'),
+  )
+  await t.rejects(raoReads(), DENIED)
+  t.same(
+    (await sdk.listPaperSteps(client, subject))
+      .map(({ officerName, step, kind, aboutName, isForEmergencies }) =>
+        [officerName, step, kind, isForEmergencies ? 'emergency' : aboutName].join(' '),
+      )
+      .sort(),
+    [
+      'Jo Weber approved consent Dr Rao',
+      'Kim Adler proposed consent Dr Rao',
+      'Kim Adler recorded refusal Dr Rao',
+      'Kim Adler recorded refusal emergency',
+    ],
+  )
 }

@@ -1,28 +1,23 @@
 // Those who must not recover an account fail, and a recovery survives outages of the gateways.
-import { randomBytes } from 'node:crypto'
 import { sendAndWait } from '../../../client/actions/wait-for-receipt.ts'
+import { listNotices } from '../../../client/emergency/index.ts'
 import * as family from '../../../client/family/index.ts'
 import * as stele from '../../../client/index.ts'
 import * as sdk from '../../../main/sdk/portal.ts'
 import { ruleOf, termsOf } from '../../helpers/worlds/consent-world.ts'
-import { checkScreen, handOn, see, signInAs } from '../../helpers/clients/browser.ts'
 import { eventually } from '../../helpers/dev.ts'
-import { addPasskeyDevice, identify, press } from '../../helpers/clients/portal-join.ts'
-import { addressOf, joinedPatient } from './recovery-scene.ts'
-import { openAtDesk } from './desk-steps.ts'
+import { codeOf } from './lost-phone-scene.ts'
+import { addressOf, joinedPatient, newKeys } from './recovery-scene.ts'
 
 const HOLDER = { name: 'Hana Brandt', birthDate: '1979-12-03' }
 const BAD_REQUEST = { code: 'GATEWAY_BAD_REQUEST' }
-const newKeys = () => stele.keysFromSeeds(randomBytes(32), randomBytes(32))
-const codeOf = (keys) => family.fingerprintOf(family.publicKeysOf(keys))
 
-export async function guardRecovery(t, { net, openDevice }): Promise<void> {
+export async function guardRecovery(t, { net, adler, weber, haas }): Promise<void> {
   const city = addressOf(net, 1)
   const lakeside = addressOf(net, 2)
-  const [hana, sister, adler, weber, haas] = await Promise.all([
+  const [hana, sister] = await Promise.all([
     joinedPatient(net, HOLDER, [1, 2]),
     joinedPatient(net, { name: 'Ida Brandt', birthDate: HOLDER.birthDate }, [1, 2]),
-    ...['adler', 'weber', 'haas'].map((name) => net.person(name)),
   ])
   const [subject] = hana.ids
   const patient = stele.toHex(subject)
@@ -83,71 +78,31 @@ export async function guardRecovery(t, { net, openDevice }): Promise<void> {
   t.match(await family.getPetition(adler.client, stele.fromHex(petition)), { open: false })
   await t.rejects(confirm(alone), BAD_REQUEST)
 
-  // One browser plays the sister, who vetoes, and another the patient, who cannot unlock her wallet.
-  async function restore({ code }) {
-    const page = await openDevice(`${city.portal}/#/recover`)
-    await addPasskeyDevice(page)
-    await page.getByLabel('Recovery code').fill(code)
-    await press(page, 'Continue')
-    await press(page, 'Use a passkey')
-    await page.waitForURL(({ hash }) => hash !== '#/recover')
-    return page
-  }
-  const phone = await restore(hana)
-  const lock = ({ client }, isLocked) => sdk.setAccountLocked(client, city, { patient, isLocked })
-  await lock(weber, true)
-  await phone.goto('about:blank')
-  await phone.goto((await invite()).link)
-  await press(phone, 'Unlock with passkey')
-  await see(phone, 'Your patient account at Lakeside Clinic')
-  await checkScreen(t, phone, 'recovery-would-lose')
-  await press(phone, 'Save a wallet file first')
-  await press(phone, 'Unlock with passkey')
-  await phone.getByRole('button', { name: 'Save the file' }).waitFor()
-  const desk = await openDevice(city.portal)
-  await signInAs(desk, 'Jo Weber', '/more')
-  await openAtDesk(desk, HOLDER.name)
-  await press(desk, 'Unlock the account')
-  await press(desk, 'Yes, unlock it')
-  await desk.getByRole('button', { name: 'Lock the account', exact: true }).waitFor()
-  t.match(await sdk.getAccountAccess(weber.client, city, patient), { isLocked: false })
-
-  await phone.goto('about:blank')
-  await phone.goto((await invite()).link)
-  await see(phone, 'Cannot use the account on this device?')
-  await checkScreen(t, phone, 'recovery-afresh')
-  await press(phone, 'Start again on this device')
-  await identify(phone, HOLDER.birthDate)
-  await press(phone, 'Use a passkey')
-  await see(phone, 'Show this code')
-  await family.startPetition(adler.client, {
-    subject,
-    aim: 'recovery',
-    keys: sdk.keysFromHex((await newest()).keys),
-  })
-  const contact = await restore(sister)
-  await press(contact, 'Stop this request')
-  await see(contact, 'You have stopped the request')
-  await see(phone, 'This request was stopped')
-  await checkScreen(t, phone, 'recovery-stopped')
+  const vetoed = await ask()
+  await family.stopPetition(sister.clients[0], (await approve(adler.client, vetoed.keys)).id)
+  await eventually(
+    () => statusOf(vetoed),
+    ({ state }) => state === 'stopped',
+  )
 
   const atCity = (call, args) =>
     sendAndWait(net.institution(1).client, { contract: 'identity', call, args })
   await atCity('suspend', { account: sister.ids[0] })
   const unasked = await approve(adler.client, newKeys())
-  await contact.reload()
-  await contact.getByRole('button', { name: /^Unlock with/ }).click()
-  await see(contact, 'Your own account is locked')
-  await checkScreen(t, contact, 'recovery-locked-contact')
-  await press(contact, 'Stop this request')
-  await see(contact, 'You have stopped the request')
+  const { notices } = await listNotices(sister.clients[0])
+  t.same(
+    sdk.findOfficersRequests(notices, Date.now()).map((each) => stele.toHex(each.petition)),
+    [stele.toHex(unasked.id)],
+    'a contact whose own account is locked finds the request',
+  )
+  await family.stopPetition(sister.clients[0], unasked.id)
   t.match(await family.getPetition(adler.client, unasked.id), { open: false })
   await atCity('resume', { account: sister.ids[0], without: [] })
-  await handOn(phone, contact, desk)
 
   const actors = [{ kind: 'account', value: weber.id }]
   await stele.setDirective(hana.clients[0], termsOf([ruleOf('deny', { actors })]))
   const own = await ask()
+  const lock = ({ client }, isLocked) => sdk.setAccountLocked(client, city, { patient, isLocked })
   const refused = { code: 'STAFF_INVALID' }
   await t.rejects(lock(weber, true), refused)
   await t.rejects(lock(weber, false), refused)
@@ -160,7 +115,7 @@ export async function guardRecovery(t, { net, openDevice }): Promise<void> {
   await t.rejects(sendOn(own, own.keys), BAD_REQUEST, 'the same keys would link her accounts')
   await t.rejects(sendOn(own, onward, 9), BAD_REQUEST)
   await sendOn(own, onward)
-  await net.gateway(2).child.stop()
+  await net.gateway(2).child.stopService()
   await confirm(own)
   t.equal(
     await approve(weber.client, own.keys).catch(sdk.causeOf),

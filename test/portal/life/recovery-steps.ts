@@ -60,12 +60,6 @@ export async function getBackIn(phone): Promise<string> {
   return code
 }
 
-export async function switchToSpanish(page) {
-  await page.evaluate(() => (document.cookie = 'stele-language=es'))
-  await page.reload()
-  await press(page, /^Desbloquear con/)
-}
-
 export async function openWithCode(openDevice, { portal }, code) {
   const phone = await openDevice(`${portal}/#/recover`)
   await addPasskeyDevice(phone)

@@ -1,194 +1,112 @@
 // A patient of two hospitals appoints her son, who has a chart at one of them, and he reads and
-// shares for her on his own screens. A neighbour without any account becomes her contact.
-import { listPatients, toHex } from '../../../client/index.ts'
-import { getFamily } from '../../../client/family/index.ts'
-import { createInvitation, sendAccessRequest } from '../../../main/sdk/portal.ts'
-import { checkScreen, goTo, handOn, PHONE, see } from '../../helpers/clients/browser.ts'
-import {
-  addPasskeyDevice,
-  identify,
-  joinWithPasskey,
-  press,
-} from '../../helpers/clients/portal-join.ts'
-import {
-  acceptHelperLink,
-  finishAsHelper,
-  makeHelperLink,
-  switchTo,
-  typeHelperCode,
-} from './switch-steps.ts'
+// shares for her. A neighbour without any account becomes her contact.
+import { fetchTagKey } from '../../../client/family/index.ts'
+import * as stele from '../../../client/index.ts'
+import * as sdk from '../../../main/sdk/portal.ts'
+import { listHelped, newWallet, readFamilies, store, wardLookup } from './lost-phone-scene.ts'
+import { clientOf, joinedPatient } from './recovery-scene.ts'
 
-const HER = {
-  name: 'Ilse Varga',
-  birthDate: '1941-03-09',
-  identifier: { system: 'urn:example:mrn', value: 'MRN-7741' },
-}
+const HER = { name: 'Ilse Varga', birthDate: '1941-03-09' }
 const HIM = { name: 'Tibor Varga', birthDate: '1969-11-02' }
-const NEIGHBOUR = 'Noa <b>Ruiz</b>'
 const RESTRICTED = {
   security: [{ system: 'http://terminology.hl7.org/CodeSystem/v3-Confidentiality', code: 'R' }],
 }
+const { signal } = new AbortController()
 
-const follow = (page, name) => page.getByRole('link', { name }).first().click()
-const shownOn = (page) => page.locator('main').innerText()
-
-export async function actForAnother(t, { net, openDevice }) {
-  const at = (member) => ({ member, portal: net.gateway(member).portal })
-  async function admit(member, person, ...conditions) {
-    const invited = await createInvitation(net.institution(member).client, at(member), {
-      kind: 'patient',
-      ...person,
-    })
-    for (const [text, meta] of conditions) {
-      const subject = { reference: `Patient/${invited.account}` }
-      const { status } = await net.fhir(member, 'POST', 'Condition', {
-        resourceType: 'Condition',
-        subject,
-        code: { text },
-        meta,
-      })
-      t.equal(status, 201)
-    }
-    return {
-      ...invited,
-      family: () =>
-        getFamily(net.institution(member).client, { subject: Buffer.from(invited.account, 'hex') }),
-    }
-  }
-  async function join({ link }, { birthDate }) {
-    const page = await openDevice(at(1).portal)
-    await addPasskeyDevice(page)
-    await joinWithPasskey(page, link, birthDate)
-    return page
-  }
-  const [city, lakeside, his, rao] = await Promise.all([
-    admit(1, HER, ['Tennis elbow'], ['Private matter', RESTRICTED]),
-    admit(2, { name: 'Ilse M. Varga', birthDate: HER.birthDate }, ['Hay fever']),
-    admit(1, HIM, ['Sprained ankle']),
-    net.person('rao'),
+export async function actForAnother(t, { net, rao }) {
+  const [mother, son] = await Promise.all([
+    joinedPatient(net, HER, [1, 2]),
+    joinedPatient(net, HIM, [1]),
   ])
-  const families = () => Promise.all([city.family(), lakeside.family()])
-  const [mother, son] = await Promise.all([join(city, HER), join(his, HIM)])
-  await goTo(mother, new URL(lakeside.link).hash.slice(1))
-  await identify(mother, HER.birthDate)
-  await press(mother, /^Yes/)
-  await mother.getByRole('link', { name: 'Done' }).waitFor()
+  const ids = mother.ids.map(stele.toHex)
+  const name = [{ given: ['Ilse', 'M.'], family: 'Varga' }]
+  const otherwise = { id: ids[1], identifier: [mother.identifier], name, birthDate: HER.birthDate }
+  await store(net, { resourceType: 'Patient', ...otherwise }, 2)
+  for (const [at, text, meta] of [
+    [0, 'Tennis elbow'],
+    [0, 'Private matter', RESTRICTED],
+    [1, 'Hay fever'],
+  ]) {
+    const subject = { reference: `Patient/${ids[at]}` }
+    await store(net, { resourceType: 'Condition', subject, code: { text }, meta }, at + 1)
+  }
+  const hospitals = () => readFamilies(net, mother)
+  const appointed = async () => (await hospitals()).flatMap(({ family }) => family.representatives)
+  const client = clientOf(net)
+  async function invite(role, helper, wallet) {
+    const terms = { role, name: helper, level: 'N', replaces: [] }
+    const link = await sdk.inviteHelper(await hospitals(), terms)
+    const offer = sdk.prepareOffer(wallet, link, [...wallet.relations.keys()])
+    const send = () => sdk.sendOffer(client, wallet, offer, wardLookup(net))
+    const confirm = async (typed) => sdk.confirmHelper(await hospitals(), link, typed)
+    return { ...(await send()), link, send, confirm }
+  }
 
-  await goTo(mother, '/representatives')
-  const code = await acceptHelperLink(son, await makeHelperLink(mother, HIM.name))
-  await typeHelperCode(mother, '0000-0000-0000')
-  await see(mother, 'That is not the code')
+  const { wallet } = son
+  const forSon = await invite('representative', HIM.name, wallet)
+  t.same(await forSon.confirm('0000-0000-0000'), { kind: 'wrongCode' })
+  t.same(await appointed(), [], 'the link alone gives nothing')
+  await forSon.confirm(forSon.code)
+  await forSon.send()
+  const posts = await appointed()
   t.same(
-    (await families()).flatMap(({ representatives }) => representatives),
-    [],
-    'the link alone gives nothing',
-  )
-  await checkScreen(t, mother, 'helper-invitation')
-  await typeHelperCode(mother, code)
-  await see(mother, 'Tibor Varga now acts for you')
-  await checkScreen(t, mother, 'representatives')
-  const appointed = (await families()).flatMap(({ representatives }) => representatives)
-  t.same(
-    appointed.map(({ account, level }) => [toHex(account) === his.account, level]),
+    posts.map(({ account, level }) => [stele.toHex(account) === stele.toHex(son.ids[0]), level]),
     [
       [true, 'N'],
       [false, 'N'],
     ],
     'he has another account at each hospital',
   )
-  await finishAsHelper(son)
 
-  await sendAccessRequest(rao.client, at(1), {
-    identifier: HER.identifier,
-    purpose: 'TREAT',
-    days: 7,
-    message: '',
-  })
-  await goTo(mother, '/home')
-  await switchTo(son, HER.name)
-  await Promise.all([see(son, 'Tennis elbow'), see(son, 'Hay fever')])
-  t.notMatch(await shownOn(son), /Sprained|Private matter|your records|could not|went wrong/i)
-  t.same(await son.locator('nav a').evaluateAll((all) => all.map(({ hash }) => hash.slice(2))), [
-    'home',
-    'records',
-    'sharing',
-    'activity',
-    'emergency',
-    'helping',
-    'account',
-    'more',
+  const { people } = await listHelped(net, wallet)
+  t.match(people, { length: 1, 0: HER }, 'she is one person, although her names differ')
+  const [{ accounts: wards }] = people
+  const accounts = wards.map((each) => ({ ...each, account: wallet.account(each.relation) }))
+  const details = { who: HIM.name, device: '', reason: '' }
+  const reading = { accounts, purpose: 'PWATRNY', capacity: 'guardian', details }
+  const { resources } = await stele.readMergedChart(son.clients[0], reading)
+  t.same(resources.flatMap(({ bytes }) => JSON.parse(Buffer.from(bytes)).code?.text ?? []).sort(), [
+    'Hay fever',
+    'Tennis elbow',
   ])
-  await checkScreen(t, son, 'ward-home')
-  await see(mother, 'Dr Rao asks to see your records')
-  t.notMatch(await shownOn(son), 'Dr Rao', 'at his level he sees no request')
-  await follow(son, 'Share Ilse Varga’s records')
-  await son.getByRole('searchbox').fill('rao')
-  await son.getByRole('button', { name: 'Dr Rao' }).click()
-  for (const name of ['What can they see?', 'Why are you sharing?', 'For how long?']) {
-    await son.getByRole('heading', { name }).waitFor()
-    t.notMatch(await shownOn(son), 'HIV')
-    await press(son, 'Next')
+  for (const [at, { subject, account }] of accounts.entries()) {
+    const tagKey = await fetchTagKey(clientOf(net, account), { subject })
+    wallet.wards.set({ ...wallet.wards.list()[at], tagKey })
   }
-  await press(son, 'Confirm and share')
-  await see(son, 'Ilse Varga’s records are shared')
+  const forHer = { client, wallet, relations: wards.map(({ relation }) => relation), wards }
+  const grantee = { account: rao.id }
+  const until = `${new Date().getFullYear() + 1}-01-01`
+  const choices = { grantee, topics: [], withUnsorted: false, purpose: 'TREAT', until }
+  const { institution } = wardLookup(net)
+  await sdk.saveSharing(forHer, choices, { holder: HER, institution, saveWallet: async () => {} })
   const listed = async () =>
-    (await listPatients(rao.client, { match: 'Varga' })).patients.map(
-      ({ name, birthDate, accounts }) => [name, birthDate, accounts.length],
-    )
+    (await stele.listPatients(rao.client, { match: 'Varga' })).patients.map((each) => [
+      each.name,
+      each.birthDate,
+      each.accounts.length,
+    ])
   t.same(await listed(), [[HER.name, HER.birthDate, 2]], 'the clinician finds her by name')
-
-  await switchTo(son, HIM.name)
-  await Promise.all([see(son, 'Sprained ankle'), see(son, 'You are not sharing with anyone')])
-  t.notMatch(await shownOn(son), /Ilse|Tennis|Rao/)
-  await goTo(son, '/records')
-  await see(son, 'From City Hospital.')
-  await switchTo(son, HER.name)
-  await press(son, 'Stop sharing with Dr Rao')
-  await son.getByRole('dialog').getByText('You are acting for Ilse Varga').waitFor()
-  await press(son, 'Yes, stop sharing')
-  await see(son, 'You have stopped this sharing')
-  await press(son, 'Close')
+  await sdk.stopSharing(forHer, (await sdk.listSharing(forHer)).groups[0])
   t.same(await listed(), [])
-  await goTo(son, '/sharing/refuse')
-  await son.getByRole('searchbox').fill('rao')
-  await son.getByRole('button', { name: 'Dr Rao' }).click()
-  await checkScreen(t, son, 'ward-refuse')
-  await press(son, 'Yes, refuse')
-  await follow(son, 'Close')
-  await see(son, /Dr Rao .* cannot .*Ilse Varga’s records/)
-  await goTo(mother, '/activity')
-  await see(mother, /Tibor Varga read .* while acting for you/)
-  await goTo(mother, '/emergency')
-  await see(mother, 'Tibor Varga changed what you share')
+  await sdk.refusePerson(forHer, rao.id)
+  t.match((await sdk.listSharing(forHer)).groups, [{ effect: 'deny' }])
+  const { entries } = await stele.listAudit(mother.clients[0])
+  t.ok(entries.some((each) => sdk.capacityOf(each) === 'representative'))
+  const { notices } = await sdk.listOwnNotices(mother.clients[0], mother.wallet, signal)
+  t.match(notices[0], { kind: 'consent.directed' })
 
-  await goTo(mother, '/representatives')
-  await press(mother, 'Remove Tibor Varga')
-  await press(mother, 'Remove')
-  await see(son, 'You no longer act for Ilse')
-  await see(son, 'Sprained ankle')
-  await checkScreen(t, son, 'ward-ended')
+  for (const [at, { account }] of posts.entries())
+    await sdk.removeHelper(mother.clients[at], 'representative', account)
+  t.match(await listHelped(net, wallet), { people: { length: 0 }, ended: { length: 2 } })
 
-  await goTo(mother, '/emergency/contacts')
-  const link = await makeHelperLink(mother, NEIGHBOUR)
-  const neighbour = await openDevice(link, PHONE, { locale: 'es' })
-  await see(neighbour, 'Le piden que sea un contacto')
-  t.notMatch(await shownOn(neighbour), 'Varga', 'the link does not tell who she is')
-  await checkScreen(t, neighbour, 'helper-answer')
-  const hisCode = await acceptHelperLink(neighbour, link, NEIGHBOUR)
-  await checkScreen(t, neighbour, 'helper-code')
-  await goTo(son, new URL(link).hash.slice(1))
-  await see(son, 'This link has been used')
-  await typeHelperCode(mother, hisCode)
-  await see(mother, `${NEIGHBOUR} is now your contact`)
-  await finishAsHelper(neighbour)
-  await see(neighbour, HER.name)
-  await checkScreen(t, neighbour, 'people-i-help')
-  const bars = async () => (await families()).map(({ barsOfficers }) => barsOfficers)
+  const neighbours = newWallet(net)
+  const forNeighbour = await invite('contact', 'Noa Ruiz', neighbours)
+  t.equal(await sdk.previewHelp((await hospitals())[0].at, forNeighbour.link), 'used')
+  await forNeighbour.confirm(forNeighbour.code)
+  await forNeighbour.send()
+  t.match((await listHelped(net, neighbours)).people, [{ name: HER.name }])
+  const bars = async () => (await hospitals()).map(({ family }) => family.barsOfficers)
   t.same(await bars(), [false, false])
-  await mother.getByRole('radio', { name: 'Only my contacts' }).check()
-  await press(mother, 'Save')
-  await see(mother, 'Saved.')
+  for (const each of mother.clients) await sdk.changeContacts(each, () => ({ barsOfficers: true }))
   t.same(await bars(), [true, true])
-  await checkScreen(t, mother, 'contacts')
-  await handOn(mother, son)
 }

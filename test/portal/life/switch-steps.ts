@@ -11,19 +11,18 @@ export async function switchTo(page, name) {
   await page.locator('.switch-news .loading').waitFor({ state: 'detached' })
 }
 
-/** On the page of contacts or representatives. `level` is the label of a representative's level. */
-export async function makeHelperLink(page, name, level) {
+/** On the page of contacts or representatives. */
+export async function makeHelperLink(page, name) {
   await page
     .getByLabel(/^(?:Their name|Nombre de la persona)$/)
     .last()
     .fill(name)
-  if (level !== undefined) await page.getByRole('radio', { name: level }).last().check()
   await press(page, /^(?:Make the link|Crear el enlace)$/)
   return page.getByLabel(/^(?:Link to send|Enlace para enviar)/).inputValue()
 }
 
 /** Returns the code. The page is at any portal, and either signed in or without an account. */
-export async function acceptHelperLink(page, link, name) {
+async function acceptHelperLink(page, link, name) {
   const isNew = (await page.getByRole('navigation').count()) === 0
   await goTo(page, new URL(link).hash.slice(1))
   if (isNew) await page.getByLabel(/^(?:Your name|Su nombre)$/).fill(name)
@@ -42,7 +41,7 @@ export async function typeHelperCode(page, code) {
 }
 
 /** Leaves the helper's last screen. Returns his recovery code if his account is new. */
-export async function finishAsHelper(page) {
+async function finishAsHelper(page) {
   const next = page.getByRole('link', { name: /^(?:Continue|Continuar)$/ })
   const isNew = (await next.getAttribute('href')) === '#/account/code'
   await next.click()
@@ -53,16 +52,10 @@ export async function finishAsHelper(page) {
   return code
 }
 
-async function addHelper(path, patient, helper, name, level) {
-  await goTo(patient, path)
-  const link = await makeHelperLink(patient, name, level)
+export async function nameContact(patient, helper, name) {
+  await goTo(patient, '/emergency/contacts')
+  const link = await makeHelperLink(patient, name)
   await typeHelperCode(patient, await acceptHelperLink(helper, link, name))
   await patient.getByRole('status').getByText(name).waitFor()
   return finishAsHelper(helper)
 }
-
-export const nameContact = (patient, helper, name) =>
-  addHelper('/emergency/contacts', patient, helper, name)
-
-export const appointRepresentative = (patient, helper, name, level) =>
-  addHelper('/representatives', patient, helper, name, level)
