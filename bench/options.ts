@@ -33,6 +33,8 @@ export interface Sizes {
   readonly chartPatients: number
   /** Visits in each of their charts, if fewer than usual. */
   readonly chartVisits?: number
+  /** The nodes under the chart figures, if not four. */
+  readonly chartNodes?: number
   /** The same for `search`. Each of the first patients has ten hits. */
   readonly searchPatients: number
   /** The larger size of `capacity`, the time for loading, resources in a chart, timed requests, and how long a process must idle to count as quiet. */
@@ -44,7 +46,7 @@ export interface Sizes {
 }
 
 const FULL: Sizes = { runs: 5, transactions: 20_000, decisions: 10_000, writes: 500, etcdSeconds: 5, readSeconds: 5, ceilingSeconds: 3, idleSeconds: 30, failoverRounds: 7, growth: 1_000_000, capacity: { patients: 100_000, minutes: 60, resources: 3, samples: 40, quietMs: 5000 }, studyPatients: 10_000, chartPatients: 20, searchPatients: 20, fhir: { patients: 19, requests: 50, longChart: 1400, largeChart: 20_000 } }
-const QUICK: Sizes = { runs: 1, transactions: 2000, decisions: 1000, writes: 100, etcdSeconds: 1, readSeconds: 1, ceilingSeconds: 0.1, idleSeconds: 3, failoverRounds: 2, growth: 10_000, capacity: { patients: 30, minutes: 60, resources: 3, samples: 2, quietMs: 250 }, studyPatients: 270, chartPatients: 1, chartVisits: 1, searchPatients: 2, fhir: { patients: 2, requests: 4, longChart: 12, largeChart: 300 } }
+const QUICK: Sizes = { runs: 1, transactions: 2000, decisions: 1000, writes: 100, etcdSeconds: 1, readSeconds: 1, ceilingSeconds: 0.1, idleSeconds: 3, failoverRounds: 2, growth: 10_000, capacity: { patients: 30, minutes: 60, resources: 3, samples: 2, quietMs: 250 }, studyPatients: 270, chartPatients: 1, chartVisits: 1, chartNodes: 2, searchPatients: 2, fhir: { patients: 2, requests: 4, longChart: 12, largeChart: 300 } }
 
 export interface Options { readonly figures: readonly FigureName[]; readonly only: readonly string[] | undefined; readonly quick: boolean; readonly format: 'table' | 'json' | 'markdown'; readonly write: boolean; readonly etcd: boolean; readonly sizes: Sizes; readonly opening: OpeningOptions; readonly pace: RealFeedOptions; readonly endurance: RealFeedOptions; readonly fhir: { readonly groups: readonly FhirGroup[]; readonly peer: Endpoint | undefined } }
 

@@ -25,13 +25,13 @@ interface Run {
 }
 
 export async function measureChart(
-  { runs: wanted, chartPatients, chartVisits }: Sizes,
+  { runs: wanted, chartPatients, chartVisits, chartNodes = NODES }: Sizes,
   cleanup: Cleanup,
   say: (text: string) => void,
 ): Promise<Row[]> {
   const runs = Math.min(wanted, RUNS_MAX)
   const patientsPerRun = Math.min(PATIENTS_AT_ONCE, chartPatients)
-  const network = await BenchNetwork.start(cleanup, NODES)
+  const network = await BenchNetwork.start(cleanup, chartNodes)
   const hospital = await ChartHospital.open(network, cleanup)
   const ledger = join(network.nodes[0]!.process.data, 'ledger')
   const admit = (count: number): Promise<Patient[]> => hospital.admit(count, chartVisits)

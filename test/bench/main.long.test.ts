@@ -5,13 +5,14 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { SCRIPT_FLAGS } from '../helpers/home.ts'
+import { SLOW_HEARTBEAT } from '../helpers/networks/up.ts'
 
 const MAIN = resolve(import.meta.dirname, '../../bench/main.ts')
 
 /** Runs the benchmark with its folders in `directory`; the runner's preloads stay out of it. */
 async function bench(directory: string, ...args: string[]): Promise<{ stdout: string; stderr: string }> {
   const { NODE_OPTIONS: _preloads, ...env } = process.env
-  return promisify(execFile)(process.execPath, [...SCRIPT_FLAGS, MAIN, ...args], { env: { ...env, TMPDIR: directory }, timeout: 280_000 })
+  return promisify(execFile)(process.execPath, [...SCRIPT_FLAGS, MAIN, ...args], { env: { ...env, ...SLOW_HEARTBEAT, TMPDIR: directory }, timeout: 280_000 })
 }
 
 t.test('a wrong flag ends it before anything is started', async (t) => {
