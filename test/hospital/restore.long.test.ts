@@ -53,7 +53,7 @@ const { folder, ports, children, portal } = net.site(1)
 const hospital = net.institution(1)
 const clerk = await newClerk(hospital)
 net.person = async () => ({ client: clerk })
-/** The usual plots depend on what the hospital knows of identities. hospital.long.test.ts plays all. */
+/** The usual plots depend on what the hospital knows of identities. rules.medium.test.ts plays the others. */
 const SIZE = bySize({
   usual: { messages: 90, plots: /merge|number change|wrong patient|doubt/ },
   full: { messages: 3_000, plots: /./ },
